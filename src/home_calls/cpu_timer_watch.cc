@@ -30,7 +30,7 @@ CpuTimerWatch::CpuTimerWatch(Loop& loop, const Clock& clock, HostPid process,
     : clock_(clock),
       process_(process),
       hooks_(std::move(hooks)),
-      dues_(timers, hooks_.used),
+      deadlines_(timers, hooks_.used),
       timer_(loop),
       reported_at_(clock.Monotonic()),
       least_wait_(kLeastReport) {
@@ -40,7 +40,7 @@ CpuTimerWatch::CpuTimerWatch(Loop& loop, const Clock& clock, HostPid process,
 void CpuTimerWatch::OnReport() {
   reported_at_ = clock_.Monotonic();
   Nanos known{};
-  for (const CpuTimer& timer : dues_.Left(hooks_.used)) {
+  for (const CpuTimer& timer : deadlines_.Left(hooks_.used)) {
     known += hooks_.used(timer);
   }
   bool idle = std::exchange(known_, known) == known;
@@ -53,16 +53,16 @@ void CpuTimerWatch::Set(const CpuTimer& timer, bool absolute) {
   if (timer.left > Nanos(0)) {
     due = absolute ? timer.left : hooks_.used(timer) + timer.left;
   }
-  dues_.Set(timer, due);
+  deadlines_.Set(timer, due);
   least_wait_ = kLeastReport;
   Check();
 }
 
 void CpuTimerWatch::Check() {
-  dues_.Fire(hooks_.used, [this](const CpuTimer& timer, int overrun) {
+  deadlines_.Fire(hooks_.used, [this](const CpuTimer& timer, int overrun) {
     return Send(timer, overrun);
   });
-  auto next = dues_.Next(hooks_.used, hooks_.rate);
+  auto next = deadlines_.Next(hooks_.used, hooks_.rate);
   if (!next) {
     timer_.Stop();
     return;

@@ -11,7 +11,7 @@
 #include "base/clock.h"
 #include "base/ids.h"
 #include "base/loop.h"
-#include "home_calls/cpu_timer_dues.h"
+#include "home_calls/cpu_timer_deadlines.h"
 
 namespace ssi {
 
@@ -26,8 +26,8 @@ namespace ssi {
 class CpuTimerWatch {
  public:
   struct Hooks {
-    CpuTimerDues::Used used;  // home plus remote, as last reported
-    CpuTimerDues::Rate rate;
+    CpuTimerDeadlines::Used used;  // home plus remote, as last reported
+    CpuTimerDeadlines::Rate rate;
     // Requests a usage report. OnReport() follows, possibly much later.
     std::function<void()> ask;
   };
@@ -39,19 +39,19 @@ class CpuTimerWatch {
   // Adds or rearms a timer. `timer.left` is relative to now or, if `absolute`,
   // a value of its clock; 0 disarms it.
   void Set(const CpuTimer& timer, bool absolute);
-  void Forget(const CpuTimer& timer) { dues_.Forget(timer); }
+  void Forget(const CpuTimer& timer) { deadlines_.Forget(timer); }
   [[nodiscard]] const CpuTimer* Find(const CpuTimer& timer) const {
-    return dues_.Find(timer);
+    return deadlines_.Find(timer);
   }
   [[nodiscard]] CpuTimer Show(const CpuTimer& timer) const {
-    return dues_.Show(timer, hooks_.used);
+    return deadlines_.Show(timer, hooks_.used);
   }
   [[nodiscard]] int Overrun(const CpuTimer& timer) const {
-    return dues_.Overrun(timer);
+    return deadlines_.Overrun(timer);
   }
   // Returns the remaining times, for rearming the kernel's timers.
   [[nodiscard]] std::vector<CpuTimer> Left() const {
-    return dues_.Left(hooks_.used);
+    return deadlines_.Left(hooks_.used);
   }
 
  private:
@@ -61,7 +61,7 @@ class CpuTimerWatch {
   const Clock& clock_;
   HostPid process_;
   Hooks hooks_;
-  CpuTimerDues dues_;
+  CpuTimerDeadlines deadlines_;
   Timer timer_;
   Nanos reported_at_;
   Nanos known_{};  // sum of all clocks at the last report

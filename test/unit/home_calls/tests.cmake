@@ -1,7 +1,7 @@
 ssi_test(home_calls_unit_test LABEL unit
   SOURCES unit/home_calls/call_server_test.cc
           unit/home_calls/child_usage_test.cc
-          unit/home_calls/cpu_timer_dues_test.cc
+          unit/home_calls/cpu_timer_deadlines_test.cc
           unit/home_calls/fake_stand_in.cc
           unit/home_calls/home_signals_test.cc
           unit/home_calls/waiter_test.cc

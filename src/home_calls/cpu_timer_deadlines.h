@@ -1,8 +1,8 @@
 // Expiry and overrun bookkeeping for the emulated CPU-time timers of a remote
 // process, whose CPU time is a sum over nodes that no kernel knows. Pure logic,
 // without clocks or processes. Used by CpuTimerWatch.
-#ifndef SSI_HOME_CALLS_CPU_TIMER_DUES_H_
-#define SSI_HOME_CALLS_CPU_TIMER_DUES_H_
+#ifndef SSI_HOME_CALLS_CPU_TIMER_DEADLINES_H_
+#define SSI_HOME_CALLS_CPU_TIMER_DEADLINES_H_
 
 #include <algorithm>
 #include <cstdint>
@@ -15,7 +15,7 @@
 
 namespace ssi {
 
-class CpuTimerDues {
+class CpuTimerDeadlines {
  public:
   // Returns the current value of the timer's CPU clock.
   using Used = std::function<Nanos(const CpuTimer&)>;
@@ -26,7 +26,7 @@ class CpuTimerDues {
   using Send = std::function<bool(const CpuTimer&, int overrun)>;
 
   // Each timer's remaining time counts from now; 0 means disarmed.
-  CpuTimerDues(const std::vector<CpuTimer>& timers, const Used& used);
+  CpuTimerDeadlines(const std::vector<CpuTimer>& timers, const Used& used);
 
   // Adds or replaces a timer. It expires when its clock reaches `due`; nullopt
   // disarms it.
@@ -70,4 +70,4 @@ class CpuTimerDues {
 
 }  // namespace ssi
 
-#endif  // SSI_HOME_CALLS_CPU_TIMER_DUES_H_
+#endif  // SSI_HOME_CALLS_CPU_TIMER_DEADLINES_H_

@@ -1,4 +1,4 @@
-#include "home_calls/cpu_timer_dues.h"
+#include "home_calls/cpu_timer_deadlines.h"
 
 #include <algorithm>
 #include <limits>
@@ -14,7 +14,7 @@ bool IsSame(const CpuTimer& one, const CpuTimer& other) {
 
 }  // namespace
 
-CpuTimerDues::CpuTimerDues(const std::vector<CpuTimer>& timers,
+CpuTimerDeadlines::CpuTimerDeadlines(const std::vector<CpuTimer>& timers,
                            const Used& used) {
   for (const CpuTimer& timer : timers) {
     bool runs = timer.left > Nanos(0);
@@ -23,31 +23,31 @@ CpuTimerDues::CpuTimerDues(const std::vector<CpuTimer>& timers,
   }
 }
 
-const CpuTimerDues::Entry* CpuTimerDues::EntryOf(const CpuTimer& timer) const {
+const CpuTimerDeadlines::Entry* CpuTimerDeadlines::EntryOf(const CpuTimer& timer) const {
   auto found = std::ranges::find_if(entries_, [&timer](const Entry& entry) {
     return IsSame(entry.timer, timer);
   });
   return found == entries_.end() ? nullptr : &*found;
 }
 
-const CpuTimer* CpuTimerDues::Find(const CpuTimer& timer) const {
+const CpuTimer* CpuTimerDeadlines::Find(const CpuTimer& timer) const {
   const Entry* entry = EntryOf(timer);
   return entry == nullptr ? nullptr : &entry->timer;
 }
 
-void CpuTimerDues::Forget(const CpuTimer& timer) {
+void CpuTimerDeadlines::Forget(const CpuTimer& timer) {
   std::erase_if(entries_, [&timer](const Entry& entry) {
     return IsSame(entry.timer, timer);
   });
 }
 
-void CpuTimerDues::Set(const CpuTimer& timer, std::optional<Nanos> due) {
+void CpuTimerDeadlines::Set(const CpuTimer& timer, std::optional<Nanos> due) {
   int overrun = Overrun(timer);
   Forget(timer);
   entries_.push_back({timer, due, 0, overrun});
 }
 
-CpuTimer CpuTimerDues::Show(const CpuTimer& timer, const Used& used) const {
+CpuTimer CpuTimerDeadlines::Show(const CpuTimer& timer, const Used& used) const {
   CpuTimer shown = timer;
   shown.left = shown.interval = Nanos(0);
   const Entry* entry = EntryOf(timer);
@@ -58,12 +58,12 @@ CpuTimer CpuTimerDues::Show(const CpuTimer& timer, const Used& used) const {
   return shown;
 }
 
-int CpuTimerDues::Overrun(const CpuTimer& timer) const {
+int CpuTimerDeadlines::Overrun(const CpuTimer& timer) const {
   const Entry* entry = EntryOf(timer);
   return entry == nullptr ? 0 : entry->overrun;
 }
 
-void CpuTimerDues::Fire(const Used& used, const Send& send) {
+void CpuTimerDeadlines::Fire(const Used& used, const Send& send) {
   for (Entry& entry : entries_) {
     entry.seen = entry.Now(used);
     if (!entry.due || entry.seen < *entry.due) {
@@ -89,7 +89,7 @@ void CpuTimerDues::Fire(const Used& used, const Send& send) {
   }
 }
 
-std::optional<Nanos> CpuTimerDues::Next(const Used& used,
+std::optional<Nanos> CpuTimerDeadlines::Next(const Used& used,
                                         const Rate& rate) const {
   std::optional<Nanos> next;
   for (const Entry& entry : entries_) {
@@ -104,7 +104,7 @@ std::optional<Nanos> CpuTimerDues::Next(const Used& used,
   return next;
 }
 
-std::vector<CpuTimer> CpuTimerDues::Left(const Used& used) const {
+std::vector<CpuTimer> CpuTimerDeadlines::Left(const Used& used) const {
   std::vector<CpuTimer> timers;
   for (const Entry& entry : entries_) {
     if (entry.due) {

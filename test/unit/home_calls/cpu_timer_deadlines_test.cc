@@ -1,5 +1,5 @@
 // When timers on CPU time go off, on a clock of the test's own.
-#include "home_calls/cpu_timer_dues.h"
+#include "home_calls/cpu_timer_deadlines.h"
 
 #include <catch2/catch.hpp>
 
@@ -12,7 +12,7 @@ struct World {
   explicit World(const std::vector<CpuTimer>& timers) : dues(timers, Used()) {}
 
   // Every clock shows the same, but for one of a thread: half of it.
-  [[nodiscard]] CpuTimerDues::Used Used() {
+  [[nodiscard]] CpuTimerDeadlines::Used Used() {
     return [this](const CpuTimer& timer) {
       return Raw(timer.thread) == 0 ? clock : clock / 2;
     };
@@ -37,7 +37,7 @@ struct World {
 
   Nanos clock = 5s;  // they start somewhere
   bool waits = false;
-  CpuTimerDues dues;
+  CpuTimerDeadlines dues;
 };
 
 CpuTimer TimerOf(int id, Nanos left, Nanos interval = 0ns) {
