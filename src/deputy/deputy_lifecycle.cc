@@ -20,7 +20,7 @@
 
 #include "base/fd_reserve.h"
 #include "deputy/deputy.h"
-#include "home_calls/life_jobs.h"
+#include "home_calls/lifecycle_jobs.h"
 #include "process/kernel.h"
 #include "process/procfs/stat_fields.h"
 #include "process/tracing/signal_requeue.h"
@@ -37,7 +37,7 @@ namespace {
 // Kills the child that `parent` has just created. The returned agent job reaps
 // it and closes its pidfd, so that the program sees neither.
 std::unique_ptr<AgentJob> UndoFork(HomeThread& parent, HostPid child,
-                                   const LifeDone& done) {
+                                   const LifecycleDone& done) {
   ::kill(Raw(child), SIGKILL);
   return CallsJob(
       {{SYS_wait4, {static_cast<std::uint64_t>(Raw(child)), 0, __WALL, 0}, 0},

@@ -78,7 +78,7 @@ HomeSignals::Hooks Deputy::SignalHooks() {
     Transmit(session::kSignal, offer);
   };
   hooks.taken = [this] {
-    process_.threads.LookAgain();
+    process_.threads.RetryHolds();
   };
   hooks.stopped = [this](int signal) {
     if (process_.session) {

@@ -52,7 +52,7 @@ std::uint8_t ReplyFlagsOf(HostPid caller, const LaidOutCall& call,
   return receives_all ? supervisor::kReceivingAll : supervisor::kNoReplyFlags;
 }
 
-std::uint32_t SocketLimitOf(HostPid caller, const LaidOutCall& call,
+std::uint32_t SocketTimeoutMillis(HostPid caller, const LaidOutCall& call,
                             std::int64_t result) {
   using Millis = std::chrono::duration<std::uint32_t, std::milli>;
   auto limit = IsRestart(result)

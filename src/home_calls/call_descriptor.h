@@ -24,7 +24,7 @@ std::uint8_t ReplyFlagsOf(HostPid caller, const supervisor::LaidOutCall& call,
 
 // For an interrupted call, returns its socket's timeout in milliseconds; 0 if
 // there is none or it does not fit.
-std::uint32_t SocketLimitOf(HostPid caller, const supervisor::LaidOutCall& call,
+std::uint32_t SocketTimeoutMillis(HostPid caller, const supervisor::LaidOutCall& call,
                             std::int64_t result);
 
 }  // namespace ssi

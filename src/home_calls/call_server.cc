@@ -88,17 +88,17 @@ Status CallServer::OnCall(std::uint64_t id, bool following,
     call_.payload = call_.copy;
   }
   if (held_ && following) {
-    taken_back_ = id;  // inherited from the call's first part
+    cancelled_id_ = id;  // inherited from the call's first part
   }
-  waits_unmade_ = held_ && !following;
-  if (!waits_unmade_) {
+  call_deferred_ = held_ && !following;
+  if (!call_deferred_) {
     agent_.Submit(call_);
   }
   return {};
 }
 
 void CallServer::Reply(std::uint64_t id, const CallReply& reply) {
-  if (!held_ || taken_back_ == id) {
+  if (!held_ || cancelled_id_ == id) {
     hooks_.reply(id, reply);
     return;
   }
@@ -119,7 +119,7 @@ void CallServer::Reply(std::uint64_t id, const CallReply& reply) {
   }
 }
 
-void CallServer::SendKept() {
+void CallServer::SendHeldReply() {
   if (kept_) {
     hooks_.reply(kept_->id, kept_->reply);
     kept_.reset();
@@ -128,9 +128,9 @@ void CallServer::SendKept() {
 
 void CallServer::Release() {
   held_ = false;
-  taken_back_.reset();
-  SendKept();
-  if (std::exchange(waits_unmade_, false)) {
+  cancelled_id_.reset();
+  SendHeldReply();
+  if (std::exchange(call_deferred_, false)) {
     agent_.Submit(call_);
   }
 }
@@ -139,13 +139,13 @@ bool CallServer::AnswerHeld(std::uint64_t id) {
   if (!held_) {
     return false;
   }
-  taken_back_ = id;
+  cancelled_id_ = id;
   if (kept_ && kept_->id == id) {
-    SendKept();
+    SendHeldReply();
     return true;
   }
-  if (waits_unmade_ && call_.id == id) {
-    waits_unmade_ = false;
+  if (call_deferred_ && call_.id == id) {
+    call_deferred_ = false;
     call_.ended = true;
     agent_.Submit(call_);
     return true;
@@ -229,7 +229,7 @@ void CallServer::CallJob::Finished(AgentWindow& window) {
     }
     supervisor::Collect(call, result, window.data(),
                         ReplyFlagsOf(server.thread_, call, result), reply);
-    reply.head.time_limit = SocketLimitOf(server.thread_, call, result);
+    reply.head.time_limit = SocketTimeoutMillis(server.thread_, call, result);
   }
   server.Reply(id, reply);
   if (!refused && call.nr == SYS_vmsplice) {
@@ -237,7 +237,7 @@ void CallServer::CallJob::Finished(AgentWindow& window) {
   }
 }
 
-bool CallServer::KeepTime(Registers& registers) {
+bool CallServer::AdjustTimeout(Registers& registers) {
   auto& window = agent_.window();
   supervisor::LaidOutCall& call = call_.call;
   bool given_up = InAgent() && !call_.restart && !call_.refused &&
@@ -246,7 +246,7 @@ bool CallServer::KeepTime(Registers& registers) {
   if (!given_up) {
     return false;
   }
-  if (SocketLimitOf(thread_, call, registers.result()) > 0) {
+  if (SocketTimeoutMillis(thread_, call, registers.result()) > 0) {
     registers.FinishCall(registers.result());
     return true;
   }
@@ -290,9 +290,9 @@ void CallServer::FinishRestart(std::int64_t result) {
   reply.head.result = result;
   ClockFloor now{clock_.Monotonic(), clock_.Boot()};
   AddPart(reply, std::as_bytes(std::span(&now, 1)));
-  if ((result >= 0 || IsRestart(result)) && waited_on_) {
-    call_.restart_bytes.resize(waited_on_->size);
-    if (ReadMemory(thread_, RemoteAddr{waited_on_->address},
+  if ((result >= 0 || IsRestart(result)) && restart_buffer_) {
+    call_.restart_bytes.resize(restart_buffer_->size);
+    if (ReadMemory(thread_, RemoteAddr{restart_buffer_->address},
                    call_.restart_bytes)) {
       AddPart(reply, call_.restart_bytes);
     }

@@ -110,9 +110,9 @@ class CallServer {
   // that the program must not see. Reduces its timeout to the remaining time.
   // If the timeout is a socket option, finishes the call instead; the reply
   // gives the remote that timeout. Returns whether `registers` were changed.
-  bool KeepTime(Registers& registers);
+  bool AdjustTimeout(Registers& registers);
   // Cancels the queued call. Its reply says that it was not executed.
-  void EndWaiting() { call_.ended = true; }
+  void CancelQueued() { call_.ended = true; }
   // Returns whether a mask change that the remote waits for is pending.
   [[nodiscard]] bool SettingMask() const;
 
@@ -136,7 +136,7 @@ class CallServer {
   // Sets the output buffer of a wait that the stand-in finishes with
   // restart_syscall(2), such as the pollfds of a poll. It is in the stand-in's
   // own memory, at the original address.
-  void SetWaitedOn(std::optional<MemoryRun> memory) { waited_on_ = memory; }
+  void SetRestartBuffer(std::optional<MemoryRun> memory) { restart_buffer_ = memory; }
 
  private:
   struct CallJob final : AgentJob {
@@ -175,7 +175,7 @@ class CallServer {
   void FinishRestart(std::int64_t result);
   void FinishOwnFile(AgentWindow& window);
   void Reply(std::uint64_t id, const supervisor::CallReply& reply);
-  void SendKept();
+  void SendHeldReply();
 
   HostPid process_;
   HostPid thread_;
@@ -192,15 +192,15 @@ class CallServer {
   std::vector<std::unique_ptr<ChangeJob>> changes_;
   std::unique_ptr<OpenJob> open_;
   bool held_ = false;
-  bool waits_unmade_ = false;  // call_ arrived during Hold()
-  std::optional<std::uint64_t> taken_back_;
+  bool call_deferred_ = false;  // call_ arrived during Hold()
+  std::optional<std::uint64_t> cancelled_id_;
   struct Kept {
     std::uint64_t id = 0;
     supervisor::CallReply reply;
     std::vector<std::byte> bytes;  // storage for reply.parts
   };
   std::optional<Kept> kept_;
-  std::optional<MemoryRun> waited_on_;
+  std::optional<MemoryRun> restart_buffer_;
   std::map<int, std::uint64_t> counts_;
 };
 

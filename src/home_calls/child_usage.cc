@@ -23,14 +23,14 @@ void ChildUsage::OnEnded(HostPid child, const CpuTime& away) {
       return ::kill(Raw(entry.first), 0) != 0;
     });
   }
-  const CpuTime all = away + OfWaited(child);
+  const CpuTime all = away + ReapedChildrenTime(child);
   waited_.erase(child);
   if (all.user + all.system > Nanos(0)) {
     ended_[child] = all;
   }
 }
 
-CpuTime ChildUsage::OfWaited(HostPid parent) const {
+CpuTime ChildUsage::ReapedChildrenTime(HostPid parent) const {
   auto found = waited_.find(parent);
   return found == waited_.end() ? CpuTime{} : found->second;
 }
@@ -43,7 +43,7 @@ void ChildUsage::Take(HostPid parent, HostPid child,
   }
   AddToRusage(rusage, found->second);
   if (!stays) {
-    waited_[parent] = OfWaited(parent) + found->second;
+    waited_[parent] = ReapedChildrenTime(parent) + found->second;
     ended_.erase(found);
   }
 }
@@ -70,12 +70,12 @@ void ChildUsage::After(HostPid parent, const supervisor::LaidOutCall& call,
     }
     case SYS_getrusage:
       if (static_cast<int>(call.args[0]) == RUSAGE_CHILDREN) {
-        AddToRusage(BufferOf(call, 1, window), OfWaited(parent));
+        AddToRusage(BufferOf(call, 1, window), ReapedChildrenTime(parent));
       }
       return;
     case SYS_times:
       if (auto bytes = BufferOf(call, 0, window); bytes.size() == sizeof(tms)) {
-        AddToTicks(bytes.subspan(offsetof(tms, tms_cutime)), OfWaited(parent));
+        AddToTicks(bytes.subspan(offsetof(tms, tms_cutime)), ReapedChildrenTime(parent));
       }
       return;
     default:

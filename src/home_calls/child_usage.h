@@ -29,7 +29,7 @@ class ChildUsage {
              std::int64_t result, std::span<std::byte> window);
 
  private:
-  [[nodiscard]] CpuTime OfWaited(HostPid parent) const;
+  [[nodiscard]] CpuTime ReapedChildrenTime(HostPid parent) const;
   void Take(HostPid parent, HostPid child, std::span<std::byte> rusage,
             bool stays);
 

@@ -80,8 +80,8 @@ void CpuTimerDeadlines::Fire(const Used& used, const Send& send) {
       continue;
     }
     auto more = late / interval;
-    constexpr std::int64_t kMost = std::numeric_limits<int>::max();
-    auto overrun = static_cast<int>(std::min(kMost, entry.missed + more));
+    constexpr std::int64_t kMaxOverrun = std::numeric_limits<int>::max();
+    auto overrun = static_cast<int>(std::min(kMaxOverrun, entry.missed + more));
     bool sent = send(entry.timer, overrun);
     entry.overrun = sent ? overrun : entry.overrun;
     entry.missed = sent ? 0 : overrun + 1LL;

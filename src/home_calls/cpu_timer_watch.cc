@@ -17,9 +17,9 @@ namespace {
 using namespace std::chrono_literals;
 
 // Half a tick at HZ=250.
-constexpr Nanos kLeastReport = 2ms;
+constexpr Nanos kMinReportInterval = 2ms;
 // Requests back off to this interval while the process uses no CPU time.
-constexpr Nanos kMostReport = 64ms;
+constexpr Nanos kMaxReportInterval = 64ms;
 // Retry interval if no report arrives, e.g. because the connection broke.
 constexpr Nanos kAskAgain = 1s;
 
@@ -33,7 +33,7 @@ CpuTimerWatch::CpuTimerWatch(Loop& loop, const Clock& clock, HostPid process,
       deadlines_(timers, hooks_.used),
       timer_(loop),
       reported_at_(clock.Monotonic()),
-      least_wait_(kLeastReport) {
+      min_wait_(kMinReportInterval) {
   Check();
 }
 
@@ -44,7 +44,7 @@ void CpuTimerWatch::OnReport() {
     known += hooks_.used(timer);
   }
   bool idle = std::exchange(known_, known) == known;
-  least_wait_ = idle ? std::min(2 * least_wait_, kMostReport) : kLeastReport;
+  min_wait_ = idle ? std::min(2 * min_wait_, kMaxReportInterval) : kMinReportInterval;
   Check();
 }
 
@@ -54,7 +54,7 @@ void CpuTimerWatch::Set(const CpuTimer& timer, bool absolute) {
     due = absolute ? timer.left : hooks_.used(timer) + timer.left;
   }
   deadlines_.Set(timer, due);
-  least_wait_ = kLeastReport;
+  min_wait_ = kMinReportInterval;
   Check();
 }
 
@@ -67,7 +67,7 @@ void CpuTimerWatch::Check() {
     timer_.Stop();
     return;
   }
-  Nanos wait = reported_at_ + std::max(*next, least_wait_) - clock_.Monotonic();
+  Nanos wait = reported_at_ + std::max(*next, min_wait_) - clock_.Monotonic();
   if (wait > 0ms) {
     timer_.Start(wait, [this] { Check(); });
   } else {

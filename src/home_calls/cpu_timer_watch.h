@@ -65,7 +65,7 @@ class CpuTimerWatch {
   Timer timer_;
   Nanos reported_at_;
   Nanos known_{};  // sum of all clocks at the last report
-  Nanos least_wait_;
+  Nanos min_wait_;
 };
 
 }  // namespace ssi

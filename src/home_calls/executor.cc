@@ -48,7 +48,7 @@ void Executor::StartNext() {
     }
   }
   starting_ = false;
-  TellIdle();
+  NotifyIfIdle();
 }
 
 void Executor::SleepOn() {
@@ -68,10 +68,10 @@ void Executor::Complete() {
 
 void Executor::WhenIdle(std::function<void()> then) {
   when_idle_ = std::move(then);
-  TellIdle();
+  NotifyIfIdle();
 }
 
-void Executor::TellIdle() {
+void Executor::NotifyIfIdle() {
   if (Idle() && when_idle_) {
     std::exchange(when_idle_, nullptr)();
   }

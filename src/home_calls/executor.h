@@ -44,7 +44,7 @@ class Executor final : public AgentJobs {
   void StartNext();
   void Complete();
   void SleepOn();
-  void TellIdle();
+  void NotifyIfIdle();
 
   AgentWindow& window_;
   Waiter& waiter_;

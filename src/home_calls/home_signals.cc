@@ -73,7 +73,7 @@ void HomeSignals::OnStop(const Stop& stop) {
       if (!std::exchange(group_stop_.stopped, true)) {
         hooks_.stopped(stop.value);
       }
-      EndByStop();
+      FinalizeEintr();
       if (holding_ != Holding::kNo && group_stop_.returns_home) {
         EndCall();  // a stopped process takes no input
         EnforceHold();
@@ -81,7 +81,7 @@ void HomeSignals::OnStop(const Stop& stop) {
         return;
       }
       (void)thread_.Listen();
-      BeQuiet();
+      NotifyQuiet();
       return;
     case Stop::Kind::kInterrupted:
       OnInterrupted();
@@ -150,7 +150,7 @@ void HomeSignals::OnSignal(int signal) {
   if (StopsByDefault(thread_, signal)) {
     // Deliver it here. The resulting group-stop stops the remote; an orphaned
     // process group gets none.
-    EndByStop();
+    FinalizeEintr();
     GoOn(signal);
     TryToHold();
     return;
@@ -199,7 +199,7 @@ void HomeSignals::TryToHold() {
   }
 }
 
-void HomeSignals::BeQuiet() {
+void HomeSignals::NotifyQuiet() {
   if (auto then = std::exchange(when_quiet_, nullptr)) {
     then();
   }
@@ -236,7 +236,7 @@ void HomeSignals::UndoEintr() {
 }
 
 // Makes such an EINTR final: a stop signal causes it natively too.
-void HomeSignals::EndByStop() {
+void HomeSignals::FinalizeEintr() {
   auto registers = InCall();
   if (registers && registers->result() == -EINTR) {
     registers->FinishCall(-EINTR);
@@ -244,9 +244,9 @@ void HomeSignals::EndByStop() {
   }
 }
 
-void HomeSignals::KeepTime() {
+void HomeSignals::AdjustTimeout() {
   auto registers = InCall();
-  if (registers && calls_.KeepTime(*registers)) {
+  if (registers && calls_.AdjustTimeout(*registers)) {
     (void)thread_.SetRegisters(*registers);
   }
 }
@@ -254,7 +254,7 @@ void HomeSignals::KeepTime() {
 // Discards a signal that would be ignored natively.
 void HomeSignals::Drop() {
   UndoEintr();
-  KeepTime();
+  AdjustTimeout();
   GoOn();
   hooks_.taken();
 }
@@ -355,7 +355,7 @@ void HomeSignals::EndCallNotBegun() {
     return;
   }
   if (!calls_.InAgent()) {
-    calls_.EndWaiting();
+    calls_.CancelQueued();
     return;
   }
   auto registers = thread_.GetRegisters();
@@ -416,13 +416,13 @@ void HomeSignals::OnInterrupted() {
     }
     (void)thread_.SetSignalMask(signals_.mask);
     if (!queues || (queues->pending & ~signals_.mask) == 0) {
-      BeQuiet();
+      NotifyQuiet();
     }
   }
   if (cancel_ && calls_.Busy()) {
     EndCall();
   } else {
-    KeepTime();
+    AdjustTimeout();
   }
   cancel_.reset();
   GoOn();

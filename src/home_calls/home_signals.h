@@ -113,9 +113,9 @@ class HomeSignals {
   };
   void OnSignal(int signal);
   void UndoEintr();
-  void EndByStop();
+  void FinalizeEintr();
   // Adjusts the timeout of an interrupted call that will be restarted.
-  void KeepTime();
+  void AdjustTimeout();
   void Drop();
   void Offer(const siginfo_t& info, bool of_thread);
   void EnterHandler(const Offered& offered);
@@ -130,7 +130,7 @@ class HomeSignals {
   void EndCallNotBegun();
   void GoOn(int signal = 0);
   void PutBack(int signal);
-  void BeQuiet();
+  void NotifyQuiet();
   bool SkipsFault(const siginfo_t& info);
   // Returns `signal` to its queue and sets `mask`, which must block it.
   void Requeue(int signal, std::uint64_t mask);

@@ -20,7 +20,7 @@ HomeThread::HomeThread(const Parts& parts, const StandInThread& thread,
                              parts.stand_in.AgentCodeOf(thread), executor,
                              calls, signals, parts.group_stop, parts.origins},
           std::move(signal_hooks)) {
-  calls.SetWaitedOn(thread.wait_memory);
+  calls.SetRestartBuffer(thread.wait_memory);
 }
 
 HomeThread* HomeThreads::Find(HostPid tid) const {
@@ -123,7 +123,7 @@ void HomeThreads::CheckQuiet() {
   }
 }
 
-void HomeThreads::LookAgain() {
+void HomeThreads::RetryHolds() {
   for (auto& [tid, thread] : threads_) {
     thread->home_signals.TryToHold();
   }
@@ -162,12 +162,12 @@ void HomeThreads::MakeCalls(std::vector<AgentCall> calls, CallsMade made) {
     return;
   }
   HomeThread& thread = *best->second;
-  thread.chores.push_back(CallsJob(
+  thread.internal_jobs.push_back(CallsJob(
       std::move(calls), [&thread, made = std::move(made)](auto results) {
-        thread.chores.pop_front();
+        thread.internal_jobs.pop_front();
         made(results);
       }));
-  thread.executor.Submit(*thread.chores.back());
+  thread.executor.Submit(*thread.internal_jobs.back());
 }
 
 bool HomeThreads::StopLater() const {

@@ -16,7 +16,7 @@
 #include "home_calls/call_server.h"
 #include "home_calls/executor.h"
 #include "home_calls/home_signals.h"
-#include "home_calls/life_jobs.h"
+#include "home_calls/lifecycle_jobs.h"
 #include "home_calls/own_file_calls.h"
 #include "home_calls/traced_stand_in.h"
 #include "home_calls/waiter.h"
@@ -51,7 +51,7 @@ struct HomeThread {
   HomeSignals home_signals;
   std::unique_ptr<AgentJob> life;
   int child_pid_fd = -1;  // from its last clone, if that had CLONE_PIDFD
-  std::deque<std::unique_ptr<AgentJob>> chores;
+  std::deque<std::unique_ptr<AgentJob>> internal_jobs;
   std::optional<std::uint64_t> ending;  // id of its exit request
 };
 
@@ -79,7 +79,7 @@ class HomeThreads {
   void ForgetOffers() { when_quiet_ = nullptr; }
   // Retries pending holds. Call after a signal was dequeued, which other
   // threads may have waited for.
-  void LookAgain();
+  void RetryHolds();
   // Calls `then` once, as soon as no agent has anything to do; perhaps at once.
   void WhenIdle(std::function<void()> then);
   [[nodiscard]] bool IsAnyIdle() const;

@@ -18,11 +18,11 @@ using supervisor::FileUse;
 namespace {
 
 // /proc/PID/status has a few KiB, mostly for the memory nodes.
-constexpr std::uint64_t kMostText = 64 << 10;
+constexpr std::uint64_t kMaxTextSize = 64 << 10;
 
 // Returns the result of a permitted one-byte probe at offset 0. For files that
 // have no valid byte there, this is an error.
-std::int64_t NothingThere(OwnFile file) {
+std::int64_t ExpectedProbeResult(OwnFile file) {
   switch (file) {
     case OwnFile::kMemory:
       return -EIO;
@@ -37,9 +37,9 @@ std::int64_t NothingThere(OwnFile file) {
 
 OwnFileName OwnFileCalls::Find(HostPid process, HostPid thread,
                                std::uint64_t fd) {
-  constexpr std::uint64_t kMostNumbers = 1 << 20;
+  constexpr std::uint64_t kMaxFds = 1 << 20;
   fd = static_cast<std::uint32_t>(fd);
-  if (fd >= kMostNumbers || (fd < plain_.size() && plain_[fd])) {
+  if (fd >= kMaxFds || (fd < plain_.size() && plain_[fd])) {
     return {};
   }
   std::array<char, 64> path{};
@@ -91,7 +91,7 @@ std::size_t OwnFileCalls::Prepare(HostPid process, HostPid thread,
     return 1;
   }
   asked = OwnFileRequest{found.file, own_position, 0, found.thread, position};
-  std::uint64_t size = NeedsHomeText(found.file) ? kMostText : 1;
+  std::uint64_t size = NeedsHomeText(found.file) ? kMaxTextSize : 1;
   if (found.file == OwnFile::kPagemap) {
     size = sizeof(std::uint64_t);  // the minimum read size
   }
@@ -113,14 +113,14 @@ bool OwnFileCalls::Allowed(AgentWindow& window, OwnFileRequest& asked,
   }
   // A result of 0 means that the file was opened before an execve(2) and refers
   // to the old address space.
-  return result > 0 || result == NothingThere(asked.file);
+  return result > 0 || result == ExpectedProbeResult(asked.file);
 }
 
 std::size_t OwnFileCalls::TextSize(const AgentWindow& window,
                                    const OwnFileRequest& asked) {
   std::int64_t size = window.calls()[1].result;
   return NeedsHomeText(asked.file) && size > 0 &&
-                 size <= static_cast<std::int64_t>(kMostText)
+                 size <= static_cast<std::int64_t>(kMaxTextSize)
              ? static_cast<std::size_t>(size)
              : 0;
 }

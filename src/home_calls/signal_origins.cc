@@ -17,7 +17,7 @@ bool Same(const siginfo_t& a, const siginfo_t& b) {
 
 // Returns whether the kernel raised the signal for a syscall of the thread
 // (send_sig in fs/pipe.c, mm/filemap.c and net/core/stream.c).
-bool OfCall(HostPid process, const siginfo_t& info) {
+bool IsRaisedBySyscall(HostPid process, const siginfo_t& info) {
   return (info.si_signo == SIGPIPE || info.si_signo == SIGXFSZ) &&
          info.si_code == SI_USER && info.si_pid == Raw(process);
 }
@@ -26,7 +26,7 @@ bool OfCall(HostPid process, const siginfo_t& info) {
 
 void SignalOrigins::Note(const Task& to, const siginfo_t& info) {
   if (IsThreadDirected(info) || info.si_code == SI_TIMER ||
-      OfCall(to.process, info)) {
+      IsRaisedBySyscall(to.process, info)) {
     return;  // recognizable by their siginfo
   }
   auto& noted = noted_[to.thread];
@@ -60,7 +60,7 @@ bool SignalOrigins::Remove(HostPid thread, const siginfo_t& info) {
 }
 
 bool SignalOrigins::Taken(const Task& by, const siginfo_t& info) {
-  if (IsThreadDirected(info) || OfCall(by.process, info)) {
+  if (IsThreadDirected(info) || IsRaisedBySyscall(by.process, info)) {
     return true;
   }
   if (info.si_code == SI_TIMER) {

@@ -44,9 +44,9 @@ bool IsTime(const timespec& value) {
 // Converts to nanoseconds, clamped to a century.
 template <typename Time>
 Nanos InBounds(const Time& value) {
-  constexpr std::int64_t kMostSeconds = 3'155'760'000;
-  return value.tv_sec < kMostSeconds ? ssi::InNanos(value)
-                                     : std::chrono::seconds(kMostSeconds);
+  constexpr std::int64_t kMaxSeconds = 3'155'760'000;
+  return value.tv_sec < kMaxSeconds ? ssi::InNanos(value)
+                                     : std::chrono::seconds(kMaxSeconds);
 }
 
 // If the setting in `bytes` is valid, moves its times to `timer` and zeroes it.

@@ -17,10 +17,10 @@ namespace ssi {
 namespace {
 
 // uapi/linux/futex.h, futex_waitv (Linux 5.16); Debian 12 has it.
-constexpr std::size_t kMostWords = FUTEX_WAITV_MAX;
+constexpr std::size_t kMaxFutexes = FUTEX_WAITV_MAX;
 
 // Returns the deadline for polling the words that cannot be waited on.
-timespec NextLook() {
+timespec NextPollTime() {
   constexpr long kEvery = 2'000'000;
   constexpr long kSecond = 1'000'000'000;
   timespec at{};
@@ -129,7 +129,7 @@ void Waiter::SleepOnOneWord(const std::optional<Entry>& newest,
   }
   sleeps_on_.store(newest->word);
   if (poke_.load() == poke) {
-    const timespec until = NextLook();
+    const timespec until = NextPollTime();
     ::syscall(SYS_futex, newest->word, FUTEX_WAIT_BITSET, newest->value, &until,
               nullptr, FUTEX_BITSET_MATCH_ANY);
   }
@@ -162,7 +162,7 @@ void Waiter::Run() {
       changed = std::erase_if(entries_, moved) != 0;
       for (const auto& entry : entries_) {
         newest = entry;
-        if (words.size() + 1 < kMostWords) {
+        if (words.size() + 1 < kMaxFutexes) {
           words.push_back(WaitFor(entry.word, entry.value));
         } else {
           all = false;
@@ -177,7 +177,7 @@ void Waiter::Run() {
     }
     words.push_back(WaitFor(&poke_, poke));
     words.back().flags |= FUTEX_PRIVATE_FLAG;
-    timespec look = NextLook();
+    timespec look = NextPollTime();
     const long woken = ::syscall(SYS_futex_waitv, words.data(), words.size(), 0,
                                  all ? nullptr : &look, CLOCK_MONOTONIC);
     // A container's filter may answer EPERM to a call that it does not know.

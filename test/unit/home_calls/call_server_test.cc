@@ -226,7 +226,7 @@ TEST_CASE("the stand-in finishes a call that was interrupted when it left",
           "[call_server]") {
   Home home;
   std::array<pollfd, 1> polled{pollfd{3, POLLIN, POLLIN}};
-  home.calls.SetWaitedOn(
+  home.calls.SetRestartBuffer(
       MemoryRun{reinterpret_cast<std::uint64_t>(polled.data()), sizeof polled});
   supervisor::RequestHead head;
   head.nr = SYS_restart_syscall;

@@ -13,7 +13,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "home_calls/life_jobs.h"
+#include "home_calls/lifecycle_jobs.h"
 #include "process/tracing/agent_window.h"
 #include "unit/supervisor/fake_memory.h"
 

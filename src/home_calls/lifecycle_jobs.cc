@@ -1,4 +1,4 @@
-#include "home_calls/life_jobs.h"
+#include "home_calls/lifecycle_jobs.h"
 
 #include <linux/sched.h>
 #include <sys/syscall.h>
@@ -109,7 +109,7 @@ class EndThread final : public AgentJob {
 // Window layout: masks, argv and envp pointers, strings, path.
 class Execute final : public AgentJob {
  public:
-  Execute(wire::Execute call, const ThreadSignals& signals, LifeDone failed)
+  Execute(wire::Execute call, const ThreadSignals& signals, LifecycleDone failed)
       : call_(std::move(call)), signals_(signals), failed_(std::move(failed)) {}
 
   // Returns the number of argv and envp pointers, with both terminating nulls.
@@ -184,7 +184,7 @@ class Execute final : public AgentJob {
 
   wire::Execute call_;
   const ThreadSignals& signals_;
-  LifeDone failed_;
+  LifecycleDone failed_;
 };
 
 }  // namespace
@@ -201,7 +201,7 @@ std::unique_ptr<AgentJob> EndThreadJob(int code) {
 
 Result<std::unique_ptr<AgentJob>> ExecuteJob(const wire::Execute& call,
                                              const ThreadSignals& signals,
-                                             LifeDone failed) {
+                                             LifecycleDone failed) {
   const std::string& strings = call.strings();
   const auto ends = std::count(strings.begin(), strings.end(), '\0');
   const bool fits = std::size_t{call.arguments()} + call.environment() ==

@@ -1,8 +1,8 @@
 // Agent jobs for lifecycle calls. The stand-in executes clone3(2), exit(2) or
 // execve(2) before the remote does, so that pids and errors are those of the
 // home kernel. Used by deputy/deputy_lifecycle.cc and HomeThreads.
-#ifndef SSI_HOME_CALLS_LIFE_JOBS_H_
-#define SSI_HOME_CALLS_LIFE_JOBS_H_
+#ifndef SSI_HOME_CALLS_LIFECYCLE_JOBS_H_
+#define SSI_HOME_CALLS_LIFECYCLE_JOBS_H_
 
 #include <cstdint>
 #include <functional>
@@ -19,7 +19,7 @@
 namespace ssi {
 
 // Receives the syscall's return value, or -errno.
-using LifeDone = std::function<void(std::int64_t result)>;
+using LifecycleDone = std::function<void(std::int64_t result)>;
 
 // Arguments for creating a thread or child of the stand-in with clone3(2). All
 // signals are blocked meanwhile, and in the new task: a pending signal would
@@ -42,7 +42,7 @@ std::unique_ptr<AgentJob> EndThreadJob(int code);
 // that mask. Fails with kProtocol if `call` is inconsistent.
 Result<std::unique_ptr<AgentJob>> ExecuteJob(const wire::Execute& call,
                                              const ThreadSignals& signals,
-                                             LifeDone failed);
+                                             LifecycleDone failed);
 
 // CallsJob() executes syscalls without pointer arguments, verbatim.
 using CallsMade = std::function<void(std::span<const AgentCall>)>;
@@ -51,4 +51,4 @@ std::unique_ptr<AgentJob> CallsJob(std::vector<AgentCall> calls,
 
 }  // namespace ssi
 
-#endif  // SSI_HOME_CALLS_LIFE_JOBS_H_
+#endif  // SSI_HOME_CALLS_LIFECYCLE_JOBS_H_
