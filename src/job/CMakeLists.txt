@@ -4,7 +4,7 @@ ssi_library(job COLD
           whole/gathering.cc whole/halt.cc startup/handover.cc
           home_supervisor.cc job.cc whole/job_checkpoints.cc whole/job_departure.cc
           front/front_link.cc job_link.cc job_members.cc whole/job_moving.cc job_requests.cc whole/job_saving.cc
-          startup/launch.cc whole/open_host.cc other_nodes.cc startup/outer_job.cc processes.cc
+          startup/launch.cc whole/open_host.cc eligible_nodes.cc startup/outer_job.cc processes.cc
           startup/run_supervisor.cc adoption/supervisor_adopted.cc supervisor_end.cc
           whole/sent_image.cc startup/small_supervisor.cc stats.cc adoption/idle_exit.cc
   DEPS ssi::deputy ssi::home_calls ssi::stand_in ssi::base ssi::checkpoint

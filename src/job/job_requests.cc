@@ -7,7 +7,7 @@
 #include "base/after.h"
 #include "base/files.h"
 #include "job/whole/open_host.h"
-#include "job/other_nodes.h"
+#include "job/eligible_nodes.h"
 #include "job/stats.h"
 #include "process/procfs/private_memory.h"
 #include "process/procfs/threads.h"
@@ -343,27 +343,27 @@ void JobRequests::OnWhyRequest(const wire::Request& request) {
       std::move(nodes), [this, request, pid, response](
                             const Result<wire::Response>& known) mutable {
         if (known) {
-          LookForPlaces(known->nodes(), pid, *response.mutable_why());
+          DescribeTargetNodes(known->nodes(), pid, *response.mutable_why());
         }
         job_.Respond(request, std::move(response));
       });
 }
 
-void JobRequests::LookForPlaces(const wire::NodesResponse& nodes, pid_t pid,
+void JobRequests::DescribeTargetNodes(const wire::NodesResponse& nodes, pid_t pid,
                                 wire::WhyResponse& why) {
   const Deputy* found = members_.Find(pid);
   if (found == nullptr) {
     return;
   }
   const Deputy& deputy = *found;
-  AddPlaces(
+  AddNodeEligibility(
       nodes,
       {deputy.history(), why.process().memory(), members_.AskedOf(pid).memory},
       why);
   // A remote process can always go home. A process at home also needs another
   // node that accepts it.
   if (why.cantmove().empty() && !deputy.Away()) {
-    why.set_cantmove(WhyNowhere(why));
+    why.set_cantmove(WhyNoEligibleNode(why));
   }
 }
 

@@ -35,7 +35,7 @@ class JobRequests {
   void OnSteerRequest(const wire::Request& request);
   void OnWhereRequest(const wire::Request& request);
   void OnWhyRequest(const wire::Request& request);
-  void LookForPlaces(const wire::NodesResponse& nodes, pid_t pid,
+  void DescribeTargetNodes(const wire::NodesResponse& nodes, pid_t pid,
                      wire::WhyResponse& why);
   void OnJobsRequest(const wire::Request& request);
 

@@ -1,4 +1,4 @@
-#include "job/other_nodes.h"
+#include "job/eligible_nodes.h"
 
 #include <algorithm>
 
@@ -12,7 +12,7 @@ namespace ssi {
 
 namespace {
 
-std::string WhyNotTo(const wire::NodeStatus& node, const Wanderer& process) {
+std::string WhyIneligible(const wire::NodeStatus& node, const MigrationCandidate& process) {
   const std::string& name = node.info().name();
   if (node.state() != "up") {
     return fmt::format("{} is {}", name, node.state());
@@ -27,7 +27,7 @@ std::string WhyNotTo(const wire::NodeStatus& node, const Wanderer& process) {
   auto last = std::find_if(moves.rbegin(), moves.rend(),
                            [&name](const Hop& hop) { return hop.to == name; });
   bool smaller =
-      process.memory < process.memory_then - process.memory_then / 10;
+      process.memory < process.memory_at_last_attempt - process.memory_at_last_attempt / 10;
   if (last != moves.rend() && !last->moved && !smaller) {
     return last->reason;
   }
@@ -51,17 +51,17 @@ std::string NoteOfCpu(const wire::NodeInfo& home, const wire::NodeInfo& node) {
 
 }  // namespace
 
-void AddPlaces(const wire::NodesResponse& nodes, const Wanderer& process,
+void AddNodeEligibility(const wire::NodesResponse& nodes, const MigrationCandidate& process,
                wire::WhyResponse& why) {
   for (int i = 1; i < nodes.nodes_size(); ++i) {
     auto& place = *why.add_places();
     place.set_node(nodes.nodes(i).info().name());
-    place.set_closed(WhyNotTo(nodes.nodes(i), process));
+    place.set_closed(WhyIneligible(nodes.nodes(i), process));
     place.set_note(NoteOfCpu(nodes.nodes(0).info(), nodes.nodes(i).info()));
   }
 }
 
-std::string WhyNowhere(const wire::WhyResponse& why) {
+std::string WhyNoEligibleNode(const wire::WhyResponse& why) {
   std::string all;
   for (const auto& place : why.places()) {
     if (place.closed().empty()) {

@@ -1,5 +1,5 @@
 // What `ssictl why` says of the nodes where a process could be.
-#include "job/other_nodes.h"
+#include "job/eligible_nodes.h"
 
 #include <catch2/catch.hpp>
 
@@ -25,9 +25,9 @@ wire::NodeStatus& Add(wire::NodesResponse& nodes, const std::string& name,
 }
 
 wire::WhyResponse Look(const wire::NodesResponse& nodes,
-                       const Wanderer& process) {
+                       const MigrationCandidate& process) {
   wire::WhyResponse why;
-  AddPlaces(nodes, process, why);
+  AddNodeEligibility(nodes, process, why);
   return why;
 }
 
@@ -44,7 +44,7 @@ TEST_CASE("each node that takes no guests says why before it is asked",
   History history;
   auto why = Look(nodes, {history, 2 * kMiB});
   REQUIRE(why.places_size() == 6);
-  CHECK(WhyNowhere(why) ==
+  CHECK(WhyNoEligibleNode(why) ==
         "n2: it takes no guests; n3: its owner needs it; n4: it takes no "
         "guests at this time; n5: it is full; n6 is down; it needs 2.0 MiB, "
         "and n7 has 1.0 MiB free");
@@ -52,7 +52,7 @@ TEST_CASE("each node that takes no guests says why before it is asked",
   Add(nodes, "n8", balancer::kQuiet);
   why = Look(nodes, {history, 2 * kMiB});
   CHECK(why.places(6).closed().empty());
-  CHECK(WhyNowhere(why).empty());
+  CHECK(WhyNoEligibleNode(why).empty());
 }
 
 TEST_CASE("a node whose CPU can do more than home's is open, with a note",
@@ -65,7 +65,7 @@ TEST_CASE("a node whose CPU can do more than home's is open, with a note",
   Add(nodes, "n2").mutable_info()->set_cpu_features(more);
   Add(nodes, "n3").mutable_info()->set_cpu_features(home.ToText());
   auto why = Look(nodes, {History()});
-  CHECK(WhyNowhere(why).empty());
+  CHECK(WhyNoEligibleNode(why).empty());
   CHECK_THAT(why.places(0).note(),
              Contains("the second choice") && Contains("(avx)"));
   CHECK(why.places(1).note().empty());
@@ -75,16 +75,16 @@ TEST_CASE("a node's refusal holds until the process is smaller",
           "[deputy]") {
   wire::NodesResponse nodes;
   Add(nodes, "n1");
-  CHECK(WhyNowhere(Look(nodes, {History()})) == "there is no other node");
+  CHECK(WhyNoEligibleNode(Look(nodes, {History()})) == "there is no other node");
   Add(nodes, "n2");
   History history;
   Hop refused;
   refused.to = "n2";
   refused.reason = "n2 refused: it needs too much";
   history.Add(refused);
-  CHECK(WhyNowhere(Look(nodes, {history, 50 * kMiB, 50 * kMiB})) ==
+  CHECK(WhyNoEligibleNode(Look(nodes, {history, 50 * kMiB, 50 * kMiB})) ==
         refused.reason);
-  CHECK(WhyNowhere(Look(nodes, {history, 40 * kMiB, 50 * kMiB})).empty());
+  CHECK(WhyNoEligibleNode(Look(nodes, {history, 40 * kMiB, 50 * kMiB})).empty());
 }
 
 }  // namespace
