@@ -14,7 +14,7 @@
 #include "job/explain/explainer.h"
 #include "job/front/front_stops.h"
 #include "job/job.h"
-#include "job/whole/job_in_space.h"
+#include "job/whole/namespaced_job.h"
 #include "job/job_members.h"
 #include "job/job_requests.h"
 #include "job/startup/launch.h"
@@ -92,7 +92,7 @@ class HomeSupervisor {
   Timer left_timer_;  // delays OnOthersLive() after CMD exits
   std::unique_ptr<Explainer> explainer_;
   JobMembers members_;
-  JobInSpace space_;
+  NamespacedJob space_;
   JobRequests requests_;
   bool front_gone_ = false;
   bool lost_ = false;  // a process was lost with its remote node

@@ -1,6 +1,6 @@
 // State shared by all parts of a home supervisor: the job's identity and
 // options, and its connections to the front end and the daemon. Read by
-// JobMembers, JobRequests and JobInSpace.
+// JobMembers, JobRequests and NamespacedJob.
 #ifndef SSI_JOB_JOB_H_
 #define SSI_JOB_JOB_H_
 

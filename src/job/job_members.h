@@ -1,6 +1,6 @@
 // The process table of a job: enumerates its processes through /proc, owns the
 // deputies of those that were asked to migrate, and produces their status and
-// statistics. Used by HomeSupervisor, JobRequests and JobInSpace.
+// statistics. Used by HomeSupervisor, JobRequests and NamespacedJob.
 #ifndef SSI_JOB_JOB_MEMBERS_H_
 #define SSI_JOB_JOB_MEMBERS_H_
 

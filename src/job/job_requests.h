@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "job/job.h"
-#include "job/whole/job_in_space.h"
+#include "job/whole/namespaced_job.h"
 #include "job/job_members.h"
 
 namespace ssi {
@@ -18,7 +18,7 @@ namespace ssi {
 // Threads: event loop thread only.
 class JobRequests {
  public:
-  JobRequests(const Job& job, JobMembers& members, JobInSpace& space)
+  JobRequests(const Job& job, JobMembers& members, NamespacedJob& space)
       : job_(job), members_(members), space_(space) {}
 
   void OnRequest(const wire::Request& request);
@@ -41,7 +41,7 @@ class JobRequests {
 
   const Job& job_;
   JobMembers& members_;
-  JobInSpace& space_;
+  NamespacedJob& space_;
   // Processes that are steered only because their next exec was given a node.
   std::set<pid_t> chosen_;
   std::set<pid_t> wished_;  // in an optional, cancellable migration

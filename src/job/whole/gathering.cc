@@ -102,7 +102,7 @@ void Gathering::Call(Deputy& deputy) {
               });
 }
 
-void Gathering::KeepEnds(checkpoint::Manifest& about) const {
+void Gathering::RestoreDeadlines(checkpoint::Manifest& about) const {
   for (auto& wait : *about.mutable_waits()) {
     const auto found = waits_.find(HostPid{wait.thread()});
     if (found != waits_.end() && wait.number() == found->second.call.number &&

@@ -1,5 +1,5 @@
 // Migrates all processes of a job home, so that the whole job can be stopped at
-// once, and afterwards sends them back to their nodes. Used by Halt (halt.h).
+// once, and afterwards sends them back to their nodes. Used by Halt (job_quiescer.h).
 #ifndef SSI_JOB_WHOLE_GATHERING_H_
 #define SSI_JOB_WHOLE_GATHERING_H_
 
@@ -47,7 +47,7 @@ class Gathering {
   [[nodiscard]] bool Holds() const { return state_ != State::kFree; }
   // Corrects the wait deadlines in `about`. Threads that were traced for a
   // timed wait restarted it with the full timeout when they were detached.
-  void KeepEnds(checkpoint::Manifest& about) const;
+  void RestoreDeadlines(checkpoint::Manifest& about) const;
 
  private:
   enum class State {

@@ -12,7 +12,7 @@
 namespace ssi {
 
 Result<std::unique_ptr<JobCheckpoints>> JobCheckpoints::Begin(
-    Loop& loop, const Clock& clock, Plan plan, Halt& halt,
+    Loop& loop, const Clock& clock, Plan plan, JobQuiescer& halt,
     std::function<void()> made) {
   SSI_ASSIGN(auto store, checkpoint::Store::OpenToWrite(plan.directory));
   return std::unique_ptr<JobCheckpoints>(new JobCheckpoints(
@@ -20,13 +20,13 @@ Result<std::unique_ptr<JobCheckpoints>> JobCheckpoints::Begin(
 }
 
 JobCheckpoints::JobCheckpoints(Loop& loop, const Clock& clock, Plan plan,
-                               checkpoint::Store store, Halt& halt,
+                               checkpoint::Store store, JobQuiescer& halt,
                                std::function<void()> made)
     : loop_(loop),
       clock_(clock),
       plan_(std::move(plan)),
       store_(std::move(store)),
-      halt_(halt),
+      quiescer_(halt),
       made_(std::move(made)),
       place_(plan_.criu),
       timer_(loop) {
@@ -66,11 +66,11 @@ void JobCheckpoints::Take(OnTaken taken) {
 
 void JobCheckpoints::StopJob() {
   constexpr std::chrono::milliseconds kPause{100};
-  if (halt_.Holds()) {  // the job is about to migrate
+  if (quiescer_.Holds()) {  // the job is about to migrate
     timer_.Start(kPause, [this] { StopJob(); });
     return;
   }
-  halt_.Begin(
+  quiescer_.Begin(
       "for a checkpoint", [this] { return Prepare(); },
       [this](const auto& streams) { Copy(streams); });
 }
@@ -108,7 +108,7 @@ Status JobCheckpoints::Prepare() {
   begun_.emplace(std::move(begun));
   plan_.about.clear_waits();
   checkpoint::MarkWaits(checkpoint::TreeBelow(plan_.root), plan_.about);
-  halt_.KeepEnds(plan_.about);
+  quiescer_.RestoreDeadlines(plan_.about);
   return {};
 }
 
@@ -120,7 +120,7 @@ void JobCheckpoints::Copy(const Result<checkpoint::StoppedStreams>& streams) {
   auto taken = checkpoint::TakeCheckpoint(
       store_, *std::exchange(begun_, std::nullopt), plan_.root, plan_.files,
       *streams, plan_.about);
-  taken_.stood_still = halt_.End();
+  taken_.stood_still = quiescer_.End();
   if (!taken) {
     End(std::unexpected(taken.error()));
     return;

@@ -1,5 +1,5 @@
 // Takes checkpoints of a job with CRIU, periodically and on request. The job is
-// stopped only while its memory and files are copied. Used by JobInSpace; the
+// stopped only while its memory and files are copied. Used by NamespacedJob; the
 // dump itself is in src/checkpoint.
 #ifndef SSI_JOB_WHOLE_JOB_CHECKPOINTS_H_
 #define SSI_JOB_WHOLE_JOB_CHECKPOINTS_H_
@@ -19,7 +19,7 @@
 #include "checkpoint/space/namespace_criu_launcher.h"
 #include "checkpoint/store/store.h"
 #include "checkpoint/streams/saved_streams.h"
-#include "job/whole/halt.h"
+#include "job/whole/job_quiescer.h"
 #include "migration/bulk_task.h"
 
 namespace ssi {
@@ -28,7 +28,7 @@ namespace ssi {
 // 1. The job's executables are saved.
 // 2. Remote processes return home, and criu is started in the job's namespaces
 //    (ForkInto), with pids far from the job's.
-// 3. All processes are stopped (Halt). The relay reports when their output has
+// 3. All processes are stopped (JobQuiescer). The relay reports when their output has
 //    reached the user, and which input they have not read.
 // 4. Memory and files are copied into a draft (checkpoint/checkpoint.cc).
 // 5. The job resumes and its processes migrate back, while the draft is packed,
@@ -41,7 +41,7 @@ namespace ssi {
 // tcp_restore.h). Standard streams that are regular files are declared to criu as
 // external (checkpoint/streams/streams.h).
 //
-// Owner:      JobInSpace, while CMD runs.
+// Owner:      NamespacedJob, while CMD runs.
 // Threads:    event loop thread; step 1 and the packing run on a worker thread.
 // Invariants: one checkpoint at a time.
 // Errors:     leave the job and older checkpoints intact. They are logged, and
@@ -64,7 +64,7 @@ class JobCheckpoints {
 
   // `made` is called after each new checkpoint.
   static Result<std::unique_ptr<JobCheckpoints>> Begin(
-      Loop& loop, const Clock& clock, Plan plan, Halt& halt,
+      Loop& loop, const Clock& clock, Plan plan, JobQuiescer& halt,
       std::function<void()> made);
   ~JobCheckpoints() = default;
   JobCheckpoints(const JobCheckpoints&) = delete;
@@ -89,7 +89,7 @@ class JobCheckpoints {
 
  private:
   JobCheckpoints(Loop& loop, const Clock& clock, Plan plan,
-                 checkpoint::Store store, Halt& halt,
+                 checkpoint::Store store, JobQuiescer& halt,
                  std::function<void()> made);
 
   void WaitForNext();
@@ -106,7 +106,7 @@ class JobCheckpoints {
   const Clock& clock_;
   Plan plan_;
   checkpoint::Store store_;
-  Halt& halt_;
+  JobQuiescer& quiescer_;
   std::function<void()> made_;
   checkpoint::NamespaceCriuLauncher place_;
   std::vector<OnTaken> asked_;  // waiting for the current checkpoint

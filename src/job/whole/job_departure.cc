@@ -156,13 +156,13 @@ struct JobDeparture::Image {
 };
 
 JobDeparture::JobDeparture(Loop& loop, const Clock& clock, Plan plan,
-                           HostPid root, Halt& halt,
+                           HostPid root, JobQuiescer& halt,
                            std::function<void(const wire::JobMoved&)> arrived)
     : loop_(loop),
       clock_(clock),
       plan_(std::move(plan)),
       root_(root),
-      halt_(halt),
+      quiescer_(halt),
       arrived_(std::move(arrived)),
       place_(plan_.criu),
       timer_(loop) {}
@@ -268,14 +268,14 @@ void JobDeparture::LookAtProgress(Nanos limit, const char* otherwise) {
 
 void JobDeparture::PreCopyMemory() {
   if (auto runs = CheckNoneIsPaused(root_);
-      !runs && !halt_.Holds() && !to_.is_evacuation) {
+      !runs && !quiescer_.Holds() && !to_.is_evacuation) {
     GiveUp(runs.error());
     return;
   }
   AwaitProgress(migration::kGracePeriod, "does not take its memory");
   checkpoint::MemorySender& sender = *image_->sender;
   if (sender.WantsToTrack(LivingOf(root_))) {
-    auto tracked = halt_.Pause([&] { return sender.Track(LivingOf(root_)); });
+    auto tracked = quiescer_.Pause([&] { return sender.Track(LivingOf(root_)); });
     if (!tracked) {
       GiveUp(tracked.error());
       return;
@@ -298,14 +298,14 @@ void JobDeparture::PreCopyMemory() {
 
 void JobDeparture::StopJob() {
   constexpr Nanos kPause = 100ms;
-  if (halt_.Holds()) {  // a checkpoint is being taken
+  if (quiescer_.Holds()) {  // a checkpoint is being taken
     timer_.Start(kPause, [this] { StopJob(); });
     return;
   }
   state_ = State::kCopying;
   timer_.Stop();
   link_->Join();  // no worker thread while forking
-  halt_.Begin(
+  quiescer_.Begin(
       "to move with all of its job", [this] { return Prepare(); },
       [this](const auto& streams) { Copy(streams); });
 }
@@ -324,7 +324,7 @@ Status JobDeparture::Prepare() {
   plan_.about.clear_waits();
   checkpoint::MarkWaits(checkpoint::TreeBelow(root_), plan_.about);
   checkpoint::MarkPauses(checkpoint::TreeBelow(root_), plan_.about);
-  halt_.KeepEnds(plan_.about);
+  quiescer_.RestoreDeadlines(plan_.about);
   return {};
 }
 
@@ -380,7 +380,7 @@ bool JobDeparture::WaitsForLock() {
   const Nanos now = clock_.Monotonic();
   lock_since_ = lock_since_.value_or(now);
   state_ = State::kAsking;
-  halt_.End();
+  quiescer_.End();
   AwaitFree(now);
   return true;
 }
@@ -459,7 +459,7 @@ void JobDeparture::GiveUp(const Error& error) {
   const bool still = state_ == State::kCopying || state_ == State::kDeciding;
   state_ = State::kFree;
   if (still) {
-    halt_.End();
+    quiescer_.End();
   }
   std::exchange(end_, nullptr)(std::unexpected(error));
 }

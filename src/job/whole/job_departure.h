@@ -1,7 +1,7 @@
 // Source side of a whole-job migration (--engine criu): pre-copies memory,
 // dumps the job with CRIU, and sends the image to a job host on the target
 // node, which restores it. Both copies then stay stopped until the relay
-// commits to one. Used by JobInSpace.
+// commits to one. Used by NamespacedJob.
 #ifndef SSI_JOB_WHOLE_JOB_DEPARTURE_H_
 #define SSI_JOB_WHOLE_JOB_DEPARTURE_H_
 
@@ -19,7 +19,7 @@
 #include "checkpoint/space/namespace_criu_launcher.h"
 #include "checkpoint/store/scratch_directory.h"
 #include "checkpoint/store/store.h"
-#include "job/whole/halt.h"
+#include "job/whole/job_quiescer.h"
 #include "migration/bulk_link.h"
 #include "migration/progress.h"
 #include "proto/dial.h"
@@ -27,7 +27,7 @@
 
 namespace ssi {
 
-// Owner:      JobInSpace.
+// Owner:      NamespacedJob.
 // Threads:    event loop thread, and a worker thread for blocking steps.
 // Invariants: one migration at a time. Until the relay has decided, the job
 //             resumes here after any failure, including one of the target.
@@ -58,7 +58,7 @@ class JobDeparture {
 
   // `arrived` asks the relay to decide which copy continues.
   JobDeparture(Loop& loop, const Clock& clock, Plan plan, HostPid root,
-               Halt& halt, std::function<void(const wire::JobMoved&)> arrived);
+               JobQuiescer& halt, std::function<void(const wire::JobMoved&)> arrived);
   ~JobDeparture() = default;
   JobDeparture(const JobDeparture&) = delete;
   JobDeparture& operator=(const JobDeparture&) = delete;
@@ -110,7 +110,7 @@ class JobDeparture {
   const Clock& clock_;
   Plan plan_;
   HostPid root_;
-  Halt& halt_;
+  JobQuiescer& quiescer_;
   std::function<void(const wire::JobMoved&)> arrived_;
   checkpoint::NamespaceCriuLauncher place_;
   State state_ = State::kFree;

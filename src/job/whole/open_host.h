@@ -1,5 +1,5 @@
 // First step of a whole-job migration, always taken on the job's home node:
-// asks ssid to start a job host on the target. Called by JobInSpace, or by the
+// asks ssid to start a job host on the target. Called by NamespacedJob, or by the
 // relay's home end if the job is remote. Also builds refusals of migrations.
 #ifndef SSI_JOB_WHOLE_OPEN_HOST_H_
 #define SSI_JOB_WHOLE_OPEN_HOST_H_

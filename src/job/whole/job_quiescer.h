@@ -1,8 +1,8 @@
 // Quiesces a whole job so that it can be dumped: brings its processes home,
 // stops them, and flushes their output to the user. Used by JobCheckpoints and
 // JobDeparture.
-#ifndef SSI_JOB_WHOLE_HALT_H_
-#define SSI_JOB_WHOLE_HALT_H_
+#ifndef SSI_JOB_WHOLE_JOB_QUIESCER_H_
+#define SSI_JOB_WHOLE_JOB_QUIESCER_H_
 
 #include <cstdint>
 #include <functional>
@@ -19,13 +19,13 @@
 
 namespace ssi {
 
-// Owner:      JobInSpace, while CMD runs.
+// Owner:      NamespacedJob, while CMD runs.
 // Threads:    event loop thread only.
 // Invariants: from a successful callback until End(), no process of the job
 //             runs. If this process exits meanwhile, they stay stopped.
 // Errors:     kRetry if a process does not stop or the job's output is not
 //             being read. The job then resumes.
-class Halt {
+class JobQuiescer {
  public:
   struct Hooks {
     Gathering::Deputies deputies;
@@ -33,26 +33,26 @@ class Halt {
     // the user. May never call back.
     std::function<void(std::function<void(Result<checkpoint::StoppedStreams>)>)>
         settle_streams;
-    std::function<void()> going_on;  // the job has resumed
+    std::function<void()> on_resumed;  // the job has resumed
   };
-  using OnStill = std::function<void(Result<checkpoint::StoppedStreams>)>;
+  using OnQuiesced = std::function<void(Result<checkpoint::StoppedStreams>)>;
 
   // `home` is this node's name, `root` the pid of CMD.
-  Halt(Loop& loop, const Clock& clock, const std::string& home, HostPid root,
+  JobQuiescer(Loop& loop, const Clock& clock, const std::string& home, HostPid root,
        Hooks hooks);
-  ~Halt() = default;
-  Halt(const Halt&) = delete;
-  Halt& operator=(const Halt&) = delete;
-  Halt(Halt&&) = delete;
-  Halt& operator=(Halt&&) = delete;
+  ~JobQuiescer() = default;
+  JobQuiescer(const JobQuiescer&) = delete;
+  JobQuiescer& operator=(const JobQuiescer&) = delete;
+  JobQuiescer(JobQuiescer&&) = delete;
+  JobQuiescer& operator=(JobQuiescer&&) = delete;
 
   // `reason` tells the user why the processes return home. `prepare` runs once
   // they are home, before they are stopped; an error from it aborts. Requires
   // !Holds().
   void Begin(const std::string& reason, std::function<Status()> prepare,
-             OnStill then);
-  void KeepEnds(checkpoint::Manifest& about) const {
-    gathering_.KeepEnds(about);
+             OnQuiesced then);
+  void RestoreDeadlines(checkpoint::Manifest& about) const {
+    gathering_.RestoreDeadlines(about);
   }
   // Briefly stops all processes and calls `look`. Does nothing if any process
   // is remote or migrating.
@@ -79,7 +79,7 @@ class Halt {
   Gathering gathering_;
   std::function<Status()> prepare_;
   std::function<void()> postponed_;
-  OnStill then_;
+  OnQuiesced then_;
   std::optional<checkpoint::StoppedJob> still_;
   Nanos since_{};
   // Sequence number of the last settle_streams request, to ignore late replies.
@@ -89,4 +89,4 @@ class Halt {
 
 }  // namespace ssi
 
-#endif  // SSI_JOB_WHOLE_HALT_H_
+#endif  // SSI_JOB_WHOLE_JOB_QUIESCER_H_

@@ -1,4 +1,4 @@
-// JobInSpace: setup and checkpoints.
+// NamespacedJob: setup and checkpoints.
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
@@ -7,11 +7,11 @@
 
 #include "base/files.h"
 #include "checkpoint/criu/find_criu.h"
-#include "job/whole/job_in_space.h"
+#include "job/whole/namespaced_job.h"
 
 namespace ssi {
 
-checkpoint::Manifest JobInSpace::About() const {
+checkpoint::Manifest NamespacedJob::About() const {
   checkpoint::Manifest about;
   std::error_code failed;
   *about.mutable_settings() = job_.options.saving;
@@ -28,14 +28,14 @@ checkpoint::Manifest JobInSpace::About() const {
   return about;
 }
 
-std::int64_t JobInSpace::JobStartedAt() const {
+std::int64_t NamespacedJob::JobStartedAt() const {
   const std::int64_t known = job_.options.checkpoints.job_started_at;
   return known != 0 ? known : job_.started_real.count();
 }
 
-Status JobInSpace::Begin(std::function<void()> going_on) {
+Status NamespacedJob::Begin(std::function<void()> on_resumed) {
   SSI_ASSIGN(auto criu, checkpoint::FindCriu());
-  Halt::Hooks hooks;
+  JobQuiescer::Hooks hooks;
   hooks.deputies = [this] {
     std::vector<Deputy*> all;
     for (const auto& [pid, deputy] : members_.deputies()) {
@@ -46,11 +46,11 @@ Status JobInSpace::Begin(std::function<void()> going_on) {
   hooks.settle_streams = [this](OnSettled settled) {
     SettleStreams(std::move(settled));
   };
-  hooks.going_on = [this, going_on = std::move(going_on)] {
+  hooks.on_resumed = [this, on_resumed = std::move(on_resumed)] {
     job_.front->Tell(FrontMessage::Kind::kGoingOn, 0);
-    going_on();
+    on_resumed();
   };
-  halt_ = std::make_unique<Halt>(job_.loop, job_.clock, job_.node(),
+  quiescer_ = std::make_unique<JobQuiescer>(job_.loop, job_.clock, job_.node(),
                                  HostPid{job_.main}, std::move(hooks));
   const checkpoint::Manifest about = About();
   JobDeparture::Plan plan;
@@ -69,7 +69,7 @@ Status JobInSpace::Begin(std::function<void()> going_on) {
   plan.terms.set_home_clock(job_.options.home_clock);
   plan.job_started_at = JobStartedAt();
   departure_ = std::make_unique<JobDeparture>(
-      job_.loop, job_.clock, std::move(plan), HostPid{job_.main}, *halt_,
+      job_.loop, job_.clock, std::move(plan), HostPid{job_.main}, *quiescer_,
       [this](const wire::JobMoved& moved) {
         job_.front->SendText(FrontMessage::Kind::kMoved,
                              moved.SerializeAsString());
@@ -79,7 +79,7 @@ Status JobInSpace::Begin(std::function<void()> going_on) {
              : BeginCheckpoints(criu.path, about);
 }
 
-Status JobInSpace::BeginCheckpoints(const std::string& criu,
+Status NamespacedJob::BeginCheckpoints(const std::string& criu,
                                     const checkpoint::Manifest& about) {
   const CheckpointOptions& wanted = job_.options.checkpoints;
   const checkpoint::Settings& settings = job_.options.saving;
@@ -98,7 +98,7 @@ Status JobInSpace::BeginCheckpoints(const std::string& criu,
   plan.files.limit = settings.save_limit();
   SSI_ASSIGN(checkpoints_,
              JobCheckpoints::Begin(
-                 job_.loop, job_.clock, std::move(plan), *halt_, [this] {
+                 job_.loop, job_.clock, std::move(plan), *quiescer_, [this] {
                    job_.front->Tell(FrontMessage::Kind::kSaved, 0);
                    CopyToOthers();
                  }));
@@ -106,7 +106,7 @@ Status JobInSpace::BeginCheckpoints(const std::string& criu,
 }
 
 // Replicates the newest checkpoint. Those superseded during a copy are skipped.
-void JobInSpace::CopyToOthers() {
+void NamespacedJob::CopyToOthers() {
   const unsigned last = LastCheckpoint();
   if (job_.options.saving.replicas() == 0 || !job_.link ||
       replicas_.number == last) {
@@ -144,7 +144,7 @@ void JobInSpace::CopyToOthers() {
 
 // Replicas are deleted only on success: a killed job may need a restart,
 // because its machine may be shutting down.
-void JobInSpace::OnEnded(bool well) {
+void NamespacedJob::OnEnded(bool well) {
   if (well && job_.link && job_.options.saving.replicas() > 0) {
     wire::Request request;
     request.mutable_copy()->set_directory(job_.options.checkpoints.directory);
@@ -155,12 +155,12 @@ void JobInSpace::OnEnded(bool well) {
   on_settled_ = nullptr;
 }
 
-void JobInSpace::SettleStreams(OnSettled on_settled) {
+void NamespacedJob::SettleStreams(OnSettled on_settled) {
   on_settled_ = std::move(on_settled);
   job_.front->Tell(FrontMessage::Kind::kSettle, ++settle_number_);
 }
 
-void JobInSpace::OnStreamsSettled(std::int32_t number, std::string_view text,
+void NamespacedJob::OnStreamsSettled(std::int32_t number, std::string_view text,
                                   const std::vector<UniqueFd>& fds) {
   if (number != settle_number_ || !on_settled_) {
     return;  // too late
@@ -180,7 +180,7 @@ void JobInSpace::OnStreamsSettled(std::int32_t number, std::string_view text,
   }
 }
 
-void JobInSpace::OnCheckpointRequest(const wire::Request& request) {
+void NamespacedJob::OnCheckpointRequest(const wire::Request& request) {
   if (!checkpoints_) {
     wire::Response response;
     response.set_error(
@@ -205,7 +205,7 @@ void JobInSpace::OnCheckpointRequest(const wire::Request& request) {
       });
 }
 
-void JobInSpace::DescribeCheckpoints(wire::JobStatus& job) const {
+void NamespacedJob::DescribeCheckpoints(wire::JobStatus& job) const {
   if (checkpoints_) {
     auto& kept = *job.mutable_checkpoints();
     kept.set_folder(checkpoints_->directory());

@@ -1,8 +1,8 @@
 // Operations on a whole job that runs in its own namespaces: checkpoints
-// (job_saving.cc) and migration with CRIU (job_moving.cc). Called by
+// (namespaced_job_checkpoints.cc) and migration with CRIU (namespaced_job_migration.cc). Called by
 // HomeSupervisor and JobRequests.
-#ifndef SSI_JOB_WHOLE_JOB_IN_SPACE_H_
-#define SSI_JOB_WHOLE_JOB_IN_SPACE_H_
+#ifndef SSI_JOB_WHOLE_NAMESPACED_JOB_H_
+#define SSI_JOB_WHOLE_NAMESPACED_JOB_H_
 
 #include <functional>
 #include <memory>
@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "checkpoint/streams/saved_streams.h"
-#include "job/whole/halt.h"
+#include "job/whole/job_quiescer.h"
 #include "job/job.h"
 #include "job/whole/job_checkpoints.h"
 #include "job/whole/job_departure.h"
@@ -22,18 +22,18 @@ namespace ssi {
 //
 // Owner:   HomeSupervisor.
 // Threads: event loop thread only.
-class JobInSpace {
+class NamespacedJob {
  public:
-  JobInSpace(const Job& job, JobMembers& members)
+  NamespacedJob(const Job& job, JobMembers& members)
       : job_(job), members_(members), history_(job.options.history) {}
 
-  // `going_on` is called whenever the job resumes after being stopped.
-  Status Begin(std::function<void()> going_on);
+  // `on_resumed` is called whenever the job resumes after being stopped.
+  Status Begin(std::function<void()> on_resumed);
   void OnEnded(bool well);
   // Returns whether the job is stopped for a dump, or being gathered for one.
-  [[nodiscard]] bool IsHeld() const { return halt_ && halt_->Holds(); }
+  [[nodiscard]] bool IsHeld() const { return quiescer_ && quiescer_->Holds(); }
   void Postpone(std::function<void()> what) {
-    halt_->Postpone(std::move(what));
+    quiescer_->Postpone(std::move(what));
   }
 
   // ---- checkpoints ----
@@ -80,7 +80,7 @@ class JobInSpace {
   wire::JobHistory history_;
   OnSettled on_settled_;
   std::int32_t settle_number_ = 0;  // id of the last kSettle
-  std::unique_ptr<Halt> halt_;
+  std::unique_ptr<JobQuiescer> quiescer_;
   std::unique_ptr<JobCheckpoints> checkpoints_;
   std::unique_ptr<JobDeparture> departure_;
   struct Replicas {
@@ -93,4 +93,4 @@ class JobInSpace {
 
 }  // namespace ssi
 
-#endif  // SSI_JOB_WHOLE_JOB_IN_SPACE_H_
+#endif  // SSI_JOB_WHOLE_NAMESPACED_JOB_H_

@@ -1,4 +1,4 @@
-// JobInSpace: migration of the whole job to another node.
+// NamespacedJob: migration of the whole job to another node.
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -9,7 +9,7 @@
 #include <spdlog/spdlog.h>
 
 #include "base/files.h"
-#include "job/whole/job_in_space.h"
+#include "job/whole/namespaced_job.h"
 #include "job/whole/open_host.h"
 #include "job/stats.h"
 #include "process/procfs/private_memory.h"
@@ -17,11 +17,11 @@
 
 namespace ssi {
 
-bool JobInSpace::IsWhole(const wire::MoveRequest& move) const {
+bool NamespacedJob::IsWhole(const wire::MoveRequest& move) const {
   return job_.options.moves_whole && move.pid() == job_.options.front;
 }
 
-void JobInSpace::OnWholeMoveRequest(const wire::Request& request) {
+void NamespacedJob::OnWholeMoveRequest(const wire::Request& request) {
   const auto& move = request.move();
   const std::string node = move.node().empty() ? job_.node() : move.node();
   if (move.asker() == wire::MoveRequest::PERSON) {
@@ -52,7 +52,7 @@ void JobInSpace::OnWholeMoveRequest(const wire::Request& request) {
   }
 }
 
-void JobInSpace::OpenSessionFor(const wire::Request& request) {
+void NamespacedJob::OpenSessionFor(const wire::Request& request) {
   const std::string node = request.move().node();
   if (!job_.link) {
     job_.Respond(request,
@@ -69,7 +69,7 @@ void JobInSpace::OpenSessionFor(const wire::Request& request) {
            });
 }
 
-void JobInSpace::Depart(const wire::Request& request) {
+void NamespacedJob::Depart(const wire::Request& request) {
   const auto& move = request.move();
   JobDeparture::Destination to;
   to.node = move.node();
@@ -101,7 +101,7 @@ void JobInSpace::Depart(const wire::Request& request) {
   });
 }
 
-void JobInSpace::PlaceWhole(const std::string& best) {
+void NamespacedJob::PlaceWhole(const std::string& best) {
   const std::string node = job_.options.on.empty() ? best : job_.options.on;
   if (!job_.options.moves_whole || job_.options.restore || node.empty() ||
       node == job_.node()) {
@@ -119,7 +119,7 @@ void JobInSpace::PlaceWhole(const std::string& best) {
 }
 
 // Returns the job's CPU time on this node, including exited processes.
-CpuTime JobInSpace::UsedByAll() const {
+CpuTime NamespacedJob::UsedByAll() const {
   // proc_pid_stat(5): utime and cutime, followed by stime and cstime.
   constexpr std::array<std::size_t, 2> kTimes = {14, 16};
   rusage ended{};
@@ -135,7 +135,7 @@ CpuTime JobInSpace::UsedByAll() const {
   return used;
 }
 
-wire::ProcessStats JobInSpace::StatsOfWhole() const {
+wire::ProcessStats NamespacedJob::StatsOfWhole() const {
   wire::ProcessStats stats = history_.stats();
   stats.set_pid(job_.options.front);
   stats.set_command(Joined(job_.options.command));
@@ -151,7 +151,7 @@ wire::ProcessStats JobInSpace::StatsOfWhole() const {
   return stats;
 }
 
-wire::JobHistory JobInSpace::HistoryWith(const std::string& node,
+wire::JobHistory NamespacedJob::HistoryWith(const std::string& node,
                                          const std::string& reason) const {
   wire::JobHistory history = history_;
   const double now = InSeconds(job_.clock.Real());
@@ -170,7 +170,7 @@ wire::JobHistory JobInSpace::HistoryWith(const std::string& node,
   return history;
 }
 
-void JobInSpace::NoteMove(const std::string& text) {
+void NamespacedJob::NoteMove(const std::string& text) {
   spdlog::info("{}", text);
   auto& line = *history_.add_lines();
   line.set_time(InSeconds(job_.clock.Real()));
@@ -179,7 +179,7 @@ void JobInSpace::NoteMove(const std::string& text) {
 
 // ---- status for the balancer ------------------------------------------------
 
-wire::ProcessStatus JobInSpace::StatusOfWhole() const {
+wire::ProcessStatus NamespacedJob::StatusOfWhole() const {
   wire::ProcessStatus status;
   status.set_pid(job_.options.front);
   status.set_command(CommandOf(job_.main));

@@ -1,4 +1,4 @@
-#include "job/whole/halt.h"
+#include "job/whole/job_quiescer.h"
 
 #include <utility>
 
@@ -13,7 +13,7 @@ constexpr std::chrono::seconds kSettleLimit{5};
 
 }  // namespace
 
-Halt::Halt(Loop& loop, const Clock& clock, const std::string& home,
+JobQuiescer::JobQuiescer(Loop& loop, const Clock& clock, const std::string& home,
            HostPid root, Hooks hooks)
     : clock_(clock),
       root_(root),
@@ -21,15 +21,15 @@ Halt::Halt(Loop& loop, const Clock& clock, const std::string& home,
       gathering_(loop, clock, home, hooks_.deputies),
       timer_(loop) {}
 
-void Halt::Begin(const std::string& reason, std::function<Status()> prepare,
-                 OnStill then) {
+void JobQuiescer::Begin(const std::string& reason, std::function<Status()> prepare,
+                 OnQuiesced then) {
   prepare_ = std::move(prepare);
   then_ = std::move(then);
   gathering_.Begin(reason,
                    [this](const Status& together) { StopAll(together); });
 }
 
-void Halt::StopAll(const Status& together) {
+void JobQuiescer::StopAll(const Status& together) {
   if (!together) {
  LetGo();
     std::exchange(then_, nullptr)(std::unexpected(together.error()));
@@ -59,7 +59,7 @@ void Halt::StopAll(const Status& together) {
       });
 }
 
-void Halt::Tell(Result<checkpoint::StoppedStreams> streams) {
+void JobQuiescer::Tell(Result<checkpoint::StoppedStreams> streams) {
   timer_.Stop();
   if (streams && postponed_) {
     streams = Fail(ErrorCode::kRetry, "the job is to be stopped");
@@ -70,7 +70,7 @@ void Halt::Tell(Result<checkpoint::StoppedStreams> streams) {
   std::exchange(then_, nullptr)(std::move(streams));
 }
 
-Status Halt::Pause(const std::function<Status()>& look) const {
+Status JobQuiescer::Pause(const std::function<Status()>& look) const {
   if (!gathering_.AreTogether()) {
     return {};
   }
@@ -78,15 +78,15 @@ Status Halt::Pause(const std::function<Status()>& look) const {
   return look();
 }
 
-Nanos Halt::End() {
+Nanos JobQuiescer::End() {
   still_.reset();
   Nanos stood_still = clock_.Monotonic() - since_;
   LetGo();
-  hooks_.going_on();
+  hooks_.on_resumed();
   return stood_still;
 }
 
-void Halt::LetGo() {
+void JobQuiescer::LetGo() {
   gathering_.LetGo();
   if (auto signal = std::exchange(postponed_, nullptr)) {
     signal();
