@@ -440,8 +440,8 @@ int main(int argc, char** argv) {
     return *ends;
   }
   if (line.adopt > 0) {
-    return line.beside ? ssi::SuperviseBeside(line.job, line.adopt)
-                       : ssi::SuperviseFromAbove(line.job, line.adopt);
+    return line.beside ? ssi::SuperviseAsNonAncestor(line.job, line.adopt)
+                       : ssi::SuperviseAsAncestor(line.job, line.adopt);
   }
   if (line.home) {
     ssi::MarkAsKeptHome();

@@ -52,7 +52,7 @@ wire::RegisterJob HomeSupervisor::Registration() const {
   wire::RegisterJob job;
   job.set_job(job_.id);
   job.set_supervisor(job_.pids.ToNode(::getpid()));
-  job.set_front(job_.options.NamedBy());
+  job.set_front(job_.options.UserVisiblePid());
   job.set_adopted(job_.options.adopted.has_value());
   job.mutable_near()->Add(job_.options.near.begin(), job_.options.near.end());
   job.set_memory(job_.options.memory);
@@ -64,7 +64,7 @@ wire::RegisterJob HomeSupervisor::Registration() const {
 Status HomeSupervisor::ConnectDaemon() {
   JobLink::Hooks hooks;
   hooks.on_request = [this](const wire::Request& request) {
-    if (!idle_exit_ || TakeWhileAdopted(request)) {
+    if (!idle_exit_ || AcceptWhileAdopted(request)) {
       requests_.OnRequest(request);
     }
   };
@@ -86,7 +86,7 @@ Status HomeSupervisor::ConnectDaemon() {
                   : JobLink::Connect(job_.loop, job, registered_, hooks);
   if (link) {
     job_.link = *std::move(link);
-    job_.link->TellArrival(job_.options.front, job_.options.command[0],
+    job_.link->ReportArrival(job_.options.front, job_.options.command[0],
                            job_.options.history, registered_.node());
     return {};
   }
@@ -99,7 +99,7 @@ Status HomeSupervisor::ConnectDaemon() {
 // A job in its own namespaces shares no directories: it cannot see other
 // processes that have the same files open.
 std::unique_ptr<JobDirectories> HomeSupervisor::MakeDirectories() {
-  if (!job_.options.share_files || job_.options.InOwnSpace()) {
+  if (!job_.options.share_files || job_.options.InOwnNamespaces()) {
     return std::make_unique<JobDirectories>(job_.loop);
   }
   std::vector<std::string> declared = job_.options.shared;
@@ -197,15 +197,15 @@ std::optional<int> HomeSupervisor::Start(Launch launch) {
                                                    ask, changes->versions()},
                                   describe),
       MakeDirectories(), HostPid{job_.options.front}, std::move(changes),
-      job_.options.lease_files && !job_.options.InOwnSpace(),
-      job_.options.post_writes && !job_.options.InOwnSpace(),
+      job_.options.lease_files && !job_.options.InOwnNamespaces(),
+      job_.options.post_writes && !job_.options.InOwnNamespaces(),
       job_.options.in_place});
   if (auto failed = Execute(launch)) {
     return failed;
   }
   ::prctl(PR_SET_TIMERSLACK, 1);
   job_.front->Tell(FrontMessage::Kind::kStarted, job_.pids.ToNode(job_.main));
-  if (job_.options.InOwnSpace()) {
+  if (job_.options.InOwnNamespaces()) {
     if (auto begun = space_.Begin([this] { OnChildSignal(); }); !begun) {
       spdlog::warn("the job is not saved, and does not move as a whole: {}",
                    begun.error().message);
@@ -222,7 +222,7 @@ std::optional<int> HomeSupervisor::Execute(Launch& launch) {
     OnCommandState(signal != 0 ? CLD_STOPPED : CLD_CONTINUED, signal);
   };
   // getppid() returns 0 for a parent outside this pid namespace.
-  auto started = launch.Go(job_.options.InOwnSpace() || !job_.front->Exists()
+  auto started = launch.Go(job_.options.InOwnNamespaces() || !job_.front->Exists()
                                ? 0
                                : job_.options.front,
                            on_state);
@@ -277,18 +277,18 @@ Deputy::Hooks HomeSupervisor::HooksOf(pid_t pid) {
   bool main = pid == job_.main && job_.front->Exists();
   hooks.stopped = [this, main](int signal) {
     if (main) {
-      stop_is_told_ = true;
+      stop_reported_ = true;
       front_stops_.OnStopped(signal);
     }
   };
   hooks.continued = [this, main] {
     if (main) {
-      stop_is_told_ = false;
+      stop_reported_ = false;
       front_stops_.OnContinued();
     }
   };
   hooks.lost = [this, pid](const std::string& reason) {
-    if (!GoBack(reason)) {
+    if (!RestartFromCheckpoint(reason)) {
       OnLost(pid, reason);
       ::kill(pid, SIGKILL);
     }
@@ -368,7 +368,7 @@ void HomeSupervisor::PollChildren() {
 }
 
 void HomeSupervisor::OnCommandState(int code, int status) {
-  const bool is_told = std::exchange(stop_is_told_, false);
+  const bool is_told = std::exchange(stop_reported_, false);
   if (code == CLD_STOPPED && !is_told) {
     front_stops_.OnStopped(status);
   } else if (code == CLD_CONTINUED) {

@@ -63,18 +63,18 @@ class HomeSupervisor {
   void OnFrontGone();
   // Restarts the job from its last checkpoint, if it has one and is configured
   // to. Returns whether it does.
-  bool GoBack(const std::string& reason);
+  bool RestartFromCheckpoint(const std::string& reason);
   void OnLost(pid_t pid, const std::string& loss);
   void OnMainEnded(int wait_status);
-  void TellStats();
+  void ReportStats();
   void EndIfEmpty();
-  void OnOthersLive();
+  void OnProcessesRemain();
   void KillJob(const std::string& reason);
 
   // ---- supervisor_adopted.cc: without a front end ----
   Status ArmIdleExit();
   // Returns false if the request must not be processed further.
-  bool TakeWhileAdopted(const wire::Request& request);
+  bool AcceptWhileAdopted(const wire::Request& request);
   void BringAllHome();
   void Part();
 
@@ -88,8 +88,8 @@ class HomeSupervisor {
   FrontStops front_stops_;
   // CMD was stopped while traced. The kernel reports that again after the
   // detach.
-  bool stop_is_told_ = false;
-  Timer left_timer_;  // delays OnOthersLive() after CMD exits
+  bool stop_reported_ = false;
+  Timer left_timer_;  // delays OnProcessesRemain() after CMD exits
   std::unique_ptr<Explainer> explainer_;
   JobMembers members_;
   NamespacedJob space_;

@@ -80,7 +80,7 @@ Result<std::unique_ptr<JobLink>> JobLink::Continue(Loop& loop,
 
 std::unique_ptr<JobLink> JobLink::Await(Loop& loop, Hooks hooks) {
   std::unique_ptr<JobLink> link(new JobLink(loop, std::move(hooks)));
-  link->LookAgain();
+  link->ScheduleReconnect();
   return link;
 }
 
@@ -101,12 +101,12 @@ void JobLink::Use(UniqueFd socket) {
 
 // Polls, because no event announces a new daemon: even its directory may be
 // recreated.
-void JobLink::LookAgain() {
+void JobLink::ScheduleReconnect() {
   again_.Start(pause_, [this] {
     pause_ = std::min(2 * pause_, kLongestPause);
     auto socket = proto::ConnectToDaemon(ControlSocketPaths());
     if (!socket) {
-      LookAgain();
+      ScheduleReconnect();
       return;
     }
     Use(*std::move(socket));
@@ -153,7 +153,7 @@ void JobLink::Respond(const wire::Response& response) {
   (void)Send(message);
 }
 
-void JobLink::TellMove(std::int32_t pid, const std::string& command,
+void JobLink::ReportMigration(std::int32_t pid, const std::string& command,
                        wire::HopStats hop) {
   wire::Request request;
   auto& made = *request.mutable_move_made();
@@ -163,18 +163,18 @@ void JobLink::TellMove(std::int32_t pid, const std::string& command,
   Ask(std::move(request), [](const auto& /*response*/) {});
 }
 
-void JobLink::TellEnd(const wire::ProcessEnded& ended) {
+void JobLink::ReportExit(const wire::ProcessEnded& ended) {
   wire::Request request;
   *request.mutable_process_ended() = ended;
   Ask(std::move(request), [](const auto& /*response*/) {});
 }
 
-void JobLink::TellArrival(std::int32_t pid, const std::string& command,
+void JobLink::ReportArrival(std::int32_t pid, const std::string& command,
                           const wire::JobHistory& history,
                           const std::string& node) {
   const auto& hops = history.stats().hops();
   if (!hops.empty() && hops.rbegin()->to() == node) {
-    TellMove(pid, command, *hops.rbegin());
+    ReportMigration(pid, command, *hops.rbegin());
   }
 }
 
@@ -199,7 +199,7 @@ void JobLink::OnMessage(std::span<const std::byte> data) {
 
 void JobLink::Drop() {
   socket_.reset();
-  LookAgain();
+  ScheduleReconnect();
 }
 
 void JobLink::OnClosed() {

@@ -61,20 +61,20 @@ class JobLink {
   void Ask(wire::Request request, OnResponse on_response);
   void Respond(const wire::Response& response);
   // Reports a hop for the daemon's list of recent migrations.
-  void TellMove(std::int32_t pid, const std::string& command,
+  void ReportMigration(std::int32_t pid, const std::string& command,
                 wire::HopStats hop);
   // Reports the usage of an exited process that had migrated, as a prediction
   // for other runs of the same program.
-  void TellEnd(const wire::ProcessEnded& ended);
+  void ReportExit(const wire::ProcessEnded& ended);
   // Reports the last whole-job migration in `history`, if its target was
   // `node`.
-  void TellArrival(std::int32_t pid, const std::string& command,
+  void ReportArrival(std::int32_t pid, const std::string& command,
                    const wire::JobHistory& history, const std::string& node);
 
  private:
   JobLink(Loop& loop, Hooks hooks);
   void Use(UniqueFd socket);
-  void LookAgain();
+  void ScheduleReconnect();
   void OnMessage(std::span<const std::byte> data);
   void OnRegistered(const wire::Registered& registered);
   void OnClosed();

@@ -30,7 +30,7 @@ std::vector<pid_t> JobMembers::AdoptedMembers() const {
     heads.insert(job_.options.adopted->pid());
   }
   for (const auto& [pid, deputy] : deputies_) {
-    if (!IsHomeToStay(*deputy)) {
+    if (!IsSettledAtHome(*deputy)) {
       heads.insert(pid);
     }
   }
@@ -39,7 +39,7 @@ std::vector<pid_t> JobMembers::AdoptedMembers() const {
   });
 }
 
-bool JobMembers::IsHomeToStay(const Deputy& deputy) const {
+bool JobMembers::IsSettledAtHome(const Deputy& deputy) const {
   return !deputy.Traced() && !deputy.Unsettled() &&
          deputy.Place() == job_.node();
 }
@@ -55,7 +55,7 @@ Deputy& JobMembers::DeputyOf(pid_t pid) {
     Deputy::Hooks hooks = hooks_of_(pid);
     hooks.moved = [this, pid](const Hop& hop) {
       if (job_.link) {
-        job_.link->TellMove(job_.pids.ToNode(pid), CommandOf(pid),
+        job_.link->ReportMigration(job_.pids.ToNode(pid), CommandOf(pid),
                             StatsOf(hop));
       }
     };
@@ -97,10 +97,10 @@ bool JobMembers::BringHome(pid_t pid, std::function<void()> then, int tries) {
     return false;
   }
   auto look_again = [this, pid, then = std::move(then), tries] {
-    constexpr int kMostTries = 100;
+    constexpr int kMaxTries = 100;
     constexpr std::chrono::milliseconds kPause{20};
     After(job_.loop, tries == 0 ? Nanos(0) : kPause, [this, pid, then, tries] {
-      if (tries >= kMostTries || !BringHome(pid, then, tries + 1)) {
+      if (tries >= kMaxTries || !BringHome(pid, then, tries + 1)) {
         then();
       }
     });
@@ -172,7 +172,7 @@ void JobMembers::Retire(pid_t pid) {
   if (WantsStats() && (pid == job_.main || was_away)) {
     DescribeMember(*found->second, ended_.emplace_back());
   }
-  TellEnd(*found->second);
+  ReportExit(*found->second);
   home_usage_.erase(pid);
   // Destroyed later: this may run inside one of its callbacks.
   retired_.push_back(std::move(found->second));
@@ -180,7 +180,7 @@ void JobMembers::Retire(pid_t pid) {
   job_.loop.Post([this] { retired_.clear(); });
 }
 
-void JobMembers::TellEnd(const Deputy& deputy) {
+void JobMembers::ReportExit(const Deputy& deputy) {
   if (!job_.link || deputy.history().hops() == 0) {
     return;
   }
@@ -194,7 +194,7 @@ void JobMembers::TellEnd(const Deputy& deputy) {
   for (const auto& [number, count] : deputy.HomeCalls()) {
     ended.set_home_calls(ended.home_calls() + count);
   }
-  job_.link->TellEnd(ended);
+  job_.link->ReportExit(ended);
 }
 
 // ---- status and statistics --------------------------------------------------

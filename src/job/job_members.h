@@ -31,12 +31,12 @@ class JobMembers {
   [[nodiscard]] const Deputies& deputies() const { return deputies_; }
   [[nodiscard]] const Deputy* Find(pid_t pid) const;
   Deputy& DeputyOf(pid_t pid);
-  [[nodiscard]] bool IsHomeToStay(const Deputy& deputy) const;
+  [[nodiscard]] bool IsSettledAtHome(const Deputy& deputy) const;
 
   // Marks the process as placed by the user, so that the balancer leaves it
   // alone. Returns false if it was already marked.
   bool Steer(pid_t pid) { return steered_.insert(pid).second; }
-  void SetFree(pid_t pid) { steered_.erase(pid); }
+  void Unsteer(pid_t pid) { steered_.erase(pid); }
   [[nodiscard]] bool IsSteered(pid_t pid) const {
     return steered_.contains(pid);
   }
@@ -72,7 +72,7 @@ class JobMembers {
   bool BringHome(pid_t pid, std::function<void()> then, int tries = 0);
   void OnEndedAtHome(pid_t pid);
   void Retire(pid_t pid);
-  void TellEnd(const Deputy& deputy);
+  void ReportExit(const Deputy& deputy);
   CpuTime UsedAtHome(pid_t pid);
   void DescribeMember(const Deputy& deputy, wire::ProcessStats& stats);
 

@@ -26,9 +26,9 @@ struct JobOptions {
   std::optional<Handover> begun;  // from the small supervisor
   // Root of an adopted process tree, which is another process's child. Such a
   // job has neither a CMD nor a front end.
-  std::optional<OneProcess> adopted;
+  std::optional<ProcessIdentity> adopted;
   // Returns the pid by which users identify the job.
-  [[nodiscard]] pid_t NamedBy() const {
+  [[nodiscard]] pid_t UserVisiblePid() const {
     return adopted ? adopted->pid() : front;
   }
   std::vector<std::string> command;
@@ -62,7 +62,7 @@ struct JobOptions {
   // job's own namespaces (src/checkpoint). They then see neither the front end
   // nor its terminal.
   int node_proc = -1;
-  [[nodiscard]] bool InOwnSpace() const { return node_proc >= 0; }
+  [[nodiscard]] bool InOwnNamespaces() const { return node_proc >= 0; }
   bool verbose = false;
   bool debug = false;
 };

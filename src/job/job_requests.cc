@@ -80,7 +80,7 @@ void JobRequests::OnRequest(const wire::Request& request) {
       OnProcessesRequest(request);
       return;
     case wire::Request::kCheckpoint:
-      if (members_.Has(Meant(request.checkpoint().pid()))) {
+      if (members_.Has(ResolvePid(request.checkpoint().pid()))) {
         space_.OnCheckpointRequest(request);
       } else {
         job_.Respond(request, NotOfThisJob(request.checkpoint().pid()));
@@ -139,8 +139,8 @@ void JobRequests::OnProcessesRequest(const wire::Request& request) {
     wire::ProcessStats stats;
     members_.Describe(pid, stats);
     // The most recent hops suffice for a status.
-    constexpr int kMostHops = 20;
-    int more = stats.hops_size() - kMostHops;
+    constexpr int kMaxHops = 20;
+    int more = stats.hops_size() - kMaxHops;
     if (more > 0) {
       stats.mutable_hops()->DeleteSubrange(0, more);
     }
@@ -156,7 +156,7 @@ void JobRequests::OnJobsRequest(const wire::Request& request) {
   wire::Response response;
   wire::JobStatus& job = *response.mutable_jobs()->add_jobs();
   job.set_job(job_.id);
-  job.set_pid(job_.options.NamedBy());
+  job.set_pid(job_.options.UserVisiblePid());
   job.set_command(OneLine(Joined(job_.options.command)));
   const bool is_away = !job_.options.away_from.empty();
   job.set_home(is_away ? job_.options.away_from : job_.node());
@@ -172,7 +172,7 @@ void JobRequests::OnJobsRequest(const wire::Request& request) {
 }
 
 // Translates a pid in a request. The pid of ssirun (a shell's $!) means CMD.
-pid_t JobRequests::Meant(pid_t node_pid) const {
+pid_t JobRequests::ResolvePid(pid_t node_pid) const {
   return node_pid == job_.options.front ? job_.main
                                         : job_.pids.FromNode(node_pid);
 }
@@ -182,7 +182,7 @@ void JobRequests::OnMoveRequest(const wire::Request& request, int tries) {
     space_.OnWholeMoveRequest(request);
     return;
   }
-  pid_t pid = Meant(request.move().pid());
+  pid_t pid = ResolvePid(request.move().pid());
   if (!members_.Has(pid)) {
     job_.Respond(request, NotOfThisJob(request.move().pid()));
     return;
@@ -195,13 +195,13 @@ void JobRequests::OnMoveRequest(const wire::Request& request, int tries) {
   // ssictl, and is migrating back when the request arrives. A job that is being
   // checkpointed must stay at home. And a user need not know that another
   // migration is in progress.
-  constexpr int kMostTries = 500;
+  constexpr int kMaxTries = 500;
   constexpr std::chrono::milliseconds kPause{20};
   const bool by_person = request.move().asker() == wire::MoveRequest::PERSON;
   const Deputy& deputy = members_.DeputyOf(pid);
   const bool busy =
       space_.IsHeld() || (by_person ? deputy.Unsettled() : deputy.InTransit());
-  if (busy && tries < kMostTries) {
+  if (busy && tries < kMaxTries) {
     After(job_.loop, kPause,
           [this, request, tries] { OnMoveRequest(request, tries + 1); });
     return;
@@ -211,7 +211,7 @@ void JobRequests::OnMoveRequest(const wire::Request& request, int tries) {
   if (request.move().asker() == wire::MoveRequest::BALANCER &&
       members_.IsSteered(pid)) {
     job_.Respond(request,
-                 StaysWhereItIs(node, "a person has said where it is", EBUSY));
+                 MigrationRefusal(node, "a person has said where it is", EBUSY));
     return;
   }
   std::string reason = request.move().reason();
@@ -224,12 +224,12 @@ void JobRequests::OnMoveRequest(const wire::Request& request, int tries) {
     job_.places->has_room = request.move().home_has_room();
   }
   const bool is_wish = request.move().asker() != wire::MoveRequest::ITS_NODE &&
-                       !deputy.Unsettled() && wished_.insert(pid).second;
+                       !deputy.Unsettled() && cancellable_.insert(pid).second;
   members_.DeputyOf(pid).Move(
       node, reason,
       [this, request, pid, node, is_wish](const Deputy::MoveResult& result) {
         if (is_wish) {
-          wished_.erase(pid);
+          cancellable_.erase(pid);
         }
         if (members_.Find(pid) != nullptr) {
           members_.AskedOf(pid).memory = PrivateMemoryOf(HostPid{pid});
@@ -243,12 +243,12 @@ void JobRequests::OnMoveRequest(const wire::Request& request, int tries) {
 }
 
 void JobRequests::OnNextProgramRequest(const wire::Request& request) {
-  const pid_t pid = Meant(request.move().pid());
+  const pid_t pid = ResolvePid(request.move().pid());
   const std::string& node = request.move().node();
   if (!node.empty() && members_.Steer(pid)) {
-    chosen_.insert(pid);
-  } else if (node.empty() && chosen_.erase(pid) != 0) {
-    members_.SetFree(pid);
+    steered_for_exec_.insert(pid);
+  } else if (node.empty() && steered_for_exec_.erase(pid) != 0) {
+    members_.Unsteer(pid);
   }
   members_.DeputyOf(pid).PlaceNextProgram(
       HostPid{job_.pids.FromNode(request.move().next_program_of())}, node,
@@ -277,24 +277,24 @@ int JobRequests::CodeOf(const Deputy::MoveResult& result, pid_t pid,
 void JobRequests::OnSteerRequest(const wire::Request& request) {
   const bool whole =
       job_.options.moves_whole && request.steer().pid() == job_.options.front;
-  pid_t pid = whole ? job_.options.front : Meant(request.steer().pid());
+  pid_t pid = whole ? job_.options.front : ResolvePid(request.steer().pid());
   wire::Response response;
   if (!whole && !members_.Has(pid)) {
     response = NotOfThisJob(request.steer().pid());
   } else if (request.steer().locked()) {
     members_.Steer(pid);
-    if (wished_.contains(pid)) {
+    if (cancellable_.contains(pid)) {
       members_.DeputyOf(pid).AbortMove("its user has given the move up");
     }
   } else {
-    members_.SetFree(pid);
+    members_.Unsteer(pid);
   }
   job_.Respond(request, std::move(response));
 }
 
 // The reply is kept small, because programs also send this request (libssi).
 void JobRequests::OnWhereRequest(const wire::Request& request) {
-  pid_t pid = Meant(request.where().pid());
+  pid_t pid = ResolvePid(request.where().pid());
   if (!members_.Has(pid)) {
     job_.Respond(request, NotOfThisJob(request.where().pid()));
     return;
@@ -309,7 +309,7 @@ void JobRequests::OnWhereRequest(const wire::Request& request) {
 }
 
 void JobRequests::OnWhyRequest(const wire::Request& request) {
-  pid_t pid = Meant(request.why().pid());
+  pid_t pid = ResolvePid(request.why().pid());
   if (pid <= 0) {
     job_.Respond(request, NotOfThisJob(request.why().pid()));
     return;

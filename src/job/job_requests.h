@@ -26,7 +26,7 @@ class JobRequests {
   void OnHomeRequest(std::string_view text);
 
  private:
-  [[nodiscard]] pid_t Meant(pid_t node_pid) const;
+  [[nodiscard]] pid_t ResolvePid(pid_t node_pid) const;
   void OnProcessesRequest(const wire::Request& request);
   void OnMoveRequest(const wire::Request& request, int tries = 0);
   void OnNextProgramRequest(const wire::Request& request);
@@ -43,8 +43,8 @@ class JobRequests {
   JobMembers& members_;
   NamespacedJob& space_;
   // Processes that are steered only because their next exec was given a node.
-  std::set<pid_t> chosen_;
-  std::set<pid_t> wished_;  // in an optional, cancellable migration
+  std::set<pid_t> steered_for_exec_;
+  std::set<pid_t> cancellable_;  // in an optional, cancellable migration
 };
 
 }  // namespace ssi

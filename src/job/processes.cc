@@ -25,9 +25,9 @@ bool IsEnd(const siginfo_t& info) {
 
 // Reads a small file relative to the directory fd `proc`.
 std::string ReadBelow(int proc, const std::string& path) {
-  constexpr std::size_t kMost = 8192;
+  constexpr std::size_t kMaxSize = 8192;
   auto file = OpenAt(proc, path.c_str(), O_RDONLY);
-  std::string text(kMost, '\0');
+  std::string text(kMaxSize, '\0');
   ssize_t size = file ? ::read(file->get(), text.data(), text.size()) : 0;
   text.resize(size > 0 ? static_cast<std::size_t>(size) : 0);
   return text;
@@ -44,7 +44,7 @@ unsigned CoreFilterOf(pid_t pid) {
   return ParseNumber<unsigned>(text.substr(0, kDigits), 16).value_or(0);
 }
 
-std::optional<Nanos> BeginOf(pid_t pid) {
+std::optional<Nanos> StartTimeOf(pid_t pid) {
   auto stat = StatFields::ReadThread(HostPid{pid});
   return stat ? stat->started() : std::nullopt;
 }
@@ -83,10 +83,10 @@ bool IsKeptHome(pid_t pid) {
   return (CoreFilterOf(pid) & kKeptHome) != 0;
 }
 
-OneProcess::OneProcess(pid_t pid) : pid_(pid), started_(BeginOf(pid)) {}
+ProcessIdentity::ProcessIdentity(pid_t pid) : pid_(pid), started_(StartTimeOf(pid)) {}
 
-bool OneProcess::Lives() const {
-  return started_ && BeginOf(pid_) == started_ &&
+bool ProcessIdentity::Lives() const {
+  return started_ && StartTimeOf(pid_) == started_ &&
          !HasExited(LivingThread(HostPid{pid_}));
 }
 
@@ -94,8 +94,8 @@ std::string OneLine(std::string command) {
   std::replace_if(
       command.begin(), command.end(),
       [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
-  constexpr std::size_t kMost = 200;
-  return ValidUtf8(command.substr(0, kMost));
+  constexpr std::size_t kMaxSize = 200;
+  return ValidUtf8(command.substr(0, kMaxSize));
 }
 
 std::string CommandOf(pid_t pid) {

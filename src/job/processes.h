@@ -42,9 +42,9 @@ void MarkAsKeptHome();
 bool IsKeptHome(pid_t pid);
 
 // Identifies a process by pid and start time, which is safe against pid reuse.
-class OneProcess {
+class ProcessIdentity {
  public:
-  explicit OneProcess(pid_t pid);
+  explicit ProcessIdentity(pid_t pid);
   [[nodiscard]] pid_t pid() const { return pid_; }
   [[nodiscard]] bool Lives() const;
 

@@ -19,10 +19,10 @@ namespace {
 
 // Time that the remaining processes get to exit after CMD. After that the front
 // end no longer waits for them.
-constexpr Nanos kJustEnding = std::chrono::milliseconds(50);
+constexpr Nanos kExitGrace = std::chrono::milliseconds(50);
 
 // Consumes `signal`, which is blocked here, and returns whether it was pending.
-bool HasComeToUs(int signal) {
+bool ConsumePendingSignal(int signal) {
   sigset_t set;
   sigemptyset(&set);
   sigaddset(&set, signal);
@@ -74,11 +74,11 @@ void HomeSupervisor::SignalCommand(const FrontMessage& message) {
   const bool for_group = message.kind == FrontMessage::Kind::kGroupSignal;
   // If this process got the signal too, it was sent to every process of a tree
   // or cgroup, and CMD already has it.
-  if (HasComeToUs(signal) && for_group) {
+  if (ConsumePendingSignal(signal) && for_group) {
     return;
   }
   const bool to_group = for_group || stops || signal == SIGCONT;
-  if (job_.options.InOwnSpace() && to_group) {
+  if (job_.options.InOwnNamespaces() && to_group) {
     ::kill(-job_.main, stops ? SIGSTOP : signal);
   } else {
     ::kill(job_.main, signal);
@@ -91,7 +91,7 @@ FrontStops::Hooks HomeSupervisor::StopHooks() {
     job_.front->Tell(kind, value);
   };
   hooks.send_continue = [this] {
-    if (job_.options.InOwnSpace()) {
+    if (job_.options.InOwnNamespaces()) {
       job_.front->Tell(FrontMessage::Kind::kContinue, 0);
     } else if (!front_gone_) {
       ::kill(::getppid(), SIGCONT);
@@ -114,7 +114,7 @@ void HomeSupervisor::OnFrontGone() {
 
 // ---- the end ----------------------------------------------------------------
 
-bool HomeSupervisor::GoBack(const std::string& reason) {
+bool HomeSupervisor::RestartFromCheckpoint(const std::string& reason) {
   const unsigned last = space_.LastCheckpoint();
   if (!job_.options.saving.goes_back() || last == 0 || job_.main_status) {
     return false;
@@ -123,7 +123,7 @@ bool HomeSupervisor::GoBack(const std::string& reason) {
   // this one.
   ending_ = true;
   job_.front->SendText(
-      FrontMessage::Kind::kGoBack,
+      FrontMessage::Kind::kRestartFromCheckpoint,
       fmt::format("{}; the job goes back to its checkpoint {}", reason, last));
   return true;
 }
@@ -132,7 +132,7 @@ bool HomeSupervisor::GoBack(const std::string& reason) {
 // the last command counts. So the job fails regardless of CMD's exit status.
 void HomeSupervisor::OnLost(pid_t pid, const std::string& loss) {
   lost_ = true;
-  const std::string reason = loss + HowToGoOn(job_.options.checkpoints.directory,
+  const std::string reason = loss + RestartHint(job_.options.checkpoints.directory,
                                               space_.LastCheckpoint());
   if (job_.options.adopted) {
     job_.options.standard_error.Write(pid, fmt::format("ssi: {}\n", reason));
@@ -148,7 +148,7 @@ void HomeSupervisor::OnLost(pid_t pid, const std::string& loss) {
 void HomeSupervisor::OnMainEnded(int wait_status) {
   job_.main_status = wait_status;
   space_.OnEnded(wait_status == 0 && !lost_);
-  TellStats();
+  ReportStats();
   if (lost_) {
     job_.front->Tell(FrontMessage::Kind::kFailed, kOwnFailure);
   } else if (WIFSIGNALED(wait_status)) {
@@ -159,7 +159,7 @@ void HomeSupervisor::OnMainEnded(int wait_status) {
   front_stops_.OnContinued();  // the front end may be stopped
 }
 
-void HomeSupervisor::TellStats() {
+void HomeSupervisor::ReportStats() {
   wire::JobStats stats;
   if (explainer_) {
     explainer_->Describe(*stats.mutable_explanation());
@@ -200,12 +200,12 @@ void HomeSupervisor::EndIfEmpty() {
     job_.loop.Post([this] { job_.loop.stop(); });
   } else if (job_.main_status && !alone && !front_gone_ &&
              !left_timer_.running()) {
-    left_timer_.Start(kJustEnding, [this] { OnOthersLive(); });
+    left_timer_.Start(kExitGrace, [this] { OnProcessesRemain(); });
   }
 }
 
-void HomeSupervisor::OnOthersLive() {
-  job_.front->Tell(FrontMessage::Kind::kOthersLive, 0);
+void HomeSupervisor::OnProcessesRemain() {
+  job_.front->Tell(FrontMessage::Kind::kProcessesRemain, 0);
   if (!job_.front->Exists()) {
     spdlog::warn(
         "stays until what was started here has ended; the terminal may be "
@@ -230,7 +230,7 @@ void HomeSupervisor::KillJob(const std::string& reason) {
     if (!members_.deputies().contains(job_.main)) {
       members_.DescribeMain();
     }
-    TellStats();
+    ReportStats();
   }
   KillDescendants();
   job_.loop.stop();

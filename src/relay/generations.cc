@@ -65,13 +65,13 @@ Result<std::optional<checkpoint::JobLock>> LockCheckpoints(
 void WarnAboutLock(const checkpoint::JobLock& copy, const std::string& directory,
                 const UniqueFd& front) {
   if (!copy.is_locked()) {
-    SayByFront(front,
+    PrintViaFront(front,
                fmt::format("ssirun: the file system of {} has no locks: see to "
                            "it that this job runs on no other machine\n",
                            directory));
   }
   if (copy.before() && copy.before()->node != NodeName()) {
-    SayByFront(front,
+    PrintViaFront(front,
                fmt::format("ssirun: the job ran last on {}, which has "
                            "not said that it ended there{}\n",
                            copy.before()->node,
@@ -267,11 +267,11 @@ Result<Generations::Generation> Generations::StartLocal() {
                                         : std::nullopt,
                              streams.terminal(), scratch_));
   if (options_.verbose && !restarted_) {
-    SayByFront(front_,
+    PrintViaFront(front_,
                "ssirun: the job sees its own processes and no others, files "
                "of other users as nobody's; set-uid programs have no effect\n");
   }
-  TellFront(front_, FrontMessage::Kind::kApart, 0);
+  SendToFront(front_, FrontMessage::Kind::kApart, 0);
   Generation life{std::move(space), {}, {}, {}, std::move(streams)};
   JobOptions options = options_;
   if (restarted_) {
@@ -324,8 +324,8 @@ Result<Generations::Generation> Generations::Follow(const wire::JobMoved& moved)
   if (scratch_) {
     back.UseScratch(*scratch_);
   }
-  SSI_TRY(GiveShape(temporary_->path(),
-                    fmt::format("{}/{}", moved.directory(), kShapeName),
+  SSI_TRY(RestoreDirectoryMetadata(temporary_->path(),
+                    fmt::format("{}/{}", moved.directory(), kMetadataFileName),
                     [&back] { return back.SettleFiles(); }));
   options_.checkpoints.job_started_at = back.started_at();
   auto before = std::exchange(restarted_, std::move(back));
@@ -379,7 +379,7 @@ void Generations::ReportStats(wire::JobStats stats) const {
   }
   stats.set_seconds(InSeconds(SystemClock().Monotonic() - began_));
   if (auto written = WriteStats(stats, options_.stats_fd); !written) {
-    SayByFront(front_,
+    PrintViaFront(front_,
                fmt::format("ssirun: --stats: {}\n", written.error().message));
   }
 }
@@ -415,7 +415,7 @@ Result<std::optional<Generations::Generation>> Generations::RunOne(Generation li
     } else {
       next.emplace(*std::move(there));
       if (options_.verbose) {
-        SayByFront(front_,
+        PrintViaFront(front_,
                    fmt::format("ssirun: {}\n",
                                options_.history.lines().rbegin()->text()));
       }
@@ -447,7 +447,7 @@ Result<Generations::Generation> Generations::AutoRestart(const Relay& last) {
   options_.checkpoints.restart = ChangedFiles::kRollBack;
   auto prepared = PrepareNext();
   // Not earlier: stderr may be a file that has just been rolled back.
-  SayByFront(front_, fmt::format("ssirun: {}\n", *last.goes_back()));
+  PrintViaFront(front_, fmt::format("ssirun: {}\n", *last.goes_back()));
   SSI_TRY(prepared);
   SSI_ASSIGN(Generation again, StartLocal());
   SSI_TRY(Go(again));

@@ -34,7 +34,7 @@ Status Generations::PrepareNext() {
   const Status settled =
       SettleFiles([&lines](const auto& line) { lines.push_back(line); });
   for (const auto& line : lines) {
-    SayByFront(front_, fmt::format("ssirun: {}\n", line));
+    PrintViaFront(front_, fmt::format("ssirun: {}\n", line));
   }
   if (!settled && temporary_ && !auto_restarted_) {
     temporary_->KeepContents();
@@ -131,7 +131,7 @@ Status Generations::SuppressRepeatedOutput(const checkpoint::Streams::FdFlags& c
       return Fail(ErrorCode::kUnsupported,
                   "the job does not go back by itself, for it would write once "
                   "more what its output has already{}",
-                  HowToGoOn(options_.checkpoints.directory, restarted_->number()));
+                  RestartHint(options_.checkpoints.directory, restarted_->number()));
     }
     logs_.repeated_output.at(i) = cut.at(stream) ? "" : *before;
   }

@@ -212,7 +212,7 @@ void HomeEnd::OnMessage(std::string text) {
   }
   if (kind == Kind::kSettle) {
     streams_.Hold(true);  // the relay counts later input as unread
-  } else if (kind == Kind::kGoingOn) {
+  } else if (kind == Kind::kResumed) {
     streams_.Hold(false);
   }
   messages_.push_back(std::move(text));
@@ -251,10 +251,10 @@ void HomeEnd::OnLost(const std::string& reason) {
   }
   if (last > 0 && job_.goes_back) {
     SendToRelay(
-        Kind::kGoBack, 0,
+        Kind::kRestartFromCheckpoint, 0,
         fmt::format("{}; the job goes back to its checkpoint {}", loss, last));
   } else {
-    spdlog::error("{}{}", loss, HowToGoOn(job_.checkpoints, last));
+    spdlog::error("{}{}", loss, RestartHint(job_.checkpoints, last));
     SendToRelay(Kind::kFailed, kOwnFailure);
   }
   over_ = true;
@@ -303,15 +303,15 @@ int RunHomeEnd(MigratedJob job, UniqueFd relay) {
       streams.at(static_cast<std::size_t>(stream)) = *std::move(its);
     }
   }
-  LetGoOfFiles(keep, Stderr::kLetGo);
+  CloseInheritedFds(keep, Stderr::kLetGo);
   Loop loop;
-  const Wordy wordy = job.debug     ? Wordy::kDebug
-                      : job.verbose ? Wordy::kVerbose
-                                    : Wordy::kNo;
+  const Verbosity verbosity = job.debug     ? Verbosity::kDebug
+                      : job.verbose ? Verbosity::kVerbose
+                                    : Verbosity::kNo;
   HomeEnd end(loop, std::move(job), std::move(relay));
   LogToFront(
       [&end](std::string_view line) { end.SendToRelay(Kind::kLog, 0, line); },
-      wordy);
+      verbosity);
   if (auto started = end.Start(std::move(streams)); !started) {
     end.SendToRelay(Kind::kFailed, kOwnFailure, started.error().message);
   } else {

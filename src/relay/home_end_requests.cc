@@ -36,7 +36,7 @@ void HomeEnd::ConnectDaemon() {
   };
   auto link = JobLink::Connect(loop_, Registration(), registered_, hooks);
   link_ = link ? *std::move(link) : JobLink::Await(loop_, std::move(hooks));
-  link_->TellArrival(job_.front, job_.command[0], job_.where.history(),
+  link_->ReportArrival(job_.front, job_.command[0], job_.where.history(),
                      job_.where.node());
 }
 
@@ -61,7 +61,7 @@ void HomeEnd::OpenSession(const wire::Request& request) {
   };
   const std::string& node = move.move().node();
   if (node == job_.where.node()) {
-    respond(StaysWhereItIs(node, "it is there already", EALREADY));
+    respond(MigrationRefusal(node, "it is there already", EALREADY));
     return;
   }
   OpenHost(*link_, home, job_.front, job_.command[0], move,

@@ -26,7 +26,7 @@
 #include "fs/same_file.h"
 #include "job/whole/directory_metadata.h"
 #include "job/startup/run_supervisor.h"
-#include "job/whole/sent_image.h"
+#include "job/whole/image_transfer.h"
 #include "migration/limits.h"
 #include "proto/bulk_stream.h"
 #include "proto/message.h"
@@ -300,8 +300,8 @@ Status JobHost::Begin() {
   SSI_TRY(job_->EnterWorkingDirectory());
   SSI_ASSIGN(temporary_, job_->MakeTemporaryDirectory());
   if (temporary_->is_ours()) {  // else both nodes share the directory
-    SSI_TRY(GiveShape(temporary_->path(),
-                      fmt::format("{}/{}", arrival_->directory.path(), kShapeName),
+    SSI_TRY(RestoreDirectoryMetadata(temporary_->path(),
+                      fmt::format("{}/{}", arrival_->directory.path(), kMetadataFileName),
                       [this] { return job_->SettleFiles(); }));
   }
   SSI_ASSIGN(auto streams, HostStreams::Make(job_->manifest()));

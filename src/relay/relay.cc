@@ -175,7 +175,7 @@ bool Relay::OnGenerationMessage(FrontKind kind, std::string text) {
     if (on_saved) {
       on_saved();
     }
-  } else if (kind == FrontKind::kGoBack) {
+  } else if (kind == FrontKind::kRestartFromCheckpoint) {
     goes_back_ = std::move(text);
     // Do this before the job's exit closes the streams.
     input_ended_ = streams_.input_ended();
@@ -190,7 +190,7 @@ bool Relay::OnGenerationMessage(FrontKind kind, std::string text) {
     if (stats.ParseFromString(text) && on_stats) {
       on_stats(std::move(stats));
     }
-  } else if (kind == FrontKind::kGoingOn) {
+  } else if (kind == FrontKind::kResumed) {
     Hold(false);
   } else {
     return false;
@@ -223,7 +223,7 @@ void Relay::OnSupervisor() {
     LeaveTerminal(Stage::kStopped);
     // On a terminal, stop with SIGTSTP like any other shell job.
     bool suspended = message.value == SIGSTOP && streams_.terminal() != nullptr;
-    TellFront(front_, FrontKind::kStopped, suspended ? SIGTSTP : message.value);
+    SendToFront(front_, FrontKind::kStopped, suspended ? SIGTSTP : message.value);
   } else if (OnGenerationMessage(message.kind, bytes->substr(sizeof message))) {
     return;
   } else if (message.kind == FrontKind::kSettle) {
@@ -236,7 +236,7 @@ void Relay::OnSupervisor() {
     streams_.EndInput();
   } else if (message.kind == FrontKind::kLog &&
              streams_.terminal() != nullptr && streams_.terminal()->raw()) {
-    SayByFront(front_,
+    PrintViaFront(front_,
                WithReturns(std::string_view(*bytes).substr(sizeof message)));
   } else {
     Say(front_, *bytes);
@@ -246,14 +246,14 @@ void Relay::OnSupervisor() {
 void Relay::Forward() {
   for (auto& output : streams_.outputs()) {
     if (output.TakeDifference()) {
-      SayByFront(front_,
+      PrintViaFront(front_,
                  "ssirun: the job writes now what it did not write before it "
                  "went back: its output has both\n");
     }
   }
   if (auto failure = streams_.TakeFailure()) {
     lost_ = true;
-    SayByFront(front_, fmt::format("ssirun: output of the job is lost: {}\n",
+    PrintViaFront(front_, fmt::format("ssirun: output of the job is lost: {}\n",
                                    failure->message));
   }
   if (!pending_ || !streams_.Reached(due_)) {
@@ -268,7 +268,7 @@ void Relay::Forward() {
     pending_ = FrontMessage{FrontKind::kFailed, kOwnFailure};
   }
   ended_well_ = pending_->kind == FrontKind::kExited && pending_->value == 0;
-  TellFront(front_, pending_->kind, pending_->value);
+  SendToFront(front_, pending_->kind, pending_->value);
   pending_.reset();
 }
 

@@ -139,7 +139,7 @@ class Relay {
   std::optional<wire::JobMoved> moved_;
   // The job is stopped and may migrate, so the user's input and signals wait.
   bool held_ = false;
-  bool input_ended_ = false;  // at the time of kGoBack
+  bool input_ended_ = false;  // at the time of kRestartFromCheckpoint
   bool ended_well_ = false;
 };
 

@@ -48,7 +48,7 @@ Status ReadInto(InputDigest& digest, std::uint64_t size,
     }
     if (std::chrono::steady_clock::now() > notice_at) {
       notice_at += std::chrono::minutes(1);
-      SayByFront(
+      PrintViaFront(
           front,
           fmt::format(
               "ssirun: skipping the input that the job has read: {} of {}\n",

@@ -10,8 +10,8 @@ namespace ssi {
 int RunRelay(JobOptions options, UniqueFd front, const sigset_t& mask) {
   ::prctl(PR_SET_NAME, "ssi-relay");
   if (auto ran = Generations::Run(std::move(options), front, mask); !ran) {
-    SayByFront(front, fmt::format("ssirun: {}\n", ran.error().message));
-    TellFront(front, FrontMessage::Kind::kFailed, kOwnFailure);
+    PrintViaFront(front, fmt::format("ssirun: {}\n", ran.error().message));
+    SendToFront(front, FrontMessage::Kind::kFailed, kOwnFailure);
     return kOwnFailure;
   }
   return 0;

@@ -34,7 +34,7 @@ int Supervise(const JobOptions& options, Launch launch,
               const std::function<void()>& serves) {
   (void)::signal(SIGCHLD, SIG_DFL);
   ::prctl(PR_SET_NAME, kSupervisorName);
-  LetGoOfFiles(launch.descriptors(), Stderr::kKeep);
+  CloseInheritedFds(launch.descriptors(), Stderr::kKeep);
   RaiseFileLimit();
   ReserveSpareFds();
   Loop loop;
@@ -59,7 +59,7 @@ pid_t OurChildAbove(pid_t pid) {
 
 }  // namespace
 
-int SuperviseBeside(JobOptions options, pid_t pid) {
+int SuperviseAsNonAncestor(JobOptions options, pid_t pid) {
   (void)BlockAllSignals();
   LogToStderr("ssi-home", LogLevel::kWarning);
   SetCpus(0, CpusOf(pid));  // ssid may be pinned to a CPU subset
@@ -73,7 +73,7 @@ int SuperviseBeside(JobOptions options, pid_t pid) {
   });
 }
 
-int SuperviseFromAbove(JobOptions options, pid_t pid) {
+int SuperviseAsAncestor(JobOptions options, pid_t pid) {
   LogToStderr("ssirun", options.verbose ? LogLevel::kInfo : LogLevel::kWarning);
   const char* named = std::getenv("SHELL");
   const std::string shell = named != nullptr && *named != '\0' ? named : "sh";

@@ -11,12 +11,12 @@ namespace ssi {
 
 // Supervises `pid` and its descendants without being their ancestor. Started by
 // ssid. Startup errors go to stderr; on success that stream is closed.
-int SuperviseBeside(JobOptions options, pid_t pid);
+int SuperviseAsNonAncestor(JobOptions options, pid_t pid);
 
 // Implements `exec ssirun --adopt PID`, for systems where only ancestors may
 // trace (Yama). This process was the shell that started `pid`, and all its
 // descendants become one job. On a terminal, a new shell is the job's CMD.
-int SuperviseFromAbove(JobOptions options, pid_t pid);
+int SuperviseAsAncestor(JobOptions options, pid_t pid);
 
 }  // namespace ssi
 

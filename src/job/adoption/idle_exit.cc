@@ -12,19 +12,19 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Nanos kIdleCheckInterval = 250ms;
-constexpr Nanos kAfterQuestion = 1s;
+constexpr Nanos kLingerAfterRequest = 1s;
 // The balancer may migrate the process again after two seconds.
-constexpr Nanos kAfterReturn = 3s;
+constexpr Nanos kLingerAfterReturn = 3s;
 // Backoff between attempts to bring the processes home.
-constexpr Nanos kFirstPatience = 10ms;
-constexpr Nanos kLongestPatience = 1s;
+constexpr Nanos kMinBackoff = 10ms;
+constexpr Nanos kMaxBackoff = 1s;
 
 }  // namespace
 
 IdleExit::IdleExit(Loop& loop, const Clock& clock, Hooks hooks)
     : clock_(clock),
       hooks_(std::move(hooks)),
-      pause_(kFirstPatience),
+      pause_(kMinBackoff),
       timer_(loop) {}
 
 Result<std::unique_ptr<IdleExit>> IdleExit::Begin(Loop& loop, const Clock& clock,
@@ -41,34 +41,34 @@ Result<std::unique_ptr<IdleExit>> IdleExit::Begin(Loop& loop, const Clock& clock
 }
 
 void IdleExit::OnAsked() {
-  wanted_ = std::max(wanted_, clock_.Monotonic() + kAfterQuestion);
+  wanted_ = std::max(wanted_, clock_.Monotonic() + kLingerAfterRequest);
 }
 
 void IdleExit::OnSignal(int signal) {
   if (signal == SIGHUP) {
     hooks_.hung_up();
-  } else if (state_ == State::kServes) {
-    state_ = State::kLetsGo;
+  } else if (state_ == State::kServing) {
+    state_ = State::kDraining;
     Look();
   }
 }
 
 void IdleExit::Look() {
   const Nanos now = clock_.Monotonic();
-  const bool lets_go = state_ == State::kLetsGo;
+  const bool lets_go = state_ == State::kDraining;
   if (!hooks_.all_home()) {
-    wanted_ = now + kAfterReturn;
+    wanted_ = now + kLingerAfterReturn;
   } else if (const Use use = hooks_.use();
              lets_go || use == Use::kNone ||
-             (use == Use::kIfAsked && now >= wanted_)) {
-    state_ = State::kParts;
+             (use == Use::kOnDemand && now >= wanted_)) {
+    state_ = State::kExiting;
     timer_.Stop();
     hooks_.end();
     return;
   }
   if (lets_go) {
     hooks_.bring_home();
-    pause_ = std::min(2 * pause_, kLongestPatience);
+    pause_ = std::min(2 * pause_, kMaxBackoff);
   }
   timer_.Start(lets_go ? pause_ : kIdleCheckInterval, [this] { Look(); });
 }

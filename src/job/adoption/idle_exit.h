@@ -23,8 +23,8 @@ class IdleExit {
  public:
   enum class Use : std::uint8_t {
     kNone,     // no daemon, or the adopted process is gone
-    kIfAsked,  // a new supervisor can replace it at any time
-    kForGood,  // it is the parent of the processes
+    kOnDemand,  // a new supervisor can replace it at any time
+    kPermanent,  // it is the parent of the processes
   };
   struct Hooks {
     std::function<bool()> all_home;  // and untraced
@@ -33,7 +33,7 @@ class IdleExit {
     std::function<void()> hung_up;  // SIGHUP
     std::function<void()> end;      // called once
   };
-  enum class State : std::uint8_t { kServes, kLetsGo, kParts };
+  enum class State : std::uint8_t { kServing, kDraining, kExiting };
 
   // The caller must have blocked SIGTERM, SIGINT and SIGHUP.
   static Result<std::unique_ptr<IdleExit>> Begin(Loop& loop, const Clock& clock,
@@ -50,7 +50,7 @@ class IdleExit {
 
   const Clock& clock_;
   Hooks hooks_;
-  State state_ = State::kServes;
+  State state_ = State::kServing;
   Nanos wanted_{};  // earliest time for an idle exit
   Nanos pause_{};   // before the next bring_home attempt
   Timer timer_;

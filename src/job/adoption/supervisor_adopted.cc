@@ -22,14 +22,14 @@ Status HomeSupervisor::ArmIdleExit() {
   hooks.all_home = [this] {
     members_.RetireEnded();
     return std::ranges::all_of(members_.deputies(), [this](const auto& entry) {
-      return members_.IsHomeToStay(*entry.second);
+      return members_.IsSettledAtHome(*entry.second);
     });
   };
   hooks.use = [this] {
-    return !job_.options.adopted ? IdleExit::Use::kForGood
+    return !job_.options.adopted ? IdleExit::Use::kPermanent
            : job_.link && job_.link->registered() &&
                    job_.options.adopted->Lives()
-               ? IdleExit::Use::kIfAsked
+               ? IdleExit::Use::kOnDemand
                : IdleExit::Use::kNone;
   };
   hooks.bring_home = [this] {
@@ -51,17 +51,17 @@ Status HomeSupervisor::ArmIdleExit() {
 
 // The daemon resends requests that an exiting supervisor leaves unanswered to
 // its successor.
-bool HomeSupervisor::TakeWhileAdopted(const wire::Request& request) {
+bool HomeSupervisor::AcceptWhileAdopted(const wire::Request& request) {
   const std::string& node = request.move().node();
-  if (idle_exit_->state() == IdleExit::State::kLetsGo && !node.empty() &&
+  if (idle_exit_->state() == IdleExit::State::kDraining && !node.empty() &&
       node != job_.node()) {
-    job_.Respond(request, StaysWhereItIs(node, kToEnd, EBUSY));
+    job_.Respond(request, MigrationRefusal(node, kToEnd, EBUSY));
     return false;
   }
   if (request.has_move() || request.has_why()) {
     idle_exit_->OnAsked();
   }
-  return idle_exit_->state() != IdleExit::State::kParts;
+  return idle_exit_->state() != IdleExit::State::kExiting;
 }
 
 void HomeSupervisor::BringAllHome() {

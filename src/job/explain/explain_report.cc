@@ -69,7 +69,7 @@ std::string ClassTable(const wire::Explanation& from) {
   return text + fmt::format("{:<12} {:>10}\n", "local", "not seen");
 }
 
-std::vector<wire::ExplainedCall> MostFirst(const wire::Explanation& from) {
+std::vector<wire::ExplainedCall> SortedByCount(const wire::Explanation& from) {
   std::vector<wire::ExplainedCall> calls(from.calls().begin(),
                                          from.calls().end());
   std::stable_sort(
@@ -94,7 +94,7 @@ std::string NumberTable(const wire::Explanation& from) {
   }
   std::string text = fmt::format("{:>10} {:>7} {:<22} {:<12} {:>12}\n", "CALLS",
                                  "NUMBER", "NAME", "CLASS", "BYTES");
-  for (const auto& call : MostFirst(sums)) {
+  for (const auto& call : SortedByCount(sums)) {
     text += fmt::format("{:>10} {:>7} {:<22} {:<12} {:>12}\n", call.count(),
                         call.number(), call.name(), call.class_(),
                         Bytes(call.bytes()));
@@ -104,7 +104,7 @@ std::string NumberTable(const wire::Explanation& from) {
 
 std::string ComeHomeTable(const wire::Explanation& from) {
   std::string text;
-  for (const auto& call : MostFirst(from)) {
+  for (const auto& call : SortedByCount(from)) {
     if (!call.comes_home().empty()) {
       text += WrapText(fmt::format("{:>10} {:<22} ", call.count(), call.name()),
                       fmt::format("{} ({})", call.reason(), call.comes_home()));
@@ -158,9 +158,9 @@ Result<balancer::Costs> ParseAssumptions(std::string_view text) {
         equals == std::string_view::npos ? "" : part.substr(equals + 1));
     char* end = nullptr;
     double value = std::strtod(number.c_str(), &end);
-    constexpr double kMost = 1e9;
+    constexpr double kMaxValue = 1e9;
     if (field == fields.end() || number.empty() || *end != '\0' ||
-        !(value > 0 && value <= kMost)) {
+        !(value > 0 && value <= kMaxValue)) {
       return Fail(ErrorCode::kInvalid,
                   "--assume {}: not call=MICROSECONDS, hop=MILLISECONDS or "
                   "rate=MB/S above 0",

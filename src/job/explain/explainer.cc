@@ -8,7 +8,7 @@
 #include <spdlog/spdlog.h>
 
 #include "job/explain/explain_report.h"
-#include "job/explain/file_fate.h"
+#include "job/explain/file_call_prediction.h"
 #include "process/memory/memory.h"
 #include "process/signals/signal_queues.h"
 #include "process/procfs/threads.h"
@@ -17,7 +17,7 @@
 namespace ssi {
 
 void Explainer::Begin(HostPid main) {
-  GoOn(Tracee(main));
+  ResumeThread(Tracee(main));
 }
 
 void Explainer::OnStop(HostPid thread, const Stop& stop) {
@@ -47,12 +47,12 @@ void Explainer::OnStop(HostPid thread, const Stop& stop) {
       on_state_(pid, stop.value);
       return;
     default:
-      GoOn(tracee);
+      ResumeThread(tracee);
       return;
   }
 }
 
-void Explainer::GoOn(const Tracee& tracee, int signal) {
+void Explainer::ResumeThread(const Tracee& tracee, int signal) {
   auto status = tracee.Continue(signal);
   if (!status && status.error().code != ErrorCode::kGone) {
     spdlog::error("--explain: {}", status.error().message);
@@ -64,7 +64,7 @@ void Explainer::OnCall(const Tracee& tracee) {
   pid_t thread = Raw(tracee.pid());
   auto info = tracee.GetCallInfo();
   if (!info) {
-    GoOn(tracee);  // killed
+    ResumeThread(tracee);  // killed
     return;
   }
   // The table does not cover syscall numbers of other architectures.
@@ -84,9 +84,9 @@ void Explainer::OnCall(const Tracee& tracee) {
     auto data = supervisor::DataRoute::kAsTable;
     if (supervisor::TransfersData(number)) {
       data =
-          FateOfData(tracee.pid(), number, static_cast<int>(args[0]), directories_);
+          PredictDataCall(tracee.pid(), number, static_cast<int>(args[0]), directories_);
     } else if (supervisor::IsPathCall(supervisor::FileCallOf(number).use)) {
-      data = FateOfName(tracee.pid(), number, args, directories_);
+      data = PredictPathCall(tracee.pid(), number, args, directories_);
     }
     auto& row = tally_.Add(number, args, process, flags, data);
     transfers_.erase(thread);
@@ -97,7 +97,7 @@ void Explainer::OnCall(const Tracee& tracee) {
   if (transfers_.contains(thread)) {
     (void)tracee.StepToSyscall();
   } else {
-    GoOn(tracee);
+    ResumeThread(tracee);
   }
 }
 
@@ -112,7 +112,7 @@ void Explainer::OnResult(const Tracee& tracee) {
     }
     transfers_.erase(transfer);
   }
-  GoOn(tracee);
+  ResumeThread(tracee);
 }
 
 // An ignored signal interrupts a syscall only because the thread is traced, so
@@ -130,7 +130,7 @@ void Explainer::OnSignal(const Tracee& tracee, int signal) {
       (void)MendCutShort(tracee);
     }
   }
-  GoOn(tracee, signal);
+  ResumeThread(tracee, signal);
 }
 
 void Explainer::Describe(wire::Explanation& explanation) const {

@@ -50,7 +50,7 @@ class Explainer {
   void OnCall(const Tracee& tracee);
   void OnResult(const Tracee& tracee);
   void OnSignal(const Tracee& tracee, int signal);
-  void GoOn(const Tracee& tracee, int signal = 0);
+  void ResumeThread(const Tracee& tracee, int signal = 0);
 
   balancer::Costs assumed_;
   std::vector<std::string> directories_;

@@ -33,7 +33,7 @@ namespace {
 using namespace std::chrono_literals;
 
 // Delay before starting the witness, which costs as much as a short program.
-constexpr Nanos kMoment = 1ms;
+constexpr Nanos kWitnessDelay = 1ms;
 
 // All catchable signals, including fault signals: a real fault in this process
 // is fatal even if blocked.
@@ -51,19 +51,19 @@ bool Runs(pid_t sender) {
 
 }  // namespace
 
-void TellFront(const UniqueFd& front, FrontMessage::Kind kind, int value) {
+void SendToFront(const UniqueFd& front, FrontMessage::Kind kind, int value) {
   const FrontMessage message{kind, value};
   (void)SendWithFds(front.get(), std::as_bytes(std::span(&message, 1)), {});
 }
 
-void SayByFront(const UniqueFd& front, std::string_view text) {
+void PrintViaFront(const UniqueFd& front, std::string_view text) {
   const FrontMessage head{FrontMessage::Kind::kLog, 0};
   std::string message(reinterpret_cast<const char*>(&head), sizeof head);
   message += text;
   (void)SendWithFds(front.get(), std::as_bytes(std::span(message)), {});
 }
 
-void LetGoOfFiles(std::vector<int> keep, Stderr standard_error) {
+void CloseInheritedFds(std::vector<int> keep, Stderr standard_error) {
   int null = ::open("/dev/null", O_RDWR | O_CLOEXEC);
   if (null >= 0) {
     ::dup2(null, 0);
@@ -178,7 +178,7 @@ int Front::Run(
   if (keep >= 0) {
     files.push_back(keep);
   }
-  LetGoOfFiles(std::move(files), Stderr::kKeep);
+  CloseInheritedFds(std::move(files), Stderr::kKeep);
   Front front(std::move(sockets->first), child);
   int status = front.Loop();
   if (!front.end_) {
@@ -190,20 +190,20 @@ int Front::Run(
 int Front::Loop() {
   sigset_t relayed = RelayedSet();
   UniqueFd signals(::signalfd(-1, &relayed, SFD_CLOEXEC));
-  bool lasts = false;  // CMD ran for kMoment, or a signal arrived
+  bool lasts = false;  // CMD ran for kWitnessDelay, or a signal arrived
   for (;;) {
     std::array<pollfd, 3> ready = {
         pollfd{signals.get(), POLLIN, 0}, pollfd{socket_.get(), POLLIN, 0},
         pollfd{witness_ ? witness_->socket().get() : -1, POLLIN, 0}};
     const bool young = command_ > 0 && !end_ && !lasts;
-    const auto left = young ? std::optional<Nanos>(kMoment)
+    const auto left = young ? std::optional<Nanos>(kWitnessDelay)
                             : signals_.TimeLeft(clock_.Monotonic());
     const int came = ::poll(ready.data(), ready.size(),
                             left ? static_cast<int>(*left / 1ms) + 1 : -1);
     if (came < 0) {
       continue;
     }
-    HearWitness(ready[2].revents);
+    ReadWitness(ready[2].revents);
     if ((ready[1].revents & (POLLIN | POLLHUP)) != 0 && !OnMessage()) {
       return end_ ? End() : KillJob();
     }
@@ -220,11 +220,11 @@ int Front::Loop() {
   }
 }
 
-void Front::HearWitness(short events) {
+void Front::ReadWitness(short events) {
   if ((events & POLLHUP) != 0) {
     witness_.reset();  // the witness was killed
   } else if (events != 0) {
-    witness_->Hear([this](const SentSignal& sent) { OnHeard(sent); });
+    witness_->Hear([this](const SentSignal& sent) { OnWitnessed(sent); });
   }
 }
 
@@ -248,11 +248,11 @@ bool Front::OnMessage() {
       end_ = message;
       witness_.reset();
       return true;
-    case FrontMessage::Kind::kOthersLive:
+    case FrontMessage::Kind::kProcessesRemain:
       return false;
     case FrontMessage::Kind::kStopped:
       Stop(message.value);
-      TellFront(socket_, FrontMessage::Kind::kAwake, 0);
+      SendToFront(socket_, FrontMessage::Kind::kAwake, 0);
       return true;
     case FrontMessage::Kind::kLog:
       (void)!::write(2, received->data.data() + sizeof message,
@@ -328,7 +328,7 @@ void Front::OnSignal(const signalfd_siginfo& info) {
   if (witness_) {
     signals_.OnSignal(sent, clock_.Monotonic());
   } else if (!CameByTerminal(info)) {
-    TellFront(socket_, FrontMessage::Kind::kSignal, signal);
+    SendToFront(socket_, FrontMessage::Kind::kSignal, signal);
   }
 }
 
@@ -341,10 +341,10 @@ bool Front::CameByTerminal(const signalfd_siginfo& info) const {
          ::getpgid(command_) == ::getpgrp();
 }
 
-void Front::OnHeard(const SentSignal& sent) {
-  signals_.OnHeard(sent, clock_.Monotonic());
+void Front::OnWitnessed(const SentSignal& sent) {
+  signals_.OnWitnessed(sent, clock_.Monotonic());
   if (apart_) {
-    TellFront(socket_, FrontMessage::Kind::kGroupSignal, sent.signal);
+    SendToFront(socket_, FrontMessage::Kind::kGroupSignal, sent.signal);
   }
 }
 
@@ -355,14 +355,14 @@ void Front::Relay() {
       return;
     }
     if (witness_) {
-      witness_->HearAll([this](const SentSignal& sent) { OnHeard(sent); });
+      witness_->HearAll([this](const SentSignal& sent) { OnWitnessed(sent); });
     }
     const int signal = next->signal;
     // If CMD has left the witness's group, it has missed group signals too.
     const pid_t group = ::getpgid(command_);
     const bool has_left = !apart_ && group > 0 && group != group_;
     if (signals_.Take() || has_left) {
-      TellFront(socket_, FrontMessage::Kind::kSignal, signal);
+      SendToFront(socket_, FrontMessage::Kind::kSignal, signal);
     }
   }
 }

@@ -35,7 +35,7 @@ struct FrontMessage {
     kFailed = 6,   // ssirun itself failed; value: the exit status
     kLog = 7,      // the text that follows goes to stderr
     // Other processes of the job outlive CMD; the supervisor stays with them.
-    kOthersLive = 11,
+    kProcessesRemain = 11,
     // Resume the front end; used if the supervisor cannot send it SIGCONT.
     kContinue = 12,
     // Before kStarted: CMD is in a session of its own.
@@ -48,13 +48,13 @@ struct FrontMessage {
     // input as an fd.
     kSettled = 16,
     // To the relay. kSaved: there is a new checkpoint, as of the last kSettle.
-    // kGoBack: kill the job and restart it from the newest checkpoint; the
+    // kRestartFromCheckpoint: kill the job and restart it from the newest checkpoint; the
     // reason follows as text.
     kSaved = 17,
-    kGoBack = 18,
+    kRestartFromCheckpoint = 18,
     // After kSettle: the job resumes. Until then input is held back, because
     // the job may resume on another node.
-    kGoingOn = 19,
+    kResumed = 19,
     // The job is stopped and has a copy on the target node; a wire::JobMoved
     // follows. The reply is kStays with a reason, or kLeft if the copy takes
     // over.
@@ -88,12 +88,12 @@ struct FrontMessage {
 constexpr bool IsEnd(FrontMessage::Kind kind) {
   using Kind = FrontMessage::Kind;
   return kind == Kind::kExited || kind == Kind::kKilled ||
-         kind == Kind::kFailed || kind == Kind::kOthersLive;
+         kind == Kind::kFailed || kind == Kind::kProcessesRemain;
 }
 
-void TellFront(const UniqueFd& front, FrontMessage::Kind kind, int value);
+void SendToFront(const UniqueFd& front, FrontMessage::Kind kind, int value);
 // Has the front end print `text` on its stderr.
-void SayByFront(const UniqueFd& front, std::string_view text);
+void PrintViaFront(const UniqueFd& front, std::string_view text);
 
 // Signals for CMD's process group reach CMD directly. Only signals sent to the
 // front end alone are forwarded; a witness process in the group tells the two
@@ -123,8 +123,8 @@ class Front {
   bool OnMessage();
   void OnStarted();
   void OnSignal(const signalfd_siginfo& info);
-  void HearWitness(short events);
-  void OnHeard(const SentSignal& sent);
+  void ReadWitness(short events);
+  void OnWitnessed(const SentSignal& sent);
   [[nodiscard]] bool CameByTerminal(const signalfd_siginfo& info) const;
   void Relay();
   static void Stop(int signal);
@@ -144,11 +144,11 @@ class Front {
   std::optional<FrontMessage> end_;      // set once CMD has exited
 };
 
-// LetGoOfFiles() closes all fds except `keep` and redirects the standard
+// CloseInheritedFds() closes all fds except `keep` and redirects the standard
 // streams to /dev/null. A pipe's reader must see EOF when CMD closes it, not
 // when we do.
 enum class Stderr : bool { kLetGo, kKeep };
-void LetGoOfFiles(std::vector<int> keep, Stderr standard_error);
+void CloseInheritedFds(std::vector<int> keep, Stderr standard_error);
 
 // Takes the home supervisor out of CMD's process group, so that signals for the
 // group neither stop nor kill it. `front_parent` is the parent of ssirun.

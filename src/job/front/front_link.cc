@@ -42,13 +42,13 @@ void FrontLink::SendText(FrontMessage::Kind kind, std::string_view text) {
 
 void FrontLink::SendLog(std::string_view text) {
   // Well below the front end's limit for one message.
-  constexpr std::size_t kMostLog = std::size_t{32} << 10;
+  constexpr std::size_t kMaxLogChunk = std::size_t{32} << 10;
   if (!socket_) {
     (void)WriteAll(STDERR_FILENO, text.data(), text.size());
     return;
   }
-  for (; text.size() > kMostLog; text.remove_prefix(kMostLog)) {
-    SendText(FrontMessage::Kind::kLog, text.substr(0, kMostLog));
+  for (; text.size() > kMaxLogChunk; text.remove_prefix(kMaxLogChunk)) {
+    SendText(FrontMessage::Kind::kLog, text.substr(0, kMaxLogChunk));
   }
   SendText(FrontMessage::Kind::kLog, text);
 }

@@ -9,10 +9,10 @@
 
 namespace ssi {
 
-enum class Wordy : std::uint8_t { kNo, kVerbose, kDebug };
+enum class Verbosity : std::uint8_t { kNo, kVerbose, kDebug };
 
 // Passes each log line of this process to `say`, as "ssirun: text".
-void LogToFront(std::function<void(std::string_view)> say, Wordy wordy);
+void LogToFront(std::function<void(std::string_view)> say, Verbosity verbosity);
 
 }  // namespace ssi
 

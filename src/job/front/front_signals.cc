@@ -11,7 +11,7 @@ void FrontSignals::Forget(Nanos now) {
   });
 }
 
-void FrontSignals::OnHeard(const SentSignal& sent, Nanos now) {
+void FrontSignals::OnWitnessed(const SentSignal& sent, Nanos now) {
   Forget(now);
   heard_.push_back({sent, now, now});
 }

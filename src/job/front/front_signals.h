@@ -34,13 +34,13 @@ class FrontSignals {
   // A sender that starts with the children may reach ssirun this much later.
   static constexpr Nanos kBefore = std::chrono::milliseconds(20);
 
-  void OnHeard(const SentSignal& sent, Nanos now);  // by the witness
+  void OnWitnessed(const SentSignal& sent, Nanos now);  // by the witness
   void OnSignal(const SentSignal& sent, Nanos now);
 
   // Returns the time until the oldest delayed signal is due.
   [[nodiscard]] std::optional<Nanos> TimeLeft(Nanos now) const;
   // Returns the oldest signal if it is due. All the witness's signals must be
-  // passed to OnHeard() before Take().
+  // passed to OnWitnessed() before Take().
   [[nodiscard]] const SentSignal* Next(Nanos now) const;
   // Delays the oldest signal further, as its sender may not be finished.
   // Returns false once it has waited for kLongest.

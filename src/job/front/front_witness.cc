@@ -22,7 +22,7 @@ namespace ssi {
 namespace {
 
 // Pseudo signal number: all signals before the given request are reported.
-constexpr int kAllTold = 0;
+constexpr int kSyncMarker = 0;
 // A stopped witness does not reply.
 constexpr int kAnswerLimitMs = 200;
 
@@ -42,7 +42,7 @@ void Tell(const UniqueFd& socket, const SentSignal& sent) {
 
 [[noreturn]] void Listen(const UniqueFd& socket, const sigset_t& set) {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // also while it is stopped
-  LetGoOfFiles({socket.get()}, Stderr::kLetGo);
+  CloseInheritedFds({socket.get()}, Stderr::kLetGo);
   HideName();
   const UniqueFd signals(::signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK));
   std::array<pollfd, 2> ready = {pollfd{socket.get(), POLLIN, 0},
@@ -59,7 +59,7 @@ void Tell(const UniqueFd& socket, const SentSignal& sent) {
                     static_cast<pid_t>(info.ssi_pid)});
     }
     if (asked) {
-      Tell(socket, {kAllTold, question});
+      Tell(socket, {kSyncMarker, question});
     }
   }
   ::_exit(0);
@@ -99,14 +99,14 @@ FrontWitness::~FrontWitness() {
   }
 }
 
-void FrontWitness::Hear(const OnHeard& on_heard) {
+void FrontWitness::Hear(const OnWitnessed& on_heard) {
   while (auto sent = Receive(socket_, 0)) {
     on_heard(*sent);
   }
 }
 
-void FrontWitness::HearAll(const OnHeard& on_heard) {
-  const SentSignal end{kAllTold, ++questions_};
+void FrontWitness::HearAll(const OnWitnessed& on_heard) {
+  const SentSignal end{kSyncMarker, ++questions_};
   if (::send(socket_.get(), &questions_, sizeof questions_, MSG_NOSIGNAL) < 0) {
     return;
   }

@@ -18,7 +18,7 @@ namespace ssi {
 // Owner: Front.
 class FrontWitness {
  public:
-  using OnHeard = std::function<void(const SentSignal&)>;
+  using OnWitnessed = std::function<void(const SentSignal&)>;
 
   // `signals` must already be blocked in this process.
   static Result<FrontWitness> Start(const sigset_t& signals);
@@ -30,9 +30,9 @@ class FrontWitness {
 
   // Readable when the witness has reported a signal.
   [[nodiscard]] const UniqueFd& socket() const { return socket_; }
-  void Hear(const OnHeard& on_heard);
+  void Hear(const OnWitnessed& on_heard);
   // Like Hear(), but waits for the report of every signal sent so far.
-  void HearAll(const OnHeard& on_heard);
+  void HearAll(const OnWitnessed& on_heard);
 
  private:
   FrontWitness(UniqueFd process, UniqueFd socket)

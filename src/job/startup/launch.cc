@@ -154,7 +154,7 @@ Result<Launch::Outcome> Launch::Go(pid_t front, const OnState& on_state) {
   }
   SSI_TRY(begun);
   if (trace_ != Trace::kNo) {
-    SSI_ASSIGN(outcome.at_exec, LeadToExec(tracee, front, on_state));
+    SSI_ASSIGN(outcome.at_exec, TraceUntilExec(tracee, front, on_state));
   } else {
     SSI_TRY(AwaitExec(front, on_state));
   }
@@ -171,7 +171,7 @@ Result<Launch::Outcome> Launch::Go(pid_t front, const OnState& on_state) {
 namespace {
 
 // Poll interval for conditions that raise no event.
-constexpr int kLookEveryMs = 50;
+constexpr int kPollIntervalMs = 50;
 
 // The waits below must not outlive the front end, and nothing else reports its
 // exit.
@@ -184,13 +184,13 @@ Status CheckFront(pid_t front) {
 }  // namespace
 
 // The child can be stopped, continued or killed before its exec.
-Result<bool> Launch::LeadToExec(const Tracee& tracee, pid_t front,
+Result<bool> Launch::TraceUntilExec(const Tracee& tracee, pid_t front,
                                 const OnState& on_state) {
   bool stopped = false;
   for (;;) {
     SSI_TRY(CheckFront(front));
     SSI_ASSIGN(auto stop,
-               tracee.WaitFor(std::chrono::milliseconds(kLookEveryMs)));
+               tracee.WaitFor(std::chrono::milliseconds(kPollIntervalMs)));
     if (!stop) {
       continue;
     }
@@ -219,7 +219,7 @@ Result<bool> Launch::LeadToExec(const Tracee& tracee, pid_t front,
 
 Status Launch::AwaitExec(pid_t front, const OnState& on_state) const {
   pollfd ready{failure_.get(), POLLIN, 0};
-  while (::poll(&ready, 1, kLookEveryMs) <= 0) {
+  while (::poll(&ready, 1, kPollIntervalMs) <= 0) {
     SSI_TRY(CheckFront(front));
     siginfo_t info{};
     if (::waitid(P_PID, static_cast<id_t>(pid_), &info,

@@ -64,7 +64,7 @@ class Launch {
 
  private:
   enum class State : std::uint8_t { kWaits, kStands, kRuns };
-  Result<bool> LeadToExec(const Tracee& tracee, pid_t front,
+  Result<bool> TraceUntilExec(const Tracee& tracee, pid_t front,
                           const OnState& on_state);
   [[nodiscard]] Status AwaitExec(pid_t front, const OnState& on_state) const;
 

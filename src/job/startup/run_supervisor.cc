@@ -28,7 +28,7 @@ Result<Launch> Started(const JobOptions& options, const sigset_t& mask) {
       options.explain ? Trace::kCalls
       : placed        ? Trace::kFromExec
                       : Trace::kNo,
-      options.InOwnSpace() ? CommandSession::kOwn : CommandSession::kCallers);
+      options.InOwnNamespaces() ? CommandSession::kOwn : CommandSession::kCallers);
 }
 
 // Restores CMD and waits for kGo. Another stopped copy of the job may exist
@@ -73,7 +73,7 @@ int RunHomeSupervisor(JobOptions options, UniqueFd front,
   if (options.stats_fd >= 0) {
     keep.push_back(options.stats_fd);
   }
-  if (options.InOwnSpace()) {
+  if (options.InOwnNamespaces()) {
     keep.push_back(options.node_proc);
   }
   if (begun) {
@@ -83,19 +83,19 @@ int RunHomeSupervisor(JobOptions options, UniqueFd front,
     auto more = launch->descriptors();
     keep.insert(keep.end(), more.begin(), more.end());
   }
-  LetGoOfFiles(keep, Stderr::kLetGo);
+  CloseInheritedFds(keep, Stderr::kLetGo);
   RaiseFileLimit();  // CMD, forked earlier, keeps its limit
   ReserveSpareFds();
   std::optional<ShownFiles> shown;
-  if (options.InOwnSpace()) {
+  if (options.InOwnNamespaces()) {
     shown.emplace();
   }
   Loop loop;
   HomeSupervisor job(loop, options, std::move(front));
   LogToFront([&job](std::string_view line) { job.SendLog(line); },
-             options.debug     ? Wordy::kDebug
-             : options.verbose ? Wordy::kVerbose
-                               : Wordy::kNo);
+             options.debug     ? Verbosity::kDebug
+             : options.verbose ? Verbosity::kVerbose
+                               : Verbosity::kNo);
   if (!launch) {
     return job.FailStart(launch.error().message, kOwnFailure);
   }

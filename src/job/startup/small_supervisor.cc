@@ -43,8 +43,8 @@ constexpr unsigned kError = 3;
 // After this, ssi-job retries with a longer timeout.
 constexpr int kDaemonLimitMs = 500;
 // ssi-job costs less than a tenth of this to load.
-constexpr int kPatienceMs = 100;
-constexpr int kLookForStopMs = 50;
+constexpr int kHandoverDelayMs = 100;
+constexpr int kStopPollMs = 50;
 
 // ---- the daemon -------------------------------------------------------------
 
@@ -137,7 +137,7 @@ pid_t StartCommand(Start& start, const UniqueFd& front) {
                                  pollfd{front.get(), 0, 0}};
   siginfo_t info{};
   while (child > 0 && info.si_pid == 0 &&
-         ::poll(ready.data(), ready.size(), kLookForStopMs) == 0) {
+         ::poll(ready.data(), ready.size(), kStopPollMs) == 0) {
     ::waitid(P_PID, static_cast<id_t>(child), &info,
              WSTOPPED | WNOHANG | WNOWAIT);
   }
@@ -166,16 +166,16 @@ bool HasEnded(pid_t command, const UniqueFd& front) {
     return false;
   }
   if (WIFSIGNALED(status)) {
-    TellFront(front, FrontMessage::Kind::kKilled, WTERMSIG(status));
+    SendToFront(front, FrontMessage::Kind::kKilled, WTERMSIG(status));
   } else {
-    TellFront(front, FrontMessage::Kind::kExited, WEXITSTATUS(status));
+    SendToFront(front, FrontMessage::Kind::kExited, WEXITSTATUS(status));
   }
   return true;
 }
 
 int FailStart(const UniqueFd& front, const std::string& reason, int status) {
-  SayByFront(front, fmt::format("ssirun: {}\n", reason));
-  TellFront(front, FrontMessage::Kind::kFailed, status);
+  PrintViaFront(front, fmt::format("ssirun: {}\n", reason));
+  SendToFront(front, FrontMessage::Kind::kFailed, status);
   return status;
 }
 
@@ -189,11 +189,11 @@ void AwaitEnd(const SmallJob& job, const Handover& state,
   std::array<pollfd, 3> ready = {pollfd{front.get(), POLLIN, 0},
                                  pollfd{state.daemon, POLLIN, 0},
                                  pollfd{signals.get(), POLLIN, 0}};
-  (void)::poll(ready.data(), ready.size(), kPatienceMs);
+  (void)::poll(ready.data(), ready.size(), kHandoverDelayMs);
   while (!HasEnded(state.command, front)) {
     // Retry if the exec fails, since a shortage of resources will pass.
     (void)HandOver(state, job.program, job.arguments);
-    (void)::poll(nullptr, 0, kPatienceMs);
+    (void)::poll(nullptr, 0, kHandoverDelayMs);
   }
 }
 
@@ -231,8 +231,8 @@ int RunSmallSupervisor(const SmallJob& job, UniqueFd front,
                      StatusOfExecError(start.error));
   }
   LeaveGroup(job.front_parent);
-  LetGoOfFiles({front.get(), state.daemon, job.program}, Stderr::kLetGo);
-  TellFront(front, FrontMessage::Kind::kStarted, state.command);
+  CloseInheritedFds({front.get(), state.daemon, job.program}, Stderr::kLetGo);
+  SendToFront(front, FrontMessage::Kind::kStarted, state.command);
 
   AwaitEnd(job, state, front);
   return 0;

@@ -32,7 +32,7 @@ checkpoint::Settings SettingsOf(
   return settings;
 }
 
-std::string HowToGoOn(const std::string& directory, unsigned last) {
+std::string RestartHint(const std::string& directory, unsigned last) {
   return last == 0 ? ""
                    : fmt::format(
                          "; `ssirun --restart {} --rollback` goes on from "

@@ -52,7 +52,7 @@ checkpoint::Settings SettingsOf(
 
 // Returns a message suffix that explains how to restart from checkpoint `last`
 // in `directory`; empty if `last` is 0.
-std::string HowToGoOn(const std::string& directory, unsigned last);
+std::string RestartHint(const std::string& directory, unsigned last);
 
 }  // namespace ssi
 

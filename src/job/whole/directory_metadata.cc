@@ -23,7 +23,7 @@ namespace {
 namespace fs = std::filesystem;
 
 // Atomically replaces `name` with a hard link to `first`.
-Status MakeSameFile(const std::string& first, const std::string& name) {
+Status ReplaceWithHardLink(const std::string& first, const std::string& name) {
   struct stat its {};
   struct stat other {};
   if (::lstat(first.c_str(), &its) != 0) {
@@ -41,7 +41,7 @@ Status MakeSameFile(const std::string& first, const std::string& name) {
   return {};
 }
 
-Status GiveModeAndTimes(const wire::DirectoryEntry& entry,
+Status SetModeAndTimes(const wire::DirectoryEntry& entry,
                         const std::string& name) {
   struct stat now {};
   if (::lstat(name.c_str(), &now) != 0) {
@@ -65,7 +65,7 @@ Status GiveModeAndTimes(const wire::DirectoryEntry& entry,
 }
 
 // Makes all subdirectories writable; some programs create read-only ones.
-void OpenDirectories(const std::string& directory) {
+void MakeDirectoriesWritable(const std::string& directory) {
   std::error_code error;
   for (fs::recursive_directory_iterator
            at(directory, fs::directory_options::skip_permission_denied, error),
@@ -81,7 +81,7 @@ void OpenDirectories(const std::string& directory) {
 
 }  // namespace
 
-Status NoteShape(const std::string& directory, const std::string& file) {
+Status SaveDirectoryMetadata(const std::string& directory, const std::string& file) {
   wire::DirectoryShape shape;
   std::map<std::pair<dev_t, ino_t>, std::string> first_names;
   std::error_code error;
@@ -110,10 +110,10 @@ Status NoteShape(const std::string& directory, const std::string& file) {
                : WriteFileAtomically(file, shape.SerializeAsString(), 0600);
 }
 
-Status GiveShape(const std::string& directory, const std::string& file,
+Status RestoreDirectoryMetadata(const std::string& directory, const std::string& file,
                  const std::function<Status()>& put_files) {
   if (!put_files()) {
-    OpenDirectories(directory);
+    MakeDirectoriesWritable(directory);
     SSI_TRY(put_files());
   }
   SSI_ASSIGN(std::string text, ReadFile(file));
@@ -129,7 +129,7 @@ Status GiveShape(const std::string& directory, const std::string& file,
                   entry.path());
     }
     if (!entry.same_as().empty()) {
-      SSI_TRY(MakeSameFile(directory + "/" + entry.same_as(),
+      SSI_TRY(ReplaceWithHardLink(directory + "/" + entry.same_as(),
                            directory + "/" + entry.path()));
     }
   }
@@ -137,7 +137,7 @@ Status GiveShape(const std::string& directory, const std::string& file,
   // which may become read-only.
   for (int i = shape.entries_size() - 1; i >= 0; --i) {
     const wire::DirectoryEntry& entry = shape.entries(i);
-    SSI_TRY(GiveModeAndTimes(entry, directory + "/" + entry.path()));
+    SSI_TRY(SetModeAndTimes(entry, directory + "/" + entry.path()));
   }
   return {};
 }

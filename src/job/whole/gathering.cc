@@ -9,7 +9,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Nanos kBetweenLooks = 10ms;
+constexpr Nanos kPollInterval = 10ms;
 // Time for one migration, plus another that may already be in progress.
 constexpr Nanos kLimit = 60s;
 
@@ -46,7 +46,7 @@ void Gathering::Begin(const std::string& reason,
   timer_.Start(Nanos(0), [this] { Look(); });
 }
 
-bool Gathering::AreTogether() const {
+bool Gathering::AreAllHome() const {
   const auto all = deputies_();
   return std::all_of(all.begin(), all.end(), [](const Deputy* deputy) {
     return IsHomeAndFree(*deputy);
@@ -74,7 +74,7 @@ void Gathering::Look() {
     LetGo();
     std::exchange(then_, nullptr)(late);
   } else {
-    timer_.Start(kBetweenLooks, [this] { Look(); });
+    timer_.Start(kPollInterval, [this] { Look(); });
   }
 }
 

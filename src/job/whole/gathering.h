@@ -42,7 +42,7 @@ class Gathering {
   // Sends the processes back to their previous nodes.
   void LetGo();
   // Returns whether all processes are currently at home and untraced.
-  [[nodiscard]] bool AreTogether() const;
+  [[nodiscard]] bool AreAllHome() const;
   // True from Begin() until LetGo() or an error.
   [[nodiscard]] bool Holds() const { return state_ != State::kFree; }
   // Corrects the wait deadlines in `about`. Threads that were traced for a

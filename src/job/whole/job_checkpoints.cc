@@ -56,7 +56,7 @@ void JobCheckpoints::Take(OnTaken taken) {
       [this]() -> Status {
         checkpoint::Manifest unused;
         SSI_TRY(checkpoint::PrepareCheckpoint(store_, plan_.root, unused));
-        TellClients();
+        WarnAboutClients();
         plan_.files.prescan = std::make_shared<checkpoint::DirectoryPrescan>(
             plan_.files.directories, plan_.files.left_out);
         return {};
@@ -76,7 +76,7 @@ void JobCheckpoints::StopJob() {
 }
 
 // Warns once about connections from outside the job.
-void JobCheckpoints::TellClients() {
+void JobCheckpoints::WarnAboutClients() {
   auto clients = checkpoint::FindClients(checkpoint::TreeBelow(plan_.root));
   if (clients && !clients->empty() && !std::exchange(told_clients_, true)) {
     spdlog::warn("connections from outside of the job end at a restart: {}",
@@ -132,7 +132,7 @@ void JobCheckpoints::Copy(const Result<checkpoint::StoppedStreams>& streams) {
 }
 
 void JobCheckpoints::Write() {
-  TellLeftOut(copied_->manifest);
+  WarnAboutUnsavedFiles(copied_->manifest);
   Work(
       [this] {
         return checkpoint::FinishCheckpoint(
@@ -143,7 +143,7 @@ void JobCheckpoints::Write() {
 }
 
 // Warns about files that were not saved, whenever that list changes.
-void JobCheckpoints::TellLeftOut(const checkpoint::Manifest& manifest) {
+void JobCheckpoints::WarnAboutUnsavedFiles(const checkpoint::Manifest& manifest) {
   std::vector<std::string> paths;
   for (const auto& file : manifest.files()) {
     if (file.copy() == checkpoint::JobFile::LEFT_OUT) {

@@ -99,8 +99,8 @@ class JobCheckpoints {
   void Copy(const Result<checkpoint::StoppedStreams>& streams);
   void Write();
   void End(const Status& status);
-  void TellClients();
-  void TellLeftOut(const checkpoint::Manifest& manifest);
+  void WarnAboutClients();
+  void WarnAboutUnsavedFiles(const checkpoint::Manifest& manifest);
 
   Loop& loop_;
   const Clock& clock_;

@@ -26,7 +26,7 @@
 #include "fs/same_file.h"
 #include "job/whole/directory_metadata.h"
 #include "job/processes.h"
-#include "job/whole/sent_image.h"
+#include "job/whole/image_transfer.h"
 #include "migration/limits.h"
 #include "process/procfs/private_memory.h"
 #include "process/procfs/stat_fields.h"
@@ -137,7 +137,7 @@ struct JobDeparture::Image {
     for (const auto& sha256 : answer.programs()) {
       files.push_back("kept/" + checkpoint::ToHex(sha256));
     }
-    files.emplace_back(kShapeName);
+    files.emplace_back(kMetadataFileName);
     return files;
   }
 
@@ -251,10 +251,10 @@ void JobDeparture::Ask() {
 
 void JobDeparture::AwaitProgress(Nanos limit, const char* otherwise) {
   progress_.emplace(clock_.Monotonic());
-  LookAtProgress(limit, otherwise);
+  CheckProgress(limit, otherwise);
 }
 
-void JobDeparture::LookAtProgress(Nanos limit, const char* otherwise) {
+void JobDeparture::CheckProgress(Nanos limit, const char* otherwise) {
   progress_->Look(link_->Passed(), clock_.Monotonic());
   const Nanos left = progress_->Left(limit);
   if (left == Nanos(0)) {
@@ -263,7 +263,7 @@ void JobDeparture::LookAtProgress(Nanos limit, const char* otherwise) {
     return;
   }
   timer_.Start(left,
-               [this, limit, otherwise] { LookAtProgress(limit, otherwise); });
+               [this, limit, otherwise] { CheckProgress(limit, otherwise); });
 }
 
 void JobDeparture::PreCopyMemory() {
@@ -337,7 +337,7 @@ void JobDeparture::Copy(const Result<checkpoint::StoppedStreams>& streams) {
   if (WaitsForLock()) {
     return;
   }
-  still_since_ = clock_.Monotonic();
+  stopped_since_ = clock_.Monotonic();
   checkpoint::FilesToSave files;
   files.directories = {plan_.about.temporary_directory()};
   files.limit = std::numeric_limits<std::uint64_t>::max();
@@ -360,7 +360,7 @@ void JobDeparture::Copy(const Result<checkpoint::StoppedStreams>& streams) {
   }
   image_->ports.emplace(taken->manifest);
   image_->taken.emplace(*std::move(taken));
-  // Directories must be writable while they are filled; GiveShape() sets their
+  // Directories must be writable while they are filled; RestoreDirectoryMetadata() sets their
   // real modes afterwards.
   for (auto& entry : *image_->taken->manifest.mutable_others()) {
     entry.set_mode(S_ISDIR(entry.mode()) ? entry.mode() | S_IRWXU
@@ -381,13 +381,13 @@ bool JobDeparture::WaitsForLock() {
   lock_since_ = lock_since_.value_or(now);
   state_ = State::kAsking;
   quiescer_.End();
-  AwaitFree(now);
+  AwaitUnlocked(now);
   return true;
 }
 
 // Some programs retake a lock within microseconds and are never seen without
 // it, so the job is stopped again after a while regardless.
-void JobDeparture::AwaitFree(Nanos tried) {
+void JobDeparture::AwaitUnlocked(Nanos tried) {
   constexpr Nanos kLimit = 20s;
   constexpr Nanos kBetweenTries = 1s;
   constexpr Nanos kPause = 30ms;
@@ -406,7 +406,7 @@ void JobDeparture::AwaitFree(Nanos tried) {
   } else {
     // Add jitter, to avoid running in lockstep with such a program.
     timer_.Start(kPause + Nanos(RandomId() % kPause.count()),
-                 [this, tried] { AwaitFree(tried); });
+                 [this, tried] { AwaitUnlocked(tried); });
   }
 }
 
@@ -422,8 +422,8 @@ void JobDeparture::Send() {
           proto::BulkStream& stream) -> Status {
         SSI_TRY(checkpoint::FinishImage(
             image->store, *std::exchange(image->taken, std::nullopt)));
-        SSI_TRY(NoteShape(
-            own, fmt::format("{}/{}", image->directory.path(), kShapeName)));
+        SSI_TRY(SaveDirectoryMetadata(
+            own, fmt::format("{}/{}", image->directory.path(), kMetadataFileName)));
         SSI_ASSIGN(auto files, image->Files());
         SSI_ASSIGN(image->bytes,
                    SendFiles(stream, image->directory.path(), files));
@@ -491,7 +491,7 @@ void JobDeparture::OnLeft() {
   const Nanos now = clock_.Monotonic();
   const std::uint64_t bytes = image_->bytes;
   image_.reset();
-  std::exchange(end_, nullptr)(Moved{now - began_, now - still_since_, bytes});
+  std::exchange(end_, nullptr)(Moved{now - began_, now - stopped_since_, bytes});
 }
 
 }  // namespace ssi

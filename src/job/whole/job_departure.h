@@ -90,7 +90,7 @@ class JobDeparture {
   // Aborts the migration if no data is transferred for `limit`. `otherwise`
   // follows the node's name in the error message.
   void AwaitProgress(Nanos limit, const char* otherwise);
-  void LookAtProgress(Nanos limit, const char* otherwise);
+  void CheckProgress(Nanos limit, const char* otherwise);
   // Sends most of the memory while the job runs.
   void PreCopyMemory();
   void StopJob();
@@ -99,7 +99,7 @@ class JobDeparture {
   // Returns true if a process holds a file lock and does not release it while
   // the others are stopped. The job then resumes until the lock is free.
   bool WaitsForLock();
-  void AwaitFree(Nanos tried);
+  void AwaitUnlocked(Nanos tried);
   void Send();
   // Runs `work` on a worker thread. An error ends the attempt.
   void Work(std::function<Status(proto::BulkStream&)> work,
@@ -117,7 +117,7 @@ class JobDeparture {
   Destination to_;
   OnEnd end_;
   Nanos began_{};
-  Nanos still_since_{};
+  Nanos stopped_since_{};
   // When a lock first blocked this migration, if ever.
   std::optional<Nanos> lock_since_;
   std::string lock_;

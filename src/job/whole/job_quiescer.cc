@@ -71,7 +71,7 @@ void JobQuiescer::Tell(Result<checkpoint::StoppedStreams> streams) {
 }
 
 Status JobQuiescer::Pause(const std::function<Status()>& look) const {
-  if (!gathering_.AreTogether()) {
+  if (!gathering_.AreAllHome()) {
     return {};
   }
   SSI_ASSIGN(auto still, checkpoint::StoppedJob::Stop(root_, kStopLimit));

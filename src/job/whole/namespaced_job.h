@@ -65,7 +65,7 @@ class NamespacedJob {
   [[nodiscard]] std::int64_t JobStartedAt() const;  // CLOCK_REALTIME, ns
   Status BeginCheckpoints(const std::string& criu,
                           const checkpoint::Manifest& about);
-  void CopyToOthers();
+  void ReplicateCheckpoint();
 
   void OpenSessionFor(const wire::Request& request);
   void Depart(const wire::Request& request);

@@ -47,7 +47,7 @@ Status NamespacedJob::Begin(std::function<void()> on_resumed) {
     SettleStreams(std::move(settled));
   };
   hooks.on_resumed = [this, on_resumed = std::move(on_resumed)] {
-    job_.front->Tell(FrontMessage::Kind::kGoingOn, 0);
+    job_.front->Tell(FrontMessage::Kind::kResumed, 0);
     on_resumed();
   };
   quiescer_ = std::make_unique<JobQuiescer>(job_.loop, job_.clock, job_.node(),
@@ -100,13 +100,13 @@ Status NamespacedJob::BeginCheckpoints(const std::string& criu,
              JobCheckpoints::Begin(
                  job_.loop, job_.clock, std::move(plan), *quiescer_, [this] {
                    job_.front->Tell(FrontMessage::Kind::kSaved, 0);
-                   CopyToOthers();
+                   ReplicateCheckpoint();
                  }));
   return {};
 }
 
 // Replicates the newest checkpoint. Those superseded during a copy are skipped.
-void NamespacedJob::CopyToOthers() {
+void NamespacedJob::ReplicateCheckpoint() {
   const unsigned last = LastCheckpoint();
   if (job_.options.saving.replicas() == 0 || !job_.link ||
       replicas_.number == last) {
@@ -138,7 +138,7 @@ void NamespacedJob::CopyToOthers() {
                    last, failure);
     }
     replicas_.failure = std::move(failure);
-    CopyToOthers();
+    ReplicateCheckpoint();
   });
 }
 

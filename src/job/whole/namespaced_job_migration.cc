@@ -29,21 +29,21 @@ void NamespacedJob::OnWholeMoveRequest(const wire::Request& request) {
   }
   if (!departure_ || job_.main_status) {
     job_.Respond(request,
-                 StaysWhereItIs(node,
+                 MigrationRefusal(node,
                                 "nothing can save it here: see its first "
                                 "messages",
                                 EBUSY));
   } else if (departure_->busy()) {
-    auto refused = StaysWhereItIs(node, "it is on its way already", EBUSY);
+    auto refused = MigrationRefusal(node, "it is on its way already", EBUSY);
     refused.mutable_move()->set_refusal(wire::REFUSAL_ANOTHER);
     job_.Respond(request, std::move(refused));
   } else if (node == job_.node()) {
     job_.Respond(request,
-                 StaysWhereItIs(node, "it is there already", EALREADY));
+                 MigrationRefusal(node, "it is there already", EALREADY));
   } else if (move.has_to()) {
     Depart(request);
   } else if (!job_.options.away_from.empty()) {
-    job_.Respond(request, StaysWhereItIs(node,
+    job_.Respond(request, MigrationRefusal(node,
                                          fmt::format("its home, {}, moves it",
                                                      job_.options.away_from),
                                          EBUSY));
@@ -56,7 +56,7 @@ void NamespacedJob::OpenSessionFor(const wire::Request& request) {
   const std::string node = request.move().node();
   if (!job_.link) {
     job_.Respond(request,
-                 StaysWhereItIs(node, "this node's ssid is gone", EBUSY));
+                 MigrationRefusal(node, "this node's ssid is gone", EBUSY));
     return;
   }
   OpenHost(*job_.link, job_.node(), job_.options.front, job_.options.command[0],
@@ -85,7 +85,7 @@ void NamespacedJob::Depart(const wire::Request& request) {
     if (!moved) {
       NoteMove(fmt::format("not moved {} -> {}: {}", job_.node(), node,
                            moved.error().message));
-      job_.Respond(request, StaysWhereItIs(node, moved.error().message, EBUSY));
+      job_.Respond(request, MigrationRefusal(node, moved.error().message, EBUSY));
       return;
     }
     wire::Response response;

@@ -10,7 +10,7 @@
 
 namespace ssi {
 
-wire::Response StaysWhereItIs(const std::string& node,
+wire::Response MigrationRefusal(const std::string& node,
                               const std::string& reason, int code) {
   wire::Response response;
   response.set_code(code);
@@ -35,7 +35,7 @@ void OpenHost(JobLink& link, const std::string& home, pid_t front,
   link.Ask(std::move(request), [move, then = std::move(then)](
                                    const Result<wire::Response>& opened) {
     if (!opened || !opened->error().empty()) {
-      auto refused = StaysWhereItIs(
+      auto refused = MigrationRefusal(
           move.move().node(), opened ? opened->error() : opened.error().message,
           EBUSY);
       refused.mutable_move()->set_refusal(wire::REFUSAL_OF_NODE);

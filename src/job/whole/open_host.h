@@ -17,7 +17,7 @@ namespace ssi {
 
 // Returns the response that refuses a migration to `node`. `code` is an errno
 // value.
-wire::Response StaysWhereItIs(const std::string& node,
+wire::Response MigrationRefusal(const std::string& node,
                               const std::string& reason, int code);
 
 // OpenHost() requests a job host on the node that `move` names. `then` gets

@@ -30,7 +30,7 @@ constexpr Nanos kFastAdoptionScanInterval = 200ms;  // while a process is about 
 constexpr Nanos kAdoptionRetryInterval = 10s;
 
 wire::Response ProcessStays(const std::string& node, const std::string& why) {
-  wire::Response response = StaysWhereItIs(node, why, EBUSY);
+  wire::Response response = MigrationRefusal(node, why, EBUSY);
   response.mutable_move()->set_refusal(wire::REFUSAL_OF_PROCESS);
   return response;
 }
@@ -114,7 +114,7 @@ void Adoptions::Adopt(pid_t pid, By by) {
   } else if (head == 0 || adopted_trees_.at(head).by == By::kRule) {
     spdlog::info("process {} ({}) is adopted", pid, CommandOf(pid));
     adopted_trees_.emplace(
-        pid, AdoptedTree{OneProcess(pid), by, fmt::format("{:016x}", RandomId())});
+        pid, AdoptedTree{ProcessIdentity(pid), by, fmt::format("{:016x}", RandomId())});
   }
 }
 
@@ -150,7 +150,7 @@ std::string Adoptions::OnRegister(const wire::RegisterJob& job) {
 }
 
 AdoptionHistory& Adoptions::HistoryOf(pid_t pid) {
-  return known_.try_emplace(pid, Known{OneProcess(pid)}).first->second.past;
+  return known_.try_emplace(pid, Known{ProcessIdentity(pid)}).first->second.past;
 }
 
 void Adoptions::OnParting(const wire::Parting& parting) {
@@ -223,7 +223,7 @@ std::optional<std::string> Adoptions::WhyBalancerMayNot(pid_t pid) const {
 wire::Response Adoptions::AnswerAtHome(pid_t pid,
                                        const wire::Request& request) const {
   if (request.has_move()) {
-    return StaysWhereItIs(node_, fmt::format("it is on {} already", node_),
+    return MigrationRefusal(node_, fmt::format("it is on {} already", node_),
                           EALREADY);
   }
   wire::Response response;

@@ -69,12 +69,12 @@ class Adoptions {
  private:
   enum class By : std::uint8_t { kPerson, kRule };
   struct AdoptedTree {
-    OneProcess head;
+    ProcessIdentity head;
     By by;
     std::string id;
   };
   struct Known {
-    OneProcess process;
+    ProcessIdentity process;
     AdoptionHistory past{};
   };
 

@@ -37,11 +37,11 @@ TEST_CASE("a restarted job keeps its checkpoint settings") {
 
 TEST_CASE(
     "the restart command is quoted for any directory name") {
-  CHECK(HowToGoOn("/saved", 0) == "");
-  CHECK(HowToGoOn("/me/saved_1", 7) ==
+  CHECK(RestartHint("/saved", 0) == "");
+  CHECK(RestartHint("/me/saved_1", 7) ==
         "; `ssirun --restart /me/saved_1 --rollback` goes on from checkpoint "
         "7");
-  CHECK(HowToGoOn("/my 'old' runs/$1", 7)
+  CHECK(RestartHint("/my 'old' runs/$1", 7)
             .find(R"(--restart '/my '\''old'\'' runs/$1' --rollback)") !=
         std::string::npos);
 }

@@ -36,17 +36,17 @@ TEST_CASE("signals sent only to ssirun are forwarded in order") {
 
 TEST_CASE("a signal that others also received is not forwarded") {
   FrontSignals signals;
-  signals.OnHeard({SIGINT, kTool}, 1s);
+  signals.OnWitnessed({SIGINT, kTool}, 1s);
   signals.OnSignal({SIGINT, kTool}, 1s + 1ms);  // the children first
   signals.OnSignal({SIGTERM, kTool}, 1s + 2ms);
   signals.OnSignal({SIGTERM, kTool}, 1s + 2ms);  // timeout(1): alone, and all
-  signals.OnHeard({SIGTERM, kTool}, 1s + 4ms);
+  signals.OnWitnessed({SIGTERM, kTool}, 1s + 4ms);
   CHECK(Passed(signals, 2s).empty());
 }
 
 TEST_CASE("a different signal, sender or time is not a duplicate") {
   FrontSignals signals;
-  signals.OnHeard({SIGINT, kTool}, 1s);
+  signals.OnWitnessed({SIGINT, kTool}, 1s);
   signals.OnSignal({SIGTERM, kTool}, 1s);
   signals.OnSignal({SIGINT, kTool + 1}, 1s);
   CHECK(Passed(signals, 1s + 10ms) == std::vector{SIGTERM, SIGINT});

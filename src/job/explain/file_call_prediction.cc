@@ -1,4 +1,4 @@
-#include "job/explain/file_fate.h"
+#include "job/explain/file_call_prediction.h"
 
 #include <fcntl.h>
 
@@ -29,7 +29,7 @@ SharedDirectories Seen(const std::vector<std::string>& directories) {
 
 // Returns the call's last path argument as an absolute path. Without one,
 // returns the path of its fd, or "".
-std::string NameIn(HostPid thread, int call, const supervisor::CallArgs& args) {
+std::string PathArgumentOf(HostPid thread, int call, const supervisor::CallArgs& args) {
   using supervisor::ArgKind;
   const auto& kinds = supervisor::FindCall(call)->args;
   const auto last =
@@ -54,15 +54,15 @@ std::string NameIn(HostPid thread, int call, const supervisor::CallArgs& args) {
 
 }  // namespace
 
-DataRoute FateOfName(HostPid thread, int call, const supervisor::CallArgs& args,
+DataRoute PredictPathCall(HostPid thread, int call, const supervisor::CallArgs& args,
                     const std::vector<std::string>& directories) {
   return !directories.empty() &&
-                 MayBeShared(Seen(directories), NameIn(thread, call, args))
+                 MayBeShared(Seen(directories), PathArgumentOf(thread, call, args))
              ? DataRoute::kThere
              : DataRoute::kAsTable;
 }
 
-DataRoute FateOfData(HostPid process, int call, int descriptor,
+DataRoute PredictDataCall(HostPid process, int call, int descriptor,
                     const std::vector<std::string>& directories) {
   const auto open = InspectOpenFile(process, descriptor);
   if (!open) {

@@ -1,4 +1,4 @@
-#include "job/whole/sent_image.h"
+#include "job/whole/image_transfer.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -84,15 +84,15 @@ Result<std::uint64_t> SendFile(proto::BulkStream& stream,
 }
 
 // A file being received.
-class Arriving {
+class IncomingFile {
  public:
-  static Result<Arriving> Begin(const std::string& directory,
+  static Result<IncomingFile> Begin(const std::string& directory,
                                 const wire::ImagePart& head) {
     SSI_ASSIGN(UniqueFd file, Create(directory, head.path()));
     if (::ftruncate(file.get(), static_cast<off_t>(head.size())) != 0) {
       return FailErrno(errno, "write {}/{}", directory, head.path());
     }
-    return Arriving(std::move(file), head);
+    return IncomingFile(std::move(file), head);
   }
   [[nodiscard]] Status Add(const wire::ImagePart& part) const {
     if (part.at() > head_.size() ||
@@ -117,7 +117,7 @@ class Arriving {
   }
 
  private:
-  Arriving(UniqueFd file, wire::ImagePart head)
+  IncomingFile(UniqueFd file, wire::ImagePart head)
       : file_(std::move(file)), head_(std::move(head)) {}
 
   UniqueFd file_;
@@ -139,7 +139,7 @@ Result<std::uint64_t> SendFiles(proto::BulkStream& stream,
 }
 
 Status ReceiveFiles(proto::BulkStream& stream, const std::string& directory) {
-  std::optional<Arriving> file;
+  std::optional<IncomingFile> file;
   for (;;) {
     wire::ImagePart part;
     SSI_TRY(ReceiveMessage(stream, part));
@@ -153,7 +153,7 @@ Status ReceiveFiles(proto::BulkStream& stream, const std::string& directory) {
     if (part.path().empty()) {
       return {};
     }
-    SSI_ASSIGN(auto next, Arriving::Begin(directory, part));
+    SSI_ASSIGN(auto next, IncomingFile::Begin(directory, part));
     file.emplace(std::move(next));
   }
 }

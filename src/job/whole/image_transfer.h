@@ -1,8 +1,8 @@
 // Transfers the files of a checkpoint image over a bulk connection, skipping
 // holes (SEEK_DATA). JobDeparture sends and the job host receives. Both
 // functions block, and run on a worker thread.
-#ifndef SSI_JOB_WHOLE_SENT_IMAGE_H_
-#define SSI_JOB_WHOLE_SENT_IMAGE_H_
+#ifndef SSI_JOB_WHOLE_IMAGE_TRANSFER_H_
+#define SSI_JOB_WHOLE_IMAGE_TRANSFER_H_
 
 #include <cstdint>
 #include <string>
@@ -24,4 +24,4 @@ Status ReceiveFiles(proto::BulkStream& stream, const std::string& directory);
 
 }  // namespace ssi
 
-#endif  // SSI_JOB_WHOLE_SENT_IMAGE_H_
+#endif  // SSI_JOB_WHOLE_IMAGE_TRANSFER_H_
