@@ -16,14 +16,14 @@
 #include <string_view>
 #include <utility>
 
-#include "mfs/file_numbers.h"
+#include "mfs/inode_numbers.h"
 
 namespace ssi::mfs {
 
 namespace {
 
-constexpr std::size_t kMostBytes = std::size_t{512} << 10;
-constexpr int kMostListed = 1000;
+constexpr std::size_t kMaxReadSize = std::size_t{512} << 10;
+constexpr int kMaxListEntries = 1000;
 
 void TimeToWire(const timespec& time, wire::FileTime& out) {
   out.set_seconds(time.tv_sec);
@@ -34,7 +34,7 @@ timespec TimeFrom(const wire::FileTime& time) {
 }
 
 void FactsToWire(const struct stat& info, wire::FileFacts& out) {
-  out.set_inode(NumberIn(info.st_dev, info.st_ino));
+  out.set_inode(UniqueInode(info.st_dev, info.st_ino));
   out.set_mode(info.st_mode);
   out.set_links(static_cast<std::uint32_t>(info.st_nlink));
   out.set_user(info.st_uid);
@@ -48,7 +48,7 @@ void FactsToWire(const struct stat& info, wire::FileFacts& out) {
 }
 
 // Stores errno in `answer` if the syscall failed.
-void Tell(long result, wire::FileAnswer& answer) {
+void StoreErrno(long result, wire::FileAnswer& answer) {
   if (result < 0) {
     answer.set_error(errno);
   }
@@ -75,15 +75,15 @@ void List(const wire::FileCall& call, wire::FileAnswer& answer) {
     auto& file = *answer.add_files();
     file.set_name(entry->d_name);
     FactsToWire(info, *file.mutable_facts());
-    if (answer.files_size() == kMostListed) {
+    if (answer.files_size() == kMaxListEntries) {
       return;
     }
   }
 }
 
-void Measure(const wire::FileCall& call, wire::FileAnswer& answer) {
+void StatFileSystem(const wire::FileCall& call, wire::FileAnswer& answer) {
   struct statvfs system {};
-  Tell(::statvfs(call.path().c_str(), &system), answer);
+  StoreErrno(::statvfs(call.path().c_str(), &system), answer);
   auto& space = *answer.mutable_space();
   space.set_block(system.f_frsize);
   space.set_blocks(system.f_blocks);
@@ -98,7 +98,7 @@ void ReadLink(const wire::FileCall& call, wire::FileAnswer& answer) {
   std::array<char, PATH_MAX> text{};
   const ssize_t size =
       ::readlink(call.path().c_str(), text.data(), text.size());
-  Tell(size, answer);
+  StoreErrno(size, answer);
   if (size > 0) {
     answer.set_data(text.data(), static_cast<std::size_t>(size));
   }
@@ -106,10 +106,10 @@ void ReadLink(const wire::FileCall& call, wire::FileAnswer& answer) {
 
 void ReadFrom(int file, const wire::FileCall& call, wire::FileAnswer& answer) {
   std::string& data = *answer.mutable_data();
-  data.resize(std::min<std::size_t>(call.size(), kMostBytes));
+  data.resize(std::min<std::size_t>(call.size(), kMaxReadSize));
   const ssize_t size = ::pread(file, data.data(), data.size(),
                                static_cast<off_t>(call.offset()));
-  Tell(size, answer);
+  StoreErrno(size, answer);
   data.resize(static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
 }
 
@@ -120,7 +120,7 @@ void WriteTo(int file, const wire::FileCall& call, wire::FileAnswer& answer) {
   const ssize_t size =
       ::pwritev2(file, &part, 1, static_cast<off_t>(call.offset()),
                  appends ? RWF_APPEND : 0);
-  Tell(size, answer);
+  StoreErrno(size, answer);
   answer.set_size(static_cast<std::uint32_t>(std::max<ssize_t>(size, 0)));
 }
 
@@ -133,13 +133,13 @@ void UseOpen(int file, const wire::FileCall& call, wire::FileAnswer& answer) {
       WriteTo(file, call, answer);
       return;
     case wire::FileCall::SYNC:
-      Tell(::fsync(file), answer);
+      StoreErrno(::fsync(file), answer);
       return;
     case wire::FileCall::SET_SIZE:
-      Tell(::ftruncate(file, static_cast<off_t>(call.offset())), answer);
+      StoreErrno(::ftruncate(file, static_cast<off_t>(call.offset())), answer);
       return;
     case wire::FileCall::ALLOCATE:
-      Tell(::fallocate(file, static_cast<int>(call.mode()),
+      StoreErrno(::fallocate(file, static_cast<int>(call.mode()),
                        static_cast<off_t>(call.offset()),
                        static_cast<off_t>(call.length())),
            answer);
@@ -235,7 +235,7 @@ wire::FileAnswer FileCalls::Make(const wire::FileCall& call) {
   }
   switch (call.what()) {
     case wire::FileCall::LOOK:
-      Tell(file ? ::fstat(file->get(), &info)
+      StoreErrno(file ? ::fstat(file->get(), &info)
                 : ::lstat(call.path().c_str(), &info),
            answer);
       FactsToWire(info, *answer.mutable_facts());
@@ -244,7 +244,7 @@ wire::FileAnswer FileCalls::Make(const wire::FileCall& call) {
       List(call, answer);
       break;
     case wire::FileCall::SPACE:
-      Measure(call, answer);
+      StatFileSystem(call, answer);
       break;
     case wire::FileCall::READ_LINK:
       ReadLink(call, answer);
@@ -259,7 +259,7 @@ wire::FileAnswer FileCalls::Make(const wire::FileCall& call) {
       if (file) {
         UseOpen(file->get(), call, answer);
       } else {
-        Tell(Do(call), answer);
+        StoreErrno(Do(call), answer);
       }
       break;
   }

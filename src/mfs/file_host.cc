@@ -112,7 +112,7 @@ int RunFileHost(int socket) {
   UniqueFd own(socket);
   ::fcntl(own.get(), F_SETFD, FD_CLOEXEC);
   ::umask(0);  // the creator's umask is already applied
-  KeepMemoryOfMessages();
+  RetainFreedMemory();
   FileHost host(std::move(own));
   host.Run();
   // Threads may still wait for a disk.

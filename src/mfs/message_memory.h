@@ -8,10 +8,10 @@
 namespace ssi::mfs {
 
 // Keeps freed buffers mapped: faulting in new pages would dominate the cost.
-inline void KeepMemoryOfMessages() {
-  constexpr int kMost = 64 << 20;
-  ::mallopt(M_MMAP_THRESHOLD, kMost);
-  ::mallopt(M_TRIM_THRESHOLD, kMost);
+inline void RetainFreedMemory() {
+  constexpr int kThreshold = 64 << 20;
+  ::mallopt(M_MMAP_THRESHOLD, kThreshold);
+  ::mallopt(M_TRIM_THRESHOLD, kThreshold);
 }
 
 }  // namespace ssi::mfs

@@ -16,9 +16,9 @@
 #include <string_view>
 #include <utility>
 
-#include "mfs/file_numbers.h"
+#include "mfs/inode_numbers.h"
 #include "mfs/message_memory.h"
-#include "mfs/mounted.h"
+#include "mfs/mount_state.h"
 
 namespace ssi::mfs {
 
@@ -27,13 +27,13 @@ namespace {
 using wire::FileAnswer;
 using wire::FileCall;
 
-Mounted& Here() {
-  return *static_cast<Mounted*>(::fuse_get_context()->private_data);
+MountState& CurrentMount() {
+  return *static_cast<MountState*>(::fuse_get_context()->private_data);
 }
 
 // An open file: a handle on a node, or the text of a control file.
 struct OpenFile {
-  std::shared_ptr<FarFiles> node;
+  std::shared_ptr<FileHostClient> node;
   std::uint64_t file = 0;
   std::string text{};
 };
@@ -49,7 +49,7 @@ int Make(const Place& place, FileCall call, FileAnswer* answer = nullptr) {
   if (place.IsRoot() || place.IsControl()) {
     return -EACCES;
   }
-  const auto node = Here().FilesOf(place.top);
+  const auto node = CurrentMount().FilesOf(place.top);
   if (!node) {
     return -ENOENT;
   }
@@ -61,11 +61,11 @@ int Make(const Place& place, FileCall call, FileAnswer* answer = nullptr) {
   return -made.error();
 }
 
-int MakeAt(const char* path, FileCall call, FileAnswer* answer = nullptr) {
-  return Make(PlaceOf(path), std::move(call), answer);
+int CallOnPath(const char* path, FileCall call, FileAnswer* answer = nullptr) {
+  return Make(SplitMountPath(path), std::move(call), answer);
 }
 
-int MakeOpen(const OpenFile& file, FileCall call,
+int CallOnOpenFile(const OpenFile& file, FileCall call,
              FileAnswer* answer = nullptr) {
   call.set_file(file.file);
   const FileAnswer made = file.node->Make(call);
@@ -102,9 +102,9 @@ struct stat StatOf(const wire::FileFacts& facts) {
 }
 
 // Attributes of a synthetic file, whose inode number is a hash of its path.
-struct stat OwnStat(std::string_view path, mode_t mode) {
+struct stat SyntheticStat(std::string_view path, mode_t mode) {
   struct stat info {};
-  info.st_ino = NumberOf(path);
+  info.st_ino = HashOfName(path);
   info.st_mode = mode;
   info.st_nlink = 1;
   info.st_uid = ::getuid();
@@ -120,13 +120,13 @@ int ErrnoOf(const Error& error) {
 
 // ---- FUSE operations --------------------------------------------------------
 
-int LookAtControl(const char* path, struct stat* into) {
-  const auto kind = Here().control().Look(PlaceOf(path).rest);
+int StatControlFile(const char* path, struct stat* into) {
+  const auto kind = CurrentMount().control().Look(SplitMountPath(path).rest);
   if (!kind) {
     return -ErrnoOf(kind.error());
   }
   using Kind = ControlTree::Kind;
-  *into = OwnStat(path, *kind == Kind::kDirectory ? S_IFDIR | 0500
+  *into = SyntheticStat(path, *kind == Kind::kDirectory ? S_IFDIR | 0500
                         : *kind == Kind::kText ? S_IFREG | 0400
                                                : S_IFREG | 0200);
   return 0;
@@ -137,16 +137,16 @@ int GetAttributes(const char* path, struct stat* into, fuse_file_info* info) {
   FileAnswer answer;
   int result = 0;
   if (open != nullptr && open->node) {
-    result = MakeOpen(*open, CallOf(FileCall::LOOK), &answer);
+    result = CallOnOpenFile(*open, CallOf(FileCall::LOOK), &answer);
   } else {
     const char* name = path == nullptr ? "" : path;
-    const Place place = PlaceOf(name);
+    const Place place = SplitMountPath(name);
     if (place.IsRoot()) {
-      *into = OwnStat("/", S_IFDIR | 0500);
+      *into = SyntheticStat("/", S_IFDIR | 0500);
       return 0;
     }
     if (place.IsControl()) {
-      return LookAtControl(name, into);
+      return StatControlFile(name, into);
     }
     result = Make(place, CallOf(FileCall::LOOK), &answer);
   }
@@ -161,7 +161,7 @@ int ListNames(const std::string& directory,
     return -ErrnoOf(names.error());
   }
   for (const auto& name : *names) {
-    const struct stat info = OwnStat(directory + "/" + name, 0);
+    const struct stat info = SyntheticStat(directory + "/" + name, 0);
     fill(buffer, name.c_str(), &info, 0, fuse_fill_dir_flags{});
   }
   return 0;
@@ -172,13 +172,13 @@ int ReadDirectory(const char* path, void* buffer, fuse_fill_dir_t fill,
                fuse_readdir_flags /*flags*/) {
   fill(buffer, ".", nullptr, 0, fuse_fill_dir_flags{});
   fill(buffer, "..", nullptr, 0, fuse_fill_dir_flags{});
-  const Place place = PlaceOf(path);
+  const Place place = SplitMountPath(path);
   if (place.IsRoot()) {
-    ListNames("", std::vector<std::string>{Mounted::kControl}, buffer, fill);
-    return ListNames("", Here().NodeNames(), buffer, fill);
+    ListNames("", std::vector<std::string>{MountState::kControl}, buffer, fill);
+    return ListNames("", CurrentMount().NodeNames(), buffer, fill);
   }
   if (place.IsControl()) {
-    return ListNames(path, Here().control().List(place.rest), buffer, fill);
+    return ListNames(path, CurrentMount().control().List(place.rest), buffer, fill);
   }
   for (std::uint64_t from = 0;;) {
     FileCall call = CallOf(FileCall::LIST);
@@ -198,7 +198,7 @@ int ReadDirectory(const char* path, void* buffer, fuse_fill_dir_t fill,
 
 // An absolute target refers to the link's node, so it is made relative.
 int ReadLinkAt(const char* path, char* into, std::size_t size) {
-  const Place place = PlaceOf(path);
+  const Place place = SplitMountPath(path);
   FileAnswer answer;
   const int result = Make(place, CallOf(FileCall::READ_LINK), &answer);
   std::string target = answer.data();
@@ -219,11 +219,11 @@ void Keep(OpenFile file, fuse_file_info* info) {
 }
 
 int OpenAt(const char* path, mode_t mode, fuse_file_info* info) {
-  const Place place = PlaceOf(path);
+  const Place place = SplitMountPath(path);
   if (place.IsControl()) {
     OpenFile file;
     if ((info->flags & O_ACCMODE) == O_RDONLY) {
-      auto text = Here().control().Read(place.rest);
+      auto text = CurrentMount().control().Read(place.rest);
       if (!text) {
         return -ErrnoOf(text.error());
       }
@@ -243,7 +243,7 @@ int OpenAt(const char* path, mode_t mode, fuse_file_info* info) {
     info->direct_io =
         answer.facts().size() == 0 && (info->flags & O_ACCMODE) == O_RDONLY ? 1
                                                                             : 0;
-    Keep({Here().FilesOf(place.top), answer.file()}, info);
+    Keep({CurrentMount().FilesOf(place.top), answer.file()}, info);
   }
   return result;
 }
@@ -257,7 +257,7 @@ int Read(const char* /*path*/, char* into, std::size_t size, off_t offset,
     call.set_offset(static_cast<std::uint64_t>(offset));
     call.set_size(static_cast<std::uint32_t>(size));
     FileAnswer answer;
-    if (const int result = MakeOpen(file, call, &answer); result != 0) {
+    if (const int result = CallOnOpenFile(file, call, &answer); result != 0) {
       return result;
     }
     bytes = std::move(*answer.mutable_data());
@@ -274,7 +274,7 @@ int Write(const char* path, const char* from, std::size_t size, off_t offset,
   const OpenFile& file = *FileOf(info);
   if (!file.node) {
     const auto written =
-        Here().control().Write(PlaceOf(path).rest, std::string(from, size));
+        CurrentMount().control().Write(SplitMountPath(path).rest, std::string(from, size));
     return written ? static_cast<int>(size) : -ErrnoOf(written.error());
   }
   FileCall call = CallOf(FileCall::WRITE);
@@ -283,24 +283,24 @@ int Write(const char* path, const char* from, std::size_t size, off_t offset,
   // Pass the current O_APPEND flag, so that the node finds the end of file.
   call.set_flags(static_cast<std::uint32_t>(info->flags & O_APPEND));
   FileAnswer answer;
-  const int result = MakeOpen(file, call, &answer);
+  const int result = CallOnOpenFile(file, call, &answer);
   return result != 0 ? result : static_cast<int>(answer.size());
 }
 
 int Release(const char* /*path*/, fuse_file_info* info) {
   const std::unique_ptr<OpenFile> file(FileOf(info));
-  return file->node ? MakeOpen(*file, CallOf(FileCall::CLOSE)) : 0;
+  return file->node ? CallOnOpenFile(*file, CallOf(FileCall::CLOSE)) : 0;
 }
 
 int SetSize(const char* path, off_t size, fuse_file_info* info) {
   const OpenFile* open = FileOf(info);
-  if (open == nullptr && PlaceOf(path).IsControl()) {
+  if (open == nullptr && SplitMountPath(path).IsControl()) {
     return 0;  // by `echo n2 >goto`
   }
   FileCall call = CallOf(FileCall::SET_SIZE);
   call.set_offset(static_cast<std::uint64_t>(size));
-  return open != nullptr && open->node ? MakeOpen(*open, call)
-                                       : MakeAt(path, call);
+  return open != nullptr && open->node ? CallOnOpenFile(*open, call)
+                                       : CallOnPath(path, call);
 }
 
 int Allocate(const char* /*path*/, int mode, off_t offset, off_t length,
@@ -310,7 +310,7 @@ int Allocate(const char* /*path*/, int mode, off_t offset, off_t length,
   call.set_mode(static_cast<std::uint32_t>(mode));
   call.set_offset(static_cast<std::uint64_t>(offset));
   call.set_length(static_cast<std::uint64_t>(length));
-  return file.node ? MakeOpen(file, call) : -EOPNOTSUPP;
+  return file.node ? CallOnOpenFile(file, call) : -EOPNOTSUPP;
 }
 
 int SetTimes(const char* path, const timespec times[2],  // NOLINT: libfuse's
@@ -320,21 +320,21 @@ int SetTimes(const char* path, const timespec times[2],  // NOLINT: libfuse's
   call.mutable_accessed()->set_nanoseconds(times[0].tv_nsec);
   call.mutable_modified()->set_seconds(times[1].tv_sec);
   call.mutable_modified()->set_nanoseconds(times[1].tv_nsec);
-  return MakeAt(path, call);
+  return CallOnPath(path, call);
 }
 
 // Executes a call with two paths, which must be on the same node.
-int MakeBetween(const char* from, const char* to, FileCall call) {
-  const Place target = PlaceOf(to);
-  if (PlaceOf(from).top != target.top) {
+int CallOnTwoPaths(const char* from, const char* to, FileCall call) {
+  const Place target = SplitMountPath(to);
+  if (SplitMountPath(from).top != target.top) {
     return -EXDEV;
   }
   call.set_other("/" + target.rest);
-  return MakeAt(from, std::move(call));
+  return CallOnPath(from, std::move(call));
 }
 
 int Measure(const char* path, struct statvfs* into) {
-  const Place place = PlaceOf(path);
+  const Place place = SplitMountPath(path);
   *into = {};
   if (place.IsRoot() || place.IsControl()) {
     return 0;
@@ -355,7 +355,7 @@ int Measure(const char* path, struct statvfs* into) {
 int WithMode(const char* path, FileCall::What what, mode_t mode) {
   FileCall call = CallOf(what);
   call.set_mode(mode);
-  return MakeAt(path, call);
+  return CallOnPath(path, call);
 }
 
 fuse_operations Operations() {
@@ -384,14 +384,14 @@ fuse_operations Operations() {
   operations.release = Release;
   operations.fsync = [](const char*, int, fuse_file_info* info) {
     const OpenFile& file = *FileOf(info);
-    return file.node ? MakeOpen(file, CallOf(FileCall::SYNC)) : 0;
+    return file.node ? CallOnOpenFile(file, CallOf(FileCall::SYNC)) : 0;
   };
   operations.truncate = SetSize;
   operations.fallocate = Allocate;
   operations.utimens = SetTimes;
   operations.statfs = Measure;
   operations.access = [](const char* path, int mode) {
-    const Place place = PlaceOf(path);
+    const Place place = SplitMountPath(path);
     return place.IsRoot() || place.IsControl()
                ? 0
                : WithMode(path, FileCall::MAY_USE, static_cast<mode_t>(mode));
@@ -407,26 +407,26 @@ fuse_operations Operations() {
     FileCall call = CallOf(FileCall::SET_OWNER);
     call.set_user(user);
     call.set_group(group);
-    return MakeAt(path, call);
+    return CallOnPath(path, call);
   };
   operations.unlink = [](const char* path) {
-    return MakeAt(path, CallOf(FileCall::REMOVE));
+    return CallOnPath(path, CallOf(FileCall::REMOVE));
   };
   operations.rmdir = [](const char* path) {
-    return MakeAt(path, CallOf(FileCall::REMOVE_DIRECTORY));
+    return CallOnPath(path, CallOf(FileCall::REMOVE_DIRECTORY));
   };
   operations.symlink = [](const char* target, const char* path) {
     FileCall call = CallOf(FileCall::MAKE_LINK);
     call.set_other(target);
-    return MakeAt(path, call);
+    return CallOnPath(path, call);
   };
   operations.link = [](const char* from, const char* to) {
-    return MakeBetween(from, to, CallOf(FileCall::LINK));
+    return CallOnTwoPaths(from, to, CallOf(FileCall::LINK));
   };
   operations.rename = [](const char* from, const char* to, unsigned flags) {
     FileCall call = CallOf(FileCall::RENAME);
     call.set_flags(flags);
-    return MakeBetween(from, to, call);
+    return CallOnTwoPaths(from, to, call);
   };
   return operations;
 }
@@ -434,8 +434,8 @@ fuse_operations Operations() {
 }  // namespace
 
 Status Mount(MountOptions options) {
-  KeepMemoryOfMessages();
-  Mounted mounted(options.ask);
+  RetainFreedMemory();
+  MountState mounted(options.ask);
   if (auto names = mounted.NodeNames(); !names) {
     return std::unexpected(names.error());
   }

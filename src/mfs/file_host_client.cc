@@ -1,4 +1,4 @@
-#include "mfs/far_files.h"
+#include "mfs/file_host_client.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -18,10 +18,10 @@ namespace ssi::mfs {
 
 namespace {
 
-constexpr std::size_t kMostIdle = 8;
+constexpr std::size_t kMaxIdleConnections = 8;
 // TCP_USER_TIMEOUT. By default TCP would retransmit for 15 minutes, and file
 // accesses would hang that long.
-constexpr int kPatienceMillis = 20'000;
+constexpr int kUserTimeoutMillis = 20'000;
 
 Result<std::unique_ptr<proto::BulkStream>> ConnectTo(
     const wire::SessionOpened& where) {
@@ -39,7 +39,7 @@ Result<std::unique_ptr<proto::BulkStream>> ConnectTo(
     return std::unexpected(dialed->error());
   }
   (void)::setsockopt((*dialed)->socket.get(), IPPROTO_TCP, TCP_USER_TIMEOUT,
-                     &kPatienceMillis, sizeof kPatienceMillis);
+                     &kUserTimeoutMillis, sizeof kUserTimeoutMillis);
   SSI_ASSIGN(auto stream,
              proto::BulkStream::Client(std::move((*dialed)->socket),
                                        (*dialed)->context));
@@ -59,7 +59,7 @@ wire::FileAnswer Failed(int error) {
 
 }  // namespace
 
-FarFiles::Connection FarFiles::TakeIdle() {
+FileHostClient::Connection FileHostClient::TakeIdle() {
   const std::scoped_lock lock(mutex_);
   while (!idle_.empty()) {
     Connection connection = std::move(idle_.back());
@@ -73,7 +73,7 @@ FarFiles::Connection FarFiles::TakeIdle() {
 
 // A session lasts as long as any of its connections. Its open files are lost
 // when it ends.
-Result<FarFiles::Connection> FarFiles::Connect() {
+Result<FileHostClient::Connection> FileHostClient::Connect() {
   for (const bool again : {true, false}) {
     SSI_ASSIGN(wire::SessionOpened session, Session());
     auto made = ConnectTo(session);
@@ -90,7 +90,7 @@ Result<FarFiles::Connection> FarFiles::Connect() {
 }
 
 // Returns the session, with a fresh connection number.
-Result<wire::SessionOpened> FarFiles::Session() {
+Result<wire::SessionOpened> FileHostClient::Session() {
   const std::scoped_lock lock(mutex_);
   if (session_.key().empty()) {
     SSI_ASSIGN(session_, open_());
@@ -100,9 +100,9 @@ Result<wire::SessionOpened> FarFiles::Session() {
 }
 
 // Inode numbers of different nodes would collide.
-void FarFiles::Renumber(wire::FileAnswer& answer) const {
+void FileHostClient::Renumber(wire::FileAnswer& answer) const {
   auto renumber = [this](wire::FileFacts& facts) {
-    facts.set_inode(NumberIn(number_, facts.inode()));
+    facts.set_inode(UniqueInode(number_, facts.inode()));
   };
   if (answer.has_facts()) {
     renumber(*answer.mutable_facts());
@@ -112,7 +112,7 @@ void FarFiles::Renumber(wire::FileAnswer& answer) const {
   }
 }
 
-wire::FileAnswer FarFiles::Make(const wire::FileCall& call) {
+wire::FileAnswer FileHostClient::Make(const wire::FileCall& call) {
   for (const bool again : {true, false}) {
     // What broke one idle connection has probably broken the others.
     Connection connection = again ? TakeIdle() : nullptr;
@@ -128,7 +128,7 @@ wire::FileAnswer FarFiles::Make(const wire::FileCall& call) {
     if (proto::SendMessage(*connection, call) &&
         proto::ReceiveMessage(*connection, answer)) {
       const std::scoped_lock lock(mutex_);
-      if (idle_.size() < kMostIdle) {
+      if (idle_.size() < kMaxIdleConnections) {
         idle_.push_back(std::move(connection));
       }
       Renumber(answer);

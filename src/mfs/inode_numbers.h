@@ -1,7 +1,7 @@
 // Hashes (node, device, inode) into inode numbers that are unique within an
-// `ssictl mount`. Used by FileCalls, FarFiles and mount.cc.
-#ifndef SSI_MFS_FILE_NUMBERS_H_
-#define SSI_MFS_FILE_NUMBERS_H_
+// `ssictl mount`. Used by FileCalls, FileHostClient and mount.cc.
+#ifndef SSI_MFS_INODE_NUMBERS_H_
+#define SSI_MFS_INODE_NUMBERS_H_
 
 #include <cstdint>
 #include <string_view>
@@ -13,7 +13,7 @@ namespace ssi::mfs {
 // their files alike.
 
 // A bijective mix of all 64 bits.
-constexpr std::uint64_t Spread(std::uint64_t number) {
+constexpr std::uint64_t MixBits(std::uint64_t number) {
   number = (number ^ (number >> 30)) * 0xbf58476d1ce4e5b9;
   number = (number ^ (number >> 27)) * 0x94d049bb133111eb;
   return number ^ (number >> 31);
@@ -21,11 +21,11 @@ constexpr std::uint64_t Spread(std::uint64_t number) {
 
 // Combines inode `number` with its device or node, `space`. Results never
 // collide within one `space`, and almost never between two.
-constexpr std::uint64_t NumberIn(std::uint64_t space, std::uint64_t number) {
-  return Spread(Spread(number) ^ Spread(~space));
+constexpr std::uint64_t UniqueInode(std::uint64_t space, std::uint64_t number) {
+  return MixBits(MixBits(number) ^ MixBits(~space));
 }
 
-constexpr std::uint64_t NumberOf(std::string_view name) {
+constexpr std::uint64_t HashOfName(std::string_view name) {
   std::uint64_t number = 0xcbf29ce484222325;
   for (const char letter : name) {
     number = (number ^ static_cast<unsigned char>(letter)) * 0x100000001b3;
@@ -35,4 +35,4 @@ constexpr std::uint64_t NumberOf(std::string_view name) {
 
 }  // namespace ssi::mfs
 
-#endif  // SSI_MFS_FILE_NUMBERS_H_
+#endif  // SSI_MFS_INODE_NUMBERS_H_

@@ -1,8 +1,8 @@
 // State of one `ssictl mount`: the client for each node's top-level directory,
 // and the control tree. The FUSE handlers in mount.cc reach it through their
 // private data.
-#ifndef SSI_MFS_MOUNTED_H_
-#define SSI_MFS_MOUNTED_H_
+#ifndef SSI_MFS_MOUNT_STATE_H_
+#define SSI_MFS_MOUNT_STATE_H_
 
 #include <map>
 #include <memory>
@@ -13,21 +13,21 @@
 
 #include "base/result.h"
 #include "mfs/control_tree.h"
-#include "mfs/far_files.h"
+#include "mfs/file_host_client.h"
 
 namespace ssi::mfs {
 
 // Owner:   Mount().
 // Threads: any.
-class Mounted {
+class MountState {
  public:
   static constexpr const char* kControl = ".ssi";
 
-  explicit Mounted(ControlTree::Ask ask)
+  explicit MountState(ControlTree::Ask ask)
       : ask_(std::move(ask)), control_(ask_) {}
 
   // Returns the client for `node`, or null if the cluster has no such node.
-  std::shared_ptr<FarFiles> FilesOf(const std::string& node);
+  std::shared_ptr<FileHostClient> FilesOf(const std::string& node);
   [[nodiscard]] Result<std::vector<std::string>> NodeNames() const {
     return control_.List("nodes");
   }
@@ -37,7 +37,7 @@ class Mounted {
   ControlTree::Ask ask_;
   ControlTree control_;
   std::mutex mutex_;
-  std::map<std::string, std::shared_ptr<FarFiles>> nodes_;  // guarded by mutex_
+  std::map<std::string, std::shared_ptr<FileHostClient>> nodes_;  // guarded by mutex_
 };
 
 // A path within the mount: "/n2/home/u" is {"n2", "home/u"}.
@@ -45,10 +45,10 @@ struct Place {
   std::string top;
   std::string rest;
   [[nodiscard]] bool IsRoot() const { return top.empty(); }
-  [[nodiscard]] bool IsControl() const { return top == Mounted::kControl; }
+  [[nodiscard]] bool IsControl() const { return top == MountState::kControl; }
 };
-Place PlaceOf(std::string_view path);
+Place SplitMountPath(std::string_view path);
 
 }  // namespace ssi::mfs
 
-#endif  // SSI_MFS_MOUNTED_H_
+#endif  // SSI_MFS_MOUNT_STATE_H_

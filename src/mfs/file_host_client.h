@@ -1,8 +1,8 @@
 // RPC client of `ssictl mount` for the files of one node: sends each
 // wire::FileCall to that node's file host (file_host.h) over a pool of TLS
 // connections. Called by the FUSE handlers in mount.cc.
-#ifndef SSI_MFS_FAR_FILES_H_
-#define SSI_MFS_FAR_FILES_H_
+#ifndef SSI_MFS_FILE_HOST_CLIENT_H_
+#define SSI_MFS_FILE_HOST_CLIENT_H_
 
 #include <functional>
 #include <memory>
@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "mfs/file_numbers.h"
+#include "mfs/inode_numbers.h"
 #include "proto/bulk_stream.h"
 #include "proto/control.pb.h"
 #include "proto/files.pb.h"
@@ -24,12 +24,12 @@ namespace ssi::mfs {
 // Threads: any.
 // Errors:  the node's errno; EHOSTDOWN if the node is unreachable; EIO if it is
 //          unknown whether the call was executed.
-class FarFiles {
+class FileHostClient {
  public:
   // Opens a new session with a file host on the node.
   using OpenSession = std::function<Result<wire::SessionOpened>()>;
-  FarFiles(std::string_view node, OpenSession open)
-      : number_(NumberOf(node)), open_(std::move(open)) {}
+  FileHostClient(std::string_view node, OpenSession open)
+      : number_(HashOfName(node)), open_(std::move(open)) {}
 
   wire::FileAnswer Make(const wire::FileCall& call);
 
@@ -51,4 +51,4 @@ class FarFiles {
 
 }  // namespace ssi::mfs
 
-#endif  // SSI_MFS_FAR_FILES_H_
+#endif  // SSI_MFS_FILE_HOST_CLIENT_H_

@@ -1,11 +1,11 @@
-#include "mfs/mounted.h"
+#include "mfs/mount_state.h"
 
 #include <algorithm>
 #include <utility>
 
 namespace ssi::mfs {
 
-std::shared_ptr<FarFiles> Mounted::FilesOf(const std::string& node) {
+std::shared_ptr<FileHostClient> MountState::FilesOf(const std::string& node) {
   const std::scoped_lock lock(mutex_);
   if (auto known = nodes_.find(node); known != nodes_.end()) {
     return known->second;
@@ -21,10 +21,10 @@ std::shared_ptr<FarFiles> Mounted::FilesOf(const std::string& node) {
     SSI_ASSIGN(auto response, ask(request));
     return response.session();
   };
-  return nodes_[node] = std::make_shared<FarFiles>(node, std::move(open));
+  return nodes_[node] = std::make_shared<FileHostClient>(node, std::move(open));
 }
 
-Place PlaceOf(std::string_view path) {
+Place SplitMountPath(std::string_view path) {
   path.remove_prefix(std::min<std::size_t>(path.size(), 1));
   const auto slash = std::min(path.find('/'), path.size());
   return {std::string(path.substr(0, slash)),
