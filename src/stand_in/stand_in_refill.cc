@@ -22,7 +22,7 @@
 #include "process/memory/page_reader.h"
 #include "process/signals/signal_order.h"
 #include "process/signals/signal_queues.h"
-#include "stand_in/shown_files.h"
+#include "stand_in/fd_exporter.h"
 #include "stand_in/stand_in.h"
 
 namespace ssi {
@@ -148,7 +148,7 @@ Status StandIn::Refill(const CapturedProcess& incoming,
     if (files.fd(id) < 0) {
       return Fail(ErrorCode::kProtocol, "mapped file {} is not known", id);
     }
-    std::string path = ShownFiles::PathOf(files.fd(id));
+    std::string path = FdExporter::PathOf(files.fd(id));
     SSI_TRY(
         runner.Put(0, std::as_bytes(std::span(path.c_str(), path.size() + 1))));
     std::array<AgentCall, 1> open = {

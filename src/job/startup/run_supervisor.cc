@@ -15,7 +15,7 @@
 #include "job/home_supervisor.h"
 #include "job/processes.h"
 #include "process/procfs/stat_fields.h"
-#include "stand_in/shown_files.h"
+#include "stand_in/fd_exporter.h"
 
 namespace ssi {
 
@@ -86,7 +86,7 @@ int RunHomeSupervisor(JobOptions options, UniqueFd front,
   CloseInheritedFds(keep, Stderr::kLetGo);
   RaiseFileLimit();  // CMD, forked earlier, keeps its limit
   ReserveSpareFds();
-  std::optional<ShownFiles> shown;
+  std::optional<FdExporter> shown;
   if (options.InOwnNamespaces()) {
     shown.emplace();
   }

@@ -1,8 +1,8 @@
 // Lets the job's processes open the home supervisor's fds through /proc, by
 // running an idle thread without capabilities. StandIn::Refill uses these paths
 // to map files again; RunHomeSupervisor starts the thread.
-#ifndef SSI_STAND_IN_SHOWN_FILES_H_
-#define SSI_STAND_IN_SHOWN_FILES_H_
+#ifndef SSI_STAND_IN_FD_EXPORTER_H_
+#define SSI_STAND_IN_FD_EXPORTER_H_
 
 #include <string>
 #include <thread>
@@ -16,14 +16,14 @@ namespace ssi {
 //
 // Owner:   RunHomeSupervisor, for a job in its own namespaces.
 // Threads: starts one idle thread, which later forks do not inherit.
-class ShownFiles {
+class FdExporter {
  public:
-  ShownFiles();
-  ~ShownFiles();
-  ShownFiles(const ShownFiles&) = delete;
-  ShownFiles& operator=(const ShownFiles&) = delete;
-  ShownFiles(ShownFiles&&) = delete;
-  ShownFiles& operator=(ShownFiles&&) = delete;
+  FdExporter();
+  ~FdExporter();
+  FdExporter(const FdExporter&) = delete;
+  FdExporter& operator=(const FdExporter&) = delete;
+  FdExporter(FdExporter&&) = delete;
+  FdExporter& operator=(FdExporter&&) = delete;
 
   // Returns the path by which the job can open `fd`, with or without the
   // thread.
@@ -36,4 +36,4 @@ class ShownFiles {
 
 }  // namespace ssi
 
-#endif  // SSI_STAND_IN_SHOWN_FILES_H_
+#endif  // SSI_STAND_IN_FD_EXPORTER_H_

@@ -1,4 +1,4 @@
-#include "stand_in/shown_files.h"
+#include "stand_in/fd_exporter.h"
 
 #include <linux/capability.h>
 #include <sys/eventfd.h>
@@ -29,7 +29,7 @@ void DropCapabilities() {
 
 }  // namespace
 
-ShownFiles::ShownFiles()
+FdExporter::FdExporter()
     : end_(::eventfd(0, EFD_CLOEXEC)), thread_([this] {
         DropCapabilities();
         ::prctl(PR_SET_NAME, kThreadName);
@@ -37,14 +37,14 @@ ShownFiles::ShownFiles()
         (void)!::read(end_, &told, sizeof told);
       }) {}
 
-ShownFiles::~ShownFiles() {
+FdExporter::~FdExporter() {
   const std::uint64_t end = 1;
   (void)!::write(end_, &end, sizeof end);
   thread_.join();
   ::close(end_);
 }
 
-std::string ShownFiles::PathOf(int fd) {
+std::string FdExporter::PathOf(int fd) {
   const pid_t own = ::getpid();
   auto threads = ThreadsOf(HostPid{own});
   for (HostPid thread : threads.value_or(std::vector<HostPid>())) {
