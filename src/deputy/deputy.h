@@ -104,7 +104,7 @@ class Deputy final : private MemoryUser {
   // Detaches from the threads at home that are traced only to time out a wait.
   // Adds those waits and their deadlines to `waits` for the caller to take
   // over.
-  void HandOverWaits(std::map<HostPid, WaitLeft>& waits);
+  void HandOverWaits(std::map<HostPid, WaitDeadline>& waits);
 
   [[nodiscard]] bool Away() const { return process_.Away(); }
   [[nodiscard]] bool Moving() const { return move_ != nullptr; }

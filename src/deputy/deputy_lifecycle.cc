@@ -130,7 +130,7 @@ void Deputy::OnThreadCreated(std::uint64_t request, std::int64_t result,
     } else {
       spdlog::error("process {}: thread {}: {}", Raw(process_.pid), result,
                     adopted.error().message);
-      process_.stand_in->EndNew(made);
+      process_.stand_in->ExitNewThread(made);
       WatchEnd();  // reaps it
       result = -EAGAIN;
     }

@@ -15,7 +15,7 @@
 #include "process/procfs/threads.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
-#include "stand_in/cut_short.h"
+#include "stand_in/interrupted_calls.h"
 
 namespace ssi {
 
@@ -330,7 +330,7 @@ void Deputy::OnStop(HostPid thread, const Stop& stop) {
     } else if (thread == run_->thread() || stop.kind == Stop::Kind::kExec) {
       run_->OnStop(stop);
     } else {
-      RunOn(tracee, stop);
+      ResumeTransparently(tracee, stop);
     }
     return;
   }
@@ -357,7 +357,7 @@ void Deputy::OnStopAtHome(const Tracee& tracee, const Stop& stop) {
     return;
   }
   if (stop.kind == Stop::Kind::kInterrupted && !IsMirroringExit()) {
-    (void)MendCutShort(tracee);
+    (void)RestartIfInterrupted(tracee);
   }
   if (process_.found.running.erase(tracee.pid()) != 0 && !IsMirroringExit()) {
     LetGo(tracee.pid(), signal);

@@ -30,7 +30,7 @@ void Deputy::EndWaits() {
   WatchWaits();
 }
 
-void Deputy::HandOverWaits(std::map<HostPid, WaitLeft>& waits) {
+void Deputy::HandOverWaits(std::map<HostPid, WaitDeadline>& waits) {
   for (auto& [thread, wait] : process_.found.waits) {
     if (waits.insert_or_assign(thread, wait.left()).second) {
       wait.LetGo(Tracee(thread));
@@ -49,7 +49,7 @@ void Deputy::OnHeldStop(const Tracee& tracee, const Stop& stop) {
   }
   found.Release(tracee.pid());
   if (run_ && run_->thread() != tracee.pid()) {
-    RunOn(tracee, stop);  // like the others, until the traced run ends
+    ResumeTransparently(tracee, stop);  // like the others, until the traced run ends
     return;
   }
   found.running.erase(tracee.pid());

@@ -34,7 +34,7 @@ Status StandInSource::Track() {
   // The process may have installed a seccomp filter by now, which would kill it
   // for our syscalls.
   if (!WhyNotMovable(process_.pid, places_.baseline, true) &&
-      !process_.stand_in->WhyItStays()) {
+      !process_.stand_in->FindTracedObstacle()) {
     if (auto tracker = process_.stand_in->Track()) {
       pre_copy_ = std::make_shared<migration::PreCopySender>(
           HomePid{Raw(process_.pid)},
@@ -115,9 +115,9 @@ Status StandInSource::Prepare() {
         vma.flags &= ~std::uint32_t{kVmaUserfault};
       }
     }
-    why = WhyAreasForbid(vmas);
+    why = WhyMappingsForbid(vmas);
     if (!why) {
-      why = process_.stand_in->WhyItStays();
+      why = process_.stand_in->FindTracedObstacle();
     }
     if (!why) {
       return process_.stand_in->Plant(std::move(vmas));

@@ -150,7 +150,7 @@ void StandInTarget::MatchPageHashes() {
           Fail(taken->error());
           return;
         }
-        for (const MemoryRun& run : process_.stand_in->GiveUpLeft()) {
+        for (const MemoryRun& run : process_.stand_in->ReleaseRetainedPages()) {
           Unmap(process_.threads, run);
         }
         ReadPreCopy(process_.pid);
@@ -319,7 +319,7 @@ void StandInTarget::StartProcess() {
     return far ? 2 * kMaxClockWait : stand_in.ClocksBehind(places_.clock);
   };
   hooks.is_terminating = [&stand_in] {
-    return stand_in.IsToEnd();
+    return stand_in.HasTerminatingSignal();
   };
   hooks.over = [this, since = places_.clock.Monotonic()](Nanos back) {
     ResumeProcess(since, back);

@@ -57,7 +57,7 @@ std::optional<std::string> WhyNotMovable(const Deputy& deputy, pid_t pid) {
     return why;
   }
   auto areas = ReadVmas(LivingThread(HostPid{pid}));
-  return areas ? WhyAreasForbid(*areas) : std::nullopt;
+  return areas ? WhyMappingsForbid(*areas) : std::nullopt;
 }
 
 }  // namespace

@@ -12,9 +12,9 @@
 #include "process/procfs/thread_call.h"
 #include "process/procfs/threads.h"
 #include "process/tracing/tracee.h"
-#include "stand_in/cut_short.h"
+#include "stand_in/interrupted_calls.h"
 #include "stand_in/restarted_call.h"
-#include "stand_in/sleep_mark.h"
+#include "stand_in/sleep_sample.h"
 #include "stand_in/traced_run.h"
 #include "supervisor/call_table.h"
 
@@ -28,7 +28,7 @@ constexpr std::chrono::nanoseconds kSlice = std::chrono::milliseconds(20);
 constexpr std::string_view kRunnable = "is running";
 
 // For the message about a thread that does not stop.
-std::string WhatItDoes(HostPid thread) {
+std::string DescribeActivity(HostPid thread) {
   auto call = ReadThreadCall(thread);
   if (!call) {
     return "is in an unknown call";
@@ -56,21 +56,21 @@ class Freezer {
     Frozen frozen;
     frozen.leader_exited = leader_exited_;
     for (const auto& one : threads_) {
-      frozen.threads.push_back({one.tracee.pid(), one.wait, one.restart_place});
+      frozen.threads.push_back({one.tracee.pid(), one.wait, one.restart_wchan});
     }
     found_ = {};
     return frozen;
   }
 
  private:
-  struct One {
+  struct FreezingThread {
     Tracee tracee;
     // Sampled before the interrupt:
-    std::optional<SleepMark> mark;
-    std::string restart_place;
+    std::optional<SleepSample> mark;
+    std::string restart_wchan;
     std::optional<std::uint64_t> used;
     bool frozen = false;
-    std::optional<WaitLeft> wait;  // computed when it froze
+    std::optional<WaitDeadline> wait;  // computed when it froze
     int delivered = 0;             // rounds of signals
   };
 
@@ -79,7 +79,7 @@ class Freezer {
   // have created others before it stopped.
   Status StopAll() {
     for (;;) {
-      SSI_ASSIGN(bool more, TakeNewOnes());
+      SSI_ASSIGN(bool more, InterruptNewThreads());
       if (!more) {
         break;
       }
@@ -99,13 +99,13 @@ class Freezer {
     return Fail(ErrorCode::kGone, "process {} ended", Raw(pid_));
   }
 
-  Result<bool> TakeNewOnes() {
+  Result<bool> InterruptNewThreads() {
     bool some = false;
     SSI_ASSIGN(auto there, ThreadsOf(pid_));
     std::erase_if(there, [this](HostPid thread) { return Known(thread); });
-    std::vector<One> ones;
+    std::vector<FreezingThread> ones;
     for (HostPid thread : there) {
-      ones.push_back(LookAt(thread));
+      ones.push_back(SampleThread(thread));
     }
     for (auto& one : ones) {
       auto begun = Begin(one.tracee);
@@ -121,22 +121,22 @@ class Freezer {
     return some;
   }
 
-  [[nodiscard]] One LookAt(HostPid thread) const {
-    One one{.tracee = Tracee(thread),
+  [[nodiscard]] FreezingThread SampleThread(HostPid thread) const {
+    FreezingThread one{.tracee = Tracee(thread),
             .mark = {},
-            .restart_place = {},
+            .restart_wchan = {},
             .used = {},
             .wait = {}};
     if (auto call = ReadThreadCall(thread)) {
-      one.mark = MarkSleep(pid_, thread, *call);
-      one.restart_place = PlaceInRestart(thread, *call);
+      one.mark = SampleSleep(pid_, thread, *call);
+      one.restart_wchan = ReadRestartWchan(thread, *call);
     }
     return one;
   }
 
   [[nodiscard]] bool Known(HostPid thread) const {
     return (thread == pid_ && leader_exited_) ||
-           std::any_of(threads_.begin(), threads_.end(), [&](const One& one) {
+           std::any_of(threads_.begin(), threads_.end(), [&](const FreezingThread& one) {
              return one.tracee.pid() == thread;
            });
   }
@@ -157,7 +157,7 @@ class Freezer {
   //
   // Time is counted in slices, so that a long pause of a virtual machine uses
   // up only one of them.
-  Result<bool> Await(One& one) {
+  Result<bool> Await(FreezingThread& one) {
     while (!one.frozen) {
       SSI_ASSIGN(auto stop, one.tracee.WaitFor(kSlice));
       if (!stop) {
@@ -176,7 +176,7 @@ class Freezer {
     return false;
   }
 
-  Status OnStop(One& one, const Stop& stop) {
+  Status OnStop(FreezingThread& one, const Stop& stop) {
     auto transfer = found_.transfers.find(one.tracee.pid());
     if (transfer != found_.transfers.end() && !stop.Dead() &&
         transfer->second.Settle(one.tracee, stop)) {
@@ -189,10 +189,10 @@ class Freezer {
       case Stop::Kind::kInterrupted: {
         // Deliver pending signals here, before the next instruction. After a
         // migration they would arrive some instructions later.
-        constexpr int kMostDelivered = 64;
+        constexpr int kMaxDelivered = 64;
         auto queues = ReadSignalQueues(one.tracee.pid());
         one.frozen = !queues || !queues->AnyDeliverable() ||
-                     one.delivered++ >= kMostDelivered;
+                     one.delivered++ >= kMaxDelivered;
         if (!one.frozen) {
           return one.tracee.Continue();
         }
@@ -216,10 +216,10 @@ class Freezer {
 
   // A thread that has had no CPU time is not interrupted again: the interrupt
   // would overtake a signal that it must take first.
-  Status OnNoStop(One& one) {
+  Status OnNoStop(FreezingThread& one) {
     HostPid thread = one.tracee.pid();
     auto before = std::exchange(one.used, TimeOnCpu(thread));
-    std::string does = WhatItDoes(thread);
+    std::string does = DescribeActivity(thread);
     bool starved = does == kRunnable && one.used && one.used == before;
     auto& left = starved ? starved_limit_ : limit_;
     left -= std::min(left, kSlice);
@@ -249,9 +249,9 @@ class Freezer {
 
   // Releases a stopped thread. Returns false if it remains traced. Syscalls are
   // not restarted after a group-stop, which interrupts them natively too.
-  bool LetGo(const One& one, TracedAtHome& left) const {
+  bool LetGo(const FreezingThread& one, TracedAtHome& left) const {
     if (!stopped_) {
-      (void)MendCutShort(one.tracee);
+      (void)RestartIfInterrupted(one.tracee);
       auto registers = one.tracee.GetRegisters();
       if (registers && left.Hold(one.tracee, one.wait, *registers)) {
         return false;
@@ -260,19 +260,19 @@ class Freezer {
     return one.tracee.Detach().has_value();
   }
 
-  [[nodiscard]] std::optional<WaitLeft> WaitOf(const One& one) const {
+  [[nodiscard]] std::optional<WaitDeadline> WaitOf(const FreezingThread& one) const {
     HostPid thread = one.tracee.pid();
     if (auto held = found_.waits.find(thread); held != found_.waits.end()) {
       return held->second.left();
     }
-    return one.mark ? WaitAfter(*one.mark, thread) : std::nullopt;
+    return one.mark ? EstimateDeadline(*one.mark, thread) : std::nullopt;
   }
 
   HostPid pid_;
   TracedAtHome& found_;
   std::chrono::nanoseconds limit_;
   std::chrono::nanoseconds starved_limit_ = migration::kStarvedLimit;
-  std::vector<One> threads_;
+  std::vector<FreezingThread> threads_;
   bool leader_exited_ = false;
   bool stopped_ = false;
 };

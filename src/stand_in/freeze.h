@@ -19,9 +19,9 @@ namespace ssi {
 struct FrozenThread {
   HostPid tid{};
   // The timed wait that the thread slept in, if known.
-  std::optional<WaitLeft> wait;
+  std::optional<WaitDeadline> wait;
   // Its wchan, if it was in restart_syscall(2); see restarted_call.h.
-  std::string restart_place;
+  std::string restart_wchan;
 };
 
 struct Frozen {

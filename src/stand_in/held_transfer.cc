@@ -23,7 +23,7 @@ void HeldTransfer::MakePart(const Tracee& tracee) {
   (void)tracee.SetRegisters(
       saved_.ForOtherCall(static_cast<std::uint64_t>(part_.nr), part_.args));
   in_call_ = false;
-  StepOn(tracee);
+  ResumeToSyscall(tracee);
 }
 
 bool HeldTransfer::NextPart(const Tracee& tracee) {
@@ -60,17 +60,17 @@ std::optional<int> HeldTransfer::OnStop(const Tracee& tracee,
       if (std::exchange(in_call_, !in_call_)) {
         return OnResult(tracee);
       }
-      StepOn(tracee);
+      ResumeToSyscall(tracee);
       return std::nullopt;
     case Stop::Kind::kSignal:
       if (Ignores(tracee.pid(), stop.value)) {
-        StepOn(tracee, stop.value);
+        ResumeToSyscall(tracee, stop.value);
         return std::nullopt;
       }
       Finish(tracee);
       return stop.value;
     case Stop::Kind::kInterrupted:
-      StepOn(tracee);
+      ResumeToSyscall(tracee);
       return std::nullopt;
     default:
       Finish(tracee);

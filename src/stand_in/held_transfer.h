@@ -1,4 +1,4 @@
-// Completes a partial write or receive (CutTransfer) that a freeze or migration
+// Completes a partial write or receive (FindPartialTransfer) that a freeze or migration
 // interrupted. The thread, at home, transfers the rest under PTRACE_SYSCALL,
 // and its syscall then returns the full count. Created by TracedAtHome; the
 // deputy and Freeze() pass in the stops.
@@ -22,7 +22,7 @@ namespace ssi {
 // Threads: tracer thread only.
 class HeldTransfer {
  public:
-  // `cut` is the result of CutTransfer().
+  // `cut` is the result of FindPartialTransfer().
   explicit HeldTransfer(const PendingCall& cut) : cut_(cut) {}
 
   // Call in a stop in which the syscall's result is `cut.done`. Returns false,

@@ -5,7 +5,7 @@
 #include <cerrno>
 
 #include "process/signals/signal_queues.h"
-#include "stand_in/cut_short.h"
+#include "stand_in/interrupted_calls.h"
 #include "stand_in/traced_run.h"
 #include "supervisor/timed_calls.h"
 
@@ -47,15 +47,15 @@ std::optional<int> HeldWait::OnStop(const Tracee& tracee, const Stop& stop,
       if (!Ignores(tracee.pid(), stop.value)) {
         return stop.value;
       }
-      (void)MendCutShort(tracee);
-      StepOn(tracee, stop.value);
+      (void)RestartIfInterrupted(tracee);
+      ResumeToSyscall(tracee, stop.value);
       return std::nullopt;
     case Stop::Kind::kInterrupted:
-      (void)MendCutShort(tracee);
+      (void)RestartIfInterrupted(tracee);
       if (leaves_) {
         return 0;
       }
-      StepOn(tracee);
+      ResumeToSyscall(tracee);
       return std::nullopt;
     case Stop::Kind::kGroupStop:
       // As natively, the syscall fails with EINTR after SIGCONT.
@@ -80,7 +80,7 @@ std::optional<int> HeldWait::OnEntry(const Tracee& tracee, Nanos now) {
   if (left_.end <= now) {
     Interrupt(tracee);  // it still gets events that are ready
   }
-  StepOn(tracee);
+  ResumeToSyscall(tracee);
   return std::nullopt;
 }
 
@@ -88,7 +88,7 @@ std::optional<int> HeldWait::OnResult(const Tracee& tracee, Nanos now) {
   in_call_ = false;
   auto registers = tracee.GetRegisters();
   auto queues = ReadSignalQueues(tracee.pid());
-  if (!registers || !queues || !CutShort(tracee.pid(), *registers) ||
+  if (!registers || !queues || !WasInterruptedByStop(tracee.pid(), *registers) ||
       queues->AnyNative()) {
     return 0;
   }
@@ -97,7 +97,7 @@ std::optional<int> HeldWait::OnResult(const Tracee& tracee, Nanos now) {
     // because the kernel acts on a restart code only when it checks for
     // signals.
     (void)tracee.Interrupt();
-    StepOn(tracee);
+    ResumeToSyscall(tracee);
     return std::nullopt;
   }
   registers->FinishCall(ResultOfTimeout(left_.call.number));

@@ -18,7 +18,7 @@
 namespace ssi {
 
 // A timed wait and its deadline on CLOCK_MONOTONIC.
-struct WaitLeft {
+struct WaitDeadline {
   PendingCall call;
   Nanos end{};
 
@@ -27,7 +27,7 @@ struct WaitLeft {
   }
   // Returns whether a stopped thread with these registers will restart the
   // wait.
-  [[nodiscard]] bool IsMadeAgain(const Registers& registers) const {
+  [[nodiscard]] bool WillRestart(const Registers& registers) const {
     return registers.IsInCallWith(call.number, call.args) &&
            registers.result() == kRestartNoHand;
   }
@@ -39,7 +39,7 @@ struct WaitLeft {
 // Threads: tracer thread only.
 class HeldWait {
  public:
-  explicit HeldWait(WaitLeft left) : left_(left) {}
+  explicit HeldWait(WaitDeadline left) : left_(left) {}
 
   // Call in a stop in which the thread is about to restart the syscall.
   Status Begin(const Tracee& tracee);
@@ -53,14 +53,14 @@ class HeldWait {
   // restarting its wait with the full timeout.
   void LetGo(const Tracee& tracee);
 
-  [[nodiscard]] const WaitLeft& left() const { return left_; }
+  [[nodiscard]] const WaitDeadline& left() const { return left_; }
   [[nodiscard]] bool interrupted() const { return interrupted_; }
 
  private:
   std::optional<int> OnEntry(const Tracee& tracee, Nanos now);
   std::optional<int> OnResult(const Tracee& tracee, Nanos now);
 
-  WaitLeft left_;
+  WaitDeadline left_;
   bool in_call_ = false;
   bool interrupted_ = false;
   bool leaves_ = false;

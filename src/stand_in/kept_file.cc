@@ -71,7 +71,7 @@ Status AddDigest(HostPid pid, const Vma& vma, KeptFile& kept) {
   return {};
 }
 
-void AddGiveUp(CallBatch& batch, const MemoryRun& run) {
+void AddDropPrivatePages(CallBatch& batch, const MemoryRun& run) {
   // Tolerate EINVAL: the first fails on locked pages, the second before Linux
   // 5.18.
   batch.Add("madvise", SYS_madvise, {run.address, run.size, MADV_DONTNEED},
@@ -100,7 +100,7 @@ Result<KeptFile> ReadKeptFile(HostPid pid, CallRunner& runner, const Vma& vma,
   }
   CallBatch batch(runner);
   for (const auto& run : changed) {
-    AddGiveUp(batch, run);
+    AddDropPrivatePages(batch, run);
   }
   auto status = batch.Flush();
   if (status) {

@@ -36,7 +36,7 @@ Result<KeptFile> ReadKeptFile(HostPid pid, CallRunner& runner, const Vma& vma,
 Status AddDigest(HostPid pid, const Vma& vma, KeptFile& kept);
 
 // Adds calls that drop the private pages of a mapping, exposing its file.
-void AddGiveUp(CallBatch& batch, const MemoryRun& run);
+void AddDropPrivatePages(CallBatch& batch, const MemoryRun& run);
 
 }  // namespace ssi
 

@@ -123,7 +123,7 @@ bool Is32Bit(HostPid pid) {
 
 // Detects a fanotify fd for permission events. Our own file accesses, on which
 // the remote process depends, would wait for that process.
-bool IsAskedForAccess(HostPid pid, std::string_view fd) {
+bool HandlesPermissionEvents(HostPid pid, std::string_view fd) {
   constexpr std::string_view kFlags = "fanotify flags:";
   constexpr unsigned kContentClasses = 0x4 | 0x8;  // FAN_CLASS_*CONTENT
   auto info =
@@ -200,7 +200,7 @@ std::optional<std::string> WhyDescriptorsForbid(HostPid pid) {
       return "it has a userfaultfd open";
     }
     if (name == "anon_inode:[fanotify]" &&
-        IsAskedForAccess(pid, static_cast<const char*>(entry->d_name))) {
+        HandlesPermissionEvents(pid, static_cast<const char*>(entry->d_name))) {
       return "it permits or denies the use of files (fanotify)";
     }
   }
@@ -285,7 +285,7 @@ std::optional<std::string> WhySharedAddressSpaceForbids(HostPid pid) {
   return why;
 }
 
-std::optional<std::string> WhyAreasForbid(const std::vector<Vma>& vmas) {
+std::optional<std::string> WhyMappingsForbid(const std::vector<Vma>& vmas) {
   for (const auto& vma : vmas) {
     bool kernels = vma.kind == Vma::Kind::kVvar ||
                    vma.kind == Vma::Kind::kVdso ||

@@ -22,7 +22,7 @@ Baseline BaselineOfThisProcess();
 
 // Returns the "cantmove" reason for the user, or nullopt if the process can
 // migrate. The answer can change until the freeze, so check again then, along
-// with WhyAreasForbid(). With `traced_by_us`, a tracer is not an obstacle.
+// with WhyMappingsForbid(). With `traced_by_us`, a tracer is not an obstacle.
 std::optional<std::string> WhyNotMovable(HostPid pid, const Baseline& baseline,
                                          bool traced_by_us);
 
@@ -31,7 +31,7 @@ std::optional<std::string> WhyNotMovable(HostPid pid, const Baseline& baseline,
 std::optional<std::string> WhySharedAddressSpaceForbids(HostPid pid);
 
 // Checks the mappings of a frozen process.
-std::optional<std::string> WhyAreasForbid(const std::vector<Vma>& vmas);
+std::optional<std::string> WhyMappingsForbid(const std::vector<Vma>& vmas);
 
 }  // namespace ssi
 

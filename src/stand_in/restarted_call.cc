@@ -14,18 +14,18 @@ namespace {
 
 // Smaller values are not pointers (vm.mmap_min_addr is usually 64 KiB), but a
 // clock id or a null pollfd array.
-constexpr std::uint64_t kLeastAddress = 4096;
+constexpr std::uint64_t kMinAddress = 4096;
 
 bool IsTimedFutexWait(const CallArgs& args) {
   constexpr std::uint64_t kOptions = FUTEX_PRIVATE_FLAG | FUTEX_CLOCK_REALTIME;
   std::uint64_t command = args[1] & ~kOptions;
   return (command == FUTEX_WAIT || command == FUTEX_WAIT_BITSET) &&
-         args[3] >= kLeastAddress;
+         args[3] >= kMinAddress;
 }
 
 }  // namespace
 
-std::string PlaceInRestart(HostPid thread, const ThreadCall& call) {
+std::string ReadRestartWchan(HostPid thread, const ThreadCall& call) {
   if (call.number != SYS_restart_syscall) {
     return {};
   }
@@ -40,19 +40,19 @@ std::uint64_t RestartedCall(const CallArgs& args, std::string_view place) {
     return SYS_poll;
   }
   bool known = !place.empty() && place != "0";
-  if (args[0] < kLeastAddress) {
+  if (args[0] < kMinAddress) {
     // poll(NULL, 0, ms) has an int as its third argument.
-    bool polls = !known && args[1] == 0 && args[2] < kLeastAddress;
+    bool polls = !known && args[1] == 0 && args[2] < kMinAddress;
     return polls ? SYS_poll : SYS_clock_nanosleep;
   }
   if (!known && IsTimedFutexWait(args)) {
     return SYS_futex;
   }
-  bool counts = args[1] != 0 && args[1] < kLeastAddress;
+  bool counts = args[1] != 0 && args[1] < kMinAddress;
   return !known && counts ? SYS_poll : SYS_nanosleep;
 }
 
-void BackFromRestart(Registers& registers, std::string_view place) {
+void RestoreOriginalCall(Registers& registers, std::string_view place) {
   if (registers.AboutToRestart(SYS_restart_syscall)) {
     registers.UndoRestart(kRestartBlock);
   }

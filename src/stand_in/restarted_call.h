@@ -17,14 +17,14 @@ namespace ssi {
 
 // If the thread sleeps in restart_syscall, returns its wchan symbol (proc(5)),
 // or "0" if the kernel hides it. Otherwise returns "".
-std::string PlaceInRestart(HostPid thread, const ThreadCall& call);
+std::string ReadRestartWchan(HostPid thread, const ThreadCall& call);
 
 // Infers the syscall number from the arguments and that symbol.
 std::uint64_t RestartedCall(const CallArgs& args, std::string_view place);
 
 // If the thread is in restart_syscall or about to enter it, rewrites
 // `registers` as if the original syscall had been interrupted.
-void BackFromRestart(Registers& registers, std::string_view place);
+void RestoreOriginalCall(Registers& registers, std::string_view place);
 
 }  // namespace ssi
 

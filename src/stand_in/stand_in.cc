@@ -14,7 +14,7 @@
 #include "process/memory/memory_runs.h"
 #include "process/memory/page_reader.h"
 #include "process/tracing/signal_requeue.h"
-#include "stand_in/cut_short.h"
+#include "stand_in/interrupted_calls.h"
 #include "stand_in/trace_options.h"
 
 namespace ssi {
@@ -50,7 +50,7 @@ StandIn::StandIn(HostPid pid, const Frozen& frozen)
     auto& thread =
         *threads_.emplace_back(std::make_unique<StandInThread>(one.tid));
     thread.wait = one.wait;
-    thread.restart_place = one.restart_place;
+    thread.restart_wchan = one.restart_wchan;
   }
 }
 
@@ -61,7 +61,7 @@ StandInThread* StandIn::Find(HostPid tid) const {
   return found == threads_.end() ? nullptr : found->get();
 }
 
-std::optional<std::string> StandIn::WhyItStays() const {
+std::optional<std::string> StandIn::FindTracedObstacle() const {
   for (const auto& thread : threads_) {
     if (auto has = thread->tracee.HasUserDispatch(); has && *has) {
       return "it dispatches its own system calls "
@@ -107,7 +107,7 @@ Status StandIn::Plant(std::vector<Vma> vmas) {
   }
   SSI_ASSIGN(auto injector, Injector::Begin(first().tracee, instruction));
   LiftLimits();
-  auto planted = PlantMore(first().tracee, injector, vmas_, threads_.size());
+  auto planted = AddAgentSite(first().tracee, injector, vmas_, threads_.size());
   RestoreLimits();
   if (!planted) {
     SSI_TRY(injector.End());
@@ -125,7 +125,7 @@ Status StandIn::Plant(std::vector<Vma> vmas) {
   return {};
 }
 
-Status StandIn::PlantMore(const Tracee& tracee, Injector& injector,
+Status StandIn::AddAgentSite(const Tracee& tracee, Injector& injector,
                           const std::vector<Vma>& vmas, std::size_t threads) {
   SSI_ASSIGN(auto site, InstallAgentSite(tracee, injector, vmas, WindowsFor(threads)));
   sites_.push_back(std::make_unique<AgentSite>(std::move(site)));
@@ -169,7 +169,7 @@ Result<StandInThread*> StandIn::Adopt(HostPid tid, std::uint64_t mask) {
         Injector::Begin(thread->tracee, RemoteAddr{syscall_instruction_}));
     LiftLimits();
     auto planted =
-        PlantMore(thread->tracee, injector, vmas, 2 * threads_.size());
+        AddAgentSite(thread->tracee, injector, vmas, 2 * threads_.size());
     RestoreLimits();
     SSI_TRY(injector.End());
     stop_pending_ |= injector.stop_pending();
@@ -342,19 +342,19 @@ Result<CapturedProcess> StandIn::Capture(MappedFiles& files) {
   SSI_TRY(CaptureVdso(image));
   image.guards = std::move(pages.guards);
   captured.memory = ClassifyContents(vmas_, std::move(pages.contents));
-  shown_ = {WholePages(image.layout.arg_start, image.layout.env_end)};
+  preserved_ = {WholePages(image.layout.arg_start, image.layout.env_end)};
   if (image.layout.env_end <= image.layout.arg_start ||
-      shown_[0].size > kMaxShown) {
-    shown_.clear();
+      preserved_[0].size > kMaxShown) {
+    preserved_.clear();
   }
-  ShowWaits();
-  shown_bytes_.assign(shown_.size(), {});  // filled by Empty()
+  PreserveWaitBuffers();
+  preserved_bytes_.assign(preserved_.size(), {});  // filled by Empty()
   return captured;
 }
 
 // Keeps the buffers of syscalls that wait at home mapped: a restart reads them
 // again. Kept and sealed mappings stay anyway.
-void StandIn::ShowWaits() {
+void StandIn::PreserveWaitBuffers() {
   for (const auto& thread : threads_) {
     if (!thread->wait_memory) {
       continue;
@@ -369,7 +369,7 @@ void StandIn::ShowWaits() {
                    return vma.Has(kVmaSealed) && holds(vma);
                  });
     if (!stays) {
-      shown_.push_back(pages);
+      preserved_.push_back(pages);
     }
   }
 }
@@ -386,7 +386,7 @@ Status StandIn::CaptureVdso(ProcessImage& image) const {
 }
 
 std::vector<MemoryRun> StandIn::RangesToKeep() const {
-  std::vector<MemoryRun> keep = shown_;
+  std::vector<MemoryRun> keep = preserved_;
   for (const auto& area : kept_) {
     keep.push_back({area.vma.start, area.vma.size()});
   }
@@ -409,14 +409,14 @@ Status StandIn::Empty(Pages pages) {
     note(StopTimers());
   }
   note(EmptySealed());
-  note(GiveUpKept());
+  note(DropKeptPrivatePages());
   note(RunInAll([](StandInThread& thread, CallBatch& batch) -> Status {
     AddUnregister(batch, thread.image);
     return {};
   }));
-  shown_bytes_.clear();
-  for (const auto& run : shown_) {
-    std::vector<std::byte>& bytes = shown_bytes_.emplace_back(run.size);
+  preserved_bytes_.clear();
+  for (const auto& run : preserved_) {
+    std::vector<std::byte>& bytes = preserved_bytes_.emplace_back(run.size);
     if (!ReadMemory(living(), RemoteAddr{run.address}, bytes)) {
       bytes.clear();  // a call may wait with a bad pointer
     }
@@ -472,7 +472,7 @@ Result<int> StandIn::TakeStop() {
 Status StandIn::StopServing() {
   SSI_TRY(StopAll());
   for (const auto& thread : threads_) {
-    SSI_TRY(MendCutShort(thread->tracee));
+    SSI_TRY(RestartIfInterrupted(thread->tracee));
     SSI_TRY(thread->tracee.SetSignalMask(kAllSignals));
     SSI_TRY(thread->tracee.Continue());
   }

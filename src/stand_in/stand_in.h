@@ -65,7 +65,7 @@ class StandIn {
     return threads_;
   }
   // While frozen: returns an obstacle to migration that only a tracer can see.
-  [[nodiscard]] std::optional<std::string> WhyItStays() const;
+  [[nodiscard]] std::optional<std::string> FindTracedObstacle() const;
   // Returns null for an unknown tid.
   [[nodiscard]] StandInThread* Find(HostPid tid) const;
   [[nodiscard]] RemoteAddr AgentCodeOf(const StandInThread& thread) const {
@@ -94,7 +94,7 @@ class StandIn {
   [[nodiscard]] const StagingArea& left() const { return left_; }
   // Gives up the retained pages, and returns the ranges for the caller to
   // unmap.
-  [[nodiscard]] std::vector<MemoryRun> GiveUpLeft();
+  [[nodiscard]] std::vector<MemoryRun> ReleaseRetainedPages();
   // Hands the disarmed timers, with their remaining times, over to the caller.
   [[nodiscard]] std::vector<CpuTimer> TakeCpuTimers() {
     return std::exchange(cpu_timers_, {});
@@ -113,7 +113,7 @@ class StandIn {
   // agent. Fails with kGone if the child has died.
   [[nodiscard]] Result<StandIn> Forked(HostPid made, std::uint64_t mask) const;
   // Makes a new thread exit from its first stop, after Adopt() has failed.
-  void EndNew(HostPid tid) const;
+  void ExitNewThread(HostPid tid) const;
   // Removes an exited thread, which is reaped or, if the leader, a zombie.
   void Forget(HostPid tid);
 
@@ -126,7 +126,7 @@ class StandIn {
   // that the process may have read remotely.
   [[nodiscard]] Nanos ClocksBehind(const Clock& clock) const;
   // Returns whether a pending signal will kill the process or ask it to exit.
-  [[nodiscard]] bool IsToEnd() const;
+  [[nodiscard]] bool HasTerminatingSignal() const;
   // Records the remote peak RSS. Resume(), Exit() or DieBySignal() passes it to
   // the kernel.
   void NotePeakRss(std::uint64_t peak) {
@@ -176,14 +176,14 @@ class StandIn {
   Result<RemoteAddr> FindInstruction(const std::vector<Vma>& vmas);
   Status CaptureThreads();
   Status CaptureVdso(ProcessImage& image) const;
-  Status ShowCpuTime(Libc libc) const;
-  void ShowWaits();
+  Status ContinueCpuClocks(Libc libc) const;
+  void PreserveWaitBuffers();
   Status StopAll();
-  Status TryStates();
+  Status ValidateRegisters();
   Status LeaveAgent();
-  Status PlantMore(const Tracee& tracee, Injector& injector,
+  Status AddAgentSite(const Tracee& tracee, Injector& injector,
                    const std::vector<Vma>& vmas, std::size_t threads);
-  Status PlantInstead(const std::vector<std::unique_ptr<AgentSite>>& inherited);
+  Status ReplaceAgentSites(const std::vector<std::unique_ptr<AgentSite>>& inherited);
   [[nodiscard]] bool GiveWindow(StandInThread& thread);
 
   Status MakeRoomForAgent(const std::vector<ImageArea>& areas);
@@ -195,7 +195,7 @@ class StandIn {
   Status CaptureKept(ImageArea& area, MappedFiles& files,
                      const PageScanner& scanner, ScannedPages& pages);
   // Drops the private pages of kept file mappings; the image has them.
-  Status GiveUpKept();
+  Status DropKeptPrivatePages();
   Status MatchKept();
   Result<int> TakeStop();
   static bool Hold(const StandInThread& thread, TracedAtHome& left);
@@ -209,7 +209,7 @@ class StandIn {
   // `timer`.
   Result<bool> KernelHasQueued(StandInThread& thread, const TimerLine& timer);
   Status UnmapRest(const std::vector<Vma>& areas);
-  Status UnmapLeft();
+  Status UnmapRetainedPages();
   Status EmptySealed();
   void KeepSealed(std::vector<ImageArea>& areas) const;
   void LiftLimits();
@@ -224,8 +224,8 @@ class StandIn {
   std::vector<ImageArea> kept_;
   // The pages of argv, environ and the buffers of syscalls that wait at home.
   // Their contents are saved for AbortRefill().
-  std::vector<MemoryRun> shown_;
-  std::vector<std::vector<std::byte>> shown_bytes_;
+  std::vector<MemoryRun> preserved_;
+  std::vector<std::vector<std::byte>> preserved_bytes_;
   StagingArea left_;
   std::vector<CpuTimer> cpu_timers_;
   std::vector<MemoryRun> sealed_;  // cannot be unmapped (mseal(2))
@@ -235,8 +235,8 @@ class StandIn {
   };
   std::vector<Lifted> lifted_;
   CapturedProcess incoming_;
-  ClockFloor read_there_;  // lower bound for the process's clocks
-  Nanos read_coarse_{};
+  ClockFloor clock_floor_;  // lower bound for the process's clocks
+  Nanos coarse_floor_{};
   std::uint64_t peak_rss_ = 0;
   std::int64_t dumpable_ = -1;  // to be set when it runs here again
   bool planted_ = false;

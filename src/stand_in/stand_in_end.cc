@@ -12,7 +12,7 @@
 #include "process/procfs/peak_rss.h"
 #include "process/signals/signal_queues.h"
 #include "process/tracing/signal_requeue.h"
-#include "stand_in/cut_short.h"
+#include "stand_in/interrupted_calls.h"
 #include "stand_in/stand_in.h"
 #include "stand_in/traced_run.h"
 
@@ -21,7 +21,7 @@ namespace ssi {
 namespace {
 
 // Logs and ignores any error other than the death of the process.
-Status Survive(const Status& status) {
+Status IgnoreUnlessGone(const Status& status) {
   if (status || status.error().code == ErrorCode::kGone) {
     return status;
   }
@@ -35,7 +35,7 @@ Status Survive(const Status& status) {
 Status StandIn::Resume() {
   if (!planted_) {
     for (const auto& thread : threads_) {
-      SSI_TRY(MendCutShort(thread->tracee));
+      SSI_TRY(RestartIfInterrupted(thread->tracee));
       SSI_ASSIGN(thread->image.registers, thread->tracee.GetRegisters());
     }
     return {};
@@ -49,8 +49,8 @@ Status StandIn::Resume() {
           Injector::Begin(thread->tracee, RemoteAddr{syscall_instruction_}));
       auto made = thread->MakeRestartBlock(injector);
       if (!made) {
-        SSI_TRY(Survive(made));
-        thread->MakeAgain();
+        SSI_TRY(IgnoreUnlessGone(made));
+        thread->RestartFromScratch();
       }
       stop_pending_ |= injector.stop_pending();
     }
@@ -68,15 +68,15 @@ Status StandIn::LeaveAgent() {
              Injector::Begin(first().tracee, RemoteAddr{syscall_instruction_}));
   for (const auto& site : sites_) {
     Status unmapped = fault::Try("home.leaving_agent");
-    SSI_TRY(Survive(unmapped ? UnmapSite(injector, *site) : unmapped));
+    SSI_TRY(IgnoreUnlessGone(unmapped ? UnmapSite(injector, *site) : unmapped));
   }
-  SSI_TRY(Survive(RaisePeakRss(injector, living(), peak_rss_)));
+  SSI_TRY(IgnoreUnlessGone(RaisePeakRss(injector, living(), peak_rss_)));
   // Do this last: it may revoke our access to the process's memory.
   if (dumpable_ == 0 || dumpable_ == 1) {
     auto set = injector.MustCall(
         "PR_SET_DUMPABLE", SYS_prctl,
         {PR_SET_DUMPABLE, static_cast<std::uint64_t>(dumpable_)});
-    SSI_TRY(Survive(set ? Status() : Status(std::unexpected(set.error()))));
+    SSI_TRY(IgnoreUnlessGone(set ? Status() : Status(std::unexpected(set.error()))));
   }
   stop_pending_ |= injector.stop_pending();
   planted_ = false;
@@ -88,12 +88,12 @@ Status StandIn::LeaveAgent() {
 }
 
 Nanos StandIn::ClocksBehind(const Clock& clock) const {
-  return std::max({read_there_.monotonic - clock.Monotonic(),
-                   read_there_.boot - clock.Boot(),
-                   read_coarse_ - MonotonicCoarse()});
+  return std::max({clock_floor_.monotonic - clock.Monotonic(),
+                   clock_floor_.boot - clock.Boot(),
+                   coarse_floor_ - MonotonicCoarse()});
 }
 
-bool StandIn::IsToEnd() const {
+bool StandIn::HasTerminatingSignal() const {
   return std::ranges::any_of(threads_, [](const auto& thread) {
     auto queues = ReadSignalQueues(thread->tid());
     return queues && queues->AnyTerminating(thread->image.signal_mask);
@@ -106,14 +106,14 @@ Status StandIn::Exit(int code) {
   // The injector blocks all signals, so none is delivered before the exit.
   SSI_ASSIGN(auto injector,
              Injector::Begin(tracee, RemoteAddr{syscall_instruction_}));
-  SSI_TRY(Survive(RaisePeakRss(injector, living(), peak_rss_)));
+  SSI_TRY(IgnoreUnlessGone(RaisePeakRss(injector, living(), peak_rss_)));
   SSI_TRY(tracee.SetRegisters(
       injector.saved().ForCall(RemoteAddr{syscall_instruction_}, SYS_exit_group,
                                {static_cast<std::uint64_t>(code)})));
   return tracee.Continue();
 }
 
-void StandIn::EndNew(HostPid tid) const {
+void StandIn::ExitNewThread(HostPid tid) const {
   Tracee tracee(tid);
   if (auto registers = tracee.GetRegisters()) {
     (void)tracee.SetRegisters(
@@ -135,7 +135,7 @@ Status StandIn::DieBySignal(int signal) {
   SSI_TRY(StopAgent(tracee, stop_pending_));
   SSI_ASSIGN(auto injector,
              Injector::Begin(tracee, RemoteAddr{syscall_instruction_}));
-  SSI_TRY(Survive(RaisePeakRss(injector, living(), peak_rss_)));
+  SSI_TRY(IgnoreUnlessGone(RaisePeakRss(injector, living(), peak_rss_)));
   KernelSigaction by_default;
   AgentWindow& window = *first().window;
   std::memcpy(window.data().data(), &by_default, sizeof by_default);

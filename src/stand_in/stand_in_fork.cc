@@ -21,15 +21,15 @@ Result<StandIn> StandIn::Forked(HostPid made, std::uint64_t mask) const {
   child.syscall_instruction_ = syscall_instruction_;
   child.vmas_ = vmas_;
   child.kept_ = kept_;
-  child.shown_ = shown_;
-  child.shown_bytes_ = shown_bytes_;
+  child.preserved_ = preserved_;
+  child.preserved_bytes_ = preserved_bytes_;
   child.sealed_ = sealed_;
   child.unmapped_ = unmapped_;
   thread.image.tid = HomePid{Raw(made)};
   thread.image.signal_mask = mask;
   SSI_ASSIGN(auto registers, thread.tracee.GetRegisters());
   SSI_TRY(fault::Try("home.forking"));
-  SSI_TRY(child.PlantInstead(sites_));
+  SSI_TRY(child.ReplaceAgentSites(sites_));
   SSI_TRY(thread.tracee.SetSignalMask(mask));
   SSI_TRY(StartAgent(thread.tracee, registers, *child.sites_[thread.site],
                      *thread.window));
@@ -37,7 +37,7 @@ Result<StandIn> StandIn::Forked(HostPid made, std::uint64_t mask) const {
 }
 
 // Replaces the inherited agent, whose windows are shared with the parent.
-Status StandIn::PlantInstead(
+Status StandIn::ReplaceAgentSites(
     const std::vector<std::unique_ptr<AgentSite>>& inherited) {
   const Tracee& tracee = first().tracee;
   SSI_ASSIGN(auto injector,
@@ -51,7 +51,7 @@ Status StandIn::PlantInstead(
   }
   auto vmas = ReadVmaRanges(pid_);
   if (planted) {
-    planted = vmas ? PlantMore(tracee, injector, *vmas, 1)
+    planted = vmas ? AddAgentSite(tracee, injector, *vmas, 1)
                    : Status(std::unexpected(vmas.error()));
   }
   RestoreLimits();

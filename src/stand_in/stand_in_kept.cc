@@ -84,12 +84,12 @@ Status StandIn::CaptureKept(ImageArea& area, MappedFiles& files,
   return {};
 }
 
-Status StandIn::GiveUpKept() {
+Status StandIn::DropKeptPrivatePages() {
   AgentRunner runner = RunnerOf(first());
   CallBatch batch(runner);
   for (const auto& area : kept_) {
     if (area.vma.kind == Vma::Kind::kFile && !area.vma.Has(kVmaSealed)) {
-      AddGiveUp(batch, {area.vma.start, area.vma.size()});
+      AddDropPrivatePages(batch, {area.vma.start, area.vma.size()});
     }
   }
   auto status = batch.Flush();
@@ -119,7 +119,7 @@ Status StandIn::EmptySealed() {
 
 // ---- retained pages ---------------------------------------------------------
 
-std::vector<MemoryRun> StandIn::GiveUpLeft() {
+std::vector<MemoryRun> StandIn::ReleaseRetainedPages() {
   if (left_.parts.empty()) {
     return {};
   }
@@ -127,9 +127,9 @@ std::vector<MemoryRun> StandIn::GiveUpLeft() {
                  UniteRuns(RangesToKeep(), {}));
 }
 
-Status StandIn::UnmapLeft() {
+Status StandIn::UnmapRetainedPages() {
   AgentRunner runner = RunnerOf(first());
-  Status unmapped = UnmapRanges(runner, GiveUpLeft());
+  Status unmapped = UnmapRanges(runner, ReleaseRetainedPages());
   stop_pending_ |= runner.stop_pending();
   return unmapped;
 }

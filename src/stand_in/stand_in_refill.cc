@@ -127,7 +127,7 @@ Status StandIn::Refill(const CapturedProcess& incoming,
   if (left.size != 0 &&
       (!unmapped_ || !HasUnlimitedAddressSpace(pid_) ||
        std::ranges::any_of(incoming.image.areas, is_in_the_way))) {
-    SSI_TRY(UnmapLeft());
+    SSI_TRY(UnmapRetainedPages());
   }
   LiftLimits();
   if (!unmapped_) {
@@ -191,19 +191,19 @@ Status StandIn::AbortRefill() {
       batch.Add("munmap", SYS_munmap, {area.vma.start, area.vma.size()});
     }
   }
-  for (std::size_t i = 0; i < shown_.size(); ++i) {
-    if (!shown_bytes_[i].empty()) {
+  for (std::size_t i = 0; i < preserved_.size(); ++i) {
+    if (!preserved_bytes_[i].empty()) {
       batch.Add(
           "mmap", SYS_mmap,
-          {shown_[i].address, shown_[i].size, PROT_READ | PROT_WRITE,
+          {preserved_[i].address, preserved_[i].size, PROT_READ | PROT_WRITE,
            MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, ~std::uint64_t{0}, 0});
     }
   }
   SSI_TRY(batch.Flush());
-  SSI_TRY(GiveUpKept());
-  for (std::size_t i = 0; i < shown_.size(); ++i) {
+  SSI_TRY(DropKeptPrivatePages());
+  for (std::size_t i = 0; i < preserved_.size(); ++i) {
     SSI_TRY(
-        WriteMemory(living(), RemoteAddr{shown_[i].address}, shown_bytes_[i]));
+        WriteMemory(living(), RemoteAddr{preserved_[i].address}, preserved_bytes_[i]));
   }
   incoming_ = {};
   return {};
@@ -291,13 +291,13 @@ Status StandIn::PutUndeliveredInFront(StandInThread& thread,
 
 // Makes the CPU clocks continue from their remote values. No thread is
 // executing vdso code, since all are in the agent.
-Status StandIn::ShowCpuTime(Libc libc) const {
+Status StandIn::ContinueCpuClocks(Libc libc) const {
   return WriteCpuOffsets(living(), incoming_.image, libc == Libc::kPatch);
 }
 
 // Tests whether the kernel accepts the incoming registers; only trying tells,
 // and after GO it would be too late. Then restores the agents' registers.
-Status StandIn::TryStates() {
+Status StandIn::ValidateRegisters() {
   SSI_TRY(StopAll());
   Status all = fault::Try("home.registers");
   for (const auto& thread : threads_) {
@@ -318,10 +318,10 @@ Status StandIn::TryStates() {
 
 Status StandIn::FinishRefill(const SignalActions& current,
                              std::span<const CpuTimer> timers, Libc libc) {
-  SSI_TRY(UnmapLeft());
+  SSI_TRY(UnmapRetainedPages());
   SSI_TRY(AdaptFrames(incoming_.image, incoming_.memory.contents, living(),
                       XsaveLayout::Of(ThisCpu())));
-  (void)ShowCpuTime(libc);  // else CPU clocks jump back (docs/limits.md)
+  (void)ContinueCpuClocks(libc);  // else CPU clocks jump back (docs/limits.md)
   AgentRunner runner = RunnerOf(first());
   SSI_TRY(FinishAreas(runner, incoming_.image, incoming_.memory.contents));
   RestoreLimits();
@@ -338,7 +338,7 @@ Status StandIn::FinishRefill(const SignalActions& current,
     return AddThreadStates(batch, thread.image);
   });
   if (set) {
-    set = TryStates();
+    set = ValidateRegisters();
   }
   if (!set) {
     // The kernel keeps writing to registered areas even after they are
@@ -354,8 +354,8 @@ Status StandIn::FinishRefill(const SignalActions& current,
   stop_pending_ |= runner.stop_pending();
   RequeueUndelivered();
   dumpable_ = incoming_.image.states.dumpable;
-  read_there_ = incoming_.image.clock_floor;
-  read_coarse_ = incoming_.image.coarse_floor;
+  clock_floor_ = incoming_.image.clock_floor;
+  coarse_floor_ = incoming_.image.coarse_floor;
   peak_rss_ = incoming_.image.peak_rss;
   vmas_.clear();
   kept_.clear();

@@ -7,9 +7,9 @@
 
 #include "process/capture.h"
 #include "process/signals/signal_order.h"
-#include "stand_in/cut_short.h"
+#include "stand_in/interrupted_calls.h"
 #include "stand_in/restarted_call.h"
-#include "stand_in/sleep_mark.h"
+#include "stand_in/sleep_sample.h"
 #include "supervisor/process_memory.h"
 #include "supervisor/timed_calls.h"
 
@@ -42,8 +42,8 @@ std::optional<MemoryRun> MemoryOfRestart(const Registers& registers) {
 Status StandInThread::Capture() {
   SSI_ASSIGN(image, CaptureThread(tracee, HomePid{Raw(tid())}));
   SSI_ASSIGN(queued, PeekOwnQueue(tid()));
-  BackFromRestart(image.registers, restart_place);
-  if (CutShort(tid(), image.registers)) {
+  RestoreOriginalCall(image.registers, restart_wchan);
+  if (WasInterruptedByStop(tid(), image.registers)) {
     image.registers.SetInterrupted(image.registers.call_number(),
                                    kRestartNoHand);
   }
@@ -63,12 +63,12 @@ Status StandInThread::Capture() {
 // a syscall's remaining time and it is unknown, the full timeout starts again.
 ThreadImage StandInThread::Leaving(bool alone) const {
   ThreadImage leaving = image;
-  if (auto cut = CutTransfer(tid(), image.registers)) {
+  if (auto cut = FindPartialTransfer(tid(), image.registers)) {
     leaving.pending = cut;
     return leaving;
   }
   const Nanos now = SystemClock().Monotonic();
-  if (wait && wait->IsMadeAgain(image.registers)) {
+  if (wait && wait->WillRestart(image.registers)) {
     leaving.pending = wait->At(now);
     leaving.registers.SetInterrupted(wait->call.number, kRestartBlock);
     return leaving;
@@ -103,9 +103,9 @@ std::optional<PendingCall> StandInThread::WaitingCall() const {
                      std::chrono::nanoseconds(-1)};
 }
 
-void StandInThread::MakeAgain() {
+void StandInThread::RestartFromScratch() {
   wait =
-      WaitLeft{*image.pending, SystemClock().Monotonic() + image.pending->left};
+      WaitDeadline{*image.pending, SystemClock().Monotonic() + image.pending->left};
   image.registers.SetInterrupted(image.pending->number, kRestartNoHand);
 }
 
@@ -132,7 +132,7 @@ Status StandInThread::MakeRestartBlock(Injector& injector) {
       args[3] = time_at;
       break;
     default:
-      MakeAgain();  // this syscall has no restart block
+      RestartFromScratch();  // this syscall has no restart block
       return {};
   }
   SSI_ASSIGN(std::int64_t result,

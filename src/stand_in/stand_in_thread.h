@@ -41,7 +41,7 @@ struct StandInThread {
   // signal.
   Status MakeRestartBlock(Injector& injector);
   // Fallback: restarts the syscall from scratch, and records its deadline.
-  void MakeAgain();
+  void RestartFromScratch();
 
   Tracee tracee;
   ThreadImage image;
@@ -51,9 +51,9 @@ struct StandInThread {
   std::vector<siginfo_t> queued;
   // A timed wait that restart_syscall cannot continue, interrupted by the
   // freeze or by the return home.
-  std::optional<WaitLeft> wait;
+  std::optional<WaitDeadline> wait;
   // The thread's wchan, if it was in restart_syscall.
-  std::string restart_place;
+  std::string restart_wchan;
   // The buffer of the syscall that restart_syscall continues, e.g. the pollfds.
   std::optional<MemoryRun> wait_memory;
 };

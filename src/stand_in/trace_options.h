@@ -12,13 +12,13 @@ namespace ssi {
 // zombie, its parent's pidfd is readable, but the parent's wait finds nothing
 // until the tracer has reaped it (kernel/exit.c). Detached in this stop, the
 // process exits as if it had never been traced.
-constexpr unsigned long kStopBeforeEnd = PTRACE_O_TRACEEXIT;
+constexpr unsigned long kStopBeforeExit = PTRACE_O_TRACEEXIT;
 
 // Options for a thread in the agent. The threads and children that it creates
 // are traced from their first instruction.
 constexpr unsigned long StandInOptions(HostPid process, HostPid thread) {
   return kHomeOptions | PTRACE_O_TRACECLONE | PTRACE_O_TRACEFORK |
-         (thread == process ? kStopBeforeEnd : 0);
+         (thread == process ? kStopBeforeExit : 0);
 }
 
 }  // namespace ssi

@@ -1,8 +1,8 @@
 #include "stand_in/traced_at_home.h"
 
 #include "process/procfs/threads.h"
-#include "stand_in/cut_short.h"
-#include "stand_in/sleep_mark.h"
+#include "stand_in/interrupted_calls.h"
+#include "stand_in/sleep_sample.h"
 #include "stand_in/trace_options.h"
 #include "supervisor/call_table.h"
 
@@ -19,23 +19,23 @@ void TraceForWait(const Tracee& thread) {
   const bool alone = threads && threads->size() == 1;
   (void)thread.SetOptions(
       (kHomeOptions & ~static_cast<unsigned long>(PTRACE_O_EXITKILL)) |
-      (alone ? kStopBeforeEnd : 0));
+      (alone ? kStopBeforeExit : 0));
 }
 
 }  // namespace
 
 // If Begin() fails, the thread is dying.
 bool TracedAtHome::Hold(const Tracee& thread,
-                        const std::optional<WaitLeft>& wait,
+                        const std::optional<WaitDeadline>& wait,
                         const Registers& registers) {
   HostPid tid = thread.pid();
-  if (wait && wait->IsMadeAgain(registers)) {
+  if (wait && wait->WillRestart(registers)) {
     running.insert(tid);
     TraceForWait(thread);
     (void)waits.emplace(tid, *wait).first->second.Begin(thread);
     return true;
   }
-  auto cut = CutTransfer(tid, registers);
+  auto cut = FindPartialTransfer(tid, registers);
   if (!cut) {
     return false;
   }
@@ -59,11 +59,11 @@ bool TracedAtHome::HoldFromStart(HostPid process, const Tracee& thread,
   }
   CallArgs args = registers->args();
   HostPid tid = thread.pid();
-  Nanos limit = LimitNotKept(process, tid, number, args).value_or(kForEver);
+  Nanos limit = UnpreservedTimeout(process, tid, number, args).value_or(kForEver);
   PendingCall call{static_cast<std::uint64_t>(number), args, limit};
   running.insert(tid);
   TraceForWait(thread);
-  (void)waits.emplace(tid, WaitLeft{call, now + limit})
+  (void)waits.emplace(tid, WaitDeadline{call, now + limit})
       .first->second.Begin(thread);
   return true;
 }

@@ -31,7 +31,7 @@ struct TracedAtHome {
   // If the stopped thread was in an interrupted wait or transfer, resumes it
   // and traces it until that completes. Otherwise returns false and leaves it
   // stopped.
-  bool Hold(const Tracee& thread, const std::optional<WaitLeft>& wait,
+  bool Hold(const Tracee& thread, const std::optional<WaitDeadline>& wait,
             const Registers& registers);
   // Like Hold(), for a thread about to enter syscall `number`. Applies to
   // syscalls that an ignored signal would end only because the thread is

@@ -19,7 +19,7 @@
 #include "process/memory/memory.h"
 #include "process/signals/signal_queues.h"
 #include "process/memory/vmas.h"
-#include "stand_in/cut_short.h"
+#include "stand_in/interrupted_calls.h"
 
 namespace ssi {
 
@@ -32,7 +32,7 @@ constexpr unsigned long kEntryOptions = kHomeOptions | PTRACE_O_TRACEFORK;
 
 // At syscall entry, clears CLONE_PTRACE: as far as the program knows, it has no
 // tracer for the child to inherit.
-void LeaveChildAlone(const Tracee& tracee) {
+void ClearClonePtrace(const Tracee& tracee) {
   constexpr std::uint64_t kTraced = CLONE_PTRACE;
   auto registers = tracee.GetRegisters();
   if (!registers) {
@@ -85,12 +85,12 @@ int SignalAfter(const Tracee& tracee, const Stop& stop) {
   bool unseen = stop.kind == Stop::Kind::kInterrupted ||
                 (signal != 0 && Ignores(tracee.pid(), signal));
   if (unseen) {
-    (void)MendCutShort(tracee);
+    (void)RestartIfInterrupted(tracee);
   }
   return signal;
 }
 
-void TakeOutBreakpoint(HostPid process, std::uint64_t entry,
+void RemoveBreakpoint(HostPid process, std::uint64_t entry,
                        std::uint64_t word) {
   if (auto memory = MemoryFile::Open(process)) {
     (void)memory->Write(RemoteAddr{entry}, std::as_bytes(std::span(&word, 1)));
@@ -100,14 +100,14 @@ void TakeOutBreakpoint(HostPid process, std::uint64_t entry,
 // Removes the entry breakpoint, if any, from a stopped tracee.
 void LeaveEntry(const Tracee& tracee, std::uint64_t entry, std::uint64_t word) {
   if (entry != 0) {
-    TakeOutBreakpoint(tracee.pid(), entry, word);
+    RemoveBreakpoint(tracee.pid(), entry, word);
     (void)tracee.SetOptions(kHomeOptions);
   }
 }
 
 // Removes the breakpoint from a child forked before the entry point, and
 // detaches it at its first stop. A child killed before then must be reaped.
-void LetChildGo(const Tracee& tracee, std::uint64_t entry, std::uint64_t word) {
+void DetachChild(const Tracee& tracee, std::uint64_t entry, std::uint64_t word) {
   auto made = tracee.GetEventMessage();
   if (!made) {
     return;
@@ -117,7 +117,7 @@ void LetChildGo(const Tracee& tracee, std::uint64_t entry, std::uint64_t word) {
   if (stop && stop->Dead()) {
     ::waitpid(Raw(child.pid()), nullptr, __WALL);
   } else if (stop) {
-    TakeOutBreakpoint(child.pid(), entry, word);
+    RemoveBreakpoint(child.pid(), entry, word);
     (void)child.Detach();
   }
 }
@@ -161,11 +161,11 @@ bool LetGainPrivilege(const Tracee& tracee) {
   return GainsPrivilege(tracee.pid()) && ExecuteAgainUntraced(tracee);
 }
 
-void StepOn(const Tracee& tracee, int signal) {
+void ResumeToSyscall(const Tracee& tracee, int signal) {
   Report(tracee.StepToSyscall(signal));
 }
 
-void RunOn(const Tracee& tracee, const Stop& stop) {
+void ResumeTransparently(const Tracee& tracee, const Stop& stop) {
   if (stop.kind == Stop::Kind::kGroupStop) {
     (void)KeepEintr(tracee);
     (void)tracee.Listen();
@@ -184,7 +184,7 @@ void TracedRun::Begin() {
 
 void TracedRun::Resume(int signal) {
   if (entry_ == 0) {
-    StepOn(tracee_, signal);
+    ResumeToSyscall(tracee_, signal);
   } else {
     Report(tracee_.Continue(signal));
   }
@@ -194,7 +194,7 @@ void TracedRun::OnStop(const Stop& stop) {
   switch (stop.kind) {
     case Stop::Kind::kInterrupted:
       if (given_up_) {
-        (void)MendCutShort(tracee_);
+        (void)RestartIfInterrupted(tracee_);
         LeaveEntry(tracee_, std::exchange(entry_, 0), saved_word_);
         done_(Result::kReached);
         return;
@@ -206,14 +206,14 @@ void TracedRun::OnStop(const Stop& stop) {
         return;
       }
       in_call_ = true;
-      LeaveChildAlone(tracee_);
+      ClearClonePtrace(tracee_);
       break;
     case Stop::Kind::kExec:
       tracee_ = Tracee(pid_);
       OnExec();
       return;
     case Stop::Kind::kFork:
-      LetChildGo(tracee_, entry_, saved_word_);
+      DetachChild(tracee_, entry_, saved_word_);
       break;
     case Stop::Kind::kSignal:
       if (stop.value == SIGTRAP && AtEntry()) {
@@ -223,7 +223,7 @@ void TracedRun::OnStop(const Stop& stop) {
       }
       break;
     case Stop::Kind::kGroupStop:
-      RunOn(tracee_, stop);
+      ResumeTransparently(tracee_, stop);
       return;
     default:
       break;

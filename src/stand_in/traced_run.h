@@ -72,10 +72,10 @@ class TracedRun {
 
 // Resumes a tracee until the next syscall entry or exit. Logs errors other than
 // kGone.
-void StepOn(const Tracee& tracee, int signal = 0);
+void ResumeToSyscall(const Tracee& tracee, int signal = 0);
 
 // Resumes a tracee from `stop` as if it were not traced.
-void RunOn(const Tracee& tracee, const Stop& stop);
+void ResumeTransparently(const Tracee& tracee, const Stop& stop);
 
 // Call at PTRACE_EVENT_EXEC. If the program would gain privilege when untraced,
 // executes it again and detaches. Returns false, with the thread still traced,

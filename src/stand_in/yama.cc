@@ -20,7 +20,7 @@ int YamaScope() {
   return ParseNumber<int>(text.value_or("0").substr(0, 1)).value_or(0);
 }
 
-std::string YamaWords(HostPid pid, int scope) {
+std::string YamaMessage(HostPid pid, int scope) {
   if (scope > 1) {
     return fmt::format(
         "this machine lets no user trace his programs "
@@ -58,7 +58,7 @@ std::optional<std::string> WhyYamaForbids(HostPid pid) {
   const auto memory = Open(fmt::format("/proc/{}/mem", Raw(pid)), O_RDONLY);
   return memory || memory.error().sys_errno != EACCES
              ? std::nullopt
-             : std::optional(YamaWords(pid, scope));
+             : std::optional(YamaMessage(pid, scope));
 }
 
 }  // namespace ssi

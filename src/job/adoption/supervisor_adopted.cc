@@ -72,7 +72,7 @@ void HomeSupervisor::BringAllHome() {
     if (deputy->Place() != job_.node()) {
       deputy->Move(job_.node(), kToEnd, [](const Deputy::MoveResult&) {});
     } else {
-      std::map<HostPid, WaitLeft> longer_now;
+      std::map<HostPid, WaitDeadline> longer_now;
       deputy->HandOverWaits(longer_now);
     }
   }

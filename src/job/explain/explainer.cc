@@ -12,7 +12,7 @@
 #include "process/memory/memory.h"
 #include "process/signals/signal_queues.h"
 #include "process/procfs/threads.h"
-#include "stand_in/cut_short.h"
+#include "stand_in/interrupted_calls.h"
 
 namespace ssi {
 
@@ -124,10 +124,10 @@ void Explainer::OnSignal(const Tracee& tracee, int signal) {
   again_.erase(thread);
   if (registers && registers->InCall()) {
     bool ignored = Ignores(tracee.pid(), signal);
-    if (ignored && (CutShort(tracee.pid(), *registers) ||
+    if (ignored && (WasInterruptedByStop(tracee.pid(), *registers) ||
                     IsRestart(registers->result()))) {
       again_.insert(thread);
-      (void)MendCutShort(tracee);
+      (void)RestartIfInterrupted(tracee);
     }
   }
   ResumeThread(tracee, signal);

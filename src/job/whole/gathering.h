@@ -69,7 +69,7 @@ class Gathering {
   Nanos began_{};
   std::map<HostPid, std::string> places_;  // previous nodes
   std::map<HostPid, bool> called_;         // a migration is pending
-  std::map<HostPid, WaitLeft> waits_;      // of detached threads
+  std::map<HostPid, WaitDeadline> waits_;      // of detached threads
   std::string obstacle_;                   // the last reported reason
   Timer timer_;
   // A migration may complete after this object is destroyed.

@@ -86,24 +86,24 @@ user_regs_struct InRestart(std::uint64_t orig_rax, std::uint64_t rax) {
 TEST_CASE("registers are rewound to restart the call") {
   constexpr auto kBlock = static_cast<std::uint64_t>(kRestartBlock);
   Registers in(InRestart(SYS_restart_syscall, kBlock));
-  BackFromRestart(in, "poll_schedule_timeout");
+  RestoreOriginalCall(in, "poll_schedule_timeout");
   CHECK(in.call_number() == SYS_poll);
   CHECK(in.result() == kRestartBlock);
   CHECK(in.ip() == RemoteAddr{kAt});
 
   Registers before(InRestart(SYS_nanosleep, SYS_restart_syscall));
-  BackFromRestart(before, "");
+  RestoreOriginalCall(before, "");
   CHECK(before.call_number() == SYS_nanosleep);
   CHECK(before.result() == kRestartBlock);
   CHECK(before.ip() == RemoteAddr{kAt + 2});
 
   // Over, or another call.
   Registers over(InRestart(SYS_restart_syscall, 0));
-  BackFromRestart(over, "");
+  RestoreOriginalCall(over, "");
   CHECK(over.raw().rax == 0);
   CHECK(over.raw().orig_rax == SYS_restart_syscall);
   Registers other(InRestart(SYS_poll, kBlock));
-  BackFromRestart(other, "futex_do_wait");
+  RestoreOriginalCall(other, "futex_do_wait");
   CHECK(other.call_number() == SYS_poll);
 }
 

@@ -1,4 +1,4 @@
-#include "stand_in/cut_short.h"
+#include "stand_in/interrupted_calls.h"
 
 #include <cerrno>
 
@@ -12,7 +12,7 @@
 
 namespace ssi {
 
-bool CutShort(HostPid thread, const Registers& registers) {
+bool WasInterruptedByStop(HostPid thread, const Registers& registers) {
   if (!registers.InCall()) {
     return false;
   }
@@ -23,9 +23,9 @@ bool CutShort(HostPid thread, const Registers& registers) {
           row->Has(supervisor::kEintrAtFreeze));
 }
 
-Status MendCutShort(const Tracee& tracee) {
+Status RestartIfInterrupted(const Tracee& tracee) {
   SSI_ASSIGN(auto registers, tracee.GetRegisters());
-  if (!CutShort(tracee.pid(), registers)) {
+  if (!WasInterruptedByStop(tracee.pid(), registers)) {
     return {};
   }
   registers.SetInterrupted(registers.call_number(), kRestartNoHand);
@@ -41,7 +41,7 @@ Status KeepEintr(const Tracee& tracee) {
   return tracee.SetRegisters(registers);
 }
 
-std::optional<PendingCall> CutTransfer(HostPid thread,
+std::optional<PendingCall> FindPartialTransfer(HostPid thread,
                                        const Registers& registers) {
   if (!registers.InCall() || registers.result() <= 0) {
     return std::nullopt;

@@ -1,4 +1,4 @@
-#include "stand_in/sleep_mark.h"
+#include "stand_in/sleep_sample.h"
 
 #include <linux/futex.h>
 #include <sys/syscall.h>
@@ -42,7 +42,7 @@ std::optional<Nanos> ParseMillis(std::string_view text) {
                        : std::nullopt;
 }
 
-bool ReadSchedule(HostPid thread, SleepMark& mark) {
+bool ReadSchedule(HostPid thread, SleepSample& mark) {
   auto text = ReadFile(fmt::format("/proc/{}/sched", Raw(thread)));
   auto stat = StatFields::ReadThread(thread);
   if (!text || !stat) {
@@ -68,7 +68,7 @@ bool IsFutexWait(const CallArgs& args) {
   return (static_cast<int>(args[1]) & FUTEX_CMD_MASK) == FUTEX_WAIT;
 }
 
-std::optional<Nanos> LimitNotKept(HostPid process, HostPid thread, int number,
+std::optional<Nanos> UnpreservedTimeout(HostPid process, HostPid thread, int number,
                                   const CallArgs& args) {
   const auto* row = supervisor::FindCall(number);
   bool kept = number == SYS_futex
@@ -85,14 +85,14 @@ std::optional<Nanos> LimitNotKept(HostPid process, HostPid thread, int number,
                        static_cast<int>(args[0]));
 }
 
-std::optional<SleepMark> MarkSleep(HostPid process, HostPid thread,
+std::optional<SleepSample> SampleSleep(HostPid process, HostPid thread,
                                    const ThreadCall& call) {
   if (!call.number) {
     return std::nullopt;
   }
   auto limit =
-      LimitNotKept(process, thread, static_cast<int>(*call.number), call.args);
-  SleepMark mark;
+      UnpreservedTimeout(process, thread, static_cast<int>(*call.number), call.args);
+  SleepSample mark;
   if (!limit || !ReadSchedule(thread, mark)) {
     return std::nullopt;
   }
@@ -102,8 +102,8 @@ std::optional<SleepMark> MarkSleep(HostPid process, HostPid thread,
   return mark;
 }
 
-std::optional<WaitLeft> WaitAfter(const SleepMark& mark, HostPid thread) {
-  SleepMark now;
+std::optional<WaitDeadline> EstimateDeadline(const SleepSample& mark, HostPid thread) {
+  SleepSample now;
   // The ptrace stop itself counts as one switch.
   if (!ReadSchedule(thread, now) || now.cpu != mark.cpu ||
       now.sleeps != mark.sleeps + 1) {
@@ -111,7 +111,7 @@ std::optional<WaitLeft> WaitAfter(const SleepMark& mark, HostPid thread) {
   }
   auto slept = std::max(Nanos(0), now.ran - mark.ran);
   Nanos left = std::max(Nanos(0), mark.limit - slept);
-  return WaitLeft{{mark.number, mark.args, left},
+  return WaitDeadline{{mark.number, mark.args, left},
                   SystemClock().Monotonic() + left};
 }
 

@@ -2,8 +2,8 @@
 // or a short count, and arranges their restart. An untraced program would not
 // see such results. Used wherever the home supervisor stops a thread: freezes,
 // TracedRun, the deputy and Explainer.
-#ifndef SSI_STAND_IN_CUT_SHORT_H_
-#define SSI_STAND_IN_CUT_SHORT_H_
+#ifndef SSI_STAND_IN_INTERRUPTED_CALLS_H_
+#define SSI_STAND_IN_INTERRUPTED_CALLS_H_
 
 #include <optional>
 
@@ -16,9 +16,9 @@ namespace ssi {
 
 // Returns whether the stop cut the thread's syscall short. Valid only if no
 // signal is deliverable.
-bool CutShort(HostPid thread, const Registers& registers);
+bool WasInterruptedByStop(HostPid thread, const Registers& registers);
 // If the syscall was cut short, makes it restart when the thread resumes.
-Status MendCutShort(const Tracee& tracee);
+Status RestartIfInterrupted(const Tracee& tracee);
 
 // Makes an EINTR final, so that later ptrace stops do not undo it. Call in or
 // before a group-stop: stop signals cause it natively too (signal(7)).
@@ -27,9 +27,9 @@ Status KeepEintr(const Tracee& tracee);
 // Detects a partial write to a pipe, socket or terminal, or a partial receive
 // that was to wait for all data, and returns the call with the bytes done.
 // Natively only a signal ends such a call early.
-std::optional<PendingCall> CutTransfer(HostPid thread,
+std::optional<PendingCall> FindPartialTransfer(HostPid thread,
                                        const Registers& registers);
 
 }  // namespace ssi
 
-#endif  // SSI_STAND_IN_CUT_SHORT_H_
+#endif  // SSI_STAND_IN_INTERRUPTED_CALLS_H_

@@ -2,8 +2,8 @@
 // discards it for the syscalls that fail with EINTR on a stop (signal(7)), so
 // it is derived from /proc/TID/sched, which shows when the thread last ran, on
 // its CPU's clock. Used by Freeze() and TracedAtHome.
-#ifndef SSI_STAND_IN_SLEEP_MARK_H_
-#define SSI_STAND_IN_SLEEP_MARK_H_
+#ifndef SSI_STAND_IN_SLEEP_SAMPLE_H_
+#define SSI_STAND_IN_SLEEP_SAMPLE_H_
 
 #include <chrono>
 #include <cstdint>
@@ -16,7 +16,7 @@
 
 namespace ssi {
 
-struct SleepMark {
+struct SleepSample {
   std::uint64_t number = 0;  // syscall number
   CallArgs args{};
   Nanos limit{};  // the full timeout
@@ -30,20 +30,20 @@ bool IsFutexWait(const CallArgs& args);
 
 // Returns the timeout of a syscall whose remaining time the kernel does not
 // preserve; nullopt for other syscalls, or if there is no timeout.
-std::optional<Nanos> LimitNotKept(HostPid process, HostPid thread, int number,
+std::optional<Nanos> UnpreservedTimeout(HostPid process, HostPid thread, int number,
                                   const CallArgs& args);
 
 // Samples a thread before it is stopped. Returns nullopt unless it sleeps in
 // such a syscall and the kernel provides the scheduler data.
-std::optional<SleepMark> MarkSleep(HostPid process, HostPid thread,
+std::optional<SleepSample> SampleSleep(HostPid process, HostPid thread,
                                    const ThreadCall& call);
 
 // Call once the thread has stopped. Returns its syscall and deadline, which is
 // never too early, and too late only if the sleep was interrupted before.
 // Returns nullopt if the thread has run in between, or is on another CPU, whose
 // clock may differ.
-std::optional<WaitLeft> WaitAfter(const SleepMark& mark, HostPid thread);
+std::optional<WaitDeadline> EstimateDeadline(const SleepSample& mark, HostPid thread);
 
 }  // namespace ssi
 
-#endif  // SSI_STAND_IN_SLEEP_MARK_H_
+#endif  // SSI_STAND_IN_SLEEP_SAMPLE_H_
