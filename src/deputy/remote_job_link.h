@@ -27,7 +27,7 @@ namespace ssi {
 
 // A remote job is kept for 10 s after its last process has left, and a process
 // that arrives meanwhile reuses it: home announces a new stream on the
-// multiplexed syscall channel (proto/turns.h), the guest supervisor asks its
+// multiplexed syscall channel (proto/stream_scheduler.h), the guest supervisor asks its
 // daemon for admission, and an idle bulk connection is taken from the pool.
 // Broken bulk connections are replaced, not resumed.
 //

@@ -37,7 +37,7 @@ static_assert(sizeof(FrameHeader) == 40);
 static_assert(std::endian::native == std::endian::little);
 
 // Flag for any frame type: the payload continues in the next frame of the same
-// stream (turns.h).
+// stream (stream_scheduler.h).
 inline constexpr std::uint16_t kMoreFollows = 0x8000;
 
 inline constexpr std::size_t kFrameHeaderSize = sizeof(FrameHeader);

@@ -42,7 +42,7 @@ SteadyChannel::Callbacks SharedChannel::SteadyCallbacks(Callbacks callbacks) {
 // ---- sending ----------------------------------------------------------------
 
 void SharedChannel::SendOf(
-    const Turns::Part& frame,
+    const StreamScheduler::Part& frame,
     std::initializer_list<std::span<const std::byte>> parts) {
   std::size_t size = 0;
   for (auto part : parts) {
@@ -52,7 +52,7 @@ void SharedChannel::SendOf(
   if (steady_.ended()) {
     return;
   }
-  if (!turns_.Waiting() && turns_.IsOnePart(size) && steady_.Ready()) {
+  if (!turns_.Waiting() && turns_.FitsOneFragment(size) && steady_.Ready()) {
     SendPart(frame, parts);
     return;
   }
@@ -61,7 +61,7 @@ void SharedChannel::SendOf(
 }
 
 void SharedChannel::SendPart(
-    const Turns::Part& part,
+    const StreamScheduler::Part& part,
     std::initializer_list<std::span<const std::byte>> parts) {
   std::size_t size = kFrameHeaderSize;
   for (auto bytes : parts) {

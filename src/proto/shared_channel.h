@@ -15,13 +15,13 @@
 #include "base/loop.h"
 #include "base/result.h"
 #include "proto/steady_channel.h"
-#include "proto/turns.h"
+#include "proto/stream_scheduler.h"
 
 namespace ssi::proto {
 
 class StreamChannel;
 
-// Streams are scheduled round-robin (turns.h). A stream without a StreamChannel
+// Streams are scheduled round-robin (stream_scheduler.h). A stream without a StreamChannel
 // at this end has finished, and its frames are dropped.
 //
 // Owner:     one end of a remote job; outlives its StreamChannels.
@@ -59,9 +59,9 @@ class SharedChannel {
   friend class StreamChannel;
 
   SteadyChannel::Callbacks SteadyCallbacks(Callbacks callbacks);
-  void SendOf(const Turns::Part& frame,
+  void SendOf(const StreamScheduler::Part& frame,
               std::initializer_list<std::span<const std::byte>> parts);
-  void SendPart(const Turns::Part& part,
+  void SendPart(const StreamScheduler::Part& part,
                 std::initializer_list<std::span<const std::byte>> parts);
   void SendWaiting();
   void OnFrame(const FrameHeader& header, std::span<const std::byte> payload);
@@ -69,8 +69,8 @@ class SharedChannel {
 
   Callbacks callbacks_;
   SteadyChannel steady_;
-  Turns turns_;
-  PartJoiner joiner_;  // for stream 0
+  StreamScheduler turns_;
+  FrameReassembler joiner_;  // for stream 0
   std::map<std::uint64_t, StreamChannel*> streams_;
   Later later_;
 };
@@ -123,7 +123,7 @@ class StreamChannel {
   SharedChannel& shared_;
   std::uint64_t stream_;
   std::shared_ptr<const Callbacks> callbacks_;
-  PartJoiner joiner_;
+  FrameReassembler joiner_;
 };
 
 }  // namespace ssi::proto

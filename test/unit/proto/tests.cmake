@@ -8,7 +8,7 @@ ssi_test(proto_test LABEL unit TIMEOUT 300 HAS_LONG
           unit/proto/key_test.cc unit/proto/ledger_rules_test.cc
           unit/proto/ledger_test.cc unit/proto/message_test.cc
           unit/proto/preamble_test.cc unit/proto/support.cc
-          unit/proto/tls_test.cc unit/proto/turns_test.cc
+          unit/proto/tls_test.cc unit/proto/stream_scheduler_test.cc
   DEPS ssi::proto ssi_test_support)
 ssi_test(slow_way_test LABEL unit
   SOURCES unit/proto/slow_link_test.cc

@@ -1,7 +1,7 @@
 // Round-robin scheduling, fragmentation and per-stream flow control for streams
 // that share one connection. Used by SharedChannel.
-#ifndef SSI_PROTO_TURNS_H_
-#define SSI_PROTO_TURNS_H_
+#ifndef SSI_PROTO_STREAM_SCHEDULER_H_
+#define SSI_PROTO_STREAM_SCHEDULER_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -17,7 +17,7 @@
 
 namespace ssi::proto {
 
-struct TurnLimits {
+struct SchedulerLimits {
   // Maximum fragment size. Bounds how long a large frame delays other streams.
   std::size_t part = std::size_t{64} << 10;
   // Unsent plus unacknowledged bytes of a stream at which Full() becomes true.
@@ -32,7 +32,7 @@ struct TurnLimits {
 //
 // Owner:      a SharedChannel (or a test).
 // Invariants: the fragments of a frame are consecutive within its stream.
-class Turns {
+class StreamScheduler {
  public:
   struct Part {
     FrameType type{};
@@ -42,13 +42,13 @@ class Turns {
     std::span<const std::byte> payload;
   };
 
-  explicit Turns(TurnLimits limits = {}) : limits_(limits) {}
+  explicit StreamScheduler(SchedulerLimits limits = {}) : limits_(limits) {}
 
   // True if any frame is queued.
   [[nodiscard]] bool Waiting() const { return !turns_.empty(); }
   // True if `size` needs no fragmentation. Such a frame may bypass an empty
   // queue.
-  [[nodiscard]] bool IsOnePart(std::size_t size) const {
+  [[nodiscard]] bool FitsOneFragment(std::size_t size) const {
     return size <= limits_.part;
   }
   // Queues a frame with `payload`. Ignores `frame.payload`.
@@ -83,9 +83,9 @@ class Turns {
     std::size_t done = 0;     // bytes sent of the first frame
     std::size_t waiting = 0;  // bytes
     std::size_t under_way = 0;
-    std::size_t count_under_way = 0;  // frames
+    std::size_t frames_in_flight = 0;  // frames
   };
-  struct UnderWay {
+  struct InFlightFrame {
     std::uint64_t number = 0;
     std::uint64_t stream = 0;
     std::size_t size = 0;
@@ -95,15 +95,15 @@ class Turns {
     return stream.waiting + stream.under_way >= limits_.full_at;
   }
 
-  TurnLimits limits_;
+  SchedulerLimits limits_;
   std::map<std::uint64_t, Stream> streams_;  // streams with a backlog
   std::deque<std::uint64_t> turns_;      // streams with queued frames
-  std::deque<UnderWay> under_way_;
+  std::deque<InFlightFrame> under_way_;
   Frame last_;  // backs the final fragment returned by Next()
 };
 
 // The receiving side: reassembles the fragments of one stream.
-class PartJoiner {
+class FrameReassembler {
  public:
   // Returns the complete payload, valid until the next call, or nullopt if more
   // fragments follow. Fails with kProtocol if it exceeds kMaxFrame.
@@ -117,4 +117,4 @@ class PartJoiner {
 
 }  // namespace ssi::proto
 
-#endif  // SSI_PROTO_TURNS_H_
+#endif  // SSI_PROTO_STREAM_SCHEDULER_H_

@@ -1,11 +1,11 @@
-#include "proto/turns.h"
+#include "proto/stream_scheduler.h"
 
 #include <algorithm>
 #include <utility>
 
 namespace ssi::proto {
 
-void Turns::Add(const Part& frame,
+void StreamScheduler::Add(const Part& frame,
                 std::initializer_list<std::span<const std::byte>> payload) {
   Frame added{frame.type, frame.flags, frame.id, {}};
   for (auto part : payload) {
@@ -19,7 +19,7 @@ void Turns::Add(const Part& frame,
   stream.frames.push_back(std::move(added));
 }
 
-std::optional<Turns::Part> Turns::Next() {
+std::optional<StreamScheduler::Part> StreamScheduler::Next() {
   if (turns_.empty()) {
     return std::nullopt;
   }
@@ -51,34 +51,34 @@ std::optional<Turns::Part> Turns::Next() {
   return part;
 }
 
-void Turns::Sent(std::uint64_t stream, std::uint64_t number, std::size_t size) {
+void StreamScheduler::Sent(std::uint64_t stream, std::uint64_t number, std::size_t size) {
   Stream& sender = streams_[stream];
   sender.under_way += size;
-  ++sender.count_under_way;
+  ++sender.frames_in_flight;
   under_way_.push_back({number, stream, size});
 }
 
-std::vector<std::uint64_t> Turns::Acknowledged(std::uint64_t number) {
+std::vector<std::uint64_t> StreamScheduler::Acknowledged(std::uint64_t number) {
   std::vector<std::uint64_t> room;
   while (!under_way_.empty() && under_way_.front().number <= number) {
-    const UnderWay arrived = under_way_.front();
+    const InFlightFrame arrived = under_way_.front();
     under_way_.pop_front();
     auto found = streams_.find(arrived.stream);
     Stream& stream = found->second;
     const bool was_full = IsFull(stream);
     stream.under_way -= arrived.size;
-    --stream.count_under_way;
+    --stream.frames_in_flight;
     if (was_full && !IsFull(stream)) {
       room.push_back(arrived.stream);
     }
-    if (stream.count_under_way == 0 && stream.frames.empty()) {
+    if (stream.frames_in_flight == 0 && stream.frames.empty()) {
       streams_.erase(found);
     }
   }
   return room;
 }
 
-void Turns::Drop(std::uint64_t stream) {
+void StreamScheduler::Drop(std::uint64_t stream) {
   auto found = streams_.find(stream);
   if (found == streams_.end()) {
     return;
@@ -86,17 +86,17 @@ void Turns::Drop(std::uint64_t stream) {
   std::erase(turns_, stream);
   found->second.frames.clear();
   found->second.waiting = found->second.done = 0;
-  if (found->second.count_under_way == 0) {
+  if (found->second.frames_in_flight == 0) {
     streams_.erase(found);
   }
 }
 
-bool Turns::Full(std::uint64_t stream) const {
+bool StreamScheduler::Full(std::uint64_t stream) const {
   auto found = streams_.find(stream);
   return found != streams_.end() && IsFull(found->second);
 }
 
-Result<std::optional<std::span<const std::byte>>> PartJoiner::Take(
+Result<std::optional<std::span<const std::byte>>> FrameReassembler::Take(
     const FrameHeader& header, std::span<const std::byte> payload) {
   const bool more = (header.flags & kMoreFollows) != 0;
   if (std::exchange(whole_, !more)) {

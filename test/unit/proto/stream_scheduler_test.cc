@@ -1,6 +1,6 @@
 // Tests the multiplexing of several streams on one connection: scheduling,
 // fragmentation and flow control.
-#include "proto/turns.h"
+#include "proto/stream_scheduler.h"
 
 #include <map>
 #include <random>
@@ -18,14 +18,14 @@ using namespace test;
 
 constexpr FrameType kType{20};
 
-void Add(Turns& turns, std::uint64_t stream, std::uint64_t id,
+void Add(StreamScheduler& turns, std::uint64_t stream, std::uint64_t id,
          const Bytes& payload) {
   const std::size_t half = payload.size() / 2;
   turns.Add({kType, 1, id, stream, {}},
             {std::span(payload).first(half), std::span(payload).subspan(half)});
 }
 
-std::string StaysOf(Turns& turns) {
+std::string StaysOf(StreamScheduler& turns) {
   std::string order;
   while (auto part = turns.Next()) {
     order += std::to_string(part->stream) + " ";
@@ -34,7 +34,7 @@ std::string StaysOf(Turns& turns) {
 }
 
 TEST_CASE("streams take turns, one fragment each", "[proto][turns]") {
-  Turns turns({.part = 10});
+  StreamScheduler turns({.part = 10});
   Add(turns, 1, 1, Pattern(35, 1));
   Add(turns, 2, 1, Pattern(5, 2));
   Add(turns, 2, 2, Pattern(5, 3));
@@ -45,7 +45,7 @@ TEST_CASE("streams take turns, one fragment each", "[proto][turns]") {
 
 TEST_CASE("the connection's own frames go before all others, in order",
           "[proto][turns]") {
-  Turns turns({.part = 10});
+  StreamScheduler turns({.part = 10});
   Add(turns, 1, 1, Pattern(30, 1));
   REQUIRE(turns.Next()->stream == 1);
   Add(turns, 0, 7, Pattern(15, 1));
@@ -57,7 +57,7 @@ TEST_CASE("the connection's own frames go before all others, in order",
 }
 
 TEST_CASE("queued frames of a closed stream are not sent", "[proto][turns]") {
-  Turns turns({.part = 10});
+  StreamScheduler turns({.part = 10});
   Add(turns, 1, 1, Pattern(30, 1));
   Add(turns, 2, 1, Pattern(15, 1));
   REQUIRE(turns.Next()->stream == 1);
@@ -70,7 +70,7 @@ TEST_CASE("queued frames of a closed stream are not sent", "[proto][turns]") {
 }
 
 TEST_CASE("each stream has its own limit", "[proto][turns]") {
-  Turns turns({.part = 100, .full_at = 100});
+  StreamScheduler turns({.part = 100, .full_at = 100});
   Add(turns, 1, 1, Pattern(60, 1));
   CHECK_FALSE(turns.Full(1));
   Add(turns, 1, 2, Pattern(60, 1));
@@ -90,7 +90,7 @@ TEST_CASE("each stream has its own limit", "[proto][turns]") {
 }
 
 TEST_CASE("fragments that exceed the frame limit are refused", "[proto][turns]") {
-  PartJoiner joiner;
+  FrameReassembler joiner;
   FrameHeader header;
   header.flags = kMoreFollows;
   const Bytes part(kMaxFrame / 2);
@@ -106,8 +106,8 @@ TEST_CASE("fragments that exceed the frame limit are refused", "[proto][turns]")
 TEST_CASE("all frames arrive whole and in order within their stream", "[proto][turns]") {
   const std::uint64_t seed = ssi::test::TestSeed();
   std::mt19937_64 random(seed);
-  Turns turns({.part = 50, .full_at = 1000});
-  std::map<std::uint64_t, PartJoiner> joiners;
+  StreamScheduler turns({.part = 50, .full_at = 1000});
+  std::map<std::uint64_t, FrameReassembler> joiners;
   std::map<std::uint64_t, std::uint64_t> added;
   std::map<std::uint64_t, std::uint64_t> seen;
   std::uint64_t number = 0;
