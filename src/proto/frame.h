@@ -9,7 +9,7 @@
 
 namespace ssi::proto {
 
-// Channel interprets only kHeartbeat, and Ledger (ledger.h) only kResume. The
+// Channel interprets only kHeartbeat, and Ledger (retransmit_buffer.h) only kResume. The
 // other types are in session_frames.h.
 enum class FrameType : std::uint16_t {
   kHeartbeat = 1,  // empty; shows that the sender is alive
@@ -21,7 +21,7 @@ enum class FrameType : std::uint16_t {
 //   0        4      6       8    16       24             32       40
 //   | length | type | flags | id | number | acknowledged | stream | payload
 //
-// Sequence numbers are per session (ledger.h), and 0 between daemons. A stream
+// Sequence numbers are per session (retransmit_buffer.h), and 0 between daemons. A stream
 // id identifies one remote process. Home assigns the ids and never reuses one
 // within a job.
 struct FrameHeader {

@@ -81,9 +81,9 @@ void SteadyChannel::Attach(std::unique_ptr<Channel> channel) {
     channel_->Break();  // frames in flight will be retransmitted
   }
   channel_ = std::move(channel);
-  ledger_.Attach();
-  channel_->SetAcknowledged(ledger_.received());
-  const FrameHeader opening = ledger_.Opening();
+  retransmit_.Attach();
+  channel_->SetAcknowledged(retransmit_.received());
+  const FrameHeader opening = retransmit_.ResumeFrame();
   channel_->SendWhole(std::as_bytes(std::span(&opening, 1)), 1);
 }
 
@@ -94,7 +94,7 @@ void SteadyChannel::OnClosed(const Error& error) {
     return;
   }
   channel_.reset();
-  ledger_.Detach();
+  retransmit_.Detach();
   Tell(&Callbacks::on_lost, error);
 }
 
@@ -113,7 +113,7 @@ void SteadyChannel::Close() {
   ended_ = true;
   candidates_.clear();
   channel_.reset();
-  ledger_.Detach();
+  retransmit_.Detach();
 }
 
 void SteadyChannel::End(const Error& error) {
@@ -130,8 +130,8 @@ void SteadyChannel::Send(
   if (ended_) {
     return;
   }
-  auto frame = ledger_.Add(type, flags, id, parts, stream);
-  was_full_ = was_full_ || ledger_.Full();
+  auto frame = retransmit_.Add(type, flags, id, parts, stream);
+  was_full_ = was_full_ || retransmit_.Full();
   if (channel_) {
     channel_->SendWhole(frame, 1);
   }
@@ -143,20 +143,20 @@ void SteadyChannel::Send(FrameType type, std::uint16_t flags, std::uint64_t id,
 }
 
 void SteadyChannel::OnHeartbeat(const FrameHeader& header) {
-  Ledger::Take take{};
+  RetransmitBuffer::Take take{};
   (void)Account(header, take);
 }
 
 void SteadyChannel::OnFrame(const FrameHeader& header,
                             std::span<const std::byte> payload) {
-  Ledger::Take take{};
+  RetransmitBuffer::Take take{};
   if (!Account(header, take)) {
     return;
   }
-  if (take == Ledger::Take::kDeliver) {
+  if (take == RetransmitBuffer::Take::kDeliver) {
     Tell(&Callbacks::on_frame, header, payload);
-  } else if (take == Ledger::Take::kSendAgain) {
-    channel_->SendWhole(ledger_.Again(), 1);
+  } else if (take == RetransmitBuffer::Take::kRetransmit) {
+    channel_->SendWhole(retransmit_.TakeRetransmits(), 1);
     if (first_) {
       TellReady();
     } else {
@@ -166,22 +166,22 @@ void SteadyChannel::OnFrame(const FrameHeader& header,
 }
 
 // Returns false if the session has ended; this object may then be destroyed.
-bool SteadyChannel::Account(const FrameHeader& header, Ledger::Take& take) {
-  const std::uint64_t acknowledged = ledger_.acknowledged();
-  auto taken = ledger_.OnFrame(header);
+bool SteadyChannel::Account(const FrameHeader& header, RetransmitBuffer::Take& take) {
+  const std::uint64_t acknowledged = retransmit_.acknowledged();
+  auto taken = retransmit_.OnFrame(header);
   if (!taken) {
     End(taken.error());
     return false;
   }
   take = *taken;
-  if (ledger_.acknowledged() != acknowledged && callbacks_->on_acknowledged) {
+  if (retransmit_.acknowledged() != acknowledged && callbacks_->on_acknowledged) {
     callbacks_->on_acknowledged();
   }
-  channel_->SetAcknowledged(ledger_.received());
-  if (ledger_.OwesWord()) {
+  channel_->SetAcknowledged(retransmit_.received());
+  if (retransmit_.TakeAckDue()) {
     channel_->SendHeartbeat();
   }
-  if (was_full_ && !ledger_.Full()) {
+  if (was_full_ && !retransmit_.Full()) {
     was_full_ = false;
     TellRoom();
   }

@@ -1,5 +1,5 @@
 // Reliable frame channel that survives reconnects, built from a Channel and a
-// `Ledger`. Used by SharedChannel, and between a relay and its job host.
+// `RetransmitBuffer`. Used by SharedChannel, and between a relay and its job host.
 #ifndef SSI_PROTO_STEADY_CHANNEL_H_
 #define SSI_PROTO_STEADY_CHANNEL_H_
 
@@ -15,14 +15,14 @@
 #include "base/result.h"
 #include "base/unique_fd.h"
 #include "proto/channel.h"
-#include "proto/ledger.h"
+#include "proto/retransmit_buffer.h"
 #include "proto/tls.h"
 #include "proto/tls_session.h"
 
 namespace ssi::proto {
 
 // Carries a session's frames over successive connections. Frames lost on one
-// are retransmitted on the next (ledger.h), so the owners see only a delay. The
+// are retransmitted on the next (retransmit_buffer.h), so the owners see only a delay. The
 // owners decide which side reconnects and for how long.
 //
 // Owner:   one end of a session. May be destroyed at any time, even in a
@@ -85,25 +85,25 @@ class SteadyChannel {
 
   [[nodiscard]] bool connected() const { return channel_ != nullptr; }
   // True if the backlog is so large that senders should pause.
-  [[nodiscard]] bool Full() const { return ledger_.Full(); }
+  [[nodiscard]] bool Full() const { return retransmit_.Full(); }
   // True if the peer has acknowledged all frames.
-  [[nodiscard]] bool AllArrived() const { return ledger_.kept_bytes() == 0; }
+  [[nodiscard]] bool AllArrived() const { return retransmit_.kept_bytes() == 0; }
   [[nodiscard]] bool ended() const { return ended_; }
   // True if a frame sent now would not wait behind queued data.
   [[nodiscard]] bool Ready() const {
-    return channel_ && ledger_.Flows() && channel_->queued_bytes() == 0;
+    return channel_ && retransmit_.CanSendNow() && channel_->queued_bytes() == 0;
   }
   // Sequence numbers of the last frame sent and the last frame acknowledged.
-  [[nodiscard]] std::uint64_t sent() const { return ledger_.sent(); }
+  [[nodiscard]] std::uint64_t sent() const { return retransmit_.sent(); }
   [[nodiscard]] std::uint64_t acknowledged() const {
-    return ledger_.acknowledged();
+    return retransmit_.acknowledged();
   }
 
  private:
   void OnOpen(Channel* candidate, const Status& status);
   void OnFrame(const FrameHeader& header, std::span<const std::byte> payload);
   void OnHeartbeat(const FrameHeader& header);
-  bool Account(const FrameHeader& header, Ledger::Take& take);
+  bool Account(const FrameHeader& header, RetransmitBuffer::Take& take);
   void OnClosed(const Error& error);
   void Attach(std::unique_ptr<Channel> channel);
   void TellRoom();
@@ -121,7 +121,7 @@ class SteadyChannel {
   Loop& loop_;
   std::shared_ptr<const Callbacks> callbacks_;
   ChannelLimits limits_;
-  Ledger ledger_;
+  RetransmitBuffer retransmit_;
   std::unique_ptr<Channel> channel_;  // the current connection
   // Connections that are not authenticated yet.
   std::vector<std::unique_ptr<Channel>> candidates_;

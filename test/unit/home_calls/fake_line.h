@@ -1,5 +1,5 @@
 // An in-memory connection that can be cut at any byte. Both ends use the real
-// retransmission logic (proto/ledger.h). Used by both_ends_test.cc.
+// retransmission logic (proto/retransmit_buffer.h). Used by both_ends_test.cc.
 #ifndef SSI_TEST_UNIT_HOME_CALLS_FAKE_LINE_H_
 #define SSI_TEST_UNIT_HOME_CALLS_FAKE_LINE_H_
 
@@ -14,7 +14,7 @@
 #include <catch2/catch.hpp>
 
 #include "proto/frame_reader.h"
-#include "proto/ledger.h"
+#include "proto/retransmit_buffer.h"
 
 namespace ssi::test {
 
@@ -31,7 +31,7 @@ class FakeLine {
 
     std::function<void(const proto::FrameHeader&, std::span<const std::byte>)>
         on_frame;
-    proto::Ledger ledger;
+    proto::RetransmitBuffer ledger;
     std::optional<proto::FrameReader> reader;  // of the present connection
     std::vector<std::byte> under_way;
   };
@@ -70,7 +70,7 @@ class FakeLine {
       end->under_way.clear();
       end->reader.emplace();
       end->ledger.Attach();
-      auto opening = end->ledger.Opening();
+      auto opening = end->ledger.ResumeFrame();
       end->Write(std::as_bytes(std::span(&opening, 1)));
     }
   }
@@ -79,13 +79,13 @@ class FakeLine {
     std::span<const std::byte> payload;
     while (to.reader->Next(header, payload).value()) {
       switch (to.ledger.OnFrame(header).value()) {
-        case proto::Ledger::Take::kDeliver:
+        case proto::RetransmitBuffer::Take::kDeliver:
           to.on_frame(header, payload);
           break;
-        case proto::Ledger::Take::kSendAgain:
-          to.Write(to.ledger.Again());
+        case proto::RetransmitBuffer::Take::kRetransmit:
+          to.Write(to.ledger.TakeRetransmits());
           break;
-        case proto::Ledger::Take::kDrop:
+        case proto::RetransmitBuffer::Take::kDrop:
           break;
       }
     }

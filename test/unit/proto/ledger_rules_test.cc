@@ -4,7 +4,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "proto/ledger.h"
+#include "proto/retransmit_buffer.h"
 #include "proto/session_frames.h"
 #include "support.h"
 
@@ -29,22 +29,22 @@ FrameHeader Resume(std::uint64_t sent, std::uint64_t received) {
   return header;
 }
 
-Ledger Resumed(std::uint64_t sent, std::uint64_t received) {
-  Ledger ledger;
+RetransmitBuffer Resumed(std::uint64_t sent, std::uint64_t received) {
+  RetransmitBuffer ledger;
   ledger.Attach();
   REQUIRE(ledger.OnFrame(Resume(0, 0)));
   for (std::uint64_t i = 0; i < sent; ++i) {
     (void)ledger.Add(session::kReply, 0, i, {});
   }
   for (std::uint64_t i = 1; i <= received; ++i) {
-    REQUIRE(ledger.OnFrame(Numbered(i, 0)) == Ledger::Take::kDeliver);
+    REQUIRE(ledger.OnFrame(Numbered(i, 0)) == RetransmitBuffer::Take::kDeliver);
   }
   return ledger;
 }
 
 // The last of the frames is the one that cannot be.
-void CheckEnded(Ledger ledger, const std::vector<FrameHeader>& frames) {
-  Result<Ledger::Take> last = Ledger::Take::kDrop;
+void CheckEnded(RetransmitBuffer ledger, const std::vector<FrameHeader>& frames) {
+  Result<RetransmitBuffer::Take> last = RetransmitBuffer::Take::kDrop;
   for (const auto& frame : frames) {
     REQUIRE(last);
     last = ledger.OnFrame(frame);
@@ -84,7 +84,7 @@ TEST_CASE("impossible sequence numbers end the session", "[ledger]") {
   };
   for (const auto& row : at_resume) {
     INFO(row.what);
-    Ledger ledger = Resumed(2, 3);
+    RetransmitBuffer ledger = Resumed(2, 3);
     ledger.Detach();
     ledger.Attach();
     CheckEnded(std::move(ledger), row.frames);
@@ -92,26 +92,26 @@ TEST_CASE("impossible sequence numbers end the session", "[ledger]") {
 }
 
 TEST_CASE("duplicate frames are dropped", "[ledger]") {
-  Ledger ledger = Resumed(0, 3);
-  CHECK(ledger.OnFrame(Numbered(2, 0)) == Ledger::Take::kDrop);
-  CHECK(ledger.OnFrame(Numbered(3, 0)) == Ledger::Take::kDrop);
-  CHECK(ledger.OnFrame(Numbered(4, 0)) == Ledger::Take::kDeliver);
+  RetransmitBuffer ledger = Resumed(0, 3);
+  CHECK(ledger.OnFrame(Numbered(2, 0)) == RetransmitBuffer::Take::kDrop);
+  CHECK(ledger.OnFrame(Numbered(3, 0)) == RetransmitBuffer::Take::kDrop);
+  CHECK(ledger.OnFrame(Numbered(4, 0)) == RetransmitBuffer::Take::kDeliver);
   CHECK(ledger.received() == 4);
 }
 
 TEST_CASE("frames on the first connection do not wait for a resume", "[ledger]") {
-  Ledger ledger;
+  RetransmitBuffer ledger;
   CHECK(ledger.Add(session::kMove, 0, 0, {}).empty());  // no connection yet
-  Ledger other;
+  RetransmitBuffer other;
   other.Attach();
   CHECK_FALSE(other.Add(session::kMove, 0, 0, {}).empty());
-  REQUIRE(other.OnFrame(Resume(0, 0)) == Ledger::Take::kSendAgain);
-  CHECK(other.Again().empty());  // it went out on this connection
+  REQUIRE(other.OnFrame(Resume(0, 0)) == RetransmitBuffer::Take::kRetransmit);
+  CHECK(other.TakeRetransmits().empty());  // it went out on this connection
 }
 
 TEST_CASE("unacknowledged data is bounded without losing frames",
           "[ledger]") {
-  Ledger ledger(LedgerLimits{1000, 4000, 500});
+  RetransmitBuffer ledger(RetransmitLimits{1000, 4000, 500});
   ledger.Attach();
   REQUIRE(ledger.OnFrame(Resume(0, 0)));
   auto contents = Pattern(100);
@@ -126,12 +126,12 @@ TEST_CASE("unacknowledged data is bounded without losing frames",
   FrameHeader beat;
   beat.type = FrameType::kHeartbeat;
   beat.acknowledged = sent - 1;
-  REQUIRE(ledger.OnFrame(beat) == Ledger::Take::kDrop);
+  REQUIRE(ledger.OnFrame(beat) == RetransmitBuffer::Take::kDrop);
   CHECK_FALSE(ledger.Full());
   CHECK(ledger.kept_bytes() == 100 + kFrameHeaderSize);
   // A peer that calls and calls, and never acknowledges.
   std::uint64_t number = 0;
-  Result<Ledger::Take> taken = Ledger::Take::kDrop;
+  Result<RetransmitBuffer::Take> taken = RetransmitBuffer::Take::kDrop;
   for (int i = 0; i < 1000 && taken; ++i) {
     taken = ledger.OnFrame(Numbered(++number, sent - 1));
     (void)ledger.Add(session::kReply, 0, number, {contents});
@@ -141,22 +141,22 @@ TEST_CASE("unacknowledged data is bounded without losing frames",
 }
 
 TEST_CASE("a side that only receives acknowledges periodically", "[ledger]") {
-  Ledger ledger(LedgerLimits{1000, 4000, 500});
+  RetransmitBuffer ledger(RetransmitLimits{1000, 4000, 500});
   ledger.Attach();
   REQUIRE(ledger.OnFrame(Resume(0, 0)));
   FrameHeader header = Numbered(0, 0);
   header.length = 200;
   int words = 0;
   for (header.number = 1; header.number <= 30; ++header.number) {
-    REQUIRE(ledger.OnFrame(header) == Ledger::Take::kDeliver);
-    words += ledger.OwesWord() ? 1 : 0;
+    REQUIRE(ledger.OnFrame(header) == RetransmitBuffer::Take::kDeliver);
+    words += ledger.TakeAckDue() ? 1 : 0;
   }
   CHECK(words == 10);  // each 3 frames are over 500 bytes
   // What is sent tells it too.
   for (int i = 0; i < 30; ++i, ++header.number) {
-    REQUIRE(ledger.OnFrame(header) == Ledger::Take::kDeliver);
+    REQUIRE(ledger.OnFrame(header) == RetransmitBuffer::Take::kDeliver);
     (void)ledger.Add(session::kReply, 0, 0, {});
-    CHECK_FALSE(ledger.OwesWord());
+    CHECK_FALSE(ledger.TakeAckDue());
   }
 }
 

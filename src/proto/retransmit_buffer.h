@@ -1,8 +1,8 @@
 // Sequence numbers, acknowledgements and the retransmission buffer of a
 // session. Provides in-order, exactly-once delivery of frames across
 // reconnects. Used by SteadyChannel.
-#ifndef SSI_PROTO_LEDGER_H_
-#define SSI_PROTO_LEDGER_H_
+#ifndef SSI_PROTO_RETRANSMIT_BUFFER_H_
+#define SSI_PROTO_RETRANSMIT_BUFFER_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -15,7 +15,7 @@
 
 namespace ssi::proto {
 
-struct LedgerLimits {
+struct RetransmitLimits {
   // Unacknowledged bytes at which Full() becomes true. Senders that can wait
   // should then do so.
   std::size_t full_at = std::size_t{16} << 20;
@@ -24,7 +24,7 @@ struct LedgerLimits {
   std::size_t most = std::size_t{4} << 30;
   // Received bytes after which an acknowledgement is sent at once instead of
   // being piggybacked on the next frame.
-  std::size_t tell_after = std::size_t{4} << 20;
+  std::size_t ack_after = std::size_t{4} << 20;
 };
 
 // One side of a session, as a pure state machine without a socket or clock. All
@@ -35,8 +35,8 @@ struct LedgerLimits {
 // any others. Duplicates are dropped.
 //
 //   side A                                     side B
-//     Attach(), write Opening()  ->              Attach(), write Opening()
-//     OnFrame(kResume): kSendAgain, write Again()  <-
+//     Attach(), write ResumeFrame()  ->              Attach(), write ResumeFrame()
+//     OnFrame(kResume): kRetransmit, write TakeRetransmits()  <-
 //     Add(): write the result    ->              OnFrame(): kDeliver
 //
 // Owner:      a SteadyChannel (or a test), for the lifetime of the session.
@@ -46,25 +46,25 @@ struct LedgerLimits {
 //             each number once and in order, however connections fail.
 // Errors:     kProtocol if the peer's numbers are inconsistent; fatal to the
 //             session.
-class Ledger {
+class RetransmitBuffer {
  public:
   enum class Take : std::uint8_t {
     kDeliver,    // a new frame of the session
     kDrop,       // nothing for the owner
-    kSendAgain,  // the connection is resumed: write Again()
+    kRetransmit,  // the connection is resumed: write TakeRetransmits()
   };
 
-  explicit Ledger(LedgerLimits limits = {}) : limits_(limits) {}
+  explicit RetransmitBuffer(RetransmitLimits limits = {}) : limits_(limits) {}
 
   // ---- the connection ----
-  // Starts a new connection. Opening() must be the first frame written to it.
+  // Starts a new connection. ResumeFrame() must be the first frame written to it.
   void Attach();
   void Detach();
   // True once the peer's kResume has arrived on this connection.
   [[nodiscard]] bool Resumed() const { return attached_ && resumed_; }
   // True if a frame added now can be written immediately.
-  [[nodiscard]] bool Flows() const { return attached_ && !holding_; }
-  [[nodiscard]] FrameHeader Opening() const;
+  [[nodiscard]] bool CanSendNow() const { return attached_ && !holding_; }
+  [[nodiscard]] FrameHeader ResumeFrame() const;
 
   // ---- sending ----
   // Numbers and buffers a frame. Returns the bytes to write, valid until the
@@ -73,14 +73,14 @@ class Ledger {
       FrameType type, std::uint16_t flags, std::uint64_t id,
       std::initializer_list<std::span<const std::byte>> parts,
       std::uint64_t stream = 0);
-  // Returns, once, the frames to retransmit after kSendAgain. May be empty.
-  std::span<const std::byte> Again();
+  // Returns, once, the frames to retransmit after kRetransmit. May be empty.
+  std::span<const std::byte> TakeRetransmits();
 
   // ---- receiving ----
   Result<Take> OnFrame(const FrameHeader& header);
   // Returns true, once, when enough has been received that a heartbeat should
   // acknowledge it now.
-  bool OwesWord();
+  bool TakeAckDue();
 
   [[nodiscard]] bool Full() const { return kept_bytes() >= limits_.full_at; }
   [[nodiscard]] std::size_t kept_bytes() const { return end_ - begin_; }
@@ -93,7 +93,7 @@ class Ledger {
   Status TakeAcknowledged(std::uint64_t number);
   std::byte* Room(std::size_t size);
 
-  LedgerLimits limits_;
+  RetransmitLimits limits_;
   bool attached_ = false;
   bool resumed_ = false;  // kResume has arrived on this connection
   bool holding_ = false;  // output is held back until then
@@ -113,4 +113,4 @@ class Ledger {
 
 }  // namespace ssi::proto
 
-#endif  // SSI_PROTO_LEDGER_H_
+#endif  // SSI_PROTO_RETRANSMIT_BUFFER_H_

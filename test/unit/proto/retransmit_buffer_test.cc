@@ -1,6 +1,6 @@
 // Two ledgers with a wire between them that is cut at every byte: both sides
 // must see what they see when nothing is cut.
-#include "proto/ledger.h"
+#include "proto/retransmit_buffer.h"
 
 #include <algorithm>
 #include <array>
@@ -38,9 +38,9 @@ Bytes ContentsOf(const Said& said) {
 
 // One end of a session: its ledger, and what it has made of what came.
 struct End {
-  explicit End(LedgerLimits limits = {}) : ledger(limits) {}
+  explicit End(RetransmitLimits limits = {}) : ledger(limits) {}
 
-  Ledger ledger;
+  RetransmitBuffer ledger;
   std::optional<FrameReader> reader;  // of the present connection
   std::vector<std::byte> out;         // written, not yet on its way
   std::vector<Said> seen;
@@ -58,7 +58,7 @@ struct End {
     out.clear();
     reader.emplace();
     ledger.Attach();
-    WriteHeader(ledger.Opening());
+    WriteHeader(ledger.ResumeFrame());
   }
   void Detach() {
     ledger.Detach();
@@ -107,9 +107,9 @@ struct End {
       auto take = ledger.OnFrame(header);
       if (!take) {
         error = take.error();
-      } else if (*take == Ledger::Take::kSendAgain) {
-        Write(ledger.Again());
-      } else if (*take == Ledger::Take::kDeliver) {
+      } else if (*take == RetransmitBuffer::Take::kRetransmit) {
+        Write(ledger.TakeRetransmits());
+      } else if (*take == RetransmitBuffer::Take::kDeliver) {
         Said said{header.type, header.flags, header.id, header.length};
         auto expected = ContentsOf(said);
         wrong += std::ranges::equal(payload, expected) ? 0U : 1U;
@@ -118,7 +118,7 @@ struct End {
           on_frame(said);
         }
       }
-      if (ledger.OwesWord()) {
+      if (ledger.TakeAckDue()) {
         Heartbeat();
       }
     }

@@ -1,4 +1,4 @@
-#include "proto/ledger.h"
+#include "proto/retransmit_buffer.h"
 
 #include <algorithm>
 #include <cstring>
@@ -10,7 +10,7 @@ namespace ssi::proto {
 
 namespace {
 
-constexpr std::size_t kFirstKept = std::size_t{64} << 10;
+constexpr std::size_t kInitialBufferSize = std::size_t{64} << 10;
 // A larger buffer is freed when it becomes empty.
 constexpr std::size_t kKeepCapacity = std::size_t{4} << 20;
 
@@ -28,20 +28,20 @@ std::size_t SizeOf(const FrameHeader& header) {
 
 // ---- the connection ---------------------------------------------------------
 
-void Ledger::Attach() {
+void RetransmitBuffer::Attach() {
   attached_ = true;
   resumed_ = false;
   // With nothing to retransmit, new frames need not wait for the peer's
   // kResume.
   holding_ = kept_bytes() != 0;
-  unacknowledged_bytes_ = 0;  // Opening() acknowledges them
+  unacknowledged_bytes_ = 0;  // ResumeFrame() acknowledges them
 }
 
-void Ledger::Detach() {
+void RetransmitBuffer::Detach() {
   attached_ = false;
 }
 
-FrameHeader Ledger::Opening() const {
+FrameHeader RetransmitBuffer::ResumeFrame() const {
   FrameHeader header;
   header.type = FrameType::kResume;
   header.id = sent_;
@@ -51,7 +51,7 @@ FrameHeader Ledger::Opening() const {
 
 // ---- sending ----------------------------------------------------------------
 
-std::span<const std::byte> Ledger::Add(
+std::span<const std::byte> RetransmitBuffer::Add(
     FrameType type, std::uint16_t flags, std::uint64_t id,
     std::initializer_list<std::span<const std::byte>> parts,
     std::uint64_t stream) {
@@ -85,7 +85,7 @@ std::span<const std::byte> Ledger::Add(
   return {frame, SizeOf(header)};
 }
 
-std::span<const std::byte> Ledger::Again() {
+std::span<const std::byte> RetransmitBuffer::TakeRetransmits() {
   if (!std::exchange(again_, false)) {
     return {};
   }
@@ -99,13 +99,13 @@ std::span<const std::byte> Ledger::Again() {
 }
 
 // Returns space for `size` more bytes.
-std::byte* Ledger::Room(std::size_t size) {
+std::byte* RetransmitBuffer::Room(std::size_t size) {
   if (end_ + size > capacity_) {
     const std::size_t kept = end_ - begin_;
     // Compact only if that frees half the buffer. Otherwise every new frame
     // could move the whole backlog.
     if (kept + size > capacity_ / 2) {
-      capacity_ = std::max({2 * capacity_, kept + size, kFirstKept});
+      capacity_ = std::max({2 * capacity_, kept + size, kInitialBufferSize});
       auto larger = std::make_unique_for_overwrite<std::byte[]>(capacity_);
       std::copy_n(kept_.get() + begin_, kept, larger.get());
       kept_ = std::move(larger);
@@ -120,10 +120,10 @@ std::byte* Ledger::Room(std::size_t size) {
 
 // ---- receiving --------------------------------------------------------------
 
-Result<Ledger::Take> Ledger::OnFrame(const FrameHeader& header) {
+Result<RetransmitBuffer::Take> RetransmitBuffer::OnFrame(const FrameHeader& header) {
   if (header.type == FrameType::kResume) {
     SSI_TRY(TakeResume(header));
-    return Take::kSendAgain;
+    return Take::kRetransmit;
   }
   if (!attached_ || !resumed_) {
     return Fail(ErrorCode::kProtocol, "a connection that begins with frame {}",
@@ -149,7 +149,7 @@ Result<Ledger::Take> Ledger::OnFrame(const FrameHeader& header) {
   return Take::kDeliver;
 }
 
-Status Ledger::TakeResume(const FrameHeader& header) {
+Status RetransmitBuffer::TakeResume(const FrameHeader& header) {
   if (!attached_ || resumed_) {
     return Fail(ErrorCode::kProtocol, "a connection is resumed twice");
   }
@@ -165,7 +165,7 @@ Status Ledger::TakeResume(const FrameHeader& header) {
   return {};
 }
 
-Status Ledger::TakeAcknowledged(std::uint64_t number) {
+Status RetransmitBuffer::TakeAcknowledged(std::uint64_t number) {
   if (number < acknowledged_ || number > sent_) {
     return Fail(ErrorCode::kProtocol,
                 "frame {} is acknowledged, of {} to {} that can be", number,
@@ -184,8 +184,8 @@ Status Ledger::TakeAcknowledged(std::uint64_t number) {
   return {};
 }
 
-bool Ledger::OwesWord() {
-  if (unacknowledged_bytes_ < limits_.tell_after) {
+bool RetransmitBuffer::TakeAckDue() {
+  if (unacknowledged_bytes_ < limits_.ack_after) {
     return false;
   }
   unacknowledged_bytes_ = 0;
