@@ -102,7 +102,7 @@ void Deputy::OnSessionLost(const std::string& node, const Error& error) {
   if (other) {
     return;  // keep the link until kEnded arrives or it closes
   }
-  if (process_.session && process_.session->AllArrived()) {
+  if (process_.session && process_.session->AllAcknowledged()) {
     DropIdleSession();
   }
 }
@@ -123,7 +123,7 @@ void Deputy::OnSessionBack(const std::string& node, Nanos after) {
 void Deputy::DropIdleSession() {
   later_.Call([this] {
     if (!process_.Away() && !move_ && process_.session &&
-        (process_.session->Connected() || process_.session->AllArrived())) {
+        (process_.session->Connected() || process_.session->AllAcknowledged())) {
       process_.session.reset();
     }
   });

@@ -32,8 +32,8 @@ Reconnector::Reconnector(Loop& loop, const Clock& clock, Nanos grace, Hooks hook
       retry_timer_(loop),
       grace_timer_(loop) {}
 
-proto::SteadyChannel::Callbacks Reconnector::Callbacks() {
-  proto::SteadyChannel::Callbacks callbacks;
+proto::ResumableChannel::Callbacks Reconnector::Callbacks() {
+  proto::ResumableChannel::Callbacks callbacks;
   callbacks.on_open = [this] {
     state_ = State::kOpen;
     hooks_.opened();

@@ -1,4 +1,4 @@
-// Establishes the TCP connection of a proto::SteadyChannel from home to another
+// Establishes the TCP connection of a proto::ResumableChannel from home to another
 // node, and reconnects after a failure until the grace period expires. Used by
 // RemoteJobLink and by relay/job_host_link.h.
 #ifndef SSI_DEPUTY_RECONNECTOR_H_
@@ -14,7 +14,7 @@
 #include "base/result.h"
 #include "proto/control.pb.h"
 #include "proto/dial.h"
-#include "proto/steady_channel.h"
+#include "proto/resumable_channel.h"
 
 namespace ssi {
 
@@ -67,7 +67,7 @@ class Reconnector {
 
   void Begin(const wire::SessionOpened& where);
   // Returns the channel's callbacks, except `on_frame`, which the owner sets.
-  proto::SteadyChannel::Callbacks Callbacks();
+  proto::ResumableChannel::Callbacks Callbacks();
   // Stops reconnecting. No hook is called afterwards.
   void Stop();
 

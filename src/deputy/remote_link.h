@@ -76,7 +76,7 @@ class RemoteLink : private RemoteJobLink::Member {
   // Returns whether both connections work, as a migration requires.
   [[nodiscard]] bool Whole() const { return Connected() && HasBulk(); }
   // Returns whether the peer has received all frames.
-  [[nodiscard]] bool AllArrived() const { return channel_.AllArrived(); }
+  [[nodiscard]] bool AllAcknowledged() const { return channel_.AllAcknowledged(); }
   // Replaces an unusable bulk connection; Whole() shows when that has
   // succeeded. A failure does not affect the rest of the link.
   void RenewBulk();

@@ -26,7 +26,7 @@ ssi_library(proto
           connect.cc control_link.cc control_message.cc datagram.cc delivery.cc
           datagram_socket.cc dial.cc find_daemon.cc frame_reader.cc greeting.cc key.cc key_line.cc
           retransmit_buffer.cc listen.cc message.cc preamble.cc queued_wire.cc session_context.cc socket.cc
-          shared_channel.cc slow_link.cc steady_channel.cc tls.cc tls_session.cc
+          shared_channel.cc slow_link.cc resumable_channel.cc tls.cc tls_session.cc
           stream_scheduler.cc wire_bio.cc
   ALONE datagram.cc greeting.cc preamble.cc
   DEPS ssi::base ssi::wire OpenSSL::SSL)

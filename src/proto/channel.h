@@ -1,6 +1,6 @@
 // Asynchronous framed TLS connection with heartbeats, driven by the event loop.
 // Carries control traffic between daemons (node/membership/links.h) and,
-// through SteadyChannel, forwarded syscalls.
+// through ResumableChannel, forwarded syscalls.
 #ifndef SSI_PROTO_CHANNEL_H_
 #define SSI_PROTO_CHANNEL_H_
 

@@ -1,6 +1,6 @@
 // Sequence numbers, acknowledgements and the retransmission buffer of a
 // session. Provides in-order, exactly-once delivery of frames across
-// reconnects. Used by SteadyChannel.
+// reconnects. Used by ResumableChannel.
 #ifndef SSI_PROTO_RETRANSMIT_BUFFER_H_
 #define SSI_PROTO_RETRANSMIT_BUFFER_H_
 
@@ -39,7 +39,7 @@ struct RetransmitLimits {
 //     OnFrame(kResume): kRetransmit, write TakeRetransmits()  <-
 //     Add(): write the result    ->              OnFrame(): kDeliver
 //
-// Owner:      a SteadyChannel (or a test), for the lifetime of the session.
+// Owner:      a ResumableChannel (or a test), for the lifetime of the session.
 // Threads:    one; a plain, non-copyable value.
 // Invariants: acknowledged <= sent. The buffer holds the frames in
 //             (acknowledged, sent], complete and in order. OnFrame delivers

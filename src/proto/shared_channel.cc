@@ -8,10 +8,10 @@ namespace ssi::proto {
 
 SharedChannel::SharedChannel(Loop& loop, Callbacks callbacks, Nanos silence)
     : callbacks_(std::move(callbacks)),
-      steady_(loop, SteadyCallbacks(callbacks_), silence),
+      resumable_(loop, WrapCallbacks(callbacks_), silence),
       later_(loop) {}
 
-SteadyChannel::Callbacks SharedChannel::SteadyCallbacks(Callbacks callbacks) {
+ResumableChannel::Callbacks SharedChannel::WrapCallbacks(Callbacks callbacks) {
   callbacks.on_frame = [this](const FrameHeader& header,
                               std::span<const std::byte> payload) {
     OnFrame(header, payload);
@@ -32,8 +32,8 @@ SteadyChannel::Callbacks SharedChannel::SteadyCallbacks(Callbacks callbacks) {
     SendWaiting();
   };
   callbacks.on_acknowledged = [this] {
-    for (std::uint64_t stream : turns_.Acknowledged(steady_.acknowledged())) {
-      TellRoom(stream);
+    for (std::uint64_t stream : turns_.Acknowledged(resumable_.acknowledged())) {
+      NotifyRoom(stream);
     }
   };
   return callbacks;
@@ -41,7 +41,7 @@ SteadyChannel::Callbacks SharedChannel::SteadyCallbacks(Callbacks callbacks) {
 
 // ---- sending ----------------------------------------------------------------
 
-void SharedChannel::SendOf(
+void SharedChannel::SendOrQueue(
     const StreamScheduler::Part& frame,
     std::initializer_list<std::span<const std::byte>> parts) {
   std::size_t size = 0;
@@ -49,10 +49,10 @@ void SharedChannel::SendOf(
     size += part.size();
   }
   SSI_CHECK(size <= kMaxFrame, "a frame of {} bytes", size);
-  if (steady_.ended()) {
+  if (resumable_.ended()) {
     return;
   }
-  if (!turns_.Waiting() && turns_.FitsOneFragment(size) && steady_.Ready()) {
+  if (!turns_.Waiting() && turns_.FitsOneFragment(size) && resumable_.Ready()) {
     SendPart(frame, parts);
     return;
   }
@@ -67,19 +67,19 @@ void SharedChannel::SendPart(
   for (auto bytes : parts) {
     size += bytes.size();
   }
-  steady_.Send(part.type, part.flags, part.id, parts, part.stream);
-  turns_.Sent(part.stream, steady_.sent(), size);
+  resumable_.Send(part.type, part.flags, part.id, parts, part.stream);
+  turns_.Sent(part.stream, resumable_.sent(), size);
 }
 
 void SharedChannel::SendWaiting() {
-  while (turns_.Waiting() && steady_.Ready()) {
+  while (turns_.Waiting() && resumable_.Ready()) {
     auto part = turns_.Next();
     SendPart(*part, {part->payload});
   }
 }
 
 // Deferred until the frame that carried the acknowledgement has been delivered.
-void SharedChannel::TellRoom(std::uint64_t stream) {
+void SharedChannel::NotifyRoom(std::uint64_t stream) {
   later_.Call([this, stream] {
     auto found = streams_.find(stream);
     if (found != streams_.end() && found->second->callbacks_->on_room) {
@@ -106,7 +106,7 @@ void SharedChannel::OnFrame(const FrameHeader& header,
       (stream == nullptr ? joiner_ : stream->joiner_).Take(header, payload);
   if (!whole) {
     auto ended = callbacks_.on_ended;
-    steady_.Close();
+    resumable_.Close();
     ended(whole.error());
   } else if (*whole) {
     FrameHeader told = header;

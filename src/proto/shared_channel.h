@@ -1,5 +1,5 @@
 // The syscall channel of a remote job: multiplexes one stream per remote
-// process over a SteadyChannel. Used by deputy/remote_job_link.h at home and by
+// process over a ResumableChannel. Used by deputy/remote_job_link.h at home and by
 // remote/remote_job.h on the remote node.
 #ifndef SSI_PROTO_SHARED_CHANNEL_H_
 #define SSI_PROTO_SHARED_CHANNEL_H_
@@ -14,7 +14,7 @@
 
 #include "base/loop.h"
 #include "base/result.h"
-#include "proto/steady_channel.h"
+#include "proto/resumable_channel.h"
 #include "proto/stream_scheduler.h"
 
 namespace ssi::proto {
@@ -26,10 +26,10 @@ class StreamChannel;
 //
 // Owner:     one end of a remote job; outlives its StreamChannels.
 // Threads:   event loop thread only.
-// Callbacks: as for SteadyChannel; on_frame receives only stream 0.
+// Callbacks: as for ResumableChannel; on_frame receives only stream 0.
 class SharedChannel {
  public:
-  using Callbacks = SteadyChannel::Callbacks;
+  using Callbacks = ResumableChannel::Callbacks;
 
   SharedChannel(Loop& loop, Callbacks callbacks, Nanos silence);
   ~SharedChannel() = default;
@@ -39,18 +39,18 @@ class SharedChannel {
   SharedChannel& operator=(SharedChannel&&) = delete;
 
   void Take(UniqueFd socket, const TlsContext& context, TlsRole role) {
-    steady_.Take(std::move(socket), context, role);
+    resumable_.Take(std::move(socket), context, role);
   }
-  void Close() { steady_.Close(); }
-  void Break(const Error& why) { steady_.Break(why); }
-  [[nodiscard]] bool connected() const { return steady_.connected(); }
+  void Close() { resumable_.Close(); }
+  void Break(const Error& why) { resumable_.Break(why); }
+  [[nodiscard]] bool connected() const { return resumable_.connected(); }
 
   // Sends on stream 0, the remote job's own, which has priority over the
   // others.
   void Send(FrameType type, std::uint64_t id,
             std::span<const std::byte> payload = {},
             std::span<const std::byte> more = {}) {
-    SendOf({type, 0, id, 0, {}}, {payload, more});
+    SendOrQueue({type, 0, id, 0, {}}, {payload, more});
   }
   // Discards the unsent frames of a finished stream.
   void Drop(std::uint64_t stream) { turns_.Drop(stream); }
@@ -58,17 +58,17 @@ class SharedChannel {
  private:
   friend class StreamChannel;
 
-  SteadyChannel::Callbacks SteadyCallbacks(Callbacks callbacks);
-  void SendOf(const StreamScheduler::Part& frame,
+  ResumableChannel::Callbacks WrapCallbacks(Callbacks callbacks);
+  void SendOrQueue(const StreamScheduler::Part& frame,
               std::initializer_list<std::span<const std::byte>> parts);
   void SendPart(const StreamScheduler::Part& part,
                 std::initializer_list<std::span<const std::byte>> parts);
   void SendWaiting();
   void OnFrame(const FrameHeader& header, std::span<const std::byte> payload);
-  void TellRoom(std::uint64_t stream);
+  void NotifyRoom(std::uint64_t stream);
 
   Callbacks callbacks_;
-  SteadyChannel steady_;
+  ResumableChannel resumable_;
   StreamScheduler turns_;
   FrameReassembler joiner_;  // for stream 0
   std::map<std::uint64_t, StreamChannel*> streams_;
@@ -101,7 +101,7 @@ class StreamChannel {
   // the remote job exists. Callers that can wait should check Full() first.
   void Send(FrameType type, std::uint16_t flags, std::uint64_t id,
             std::initializer_list<std::span<const std::byte>> parts) {
-    shared_.SendOf({type, flags, id, stream_, {}}, parts);
+    shared_.SendOrQueue({type, flags, id, stream_, {}}, parts);
   }
   void Send(FrameType type, std::uint16_t flags, std::uint64_t id,
             std::span<const std::byte> payload) {
@@ -110,8 +110,8 @@ class StreamChannel {
   // True if the stream's backlog is so large that senders should pause.
   [[nodiscard]] bool Full() const { return shared_.turns_.Full(stream_); }
   // True if the peer has acknowledged all frames of this stream.
-  [[nodiscard]] bool AllArrived() const {
-    return shared_.turns_.AllArrived(stream_);
+  [[nodiscard]] bool AllAcknowledged() const {
+    return shared_.turns_.AllAcknowledged(stream_);
   }
   // Drops the shared connection, as a network failure would.
   void Break(const Error& why) { shared_.Break(why); }

@@ -67,7 +67,7 @@ class StreamScheduler {
 
   [[nodiscard]] bool Full(std::uint64_t stream) const;
   // True if the peer has acknowledged all frames of `stream`.
-  [[nodiscard]] bool AllArrived(std::uint64_t stream) const {
+  [[nodiscard]] bool AllAcknowledged(std::uint64_t stream) const {
     return !streams_.contains(stream);
   }
 

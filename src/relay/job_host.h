@@ -26,7 +26,7 @@
 #include "migration/bulk_link.h"
 #include "proto/control.pb.h"
 #include "proto/key.h"
-#include "proto/steady_channel.h"
+#include "proto/resumable_channel.h"
 #include "proto/whole.pb.h"
 #include "relay/host_streams.h"
 #include "relay/job_directory.h"
@@ -107,7 +107,7 @@ class JobHost {
   std::shared_ptr<Arrival> arrival_;
   std::unique_ptr<MemoryServer> memory_server_;  // by the relay
   migration::BulkLink link_;
-  std::unique_ptr<proto::SteadyChannel> channel_;
+  std::unique_ptr<proto::ResumableChannel> channel_;
   bool open_ = false;  // the channel has opened at least once
   std::unique_ptr<Watchdog> watchdog_;
   Nanos heard_{};  // last contact with home, CLOCK_BOOTTIME

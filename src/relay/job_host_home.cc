@@ -99,7 +99,7 @@ void JobHost::Tell(const FrontMessage& message, std::string_view text,
 
 void JobHost::AcceptHomeChannel(UniqueFd socket, const proto::TlsContext& context) {
   if (!channel_) {
-    proto::SteadyChannel::Callbacks callbacks;
+    proto::ResumableChannel::Callbacks callbacks;
     callbacks.on_open = [this] {
       open_ = true;
       timer_.Stop();
@@ -129,7 +129,7 @@ void JobHost::AcceptHomeChannel(UniqueFd socket, const proto::TlsContext& contex
     callbacks.on_ended = [this](const Error& error) {
       End(error.message);
     };
-    channel_ = std::make_unique<proto::SteadyChannel>(
+    channel_ = std::make_unique<proto::ResumableChannel>(
         loop_, std::move(callbacks),
         migration::IdleTimeoutFor(InNanos(setup_.grace_seconds())));
   }
@@ -243,7 +243,7 @@ void JobHost::Suspend() {
 }
 
 void JobHost::ExitIfFlushed() {
-  if (state_ == State::kOver && channel_ && channel_->AllArrived()) {
+  if (state_ == State::kOver && channel_ && channel_->AllAcknowledged()) {
     End("the job has ended");
   }
 }

@@ -38,7 +38,7 @@ Reconnector::Hooks JobHostLink::ReconnectorHooks() {
   return hooks;
 }
 
-proto::SteadyChannel::Callbacks JobHostLink::ChannelCallbacks() {
+proto::ResumableChannel::Callbacks JobHostLink::ChannelCallbacks() {
   auto callbacks = reconnector_.Callbacks();
   callbacks.on_frame = hooks_.on_frame;
   return callbacks;

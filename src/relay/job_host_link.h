@@ -11,7 +11,7 @@
 #include "base/result.h"
 #include "deputy/reconnector.h"
 #include "proto/control.pb.h"
-#include "proto/steady_channel.h"
+#include "proto/resumable_channel.h"
 
 namespace ssi {
 
@@ -36,16 +36,16 @@ class JobHostLink {
               Nanos grace, Hooks hooks);
 
   // Frames sent while disconnected are queued for the next connection.
-  [[nodiscard]] proto::SteadyChannel& channel() { return channel_; }
+  [[nodiscard]] proto::ResumableChannel& channel() { return channel_; }
 
  private:
   Reconnector::Hooks ReconnectorHooks();
-  proto::SteadyChannel::Callbacks ChannelCallbacks();
+  proto::ResumableChannel::Callbacks ChannelCallbacks();
 
   Hooks hooks_;
   bool open_ = false;
   Reconnector reconnector_;
-  proto::SteadyChannel channel_;
+  proto::ResumableChannel channel_;
 };
 
 }  // namespace ssi

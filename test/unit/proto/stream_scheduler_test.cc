@@ -64,9 +64,9 @@ TEST_CASE("queued frames of a closed stream are not sent", "[proto][turns]") {
   turns.Sent(1, 1, 10);
   turns.Drop(1);
   CHECK(StaysOf(turns) == "2 2 ");
-  CHECK_FALSE(turns.AllArrived(1));
+  CHECK_FALSE(turns.AllAcknowledged(1));
   CHECK(turns.Acknowledged(1).empty());
-  CHECK(turns.AllArrived(1));
+  CHECK(turns.AllAcknowledged(1));
 }
 
 TEST_CASE("each stream has its own limit", "[proto][turns]") {
@@ -84,9 +84,9 @@ TEST_CASE("each stream has its own limit", "[proto][turns]") {
   CHECK(turns.Full(1));
   CHECK(turns.Acknowledged(1) == std::vector<std::uint64_t>{1});
   CHECK_FALSE(turns.Full(1));
-  CHECK_FALSE(turns.AllArrived(1));
+  CHECK_FALSE(turns.AllAcknowledged(1));
   CHECK(turns.Acknowledged(2).empty());
-  CHECK(turns.AllArrived(1));
+  CHECK(turns.AllAcknowledged(1));
 }
 
 TEST_CASE("fragments that exceed the frame limit are refused", "[proto][turns]") {
@@ -142,7 +142,7 @@ TEST_CASE("all frames arrive whole and in order within their stream", "[proto][t
   (void)turns.Acknowledged(number);
   CHECK(seen == added);
   for (const auto& [stream, count] : added) {
-    CHECK(turns.AllArrived(stream));
+    CHECK(turns.AllAcknowledged(stream));
   }
 }
 

@@ -1,4 +1,4 @@
-#include "proto/steady_channel.h"
+#include "proto/resumable_channel.h"
 
 #include <algorithm>
 #include <utility>
@@ -9,26 +9,26 @@ namespace {
 
 // Limit on unauthenticated connections per session; further ones are dropped.
 // Each holds its slot for at most the handshake timeout.
-constexpr std::size_t kMostCandidates = 4;
+constexpr std::size_t kMaxCandidates = 4;
 
 }  // namespace
 
-SteadyChannel::SteadyChannel(Loop& loop, Callbacks callbacks, Nanos silence)
+ResumableChannel::ResumableChannel(Loop& loop, Callbacks callbacks, Nanos silence)
     : loop_(loop),
       callbacks_(std::make_shared<const Callbacks>(std::move(callbacks))),
       later_(loop) {
   limits_.silence = silence;
 }
 
-SteadyChannel::~SteadyChannel() {
+ResumableChannel::~ResumableChannel() {
   Close();
 }
 
 // ---- connections ------------------------------------------------------------
 
-void SteadyChannel::Take(UniqueFd socket, const TlsContext& context,
+void ResumableChannel::Take(UniqueFd socket, const TlsContext& context,
                          TlsRole role) {
-  if (ended_ || candidates_.size() >= kMostCandidates) {
+  if (ended_ || candidates_.size() >= kMaxCandidates) {
     return;
   }
   auto self = std::make_shared<Channel*>(nullptr);
@@ -48,7 +48,7 @@ void SteadyChannel::Take(UniqueFd socket, const TlsContext& context,
   };
   callbacks.on_received = callbacks_->on_received;
   callbacks.on_drained = [this] {
-    TellReady();
+    NotifyReady();
   };
   auto channel = role == TlsRole::kClient
                      ? Channel::Client(loop_, std::move(socket), context,
@@ -59,7 +59,7 @@ void SteadyChannel::Take(UniqueFd socket, const TlsContext& context,
   candidates_.push_back(std::move(channel));
 }
 
-void SteadyChannel::OnOpen(Channel* candidate, const Status& status) {
+void ResumableChannel::OnOpen(Channel* candidate, const Status& status) {
   auto found =
       std::ranges::find(candidates_, candidate, &std::unique_ptr<Channel>::get);
   auto channel = std::move(*found);
@@ -75,7 +75,7 @@ void SteadyChannel::OnOpen(Channel* candidate, const Status& status) {
   }
 }
 
-void SteadyChannel::Attach(std::unique_ptr<Channel> channel) {
+void ResumableChannel::Attach(std::unique_ptr<Channel> channel) {
   first_ = !opened_;
   if (channel_) {
     channel_->Break();  // frames in flight will be retransmitted
@@ -87,7 +87,7 @@ void SteadyChannel::Attach(std::unique_ptr<Channel> channel) {
   channel_->SendWhole(std::as_bytes(std::span(&opening, 1)), 1);
 }
 
-void SteadyChannel::OnClosed(const Error& error) {
+void ResumableChannel::OnClosed(const Error& error) {
   const Channel::End end = channel_->end();
   if (end != Channel::End::kBroken) {
     End(error);
@@ -98,7 +98,7 @@ void SteadyChannel::OnClosed(const Error& error) {
   Tell(&Callbacks::on_lost, error);
 }
 
-void SteadyChannel::Break(const Error& why) {
+void ResumableChannel::Break(const Error& why) {
   if (channel_) {
     channel_->Break();
     later_.Call([this, why, broken = channel_.get()] {
@@ -109,21 +109,21 @@ void SteadyChannel::Break(const Error& why) {
   }
 }
 
-void SteadyChannel::Close() {
+void ResumableChannel::Close() {
   ended_ = true;
   candidates_.clear();
   channel_.reset();
   retransmit_.Detach();
 }
 
-void SteadyChannel::End(const Error& error) {
+void ResumableChannel::End(const Error& error) {
   Close();
   Tell(&Callbacks::on_ended, error);
 }
 
 // ---- frames -----------------------------------------------------------------
 
-void SteadyChannel::Send(
+void ResumableChannel::Send(
     FrameType type, std::uint16_t flags, std::uint64_t id,
     std::initializer_list<std::span<const std::byte>> parts,
     std::uint64_t stream) {
@@ -137,17 +137,17 @@ void SteadyChannel::Send(
   }
 }
 
-void SteadyChannel::Send(FrameType type, std::uint16_t flags, std::uint64_t id,
+void ResumableChannel::Send(FrameType type, std::uint16_t flags, std::uint64_t id,
                          std::span<const std::byte> payload) {
   Send(type, flags, id, {payload});
 }
 
-void SteadyChannel::OnHeartbeat(const FrameHeader& header) {
+void ResumableChannel::OnHeartbeat(const FrameHeader& header) {
   RetransmitBuffer::Take take{};
   (void)Account(header, take);
 }
 
-void SteadyChannel::OnFrame(const FrameHeader& header,
+void ResumableChannel::OnFrame(const FrameHeader& header,
                             std::span<const std::byte> payload) {
   RetransmitBuffer::Take take{};
   if (!Account(header, take)) {
@@ -158,7 +158,7 @@ void SteadyChannel::OnFrame(const FrameHeader& header,
   } else if (take == RetransmitBuffer::Take::kRetransmit) {
     channel_->SendWhole(retransmit_.TakeRetransmits(), 1);
     if (first_) {
-      TellReady();
+      NotifyReady();
     } else {
       Tell(&Callbacks::on_back);
     }
@@ -166,7 +166,7 @@ void SteadyChannel::OnFrame(const FrameHeader& header,
 }
 
 // Returns false if the session has ended; this object may then be destroyed.
-bool SteadyChannel::Account(const FrameHeader& header, RetransmitBuffer::Take& take) {
+bool ResumableChannel::Account(const FrameHeader& header, RetransmitBuffer::Take& take) {
   const std::uint64_t acknowledged = retransmit_.acknowledged();
   auto taken = retransmit_.OnFrame(header);
   if (!taken) {
@@ -183,19 +183,19 @@ bool SteadyChannel::Account(const FrameHeader& header, RetransmitBuffer::Take& t
   }
   if (was_full_ && !retransmit_.Full()) {
     was_full_ = false;
-    TellRoom();
+    NotifyRoom();
   }
   return true;
 }
 
-void SteadyChannel::TellReady() {
+void ResumableChannel::NotifyReady() {
   if (Ready()) {
     Tell(&Callbacks::on_ready);
   }
 }
 
 // Deferred until the frame that carried the acknowledgement has been delivered.
-void SteadyChannel::TellRoom() {
+void ResumableChannel::NotifyRoom() {
   later_.Call([this] {
     if (!ended_) {
       Tell(&Callbacks::on_room);

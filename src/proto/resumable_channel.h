@@ -1,7 +1,7 @@
 // Reliable frame channel that survives reconnects, built from a Channel and a
 // `RetransmitBuffer`. Used by SharedChannel, and between a relay and its job host.
-#ifndef SSI_PROTO_STEADY_CHANNEL_H_
-#define SSI_PROTO_STEADY_CHANNEL_H_
+#ifndef SSI_PROTO_RESUMABLE_CHANNEL_H_
+#define SSI_PROTO_RESUMABLE_CHANNEL_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -42,7 +42,7 @@ namespace ssi::proto {
 //   on_room      Full() became false.
 //   on_ready     Ready() became true.
 //   on_acknowledged  the peer acknowledged more frames; must not destroy this.
-class SteadyChannel {
+class ResumableChannel {
  public:
   struct Callbacks {
     std::function<void()> on_open;
@@ -59,12 +59,12 @@ class SteadyChannel {
   };
 
   // A connection counts as broken after `silence` without input.
-  SteadyChannel(Loop& loop, Callbacks callbacks, Nanos silence);
-  ~SteadyChannel();
-  SteadyChannel(const SteadyChannel&) = delete;
-  SteadyChannel& operator=(const SteadyChannel&) = delete;
-  SteadyChannel(SteadyChannel&&) = delete;
-  SteadyChannel& operator=(SteadyChannel&&) = delete;
+  ResumableChannel(Loop& loop, Callbacks callbacks, Nanos silence);
+  ~ResumableChannel();
+  ResumableChannel(const ResumableChannel&) = delete;
+  ResumableChannel& operator=(const ResumableChannel&) = delete;
+  ResumableChannel(ResumableChannel&&) = delete;
+  ResumableChannel& operator=(ResumableChannel&&) = delete;
 
   // Takes a connected socket, which replaces the current connection once the
   // peer is authenticated.
@@ -87,7 +87,7 @@ class SteadyChannel {
   // True if the backlog is so large that senders should pause.
   [[nodiscard]] bool Full() const { return retransmit_.Full(); }
   // True if the peer has acknowledged all frames.
-  [[nodiscard]] bool AllArrived() const { return retransmit_.kept_bytes() == 0; }
+  [[nodiscard]] bool AllAcknowledged() const { return retransmit_.kept_bytes() == 0; }
   [[nodiscard]] bool ended() const { return ended_; }
   // True if a frame sent now would not wait behind queued data.
   [[nodiscard]] bool Ready() const {
@@ -106,8 +106,8 @@ class SteadyChannel {
   bool Account(const FrameHeader& header, RetransmitBuffer::Take& take);
   void OnClosed(const Error& error);
   void Attach(std::unique_ptr<Channel> channel);
-  void TellRoom();
-  void TellReady();
+  void NotifyRoom();
+  void NotifyReady();
   void End(const Error& error);
   // Runs a callback. Call it last, because the owner may destroy this object.
   template <typename Callback, typename... Arguments>
@@ -134,4 +134,4 @@ class SteadyChannel {
 
 }  // namespace ssi::proto
 
-#endif  // SSI_PROTO_STEADY_CHANNEL_H_
+#endif  // SSI_PROTO_RESUMABLE_CHANNEL_H_
