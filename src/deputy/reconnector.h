@@ -21,7 +21,7 @@ namespace ssi {
 // Retries immediately, then with a backoff of 50 ms to 2 s. An idle side sends
 // an empty frame after a second, and a connection that is silent for a quarter
 // of the grace period counts as broken (migration/limits.h). So does one on
-// which TCP reports that data is not being delivered (proto/delivery.h), after
+// which TCP reports that data is not being delivered (proto/stall_detector.h), after
 // 3 s if the peer's data still arrives. The greeting is larger than any packet,
 // in both directions (proto/dial.h).
 //

@@ -100,12 +100,12 @@ void BlockingWire::Interrupt() {
 }
 
 std::uint64_t BlockingWire::Passed() const {
-  const auto sent = LookAtSent(socket_.get(), given_);
+  const auto sent = QuerySendQueue(socket_.get(), given_);
   return received_ + (sent ? sent->acknowledged : given_.load());
 }
 
 bool BlockingWire::WaitFor(short events) {
-  const auto sent = LookAtSent(socket_.get(), given_);
+  const auto sent = QuerySendQueue(socket_.get(), given_);
   const bool watched = sent && sent->under_way;
   int timeout = watched ? kLookMs : -1;
   if (deadline_) {
@@ -121,16 +121,16 @@ bool BlockingWire::WaitFor(short events) {
   } else if (ready == 0 && deadline_ && Clock::now() >= *deadline_) {
     Break(ETIMEDOUT);
   } else if (ready == 0 && watched) {
-    CheckDelivery(*sent);
+    CheckForStall(*sent);
   }
   return !failure_;
 }
 
 // A bulk connection has no heartbeats, so only TCP acknowledgements show that
 // the peer is alive.
-void BlockingWire::CheckDelivery(const Sent& sent) {
+void BlockingWire::CheckForStall(const Sent& sent) {
   constexpr Nanos kLimit = std::chrono::seconds(15);
-  if (delivery_.HasFailed(sent, Clock::now().time_since_epoch(), Nanos(0),
+  if (stall_detector_.HasFailed(sent, Clock::now().time_since_epoch(), Nanos(0),
                           kLimit)) {
     Break(ETIMEDOUT);
   }

@@ -8,7 +8,7 @@
 #include <memory>
 
 #include "base/unique_fd.h"
-#include "proto/delivery.h"
+#include "proto/stall_detector.h"
 #include "proto/wire_bio.h"
 
 namespace ssi::proto {
@@ -44,7 +44,7 @@ class BlockingWire final : public Wire {
 
  private:
   bool WaitFor(short events);
-  void CheckDelivery(const Sent& sent);
+  void CheckForStall(const Sent& sent);
   void Break(int err);
 
   UniqueFd socket_;
@@ -52,7 +52,7 @@ class BlockingWire final : public Wire {
   std::atomic<bool> interrupted_ = false;
   std::atomic<std::uint64_t> received_ = 0;
   std::atomic<std::uint64_t> given_ = 0;  // bytes written to the socket
-  Delivery delivery_;
+  StallDetector stall_detector_;
   std::unique_ptr<std::byte[]> gathered_;
   std::size_t gathered_size_ = 0;
   bool turned_ = true;  // the next read incurs the SlowLink delay

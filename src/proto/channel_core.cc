@@ -315,7 +315,7 @@ void Channel::Core::OnTick() {
                  0});
     }
   }
-  LookAtDelivery();
+  CheckForStall();
   if (state_ != State::kOpen) {
     return;
   }
@@ -329,11 +329,11 @@ void Channel::Core::OnTick() {
   StartTick();
 }
 
-void Channel::Core::LookAtDelivery() {
+void Channel::Core::CheckForStall() {
   const auto sent = state_ == State::kOpen
-                        ? LookAtSent(wire_.fd(), wire_.given())
+                        ? QuerySendQueue(wire_.fd(), wire_.given())
                         : std::nullopt;
-  if (sent && delivery_.HasFailed(*sent, clock_.Boot(), last_received_,
+  if (sent && stall_detector_.HasFailed(*sent, clock_.Boot(), last_received_,
                                   limits_.silence)) {
     Fail(
         Error{ErrorCode::kGone, "what is sent to the peer does not arrive", 0});

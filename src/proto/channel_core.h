@@ -8,7 +8,7 @@
 
 #include "base/asio.h"
 #include "proto/channel.h"
-#include "proto/delivery.h"
+#include "proto/stall_detector.h"
 #include "proto/frame_reader.h"
 #include "proto/queued_wire.h"
 #include "proto/slow_link.h"
@@ -69,7 +69,7 @@ class Channel::Core final : public std::enable_shared_from_this<Core> {
   void Break(Error error);
   void OnBroken();
   void OnTick();
-  void LookAtDelivery();
+  void CheckForStall();
   void StartTick();
   void FailBadFrame(Error error);
   void Fail(Error error);
@@ -90,7 +90,7 @@ class Channel::Core final : public std::enable_shared_from_this<Core> {
   // Watches a duplicate of that fd, and exists only while output is queued.
   std::optional<asio::posix::stream_descriptor> write_watch_;
   Timer timer_;  // handshake timeout, then heartbeats and idle timeout
-  Delivery delivery_;
+  StallDetector stall_detector_;
   Nanos last_received_{};
   Nanos last_sent_{};
   Counters counters_;

@@ -2,7 +2,7 @@ ssi_test(proto_test LABEL unit TIMEOUT 300 HAS_LONG
   SOURCES unit/proto/bench_test.cc unit/proto/bulk_stream_test.cc
           unit/proto/channel_end_test.cc unit/proto/channel_test.cc
           unit/proto/connect_test.cc unit/proto/control_message_test.cc
-          unit/proto/delivery_test.cc unit/proto/dial_test.cc
+          unit/proto/stall_detector_test.cc unit/proto/dial_test.cc
           unit/proto/datagram_test.cc unit/proto/frame_reader_test.cc
           unit/proto/greeting_test.cc unit/proto/hostile_peer_test.cc
           unit/proto/key_test.cc unit/proto/ledger_rules_test.cc

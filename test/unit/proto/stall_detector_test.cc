@@ -1,4 +1,4 @@
-#include "proto/delivery.h"
+#include "proto/stall_detector.h"
 
 #include <sys/socket.h>
 
@@ -18,7 +18,7 @@ constexpr Nanos kBegin = 1000s;
 // heard from `heard_from` to `heard_until`. When it has failed, if within a
 // minute.
 std::optional<Nanos> FailsAfter(Nanos heard_from, Nanos heard_until) {
-  Delivery delivery;
+  StallDetector delivery;
   Nanos heard = kBegin;
   (void)delivery.HasFailed({10, true}, kBegin, heard, kLimit);
   for (Nanos after = 1s; after < 60s; after += 1s) {
@@ -44,7 +44,7 @@ TEST_CASE("a cut leaves TCP the time to send again", "[proto]") {
 
 TEST_CASE("delivered data or a slow reader is not a failure",
           "[proto]") {
-  Delivery delivery;
+  StallDetector delivery;
   for (Nanos after = 0s; after < 60s; after += 1s) {
     const auto bytes = static_cast<std::uint64_t>(after / 2s);
     CHECK_FALSE(
@@ -65,13 +65,13 @@ TEST_CASE("TCP knows what has arrived", "[proto]") {
   std::optional<Sent> sent;
   const auto end = std::chrono::steady_clock::now() + 10s;
   do {
-    sent = LookAtSent(fds.first.get(), text.size());
+    sent = QuerySendQueue(fds.first.get(), text.size());
     REQUIRE(sent);
   } while (sent->under_way && std::chrono::steady_clock::now() < end);
   CHECK_FALSE(sent->under_way);
   CHECK(sent->acknowledged == text.size());
   auto local = UnixPair();
-  CHECK_FALSE(LookAtSent(local.first.get(), 0));
+  CHECK_FALSE(QuerySendQueue(local.first.get(), 0));
 }
 
 }  // namespace

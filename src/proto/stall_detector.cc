@@ -1,4 +1,4 @@
-#include "proto/delivery.h"
+#include "proto/stall_detector.h"
 
 #include <linux/sockios.h>
 #include <sys/ioctl.h>
@@ -23,7 +23,7 @@ constexpr Nanos kHeardLimit = 3s;
 
 // tcp(7): SIOCOUTQ counts all unacknowledged bytes, including unsent ones.
 // SIOCOUTQNSD counts only the unsent ones.
-std::optional<Sent> LookAtSent(int socket, std::uint64_t given) {
+std::optional<Sent> QuerySendQueue(int socket, std::uint64_t given) {
   int queued = 0;
   int unsent = 0;
   if (::ioctl(socket, SIOCOUTQNSD, &unsent) != 0 ||
@@ -34,9 +34,9 @@ std::optional<Sent> LookAtSent(int socket, std::uint64_t given) {
               queued > unsent};
 }
 
-bool Delivery::HasFailed(const Sent& sent, Nanos now, Nanos heard,
+bool StallDetector::HasFailed(const Sent& sent, Nanos now, Nanos heard,
                          Nanos limit) {
-  const Nanos before = std::exchange(looked_, now);
+  const Nanos before = std::exchange(sampled_at_, now);
   const bool arrives = !sent.under_way || sent.acknowledged != acknowledged_;
   acknowledged_ = sent.acknowledged;
   if (arrives || now - before > kLate) {
