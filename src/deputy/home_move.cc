@@ -376,7 +376,7 @@ void HomeMove::OnNote(const std::string& text) {
   spdlog::debug("process {}: {}", Raw(process_.pid), text);
 }
 
-std::uint64_t HomeMove::Passed() const {
+std::uint64_t HomeMove::BytesTransferred() const {
   if (IsOnward() || !process_.session) {
     return passed_;
   }
@@ -390,16 +390,16 @@ std::string HomeMove::DescribeProgress() const {
   if (rounds_ == Rounds::kNone || all == 0) {
     return "";
   }
-  const bool is_again = Passed() > all + all / 50;  // beyond framing overhead
+  const bool is_again = BytesTransferred() > all + all / 50;  // beyond framing overhead
   return fmt::format("{} of {}{} have come across{}",
-                     FormatSize(is_again ? Passed() : std::min(Passed(), all)),
+                     FormatSize(is_again ? BytesTransferred() : std::min(BytesTransferred(), all)),
                      FormatSize(all), is_again ? " and its changes" : "",
                      rounds_ == Rounds::kUnderWay ? "; it runs meanwhile" : "");
 }
 
 Nanos HomeMove::TimeLeft(migration::TimerKind kind, Nanos limit, Nanos waited) {
   if (kind == migration::TimerKind::kCommit) {
-    progress_.Look(Passed(), places_.clock.Monotonic());
+    progress_.Look(BytesTransferred(), places_.clock.Monotonic());
     return progress_.Left(limit);
   }
   // A busy node is awaited while its heartbeats keep the connection up. The
@@ -451,7 +451,7 @@ void HomeMove::RecordHop(const migration::Finished& finished) {
   // With large memory, some pages are sent twice (pre-copy) and some not at all
   // (retained pages).
   const bool is_counted = target_ && figures_.bytes >= migration::kMinPreCopyBytes;
-  hop_.bytes = is_counted ? Passed() : figures_.bytes;
+  hop_.bytes = is_counted ? BytesTransferred() : figures_.bytes;
   process_.history.Add(hop_);
 }
 

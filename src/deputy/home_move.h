@@ -118,7 +118,7 @@ class HomeMove : private migration::HomeEnd, private migration::MigrationDriver:
   void OfferSignalsThenGo();
   void SendGo();
   // Returns the bytes transferred on the bulk connection in this migration.
-  [[nodiscard]] std::uint64_t Passed() const;
+  [[nodiscard]] std::uint64_t BytesTransferred() const;
   void DescribeAsk(wire::AskDetails& details);
   void RecordHop(const migration::Finished& finished);
 

@@ -200,7 +200,7 @@ void RemoteJobLink::PoolBulk(Memory memory) {
 
 // NOLINTNEXTLINE(performance-unnecessary-value-param): it ends here
 void RemoteJobLink::DropBulk(Memory memory) {
-  channel_.Send(proto::session::kDropMemory, memory.number);
+  channel_.Send(proto::session::kDropBulk, memory.number);
 }
 
 // ---- file contents ----------------------------------------------------------

@@ -96,7 +96,7 @@ class RemoteLink : private RemoteJobLink::Member {
   void StopBulk();
   // Returns the bytes transferred on the bulk connection, in both directions.
   [[nodiscard]] std::uint64_t BulkBytes() const {
-    return memory_ ? memory_->way->link().Passed() : 0;
+    return memory_ ? memory_->way->link().BytesTransferred() : 0;
   }
   // Like StopBulk(), but also invalidates an idle connection, which has unread
   // data.

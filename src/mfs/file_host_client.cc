@@ -64,7 +64,7 @@ FileHostClient::Connection FileHostClient::TakeIdle() {
   while (!idle_.empty()) {
     Connection connection = std::move(idle_.back());
     idle_.pop_back();
-    if (connection->PeerIsThere()) {
+    if (connection->IsPeerConnected()) {
       return connection;
     }
   }

@@ -56,12 +56,12 @@ class BulkLink {
   // Returns true if the link has a stream that is no longer usable.
   [[nodiscard]] bool IsBroken() const { return stream_ && !good_ && !busy_; }
   // Returns the number of bytes transferred in both directions.
-  [[nodiscard]] std::uint64_t Passed() const {
-    return stream_ ? stream_->Passed() : 0;
+  [[nodiscard]] std::uint64_t BytesTransferred() const {
+    return stream_ ? stream_->BytesTransferred() : 0;
   }
   // Returns true if the link is good and idle, and the peer has not closed it.
   [[nodiscard]] bool StillGood() const {
-    return good_ && !busy_ && stream_->PeerIsThere();
+    return good_ && !busy_ && stream_->IsPeerConnected();
   }
 
  private:

@@ -20,15 +20,15 @@ namespace {
 // Measured over loopback between two CPUs (proto_test "bulk throughput"): one
 // record at a time 1.6 GB/s, 128 KiB 2.5 GB/s, 256 KiB 3.0 GB/s, 512 KiB the
 // same.
-constexpr std::size_t kGather = std::size_t{256} << 10;
+constexpr std::size_t kSendBatchSize = std::size_t{256} << 10;
 // Interval of the stall check while data is in flight.
-constexpr int kLookMs = 1000;
+constexpr int kStallCheckMs = 1000;
 
 }  // namespace
 
 BlockingWire::BlockingWire(UniqueFd socket)
     : socket_(std::move(socket)),
-      gathered_(std::make_unique_for_overwrite<std::byte[]>(kGather)) {}
+      gathered_(std::make_unique_for_overwrite<std::byte[]>(kSendBatchSize)) {}
 
 std::size_t BlockingWire::Receive(std::span<std::byte> into) {
   Flush();
@@ -39,7 +39,7 @@ std::size_t BlockingWire::Receive(std::span<std::byte> into) {
     }
     ssize_t n = ReceiveNow(socket_.get(), into.data(), into.size());
     if (n > 0) {
-      if (std::exchange(turned_, false) && SlowLink::Delay() != Nanos(0)) {
+      if (std::exchange(delay_next_read_, false) && SlowLink::Delay() != Nanos(0)) {
         std::this_thread::sleep_for(SlowLink::Delay());
       }
       received_ += static_cast<std::size_t>(n);
@@ -58,11 +58,11 @@ std::size_t BlockingWire::Receive(std::span<std::byte> into) {
 
 bool BlockingWire::Transmit(std::span<const std::byte> bytes) {
   while (!bytes.empty()) {
-    std::size_t n = std::min(bytes.size(), kGather - gathered_size_);
+    std::size_t n = std::min(bytes.size(), kSendBatchSize - gathered_size_);
     std::memcpy(gathered_.get() + gathered_size_, bytes.data(), n);
     gathered_size_ += n;
     bytes = bytes.subspan(n);
-    if (gathered_size_ == kGather && !Flush()) {
+    if (gathered_size_ == kSendBatchSize && !Flush()) {
       return false;
     }
   }
@@ -72,7 +72,7 @@ bool BlockingWire::Transmit(std::span<const std::byte> bytes) {
 bool BlockingWire::Flush() {
   std::span<const std::byte> left(gathered_.get(), gathered_size_);
   gathered_size_ = 0;
-  turned_ = turned_ || !left.empty();
+  delay_next_read_ = delay_next_read_ || !left.empty();
   while (!left.empty() && !failure_) {
     ssize_t n = SendNow(socket_.get(), left.data(), left.size());
     if (n >= 0) {
@@ -87,7 +87,7 @@ bool BlockingWire::Flush() {
   return !failure_;
 }
 
-bool BlockingWire::PeerIsThere() const {
+bool BlockingWire::IsPeerConnected() const {
   pollfd look{socket_.get(), POLLRDHUP, 0};
   return ::poll(&look, 1, 0) == 0;
 }
@@ -99,7 +99,7 @@ void BlockingWire::Interrupt() {
   ::shutdown(socket_.get(), SHUT_RDWR);
 }
 
-std::uint64_t BlockingWire::Passed() const {
+std::uint64_t BlockingWire::BytesTransferred() const {
   const auto sent = QuerySendQueue(socket_.get(), given_);
   return received_ + (sent ? sent->acknowledged : given_.load());
 }
@@ -107,12 +107,12 @@ std::uint64_t BlockingWire::Passed() const {
 bool BlockingWire::WaitFor(short events) {
   const auto sent = QuerySendQueue(socket_.get(), given_);
   const bool watched = sent && sent->under_way;
-  int timeout = watched ? kLookMs : -1;
+  int timeout = watched ? kStallCheckMs : -1;
   if (deadline_) {
     auto left =
         std::chrono::ceil<std::chrono::milliseconds>(*deadline_ - Clock::now());
     timeout = static_cast<int>(std::clamp<std::chrono::milliseconds::rep>(
-        left.count(), 0, watched ? kLookMs : 3'600'000));
+        left.count(), 0, watched ? kStallCheckMs : 3'600'000));
   }
   pollfd wait{socket_.get(), events, 0};
   int ready = ::poll(&wait, 1, timeout);

@@ -13,7 +13,7 @@
 
 namespace ssi::proto {
 
-// Threads: one at a time; Interrupt() and Passed() from any.
+// Threads: one at a time; Interrupt() and BytesTransferred() from any.
 class BlockingWire final : public Wire {
  public:
   // `socket` must be non-blocking. Waiting with poll(2) lets one deadline cover
@@ -36,11 +36,11 @@ class BlockingWire final : public Wire {
     deadline_ = deadline;
   }
   // True if the peer has not closed the connection.
-  [[nodiscard]] bool PeerIsThere() const;
+  [[nodiscard]] bool IsPeerConnected() const;
   // Makes all current and future calls fail with kGone.
   void Interrupt();
   // Returns the bytes received plus the bytes that the peer has acknowledged.
-  [[nodiscard]] std::uint64_t Passed() const;
+  [[nodiscard]] std::uint64_t BytesTransferred() const;
 
  private:
   bool WaitFor(short events);
@@ -55,7 +55,7 @@ class BlockingWire final : public Wire {
   StallDetector stall_detector_;
   std::unique_ptr<std::byte[]> gathered_;
   std::size_t gathered_size_ = 0;
-  bool turned_ = true;  // the next read incurs the SlowLink delay
+  bool delay_next_read_ = true;  // the next read incurs the SlowLink delay
   std::optional<Error> failure_;
 };
 

@@ -85,12 +85,12 @@ bool BulkStream::Good() const {
   return !wire_->failure();
 }
 
-bool BulkStream::PeerIsThere() const {
-  return wire_->PeerIsThere();
+bool BulkStream::IsPeerConnected() const {
+  return wire_->IsPeerConnected();
 }
 
-std::uint64_t BulkStream::Passed() const {
-  return wire_->Passed();
+std::uint64_t BulkStream::BytesTransferred() const {
+  return wire_->BytesTransferred();
 }
 
 Status BulkStream::Flush() {

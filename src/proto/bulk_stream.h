@@ -26,7 +26,7 @@ class TlsSession;
 // Owner:   must keep it alive until the bulk thread is done with it (join
 //          first).
 // Threads: Handshake, Read and Write from one thread at a time; Interrupt() and
-//          Passed() from any.
+//          BytesTransferred() from any.
 // Errors:  kGone if the peer or the connection is gone, after Interrupt(), or
 //          if sent data does not arrive; kDenied if the peer has a different
 //          key; kProtocol. After an error every call fails.
@@ -59,9 +59,9 @@ class BulkStream {
   // True if the connection has not failed. Must not run concurrently with I/O.
   [[nodiscard]] bool Good() const;
   // True unless the peer is known to have closed the connection.
-  [[nodiscard]] bool PeerIsThere() const;
+  [[nodiscard]] bool IsPeerConnected() const;
   // Returns the bytes received plus the bytes that the peer has acknowledged.
-  [[nodiscard]] std::uint64_t Passed() const;
+  [[nodiscard]] std::uint64_t BytesTransferred() const;
 
  private:
   BulkStream(std::unique_ptr<BlockingWire> wire,

@@ -38,9 +38,9 @@ void Channel::Send(FrameType type, std::uint16_t flags, std::uint64_t id,
   core_->Send(type, flags, id, {payload});
 }
 
-void Channel::SendWhole(std::span<const std::byte> frames,
+void Channel::SendEncoded(std::span<const std::byte> frames,
                         std::uint64_t count) {
-  core_->SendWhole(frames, count);
+  core_->SendEncoded(frames, count);
 }
 
 void Channel::SendHeartbeat() {

@@ -101,7 +101,7 @@ class Channel {
             std::span<const std::byte> payload);
 
   // Sends `count` consecutive frames that the caller has already encoded.
-  void SendWhole(std::span<const std::byte> frames, std::uint64_t count);
+  void SendEncoded(std::span<const std::byte> frames, std::uint64_t count);
   void SendHeartbeat();
   // Sets the sequence number that later heartbeats acknowledge.
   void SetAcknowledged(std::uint64_t number);

@@ -87,15 +87,15 @@ void Channel::Core::Opened() {
     // TCP connect, greeting and TLS handshake take one round trip each.
     constexpr int kTurns = 3;
     Nanos turns = 2 * kTurns * SlowLink::Delay();
-    slow_link_->HandOver(Weakly(&Core::TellOpen),
+    slow_link_->DeliverLater(Weakly(&Core::NotifyOpen),
                         role_ == TlsRole::kClient ? turns : Nanos(0));
   } else {
-    TellOpen();
+    NotifyOpen();
   }
   Drain();  // frames may have come together with the end of the handshake
 }
 
-void Channel::Core::TellOpen() {
+void Channel::Core::NotifyOpen() {
   if (state_ == State::kOpen && callbacks_.on_open) {
     callbacks_.on_open({});
   }
@@ -118,7 +118,7 @@ void Channel::Core::Send(
         kFrameHeaderSize + size);
 }
 
-void Channel::Core::SendWhole(std::span<const std::byte> frames,
+void Channel::Core::SendEncoded(std::span<const std::byte> frames,
                               std::uint64_t count) {
   if (state_ == State::kOpen && !frames.empty()) {
     Write(frames, {}, count, frames.size());
@@ -204,20 +204,20 @@ void Channel::Core::DeliverFrames() {
       FailBadFrame(
           Error{ErrorCode::kProtocol, "a heartbeat with a payload", 0});
     } else if (slow_link_) [[unlikely]] {
-      slow_link_->HandOver(
+      slow_link_->DeliverLater(
           [weak = weak_from_this(), header,
            bytes = std::vector(payload.begin(), payload.end())] {
             if (auto core = weak.lock(); core && core->state_ == State::kOpen) {
-              core->TellFrame(header, bytes);
+              core->DispatchFrame(header, bytes);
             }
           });
     } else {
-      TellFrame(header, payload);
+      DispatchFrame(header, payload);
     }
   }
 }
 
-void Channel::Core::TellFrame(const FrameHeader& header,
+void Channel::Core::DispatchFrame(const FrameHeader& header,
                               std::span<const std::byte> payload) {
   if (header.type != FrameType::kHeartbeat) {
     if (callbacks_.on_frame) {
@@ -349,14 +349,14 @@ void Channel::Core::FailBadFrame(Error error) {
 // must hold a reference to the core.
 void Channel::Core::Fail(Error error) {
   if (slow_link_ && state_ == State::kOpen) {
-    slow_link_->HurryUp();
+    slow_link_->DeliverAll();
   }
   if (state_ == State::kClosed) {
     return;
   }
   const bool was_open = state_ == State::kOpen;
   if (end_ != End::kBadFrame) {
-    end_ = tls_ && tls_->peer_said_goodbye() ? End::kGoodbye : End::kBroken;
+    end_ = tls_ && tls_->received_close_notify() ? End::kGoodbye : End::kBroken;
   }
   if (was_open && end_ == End::kBroken) {
     Abandon();
@@ -372,7 +372,7 @@ void Channel::Core::Fail(Error error) {
 
 void Channel::Core::Release() {
   if (tls_) {
-    tls_->SayGoodbye();
+    tls_->SendCloseNotify();
   }
   CloseAll();
 }
@@ -380,7 +380,7 @@ void Channel::Core::Release() {
 // Closes with a TCP reset, discarding data that is still in flight.
 void Channel::Core::Abandon() {
   if (state_ != State::kClosed) {
-    SendNothingMore(wire_.fd());
+    ResetOnClose(wire_.fd());
     CloseAll();
   }
 }

@@ -25,7 +25,7 @@ class Channel::Core final : public std::enable_shared_from_this<Core> {
   void Start(const TlsContext& context, TlsRole role);
   void Send(FrameType type, std::uint16_t flags, std::uint64_t id,
             std::initializer_list<std::span<const std::byte>> parts);
-  void SendWhole(std::span<const std::byte> frames, std::uint64_t count);
+  void SendEncoded(std::span<const std::byte> frames, std::uint64_t count);
   void SendHeartbeat();
   void SetAcknowledged(std::uint64_t number) { acknowledged_ = number; }
   void Close();
@@ -57,8 +57,8 @@ class Channel::Core final : public std::enable_shared_from_this<Core> {
   void Opened();
   void Drain();
   void DeliverFrames();
-  void TellOpen();
-  void TellFrame(const FrameHeader& header, std::span<const std::byte> payload);
+  void NotifyOpen();
+  void DispatchFrame(const FrameHeader& header, std::span<const std::byte> payload);
   void Write(std::span<const std::byte> head,
              std::initializer_list<std::span<const std::byte>> parts,
              std::uint64_t count, std::size_t size);

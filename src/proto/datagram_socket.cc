@@ -17,7 +17,7 @@ namespace ssi::proto {
 namespace {
 
 // Datagrams to read before yielding to the event loop.
-constexpr int kMostAtOnce = 64;
+constexpr int kMaxDatagramsPerEvent = 64;
 
 Result<UniqueFd> UdpSocket(int family) {
   UniqueFd socket(
@@ -120,7 +120,7 @@ void DatagramSocket::Read() {
   // The extra byte reveals oversized datagrams.
   std::array<std::byte, kMaxDatagram + 1> buffer{};
   auto alive = alive_;
-  for (int i = 0; i < kMostAtOnce && *alive; ++i) {
+  for (int i = 0; i < kMaxDatagramsPerEvent && *alive; ++i) {
     SocketAddress from;
     from.size = sizeof from.storage;
     ssize_t n =

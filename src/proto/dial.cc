@@ -40,7 +40,7 @@ void Dial::Greet(Loop& loop, Purpose purpose, Packets packets,
           End(Finish(std::move(greeted)));
         }
       },
-      first ? kFirstGreeting : kGreeting);
+      first ? kFirstGreetingTimeout : kGreetingTimeout);
 }
 
 void Dial::End(Result<Dialed> result) {

@@ -102,7 +102,7 @@ class Greeting::State : public std::enable_shared_from_this<State> {
       filled_ += static_cast<std::size_t>(n);
       if (filled_ == wanted) {
         OnWhole();
-      } else if (!CanBecomeOurs(std::span(buffer_).first(filled_))) {
+      } else if (!MatchesMagicPrefix(std::span(buffer_).first(filled_))) {
         Finish(Fail(ErrorCode::kProtocol, "the peer does not speak ssi"));
       }
     }

@@ -27,8 +27,8 @@ struct Greeted {
 // Timeouts for the first attempt and for the retry with small packets. A
 // greeting takes one round trip, and TCP retransmits an ordinary lost packet
 // within the first timeout.
-constexpr Nanos kFirstGreeting = std::chrono::milliseconds(1500);
-constexpr Nanos kGreeting = std::chrono::seconds(5);
+constexpr Nanos kFirstGreetingTimeout = std::chrono::milliseconds(1500);
+constexpr Nanos kGreetingTimeout = std::chrono::seconds(5);
 
 // A greeting in progress. Destruction cancels it silently. The callback runs
 // once, from the loop, and may destroy this object.
@@ -45,12 +45,12 @@ class Greeting {
   static std::unique_ptr<Greeting> Connecting(Loop& loop, UniqueFd socket,
                                               const Preamble& preamble,
                                               Callback done,
-                                              Nanos limit = kGreeting);
+                                              Nanos limit = kGreetingTimeout);
   // The accepting side: reads the preamble. A version mismatch is answered
   // before the callback runs. Otherwise the owner answers with SendAnswer.
   static std::unique_ptr<Greeting> Accepting(Loop& loop, UniqueFd socket,
                                              Callback done,
-                                             Nanos limit = kGreeting);
+                                             Nanos limit = kGreetingTimeout);
   Greeting(const Greeting&) = delete;
   Greeting& operator=(const Greeting&) = delete;
   Greeting(Greeting&&) = delete;

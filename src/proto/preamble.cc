@@ -117,7 +117,7 @@ Result<Answer> DecodeAnswer(std::span<const std::byte> bytes) {
                 layout.min_version};
 }
 
-bool CanBecomeOurs(std::span<const std::byte> first_bytes) {
+bool MatchesMagicPrefix(std::span<const std::byte> first_bytes) {
   auto magic = std::as_bytes(std::span(kMagic));
   std::size_t n = std::min(first_bytes.size(), magic.size());
   return std::ranges::equal(first_bytes.first(n), magic.first(n));

@@ -81,7 +81,7 @@ Result<Answer> DecodeAnswer(std::span<const std::byte> bytes);
 
 // Returns false if `first_bytes` cannot start a preamble or an answer, so that
 // a foreign client is rejected early.
-bool CanBecomeOurs(std::span<const std::byte> first_bytes);
+bool MatchesMagicPrefix(std::span<const std::byte> first_bytes);
 
 // Returns the newest version that both sides support, or kUnsupported with both
 // ranges in the message.

@@ -84,7 +84,7 @@ void ResumableChannel::Attach(std::unique_ptr<Channel> channel) {
   retransmit_.Attach();
   channel_->SetAcknowledged(retransmit_.received());
   const FrameHeader opening = retransmit_.ResumeFrame();
-  channel_->SendWhole(std::as_bytes(std::span(&opening, 1)), 1);
+  channel_->SendEncoded(std::as_bytes(std::span(&opening, 1)), 1);
 }
 
 void ResumableChannel::OnClosed(const Error& error) {
@@ -133,7 +133,7 @@ void ResumableChannel::Send(
   auto frame = retransmit_.Add(type, flags, id, parts, stream);
   was_full_ = was_full_ || retransmit_.Full();
   if (channel_) {
-    channel_->SendWhole(frame, 1);
+    channel_->SendEncoded(frame, 1);
   }
 }
 
@@ -156,7 +156,7 @@ void ResumableChannel::OnFrame(const FrameHeader& header,
   if (take == RetransmitBuffer::Take::kDeliver) {
     Tell(&Callbacks::on_frame, header, payload);
   } else if (take == RetransmitBuffer::Take::kRetransmit) {
-    channel_->SendWhole(retransmit_.TakeRetransmits(), 1);
+    channel_->SendEncoded(retransmit_.TakeRetransmits(), 1);
     if (first_) {
       NotifyReady();
     } else {

@@ -45,7 +45,7 @@ inline constexpr FrameType kOnwardReady{37};  // G    OnwardReady
 inline constexpr FrameType kEnter{38};  // H    Enter; id: the new stream
 inline constexpr FrameType kLeave{39};  // H    empty; id: a finished stream
 // H    empty; id: a bulk connection that is no longer needed
-inline constexpr FrameType kDropMemory{40};
+inline constexpr FrameType kDropBulk{40};
 inline constexpr FrameType kBorn{44};        // H    Born; id: the new stream
 // H    empty; id: the bulk connection for file pages
 inline constexpr FrameType kPages{55};
@@ -64,18 +64,18 @@ inline constexpr FrameType kLeaseBegin{46};
 // H    empty; id: a leased file that another process may modify
 inline constexpr FrameType kLeaseRevoked{47};
 // G    empty; id: an fd for which write-behind is requested
-inline constexpr FrameType kAskToPost{48};
+inline constexpr FrameType kAskWriteBehind{48};
 // H    empty; id: an fd for which write-behind is allowed
-inline constexpr FrameType kMayPost{49};
+inline constexpr FrameType kWriteBehindAllowed{49};
 // H    empty; id: an fd whose writes must be synchronous
-inline constexpr FrameType kMustWait{50};
+inline constexpr FrameType kWriteBehindDenied{50};
 // G    process/descriptors/async_write.h
 inline constexpr FrameType kWrite{51};
 inline constexpr FrameType kOpenDirectory{52};  // H    OpenDirectory
 inline constexpr FrameType kAskNames{53};    // G    empty
 inline constexpr FrameType kNames{54};       // H    Names
 inline constexpr FrameType kUnmapped{56};    // G    empty; id: a MappedFile
-inline constexpr FrameType kAskNumbers{58};  // G    empty
+inline constexpr FrameType kAskUsedFds{58};  // G    empty
 inline constexpr FrameType kTakenNumbers{59};  // H    TakenNumbers
 inline constexpr FrameType kOpenedThere{60};   // G H  OpenedThere
 // G    process/tracing/remote_access.h; id: call
@@ -113,7 +113,7 @@ inline constexpr FrameType kState{68};     // ClusterState, or a part of it
 inline constexpr FrameType kGoodbye{69};
 
 // Flag of the last kState: asks the receiver to reply with its own state.
-inline constexpr std::uint16_t kYoursToo = 1;
+inline constexpr std::uint16_t kStateWanted = 1;
 
 }  // namespace ssi::proto::session
 

@@ -8,10 +8,10 @@ namespace ssi::proto {
 
 Nanos SlowLink::Delay() {
   static const Nanos kDelay = [] {
-    constexpr long kMostMicros = 10'000'000;
+    constexpr long kMaxMicros = 10'000'000;
     const char* text = std::getenv("SSI_DELAY");
     long micros = text == nullptr ? 0 : std::strtol(text, nullptr, 10);
-    return std::chrono::microseconds(std::clamp(micros, 0L, kMostMicros));
+    return std::chrono::microseconds(std::clamp(micros, 0L, kMaxMicros));
   }();
   return kDelay;
 }
@@ -21,7 +21,7 @@ std::unique_ptr<SlowLink> SlowLink::Make(Loop& loop) {
                              : std::make_unique<SlowLink>(loop, Delay());
 }
 
-void SlowLink::HandOver(std::function<void()> deliver, Nanos more) {
+void SlowLink::DeliverLater(std::function<void()> deliver, Nanos more) {
   Nanos due = clock_.Monotonic() + delay_ + more;
   if (!late_.empty()) {
     due = std::max(due, late_.back().due);
@@ -32,7 +32,7 @@ void SlowLink::HandOver(std::function<void()> deliver, Nanos more) {
   }
 }
 
-void SlowLink::HurryUp() {
+void SlowLink::DeliverAll() {
   DeliverDue(Nanos::max());
 }
 

@@ -33,9 +33,9 @@ class SlowLink {
   SlowLink& operator=(SlowLink&&) = delete;
 
   // Schedules `deliver` after the delay plus `more`.
-  void HandOver(std::function<void()> deliver, Nanos more = Nanos(0));
+  void DeliverLater(std::function<void()> deliver, Nanos more = Nanos(0));
   // Delivers all pending input now. Call when no more will follow.
-  void HurryUp();
+  void DeliverAll();
 
  private:
   struct Late {

@@ -65,9 +65,9 @@ Result<bool> IsTcp(int fd) {
 }  // namespace
 
 Status KeepQueueShort(int fd) {
-  constexpr int kMostUnsent = 128 << 10;
+  constexpr int kMaxUnsent = 128 << 10;
   SSI_ASSIGN(bool tcp, IsTcp(fd));
-  return tcp ? SetOption(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, kMostUnsent,
+  return tcp ? SetOption(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, kMaxUnsent,
                          "TCP_NOTSENT_LOWAT")
              : Status();
 }
@@ -98,7 +98,7 @@ Status PrepareSocket(int fd) {
   return SetOption(fd, IPPROTO_TCP, TCP_KEEPCNT, kKeepProbes, "TCP_KEEPCNT");
 }
 
-void SendNothingMore(int fd) {
+void ResetOnClose(int fd) {
   constexpr linger kNoTime{1, 0};
   (void)::setsockopt(fd, SOL_SOCKET, SO_LINGER, &kNoTime, sizeof kNoTime);
 }

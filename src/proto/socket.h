@@ -41,7 +41,7 @@ Status KeepQueueShort(int fd);
 
 // Sets SO_LINGER (socket(7)) to zero, so that close(2) discards undelivered
 // data and sends a TCP reset.
-void SendNothingMore(int fd);
+void ResetOnClose(int fd);
 
 }  // namespace ssi::proto
 

@@ -183,7 +183,7 @@ Status TlsSession::ChangeKey() {
   return {};
 }
 
-void TlsSession::SayGoodbye() {
+void TlsSession::SendCloseNotify() {
   // SSL_shutdown(3): not in the middle of a handshake, not after an error.
   if (open_ && !failure_) {
     (void)SSL_shutdown(ssl_.get());

@@ -65,9 +65,9 @@ class TlsSession {
   Status Write(std::span<const std::byte> head,
                std::initializer_list<std::span<const std::byte>> parts);
   // Sends close_notify.
-  void SayGoodbye();
+  void SendCloseNotify();
   // True if the peer sent close_notify, as opposed to just disconnecting.
-  [[nodiscard]] bool peer_said_goodbye() const { return goodbye_; }
+  [[nodiscard]] bool received_close_notify() const { return goodbye_; }
 
   // OpenSSL's callbacks.
   static int UsePsk(SSL* ssl, const EVP_MD* digest, const unsigned char** id,

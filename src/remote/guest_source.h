@@ -43,7 +43,7 @@ class GuestSource : public migration::SourceEndpoint {
   void Close();
   // Bytes transferred to the onward target so far.
   [[nodiscard]] std::uint64_t passed() const {
-    return outbound_ ? outbound_->link().Passed() : 0;
+    return outbound_ ? outbound_->link().BytesTransferred() : 0;
   }
   // Size of the last image sent.
   [[nodiscard]] std::uint64_t sent_bytes() const { return sent_bytes_; }

@@ -133,7 +133,7 @@ void RemoteJob::OnFrame(const proto::FrameHeader& header,
     status = OnPages(header.id);
   } else if (header.type == proto::session::kInvalidate) {
     OnInvalidate(static_cast<std::uint32_t>(header.id));
-  } else if (header.type == proto::session::kDropMemory) {
+  } else if (header.type == proto::session::kDropBulk) {
     bulk_links_.Drop(header.id);
   } else {
     status = Fail(ErrorCode::kProtocol, "frame type {} for no process",

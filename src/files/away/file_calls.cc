@@ -316,7 +316,7 @@ bool FileCalls::TryWriteBehind() {
   }
   const auto write = table_.OnWrite(file_call_.number, size);
   if (write == FileTable::Write::kAsk) {
-    files_.guest().Send(proto::session::kAskToPost,
+    files_.guest().Send(proto::session::kAskWriteBehind,
                         static_cast<std::uint64_t>(file_call_.number), {{}});
   }
   if (write != FileTable::Write::kPost) {

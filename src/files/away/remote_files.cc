@@ -197,7 +197,7 @@ bool RemoteFiles::Takes(proto::FrameType type) {
   return type == session::kSharedFile || type == session::kOpenDirectory ||
          type == session::kNames || type == session::kLeaseBegin ||
          type == session::kLeaseRevoked || type == session::kMapFileReply ||
-         type == session::kMayPost || type == session::kMustWait ||
+         type == session::kWriteBehindAllowed || type == session::kWriteBehindDenied ||
          type == session::kTakenNumbers || type == session::kOpenedThere;
 }
 
@@ -231,7 +231,7 @@ Status RemoteFiles::OnFrame(const proto::FrameHeader& header,
     leased_.OnBegin(static_cast<std::uint32_t>(header.id), payload);
   } else if (header.type == session::kLeaseRevoked) {
     GiveBack(static_cast<std::uint32_t>(header.id));
-  } else if (header.type == session::kMayPost && !mapper_.Busy()) {
+  } else if (header.type == session::kWriteBehindAllowed && !mapper_.Busy()) {
     // During an mmap the grant could be for the very file being mapped.
     table_.OnWriteBehindAllowed(static_cast<int>(header.id));
   } else {

@@ -52,7 +52,7 @@ void DeferredOpens::BeforeOpen() {
   } else if (numbers_ == Numbers::kUnknown && names_.AreInstalled() &&
              guest_.HasOneThread()) {
     numbers_ = Numbers::kAsked;
-    guest_.Send(proto::session::kAskNumbers, 0, {{}});
+    guest_.Send(proto::session::kAskUsedFds, 0, {{}});
   }
 }
 

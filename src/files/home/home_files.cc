@@ -30,7 +30,7 @@ HomeFiles::HomeFiles(Parts parts)
       writes_(parts_.loop, parts_.pid, parts_.name,
               {parts_.made,
                [this](int number) {
-                 SendWriteMode(session::kMustWait, number);
+                 SendWriteMode(session::kWriteBehindDenied, number);
                }}),
       workers_(parts_.loop) {
   if (parts_.watch != nullptr) {
@@ -248,14 +248,14 @@ Status HomeFiles::OnFrame(const proto::FrameHeader& header,
     OnMapFile(request);
   } else if (header.type == session::kUnmapped) {
     parts_.mapped.Remove(static_cast<std::uint32_t>(header.id));
-  } else if (header.type == session::kAskToPost) {
+  } else if (header.type == session::kAskWriteBehind) {
     const int number = static_cast<int>(header.id);
     const bool allowed = parts_.write_behind_enabled && !CanOvertakeWrites(number) &&
                          writes_.Allow(number);
-    SendWriteMode(allowed ? session::kMayPost : session::kMustWait, number);
+    SendWriteMode(allowed ? session::kWriteBehindAllowed : session::kWriteBehindDenied, number);
   } else if (header.type == session::kAskNames) {
     OnPathStateRequest(header.id);
-  } else if (header.type == session::kAskNumbers) {
+  } else if (header.type == session::kAskUsedFds) {
     fds_requested_ = true;
   } else if (header.type == session::kOpenedThere) {
     wire::OpenedThere opened;

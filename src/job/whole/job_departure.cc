@@ -255,7 +255,7 @@ void JobDeparture::AwaitProgress(Nanos limit, const char* otherwise) {
 }
 
 void JobDeparture::CheckProgress(Nanos limit, const char* otherwise) {
-  progress_->Look(link_->Passed(), clock_.Monotonic());
+  progress_->Look(link_->BytesTransferred(), clock_.Monotonic());
   const Nanos left = progress_->Left(limit);
   if (left == Nanos(0)) {
     GiveUp(

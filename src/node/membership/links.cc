@@ -122,7 +122,7 @@ void Links::Call(const LinkPointer& link, proto::Packets packets) {
         if (strong && socket) {
           strong->greeting = proto::Greeting::Connecting(
               loop_, *std::move(socket), proto::Preamble{}, greeted,
-              first ? proto::kFirstGreeting : proto::kGreeting);
+              first ? proto::kFirstGreetingTimeout : proto::kGreetingTimeout);
         } else if (strong) {
           OnLost(strong, socket.error());
         }

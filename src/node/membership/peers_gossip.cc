@@ -275,7 +275,7 @@ void Peers::OnFrame(const std::string& node, const proto::FrameHeader& header,
   membership_.Merge(heard->state, Now(), actions);
   joined_ = true;
   ApplyActions(std::move(actions));
-  if ((header.flags & session::kYoursToo) != 0) {
+  if ((header.flags & session::kStateWanted) != 0) {
     SendState(node, false);
   }
 }
@@ -287,7 +287,7 @@ void Peers::SendState(const std::string& node, bool yours_too) {
   for (const auto& frame : frames) {
     bool last = &frame == &frames.back();
     links_.Send(node, session::kState,
-                last && yours_too ? session::kYoursToo : std::uint16_t{0},
+                last && yours_too ? session::kStateWanted : std::uint16_t{0},
                 frame);
   }
 }

@@ -138,10 +138,10 @@ TEST_CASE("garbage is never taken for a preamble or an answer", "[proto]") {
 TEST_CASE("a foreign protocol is recognised by its first bytes", "[proto]") {
   auto good = EncodePreamble(Sample());
   for (std::size_t size = 0; size <= good.size(); ++size) {
-    CHECK(CanBecomeOurs(std::span(good).first(size)));
+    CHECK(MatchesMagicPrefix(std::span(good).first(size)));
   }
   for (std::string text : {"G", "GET / HTTP/1.1\r\n\r\n", "SSH-2.0-x\r\n"}) {
-    CHECK_FALSE(CanBecomeOurs(std::as_bytes(std::span(text))));
+    CHECK_FALSE(MatchesMagicPrefix(std::as_bytes(std::span(text))));
   }
 }
 

@@ -176,9 +176,9 @@ class Play {
         session::kSignal,     session::kStop,       session::kContinue,
         session::kAskCpu,     session::kMove,       session::kOnward,
         session::kEnter,      session::kLeave,      session::kMemory,
-        session::kDropMemory, session::kBorn,       session::kSharedFile,
-        session::kLeaseBegin,  session::kLeaseRevoked,   session::kMayPost,
-        session::kMustWait,   session::kOpenDirectory, session::kNames,
+        session::kDropBulk, session::kBorn,       session::kSharedFile,
+        session::kLeaseBegin,  session::kLeaseRevoked,   session::kWriteBehindAllowed,
+        session::kWriteBehindDenied,   session::kOpenDirectory, session::kNames,
         session::kPages,      session::kInvalidate, session::kTakenNumbers};
     if (id % 3 == 0) {
       home.Say({kOwn[id / 3 % kOwn.size()], 0, id, id % 13});
@@ -222,10 +222,10 @@ class Play {
         guest.Say({session::kMapFile, 0, id, 6});
         guest.Say({session::kOwnership, 0, id, 40});
         guest.Say({session::kNeedBytes, 0, id, 0});
-        guest.Say({session::kAskToPost, 0, id, 0});
+        guest.Say({session::kAskWriteBehind, 0, id, 0});
         guest.Say({session::kWrite, 0, id, 30});
         guest.Say({session::kAskNames, 0, id, 0});
-        guest.Say({session::kAskNumbers, 0, id, 0});
+        guest.Say({session::kAskUsedFds, 0, id, 0});
         guest.Say({session::kRemoteAccess, 0, id, 9});
         guest.Say({session::kOpenedThere, 0, id, 9});
         guest.Say({session::kUnmapped, 0, id, 0});

@@ -25,15 +25,15 @@ TEST_CASE("a slow link preserves order and can be flushed") {
   SlowLink way(loop, 20ms);
   std::string come;
   Nanos begin = clock.Monotonic();
-  way.HandOver([&] { come += "a"; }, 10ms);
-  way.HandOver([&] { come += "b"; });
+  way.DeliverLater([&] { come += "a"; }, 10ms);
+  way.DeliverLater([&] { come += "b"; });
   loop.poll();
   CHECK(come.empty());
   REQUIRE(RunUntil(loop, [&] { return come.size() == 2; }));
   CHECK(come == "ab");
   CHECK(clock.Monotonic() - begin >= 30ms);
-  way.HandOver([&] { come += "c"; });
-  way.HurryUp();
+  way.DeliverLater([&] { come += "c"; });
+  way.DeliverAll();
   CHECK(come == "abc");
 }
 
@@ -42,7 +42,7 @@ TEST_CASE("a slow link may be destroyed by its own callback") {
   auto way = std::make_unique<SlowLink>(loop, 1ms);
   int come = 0;
   for (int i = 0; i < 2; ++i) {
-    way->HandOver([&] {
+    way->DeliverLater([&] {
       ++come;
       way.reset();
     });

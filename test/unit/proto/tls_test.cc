@@ -101,7 +101,7 @@ TEST_CASE("TLS key updates are transparent", "[proto]") {
 TEST_CASE("a clean shutdown is distinguished from a broken connection", "[proto]") {
   Sessions both;
   std::array<std::byte, 64> got{};
-  both.client->SayGoodbye();
+  both.client->SendCloseNotify();
   auto n = both.server->Read(got);
   REQUIRE_FALSE(n);
   CHECK(n.error().message == "the peer closed the connection");
