@@ -16,7 +16,7 @@
 #include "up/batch_job.h"
 #include "up/daemon_options.h"
 #include "up/node_command.h"
-#include "up/kept_cluster.h"
+#include "up/saved_cluster.h"
 #include "up/node_script.h"
 #include "up/programs.h"
 
@@ -121,7 +121,7 @@ void AddClusterUp(CLI::App& app, int& status) {
     // A batch allocation supplies its own hosts. Errors in it are reported
     // below.
     const auto job = up::FindAllocation(up::OfThisProcess());
-    if (named->words.empty() && named->files.empty() && !up::KeepsHosts() &&
+    if (named->words.empty() && named->files.empty() && !up::HasSavedHosts() &&
         job && !*job) {
       status = kUsageStatus;
       (void)Complain("up: name the hosts (see ssictl up --help)");

@@ -1,7 +1,7 @@
 #include "up/batch_job.h"
 
 #include "up/allocation.h"
-#include "up/kept_cluster.h"
+#include "up/saved_cluster.h"
 #include "up/slurm_up.h"
 
 namespace ssi::up {
@@ -24,7 +24,7 @@ UpOptions ForHosts(const Allocation& allocation, UpOptions options) {
 Result<bool> BringUpAlone(const UpOptions& options, Report& report) {
   SSI_ASSIGN(proto::Key key, NeedKey(report));
   SSI_TRY(NeedHome(key, options.port, report));
-  KeptCluster cluster;
+  SavedCluster cluster;
   cluster.is_up = true;
   SSI_TRY(SaveCluster(cluster));  // for BringDown
   return true;

@@ -7,7 +7,7 @@
 
 #include "node/local_cluster.h"
 #include "up/host_errors.h"
-#include "up/kept_cluster.h"
+#include "up/saved_cluster.h"
 #include "up/leave_all.h"
 #include "up/programs.h"
 #include "up/start_ssid.h"
@@ -28,10 +28,10 @@ class Fall {
 
   // Asks the nodes to leave, through the local ssid. Returns the hosts that
   // still need an ssh login.
-  std::vector<Host> LetLeave(const std::vector<KeptCluster::Node>& nodes) {
+  std::vector<Host> LetLeave(const std::vector<SavedCluster::Node>& nodes) {
     std::set<std::string> names;
     for (const auto& node : nodes) {
-      if (node.state == KeptCluster::State::kUp) {
+      if (node.state == SavedCluster::State::kUp) {
         names.insert(node.name);
       }
     }
@@ -52,8 +52,8 @@ class Fall {
     Run([&leave] { return leave.Progress(); });
     std::vector<Host> left;
     for (const auto& node : nodes) {
-      if (node.state == KeptCluster::State::kMaybe ||
-          (node.state == KeptCluster::State::kUp &&
+      if (node.state == SavedCluster::State::kMaybe ||
+          (node.state == SavedCluster::State::kUp &&
            stayed.contains(node.name))) {
         left.push_back(node.host);
       }
@@ -133,17 +133,17 @@ class Fall {
 };
 
 // Returns the selected nodes that `ssictl up` started from this machine.
-Result<std::vector<KeptCluster::Node>> NodesToEnd(const DownOptions& options,
-                                                  const KeptCluster& cluster,
+Result<std::vector<SavedCluster::Node>> NodesToEnd(const DownOptions& options,
+                                                  const SavedCluster& cluster,
                                                   const std::string& home) {
-  std::vector<KeptCluster::Node> nodes;
+  std::vector<SavedCluster::Node> nodes;
   for (const auto& node : cluster.nodes) {
     const bool is_meant =
         options.hosts.empty() ||
         std::ranges::any_of(options.hosts, [&](const Host& host) {
           return host.SameAs(node.host);
         });
-    if (is_meant && node.state != KeptCluster::State::kByHand &&
+    if (is_meant && node.state != SavedCluster::State::kByHand &&
         (home.empty() || node.name != home)) {
       nodes.push_back(node);
     }
@@ -180,7 +180,7 @@ Status EndHome(const RunningSsid& ssid, double limit_seconds, Report& report) {
 // Updates the saved state. Hosts that were named explicitly are removed;
 // otherwise all are kept for the next `ssictl up`.
 void Forget(const std::vector<Host>& hosts, const std::vector<Host>& failed,
-            KeptCluster& cluster) {
+            SavedCluster& cluster) {
   auto is_in = [](const std::vector<Host>& some, const Host& host) {
     return std::ranges::any_of(
         some, [&](const Host& one) { return one.SameAs(host); });
@@ -194,7 +194,7 @@ void Forget(const std::vector<Host>& hosts, const std::vector<Host>& failed,
   cluster.is_up = !failed.empty();
   for (auto& node : cluster.nodes) {
     if (!is_in(failed, node.host)) {
-      node.state = KeptCluster::State::kNothing;
+      node.state = SavedCluster::State::kNothing;
     }
   }
 }
@@ -203,7 +203,7 @@ void Forget(const std::vector<Host>& hosts, const std::vector<Host>& failed,
 
 Result<bool> BringDown(const DownOptions& options, Report& report) {
   SSI_ASSIGN(UniqueFd lock, LockCluster(report));
-  SSI_ASSIGN(KeptCluster cluster, LoadCluster());
+  SSI_ASSIGN(SavedCluster cluster, LoadCluster());
   SSI_ASSIGN(auto ssid, FindSsid());
   std::string home;
   if (ssid) {

@@ -35,9 +35,9 @@ std::set<std::string> NamesTaken() {
 }
 
 // `before` is the host's previous record, or null.
-KeptCluster::State StateAfterFailure(const Outcome& outcome,
-                                     const KeptCluster::Node* before) {
-  using State = KeptCluster::State;
+SavedCluster::State StateAfterFailure(const Outcome& outcome,
+                                     const SavedCluster::Node* before) {
+  using State = SavedCluster::State;
   const State known = before == nullptr ? State::kNothing : before->state;
   // A script that reports failure has left nothing running.
   return outcome.began && !outcome.line ? State::kMaybe : known;
@@ -50,7 +50,7 @@ KeptCluster::State StateAfterFailure(const Outcome& outcome,
 class Rise {
  public:
   Rise(const UpOptions& options, const proto::Key& key, Home home,
-       KeptCluster& cluster, Report& report)
+       SavedCluster& cluster, Report& report)
       : options_(options),
         key_(key),
         home_(std::move(home)),
@@ -101,7 +101,7 @@ class Rise {
 
  private:
   std::string AnswerTo(const Host& host, const NodeLine& hello) {
-    KeptCluster::Node& node = *cluster_.Find(host);
+    SavedCluster::Node& node = *cluster_.Find(host);
     if (node.name.empty()) {
       node.name = ChooseNodeName(hello, host, NamesOfOthers(host));
     }
@@ -136,7 +136,7 @@ class Rise {
     const bool is_up = outcome.line &&
                        outcome.line->word == NodeLine::Word::kUp &&
                        outcome.line->rest.size() >= 3;
-    KeptCluster::Node& node = *cluster_.Find(host);
+    SavedCluster::Node& node = *cluster_.Find(host);
     if (!is_up) {
       ++failed_;
       node.state = StateAfterFailure(outcome, before_.Find(host));
@@ -147,8 +147,8 @@ class Rise {
     const std::string& name = outcome.line->rest[0];
     const std::string& how = outcome.line->rest[2];
     node.name = name;
-    node.state = how == "by-hand" ? KeptCluster::State::kByHand
-                                  : KeptCluster::State::kUp;
+    node.state = how == "by-hand" ? SavedCluster::State::kByHand
+                                  : SavedCluster::State::kUp;
     auto [first, is_new] = hosts_of_.try_emplace(name, FormatHost(host));
     std::string what = how == "started" ? "is up" : "is up already";
     if (name == home_.name) {
@@ -185,8 +185,8 @@ class Rise {
   const UpOptions& options_;
   const proto::Key& key_;
   const Home home_;
-  KeptCluster before_;
-  KeptCluster& cluster_;
+  SavedCluster before_;
+  SavedCluster& cluster_;
   Report& report_;
   std::set<std::string> taken_;
   std::map<std::string, std::string> hosts_of_;  // by node name
@@ -202,11 +202,11 @@ class Rise {
 };
 
 // Returns the desired cluster: the saved one merged with `options`.
-Result<KeptCluster> ClusterFor(const UpOptions& options) {
-  SSI_ASSIGN(KeptCluster cluster, LoadCluster());
+Result<SavedCluster> ClusterFor(const UpOptions& options) {
+  SSI_ASSIGN(SavedCluster cluster, LoadCluster());
   if (!options.hosts.empty()) {
     // A cluster that is down is replaced rather than extended.
-    cluster = cluster.is_up ? std::move(cluster) : KeptCluster();
+    cluster = cluster.is_up ? std::move(cluster) : SavedCluster();
     cluster.DropFailed(options.hosts);
   }
   cluster.Add(options.hosts);
@@ -224,14 +224,14 @@ Result<KeptCluster> ClusterFor(const UpOptions& options) {
 
 Result<bool> BringUp(const UpOptions& options, Report& report) {
   SSI_ASSIGN(UniqueFd lock, LockCluster(report));
-  SSI_ASSIGN(KeptCluster cluster, ClusterFor(options));
+  SSI_ASSIGN(SavedCluster cluster, ClusterFor(options));
   SSI_ASSIGN(proto::Key key, NeedKey(report));
   SSI_ASSIGN(Home home, NeedHome(key, cluster.port, report));
   // Save first, so that `ssictl down` can clean up after an interrupted run.
-  KeptCluster begun = cluster;
+  SavedCluster begun = cluster;
   for (auto& node : begun.nodes) {
-    if (node.state == KeptCluster::State::kNothing) {
-      node.state = KeptCluster::State::kMaybe;
+    if (node.state == SavedCluster::State::kNothing) {
+      node.state = SavedCluster::State::kMaybe;
     }
   }
   SSI_TRY(SaveCluster(begun));

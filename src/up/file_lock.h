@@ -1,5 +1,5 @@
 // Exclusive flock(2) on a lock file. Serializes `ssictl up` and `ssictl down`
-// (kept_cluster.cc) and the start of ssid (start_ssid.cc).
+// (saved_cluster.cc) and the start of ssid (start_ssid.cc).
 #ifndef SSI_UP_FILE_LOCK_H_
 #define SSI_UP_FILE_LOCK_H_
 

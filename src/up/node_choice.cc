@@ -40,8 +40,8 @@ std::string ChooseNodeName(const NodeLine& hello, const Host& host,
   }
 }
 
-std::vector<std::string> OptionsFor(const KeptCluster& cluster,
-                                    const KeptCluster::Node& node,
+std::vector<std::string> OptionsFor(const SavedCluster& cluster,
+                                    const SavedCluster::Node& node,
                                     const NodeLine& hello, const Home& home) {
   const LoginEndpoints way = WayOf(hello);
   std::vector<std::string> options = {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "up/kept_cluster.h"
+#include "up/saved_cluster.h"
 #include "up/node_script.h"
 
 namespace ssi::up {
@@ -33,8 +33,8 @@ struct Home {
   std::string address{};  // where its ssid listens
 };
 // Returns the options for `ssictl node start` and for ssid on the host.
-std::vector<std::string> OptionsFor(const KeptCluster& cluster,
-                                    const KeptCluster::Node& node,
+std::vector<std::string> OptionsFor(const SavedCluster& cluster,
+                                    const SavedCluster::Node& node,
                                     const NodeLine& hello, const Home& home);
 
 }  // namespace ssi::up

@@ -34,7 +34,7 @@ namespace ssi::up {
 //
 // `ssictl down` asks the nodes to leave through home's ssid, and logs in only
 // to those that do not answer (fan_out.h). A state file records the started
-// nodes (kept_cluster.h).
+// nodes (saved_cluster.h).
 struct NodeScript {
   enum class Task {
     kStart,  // ssid daemonizes once it is serving

@@ -27,8 +27,8 @@ TEST_CASE("hosts with the same host name get distinct node names", "[up]") {
 }
 
 TEST_CASE("a node joins through the address that the login came from", "[up]") {
-  KeptCluster cluster;
-  const KeptCluster::Node node{.host = {.name = "b"}, .name = "b"};
+  SavedCluster cluster;
+  const SavedCluster::Node node{.host = {.name = "b"}, .name = "b"};
   const Home home{"a", 77, "0.0.0.0:7421"};
   auto options =
       OptionsFor(cluster, node, Hello("10.0.0.1 4 10.0.0.2 22"), home);
@@ -53,10 +53,10 @@ TEST_CASE("a node joins through the address that the login came from", "[up]") {
 }
 
 TEST_CASE("slots, port and more options reach ssid", "[up]") {
-  KeptCluster cluster;
+  SavedCluster cluster;
   cluster.port = 7500;
   cluster.options = {"--owner", "share"};
-  const KeptCluster::Node node{.host = {.name = "b", .slots = 4}, .name = "b"};
+  const SavedCluster::Node node{.host = {.name = "b", .slots = 4}, .name = "b"};
   auto options = OptionsFor(cluster, node, Hello("10.0.0.1 4 10.0.0.2 22"),
                             {"a", 77, "0.0.0.0:7500"});
   CHECK(ValueOf(options, "--max-guests") == "4");

@@ -1,5 +1,5 @@
 ssi_test(up_test LABEL unit
-  SOURCES unit/up/host_list_test.cc unit/up/kept_cluster_test.cc
+  SOURCES unit/up/host_list_test.cc unit/up/saved_cluster_test.cc
           unit/up/logout_test.cc unit/up/node_choice_test.cc
           unit/up/passwords_test.cc unit/up/ssh_command_test.cc
   DEPS ssi::up)

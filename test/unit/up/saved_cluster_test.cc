@@ -1,4 +1,4 @@
-#include "up/kept_cluster.h"
+#include "up/saved_cluster.h"
 
 #include <catch2/catch.hpp>
 
@@ -28,8 +28,8 @@ TEST_CASE("saved cluster state is read back", "[up]") {
   CHECK(cluster->nodes[1].host.port == 2222);
   CHECK(cluster->nodes[1].host.slots == 4);
   CHECK(cluster->nodes[1].name == "c-2");
-  CHECK(cluster->nodes[1].state == KeptCluster::State::kMaybe);
-  CHECK(cluster->nodes[2].state == KeptCluster::State::kByHand);
+  CHECK(cluster->nodes[1].state == SavedCluster::State::kMaybe);
+  CHECK(cluster->nodes[2].state == SavedCluster::State::kByHand);
   CHECK(cluster->nodes[3].name.empty());
   CHECK(FormatCluster(*cluster) == kFormOne);
 }

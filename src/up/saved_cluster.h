@@ -1,8 +1,8 @@
 // State file in which `ssictl up` records its hosts and options on the machine
 // where it ran. A later `ssictl up` reads it to repair the cluster, and `ssictl
 // down` to stop it.
-#ifndef SSI_UP_KEPT_CLUSTER_H_
-#define SSI_UP_KEPT_CLUSTER_H_
+#ifndef SSI_UP_SAVED_CLUSTER_H_
+#define SSI_UP_SAVED_CLUSTER_H_
 
 #include <cstdint>
 #include <string>
@@ -16,7 +16,7 @@
 
 namespace ssi::up {
 
-struct KeptCluster {
+struct SavedCluster {
   // Whether an ssid runs on a host.
   enum class State : std::uint8_t {
     kNothing,
@@ -46,20 +46,20 @@ struct KeptCluster {
 
 // The format is the line "ssi cluster 1" followed by lines of words. Later
 // releases must be able to read it. The parser ignores anything that they add.
-std::string FormatCluster(const KeptCluster& cluster);
+std::string FormatCluster(const SavedCluster& cluster);
 // Fails with kUnsupported if the format version is too new.
-Result<KeptCluster> ParseCluster(std::string_view text);
+Result<SavedCluster> ParseCluster(std::string_view text);
 
 // The path is per machine, because the home directory may be shared.
 Result<std::string> ClusterPath();
 // Returns an empty cluster if there is no state file.
-Result<KeptCluster> LoadCluster();
+Result<SavedCluster> LoadCluster();
 // Returns false if there are no saved hosts to restart.
-bool KeepsHosts();
-Status SaveCluster(const KeptCluster& cluster);
+bool HasSavedHosts();
+Status SaveCluster(const SavedCluster& cluster);
 // Locks the state file. Prints a notice if it must wait for another command.
 Result<UniqueFd> LockCluster(Report& report);
 
 }  // namespace ssi::up
 
-#endif  // SSI_UP_KEPT_CLUSTER_H_
+#endif  // SSI_UP_SAVED_CLUSTER_H_

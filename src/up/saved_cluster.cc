@@ -1,4 +1,4 @@
-#include "up/kept_cluster.h"
+#include "up/saved_cluster.h"
 
 #include <sys/utsname.h>
 
@@ -19,7 +19,7 @@ namespace {
 constexpr std::string_view kFirstWords = "ssi cluster ";
 constexpr unsigned kForm = 1;
 
-using State = KeptCluster::State;
+using State = SavedCluster::State;
 constexpr std::array<std::pair<State, std::string_view>, 4> kStates = {{
     {State::kNothing, "down"},
     {State::kMaybe, "maybe"},
@@ -27,14 +27,14 @@ constexpr std::array<std::pair<State, std::string_view>, 4> kStates = {{
     {State::kByHand, "by-hand"},
 }};
 
-Result<KeptCluster::Node> ParseNode(std::istringstream& words) {
+Result<SavedCluster::Node> ParseNode(std::istringstream& words) {
   std::string word;
   words >> word;
   SSI_ASSIGN(auto hosts, ParseHosts(word));
   if (hosts.size() != 1) {
     return Fail(ErrorCode::kInvalid, "\"{}\" is not one host", word);
   }
-  KeptCluster::Node node;
+  SavedCluster::Node node;
   node.host = hosts[0];
   while (words >> word) {
     auto value = word.substr(std::min(word.find('='), word.size() - 1) + 1);
@@ -53,13 +53,13 @@ Result<KeptCluster::Node> ParseNode(std::istringstream& words) {
 
 }  // namespace
 
-KeptCluster::Node* KeptCluster::Find(const Host& host) {
+SavedCluster::Node* SavedCluster::Find(const Host& host) {
   auto found = std::ranges::find_if(
       nodes, [&](const Node& node) { return node.host.SameAs(host); });
   return found == nodes.end() ? nullptr : &*found;
 }
 
-std::vector<Host> KeptCluster::hosts() const {
+std::vector<Host> SavedCluster::hosts() const {
   std::vector<Host> all;
   all.reserve(nodes.size());
   for (const auto& node : nodes) {
@@ -68,7 +68,7 @@ std::vector<Host> KeptCluster::hosts() const {
   return all;
 }
 
-void KeptCluster::Add(const std::vector<Host>& more) {
+void SavedCluster::Add(const std::vector<Host>& more) {
   for (const auto& host : more) {
     if (Node* known = Find(host)) {
       known->host.slots = host.slots != 0 ? host.slots : known->host.slots;
@@ -78,7 +78,7 @@ void KeptCluster::Add(const std::vector<Host>& more) {
   }
 }
 
-void KeptCluster::DropFailed(const std::vector<Host>& but) {
+void SavedCluster::DropFailed(const std::vector<Host>& but) {
   std::erase_if(nodes, [&](const Node& node) {
     return node.state == State::kNothing &&
            std::ranges::none_of(
@@ -86,7 +86,7 @@ void KeptCluster::DropFailed(const std::vector<Host>& but) {
   });
 }
 
-std::string FormatCluster(const KeptCluster& cluster) {
+std::string FormatCluster(const SavedCluster& cluster) {
   std::string text = fmt::format("{}{}\nstate {}\n", kFirstWords, kForm,
                                  cluster.is_up ? "up" : "down");
   if (cluster.port != 0) {
@@ -110,7 +110,7 @@ std::string FormatCluster(const KeptCluster& cluster) {
   return text;
 }
 
-Result<KeptCluster> ParseCluster(std::string_view text) {
+Result<SavedCluster> ParseCluster(std::string_view text) {
   std::istringstream lines{std::string(text)};
   std::string line;
   std::getline(lines, line);
@@ -123,7 +123,7 @@ Result<KeptCluster> ParseCluster(std::string_view text) {
                 form ? "it was written by a later release of ssi"
                      : "it is no list of a cluster");
   }
-  KeptCluster cluster;
+  SavedCluster cluster;
   while (std::getline(lines, line)) {
     std::istringstream words(line);
     std::string word;
@@ -157,11 +157,11 @@ Result<std::string> ClusterPath() {
   return fmt::format("{}/cluster-{}", directory, name);
 }
 
-Result<KeptCluster> LoadCluster() {
+Result<SavedCluster> LoadCluster() {
   SSI_ASSIGN(std::string path, ClusterPath());
   auto text = ReadFile(path);
   if (!text) {
-    return text.error().sys_errno == ENOENT ? Result<KeptCluster>(KeptCluster())
+    return text.error().sys_errno == ENOENT ? Result<SavedCluster>(SavedCluster())
                                             : std::unexpected(text.error());
   }
   auto cluster = ParseCluster(*text);
@@ -169,13 +169,13 @@ Result<KeptCluster> LoadCluster() {
                  : std::unexpected(cluster.error().WithContext(path));
 }
 
-bool KeepsHosts() {
+bool HasSavedHosts() {
   auto cluster = LoadCluster();
   return !cluster ||
          !cluster->nodes.empty();  // errors are reported later
 }
 
-Status SaveCluster(const KeptCluster& cluster) {
+Status SaveCluster(const SavedCluster& cluster) {
   SSI_ASSIGN(std::string path, ClusterPath());
   return WriteFileAtomically(path, FormatCluster(cluster), 0600);
 }
