@@ -24,7 +24,7 @@ Result<std::vector<std::string>> EndingNodes(bool all) {
   wire::Request request;
   request.mutable_nodes();
   SSI_ASSIGN(auto response, AskDaemon(ControlSocketPaths(), request));
-  SSI_ASSIGN(auto allocation, up::FindAllocation(up::OfThisProcess()));
+  SSI_ASSIGN(auto allocation, up::FindAllocation(up::CurrentBatchEnvironment()));
   std::vector<std::string> nodes;
   for (const auto& node : response.nodes().nodes()) {
     const std::string& name = node.info().name();

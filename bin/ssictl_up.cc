@@ -120,7 +120,7 @@ void AddClusterUp(CLI::App& app, int& status) {
     options->can_ask = CanAsk();
     // A batch allocation supplies its own hosts. Errors in it are reported
     // below.
-    const auto job = up::FindAllocation(up::OfThisProcess());
+    const auto job = up::FindAllocation(up::CurrentBatchEnvironment());
     if (named->words.empty() && named->files.empty() && !up::HasSavedHosts() &&
         job && !*job) {
       status = kUsageStatus;

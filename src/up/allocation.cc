@@ -20,7 +20,7 @@ using System = Allocation::System;
 
 constexpr std::uint64_t kMegabyte = std::uint64_t{1} << 20;
 // Keeps malformed input from exhausting memory. No real cluster is this large.
-constexpr unsigned kMostNodes = 100000;
+constexpr unsigned kMaxAllocatedNodes = 100000;
 
 // "72" or "72(x2)".
 Result<std::pair<unsigned, unsigned>> ParseRepeated(std::string_view part) {
@@ -32,20 +32,20 @@ Result<std::pair<unsigned, unsigned>> ParseRepeated(std::string_view part) {
                                       open + 2, part.size() - open - 3))
                                 : std::nullopt;
   }
-  if (!value || !times || *times == 0 || *times > kMostNodes) {
+  if (!value || !times || *times == 0 || *times > kMaxAllocatedNodes) {
     return Fail(ErrorCode::kInvalid, "\"{}\" is no number for nodes", part);
   }
   return std::pair(*value, *times);
 }
 
 // Variables that Slurm sets for each component of a job.
-constexpr std::array kOfComponent = {"SLURM_JOB_NODELIST",
+constexpr std::array kComponentVariables = {"SLURM_JOB_NODELIST",
                                      "SLURM_JOB_CPUS_PER_NODE",
                                      "SLURM_MEM_PER_NODE", "SLURM_MEM_PER_CPU"};
-constexpr std::string_view kForStep = "SSI_";
+constexpr std::string_view kStepPrefix = "SSI_";
 
 // Returns the variable name suffix of each component. A plain job has one.
-std::vector<std::string> ComponentsOf(const Surroundings& around) {
+std::vector<std::string> ComponentsOf(const BatchEnvironment& around) {
   std::vector<std::string> suffixes;
   for (;;) {
     auto suffix = fmt::format("_HET_GROUP_{}", suffixes.size());
@@ -57,12 +57,12 @@ std::vector<std::string> ComponentsOf(const Surroundings& around) {
 }
 
 // Reads a variable in megabytes and returns bytes.
-std::uint64_t MemoryIn(const Surroundings& around, const std::string& name) {
+std::uint64_t MemoryIn(const BatchEnvironment& around, const std::string& name) {
   return ParseNumber<std::uint64_t>(around.variable(name)).value_or(0) *
          kMegabyte;
 }
 
-Result<std::vector<AllocatedNode>> ReadComponent(const Surroundings& around,
+Result<std::vector<AllocatedNode>> ReadComponent(const BatchEnvironment& around,
                                                  const std::string& suffix) {
   SSI_ASSIGN(auto hosts,
              ParseHosts(around.variable("SLURM_JOB_NODELIST" + suffix)));
@@ -84,7 +84,7 @@ Result<std::vector<AllocatedNode>> ReadComponent(const Surroundings& around,
   return nodes;
 }
 
-Result<Allocation> ReadSlurm(const Surroundings& around) {
+Result<Allocation> ReadSlurm(const BatchEnvironment& around) {
   Allocation found;
   found.system = System::kSlurm;
   found.job = around.variable("SLURM_JOB_ID");
@@ -107,7 +107,7 @@ Result<Allocation> ReadSlurm(const Surroundings& around) {
 }
 
 // A PBS host file has a line per MPI process, an SGE one a line per machine.
-Result<Allocation> ReadHostFile(const Surroundings& around, System system,
+Result<Allocation> ReadHostFile(const BatchEnvironment& around, System system,
                                 const std::string& job,
                                 const std::string& path) {
   Allocation found;
@@ -161,8 +161,8 @@ std::string_view NameOf(System system) {
   return "";
 }
 
-Surroundings OfThisProcess() {
-  Surroundings around;
+BatchEnvironment CurrentBatchEnvironment() {
+  BatchEnvironment around;
   around.variable = [](const std::string& name) -> std::string {
     const char* value = std::getenv(name.c_str());
     return value == nullptr ? "" : value;
@@ -177,7 +177,7 @@ Surroundings OfThisProcess() {
   return around;
 }
 
-Result<std::optional<Allocation>> FindAllocation(const Surroundings& around) {
+Result<std::optional<Allocation>> FindAllocation(const BatchEnvironment& around) {
   auto found = [&]() -> Result<std::optional<Allocation>> {
     const std::string first = ComponentsOf(around)[0];
     if (!around.variable("SLURM_JOB_NODELIST" + first).empty()) {
@@ -200,23 +200,23 @@ Result<std::optional<Allocation>> FindAllocation(const Surroundings& around) {
   return found;
 }
 
-std::vector<std::string> JobForStep(const Surroundings& around) {
+std::vector<std::string> ExportJobVariables(const BatchEnvironment& around) {
   std::vector<std::string> entries;
   auto add = [&](const std::string& name) {
     entries.push_back(
-        fmt::format("{}{}={}", kForStep, name, around.variable(name)));
+        fmt::format("{}{}={}", kStepPrefix, name, around.variable(name)));
   };
   add("SLURM_JOB_ID");
   for (const auto& suffix : ComponentsOf(around)) {
-    for (const char* name : kOfComponent) {
+    for (const char* name : kComponentVariables) {
       add(name + suffix);
     }
   }
   return entries;
 }
 
-Surroundings JobOfStep(Surroundings around) {
-  const std::string prefix(kForStep);
+BatchEnvironment ImportJobVariables(BatchEnvironment around) {
+  const std::string prefix(kStepPrefix);
   if (!around.variable(prefix + "SLURM_JOB_ID").empty()) {
     around.variable = [prefix,
                        of_step = around.variable](const std::string& name) {
@@ -287,7 +287,7 @@ std::vector<std::string> SsidOptions(const Allocation& allocation,
 }
 
 Result<std::vector<std::string>> SsidOptionsHere() {
-  SSI_ASSIGN(auto allocation, FindAllocation(JobOfStep(OfThisProcess())));
+  SSI_ASSIGN(auto allocation, FindAllocation(ImportJobVariables(CurrentBatchEnvironment())));
   if (!allocation || allocation->system != System::kSlurm) {
     return std::vector<std::string>();
   }

@@ -45,22 +45,22 @@ struct Allocation {
 std::string_view NameOf(Allocation::System system);
 
 // The inputs from which an allocation is read.
-struct Surroundings {
+struct BatchEnvironment {
   std::function<std::string(const std::string&)> variable;  // empty if unset
   std::function<Result<std::string>(const std::string&)> file;
   std::string host;  // this machine's hostname
 };
-Surroundings OfThisProcess();
+BatchEnvironment CurrentBatchEnvironment();
 
 // Returns nullopt outside a batch job, or an error if its description is
 // invalid.
-Result<std::optional<Allocation>> FindAllocation(const Surroundings& around);
+Result<std::optional<Allocation>> FindAllocation(const BatchEnvironment& around);
 
 // Returns "NAME=VALUE" entries that pass the job's Slurm variables to a step
 // under an SSI_ prefix. srun overwrites the originals with the step's values.
-std::vector<std::string> JobForStep(const Surroundings& around);
+std::vector<std::string> ExportJobVariables(const BatchEnvironment& around);
 // Inside such a step, restores the job's variables, except for the node name.
-Surroundings JobOfStep(Surroundings around);
+BatchEnvironment ImportJobVariables(BatchEnvironment around);
 
 // True if both names refer to one machine, like "n1" and "n1.cluster.org".
 bool SameMachine(std::string_view one, std::string_view other);

@@ -22,8 +22,8 @@ UpOptions ForHosts(const Allocation& allocation, UpOptions options) {
 
 // Handles a job whose only machine is this one.
 Result<bool> BringUpAlone(const UpOptions& options, Report& report) {
-  SSI_ASSIGN(proto::Key key, NeedKey(report));
-  SSI_TRY(NeedHome(key, options.port, report));
+  SSI_ASSIGN(proto::Key key, EnsureKey(report));
+  SSI_TRY(EnsureHome(key, options.port, report));
   SavedCluster cluster;
   cluster.is_up = true;
   SSI_TRY(SaveCluster(cluster));  // for BringDown
@@ -33,7 +33,7 @@ Result<bool> BringUpAlone(const UpOptions& options, Report& report) {
 }  // namespace
 
 Result<bool> BringUpHere(const UpOptions& options, Report& report) {
-  SSI_ASSIGN(auto allocation, FindAllocation(OfThisProcess()));
+  SSI_ASSIGN(auto allocation, FindAllocation(CurrentBatchEnvironment()));
   if (!allocation || !options.hosts.empty()) {
     return BringUp(options, report);
   }
@@ -49,7 +49,7 @@ Result<bool> BringUpHere(const UpOptions& options, Report& report) {
 }
 
 Result<bool> BringDownHere(const DownOptions& options, Report& report) {
-  SSI_ASSIGN(auto allocation, FindAllocation(OfThisProcess()));
+  SSI_ASSIGN(auto allocation, FindAllocation(CurrentBatchEnvironment()));
   bool in_slurm =
       allocation && allocation->system == Allocation::System::kSlurm;
   return in_slurm && options.hosts.empty()

@@ -21,14 +21,14 @@ namespace {
 //
 // Owner:   BringDown.
 // Threads: the thread that runs its event loop.
-class Fall {
+class ClusterShutdown {
  public:
-  Fall(const DownOptions& options, Report& report)
+  ClusterShutdown(const DownOptions& options, Report& report)
       : options_(options), report_(report), show_(loop_) {}
 
   // Asks the nodes to leave, through the local ssid. Returns the hosts that
   // still need an ssh login.
-  std::vector<Host> LetLeave(const std::vector<SavedCluster::Node>& nodes) {
+  std::vector<Host> RequestLeave(const std::vector<SavedCluster::Node>& nodes) {
     std::set<std::string> names;
     for (const auto& node : nodes) {
       if (node.state == SavedCluster::State::kUp) {
@@ -74,13 +74,13 @@ class Fall {
       return FirstLine({"--limit", fmt::format("{}", options_.limit_seconds)});
     };
     host_task.parcel = [&programs] {
-      return programs.Parcel();
+      return programs.Archive();
     };
     std::vector<Host> failed;
     FanOut::Hooks hooks;
     hooks.on_done = [&](const Host& host, const Outcome& outcome) {
       if (outcome.line && outcome.line->word == NodeLine::Word::kEnded) {
-        TellEnd(host, task, *outcome.line);
+        ReportStopped(host, task, *outcome.line);
         return;
       }
       failed.push_back(host);
@@ -102,7 +102,7 @@ class Fall {
   [[nodiscard]] bool all_went_home() const { return all_went_home_; }
 
  private:
-  void TellEnd(const Host& host, NodeScript::Task task, const NodeLine& line) {
+  void ReportStopped(const Host& host, NodeScript::Task task, const NodeLine& line) {
     const char* what =
         task == NodeScript::Task::kPurge ? "the programs are removed"
         : line.rest.empty()
@@ -207,14 +207,14 @@ Result<bool> BringDown(const DownOptions& options, Report& report) {
   SSI_ASSIGN(auto ssid, FindSsid());
   std::string home;
   if (ssid) {
-    auto info = AskWhoItIs(*ssid);
+    auto info = QueryNodeInfo(*ssid);
     home = info ? info->name() : "";
   }
   SSI_ASSIGN(auto nodes, NodesToEnd(options, cluster, home));
-  Fall fall(options, report);
+  ClusterShutdown fall(options, report);
   std::vector<Host> failed;
   if (cluster.is_up) {
-    std::vector<Host> left = fall.LetLeave(nodes);
+    std::vector<Host> left = fall.RequestLeave(nodes);
     SSI_ASSIGN(failed, fall.SendTo(left, NodeScript::Task::kEnd));
     if (ssid && options.hosts.empty()) {
       SSI_TRY(EndHome(*ssid, options.limit_seconds, report));

@@ -47,9 +47,9 @@ SavedCluster::State StateAfterFailure(const Outcome& outcome,
 //
 // Owner:   BringUp.
 // Threads: the thread that runs its event loop.
-class Rise {
+class ClusterStartup {
  public:
-  Rise(const UpOptions& options, const proto::Key& key, Home home,
+  ClusterStartup(const UpOptions& options, const proto::Key& key, Home home,
        SavedCluster& cluster, Report& report)
       : options_(options),
         key_(key),
@@ -71,7 +71,7 @@ class Rise {
       return AnswerTo(host, hello);
     };
     task.parcel = [this] {
-      auto parcel = programs_->Parcel();
+      auto parcel = programs_->Archive();
       if (parcel) {
         report_.Copying((*parcel)->size());
       }
@@ -95,7 +95,7 @@ class Rise {
                   options_.can_ask ? &passwords_ : nullptr, std::move(hooks));
     Show();
     loop_.run();
-    TellPlaces();
+    ReportInstallPaths();
     return failed_;
   }
 
@@ -123,7 +123,7 @@ class Rise {
   // The remote ssid runs but does not see this node. Connections may work in
   // only one direction, so join from here.
   void JoinThere(const NodeLine& hello, const NodeLine& seen) {
-    const LoginEndpoints way = WayOf(hello);
+    const LoginEndpoints way = EndpointsOf(hello);
     if (seen.rest.size() < 2 || way.to.empty()) {
       return;
     }
@@ -164,12 +164,12 @@ class Rise {
           FormatHost(host), lack, outcome.ssictl));
     }
     if (how == "started" && outcome.ssictl != Outcome().ssictl) {
-      places_[outcome.ssictl].push_back(host);
+      install_paths_[outcome.ssictl].push_back(host);
     }
   }
 
-  void TellPlaces() {
-    for (const auto& [place, hosts] : places_) {
+  void ReportInstallPaths() {
+    for (const auto& [place, hosts] : install_paths_) {
       report_.Line(fmt::format(
           "on {}{} ssictl is {}", FormatHost(hosts.front()),
           hosts.size() > 1 ? fmt::format(" and {} more", hosts.size() - 1) : "",
@@ -191,7 +191,7 @@ class Rise {
   std::set<std::string> taken_;
   std::map<std::string, std::string> hosts_of_;  // by node name
   // Hosts by the path of their ssictl, if that is not in PATH.
-  std::map<std::string, std::vector<Host>> places_;
+  std::map<std::string, std::vector<Host>> install_paths_;
   std::optional<Programs> programs_;
   std::size_t failed_ = 0;
   Passwords passwords_;
@@ -225,8 +225,8 @@ Result<SavedCluster> ClusterFor(const UpOptions& options) {
 Result<bool> BringUp(const UpOptions& options, Report& report) {
   SSI_ASSIGN(UniqueFd lock, LockCluster(report));
   SSI_ASSIGN(SavedCluster cluster, ClusterFor(options));
-  SSI_ASSIGN(proto::Key key, NeedKey(report));
-  SSI_ASSIGN(Home home, NeedHome(key, cluster.port, report));
+  SSI_ASSIGN(proto::Key key, EnsureKey(report));
+  SSI_ASSIGN(Home home, EnsureHome(key, cluster.port, report));
   // Save first, so that `ssictl down` can clean up after an interrupted run.
   SavedCluster begun = cluster;
   for (auto& node : begun.nodes) {
@@ -236,7 +236,7 @@ Result<bool> BringUp(const UpOptions& options, Report& report) {
   }
   SSI_TRY(SaveCluster(begun));
   SSI_ASSIGN(std::size_t failed,
-             Rise(options, key, home, cluster, report).Run());
+             ClusterStartup(options, key, home, cluster, report).Run());
   SSI_TRY(SaveCluster(cluster));
   return failed == 0;
 }

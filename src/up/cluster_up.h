@@ -28,10 +28,10 @@ struct UpOptions {
 // Returns true if all are up. Failures go to `report`.
 Result<bool> BringUp(const UpOptions& options, Report& report);
 
-// NeedKey creates the cluster key if it is missing, and NeedHome starts the
+// EnsureKey creates the cluster key if it is missing, and EnsureHome starts the
 // local ssid if none runs. Both report their actions.
-Result<proto::Key> NeedKey(Report& report);
-Result<Home> NeedHome(const proto::Key& key, std::uint16_t port,
+Result<proto::Key> EnsureKey(Report& report);
+Result<Home> EnsureHome(const proto::Key& key, std::uint16_t port,
                       Report& report);
 
 }  // namespace ssi::up

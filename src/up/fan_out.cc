@@ -11,12 +11,12 @@ namespace {
 using namespace std::chrono_literals;
 
 // More concurrent ssh processes bring no speedup.
-constexpr std::size_t kMostAtOnce = 64;
+constexpr std::size_t kMaxParallelSsh = 64;
 // Retries for servers that limit concurrent logins (MaxStartups in
 // sshd_config).
 constexpr int kTries = 4;
 constexpr auto kPause = 1s;
-constexpr std::size_t kMostShown = 4;
+constexpr std::size_t kMaxShown = 4;
 
 }  // namespace
 
@@ -29,7 +29,7 @@ FanOut::FanOut(Loop& loop, const std::vector<Host>& hosts, HostTask task,
       hooks_(std::move(hooks)),
       later_(loop) {
   for (const auto& host : hosts) {
-    waiting_.push_back(&stops_.emplace_back(loop, host));
+    waiting_.push_back(&targets_.emplace_back(loop, host));
   }
   // Do not override the user's own askpass program.
   if (passwords_ != nullptr && is_ssh_recent_ &&
@@ -42,12 +42,12 @@ FanOut::FanOut(Loop& loop, const std::vector<Host>& hosts, HostTask task,
 }
 
 void FanOut::Begin() {
-  while (!waiting_.empty() && under_way_ < kMostAtOnce) {
-    ++under_way_;
+  while (!waiting_.empty() && active_ < kMaxParallelSsh) {
+    ++active_;
     Go(*std::exchange(waiting_.front(), nullptr));
     waiting_.pop_front();
   }
-  if (under_way_ > 0) {
+  if (active_ > 0) {
     return;
   }
   if (!asking_.empty()) {
@@ -62,7 +62,7 @@ void FanOut::BeginAsking() {
     // Prompt in the order in which the user listed the hosts.
     std::vector<std::string> hosts;
     std::deque<Stop*> ordered;
-    for (auto& stop : stops_) {
+    for (auto& stop : targets_) {
       if (std::ranges::find(asking_, &stop) != asking_.end()) {
         hosts.push_back(FormatHost(stop.host));
         ordered.push_back(&stop);
@@ -73,7 +73,7 @@ void FanOut::BeginAsking() {
   }
   Stop& stop = *asking_.front();
   asking_.pop_front();
-  ++under_way_;
+  ++active_;
   stop.asks = true;
   hooks_.on_ask();
   Go(stop);
@@ -81,7 +81,7 @@ void FanOut::BeginAsking() {
 
 void FanOut::Go(Stop& stop) {
   ++stop.tries;
-  SshUse use{.asks = stop.asks, .is_recent = is_ssh_recent_};
+  SshOptions use{.asks = stop.asks, .is_recent = is_ssh_recent_};
   if (ask_pass_) {
     // Needed in batch mode too, which the ssh for a jump host does not inherit.
     use.variables = ask_pass_->VariablesFor(FormatHost(stop.host));
@@ -97,14 +97,14 @@ void FanOut::Go(Stop& stop) {
 
 void FanOut::OnDone(Stop& stop, const Outcome& outcome) {
   stop.visit.reset();
-  const auto cure =
-      outcome.line ? SshTrouble::Cure::kNone : outcome.trouble.cure;
-  if (cure == SshTrouble::Cure::kAgain && stop.tries < kTries) {
+  const auto remedy =
+      outcome.line ? SshFailure::Remedy::kNone : outcome.trouble.remedy;
+  if (remedy == SshFailure::Remedy::kAgain && stop.tries < kTries) {
     stop.pause.Start(kPause, [this, &stop] { Go(stop); });
     return;
   }
-  --under_way_;
-  if (cure == SshTrouble::Cure::kAsk && passwords_ != nullptr && !stop.asks) {
+  --active_;
+  if (remedy == SshFailure::Remedy::kAsk && passwords_ != nullptr && !stop.asks) {
     asking_.push_back(&stop);
   } else {
     ++done_;
@@ -116,7 +116,7 @@ void FanOut::OnDone(Stop& stop, const Outcome& outcome) {
 std::string FanOut::Progress() const {
   std::string steps;
   std::size_t shown = 0;
-  for (const auto& stop : stops_) {
+  for (const auto& stop : targets_) {
     if (!stop.visit) {
       continue;
     }
@@ -124,13 +124,13 @@ std::string FanOut::Progress() const {
                   : stop.asks && !stop.visit->is_logged_in()) {
       return "";
     }
-    if (++shown <= kMostShown) {
+    if (++shown <= kMaxShown) {
       steps += fmt::format("{}{}: {}", steps.empty() ? "; " : ", ",
                            FormatHost(stop.host), stop.visit->Step());
     }
   }
-  return fmt::format("{} of {} done{}{}", done_, stops_.size(), steps,
-                     shown > kMostShown ? ", ..." : "");
+  return fmt::format("{} of {} done{}{}", done_, targets_.size(), steps,
+                     shown > kMaxShown ? ", ..." : "");
 }
 
 }  // namespace ssi::up

@@ -60,11 +60,11 @@ class FanOut {
   bool is_ssh_recent_;
   Hooks hooks_;
   std::unique_ptr<AskPass> ask_pass_;  // if null, each ssh prompts by itself
-  std::deque<Stop> stops_;
+  std::deque<Stop> targets_;
   std::deque<Stop*> waiting_;  // not tried yet
   std::deque<Stop*> asking_;   // waiting to prompt the user
   bool is_asking_ = false;     // the interactive phase has begun
-  std::size_t under_way_ = 0;
+  std::size_t active_ = 0;
   std::size_t done_ = 0;
   Later later_;
 };

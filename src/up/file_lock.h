@@ -11,14 +11,14 @@
 
 namespace ssi::up {
 
-struct TurnHooks {
+struct FileLockHooks {
   std::function<void()> on_wait{};  // another process holds the lock
   // The file system does not support locks; the caller proceeds without one.
   std::function<void(const std::string& path)> on_no_locks{};
 };
 // Locks `path`, creating it if necessary and waiting for any other holder. The
 // lock lasts until the returned fd is closed.
-Result<UniqueFd> TakeTurn(const std::string& path, const TurnHooks& hooks);
+Result<UniqueFd> AcquireFileLock(const std::string& path, const FileLockHooks& hooks);
 
 }  // namespace ssi::up
 

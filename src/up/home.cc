@@ -7,7 +7,7 @@
 
 namespace ssi::up {
 
-Result<proto::Key> NeedKey(Report& report) {
+Result<proto::Key> EnsureKey(Report& report) {
   SSI_ASSIGN(std::string path, DefaultKeyPath());
   auto key = proto::Key::Load(path);
   if (key || key.error().sys_errno != ENOENT) {
@@ -22,9 +22,9 @@ Result<proto::Key> NeedKey(Report& report) {
   return key;
 }
 
-Result<Home> NeedHome(const proto::Key& key, std::uint16_t port,
+Result<Home> EnsureHome(const proto::Key& key, std::uint16_t port,
                       Report& report) {
-  TurnHooks hooks;
+  FileLockHooks hooks;
   hooks.on_no_locks = [&report](const std::string& path) {
     report.NoLocks(path);
   };
@@ -32,10 +32,10 @@ Result<Home> NeedHome(const proto::Key& key, std::uint16_t port,
   SSI_ASSIGN(auto ssid, FindSsid());
   const bool was_there = ssid.has_value();
   if (!was_there) {
-    const Logout logout = AskWhatLogoutDoes();
+    const Logout logout = QueryLogoutPolicy();
     SSI_TRY(
         StartSsid(key, {"--listen", fmt::format("0.0.0.0:{}", port)}, logout));
-    if (logout == Logout::kEndsAll) {
+    if (logout == Logout::kKillsAll) {
       report.Line(
           "this machine: its ssid will end with your last login here "
           "(KillUserProcesses of systemd), unless you say `loginctl "
@@ -47,7 +47,7 @@ Result<Home> NeedHome(const proto::Key& key, std::uint16_t port,
     return Fail(ErrorCode::kGone,
                 "ssid has ended at once; {}/ssid.log says more", RuntimeDir());
   }
-  SSI_ASSIGN(auto info, AskWhoItIs(*ssid));
+  SSI_ASSIGN(auto info, QueryNodeInfo(*ssid));
   if (was_there) {
     auto same = CheckKeyOf(info.address(), key);
     if (!same && same.error().code == ErrorCode::kDenied) {

@@ -20,7 +20,7 @@ using LineWords = std::vector<std::string>;
 // KEY=VALUE keys of MPI host files. Those in kOtherKeys control placement
 // within a machine, which is the balancer's job, and are ignored.
 constexpr std::array kSlotKeys = {"slots", "cpu", "cpus", "count"};
-constexpr std::array kMostKeys = {"max_slots", "max-slots", "slots_max",
+constexpr std::array kMaxSlotKeys = {"max_slots", "max-slots", "slots_max",
                                   "slots-max", "cpu_max",   "cpu-max",
                                   "max_cpu",   "max-cpu",   "count_max",
                                   "count-max", "max_count", "max-count"};
@@ -70,10 +70,10 @@ std::string WithoutComments(std::string_view line, bool& in_comment) {
 // Splits `line` into words, ignoring spaces around "=" and ",".
 LineWords WordsOf(std::string line) {
   // No-break space, as in text pasted from a web page.
-  constexpr std::string_view kHardBlank = "\xC2\xA0";
-  for (auto at = line.find(kHardBlank); at != std::string::npos;
-       at = line.find(kHardBlank, at)) {
-    line.replace(at, kHardBlank.size(), " ");
+  constexpr std::string_view kNoBreakSpace = "\xC2\xA0";
+  for (auto at = line.find(kNoBreakSpace); at != std::string::npos;
+       at = line.find(kNoBreakSpace, at)) {
+    line.replace(at, kNoBreakSpace.size(), " ");
   }
   LineWords words;
   std::istringstream stream(line);
@@ -117,7 +117,7 @@ Status TakePair(std::string_view word, Extras& extras) {
   }
   auto number = ParseNumber<std::uint16_t>(value);
   bool is_slots = IsOneOf(kSlotKeys, key);
-  if (!is_slots && !IsOneOf(kMostKeys, key) && key != "port") {
+  if (!is_slots && !IsOneOf(kMaxSlotKeys, key) && key != "port") {
     return Fail(ErrorCode::kInvalid,
                 "\"{}\" is not known (but slots=, max_slots=, user=, port=)",
                 word);
@@ -286,7 +286,7 @@ class HostsOfFile {
 
  private:
   void Add(const Host& host) {
-    auto [at, is_new] = places_.try_emplace(FormatHost(host), hosts_.size());
+    auto [at, is_new] = indexes_.try_emplace(FormatHost(host), hosts_.size());
     if (is_new) {
       hosts_.push_back(host);
       return;
@@ -297,7 +297,7 @@ class HostsOfFile {
   }
 
   std::vector<Host> hosts_;
-  std::map<std::string, std::size_t> places_;  // index into hosts_
+  std::map<std::string, std::size_t> indexes_;  // index into hosts_
   std::vector<std::string> left_out_;
 };
 

@@ -9,7 +9,7 @@ namespace ssi::up {
 namespace {
 
 // Keeps a mistyped range from exhausting memory. No real cluster is this large.
-constexpr std::size_t kMostHosts = 20000;
+constexpr std::size_t kMaxHosts = 20000;
 
 // Expands "01-03" to 01, 02, 03, padded to the width of the first number.
 Result<std::vector<std::string>> ExpandNumbers(std::string_view part) {
@@ -22,9 +22,9 @@ Result<std::vector<std::string>> ExpandNumbers(std::string_view part) {
     return Fail(ErrorCode::kInvalid,
                 "[{}] is no range of numbers (like [01-12,15])", part);
   }
-  if (*last - *first >= kMostHosts) {
+  if (*last - *first >= kMaxHosts) {
     return Fail(ErrorCode::kInvalid, "[{}] are more than {} hosts", part,
-                kMostHosts);
+                kMaxHosts);
   }
   std::vector<std::string> numbers;
   for (std::uint64_t i = 0; i <= *last - *first; ++i) {
@@ -64,9 +64,9 @@ Result<std::vector<std::string>> ExpandHostRange(std::string_view text) {
       return Fail(ErrorCode::kInvalid, "\"{}\" has no closing bracket", text);
     }
     SSI_ASSIGN(auto numbers, ExpandBracket(text.substr(1, close - 1)));
-    if (names.size() * numbers.size() > kMostHosts) {
+    if (names.size() * numbers.size() > kMaxHosts) {
       return Fail(ErrorCode::kInvalid, "these are more than {} hosts",
-                  kMostHosts);
+                  kMaxHosts);
     }
     std::vector<std::string> all;
     for (const auto& name : names) {

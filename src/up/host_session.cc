@@ -12,12 +12,12 @@ namespace {
 using namespace std::chrono_literals;
 
 // Time for ssh to exit on its own after the script's final line.
-constexpr auto kFarewell = 2s;
+constexpr auto kSshExitTimeout = 2s;
 
 }  // namespace
 
 HostSession::HostSession(Loop& loop, const Host& host, const HostTask& task,
-             const SshUse& use, Done done)
+             const SshOptions& use, Done done)
     : host_(host), task_(task), done_(std::move(done)), limit_(loop) {
   SshSession::Hooks hooks;
   hooks.on_line = [this](const std::string& line) {
@@ -51,7 +51,7 @@ void HostSession::Await(std::chrono::seconds limit) {
 void HostSession::OnLine(const std::string& text) {
   auto line = ParseNodeLine(text);
   if (!line) {
-    strange_ = text;
+    last_other_line_ = text;
     return;
   }
   Await(task_.patience);
@@ -60,7 +60,7 @@ void HostSession::OnLine(const std::string& text) {
       OnHello(*line);
       return;
     case NodeLine::Word::kPlace:
-      place_ = line->Rest(0);
+      ssictl_path_ = line->Rest(0);
       return;
     case NodeLine::Word::kSeen:
       if (task_.on_seen && hello_) {
@@ -71,7 +71,7 @@ void HostSession::OnLine(const std::string& text) {
     case NodeLine::Word::kEnded:
     case NodeLine::Word::kFailed:
       last_ = std::move(line);
-      Await(kFarewell);
+      Await(kSshExitTimeout);
       return;
   }
 }
@@ -101,7 +101,7 @@ void HostSession::OnEnd(const std::string& errors) {
     return;
   }
   auto trouble = ExplainSsh(
-      host_, errors.empty() && !strange_.empty() ? strange_ : errors);
+      host_, errors.empty() && !last_other_line_.empty() ? last_other_line_ : errors);
   if (hello_) {
     trouble.text = "the connection ended too early: " + trouble.text;
   }
@@ -116,7 +116,7 @@ void HostSession::OnSilence() {
   End({std::nullopt,
        hello_.has_value(),
        {fmt::format("it has not answered for {} s while {}; `{}` tries",
-                    task_.patience.count(), Step(), SshByHand(host_))}});
+                    task_.patience.count(), Step(), FormatSshCommand(host_))}});
 }
 
 std::string HostSession::Step() const {
@@ -133,8 +133,8 @@ std::string HostSession::Step() const {
 void HostSession::End(Outcome outcome) {
   limit_.Stop();
   ssh_.reset();
-  if (!place_.empty()) {
-    outcome.ssictl = ShellQuote(place_);
+  if (!ssictl_path_.empty()) {
+    outcome.ssictl = ShellQuote(ssictl_path_);
   }
   if (auto done = std::exchange(done_, nullptr)) {
     done(std::move(outcome));

@@ -34,7 +34,7 @@ struct HostTask {
 struct Outcome {
   std::optional<NodeLine> line{};
   bool began = false;  // the script got its input, so an ssid may be running
-  SshTrouble trouble{};
+  SshFailure trouble{};
   std::string ssictl = "ssictl";  // how to invoke ssictl on the host
 };
 
@@ -47,7 +47,7 @@ class HostSession {
   using Done = std::function<void(Outcome)>;
 
   // The login has no timeout if ssh may prompt the user.
-  HostSession(Loop& loop, const Host& host, const HostTask& task, const SshUse& use,
+  HostSession(Loop& loop, const Host& host, const HostTask& task, const SshOptions& use,
         Done done);
   // Returns the current step for display, such as "logging in".
   [[nodiscard]] std::string Step() const;
@@ -68,8 +68,8 @@ class HostSession {
   std::unique_ptr<SshSession> ssh_;
   std::optional<NodeLine> hello_;
   std::optional<NodeLine> last_;  // up, ended or failed
-  std::string strange_;           // last output line not from the script
-  std::string place_;             // path of ssictl, if reported
+  std::string last_other_line_;           // last output line not from the script
+  std::string ssictl_path_;             // path of ssictl, if reported
   std::size_t to_send_ = 0;
 };
 

@@ -11,7 +11,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto kLookAfter = 500ms;
+constexpr auto kLeavePollInterval = 500ms;
 // Added to the timeout that the nodes enforce themselves.
 constexpr auto kGrace = 10s;
 
@@ -21,20 +21,20 @@ LeaveAll::LeaveAll(Loop& loop, std::set<std::string> nodes,
                    double limit_seconds, Hooks hooks)
     : limit_seconds_(limit_seconds),
       hooks_(std::move(hooks)),
-      left_(std::move(nodes)),
+      remaining_(std::move(nodes)),
       link_(loop, ControlSocketPaths()),
-      look_(loop),
+      poll_timer_(loop),
       limit_(loop),
       later_(loop) {
-  for (const auto& node : left_) {
+  for (const auto& node : remaining_) {
     Ask(node);
   }
   limit_.Start(InNanos(limit_seconds_) + kGrace, [this] {
-    for (const auto& node : std::set(left_)) {
+    for (const auto& node : std::set(remaining_)) {
       GiveUp(node);
     }
   });
-  look_.Start(kLookAfter, [this] { Look(); });
+  poll_timer_.Start(kLeavePollInterval, [this] { PollNodes(); });
   later_.Call([this] { EndIfComplete(); });
 }
 
@@ -54,7 +54,7 @@ void LeaveAll::Ask(const std::string& node) {
 
 // Polls the membership: a hung or lost node never answers, but is soon marked
 // down.
-void LeaveAll::Look() {
+void LeaveAll::PollNodes() {
   wire::Request request;
   request.mutable_nodes();
   link_.Ask(std::move(request),
@@ -78,27 +78,27 @@ void LeaveAll::OnNodes(const Result<wire::Response>& response) {
       GiveUp(node);
     }
   }
-  look_.Start(kLookAfter, [this] { Look(); });
+  poll_timer_.Start(kLeavePollInterval, [this] { PollNodes(); });
 }
 
 void LeaveAll::Gone(const std::string& node,
                     const std::vector<std::string>& lost) {
-  if (left_.erase(node) > 0) {
+  if (remaining_.erase(node) > 0) {
     hooks_.on_left(node, lost);
     EndIfComplete();
   }
 }
 
 void LeaveAll::GiveUp(const std::string& node) {
-  if (left_.erase(node) > 0) {
+  if (remaining_.erase(node) > 0) {
     stayed_.insert(node);
     EndIfComplete();
   }
 }
 
 void LeaveAll::EndIfComplete() {
-  if (left_.empty() && hooks_.on_end) {
-    look_.Stop();
+  if (remaining_.empty() && hooks_.on_end) {
+    poll_timer_.Stop();
     limit_.Stop();
     std::exchange(hooks_.on_end, nullptr)(stayed_);
   }
@@ -106,7 +106,7 @@ void LeaveAll::EndIfComplete() {
 
 std::string LeaveAll::Progress() const {
   std::string names;
-  for (const auto& node : left_) {
+  for (const auto& node : remaining_) {
     names += (names.empty() ? "" : ", ") + node;
   }
   return names.empty() ? "" : "leaving: " + names;

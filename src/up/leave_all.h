@@ -35,7 +35,7 @@ class LeaveAll {
 
  private:
   void Ask(const std::string& node);
-  void Look();
+  void PollNodes();
   void OnNodes(const Result<wire::Response>& response);
   void Gone(const std::string& node, const std::vector<std::string>& lost);
   void GiveUp(const std::string& node);
@@ -43,11 +43,11 @@ class LeaveAll {
 
   const double limit_seconds_;
   Hooks hooks_;
-  std::set<std::string> left_;  // nodes that have yet to leave
+  std::set<std::string> remaining_;  // nodes that have yet to leave
   std::set<std::string> stayed_;
   std::set<std::string> silent_;  // nodes that were down at the last poll
   proto::ControlLink link_;
-  Timer look_;
+  Timer poll_timer_;
   Timer limit_;
   Later later_;
 };

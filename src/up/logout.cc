@@ -19,7 +19,7 @@ std::string OutputOf(const std::vector<std::string>& words) {
   return answer && answer->exit_status == 0 ? answer->text : "";
 }
 
-std::string OfThisUser(const char* property) {
+std::string UserProperty(const char* property) {
   std::string text = OutputOf({"loginctl", "show-user", "--value", "--property",
                                property, std::to_string(::getuid())});
   return text.substr(0, text.find('\n'));
@@ -46,22 +46,22 @@ bool KillsProcessesOf(std::string_view user, const std::string& settings) {
                          : only.find(quoted) != std::string::npos;
 }
 
-Logout AskWhatLogoutDoes() {
+Logout QueryLogoutPolicy() {
   // pam_systemd(8) sets this in sessions managed by logind.
   if (std::getenv("XDG_SESSION_ID") == nullptr) {
-    return Logout::kLeavesAll;
+    return Logout::kKillsNothing;
   }
   const std::string settings = OutputOf(
       {"busctl", "--timeout=5", "get-property", "org.freedesktop.login1",
        "/org/freedesktop/login1", "org.freedesktop.login1.Manager",
        "KillUserProcesses", "KillOnlyUsers", "KillExcludeUsers"});
-  if (settings.empty() || !KillsProcessesOf(OfThisUser("Name"), settings)) {
-    return Logout::kLeavesAll;
+  if (settings.empty() || !KillsProcessesOf(UserProperty("Name"), settings)) {
+    return Logout::kKillsNothing;
   }
-  return OfThisUser("Linger") == "yes" ? Logout::kEndsLogin : Logout::kEndsAll;
+  return UserProperty("Linger") == "yes" ? Logout::kKillsSession : Logout::kKillsAll;
 }
 
-std::vector<std::string> ApartFromLogin() {
+std::vector<std::string> UserScopePrefix() {
   // Since systemd 253, an OOM kill of one process stops its whole scope unless
   // the scope is delegated. Older versions reject OOMPolicy for scopes.
   return {"systemd-run",

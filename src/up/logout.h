@@ -14,14 +14,14 @@ namespace ssi::up {
 // How logind treats a session's processes at logout (KillUserProcesses in
 // logind.conf(5)).
 enum class Logout : std::uint8_t {
-  kLeavesAll,
+  kKillsNothing,
   // Kills the session's processes, but lingering keeps the user's systemd units
   // running.
-  kEndsLogin,
-  kEndsAll,  // those units are also stopped at the last logout
+  kKillsSession,
+  kKillsAll,  // those units are also stopped at the last logout
 };
 // Returns the policy for the current login session.
-Logout AskWhatLogoutDoes();
+Logout QueryLogoutPolicy();
 
 // `settings`: KillUserProcesses, KillOnlyUsers and KillExcludeUsers, as busctl
 // prints them.
@@ -29,7 +29,7 @@ bool KillsProcessesOf(std::string_view user, const std::string& settings);
 
 // Returns a prefix that runs a command in a scope of the user's systemd,
 // outside this session. The command keeps its pid and fds.
-std::vector<std::string> ApartFromLogin();
+std::vector<std::string> UserScopePrefix();
 
 }  // namespace ssi::up
 

@@ -17,7 +17,7 @@ std::string InBrackets(const std::string& address) {
 
 }  // namespace
 
-LoginEndpoints WayOf(const NodeLine& hello) {
+LoginEndpoints EndpointsOf(const NodeLine& hello) {
   // srun provides only the source address.
   auto at = [&hello](std::size_t i) {
     return i < hello.rest.size() ? InBrackets(hello.rest[i]) : "";
@@ -43,7 +43,7 @@ std::string ChooseNodeName(const NodeLine& hello, const Host& host,
 std::vector<std::string> OptionsFor(const SavedCluster& cluster,
                                     const SavedCluster::Node& node,
                                     const NodeLine& hello, const Home& home) {
-  const LoginEndpoints way = WayOf(hello);
+  const LoginEndpoints way = EndpointsOf(hello);
   std::vector<std::string> options = {
       "--home",
       home.name,

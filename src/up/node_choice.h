@@ -19,7 +19,7 @@ struct LoginEndpoints {
   std::string from{};
   std::string to{};
 };
-LoginEndpoints WayOf(const NodeLine& hello);
+LoginEndpoints EndpointsOf(const NodeLine& hello);
 
 // Returns a name that is not in `taken`: the hostname, else the name given by
 // the user, else the hostname with a numeric suffix.

@@ -29,7 +29,7 @@ using namespace std::chrono_literals;
 
 // Delay before reporting this node's address, so that home joins from its side.
 constexpr Nanos kSeenAfter = 1s;
-constexpr int kLookEveryMs = 50;
+constexpr int kHomePollMs = 50;
 
 // Returns the same name as the script uses.
 std::string OwnHostName() {
@@ -37,16 +37,16 @@ std::string OwnHostName() {
   return in_slurm != nullptr ? in_slurm : HostName();
 }
 
-void Say(NodeLine::Word word, std::vector<std::string> rest) {
+void PrintNodeLine(NodeLine::Word word, std::vector<std::string> rest) {
   const std::string line =
       FormatNodeLine({word, OwnHostName(), std::move(rest)}) + "\n";
   (void)WriteAll(STDOUT_FILENO, line.data(), line.size());
 }
 
-int SayFailed(const char* kind, const std::string& text) {
+int PrintFailed(const char* kind, const std::string& text) {
   std::string line = text;
   std::ranges::replace(line, '\n', ' ');
-  Say(NodeLine::Word::kFailed, {kind, line});
+  PrintNodeLine(NodeLine::Word::kFailed, {kind, line});
   return 1;
 }
 
@@ -62,7 +62,7 @@ std::vector<std::string> MembersOf(const std::vector<std::string>& options) {
 }
 
 // Whether this node sees the home node.
-struct Sight {
+struct HomeStatus {
   bool up = false;
   std::string trouble{};  // why the join failed
 };
@@ -73,10 +73,10 @@ bool IsHome(const wire::NodeStatus& node, const NodeStart& start) {
           std::to_string(node.info().incarnation()) == start.home_started);
 }
 
-Sight LookForHome(const NodeStart& start) {
+HomeStatus QueryHomeStatus(const NodeStart& start) {
   wire::Request request;
   request.mutable_nodes();
-  Sight sight;
+  HomeStatus sight;
   auto answer = AskDaemon(ControlSocketPaths(), request);
   if (!answer) {
     sight.trouble = answer.error().message;
@@ -93,7 +93,7 @@ Sight LookForHome(const NodeStart& start) {
 
 // Waits until this node sees home. If that is slow or fails, reports this
 // node's address so that home can connect.
-Sight AwaitHome(const NodeStart& start, const wire::NodeInfo& self) {
+HomeStatus AwaitHome(const NodeStart& start, const wire::NodeInfo& self) {
   if (start.home.empty()) {
     return {.up = true};
   }
@@ -101,27 +101,27 @@ Sight AwaitHome(const NodeStart& start, const wire::NodeInfo& self) {
   const Nanos begin = clock.Monotonic();
   bool told = false;
   for (;;) {
-    Sight sight = LookForHome(start);
+    HomeStatus sight = QueryHomeStatus(start);
     const Nanos waited = clock.Monotonic() - begin;
     if (sight.up || waited > InNanos(start.limit_seconds)) {
       return sight;
     }
     if (!told && (!sight.trouble.empty() || waited > kSeenAfter)) {
       told = true;
-      Say(NodeLine::Word::kSeen, {self.name(), self.address()});
+      PrintNodeLine(NodeLine::Word::kSeen, {self.name(), self.address()});
     }
-    (void)::poll(nullptr, 0, kLookEveryMs);
+    (void)::poll(nullptr, 0, kHomePollMs);
   }
 }
 
-int SayUp(const wire::NodeInfo& self, const char* how,
+int PrintUp(const wire::NodeInfo& self, const char* how,
           const std::string& lack = "") {
-  Say(NodeLine::Word::kUp, {self.name(), self.address(), how, lack});
+  PrintNodeLine(NodeLine::Word::kUp, {self.name(), self.address(), how, lack});
   return 0;
 }
 
 // Returns the first missing prerequisite for guests, or an empty string.
-std::string LackForGuests(const wire::NodeInfo& self) {
+std::string MissingGuestFeature(const wire::NodeInfo& self) {
   // ssid has already decided whether a weak sandbox is acceptable.
   const bool has_sandbox = self.sandbox() != "none";
   std::vector<CheckRow> rows;
@@ -140,38 +140,38 @@ std::string LackForGuests(const wire::NodeInfo& self) {
 int ComeUp(const NodeStart& start) {
   auto ssid = FindSsid();
   if (!ssid || !*ssid) {
-    return SayFailed("start", "ssid has ended at once; its log says more");
+    return PrintFailed("start", "ssid has ended at once; its log says more");
   }
-  auto self = AskWhoItIs(**ssid);
+  auto self = QueryNodeInfo(**ssid);
   if (!self) {
-    return SayFailed("start", self.error().message);
+    return PrintFailed("start", self.error().message);
   }
-  Sight sight = AwaitHome(start, *self);
+  HomeStatus sight = AwaitHome(start, *self);
   if (!sight.up) {
     (void)EndSsid(**ssid, 1);  // do not leave an orphaned node
-    return SayFailed("join", sight.trouble);
+    return PrintFailed("join", sight.trouble);
   }
-  return SayUp(*self, "started", LackForGuests(*self));
+  return PrintUp(*self, "started", MissingGuestFeature(*self));
 }
 
-int TakeRunning(const NodeStart& start, const RunningSsid& ssid,
+int ReuseRunningSsid(const NodeStart& start, const RunningSsid& ssid,
                 const proto::Key& key) {
-  auto self = AskWhoItIs(ssid);
+  auto self = QueryNodeInfo(ssid);
   if (!self) {
-    return SayFailed("start", self.error().message);
+    return PrintFailed("start", self.error().message);
   }
   const char* how = IsStartedHere(ssid) ? "running" : "by-hand";
   if (std::to_string(self->incarnation()) == start.home_started ||
-      LookForHome(start).up) {
-    return SayUp(*self, how);
+      QueryHomeStatus(start).up) {
+    return PrintUp(*self, how);
   }
   auto same_key = CheckKeyOf(self->address(), key);
   if (!same_key && same_key.error().code == ErrorCode::kDenied) {
-    return SayFailed("cluster", "an ssid of another cluster runs there");
+    return PrintFailed("cluster", "an ssid of another cluster runs there");
   }
   if (self->version() != SSI_VERSION ||
       (!same_key && same_key.error().code == ErrorCode::kUnsupported)) {
-    return SayFailed("cluster", fmt::format("an ssid of ssi {} runs there",
+    return PrintFailed("cluster", fmt::format("an ssid of ssi {} runs there",
                                             self->version()));
   }
   for (const auto& member : MembersOf(start.ssid)) {
@@ -179,13 +179,13 @@ int TakeRunning(const NodeStart& start, const RunningSsid& ssid,
     request.mutable_join()->set_address(member);
     (void)AskDaemon(ControlSocketPaths(), request);  // AwaitHome checks
   }
-  Sight sight = AwaitHome(start, *self);
-  return sight.up ? SayUp(*self, how) : SayFailed("join", sight.trouble);
+  HomeStatus sight = AwaitHome(start, *self);
+  return sight.up ? PrintUp(*self, how) : PrintFailed("join", sight.trouble);
 }
 
 // Forks a helper that reports when a foreground ssid is up. The double fork
 // keeps ssid from seeing the helper's exit.
-void TellWhenUp(const NodeStart& start, Pipe& ready, UniqueFd& lock) {
+void ReportWhenUp(const NodeStart& start, Pipe& ready, UniqueFd& lock) {
   pid_t child = ::fork();
   if (child != 0) {
     ::waitpid(child, nullptr, 0);
@@ -199,20 +199,20 @@ void TellWhenUp(const NodeStart& start, Pipe& ready, UniqueFd& lock) {
     }
     lock.Reset();
     (void)(byte == '\n' ? ComeUp(start)
-                        : SayFailed("start", "ssid has not started"));
+                        : PrintFailed("start", "ssid has not started"));
   }
   ::_exit(0);
 }
 
-int StartInFront(const NodeStart& start, const proto::Key& key,
+int StartInForeground(const NodeStart& start, const proto::Key& key,
                  UniqueFd& lock) {
   auto pipe = MakePipe();
   if (!pipe) {
-    return SayFailed("start", pipe.error().message);
+    return PrintFailed("start", pipe.error().message);
   }
-  TellWhenUp(start, *pipe, lock);
-  auto failed = BecomeSsid(key, start.ssid, std::move(pipe->in));
-  return SayFailed("start", failed.message);
+  ReportWhenUp(start, *pipe, lock);
+  auto failed = ExecSsid(key, start.ssid, std::move(pipe->in));
+  return PrintFailed("start", failed.message);
 }
 
 }  // namespace
@@ -220,37 +220,37 @@ int StartInFront(const NodeStart& start, const proto::Key& key,
 int RunNodeStart(NodeStart start) {
   auto key = proto::ReadKeyLine(STDIN_FILENO, "standard input");
   if (!key) {
-    return SayFailed("start", key.error().message);
+    return PrintFailed("start", key.error().message);
   }
-  if (auto directory = NameForPeople(ProgramDirectory())) {
-    Say(NodeLine::Word::kPlace, {*directory + "/ssictl"});
+  if (auto directory = LinkStablePath(ProgramDirectory())) {
+    PrintNodeLine(NodeLine::Word::kPlace, {*directory + "/ssictl"});
   }
   auto options = SsidOptionsHere();
   if (!options) {
-    return SayFailed("start", options.error().message);
+    return PrintFailed("start", options.error().message);
   }
   start.ssid.insert(start.ssid.begin(), options->begin(), options->end());
   auto lock = LockStart();
   if (!lock) {
-    return SayFailed("start", lock.error().message);
+    return PrintFailed("start", lock.error().message);
   }
   auto running = FindSsid();
   if (!running) {
-    return SayFailed("start", running.error().message);
+    return PrintFailed("start", running.error().message);
   }
   if (*running) {
     lock->Reset();
-    return TakeRunning(start, **running, *key);
+    return ReuseRunningSsid(start, **running, *key);
   }
   if (start.foreground) {
-    return StartInFront(start, *key, *lock);
+    return StartInForeground(start, *key, *lock);
   }
-  const Logout logout = AskWhatLogoutDoes();
-  if (logout == Logout::kEndsAll) {
-    return SayFailed("logout", "KillUserProcesses");  // would die at logout
+  const Logout logout = QueryLogoutPolicy();
+  if (logout == Logout::kKillsAll) {
+    return PrintFailed("logout", "KillUserProcesses");  // would die at logout
   }
   if (auto started = StartSsid(*key, start.ssid, logout); !started) {
-    return SayFailed("start", started.error().message);
+    return PrintFailed("start", started.error().message);
   }
   lock->Reset();
   return ComeUp(start);
@@ -259,18 +259,18 @@ int RunNodeStart(NodeStart start) {
 int RunNodeEnd(double limit_seconds) {
   auto ssid = FindSsid();
   if (!ssid) {
-    return SayFailed("end", ssid.error().message);
+    return PrintFailed("end", ssid.error().message);
   }
   if (*ssid && !IsStartedHere(**ssid)) {
-    Say(NodeLine::Word::kEnded, {"by-hand"});
+    PrintNodeLine(NodeLine::Word::kEnded, {"by-hand"});
     return 0;
   }
   if (*ssid) {
     if (auto ended = EndSsid(**ssid, limit_seconds); !ended) {
-      return SayFailed("end", ended.error().message);
+      return PrintFailed("end", ended.error().message);
     }
   }
-  Say(NodeLine::Word::kEnded, {});
+  PrintNodeLine(NodeLine::Word::kEnded, {});
   return 0;
 }
 

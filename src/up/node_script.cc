@@ -65,7 +65,7 @@ std::string_view TaskText(NodeScript::Task task) {
   switch (task) {
     case NodeScript::Task::kStart:
       return "echo $ssi_key | \"$d/ssictl\" node start $options";
-    case NodeScript::Task::kStartFront:
+    case NodeScript::Task::kStartForeground:
       return "[ $p = ready ] && "
              "exec \"$d/ssictl\" node start --foreground $options";
     case NodeScript::Task::kInstall:
@@ -92,7 +92,7 @@ std::string ScriptText(const NodeScript& script) {
   std::string text(kBegin);
   if (script.task != NodeScript::Task::kPurge) {
     text += fmt::format(kFind, script.programs, ProgramsVersion());
-    if (script.task != NodeScript::Task::kStartFront) {
+    if (script.task != NodeScript::Task::kStartForeground) {
       text += kReceive;
     }
   }

@@ -41,7 +41,7 @@ struct NodeScript {
     // The script execs ssid, so that ssid receives the batch system's signals.
     // Does nothing if the programs are missing. The key is sent on a second
     // line.
-    kStartFront,
+    kStartForeground,
     kInstall,  // only installs the programs
     kEnd,      // makes ssid leave, or kills it if it hangs
     kPurge,    // removes the cached programs; reads no input
@@ -60,7 +60,7 @@ std::string ScriptCommand(const NodeScript& script);
 // None may contain a space.
 std::string FirstLine(const proto::Key& key,
                       const std::vector<std::string>& options);
-// Returns an input line without the key, to stop a node or for kStartFront.
+// Returns an input line without the key, to stop a node or for kStartForeground.
 std::string FirstLine(const std::vector<std::string>& options);
 
 // A status line, such as

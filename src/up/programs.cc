@@ -175,9 +175,9 @@ Result<Programs> Programs::In(const std::string& directory) {
   return programs;
 }
 
-Result<std::shared_ptr<const std::string>> Programs::Parcel() {
-  if (parcel_) {
-    return parcel_;
+Result<std::shared_ptr<const std::string>> Programs::Archive() {
+  if (archive_) {
+    return archive_;
   }
   std::string whole;
   for (std::size_t i = 1; i < all_.size(); ++i) {
@@ -207,8 +207,8 @@ Result<std::shared_ptr<const std::string>> Programs::Parcel() {
   std::string parcel = all_[0].bytes;
   parcel += packed;
   parcel += BytesOf(trailer);
-  parcel_ = std::make_shared<const std::string>(std::move(parcel));
-  return parcel_;
+  archive_ = std::make_shared<const std::string>(std::move(parcel));
+  return archive_;
 }
 
 Status UnpackPrograms(const std::string& from, const std::string& to) {
@@ -245,7 +245,7 @@ Status UnpackPrograms(const std::string& from, const std::string& to) {
   return {};
 }
 
-std::optional<std::string> NameForPeople(const std::string& directory) {
+std::optional<std::string> LinkStablePath(const std::string& directory) {
   const fs::path name = fs::path(directory).filename();
   const fs::path all = fs::path(directory).parent_path();
   if (all.filename() != "programs" ||

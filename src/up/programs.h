@@ -26,7 +26,7 @@ class Programs {
   // Returns the archive, building it on first use. It is a single file that
   // `cat` can receive: a runnable ssictl with the other programs appended (see
   // UnpackPrograms).
-  Result<std::shared_ptr<const std::string>> Parcel();
+  Result<std::shared_ptr<const std::string>> Archive();
 
  private:
   struct Program {
@@ -35,7 +35,7 @@ class Programs {
   };
   std::string name_;
   std::vector<Program> all_;  // ssictl first
-  std::shared_ptr<const std::string> parcel_;
+  std::shared_ptr<const std::string> archive_;
 };
 
 // Unpacks the archive `from`/ssictl into `from`, then renames `from` to `to`.
@@ -45,7 +45,7 @@ Status UnpackPrograms(const std::string& from, const std::string& to);
 // If UnpackPrograms created `directory`, points the sibling symlink `bin` at it
 // and returns that stable path, which users can keep in PATH. Returns nullopt
 // for a regular installation.
-std::optional<std::string> NameForPeople(const std::string& directory);
+std::optional<std::string> LinkStablePath(const std::string& directory);
 
 }  // namespace ssi::up
 

@@ -147,7 +147,7 @@ Result<SavedCluster> ParseCluster(std::string_view text) {
 
 Result<std::string> ClusterPath() {
   // The cluster of a batch job does not outlive the job.
-  SSI_ASSIGN(auto allocation, FindAllocation(OfThisProcess()));
+  SSI_ASSIGN(auto allocation, FindAllocation(CurrentBatchEnvironment()));
   if (allocation) {
     return fmt::format("{}/cluster-{}", RuntimeDir(), allocation->job);
   }
@@ -183,14 +183,14 @@ Status SaveCluster(const SavedCluster& cluster) {
 Result<UniqueFd> LockCluster(Report& report) {
   SSI_ASSIGN(std::string path, ClusterPath());
   SSI_TRY(MakeMissingDirectories(path.substr(0, path.rfind('/'))));
-  TurnHooks hooks;
+  FileLockHooks hooks;
   hooks.on_wait = [&report] {
     report.Line("waiting for another ssictl up or down");
   };
   hooks.on_no_locks = [&report](const std::string& lock) {
     report.NoLocks(lock);
   };
-  return TakeTurn(path + ".lock", hooks);
+  return AcquireFileLock(path + ".lock", hooks);
 }
 
 }  // namespace ssi::up

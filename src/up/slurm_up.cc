@@ -32,9 +32,9 @@ constexpr Nanos kUpLimit = 30s;
 // The machines of one srun that have not yet sent the expected line.
 using Waiting = std::set<std::string>;
 
-class SlurmRise {
+class SlurmStartup {
  public:
-  SlurmRise(const Allocation& allocation, const UpOptions& options,
+  SlurmStartup(const Allocation& allocation, const UpOptions& options,
             proto::Key key, Report& report)
       : allocation_(allocation),
         options_(options),
@@ -49,7 +49,7 @@ class SlurmRise {
         !StartNodes({allocation_.here})) {
       return false;
     }
-    SSI_ASSIGN(home_, NeedHome(key_, options_.port, report_));
+    SSI_ASSIGN(home_, EnsureHome(key_, options_.port, report_));
     SSI_ASSIGN(auto missing, Missing());
     bool all = true;
     for (const auto& [component, nodes] : missing) {
@@ -81,7 +81,7 @@ class SlurmRise {
 
   Result<SrunStep> StartStep(const std::vector<std::string>& nodes,
                              NodeScript::Task task) const {
-    StepPlace place{.nodes = nodes, .is_home = !home_};
+    StepNodes place{.nodes = nodes, .is_home = !home_};
     const AllocatedNode* first = allocation_.Find(nodes.front());
     if (allocation_.has_components && first != nullptr) {
       place.component = first->component;
@@ -150,7 +150,7 @@ class SlurmRise {
 
   // Starts the step and records which nodes lack the programs.
   Result<SrunStep> Begin(const std::vector<std::string>& nodes) {
-    SSI_ASSIGN(SrunStep step, StartStep(nodes, NodeScript::Task::kStartFront));
+    SSI_ASSIGN(SrunStep step, StartStep(nodes, NodeScript::Task::kStartForeground));
     missing_.clear();
     greeted_.clear();
     Waiting open(nodes.begin(), nodes.end());
@@ -162,7 +162,7 @@ class SlurmRise {
         missing_.push_back(line.host);
       }
       greeted_.insert(line.host);
-      way_home_ = WayOf(line).from;
+      home_address_ = EndpointsOf(line).from;
     });
     FailAll(open, step.Trouble());
     return step;
@@ -181,7 +181,7 @@ class SlurmRise {
   }
 
   bool Install() {
-    auto parcel = programs_->Parcel();
+    auto parcel = programs_->Archive();
     auto step = StartStep(missing_, NodeScript::Task::kInstall);
     if (!parcel || !step) {
       FailAll({missing_.begin(), missing_.end()},
@@ -234,7 +234,7 @@ class SlurmRise {
                                    fmt::format("0.0.0.0:{}", options_.port)});
     if (home_) {
       options.insert(options.end(),
-                     {"--join", Reachable(home_->address, way_home_)});
+                     {"--join", Reachable(home_->address, home_address_)});
     }
     options.insert(options.end(), options_.ssid.begin(), options_.ssid.end());
     return options;
@@ -249,15 +249,15 @@ class SlurmRise {
   bool good_ = true;  // no node of the current StartNodes() has failed
   std::vector<std::string> missing_;  // nodes that lack the programs
   Waiting greeted_;
-  std::string way_home_;  // home's address as seen by the nodes
+  std::string home_address_;  // home's address as seen by the nodes
 };
 
 }  // namespace
 
 Result<bool> BringUpInSlurm(const Allocation& allocation,
                             const UpOptions& options, Report& report) {
-  SSI_ASSIGN(proto::Key key, NeedKey(report));
-  return SlurmRise(allocation, options, std::move(key), report).Run();
+  SSI_ASSIGN(proto::Key key, EnsureKey(report));
+  return SlurmStartup(allocation, options, std::move(key), report).Run();
 }
 
 }  // namespace ssi::up

@@ -21,26 +21,26 @@ namespace {
 // job's settings for its own steps could make this step smaller than the job,
 // or conflict with one task per machine. So only Slurm variables with these
 // prefixes are kept: the job's identity, its nodes, and how to reach Slurm.
-constexpr std::array<std::string_view, 13> kOfTheJob = {
+constexpr std::array<std::string_view, 13> kKeptSlurmPrefixes = {
     "SLURM_JOB_ID",   "SLURM_JOBID",           "SLURM_JOB_NODELIST",
     "SLURM_NODELIST", "SLURM_NODE_ALIASES",    "SLURM_HET_SIZE",
     "SLURM_CONF",     "SLURM_CLUSTER_NAME",    "SLURM_CLUSTERS",
     "SLURM_JWT",      "SLURM_WORKING_CLUSTER", "SLURM_STEPMGR",
     "SLURM_SACK_"};
-constexpr std::array<std::string_view, 2> kOfHome = {"SSI_RUNTIME_DIR",
+constexpr std::array<std::string_view, 2> kHomeOnlyVariables = {"SSI_RUNTIME_DIR",
                                                      "SSI_CONTROL"};
 // An OOM kill of one guest must not end the step. Set as a variable because
 // Slurm before 24.11, which never does that, rejects --oom-kill-step.
-constexpr const char* kOutlivesGuests = "SLURM_OOM_KILL_STEP=0";
+constexpr const char* kNoOomKillStep = "SLURM_OOM_KILL_STEP=0";
 
 std::vector<std::string> EnvironmentOfStep(bool is_home) {
-  std::vector<std::string> kept = JobForStep(OfThisProcess());
-  kept.emplace_back(kOutlivesGuests);
+  std::vector<std::string> kept = ExportJobVariables(CurrentBatchEnvironment());
+  kept.emplace_back(kNoOomKillStep);
   for (char** at = environ; *at != nullptr; ++at) {
     const std::string_view entry = *at;
     auto name = entry.substr(0, entry.find('='));
     if (IsForStep(name) &&
-        (is_home || std::ranges::find(kOfHome, name) == kOfHome.end())) {
+        (is_home || std::ranges::find(kHomeOnlyVariables, name) == kHomeOnlyVariables.end())) {
       kept.emplace_back(entry);
     }
   }
@@ -49,7 +49,7 @@ std::vector<std::string> EnvironmentOfStep(bool is_home) {
 
 // Spawns in a new session, so that signals which kill or stop this program on
 // its terminal do not reach the cluster.
-Result<pid_t> SpawnApart(const std::vector<std::string>& words, int input,
+Result<pid_t> SpawnInNewSession(const std::vector<std::string>& words, int input,
                          int output, bool is_home) {
   const auto environment = EnvironmentOfStep(is_home);
   return Spawn(words, {.streams = {input, output, output},
@@ -60,16 +60,16 @@ Result<pid_t> SpawnApart(const std::vector<std::string>& words, int input,
 }  // namespace
 
 bool IsForStep(std::string_view name) {
-  // Inherited SSI_SLURM_ variables were set by JobForStep for an earlier job.
+  // Inherited SSI_SLURM_ variables were set by ExportJobVariables for an earlier job.
   const bool is_slurms = name.starts_with("SLURM_") ||
                          name.starts_with("SRUN_") ||
                          name.starts_with("SSI_SLURM_");
-  return !is_slurms || std::ranges::any_of(kOfTheJob, [&](auto begin) {
+  return !is_slurms || std::ranges::any_of(kKeptSlurmPrefixes, [&](auto begin) {
     return name.starts_with(begin);
   });
 }
 
-std::vector<std::string> SrunCommand(const StepPlace& place,
+std::vector<std::string> SrunCommand(const StepNodes& place,
                                      const std::string& script) {
   std::vector<std::string> words = {
       "srun",
@@ -94,7 +94,7 @@ std::vector<std::string> SrunCommand(const StepPlace& place,
   return words;
 }
 
-Result<SrunStep> SrunStep::Start(const StepPlace& place,
+Result<SrunStep> SrunStep::Start(const StepNodes& place,
                                  const std::string& script,
                                  const std::string& log_path) {
   SSI_ASSIGN(UniqueFd to_log,
@@ -102,7 +102,7 @@ Result<SrunStep> SrunStep::Start(const StepPlace& place,
   SSI_ASSIGN(UniqueFd log, Open(log_path, O_RDONLY));
   ::lseek(log.get(), 0, SEEK_END);
   SSI_ASSIGN(Pipe input, MakePipe());
-  SSI_ASSIGN(pid_t pid, SpawnApart(SrunCommand(place, script), input.out.get(),
+  SSI_ASSIGN(pid_t pid, SpawnInNewSession(SrunCommand(place, script), input.out.get(),
                                    to_log.get(), place.is_home));
   return SrunStep(pid, std::move(input.in), std::move(log));
 }

@@ -18,7 +18,7 @@
 namespace ssi::up {
 
 // The machines of the current Slurm job on which to run a step.
-struct StepPlace {
+struct StepNodes {
   std::vector<std::string> nodes{};
   std::optional<unsigned> component{};  // for a heterogeneous job
   // The step runs on this machine, whose ssid must use the user's
@@ -29,7 +29,7 @@ struct StepPlace {
 // Returns an srun command that runs `script` once on each machine. The step
 // gets all of the job's CPUs and memory there and overlaps other steps. A task
 // that exits or is lost does not kill the others.
-std::vector<std::string> SrunCommand(const StepPlace& place,
+std::vector<std::string> SrunCommand(const StepNodes& place,
                                      const std::string& script);
 // True if the environment variable `name` is passed to that srun.
 bool IsForStep(std::string_view name);
@@ -37,12 +37,12 @@ bool IsForStep(std::string_view name);
 // One srun invocation. The output of the scripts, and later of ssid, goes to a
 // log.
 //
-// Owner:   SlurmRise. srun outlives this object until the job ends, because the
+// Owner:   SlurmStartup. srun outlives this object until the job ends, because the
 //          nodes would exit with it.
 // Threads: one.
 class SrunStep {
  public:
-  static Result<SrunStep> Start(const StepPlace& place,
+  static Result<SrunStep> Start(const StepNodes& place,
                                 const std::string& script,
                                 const std::string& log_path);
 

@@ -9,7 +9,7 @@ namespace ssi::up {
 
 namespace {
 
-using Cure = SshTrouble::Cure;
+using Remedy = SshFailure::Remedy;
 
 // Overrides for interactive settings in ~/.ssh/config.
 constexpr std::array kOwnOptions = {
@@ -33,66 +33,66 @@ void AddOptions(const std::array<const char*, N>& options,
   }
 }
 
-struct KnownTrouble {
+struct KnownSshError {
   std::string_view says;
   // {0}: the host; {1}: its ssh command; {2}: that command without "ssh"; {3}:
   // its name in known_hosts.
   std::string_view text;
-  Cure cure = Cure::kNone;
+  Remedy remedy = Remedy::kNone;
 };
 
 // OpenSSH's messages (sshconnect.c, sshconnect2.c). The first match wins.
 constexpr std::array kKnown = {
-    KnownTrouble{
+    KnownSshError{
         "Could not resolve hostname",
         "no host has the name {0}: is it spelt right, and known to DNS, "
         "/etc/hosts or ~/.ssh/config?"},
-    KnownTrouble{"REMOTE HOST IDENTIFICATION HAS CHANGED",
+    KnownSshError{"REMOTE HOST IDENTIFICATION HAS CHANGED",
                  "its host key is another one than before. If it was installed "
                  "anew: `ssh-keygen -R {3}`, then `{1}`"},
-    KnownTrouble{"Host key verification failed",
+    KnownSshError{"Host key verification failed",
                  "its host key is not known here: `{1}` shows it and asks",
-                 Cure::kAsk},
-    KnownTrouble{
+                 Remedy::kAsk},
+    KnownSshError{
         "Permission denied (",
         "it takes no key of yours: `ssh-copy-id {2}` brings one there; "
         "if yours has a passphrase, `ssh-add` first",
-        Cure::kAsk},
-    KnownTrouble{
+        Remedy::kAsk},
+    KnownSshError{
         "Too many authentication failures",
         "it refuses you after the first keys of your agent: name the "
         "right one in ~/.ssh/config (IdentityFile, IdentitiesOnly yes)",
-        Cure::kAsk},
-    KnownTrouble{"Connection refused",
+        Remedy::kAsk},
+    KnownSshError{"Connection refused",
                  "no ssh server answers there (connection refused): another "
                  "port is USER@HOST:PORT"},
-    KnownTrouble{
+    KnownSshError{
         "timed out",
         "it does not answer: is it switched on, and does a firewall let "
         "ssh through? `{1}` tries"},
-    KnownTrouble{
+    KnownSshError{
         "No route to host",
         "there is no way to it (no route to host): is it switched on?"},
-    KnownTrouble{"Network is unreachable",
+    KnownSshError{"Network is unreachable",
                  "there is no way to it: the network is unreachable"},
     // Too many concurrent logins for the server or a jump host.
-    KnownTrouble{"kex_exchange_identification",
+    KnownSshError{"kex_exchange_identification",
                  "its ssh server ends the connection at once: `{1}` tries",
-                 Cure::kAgain},
-    KnownTrouble{"Connection closed by", "it ends the connection: `{1}` tries",
-                 Cure::kAgain},
-    KnownTrouble{"Connection reset by", "it ends the connection: `{1}` tries",
-                 Cure::kAgain},
+                 Remedy::kAgain},
+    KnownSshError{"Connection closed by", "it ends the connection: `{1}` tries",
+                 Remedy::kAgain},
+    KnownSshError{"Connection reset by", "it ends the connection: `{1}` tries",
+                 Remedy::kAgain},
 };
 
-std::string TargetByHand(const Host& host) {
+std::string FormatSshTarget(const Host& host) {
   return fmt::format("{}{}{}{}",
                      host.port == 0 ? "" : fmt::format("-p {} ", host.port),
                      host.user, host.user.empty() ? "" : "@", host.name);
 }
 
 // Returns the last line of `errors` that is not merely informational.
-std::string LastWords(std::string_view errors) {
+std::string LastErrorLine(std::string_view errors) {
   std::string last;
   while (!errors.empty()) {
     auto end = std::min(errors.find('\n'), errors.size());
@@ -120,7 +120,7 @@ bool IsSshRecent() {
 
 std::vector<std::string> SshCommand(const Host& host,
                                     const std::string& command,
-                                    const SshUse& use) {
+                                    const SshOptions& use) {
   std::vector<std::string> words = {"ssh", "-T", "-x"};
   AddOptions(kOwnOptions, words);
   if (use.is_recent) {
@@ -139,25 +139,25 @@ std::vector<std::string> SshCommand(const Host& host,
   return words;
 }
 
-std::string SshByHand(const Host& host) {
-  return "ssh " + TargetByHand(host);
+std::string FormatSshCommand(const Host& host) {
+  return "ssh " + FormatSshTarget(host);
 }
 
-SshTrouble ExplainSsh(const Host& host, std::string_view errors) {
+SshFailure ExplainSsh(const Host& host, std::string_view errors) {
   const auto* known = std::ranges::find_if(kKnown, [&](const auto& trouble) {
     return errors.find(trouble.says) != std::string_view::npos;
   });
   if (known == kKnown.end()) {
-    std::string last = LastWords(errors);
+    std::string last = LastErrorLine(errors);
     return {last.empty() ? "ssh has ended without a word" : "ssh: " + last};
   }
   const bool usual_port = host.port == 0 || host.port == 22;
   return {
-      fmt::format(fmt::runtime(known->text), host.name, SshByHand(host),
-                  TargetByHand(host),
+      fmt::format(fmt::runtime(known->text), host.name, FormatSshCommand(host),
+                  FormatSshTarget(host),
                   usual_port ? host.name
                              : fmt::format("'[{}]:{}'", host.name, host.port)),
-      known->cure};
+      known->remedy};
 }
 
 }  // namespace ssi::up

@@ -14,7 +14,7 @@ namespace ssi::up {
 // True if the ssh in PATH accepts the options added in OpenSSH 8.7.
 bool IsSshRecent();
 
-struct SshUse {
+struct SshOptions {
   // ssh may prompt on the terminal, for example for a password.
   bool asks = false;
   bool is_recent = true;
@@ -24,22 +24,22 @@ struct SshUse {
 // settings that are meant for interactive use.
 std::vector<std::string> SshCommand(const Host& host,
                                     const std::string& command,
-                                    const SshUse& use);
+                                    const SshOptions& use);
 
 // Returns the command as a user would type it: "ssh -p 2222 me@b".
-std::string SshByHand(const Host& host);
+std::string FormatSshCommand(const Host& host);
 
 // Diagnosis of an ssh failure from its stderr, the only available evidence.
-struct SshTrouble {
-  enum class Cure {
+struct SshFailure {
+  enum class Remedy {
     kNone,   // the user must fix something first
     kAsk,    // retry with prompts enabled
     kAgain,  // retry later
   };
   std::string text{};  // what is wrong and what to do
-  Cure cure = Cure::kNone;
+  Remedy remedy = Remedy::kNone;
 };
-SshTrouble ExplainSsh(const Host& host, std::string_view errors);
+SshFailure ExplainSsh(const Host& host, std::string_view errors);
 
 }  // namespace ssi::up
 

@@ -18,7 +18,7 @@ namespace ssi::up {
 
 namespace {
 
-constexpr std::size_t kMostErrors = 16384;  // keep the tail, not the banner
+constexpr std::size_t kMaxStderrBytes = 16384;  // keep the tail, not the banner
 
 std::vector<std::string> EnvironmentWith(const std::vector<std::string>& more) {
   std::vector<std::string> all = more;
@@ -70,8 +70,8 @@ struct SshSession::State : std::enable_shared_from_this<SshSession::State> {
     if (!Take(err, errors)) {
       err_watch.reset();
     }
-    if (errors.size() > kMostErrors) {
-      errors.erase(0, errors.size() - kMostErrors);
+    if (errors.size() > kMaxStderrBytes) {
+      errors.erase(0, errors.size() - kMaxStderrBytes);
     }
   }
 

@@ -64,7 +64,7 @@ bool IsStartedHere(const RunningSsid& ssid) {
          words->find("\0--key\0-\0"sv) != std::string::npos;
 }
 
-Result<wire::NodeInfo> AskWhoItIs(const RunningSsid& ssid) {
+Result<wire::NodeInfo> QueryNodeInfo(const RunningSsid& ssid) {
   wire::Request request;
   request.mutable_status();
   auto answer = AskDaemon(ControlSocketPaths(), request);
@@ -77,9 +77,9 @@ Result<wire::NodeInfo> AskWhoItIs(const RunningSsid& ssid) {
   return answer->status().info();
 }
 
-Result<UniqueFd> LockStart(const TurnHooks& hooks) {
+Result<UniqueFd> LockStart(const FileLockHooks& hooks) {
   SSI_TRY(MakePrivateDir(RuntimeDir()));
-  return TakeTurn(RuntimeDir() + "/start.lock", hooks);
+  return AcquireFileLock(RuntimeDir() + "/start.lock", hooks);
 }
 
 Status StartSsid(const proto::Key& key, const std::vector<std::string>& options,
@@ -88,8 +88,8 @@ Status StartSsid(const proto::Key& key, const std::vector<std::string>& options,
   SSI_ASSIGN(UniqueFd said, MakeMemFd("ssid"));
   std::string program = ProgramDirectory() + "/ssid";
   std::vector<std::string> words = {"ssid"};
-  if (logout != Logout::kLeavesAll) {
-    words = ApartFromLogin();
+  if (logout != Logout::kKillsNothing) {
+    words = UserScopePrefix();
     words.push_back(std::exchange(program, words[0]));
   }
   words.insert(words.end(), {"--key", "-"});
@@ -108,7 +108,7 @@ Status StartSsid(const proto::Key& key, const std::vector<std::string>& options,
   return {};
 }
 
-Error BecomeSsid(const proto::Key& key, const std::vector<std::string>& options,
+Error ExecSsid(const proto::Key& key, const std::vector<std::string>& options,
                  UniqueFd told) {
   auto input = PipeWith(key);
   if (!input) {

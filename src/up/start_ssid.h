@@ -28,11 +28,11 @@ Result<std::optional<RunningSsid>> FindSsid();
 // that it may be stopped. Also true if that is unreadable (hidepid in proc(5)).
 bool IsStartedHere(const RunningSsid& ssid);
 // Queries `ssid` for its NodeInfo. Fails with kGone if it does not answer.
-Result<wire::NodeInfo> AskWhoItIs(const RunningSsid& ssid);
+Result<wire::NodeInfo> QueryNodeInfo(const RunningSsid& ssid);
 
 // Serializes starts of ssid, so that concurrent logins to one machine under two
 // names create only one node.
-Result<UniqueFd> LockStart(const TurnHooks& hooks = {});
+Result<UniqueFd> LockStart(const FileLockHooks& hooks = {});
 
 // Starts the ssid from this program's directory as a daemon, with the key on
 // stdin, and waits until it is serving. Errors carry ssid's own message. If
@@ -41,7 +41,7 @@ Status StartSsid(const proto::Key& key, const std::vector<std::string>& options,
                  Logout logout);
 // Like StartSsid, but execs ssid and returns only on error. `told` becomes its
 // --ready-fd.
-Error BecomeSsid(const proto::Key& key, const std::vector<std::string>& options,
+Error ExecSsid(const proto::Key& key, const std::vector<std::string>& options,
                  UniqueFd told);
 
 // Waits for `ssid` to exit after it has left or been killed. Returns false on

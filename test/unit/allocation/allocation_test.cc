@@ -13,8 +13,8 @@ namespace {
 using Catch::Contains;
 using Variables = std::map<std::string, std::string>;
 
-Surroundings With(Variables variables, const std::string& file = "") {
-  Surroundings around;
+BatchEnvironment With(Variables variables, const std::string& file = "") {
+  BatchEnvironment around;
   around.variable = [variables =
                          std::move(variables)](const std::string& name) {
     auto found = variables.find(name);
@@ -102,11 +102,11 @@ TEST_CASE("Slurm: a step knows its job, whatever srun says of the step") {
                        {"SLURMD_NODENAME", "n3"},
                        {"SLURM_JOB_NODELIST", "n3"},
                        {"SLURM_MEM_PER_NODE", "0"}};
-  for (const auto& entry : JobForStep(With(TwoComponents()))) {
+  for (const auto& entry : ExportJobVariables(With(TwoComponents()))) {
     const auto equals = entry.find('=');
     of_step[entry.substr(0, equals)] = entry.substr(equals + 1);
   }
-  auto found = FindAllocation(JobOfStep(With(of_step)));
+  auto found = FindAllocation(ImportJobVariables(With(of_step)));
   REQUIRE(found);
   REQUIRE(*found);
   CHECK((*found)->here == "n3");

@@ -69,7 +69,7 @@ TEST_CASE("slots, port and more options reach ssid", "[up]") {
 
 TEST_CASE("a node of Slurm finds its home where srun came from", "[up]") {
   const LoginEndpoints way =
-      WayOf(*ParseNodeLine("ssi-node n2 hello ready 6.1.0 10.0.0.1"));
+      EndpointsOf(*ParseNodeLine("ssi-node n2 hello ready 6.1.0 10.0.0.1"));
   CHECK(way.from == "10.0.0.1");
   CHECK(way.to.empty());
 }

@@ -212,10 +212,10 @@ TEST_CASE("in the foreground the script becomes ssid", "[up]") {
   // As srun does it: what all machines get comes without being asked for.
   auto installed =
       test::RunToEnd(machine.SpawnOf({Task::kInstall, programs->name()},
-                                     FirstLine({}) + **programs->Parcel()));
+                                     FirstLine({}) + **programs->Archive()));
   CHECK(installed.out.find(" ended") != std::string::npos);
   auto spawn = machine.SpawnOf(
-      {Task::kStartFront, programs->name()},
+      {Task::kStartForeground, programs->name()},
       FirstLine({"--", "--name", "x", "--listen", "127.0.0.1:0"}) +
           proto::KeyLine(*key));
   spawn.out = machine.path("out");
@@ -235,7 +235,7 @@ TEST_CASE("in the foreground the script becomes ssid", "[up]") {
 }
 
 TEST_CASE("the command has no characters that a login shell would interpret", "[up]") {
-  for (Task task : {Task::kStart, Task::kStartFront, Task::kInstall, Task::kEnd,
+  for (Task task : {Task::kStart, Task::kStartForeground, Task::kInstall, Task::kEnd,
                     Task::kPurge}) {
     const std::string text = ScriptText({task, "abc"});
     CHECK(text.find_first_of("'!\\\n") == std::string::npos);

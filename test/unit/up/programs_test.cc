@@ -24,7 +24,7 @@ TEST_CASE("the programs sent to a machine run there", "[up]") {
   test::TemporaryDirectory directory;
   auto programs = Programs::In(SSI_BIN_DIR);
   REQUIRE(programs);
-  auto parcel = programs->Parcel();
+  auto parcel = programs->Archive();
   REQUIRE(parcel);
   Write(directory.path() + "/new/ssictl", **parcel);
   REQUIRE(UnpackPrograms(directory.path() + "/new", directory.path() + "/it"));
@@ -63,7 +63,7 @@ TEST_CASE("programs that were cut or changed on their way are refused",
   }
   auto programs = Programs::In(from);
   REQUIRE(programs);
-  const std::string parcel = **programs->Parcel();
+  const std::string parcel = **programs->Archive();
   std::string changed = parcel;
   changed[5100] ^= 1;
   for (const auto& bad : {std::string(), parcel.substr(0, parcel.size() - 1),
@@ -88,11 +88,11 @@ TEST_CASE("the most recently started programs are reachable as bin",
   for (char digit : {'1', '1', '2'}) {
     const std::string copy = all + std::string(32, digit);
     Write(copy + "/ssictl", std::string(1, digit));
-    CHECK(NameForPeople(copy) == all + "bin");
+    CHECK(LinkStablePath(copy) == all + "bin");
     CHECK(test::ReadAllOf(all + "bin/ssictl") == std::string(1, digit));
   }
-  CHECK_FALSE(NameForPeople(all + "ssi"));
-  CHECK_FALSE(NameForPeople("/usr/bin"));
+  CHECK_FALSE(LinkStablePath(all + "ssi"));
+  CHECK_FALSE(LinkStablePath("/usr/bin"));
 }
 
 }  // namespace

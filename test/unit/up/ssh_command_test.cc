@@ -7,40 +7,40 @@
 namespace ssi::up {
 namespace {
 
-using Cure = SshTrouble::Cure;
+using Remedy = SshFailure::Remedy;
 
 TEST_CASE("ssh errors are reported with advice", "[up]") {
   struct Case {
     const char* errors;
     const char* text;
-    Cure cure;
+    Remedy remedy;
   };
   const Host host{.user = "me", .name = "b", .port = 2222};
-  for (const auto& [errors, text, cure] : {
+  for (const auto& [errors, text, remedy] : {
            Case{
                "ssh: Could not resolve hostname b: Name or service not known\n",
-               "no host has the name b", Cure::kNone},
+               "no host has the name b", Remedy::kNone},
            {"ssh: connect to host b port 22: Connection refused\r\n",
-            "connection refused", Cure::kNone},
+            "connection refused", Remedy::kNone},
            {"ssh: connect to host b port 22: Connection timed out\r\n",
-            "firewall", Cure::kNone},
+            "firewall", Remedy::kNone},
            {"Welcome!\nme@b: Permission denied (publickey,password).\n",
-            "`ssh-copy-id -p 2222 me@b`", Cure::kAsk},
+            "`ssh-copy-id -p 2222 me@b`", Remedy::kAsk},
            {"Host key verification failed.\n", "`ssh -p 2222 me@b` shows it",
-            Cure::kAsk},
+            Remedy::kAsk},
            {"@ WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED! @\nx\n"
             "Host key verification failed.\n",
-            "ssh-keygen -R '[b]:2222'", Cure::kNone},
+            "ssh-keygen -R '[b]:2222'", Remedy::kNone},
            {"kex_exchange_identification: Connection closed by remote host\n",
-            "ends the connection", Cure::kAgain},
+            "ends the connection", Remedy::kAgain},
            {"Warning: Permanently added 'b' to the list.\nsomething else\n\n",
-            "ssh: something else", Cure::kNone},
-           {"", "without a word", Cure::kNone},
+            "ssh: something else", Remedy::kNone},
+           {"", "without a word", Remedy::kNone},
        }) {
     INFO(errors);
     auto trouble = ExplainSsh(host, errors);
     CHECK_THAT(trouble.text, Catch::Contains(text));
-    CHECK(trouble.cure == cure);
+    CHECK(trouble.remedy == remedy);
   }
 }
 
