@@ -95,7 +95,7 @@ int TellMetrics(const wire::WebResponse& web) {
 // Prints the same output as /metrics, without the HTTP server.
 int PrintMetrics() {
   wire::Picture picture;
-  for (const auto& question : web::QuestionsFor(web::Scope::kNode)) {
+  for (const auto& question : web::RequestsFor(web::Scope::kNode)) {
     auto answer = AskDaemon(ControlSocketPaths(), question);
     if (!answer) {
       return Complain(answer.error().message);

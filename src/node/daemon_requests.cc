@@ -240,7 +240,7 @@ void Daemon::OnRequest(const wire::Request& request, Respond respond) {
       respond(AsResponse(batches_.Hear(request.batch())));
       return;
     case wire::Request::kWeb:
-      respond(web_->Invite(request.web()));
+      respond(web_->IssueLink(request.web()));
       return;
     case wire::Request::kOpenSession:
       OpenSession(request.open_session(), respond);

@@ -53,7 +53,7 @@ Access::Entries::iterator Access::Find(Entries& entries,
 }
 
 Result<std::string> Access::MakeLink() {
-  return Make(links_, kLinkLives);
+  return Make(links_, kLinkLifetime);
 }
 
 Result<std::string> Access::Enter(std::string_view link) {
@@ -64,7 +64,7 @@ Result<std::string> Access::Enter(std::string_view link) {
                 "`ssictl web` prints a new one.");
   }
   links_.erase(found);
-  return Make(sessions_, kSessionLives);
+  return Make(sessions_, kSessionLifetime);
 }
 
 bool Access::IsOpen(std::string_view session) {
@@ -73,7 +73,7 @@ bool Access::IsOpen(std::string_view session) {
     return false;
   }
   // Move the session to the back, so that eviction is LRU.
-  Entry entry{std::move(found->secret), clock_.Boot() + kSessionLives};
+  Entry entry{std::move(found->secret), clock_.Boot() + kSessionLifetime};
   sessions_.erase(found);
   sessions_.push_back(std::move(entry));
   return true;

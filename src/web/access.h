@@ -20,9 +20,9 @@ namespace ssi::web {
 // Threads: event loop thread only.
 class Access {
  public:
-  static constexpr Nanos kLinkLives = std::chrono::hours(1);
+  static constexpr Nanos kLinkLifetime = std::chrono::hours(1);
   // Counted from the session's last request.
-  static constexpr Nanos kSessionLives = std::chrono::hours(24);
+  static constexpr Nanos kSessionLifetime = std::chrono::hours(24);
   // Limit on links, and on sessions. The oldest is evicted.
   static constexpr std::size_t kMost = 64;
 

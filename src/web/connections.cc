@@ -59,7 +59,7 @@ http::response<http::string_body> WriteAnswer(HttpAnswer answer) {
 }
 
 // Returns the response for a client error, or nullopt for other errors.
-std::optional<HttpAnswer> WhatWasWrong(const beast::error_code& failed) {
+std::optional<HttpAnswer> ClientErrorResponse(const beast::error_code& failed) {
   if (failed == http::error::header_limit) {
     return HttpError(431, "the header is too long");
   }
@@ -92,7 +92,7 @@ class Connections::Connection
  public:
   Connection(Loop& loop, UniqueFd socket, const std::shared_ptr<State>& state)
       : stream_(loop.context()),
-        buffer_(kMostHeader + kMostBody),
+        buffer_(kMaxHeaderBytes + kMaxBodyBytes),
         patience_(state->patience),
         state_(state) {
     beast::error_code failed;
@@ -106,8 +106,8 @@ class Connections::Connection
 
   void Read() {
     parser_.emplace();
-    parser_->header_limit(kMostHeader);
-    parser_->body_limit(kMostBody);
+    parser_->header_limit(kMaxHeaderBytes);
+    parser_->body_limit(kMaxBodyBytes);
     stream_.expires_after(patience_);
     http::async_read(stream_, buffer_, *parser_,
                      [self = shared_from_this()](
@@ -122,7 +122,7 @@ class Connections::Connection
       return;
     }
     if (failed) {
-      if (auto wrong = WhatWasWrong(failed)) {
+      if (auto wrong = ClientErrorResponse(failed)) {
         Send(*std::move(wrong), false);
       } else {
         End(*state);

@@ -20,8 +20,8 @@ namespace ssi::web {
 class Connections {
  public:
   static constexpr std::size_t kMost = 64;
-  static constexpr std::size_t kMostHeader = 8192;
-  static constexpr std::size_t kMostBody = 16384;
+  static constexpr std::size_t kMaxHeaderBytes = 8192;
+  static constexpr std::size_t kMaxBodyBytes = 16384;
   // Timeout for a complete request, counted from the end of the previous one.
   static constexpr Nanos kPatience = std::chrono::seconds(30);
 

@@ -10,7 +10,7 @@ namespace ssi::web {
 
 namespace {
 
-constexpr int kMostMoves = 100;
+constexpr int kMaxMovesShown = 100;
 
 double Rounded(double value) {
   constexpr double kSteps = 1000;
@@ -54,7 +54,7 @@ void Append(Items& from, Items& to) {
 
 }  // namespace
 
-std::vector<wire::Request> QuestionsFor(Scope scope) {
+std::vector<wire::Request> RequestsFor(Scope scope) {
   bool all = scope == Scope::kCluster;
   std::vector<wire::Request> questions(4);
   questions[0].mutable_nodes();
@@ -92,7 +92,7 @@ void Gather(const Ask& ask, Scope scope,
     std::size_t missing = 0;
     std::function<void(wire::Picture)> done;
   };
-  auto questions = QuestionsFor(scope);
+  auto questions = RequestsFor(scope);
   auto gathering = std::make_shared<Gathering>();
   gathering->missing = questions.size();
   gathering->done = std::move(done);
@@ -114,8 +114,8 @@ void Trim(wire::Picture& picture) {
     TrimProcess(process);
   }
   auto& moves = *picture.mutable_moves();
-  if (moves.size() > kMostMoves) {
-    moves.DeleteSubrange(0, moves.size() - kMostMoves);
+  if (moves.size() > kMaxMovesShown) {
+    moves.DeleteSubrange(0, moves.size() - kMaxMovesShown);
   }
   picture.clear_totals();
 }

@@ -18,7 +18,7 @@ using Ask = std::function<void(const wire::Request&, Respond)>;
 
 enum class Scope { kNode, kCluster };
 
-std::vector<wire::Request> QuestionsFor(Scope scope);
+std::vector<wire::Request> RequestsFor(Scope scope);
 // Merges the response to one of those requests into `picture`.
 void TakeAnswer(wire::Response response, wire::Picture& picture);
 // Sends all requests and calls `done` after the last response.

@@ -16,7 +16,7 @@ namespace {
 using namespace std::chrono_literals;
 
 // Lifetime of a cached snapshot. Clients poll once a second.
-constexpr Nanos kFresh = 700ms;
+constexpr Nanos kSnapshotMaxAge = 700ms;
 // Response timeout. A migration of many gigabytes takes longer; the page then
 // finds the outcome in the list of migrations, and its few connections stay
 // free.
@@ -26,7 +26,7 @@ HttpAnswer Json(const google::protobuf::Message& message) {
   return {.body = ShortJson(message)};
 }
 
-HttpAnswer Figures(const wire::Picture& picture, bool open) {
+HttpAnswer MetricsResponse(const wire::Picture& picture, bool open) {
   return {.type = open ? "application/openmetrics-text; version=1.0.0; "
                          "charset=utf-8"
                        : "text/plain; version=0.0.4; charset=utf-8",
@@ -64,7 +64,7 @@ Server::Server(Loop& loop, const Clock& clock, Identity identity, Ask ask)
       identity_(std::move(identity)),
       ask_(std::move(ask)),
       access_(clock),
-      look_timer_(loop),
+      sample_timer_(loop),
       connections_(
           loop, [this](const HttpRequest& request, const HttpRespond& respond) {
             Handle(request, respond);
@@ -94,7 +94,7 @@ Result<std::uint16_t> Server::Listen(std::uint32_t port) {
   return *bound;
 }
 
-wire::Response Server::Invite(const wire::WebRequest& request) {
+wire::Response Server::IssueLink(const wire::WebRequest& request) {
   wire::Response response;
   auto port = Listen(request.port());
   auto link =
@@ -123,7 +123,7 @@ void Server::Look() {
            past_.Add(response.nodes());
          }
        });
-  look_timer_.Start(Past::kEvery, [this] { Look(); });
+  sample_timer_.Start(Past::kEvery, [this] { Look(); });
 }
 
 void Server::Handle(const HttpRequest& request, const HttpRespond& respond) {
@@ -140,9 +140,9 @@ void Server::Handle(const HttpRequest& request, const HttpRespond& respond) {
     return;
   }
   if (request.path == "/api/session" && request.method == "POST") {
-    GiveSession(request, respond);
+    ServeSession(request, respond);
   } else if (request.path == "/metrics") {
-    GiveMetrics(request, respond);
+    ServeMetrics(request, respond);
   } else if (request.path.starts_with("/api/")) {
     HandleData(request, respond);
   } else if (auto asset = FindAsset(request.path)) {
@@ -153,7 +153,7 @@ void Server::Handle(const HttpRequest& request, const HttpRespond& respond) {
   }
 }
 
-void Server::GiveSession(const HttpRequest& request,
+void Server::ServeSession(const HttpRequest& request,
                          const HttpRespond& respond) {
   auto session = access_.Enter(request.secret);
   if (!session) {
@@ -165,7 +165,7 @@ void Server::GiveSession(const HttpRequest& request,
   respond(Json(given));
 }
 
-void Server::GiveMetrics(const HttpRequest& request,
+void Server::ServeMetrics(const HttpRequest& request,
                          const HttpRespond& respond) {
   if (!IsSameSecret(request.secret, identity_.metrics_secret)) {
     respond(HttpError(401, "`ssictl web --metrics` says how to get these"));
@@ -180,7 +180,7 @@ void Server::GiveMetrics(const HttpRequest& request,
   Gather(ask_, Scope::kNode,
          [answer, open, now = clock_.Real()](wire::Picture picture) {
            picture.set_time(InSeconds(now));
-           answer->Give(Figures(picture, open));
+           answer->Give(MetricsResponse(picture, open));
          });
 }
 
@@ -191,7 +191,7 @@ void Server::HandleData(const HttpRequest& request,
                       "This page is not open any more. `ssictl web` prints a "
                       "new link."));
   } else if (request.path == "/api/picture") {
-    GivePicture(respond);
+    ServePicture(respond);
   } else if (request.path == "/api/past") {
     respond(Json(past_.Tell()));
   } else if (request.path == "/api/request" && request.method == "POST") {
@@ -201,8 +201,8 @@ void Server::HandleData(const HttpRequest& request,
   }
 }
 
-void Server::GivePicture(const HttpRespond& respond) {
-  if (!picture_.empty() && clock_.Monotonic() - picture_time_ < kFresh) {
+void Server::ServePicture(const HttpRespond& respond) {
+  if (!picture_.empty() && clock_.Monotonic() - picture_time_ < kSnapshotMaxAge) {
     respond({.body = picture_});
     return;
   }

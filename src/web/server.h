@@ -39,14 +39,14 @@ class Server {
   // free port.
   Result<std::uint16_t> Listen(std::uint32_t port);
   // Returns a single-use link to the web UI, or the URL and token for /metrics.
-  wire::Response Invite(const wire::WebRequest& request);
+  wire::Response IssueLink(const wire::WebRequest& request);
 
  private:
   void Handle(const HttpRequest& request, const HttpRespond& respond);
   void HandleData(const HttpRequest& request, const HttpRespond& respond);
-  void GiveSession(const HttpRequest& request, const HttpRespond& respond);
-  void GiveMetrics(const HttpRequest& request, const HttpRespond& respond);
-  void GivePicture(const HttpRespond& respond);
+  void ServeSession(const HttpRequest& request, const HttpRespond& respond);
+  void ServeMetrics(const HttpRequest& request, const HttpRespond& respond);
+  void ServePicture(const HttpRespond& respond);
   void Act(const HttpRequest& request, const HttpRespond& respond);
   void Look();
 
@@ -56,7 +56,7 @@ class Server {
   Ask ask_;
   Access access_;
   Past past_;
-  Timer look_timer_;
+  Timer sample_timer_;
   std::string picture_;  // latest snapshot, as JSON
   Nanos picture_time_{};
   std::vector<HttpRespond> waiting_;  // requests waiting for the next snapshot

@@ -57,7 +57,7 @@ class Served {
                 [this](const wire::Request& request, const Respond& respond) {
                   daemon.Answer(request, respond);
                 }) {
-    auto invited = server_.Invite({});
+    auto invited = server_.IssueLink({});
     REQUIRE(invited.error() == "");
     const auto& address = invited.web().link();
     auto hash = address.find("/#");
@@ -221,10 +221,10 @@ TEST_CASE("invitations are for the port that is asked for") {
   Server other(loop, clock, {"n2", "figures"}, [](const auto&, const auto&) {});
   wire::WebRequest request;
   request.set_port(first);
-  CHECK(other.Invite(request).error().find("listen on") != std::string::npos);
+  CHECK(other.IssueLink(request).error().find("listen on") != std::string::npos);
   request.set_metrics(true);
-  CHECK(server.Invite(request).web().secret() == "figures");
-  CHECK(server.Invite(request).web().link() ==
+  CHECK(server.IssueLink(request).web().secret() == "figures");
+  CHECK(server.IssueLink(request).web().link() ==
         fmt::format("http://127.0.0.1:{}/metrics", first));
 }
 
