@@ -28,7 +28,7 @@ std::size_t Width() {
 }
 
 int PrintOnce(bool json, bool all) {
-  auto model = ssi::monitor::LookOnce(ssi::ControlSocketPaths(),
+  auto model = ssi::monitor::FetchOnce(ssi::ControlSocketPaths(),
                                       std::chrono::seconds(10), all);
   if (!model) {
     (void)std::fprintf(stderr, "ssimon: %s\n", model.error().message.c_str());

@@ -13,9 +13,9 @@ constexpr Nanos kSlow = std::chrono::seconds(3);
 }  // namespace
 
 Feed::Feed(Loop& loop, const std::vector<std::string>& control_sockets,
-           Model& model, std::function<void()> on_news)
+           Model& model, std::function<void()> on_update)
     : model_(model),
-      on_news_(std::move(on_news)),
+      on_update_(std::move(on_update)),
       link_(loop, control_sockets) {}
 
 std::string Feed::Trouble() const {
@@ -34,15 +34,15 @@ std::string Feed::Trouble() const {
   return "";
 }
 
-void Feed::Tell() {
+void Feed::NotifyUpdate() {
   model_.trouble = Trouble();
-  on_news_();
+  on_update_();
 }
 
-void Feed::Look() {
+void Feed::Poll() {
   Nanos now = clock_.Boot();
   if (nodes_asked_ || processes_asked_) {
-    Tell();
+    NotifyUpdate();
   }
   if (!nodes_asked_) {
     nodes_asked_ = now;
@@ -63,9 +63,9 @@ void Feed::Look() {
 void Feed::Request(const wire::Request& request) {
   link_.Ask(request, [this, request](const Result<wire::Response>& response) {
     model_.message =
-        response ? Told(request, *response) : response.error().message;
-    Look();
-    on_news_();
+        response ? DescribeOutcome(request, *response) : response.error().message;
+    Poll();
+    on_update_();
   });
 }
 
@@ -75,18 +75,18 @@ void Feed::OnNodes(const Result<wire::Response>& response) {
   if (response) {
     model_.nodes = response->nodes();
   }
-  Tell();
+  NotifyUpdate();
 }
 
 void Feed::OnProcesses(const Result<wire::Response>& response) {
   processes_asked_.reset();
   if (response) {
     model_.processes = response->processes();
-    Settle(model_);
+    FixSelection(model_);
   } else {
     failure_ = response.error();
   }
-  Tell();
+  NotifyUpdate();
 }
 
 }  // namespace ssi::monitor

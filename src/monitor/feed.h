@@ -17,20 +17,20 @@ namespace ssi::monitor {
 
 // Keeps a Model up to date. Recovers if the daemon is gone for a while.
 //
-// Owner:   Monitor, or LookOnce.
+// Owner:   Monitor, or FetchOnce.
 // Threads: event loop thread only.
 class Feed {
  public:
-  // `on_news` is called after each change to `model`.
+  // `on_update` is called after each change to `model`.
   Feed(Loop& loop, const std::vector<std::string>& control_sockets,
-       Model& model, std::function<void()> on_news);
+       Model& model, std::function<void()> on_update);
 
   // Requests both lists. A request that is still pending is not repeated; the
   // delay is reported in Model::trouble instead.
-  void Look();
+  void Poll();
   // Sends a user's request and stores the outcome in Model::message.
   void Request(const wire::Request& request);
-  // True once both requests of the last Look() have completed or failed.
+  // True once both requests of the last Poll() have completed or failed.
   [[nodiscard]] bool complete() const {
     return !nodes_asked_ && !processes_asked_;
   }
@@ -40,10 +40,10 @@ class Feed {
   void OnNodes(const Result<wire::Response>& response);
   void OnProcesses(const Result<wire::Response>& response);
   [[nodiscard]] std::string Trouble() const;
-  void Tell();
+  void NotifyUpdate();
 
   Model& model_;
-  std::function<void()> on_news_;
+  std::function<void()> on_update_;
   SystemClock clock_;
   proto::ControlLink link_;
   std::optional<Nanos> nodes_asked_;

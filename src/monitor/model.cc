@@ -20,7 +20,7 @@ std::string Lower(std::string text) {
   return text;
 }
 
-bool Passes(const wire::ProcessStatus& process, const std::string& filter) {
+bool MatchesFilter(const wire::ProcessStatus& process, const std::string& filter) {
   std::string words = fmt::format(
       "{} {} {} {} {}", process.pid(), process.home(), process.where(),
       process.guest() ? "guest" : process.state(), process.command());
@@ -70,7 +70,7 @@ std::size_t Moved(std::size_t at, std::size_t size, Key::Kind key,
 
 void MoveInProcesses(Model& model, Key key, std::size_t page) {
   auto listed = Listed(model);
-  auto at = std::ranges::find(listed, ChosenOf(model));
+  auto at = std::ranges::find(listed, SelectedProcess(model));
   if (at != listed.end()) {
     auto index = static_cast<std::size_t>(at - listed.begin());
     model.chosen = IdOf(*listed[Moved(index, listed.size(), key.kind, page)]);
@@ -142,7 +142,7 @@ wire::Request Lock(wire::Request request, std::int32_t pid, bool locked) {
 
 // Handles the keys that act on the selected process.
 std::optional<wire::Request> Steer(Model& model, char key) {
-  const wire::ProcessStatus* process = ChosenOf(model);
+  const wire::ProcessStatus* process = SelectedProcess(model);
   if (process == nullptr) {
     model.message = "no process is chosen";
     return std::nullopt;
@@ -179,8 +179,8 @@ std::optional<wire::Request> PressInMove(Model& model, Key key,
       model.mode = Mode::kProcesses;
       return std::nullopt;
     case Key::Kind::kEnter: {
-      // Not null: Settle() leaves this mode if the process disappears.
-      const wire::ProcessStatus& process = *ChosenOf(model);
+      // Not null: FixSelection() leaves this mode if the process disappears.
+      const wire::ProcessStatus& process = *SelectedProcess(model);
       std::int32_t pid = process.pid();
       model.mode = Mode::kProcesses;
       model.message =
@@ -208,7 +208,7 @@ void PressInFilter(Model& model, Key key) {
       model.filter.clear();
     }
   }
-  Settle(model);
+  FixSelection(model);
 }
 
 std::optional<wire::Request> PressCharacter(Model& model, char key) {
@@ -245,7 +245,7 @@ std::optional<wire::Request> PressCharacter(Model& model, char key) {
   }
 }
 
-std::string ToldOfMove(const wire::MoveRequest& request,
+std::string DescribeMigration(const wire::MoveRequest& request,
                        const wire::MoveResponse& move) {
   return move.outcome() == wire::MoveResponse::MOVED
              ? fmt::format("process {} is on {} ({:.1f} ms)", request.pid(),
@@ -264,7 +264,7 @@ std::string IdOf(const wire::ProcessStatus& process) {
   return fmt::format("{} {}", process.home(), process.pid());
 }
 
-const wire::ProcessStatus* ChosenOf(const Model& model) {
+const wire::ProcessStatus* SelectedProcess(const Model& model) {
   for (const auto& process : model.processes.processes()) {
     if (IdOf(process) == model.chosen) {
       return &process;
@@ -276,7 +276,7 @@ const wire::ProcessStatus* ChosenOf(const Model& model) {
 std::vector<const wire::ProcessStatus*> Listed(const Model& model) {
   std::vector<const wire::ProcessStatus*> listed;
   for (const auto& process : model.processes.processes()) {
-    if (Passes(process, model.filter)) {
+    if (MatchesFilter(process, model.filter)) {
       listed.push_back(&process);
     }
   }
@@ -288,9 +288,9 @@ std::vector<const wire::ProcessStatus*> Listed(const Model& model) {
   return listed;
 }
 
-void Settle(Model& model) {
+void FixSelection(Model& model) {
   auto listed = Listed(model);
-  if (std::ranges::find(listed, ChosenOf(model)) == listed.end()) {
+  if (std::ranges::find(listed, SelectedProcess(model)) == listed.end()) {
     model.chosen = listed.empty() ? "" : IdOf(*listed.front());
     // Cancel the choice of a target, which was meant for another process.
     model.mode = model.mode == Mode::kMove ? Mode::kProcesses : model.mode;
@@ -326,25 +326,25 @@ std::optional<wire::Request> Press(Model& model, Key key, std::size_t page) {
   return std::nullopt;
 }
 
-std::optional<wire::Request> Click(Model& model, Spot spot) {
+std::optional<wire::Request> Click(Model& model, ScreenItem spot) {
   model.message.clear();
-  if (spot.kind == Spot::Kind::kNode && model.mode == Mode::kMove) {
+  if (spot.kind == ScreenItem::Kind::kNode && model.mode == Mode::kMove) {
     model.chosen_node =
         model.nodes.nodes(static_cast<int>(spot.index)).info().name();
     return PressInMove(model, {Key::Kind::kEnter}, 1);
   }
   model.mode = Mode::kProcesses;
-  if (spot.kind != Spot::Kind::kProcess) {
+  if (spot.kind != ScreenItem::Kind::kProcess) {
     return std::nullopt;
   }
   model.chosen = IdOf(*Listed(model).at(spot.index));
   return Steer(model, 'm');
 }
 
-std::string Told(const wire::Request& request, const wire::Response& response) {
+std::string DescribeOutcome(const wire::Request& request, const wire::Response& response) {
   switch (request.what_case()) {
     case wire::Request::kMove:
-      return ToldOfMove(request.move(), response.move());
+      return DescribeMigration(request.move(), response.move());
     case wire::Request::kSteer:
       return fmt::format("process {} {}", request.steer().pid(),
                          request.steer().locked()

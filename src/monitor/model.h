@@ -34,7 +34,7 @@ struct Key {
 };
 
 // The item shown on a screen line.
-struct Spot {
+struct ScreenItem {
   enum class Kind : std::uint8_t { kNothing, kNode, kProcess };
   Kind kind = Kind::kNothing;
   std::size_t index = 0;  // into the node list, or into Listed()
@@ -71,18 +71,18 @@ struct Model {
 // Returns a cluster-wide id. A pid is unique only on its home node.
 std::string IdOf(const wire::ProcessStatus& process);
 // Returns the selected process, or nullptr.
-const wire::ProcessStatus* ChosenOf(const Model& model);
+const wire::ProcessStatus* SelectedProcess(const Model& model);
 // Returns the processes that match the filter, sorted.
 std::vector<const wire::ProcessStatus*> Listed(const Model& model);
 // Selects the first listed process if the selected one is no longer listed.
-void Settle(Model& model);
+void FixSelection(Model& model);
 // Handles a key. `page` is the step of kPageUp and kPageDown. Returns the
 // request to send to the daemon, if any.
 std::optional<wire::Request> Press(Model& model, Key key, std::size_t page);
 // Handles a click. Clicking a process and then a node migrates the process.
-std::optional<wire::Request> Click(Model& model, Spot spot);
+std::optional<wire::Request> Click(Model& model, ScreenItem spot);
 // Describes the outcome of `request` for the user.
-std::string Told(const wire::Request& request, const wire::Response& response);
+std::string DescribeOutcome(const wire::Request& request, const wire::Response& response);
 
 }  // namespace ssi::monitor
 

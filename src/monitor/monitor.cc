@@ -34,7 +34,7 @@ class Monitor {
 
   void OnSignal(int signal) {
     if (signal == SIGWINCH) {
-      terminal_.TakeSize();
+      terminal_.UpdateSize();
       Draw();
     } else {
       loop_.stop();
@@ -43,7 +43,7 @@ class Monitor {
 
  private:
   void Tick() {
-    feed_.Look();
+    feed_.Poll();
     timer_.Start(interval_, [this] { Tick(); });
   }
 
@@ -55,7 +55,7 @@ class Monitor {
     while (auto key = terminal_.NextKey()) {
       const std::size_t height = terminal_.height();
       auto request = key->kind == Key::Kind::kClick
-                         ? Click(model_, SpotAt(model_, terminal_.width(),
+                         ? Click(model_, ItemAt(model_, terminal_.width(),
                                                 height, key->line))
                          : Press(model_, *key, PageOf(model_, height));
       if (request) {
@@ -104,7 +104,7 @@ int Watch(const std::vector<std::string>& control_sockets, Nanos interval,
   return 0;
 }
 
-Result<Model> LookOnce(const std::vector<std::string>& control_sockets,
+Result<Model> FetchOnce(const std::vector<std::string>& control_sockets,
                        Nanos limit, bool all) {
   Loop loop;
   Model model;
@@ -115,7 +115,7 @@ Result<Model> LookOnce(const std::vector<std::string>& control_sockets,
       loop.stop();
     }
   });
-  feed->Look();
+  feed->Poll();
   loop.run_for(limit);
   if (!feed->complete()) {
     return Fail(ErrorCode::kGone, "ssid did not answer within {} s",

@@ -18,7 +18,7 @@ int Watch(const std::vector<std::string>& control_sockets, Nanos interval,
           bool all);
 
 // Fetches the node and process lists once, waiting at most `limit`.
-Result<Model> LookOnce(const std::vector<std::string>& control_sockets,
+Result<Model> FetchOnce(const std::vector<std::string>& control_sockets,
                        Nanos limit, bool all);
 
 }  // namespace ssi::monitor

@@ -12,7 +12,7 @@ namespace ssi::monitor {
 namespace {
 
 // Lines taken by the title, two headings and the message line.
-constexpr std::size_t kAround = 4;
+constexpr std::size_t kFixedLines = 4;
 
 struct Layout {
   std::size_t nodes = 0;  // lines of each list
@@ -22,7 +22,7 @@ struct Layout {
 // Splits the screen between the lists. If both do not fit, the nodes get at
 // most half, unless their list has the focus.
 Layout Divide(const Model& model, std::size_t height) {
-  std::size_t room = height > kAround ? height - kAround : 0;
+  std::size_t room = height > kFixedLines ? height - kFixedLines : 0;
   auto nodes = static_cast<std::size_t>(model.nodes.nodes_size());
   std::size_t processes = Listed(model).size();
   std::size_t least = room / 2;
@@ -76,7 +76,7 @@ Line BottomLine(const Model& model, std::size_t width) {
     style = Style::kChosen;
   } else if (model.mode == Mode::kMove) {
     text = fmt::format("move {} to {}  (arrows or name, Enter moves, Esc not)",
-                       ChosenOf(model) == nullptr ? 0 : ChosenOf(model)->pid(),
+                       SelectedProcess(model) == nullptr ? 0 : SelectedProcess(model)->pid(),
                        model.chosen_node);
     style = Style::kChosen;
   } else if (!model.message.empty()) {
@@ -160,7 +160,7 @@ std::vector<Line> Render(const Model& model, std::size_t width,
   return screen;
 }
 
-Spot SpotAt(const Model& model, std::size_t width, std::size_t height,
+ScreenItem ItemAt(const Model& model, std::size_t width, std::size_t height,
             std::size_t line) {
   constexpr std::size_t kFirstNode = 2;  // below title and heading
   const Layout layout = Divide(model, height);
@@ -173,15 +173,15 @@ Spot SpotAt(const Model& model, std::size_t width, std::size_t height,
         FirstOfPage(NodesTable(model, width).chosen, layout.nodes) + line -
         kFirstNode;
     return std::cmp_less(index, model.nodes.nodes_size())
-               ? Spot{Spot::Kind::kNode, index}
-               : Spot();
+               ? ScreenItem{ScreenItem::Kind::kNode, index}
+               : ScreenItem();
   }
   if (line >= first_process && line < first_process + layout.processes) {
     const std::size_t index =
         FirstOfPage(ProcessesTable(model, width).chosen, layout.processes) +
         line - first_process;
-    return index < Listed(model).size() ? Spot{Spot::Kind::kProcess, index}
-                                        : Spot();
+    return index < Listed(model).size() ? ScreenItem{ScreenItem::Kind::kProcess, index}
+                                        : ScreenItem();
   }
   return {};
 }

@@ -16,7 +16,7 @@ namespace ssi::monitor {
 std::vector<Line> Render(const Model& model, std::size_t width,
                          std::size_t height);
 // Returns the item that Render() puts on `line`.
-Spot SpotAt(const Model& model, std::size_t width, std::size_t height,
+ScreenItem ItemAt(const Model& model, std::size_t width, std::size_t height,
             std::size_t line);
 // Returns the number of rows that the focused list can show.
 std::size_t PageOf(const Model& model, std::size_t height);

@@ -79,12 +79,12 @@ std::string StateOf(const wire::NodeStatus& node) {
 // The bars get the width that the other columns leave.
 std::vector<Column> NodeColumns(const Model& model, std::size_t width) {
   constexpr std::size_t kFigures = 11 + 4 + 6 + 5 + 6 + 7;  // with gaps
-  constexpr std::size_t kLeast = 12;
-  constexpr std::size_t kMost = 32;
+  constexpr std::size_t kMinBarWidth = 12;
+  constexpr std::size_t kMaxBarWidth = 32;
   std::size_t others = NameWidth(model) + kFigures;
   std::size_t bar =
-      std::clamp(width > others ? (width - others) / 2 : kLeast, kLeast, kMost);
-  return Fitting({{"NODE", NameWidth(model), false, 0},
+      std::clamp(width > others ? (width - others) / 2 : kMinBarWidth, kMinBarWidth, kMaxBarWidth);
+  return FitColumns({{"NODE", NameWidth(model), false, 0},
                   {"STATE", 11, false, 1},
                   {"CPUS", 4, true, 6},
                   {"LOAD", bar, false, 2},
@@ -128,9 +128,9 @@ Cells CellsOf(const wire::NodeStatus& node, std::size_t bar) {
 }
 
 std::vector<Column> ProcessColumns(const Model& model, std::size_t width) {
-  constexpr std::size_t kLeastCommand = 12;
+  constexpr std::size_t kMinCommandWidth = 12;
   std::size_t names = NameWidth(model);
-  auto columns = Fitting({{"PID", 7, true, 0},
+  auto columns = FitColumns({{"PID", 7, true, 0},
                           {"HOME", names, false, 4},
                           {"PLACE", names, false, 0},
                           {"STATE", 6, false, 3},
@@ -138,7 +138,7 @@ std::vector<Column> ProcessColumns(const Model& model, std::size_t width) {
                           {"MEMORY", 9, true, 2},
                           {"CALLS/S", 7, true, 5},
                           {"HOPS", 4, true, 6},
-                          {"COMMAND", kLeastCommand, false, 0}},
+                          {"COMMAND", kMinCommandWidth, false, 0}},
                          width);
   std::size_t used = 0;
   for (const auto& column : columns) {
@@ -196,7 +196,7 @@ Table ProcessesTable(const Model& model, std::size_t width) {
   auto columns = ProcessColumns(model, width);
   Table table;
   table.heading = HeadingOf(columns, width);
-  const auto* chosen = ChosenOf(model);
+  const auto* chosen = SelectedProcess(model);
   for (const auto* process : Listed(model)) {
     bool is_chosen = process == chosen && model.mode != Mode::kNodes;
     if (process == chosen) {

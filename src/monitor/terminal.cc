@@ -145,7 +145,7 @@ std::size_t Terminal::height() const {
   return static_cast<std::size_t>(::getmaxy(stdscr));
 }
 
-void Terminal::TakeSize() {
+void Terminal::UpdateSize() {
   winsize size{};
   if (::ioctl(1, TIOCGWINSZ, &size) == 0 && size.ws_row > 0 &&
       size.ws_col > 0) {

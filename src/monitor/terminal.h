@@ -31,7 +31,7 @@ class Terminal {
   [[nodiscard]] std::size_t width() const;
   [[nodiscard]] std::size_t height() const;
   // Rereads the window size. Call after SIGWINCH.
-  void TakeSize();
+  void UpdateSize();
   void Draw(const std::vector<Line>& lines);
   // Forces a full repaint, for when other output has garbled the screen.
   void Redraw();

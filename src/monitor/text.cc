@@ -52,7 +52,7 @@ std::string Fit(std::string_view text, std::size_t width, bool right) {
   return right ? blanks + cut : cut + blanks;
 }
 
-std::vector<Column> Fitting(std::vector<Column> columns, std::size_t width) {
+std::vector<Column> FitColumns(std::vector<Column> columns, std::size_t width) {
   while (columns.size() > 1 && WidthOf(columns) > width) {
     auto least = std::ranges::max_element(columns, {}, &Column::rank);
     if (least->rank == 0) {

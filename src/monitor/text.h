@@ -42,7 +42,7 @@ struct Column {
 };
 
 // Drops columns until the rest, separated by spaces, fit into `width`.
-std::vector<Column> Fitting(std::vector<Column> columns, std::size_t width);
+std::vector<Column> FitColumns(std::vector<Column> columns, std::size_t width);
 
 // Returns a stacked bar of two fractions, `width` characters wide, such as
 // "[##|||   ]".

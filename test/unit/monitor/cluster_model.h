@@ -58,7 +58,7 @@ inline Model SmallCluster() {
   auto& guest = AddProcess(model, 77, "n1", 0.5, "xz -9 big");
   guest.set_home("n2");
   guest.set_guest(true);
-  Settle(model);
+  FixSelection(model);
   return model;
 }
 

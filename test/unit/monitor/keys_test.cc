@@ -34,17 +34,17 @@ std::vector<int> Pids(const Model& model) {
 TEST_CASE("the busiest process is first and chosen, and stays chosen") {
   Model model = SmallCluster();
   CHECK(Pids(model) == std::vector<int>{102, 77, 101});
-  CHECK(ChosenOf(model)->pid() == 102);
+  CHECK(SelectedProcess(model)->pid() == 102);
   Type(model, "sssss");  // by pid
   CHECK(model.order == Order::kPid);
   CHECK(Pids(model) == std::vector<int>{77, 101, 102});
-  CHECK(ChosenOf(model)->pid() == 102);
+  CHECK(SelectedProcess(model)->pid() == 102);
   Press(model, {Kind::kUp}, 10);
-  CHECK(ChosenOf(model)->pid() == 101);
+  CHECK(SelectedProcess(model)->pid() == 101);
   Press(model, {Kind::kPageDown}, 10);
-  CHECK(ChosenOf(model)->pid() == 102);
+  CHECK(SelectedProcess(model)->pid() == 102);
   Press(model, {Kind::kFirst}, 10);
-  CHECK(ChosenOf(model)->pid() == 77);
+  CHECK(SelectedProcess(model)->pid() == 77);
 }
 
 TEST_CASE("m, a node name prefix and Enter migrate the process") {
@@ -76,7 +76,7 @@ TEST_CASE("a process that exits while its node is being chosen is not migrated")
   Model model = SmallCluster();
   Type(model, "m");
   model.processes.mutable_processes()->DeleteSubrange(1, 1);  // 102
-  Settle(model);
+  FixSelection(model);
   CHECK(model.mode == Mode::kProcesses);
   CHECK_FALSE(Type(model, "\n"));
 }
@@ -95,7 +95,7 @@ TEST_CASE("h, l, u and b steer processes") {
 TEST_CASE("a guest can be steered only from its home") {
   Model model = SmallCluster();
   Press(model, {Kind::kDown}, 10);
-  REQUIRE(ChosenOf(model)->pid() == 77);
+  REQUIRE(SelectedProcess(model)->pid() == 77);
   CHECK_FALSE(Type(model, "h"));
   CHECK(model.message == "process 77 is a guest: its home, n2, steers it");
 }
@@ -104,7 +104,7 @@ TEST_CASE("a filter shows and selects only matching rows") {
   Model model = SmallCluster();
   Type(model, "/MAKE");
   CHECK(Pids(model) == std::vector<int>{101});
-  CHECK(ChosenOf(model)->pid() == 101);
+  CHECK(SelectedProcess(model)->pid() == 101);
   Type(model, "\n");
   CHECK(model.mode == Mode::kProcesses);
   CHECK(Pids(model).size() == 1);
@@ -117,7 +117,7 @@ TEST_CASE("a filter shows and selects only matching rows") {
 
 TEST_CASE("without processes no key does harm") {
   Model model;
-  Settle(model);
+  FixSelection(model);
   for (char key : std::string("mhlus/\n?x\tq")) {
     CHECK_FALSE(Type(model, std::string(1, key)));
   }
@@ -134,10 +134,10 @@ TEST_CASE("the result of a request is shown") {
   response.mutable_move()->set_outcome(wire::MoveResponse::MOVED);
   response.mutable_move()->set_node("n2");
   response.mutable_move()->set_milliseconds(12.34);
-  CHECK(Told(request, response) == "process 7 is on n2 (12.3 ms)");
+  CHECK(DescribeOutcome(request, response) == "process 7 is on n2 (12.3 ms)");
   response.mutable_move()->set_outcome(wire::MoveResponse::STAYED);
   response.mutable_move()->set_reason("it is stopped");
-  CHECK(Told(request, response) == "process 7 was not moved: it is stopped");
+  CHECK(DescribeOutcome(request, response) == "process 7 was not moved: it is stopped");
 }
 
 }  // namespace

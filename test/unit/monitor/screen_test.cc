@@ -73,7 +73,7 @@ Model LargeCluster() {
     AddProcess(model, 1000 + i, "n1", 1.0 / (i + 1),
                "job " + std::to_string(i));
   }
-  Settle(model);
+  FixSelection(model);
   return model;
 }
 

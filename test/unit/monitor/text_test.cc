@@ -34,11 +34,11 @@ TEST_CASE("a bar shows two parts of a whole") {
 TEST_CASE("less important columns are dropped on a narrow screen") {
   std::vector<Column> columns = {
       {"A", 5, false, 0}, {"B", 5, false, 2}, {"C", 5, false, 1}};
-  CHECK(Fitting(columns, 17).size() == 3);
-  auto two = Fitting(columns, 16);
+  CHECK(FitColumns(columns, 17).size() == 3);
+  auto two = FitColumns(columns, 16);
   REQUIRE(two.size() == 2);
   CHECK(two[1].title == "C");
-  CHECK(Fitting(columns, 3).size() == 1);
+  CHECK(FitColumns(columns, 3).size() == 1);
 }
 
 }  // namespace
