@@ -17,7 +17,7 @@ namespace ssi {
 
 constexpr int kUsageStatus = 2;
 
-inline std::string Complaint(const CLI::App* app, const CLI::Error& error) {
+inline std::string FormatUsageError(const CLI::App* app, const CLI::Error& error) {
   return app->get_name() + ": " + error.what() + " (see " + app->get_name() +
          " --help)\n";
 }
@@ -38,7 +38,7 @@ inline bool PrintText(const std::string& program, const std::string& text) {
 template <typename Parse>
 std::optional<int> ParseCommandLine(CLI::App& app, const Parse& parse,
                                     int failure = kUsageStatus) {
-  app.failure_message(Complaint);
+  app.failure_message(FormatUsageError);
   try {
     parse();
   } catch (const CLI::ParseError& error) {

@@ -51,9 +51,9 @@ struct CommandLine {
   bool explain = false;
   pid_t adopt = 0;
   bool beside = false;
-  ssi::CheckpointLine checkpoints;
+  ssi::CheckpointFlags checkpoints;
   ssi::batch::Options batch;
-  std::set<const CLI::Option*> of_batch;
+  std::set<const CLI::Option*> batch_options;
   bool is_batch = false;
 };
 
@@ -91,7 +91,7 @@ void AddBalancing(CLI::App& app, CommandLine& line) {
 
 // Adds the options of batch mode, in which CMD is a file of command lines.
 void AddBatchOptions(CLI::App& app, CommandLine& line) {
-  line.of_batch = {
+  line.batch_options = {
       app.add_option("-S,--jobs", line.batch.most,
                      "CMD is a file (- for standard input): run each of its "
                      "lines as a job, at most N at once")
@@ -202,7 +202,7 @@ std::vector<std::string> OptionsOfJobs(const CLI::App& app,
                                        const CommandLine& line) {
   std::vector<std::string> words;
   for (const auto* option : app.get_options()) {
-    if (option->get_positional() || line.of_batch.contains(option)) {
+    if (option->get_positional() || line.batch_options.contains(option)) {
       continue;
     }
     const std::string name = "--" + option->get_lnames().at(0);
@@ -271,7 +271,7 @@ int Complain(const std::string& what) {
   return ssi::kOwnFailure;
 }
 
-std::optional<int> SettleBatch(CommandLine& line) {
+std::optional<int> ResolveBatchOptions(CommandLine& line) {
   ssi::batch::Options& batch = line.batch;
   line.is_batch = batch.most > 0 || batch.fill;
   if (!line.is_batch) {
@@ -294,9 +294,9 @@ std::optional<int> SettleBatch(CommandLine& line) {
   return std::nullopt;
 }
 
-std::optional<int> SettleSaving(CommandLine& line) {
+std::optional<int> ResolveSaveOptions(CommandLine& line) {
   if (auto wrong =
-          ssi::SettleCheckpoints(line.checkpoints, !line.job.command.empty())) {
+          ssi::ResolveCheckpointOptions(line.checkpoints, !line.job.command.empty())) {
     return Complain(*wrong);
   }
   line.job.checkpoints = line.checkpoints.options;
@@ -346,10 +346,10 @@ std::optional<int> Settle(CommandLine& line) {
     }
     line.job.explain = *assumptions;
   }
-  if (auto ends = SettleBatch(line)) {
+  if (auto ends = ResolveBatchOptions(line)) {
     return ends;
   }
-  return SettleSaving(line);
+  return ResolveSaveOptions(line);
 }
 
 // Opens the --stats file up front, so that a bad path is reported before CMD

@@ -185,7 +185,7 @@ void AddProcessList(CLI::App& app, int& status) {
           PrintText(wanted->json   ? ssi::AsJson(processes)
                     : wanted->more ? ssi::ProcessesText(processes, names)
                                    : ssi::ProcessesTable(processes, names));
-      return printed != 0 ? printed : ssi::SayUnheard(processes.unheard());
+      return printed != 0 ? printed : ssi::ReportUnreachable(processes.unheard());
     });
   });
 }

@@ -84,7 +84,7 @@ CLI::Option* AddProcesses(CLI::App& command,
       ->type_name("");
 }
 
-int SayUnheard(const google::protobuf::RepeatedPtrField<wire::Unheard>& nodes) {
+int ReportUnreachable(const google::protobuf::RepeatedPtrField<wire::Unheard>& nodes) {
   for (const auto& unheard : nodes) {
     (void)Complain(
         fmt::format("not all: {}: {}", unheard.node(), unheard.reason()));

@@ -16,7 +16,7 @@ namespace ssi {
 
 // Timeout for slow requests. A process of many gigabytes takes long to handle,
 // and the user can press Ctrl-C.
-inline constexpr std::chrono::minutes kLongest{60};
+inline constexpr std::chrono::minutes kSlowRequestTimeout{60};
 
 // Prints `text` to stderr and returns the failure exit status.
 int Complain(const std::string& text);
@@ -43,7 +43,7 @@ CLI::Option* AddProcesses(CLI::App& command,
                           std::vector<NamedProcess>& processes);
 // Reports the nodes that did not answer a cluster-wide request. Returns the
 // exit status.
-int SayUnheard(const google::protobuf::RepeatedPtrField<wire::Unheard>& nodes);
+int ReportUnreachable(const google::protobuf::RepeatedPtrField<wire::Unheard>& nodes);
 
 }  // namespace ssi
 

@@ -78,7 +78,7 @@ int Print(const std::string& node, const Result<wire::Response>& response) {
 }
 
 // Notifies the nodes in parallel, because they all have the same deadline.
-int TellEndsSoon(bool all) {
+int SendEndsSoon(bool all) {
   auto nodes = EndingNodes(all);
   if (!nodes) {
     return Complain(nodes.error().message);
@@ -89,7 +89,7 @@ int TellEndsSoon(bool all) {
       wire::Request request;
       request.set_at(node);
       request.mutable_ends_soon();
-      return AskDaemon(ControlSocketPaths(), request, kLongest);
+      return AskDaemon(ControlSocketPaths(), request, kSlowRequestTimeout);
     }));
   }
   int status = 0;
@@ -108,7 +108,7 @@ void AddEndsSoon(CLI::App& app, int& status) {
       "Say that the machines of this allocation, or this node, will soon be "
       "taken away: guests go home, jobs with checkpoints are saved now");
   ends_soon->add_flag("--all", *all, "All nodes of the cluster");
-  ends_soon->callback([all, &status] { status = TellEndsSoon(*all); });
+  ends_soon->callback([all, &status] { status = SendEndsSoon(*all); });
 }
 
 }  // namespace ssi

@@ -22,7 +22,7 @@ namespace ssi {
 namespace {
 
 // Executes the script. Returns only on failure.
-Status BecomeGetCriu(bool where) {
+Status ExecGetCriu(bool where) {
   SSI_ASSIGN(UniqueFd script, MakeMemFd("get-criu"));
   SSI_TRY(WriteAll(script.get(), static_cast<const char*>(ssi_get_criu),
                    static_cast<std::size_t>(ssi_get_criu_end - ssi_get_criu)));
@@ -41,7 +41,7 @@ void AddGetCriu(CLI::App& app, int& status) {
   auto where = std::make_shared<bool>(false);
   criu->add_flag("--where", *where, "Only say where it is");
   criu->callback([where, &status] {
-    status = Complain(BecomeGetCriu(*where).error().message);
+    status = Complain(ExecGetCriu(*where).error().message);
   });
 }
 

@@ -20,7 +20,7 @@ namespace ssi {
 namespace {
 
 // Shows the elapsed time after the first second, if stderr is a terminal.
-void TellTime(const std::stop_token& ends) {
+void ShowElapsedTime(const std::stop_token& ends) {
   std::mutex mutex;
   std::condition_variable_any ended;
   std::unique_lock lock(mutex);
@@ -41,8 +41,8 @@ int Save(const NamedProcess& process) {
   request.set_at(process.node);
   request.mutable_checkpoint()->set_pid(process.pid);
   auto response = [&request] {
-    const std::jthread progress(TellTime);
-    return AskDaemon(ControlSocketPaths(), request, kLongest);
+    const std::jthread progress(ShowElapsedTime);
+    return AskDaemon(ControlSocketPaths(), request, kSlowRequestTimeout);
   }();
   if (!response) {
     return Complain(response.error().message);
@@ -70,7 +70,7 @@ void AddJobs(CLI::App& app, int& status) {
       const auto names = *all ? Names::kOfAllNodes : Names::kOfThisNode;
       return PrintText("ssictl",
                        *json ? AsJson(found) : JobsTable(found, names))
-                 ? SayUnheard(found.unheard())
+                 ? ReportUnreachable(found.unheard())
                  : 1;
     });
   });

@@ -27,7 +27,7 @@ int Mount(const std::string& directory, bool foreground) {
   options.foreground = foreground;
   options.ask = [paths = ControlSocketPaths()](const wire::Request& request) {
     constexpr std::chrono::seconds kUsual{10};
-    return AskDaemon(paths, request, request.has_move() ? kLongest : kUsual);
+    return AskDaemon(paths, request, request.has_move() ? kSlowRequestTimeout : kUsual);
   };
   const auto mounted = mfs::Mount(std::move(options));
   return mounted ? 0 : Complain(mounted.error().message);

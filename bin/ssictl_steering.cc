@@ -30,9 +30,9 @@ namespace {
 // migration, and re-raises SIGINT once the outcome has been printed.
 //
 // Threads: runs its own thread.
-class Journey {
+class MigrationWatcher {
  public:
-  explicit Journey(const NamedProcess& process) {
+  explicit MigrationWatcher(const NamedProcess& process) {
     sigemptyset(&signals_);
     sigaddset(&signals_, SIGRTMIN);  // stops the thread
     struct sigaction now {};
@@ -42,7 +42,7 @@ class Journey {
     ::pthread_sigmask(SIG_BLOCK, &signals_, &before_);
     thread_ = std::thread([this, process] { Follow(process); });
   }
-  ~Journey() {
+  ~MigrationWatcher() {
     ::pthread_kill(thread_.native_handle(), SIGRTMIN);
     thread_.join();
     ::pthread_sigmask(SIG_SETMASK, &before_, nullptr);
@@ -51,10 +51,10 @@ class Journey {
       (void)::raise(SIGINT);
     }
   }
-  Journey(const Journey&) = delete;
-  Journey& operator=(const Journey&) = delete;
-  Journey(Journey&&) = delete;
-  Journey& operator=(Journey&&) = delete;
+  MigrationWatcher(const MigrationWatcher&) = delete;
+  MigrationWatcher& operator=(const MigrationWatcher&) = delete;
+  MigrationWatcher(MigrationWatcher&&) = delete;
+  MigrationWatcher& operator=(MigrationWatcher&&) = delete;
 
  private:
   void Follow(const NamedProcess& process) {
@@ -64,12 +64,12 @@ class Journey {
       if (got == SIGINT) {
         GiveUp(process);
       } else if (got < 0) {
-        TellHowFar(process);
+        PrintProgress(process);
       }
     }
   }
 
-  static void TellHowFar(const NamedProcess& process) {
+  static void PrintProgress(const NamedProcess& process) {
     wire::Request request = RequestAbout(process);
     request.mutable_why()->set_pid(process.pid);
     const auto response = AskDaemon(ControlSocketPaths(), request);
@@ -102,7 +102,7 @@ int Move(const NamedProcess& process, const std::string& node) {
   request.mutable_move()->set_pid(process.pid);
   request.mutable_move()->set_node(node);
   request.mutable_move()->set_wait(true);
-  const Journey journey(process);
+  const MigrationWatcher journey(process);
   return Ask(
       request,
       [name = NameOf(process)](const wire::Response& response) {
@@ -118,7 +118,7 @@ int Move(const NamedProcess& process, const std::string& node) {
         return Complain(
             fmt::format("process {} was not moved: {}", name, move.reason()));
       },
-      kLongest);
+      kSlowRequestTimeout);
 }
 
 void AddMoves(CLI::App& app, int& status) {
@@ -227,7 +227,7 @@ std::string Processes(std::uint32_t count) {
 // describes the state once all have.
 int Depart(const wire::Request& request, const std::string& done) {
   auto response = AskDaemon(
-      ControlSocketPaths(), request, kLongest, [](const wire::Response& more) {
+      ControlSocketPaths(), request, kSlowRequestTimeout, [](const wire::Response& more) {
         const auto& departure = more.departure();
         (void)PrintLine(fmt::format("{} of {} home", departure.gone(),
                                     Processes(departure.all())));

@@ -66,7 +66,7 @@ Status OpenInBrowser(const std::string& link) {
   return StartBrowser(path);
 }
 
-int TellPage(const wire::WebResponse& web, bool open) {
+int PrintPageLink(const wire::WebResponse& web, bool open) {
   if (int status = PrintLine(web.link()); status != 0) {
     return status;
   }
@@ -84,7 +84,7 @@ int TellPage(const wire::WebResponse& web, bool open) {
   return 0;
 }
 
-int TellMetrics(const wire::WebResponse& web) {
+int PrintMetricsSecret(const wire::WebResponse& web) {
   Hint(fmt::format(
       "{}, for who shows this secret (\"Authorization: Bearer SECRET\"). It "
       "stays the same; to keep the port, too: ssid --web-port {}",
@@ -130,8 +130,8 @@ void AddWeb(CLI::App& app, int& status) {
     request.mutable_web()->set_port(*port);
     request.mutable_web()->set_metrics(*metrics);
     status = Ask(request, [&](const wire::Response& response) {
-      return *metrics ? TellMetrics(response.web())
-                      : TellPage(response.web(), *open);
+      return *metrics ? PrintMetricsSecret(response.web())
+                      : PrintPageLink(response.web(), *open);
     });
   });
   app.add_subcommand("metrics",

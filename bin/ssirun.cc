@@ -50,7 +50,7 @@ std::string PathOfSsiJob() {
 }
 
 // Executes ssi-job with the same command line.
-int BecomeSsiJob(const std::string& path, char** argv) {
+int ExecSsiJob(const std::string& path, char** argv) {
   // Without /proc the path is relative. Do not run an ssi-job from the cwd.
   errno = ENOENT;
   if (path.starts_with('/')) {
@@ -83,7 +83,7 @@ int main(int argc, char** argv) {
   const std::string path = PathOfSsiJob();
   char** command = CommandAlone(argv + 1);
   if (command == nullptr || IgnoresChildren()) {
-    return BecomeSsiJob(path, argv);
+    return ExecSsiJob(path, argv);
   }
   if (ssi::IsInJob()) {
     return ssi::ExecuteHere(command);
@@ -92,7 +92,7 @@ int main(int argc, char** argv) {
   auto program = ssi::Open(path, O_PATH);
   auto daemon = ssi::proto::ConnectToDaemon(ssi::ControlSocketPaths());
   if (!program || !daemon) {
-    return BecomeSsiJob(path, argv);
+    return ExecSsiJob(path, argv);
   }
   const ssi::SmallJob job{argv,        command,           ::getpid(),
                           ::getppid(), daemon->Release(), program->Release()};

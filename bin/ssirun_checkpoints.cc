@@ -38,7 +38,7 @@ std::optional<Nanos> ParsePeriod(std::string_view text) {
       std::chrono::duration<double>(number * unit));
 }
 
-void AddCheckpointOptions(CLI::App& app, CheckpointLine& line) {
+void AddCheckpointOptions(CLI::App& app, CheckpointFlags& line) {
   auto* checkpoint =
       app.add_option("--checkpoint", line.options.directory,
                      "Save the job in DIR as it runs, so that it can go on "
@@ -109,7 +109,7 @@ void AddCheckpointOptions(CLI::App& app, CheckpointLine& line) {
   restart->excludes("--best");
 }
 
-std::optional<std::string> SettleCheckpoints(CheckpointLine& line,
+std::optional<std::string> ResolveCheckpointOptions(CheckpointFlags& line,
                                              bool has_command) {
   CheckpointOptions& options = line.options;
   if (options.directory.empty() && line.restart.empty()) {

@@ -13,7 +13,7 @@
 namespace ssi {
 
 // The checkpoint options as given on the command line.
-struct CheckpointLine {
+struct CheckpointFlags {
   CheckpointOptions options;
   std::string restart;  // checkpoint directory
   std::string every;
@@ -25,10 +25,10 @@ struct CheckpointLine {
   std::string engine;  // migration engine: "home" or "criu"
 };
 
-void AddCheckpointOptions(CLI::App& app, CheckpointLine& line);
+void AddCheckpointOptions(CLI::App& app, CheckpointFlags& line);
 // Cross-checks the options and completes `line.options`. `has_command` is true
 // if CMD was given. Returns an error message, or nullopt.
-std::optional<std::string> SettleCheckpoints(CheckpointLine& line,
+std::optional<std::string> ResolveCheckpointOptions(CheckpointFlags& line,
                                              bool has_command);
 
 // Parses "90", "30s", "10m", "1.5h" or "1d". Zero is valid.
