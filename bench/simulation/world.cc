@@ -111,7 +111,7 @@ bool World::Reaches(Index one, Index other) const {
 
 // ---- time -------------------------------------------------------------------
 
-void World::Push(Later later) {
+void World::Push(ScheduledEvent later) {
   later.number = ++number_;
   queue_.push_back(std::move(later));
   std::ranges::push_heap(queue_, kIsLater);
@@ -124,7 +124,7 @@ void World::At(Nanos time, std::function<void()> what) {
 void World::Run(Nanos until) {
   while (!queue_.empty() && queue_.front().at <= until) {
     std::ranges::pop_heap(queue_, kIsLater);
-    Later next = std::move(queue_.back());
+    ScheduledEvent next = std::move(queue_.back());
     queue_.pop_back();
     now_ = next.at;
     Happen(next);
@@ -132,7 +132,7 @@ void World::Run(Nanos until) {
   now_ = until;
 }
 
-void World::Happen(Later& later) {
+void World::Happen(ScheduledEvent& later) {
   if (later.call) {
     later.call();
     return;

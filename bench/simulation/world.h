@@ -94,7 +94,7 @@ class World {
     Nanos timer = Nanos::max();
   };
   // A scheduled event: a datagram, a timer or a callback.
-  struct Later {
+  struct ScheduledEvent {
     Nanos at{};
     std::uint64_t number = 0;
     Index node = 0;
@@ -105,8 +105,8 @@ class World {
 
   [[nodiscard]] balancer::Moment Now() const;
   [[nodiscard]] double Chance();
-  void Push(Later later);
-  void Happen(Later& later);
+  void Push(ScheduledEvent later);
+  void Happen(ScheduledEvent& later);
   void Deliver(Index to, const balancer::Datagram& datagram);
   void Transmit(Index from, balancer::Actions::Send& send);
   void Sync(Index one, Index other);
@@ -120,7 +120,7 @@ class World {
   std::mt19937_64 random_;
   Network network_;
   std::vector<Node> nodes_;
-  std::vector<Later> queue_;  // a heap
+  std::vector<ScheduledEvent> queue_;  // a heap
   std::uint64_t number_ = 0;
   Nanos now_{};
   balancer::Actions actions_;

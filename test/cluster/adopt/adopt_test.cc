@@ -4,7 +4,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "cluster/adopt/stranger.h"
+#include "cluster/adopt/unmanaged_process.h"
 #include "cluster/steer/on_node.h"
 
 namespace ssi::test {
@@ -21,7 +21,7 @@ TEST_CASE("a running program is adopted and migrated, and its parent sees it exi
           "[sample]") {
   const Cluster cluster(3);
   const std::string native = NativeEnd(cluster);
-  Stranger program(cluster);
+  UnmanagedProcess program(cluster);
   CHECK(RowsOf(cluster, program.pid()) == 0);
   REQUIRE(program.GoesTo("n2"));
   CHECK(program.Ssictl("where").out == "n2\n");
@@ -36,7 +36,7 @@ TEST_CASE("a running program is adopted and migrated, and its parent sees it exi
 TEST_CASE("an adopted program ends by a signal as natively", "[sample]") {
   const Cluster cluster;
   for (const int signal : {SIGTERM, SIGKILL, SIGUSR1}) {
-    Stranger program(cluster);
+    UnmanagedProcess program(cluster);
     REQUIRE(program.GoesTo("n2"));
     CHECK(cluster
               .Ssictl({"kill", "-" + std::to_string(signal),
@@ -50,7 +50,7 @@ TEST_CASE("an adopted program ends by a signal as natively", "[sample]") {
 TEST_CASE("an adopted process back at home leaves only its history in ssi", "[sample]") {
   const Cluster cluster;
   const std::string native = NativeEnd(cluster);
-  Stranger program(cluster);
+  UnmanagedProcess program(cluster);
   REQUIRE(program.GoesTo("n2"));
   REQUIRE(program.Ssictl("home").status == 0);
   REQUIRE(LosesSupervisor(cluster));
@@ -69,7 +69,7 @@ TEST_CASE("an adopted process back at home leaves only its history in ssi", "[sa
 TEST_CASE("children of an adopted program belong to its process tree", "[sample]") {
   const Cluster cluster;
   const std::string native = NativeEnd(cluster);
-  Stranger script(cluster, {"dash", "-c", "kill -STOP $$; mawk \"$0\"; exit $?",
+  UnmanagedProcess script(cluster, {"dash", "-c", "kill -STOP $$; mawk \"$0\"; exit $?",
                             kSumUntilGo});
   REQUIRE(Eventually([&] { return StateOf(script.pid()) == 'T'; }, 20s));
   REQUIRE(script.Ssictl("unlock").status == 0);
@@ -120,9 +120,9 @@ if child == 0:
     os._exit(5)
 print(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]), os.getppid())
 )"};
-  const std::string native = Stranger(cluster, command).End();
+  const std::string native = UnmanagedProcess(cluster, command).End();
   CHECK(native == "exit 0\n5 " + std::to_string(::getpid()) + "\n");
-  Stranger program(cluster, command);
+  UnmanagedProcess program(cluster, command);
   REQUIRE(Eventually([&] { return UserTicks(program.pid()) > 20; }, 30s));
   REQUIRE(program.GoesTo("n2"));
   CHECK(program.End() == native);
@@ -131,7 +131,7 @@ print(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]), os.getppid())
 TEST_CASE("concurrent migration requests start one supervisor", "[sample]") {
   const Cluster cluster;
   const std::string native = NativeEnd(cluster);
-  Stranger program(cluster);
+  UnmanagedProcess program(cluster);
   std::vector<Child> movers;
   Spawn spawn = cluster.Ours({std::string(SSI_BIN_DIR) + "/ssictl", "migrate",
                               std::to_string(program.pid()), "n2"});
@@ -151,7 +151,7 @@ TEST_CASE("concurrent migration requests start one supervisor", "[sample]") {
 TEST_CASE("a process that cannot be adopted is left alone, with a reason", "[sample]") {
   const Cluster cluster;
   const std::string native = NativeEnd(cluster);
-  Stranger program(cluster);
+  UnmanagedProcess program(cluster);
   REQUIRE(Eventually([&] { return UserTicks(program.pid()) > 1; }, 20s));
   program.child().Kill(SIGSTOP);
   REQUIRE(Eventually([&] { return StateOf(program.pid()) == 'T'; }, 20s));

@@ -6,7 +6,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "cluster/adopt/stranger.h"
+#include "cluster/adopt/unmanaged_process.h"
 #include "cluster/signals/terminal.h"
 
 namespace ssi::test {
@@ -107,7 +107,7 @@ TEST_CASE("a wrong pid does not cost the user the shell", "[sample]") {
 TEST_CASE("a script that adopts its program exits with that program's status", "[sample]") {
   const Cluster cluster;
   const std::string native = NativeEnd(cluster);
-  Stranger script(cluster, {"dash", "-c", R"(mawk "$0" & exec "$1" --adopt $!)",
+  UnmanagedProcess script(cluster, {"dash", "-c", R"(mawk "$0" & exec "$1" --adopt $!)",
                             kSumUntilGo, std::string(SSI_BIN_DIR) + "/ssirun"});
   REQUIRE(Eventually(
       [&] { return cluster.Ssictl({"ps"}).out.contains("mawk BEGIN"); }, 20s));

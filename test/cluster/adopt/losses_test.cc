@@ -5,7 +5,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "cluster/adopt/stranger.h"
+#include "cluster/adopt/unmanaged_process.h"
 
 namespace ssi::test {
 namespace {
@@ -22,7 +22,7 @@ void SignalSupervisor(const Cluster& cluster, int signal) {
 TEST_CASE("an adopted process at home outlives its supervisor and gets another", "[sample]") {
   const Cluster cluster;
   const std::string native = NativeEnd(cluster);
-  Stranger program(cluster);
+  UnmanagedProcess program(cluster);
   REQUIRE(program.GoesTo("n2"));
   REQUIRE(program.Ssictl("home").status == 0);
   (void)program.Ssictl("why");  // it has one, however long that took
@@ -36,7 +36,7 @@ TEST_CASE("an adopted process outlives its supervisor in a wait begun remotely",
   SkipTestWithout("python3");
   const Cluster cluster;
   const int signal = GENERATE(SIGKILL, SIGTERM);
-  Stranger program(cluster, {"python3", "-c", R"(
+  UnmanagedProcess program(cluster, {"python3", "-c", R"(
 import select, signal, sys
 signal.signal(signal.SIGUSR1, lambda *_: sys.exit(4))
 select.epoll().poll(600)
@@ -60,7 +60,7 @@ select.epoll().poll(600)
 TEST_CASE("a terminating supervisor first brings its process home", "[sample]") {
   const Cluster cluster;
   const std::string native = NativeEnd(cluster);
-  Stranger program(cluster);
+  UnmanagedProcess program(cluster);
   REQUIRE(program.GoesTo("n2"));
   SignalSupervisor(cluster, SIGTERM);
   CHECK(cluster.WaitForBodies("n2", 0));
@@ -69,7 +69,7 @@ TEST_CASE("a terminating supervisor first brings its process home", "[sample]") 
 
 TEST_CASE("a remote adopted process dies with its supervisor on both nodes", "[sample]") {
   const Cluster cluster;
-  Stranger program(cluster);
+  UnmanagedProcess program(cluster);
   REQUIRE(program.GoesTo("n2"));
   SignalSupervisor(cluster, SIGKILL);
   CHECK(program.End() == "signal 9\n");
@@ -80,7 +80,7 @@ TEST_CASE("an adopted process dies with its supervisor during a freeze", "[sampl
   ::setenv("SSI_FAULT", "home.sending=stop", 1);
   const Cluster cluster;
   ::unsetenv("SSI_FAULT");
-  Stranger program(cluster);
+  UnmanagedProcess program(cluster);
   Spawn spawn = cluster.Ours({std::string(SSI_BIN_DIR) + "/ssictl", "migrate",
                               std::to_string(program.pid()), "n2"});
   spawn.err = "/dev/null";
@@ -97,7 +97,7 @@ TEST_CASE("an adopted process dies with its supervisor during a freeze", "[sampl
 TEST_CASE("the loss of an adopted process is reported on its standard error",
           "[sample]") {
   const Cluster cluster;
-  Stranger program(cluster);
+  UnmanagedProcess program(cluster);
   REQUIRE(program.GoesTo("n2"));
   ::kill(cluster.Bodies("n2").at(0), SIGKILL);
   CHECK(program.child().Wait(30s));
@@ -115,7 +115,7 @@ TEST_CASE("the loss of an adopted process is reported on its standard error",
 TEST_CASE("a leaving node first brings its adopted process home", "[sample]") {
   const Cluster cluster;
   const std::string native = NativeEnd(cluster);
-  Stranger program(cluster);
+  UnmanagedProcess program(cluster);
   REQUIRE(program.GoesTo("n2"));
   const pid_t supervisor = TracerOf(program.pid());
   CHECK(cluster.Ssictl({"leave"}).status == 0);

@@ -1,7 +1,7 @@
 ssi_test(balance_test LABEL cluster TIMEOUT 700 ALONE
   SOURCES cluster/balance/balance_test.cc cluster/balance/exec_placement_test.cc
           cluster/balance/loops.cc
-          cluster/balance/quiet.cc cluster/balance/resources_test.cc
+          cluster/balance/cpu_pressure.cc cluster/balance/resources_test.cc
           cluster/balance/slow_link_test.cc
   DEPS ssi_test_support)
 add_dependencies(balance_test ssid ssirun ssictl)

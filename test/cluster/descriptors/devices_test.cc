@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 // Opened before it leaves, and there; and in a child.
 TEST_CASE("devices like /dev/null are used on the remote node",
           "[sample]") {
-  Shared home(Shared::By::kHome);
+  ClusterWithDirectory home(ClusterWithDirectory::By::kHome);
   constexpr const char* kUse = R"(
 open(my $zero, '<', '/dev/zero') and open(my $random, '<', '/dev/urandom') and
   open(my $full, '>', '/dev/full') or die;
@@ -44,7 +44,7 @@ exit($child && wait && $?))";
 
 TEST_CASE("a child replaces a device fd in a shared fd table",
           "[sample]") {
-  const Shared home(Shared::By::kHome);
+  const ClusterWithDirectory home(ClusterWithDirectory::By::kHome);
   auto run = home.cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "--on",
                                 "n2", "--stats", "stats", "perl", "-e", R"(
 open(my $file, '>', 'out') or die;
@@ -70,7 +70,7 @@ syswrite($null, 'kept'))"});
 // The kernel ends such a read at each stop, and only a signal may.
 TEST_CASE("a long read of /dev/zero is not cut short by migration",
           "[sample]") {
-  const Shared home(Shared::By::kHome);
+  const ClusterWithDirectory home(ClusterWithDirectory::By::kHome);
   Spawn spawn;
   spawn.directory = home.directory.path();
   Subject subject(&home.cluster, Mode::kHopping, {"perl", "-e", R"(

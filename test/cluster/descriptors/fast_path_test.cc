@@ -18,7 +18,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-void CheckCalls(const Shared& shared, Mode mode, const std::string& seconds) {
+void CheckCalls(const ClusterWithDirectory& shared, Mode mode, const std::string& seconds) {
   INFO(NameOfMode(mode));
   Spawn in_it;
   in_it.directory = shared.directory.path();
@@ -35,13 +35,13 @@ void CheckCalls(const Shared& shared, Mode mode, const std::string& seconds) {
 }
 
 TEST_CASE("a program notices nothing of the fast path", "[sample]") {
-  const Shared shared;
+  const ClusterWithDirectory shared;
   CheckCalls(shared, Mode::kNative, "0");
   CheckCalls(shared, Mode::kAway, "0");
   CheckCalls(shared, Mode::kHopping, "2");
 }
 TEST_CASE("a program notices nothing of the fast path, for a minute") {
-  const Shared shared;
+  const ClusterWithDirectory shared;
   CheckCalls(shared, Mode::kAway, "30");
   CheckCalls(shared, Mode::kHopping, "30");
 }
@@ -49,7 +49,7 @@ TEST_CASE("a program notices nothing of the fast path, for a minute") {
 // A program in Perl on n2, in the folder. `step` lets the test act in between.
 class Script {
  public:
-  Script(const Shared& shared, std::vector<std::string> options,
+  Script(const ClusterWithDirectory& shared, std::vector<std::string> options,
          const std::string& text)
       : shared_(shared), directory_(shared.directory.path()) {
     options.insert(options.end(),
@@ -85,7 +85,7 @@ sub step { mkdir "at-$_[0]"; 1 until -e "go-$_[0]"; })" + text},
   }
 
  private:
-  const Shared& shared_;
+  const ClusterWithDirectory& shared_;
   std::string directory_;
   TemporaryDirectory own_;
   std::optional<Job> job_;
@@ -100,7 +100,7 @@ std::uint64_t SleepsOf(pid_t body) {
   return std::stoull(status.substr(status.find(name) + name.size()));
 }
 
-std::uint64_t SleepsFor(const Shared& shared, std::vector<std::string> options,
+std::uint64_t SleepsFor(const ClusterWithDirectory& shared, std::vector<std::string> options,
                         const std::string& text) {
   Script script(shared, std::move(options),
                 text +
@@ -115,7 +115,7 @@ std::uint64_t SleepsFor(const Shared& shared, std::vector<std::string> options,
 }
 
 TEST_CASE("fast path calls do not stop the program", "[sample]") {
-  const Shared shared;
+  const ClusterWithDirectory shared;
   const std::string calls = R"(
 warm; open(my $f, '>', 'file') or die;
 for (1 .. 3000) {
@@ -127,14 +127,14 @@ for (1 .. 3000) {
 }
 
 TEST_CASE("identity calls are answered on the fast path", "[sample]") {
-  const Shared shared;
+  const ClusterWithDirectory shared;
   const std::string calls = "use POSIX; POSIX::geteuid() for 1 .. 20000";
   CHECK(SleepsFor(shared, {}, calls) < 3000);
 }
 
 TEST_CASE("small writes to a file of home do not stop the program",
           "[sample]") {
-  const Shared home(Shared::By::kHome);
+  const ClusterWithDirectory home(ClusterWithDirectory::By::kHome);
   CHECK(SleepsFor(home, {}, R"(
 open(my $one, '>', 'one'); open(my $two, '>>', 'two');
 for (1 .. 50000) { syswrite($_ % 7 ? $one : $two, "$_\n") or die; })") < 5000);
@@ -148,7 +148,7 @@ for (1 .. 50000) { syswrite($_ % 7 ? $one : $two, "$_\n") or die; })") < 5000);
 
 TEST_CASE("buffered writes reach home while the program makes no calls",
           "[sample]") {
-  const Shared home(Shared::By::kHome);
+  const ClusterWithDirectory home(ClusterWithDirectory::By::kHome);
   Script script(home, {}, R"(
 open(my $out, '>', 'out'); syswrite($out, 'x') for 1 .. 5000; 1 while 1)");
   const std::string out = home.directory.path() + "/out";
@@ -160,7 +160,7 @@ open(my $out, '>', 'out'); syswrite($out, 'x') for 1 .. 5000; 1 while 1)");
 // Its last line is in the other node's memory when it dies there.
 TEST_CASE("buffered writes reach home when the program is killed",
           "[sample]") {
-  const Shared home(Shared::By::kHome);
+  const ClusterWithDirectory home(ClusterWithDirectory::By::kHome);
   Script script(home, {}, R"(
 open(my $out, '>', 'out'); syswrite($out, 'x') for 1 .. 5000;
 unpack('p', pack('Q', 1)))");
@@ -169,7 +169,7 @@ unpack('p', pack('Q', 1)))");
 }
 
 TEST_CASE("a deferred open is reported to home if the file stays open", "[sample]") {
-  const Shared shared;
+  const ClusterWithDirectory shared;
   std::ofstream(shared.directory.path() + "/kept").close();
   Script script(shared, {"--dfsa-static", shared.directory.path()},
                 "my $f; open($f, '<', 'kept') or die for 1 .. 200; step 1");
@@ -190,7 +190,7 @@ TEST_CASE("a deferred open is reported to home if the file stays open", "[sample
 // Each time a new one, which the test takes away as soon as it is open.
 TEST_CASE("a file that others remove as soon as it is open is not lost",
           "[sample]") {
-  const Shared shared;
+  const ClusterWithDirectory shared;
   const std::string directory = shared.directory.path() + "/";
   constexpr int kTimes = 20;
   for (int i = 0; i < kTimes; ++i) {
@@ -224,7 +224,7 @@ for my $i (0 .. 19) {
 }
 
 TEST_CASE("a program is stopped and migrated with files just opened", "[sample]") {
-  const Shared shared;
+  const ClusterWithDirectory shared;
   Script script(shared, {"--dfsa-static", shared.directory.path()}, R"(
 warm; mkdir 'at-1'; my $f;
 until (-e 'go-1') { open(my $next, '<', 'warm') or die; $f = $next; }
@@ -244,7 +244,7 @@ TEST_CASE("on NFS only static directories get remote path lookup",
           "[sample]") {
   const Environment here("SSI_PROBE", "-coherence");
   const Environment there("SSI_LOCAL_PROBE", "-coherence");
-  const Shared shared;
+  const ClusterWithDirectory shared;
   std::ofstream(shared.directory.path() + "/file") << "text";
   const std::string calls = R"(
 for (1 .. 500) { open(my $f, '<', 'file') or die;
@@ -267,7 +267,7 @@ TEST_CASE("the owner of another user's file is remembered until it changes",
   if (::geteuid() != 0) {
     SkipTest("only root can give a file away");
   }
-  const Shared shared;
+  const ClusterWithDirectory shared;
   const std::string file = shared.directory.path() + "/file";
   std::ofstream(file) << "text";
   REQUIRE(::chown(file.c_str(), 1234, 5678) == 0);
@@ -287,7 +287,7 @@ step 1; owner eq '1234:5678' or die for 1 .. 20000; step 2; print owner)");
 
 TEST_CASE("the fast path gives a guest access to shared directories only",
           "[sample]") {
-  const Shared shared;
+  const ClusterWithDirectory shared;
   const NodeWitness node(shared.cluster, "n2");
   const std::string before = node.Files();
   auto run = shared.cluster.Ours(

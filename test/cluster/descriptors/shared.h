@@ -16,9 +16,9 @@
 namespace ssi::test {
 
 // The directory is shared by all nodes, or visible only at home.
-struct Shared {
+struct ClusterWithDirectory {
   enum class By : std::uint8_t { kAll, kHome };
-  explicit Shared(By by = By::kAll)
+  explicit ClusterWithDirectory(By by = By::kAll)
       : cluster(3, by == By::kAll
                        ? std::vector<std::string>{"--shared", directory.path()}
                        : std::vector<std::string>()) {}

@@ -26,7 +26,7 @@ struct Steps {
   int hops = 0;
 };
 
-Steps Make(const Shared& shared, Mode mode, int seed, int count) {
+Steps Make(const ClusterWithDirectory& shared, Mode mode, int seed, int count) {
   Spawn in_it;
   in_it.directory = shared.directory.path();
   std::vector<std::string> command = {kSteps, std::to_string(seed),
@@ -44,7 +44,7 @@ Steps Make(const Shared& shared, Mode mode, int seed, int count) {
   return steps;
 }
 
-void CheckSteps(const Shared& shared, Mode mode, int seed, int count) {
+void CheckSteps(const ClusterWithDirectory& shared, Mode mode, int seed, int count) {
   INFO("seed " << seed << ", " << count << " steps, " << NameOfMode(mode));
   Steps native = Make(shared, Mode::kNative, seed, count);
   REQUIRE(native.log.status == "exit 0");
@@ -54,12 +54,12 @@ void CheckSteps(const Shared& shared, Mode mode, int seed, int count) {
 }
 
 TEST_CASE("random steps on shared files", "[sample]") {
-  Shared shared;
+  ClusterWithDirectory shared;
   CheckSteps(shared, Mode::kAway, 1, 1000);
   CheckSteps(shared, Mode::kHopping, 2, 3000);
 }
 TEST_CASE("random steps on shared files, 50000 of them") {
-  Shared shared;
+  ClusterWithDirectory shared;
   for (int seed = 10; seed < 20; ++seed) {
     CheckSteps(shared, Mode::kAway, seed, 5000);
     CheckSteps(shared, Mode::kHopping, seed, 5000);
@@ -67,7 +67,7 @@ TEST_CASE("random steps on shared files, 50000 of them") {
 }
 
 TEST_CASE("random steps on files of home", "[sample]") {
-  Shared home(Shared::By::kHome);
+  ClusterWithDirectory home(ClusterWithDirectory::By::kHome);
   CheckSteps(home, Mode::kAway, 3, 1000);
   CheckSteps(home, Mode::kHopping, 4, 1000);
   home.mostly_reads = true;
@@ -75,7 +75,7 @@ TEST_CASE("random steps on files of home", "[sample]") {
   CheckSteps(home, Mode::kHopping, 6, 1000);
 }
 TEST_CASE("random steps on files of home, 50000 of them") {
-  Shared home(Shared::By::kHome);
+  ClusterWithDirectory home(ClusterWithDirectory::By::kHome);
   for (int seed = 30; seed < 40; ++seed) {
     home.mostly_reads = seed % 2 == 0;
     CheckSteps(home, Mode::kAway, seed, 5000);
@@ -84,8 +84,8 @@ TEST_CASE("random steps on files of home, 50000 of them") {
 }
 
 TEST_CASE("random steps on files with each mechanism off", "[sample]") {
-  for (const auto by : {Shared::By::kAll, Shared::By::kHome}) {
-    Shared shared(by);
+  for (const auto by : {ClusterWithDirectory::By::kAll, ClusterWithDirectory::By::kHome}) {
+    ClusterWithDirectory shared(by);
     int seed = 40;
     for (const char* off :
          {"--no-in-place", "--no-readahead", "--no-writebehind"}) {
@@ -98,7 +98,7 @@ TEST_CASE("random steps on files with each mechanism off", "[sample]") {
 
 TEST_CASE("a program keeps using a file that it opened remotely",
           "[sample]") {
-  Shared shared;
+  ClusterWithDirectory shared;
   const std::string directory = shared.directory.path();
   const std::string text(1'300'000, 'x');
   std::ofstream(directory + "/in") << text;
@@ -135,7 +135,7 @@ TEST_CASE("a program keeps using a file that it opened remotely",
 
 TEST_CASE("shared paths are resolved on the remote node",
           "[sample]") {
-  Shared shared;
+  ClusterWithDirectory shared;
   const std::string directory = shared.directory.path();
   std::filesystem::create_directory(directory + "/in");
   for (int i = 0; i < 200; ++i) {
@@ -171,7 +171,7 @@ TEST_CASE("an unchanged home file is read on the remote node",
   if (::access("/dev/fuse", R_OK | W_OK) != 0) {
     SkipTest("this user may not open /dev/fuse");
   }
-  Shared home(Shared::By::kHome);
+  ClusterWithDirectory home(ClusterWithDirectory::By::kHome);
   const std::string directory = home.directory.path();
   std::string text;
   for (int i = 0; text.size() < 1'300'000; ++i) {
@@ -203,7 +203,7 @@ TEST_CASE("an unchanged home file is read on the remote node",
 
 TEST_CASE("a program that watches a shared directory modifies it at home",
           "[sample]") {
-  Shared shared;
+  ClusterWithDirectory shared;
   auto run = shared.cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "--on",
                                   "n2", "--stats", "stats", "perl", "-e", R"(
 mkdir "there-$_" for 1 .. 1000;
@@ -219,7 +219,7 @@ mkdir "home-$_" for 1 .. 2000)"});
 
 // By a copy that home makes, and by a name in /proc.
 TEST_CASE("a shared file's offset is the same however it is queried", "[sample]") {
-  Shared shared;
+  ClusterWithDirectory shared;
   std::ofstream(shared.directory.path() + "/in") << std::string(100, 'x');
   auto run = shared.cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "--on",
                                   "n2", "--stats", "stats", "perl", "-e", R"(
@@ -244,7 +244,7 @@ print syscall(8, $copy, 0, 1);  # lseek
 TEST_CASE("a file that a program is sending to itself keeps one position",
           "[sample]") {
   SkipTestWithout("/usr/bin/python3");
-  const Shared shared;
+  const ClusterWithDirectory shared;
   Spawn spawn;
   spawn.directory = shared.directory.path();
   spawn.out = spawn.directory + "/out";
@@ -270,7 +270,7 @@ print(os.lseek(file, 0, os.SEEK_CUR)))"},
 // The first one is home's after a fork, the second one is read on n2.
 TEST_CASE("a program reads what it has just written, by another descriptor",
           "[sample]") {
-  Shared shared;
+  ClusterWithDirectory shared;
   auto run = shared.cluster.Ours(
       {std::string(SSI_BIN_DIR) + "/ssirun", "--on", "n2", "perl", "-e", R"(
 open(my $out, '>', 'file') or die;
@@ -296,7 +296,7 @@ TEST_CASE("write-behind does not block, and lost writes are reported",
   if (::geteuid() != 0) {
     SkipTest("only root can mount a small disk");
   }
-  Shared home(Shared::By::kHome);
+  ClusterWithDirectory home(ClusterWithDirectory::By::kHome);
   const std::string directory = home.directory.path();
   REQUIRE(::mkdir((directory + "/disk").c_str(), 0700) == 0);
   REQUIRE(::mkfifo((directory + "/go-on").c_str(), 0600) == 0);
@@ -353,7 +353,7 @@ print "close: ", close($f) ? 'good' : $!, "\n";
 // Makes the steps of three processes in one folder: two of one job, which are
 // on n2 and n3 where there is a cluster, and one that knows nothing of that.
 // What they said, and the files.
-std::string MakeTogether(const Shared& shared, bool away, int seed, int count) {
+std::string MakeTogether(const ClusterWithDirectory& shared, bool away, int seed, int count) {
   const std::string directory =
       shared.directory.path() + (away ? "/away" : "/native");
   REQUIRE(::mkdir(directory.c_str(), 0700) == 0);
@@ -398,32 +398,32 @@ std::string MakeTogether(const Shared& shared, bool away, int seed, int count) {
   return all;
 }
 
-void CheckTogether(const Shared& shared, int seed, int count) {
+void CheckTogether(const ClusterWithDirectory& shared, int seed, int count) {
   INFO("seed " << seed << ", " << count << " steps of three processes");
   const std::string native = MakeTogether(shared, false, seed, count);
   CheckSameSteps({"", native}, {"", MakeTogether(shared, true, seed, count)});
 }
 
 TEST_CASE("two nodes and an outsider use the same files", "[sample]") {
-  Shared shared;
+  ClusterWithDirectory shared;
   CheckTogether(shared, 1, 1000);
 }
 TEST_CASE("two nodes and an outsider use the same files of home", "[sample]") {
-  Shared home(Shared::By::kHome);
+  ClusterWithDirectory home(ClusterWithDirectory::By::kHome);
   CheckTogether(home, 2, 1000);
   home.mostly_reads = true;
   CheckTogether(home, 3, 1000);
 }
 TEST_CASE(
     "two nodes and an outsider use the same files of home, 100000 steps") {
-  Shared home(Shared::By::kHome);
+  ClusterWithDirectory home(ClusterWithDirectory::By::kHome);
   for (int seed = 30; seed < 40; ++seed) {
     home.mostly_reads = seed % 2 == 0;
     CheckTogether(home, seed, 10'000);
   }
 }
 TEST_CASE("two nodes and an outsider use the same files, 100000 steps") {
-  Shared shared;
+  ClusterWithDirectory shared;
   for (int seed = 10; seed < 20; ++seed) {
     CheckTogether(shared, seed, 10'000);
   }

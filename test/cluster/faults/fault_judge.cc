@@ -39,7 +39,7 @@ bool FaultRun::MustEndWell() const {
     return true;
   }
   if (victim.node == 1) {
-    return victim.who == Who::kDaemon;
+    return victim.who == VictimRole::kDaemon;
   }
   // What lacks something lacks it later, too.
   bool lasts =
@@ -66,7 +66,7 @@ void FaultRun::JudgeEnd() {
   Check(ended_ == "exit 125", "it is " + ended_ + ": " + err);
   Check(!MustEndWell(), "it was lost: " + err);
   int victim_node = scenario_.victim.node;
-  bool of_home = victim_node == 1 && scenario_.victim.who == Who::kSupervisor;
+  bool of_home = victim_node == 1 && scenario_.victim.who == VictimRole::kSupervisor;
   std::string node = "n" + std::to_string(victim_node);
   Check(of_home ? !err.empty() : err.find(node) != std::string::npos,
         "no message: " + err);

@@ -265,7 +265,7 @@ pid_t FaultRun::AwaitStep(std::optional<Child>& move) {
 
 pid_t FaultRun::VictimPid(pid_t paused) const {
   const Victim& victim = scenario_.victim;
-  if (victim.who == Who::kDaemon) {
+  if (victim.who == VictimRole::kDaemon) {
     return daemons_.at(victim.node);
   }
   return victim.node == scenario_.step.node && paused > 0

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "cluster/faults/scenario.h"
-#include "cluster/faults/twice.h"
+#include "cluster/faults/double_run_detector.h"
 #include "support/child.h"
 
 namespace ssi::test {
@@ -71,7 +71,7 @@ class FaultRun {
   pid_t command_ = -1;
   int until_ = -1;
   pid_t victim_ = -1;
-  std::optional<Twice> twice_;
+  std::optional<DoubleRunDetector> twice_;
   bool reached_ = false;
   std::string missed_;
   std::string ended_;

@@ -87,7 +87,7 @@ TEST_CASE("a fault of each kind", "[sample]") {
   auto take = [&some](Route route, Kind kind, std::string_view point, int node) {
     for (const auto& scenario : TableOf(route, kind)) {
       if (scenario.step.point == point && scenario.victim.node == node &&
-          scenario.victim.who == Who::kSupervisor) {
+          scenario.victim.who == VictimRole::kSupervisor) {
         some.push_back(scenario);
       }
     }

@@ -139,15 +139,15 @@ constexpr std::array kKinds = {"kill", "stop", "stop for a while", "no memory",
 std::vector<Victim> VictimsOf(Route route) {
   std::vector<Victim> victims;
   for (int node = 1; node <= (route == Route::kOnward ? 3 : 2); ++node) {
-    victims.push_back({node, Who::kDaemon});
-    victims.push_back({node, Who::kSupervisor});
+    victims.push_back({node, VictimRole::kDaemon});
+    victims.push_back({node, VictimRole::kSupervisor});
   }
   return victims;
 }
 
 // A home supervisor that stays stopped is a job that stays stopped.
 bool Makes(const Victim& victim, Kind kind) {
-  return kind != Kind::kStop || victim.node != 1 || victim.who == Who::kDaemon;
+  return kind != Kind::kStop || victim.node != 1 || victim.who == VictimRole::kDaemon;
 }
 
 template <typename Range>
@@ -164,7 +164,7 @@ std::string Scenario::Describe() const {
                      kWays[static_cast<std::size_t>(step.route)] + ", at " + at +
                      " of n" + std::to_string(step.node) + ": " +
                      kKinds[static_cast<std::size_t>(kind)] + " for the " +
-                     (victim.who == Who::kDaemon ? "ssid" : "supervisor") +
+                     (victim.who == VictimRole::kDaemon ? "ssid" : "supervisor") +
                      " of n" + std::to_string(victim.node);
   if (kind == Kind::kStopForAWhile) {
     text += ", " + std::to_string(pause.count()) + " ms";

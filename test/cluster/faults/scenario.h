@@ -33,11 +33,11 @@ struct Step {
 std::span<const Step> Steps();
 
 enum class Kind { kKill, kStop, kStopForAWhile, kMemory, kDescriptors };
-enum class Who { kDaemon, kSupervisor };
+enum class VictimRole { kDaemon, kSupervisor };
 
 struct Victim {
   int node;
-  Who who;
+  VictimRole who;
 };
 
 struct Scenario {

@@ -15,11 +15,11 @@ const std::vector<std::string> kStay = {"sh", "-c",
 
 }  // namespace
 
-std::vector<std::string> Network::Inside(const Keeper& keeper) const {
+std::vector<std::string> Network::Inside(const NamespaceHolder& keeper) const {
   return {"nsenter", "--preserve-credentials", "-U", "-n", "-t", keeper.pid};
 }
 
-void Network::Run(const Keeper& keeper, const std::string& script) const {
+void Network::Run(const NamespaceHolder& keeper, const std::string& script) const {
   Spawn spawn;
   spawn.command = Inside(keeper);
   spawn.command.insert(spawn.command.end(), {"sh", "-ec", script});
@@ -34,7 +34,7 @@ Network::Network(unsigned machines) {
     spawn.command = std::move(command);
     spawn.command.insert(spawn.command.end(), kStay.begin(), kStay.end());
     spawn.out = directory_.path() + "/" + std::to_string(machines_.size());
-    Keeper keeper;
+    NamespaceHolder keeper;
     keeper.process = std::make_unique<Child>(spawn);
     keeper.pid = std::to_string(keeper.process->pid());
     REQUIRE(Eventually([&] { return ReadAllOf(spawn.out) == "here\n"; }, 10s));
@@ -48,7 +48,7 @@ Network::Network(unsigned machines) {
     auto command = Inside(switches_);
     command.insert(command.end(), {"unshare", "-n"});
     machines_.push_back(keep(command));
-    const Keeper& machine = machines_.back();
+    const NamespaceHolder& machine = machines_.back();
     Run(switches_,
         fmt::format("ip link add p{0} type veth peer name eth0 netns "
                     "{1}; ip link set p{0} master one up",

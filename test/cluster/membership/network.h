@@ -25,16 +25,16 @@ class Network {
 
  private:
   // A process that keeps a namespace alive.
-  struct Keeper {
+  struct NamespaceHolder {
     std::unique_ptr<Child> process;
     std::string pid;
   };
-  [[nodiscard]] std::vector<std::string> Inside(const Keeper& keeper) const;
-  void Run(const Keeper& keeper, const std::string& script) const;
+  [[nodiscard]] std::vector<std::string> Inside(const NamespaceHolder& keeper) const;
+  void Run(const NamespaceHolder& keeper, const std::string& script) const;
 
   TemporaryDirectory directory_;
-  Keeper switches_;
-  std::vector<Keeper> machines_;
+  NamespaceHolder switches_;
+  std::vector<NamespaceHolder> machines_;
 };
 
 }  // namespace ssi::test

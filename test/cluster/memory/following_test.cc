@@ -60,7 +60,7 @@ class Family {
 
  private:
   const Cluster& cluster_;
-  Until until_;
+  StopFile until_;
   Subject subject_;
   std::vector<pid_t> members_;
 };
@@ -105,7 +105,7 @@ TEST_CASE("copies, calls, faults and locks on remotely owned memory", "[sample]"
   const Cluster cluster(3);
   for (const Mode mode : {Mode::kAway, Mode::kHopping}) {
     INFO(NameOfMode(mode));
-    const Until until;
+    const StopFile until;
     Subject subject(&cluster, mode, {kTouches, "100", "followed"}, until.spawn);
     CHECK(Eventually(
         [&] {

@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 
 TEST_CASE("each instruction does at home what it does natively", "[sample]") {
   const Cluster cluster;
-  const Until until;
+  const StopFile until;
   const std::string stats = until.directory.path() + "/stats";
   Subject subject(&cluster, Mode::kAway, {kTouches, "100", "instructions"},
                   until.spawn, {"--stats", stats});
@@ -46,10 +46,10 @@ TEST_CASE("shared memory operations that need home are executed there", "[sample
 }
 
 // One knows nothing of ssi, one is away, and one hops.
-void CheckLitmus(int hops, Shared::By seen = Shared::By::kHome) {
-  const Shared shared(seen);
+void CheckLitmus(int hops, ClusterWithDirectory::By seen = ClusterWithDirectory::By::kHome) {
+  const ClusterWithDirectory shared(seen);
   const Cluster& cluster = shared.cluster;
-  const Until until;
+  const StopFile until;
   const std::string file = shared.directory.path() + "/memory";
   Spawn make;
   make.command = {kLitmus, "0", file, "make"};
@@ -60,7 +60,7 @@ void CheckLitmus(int hops, Shared::By seen = Shared::By::kHome) {
                {"--stats", file + ".stats"});
   Subject hopping(&cluster, Mode::kHopping, {kLitmus, "0", file, "2"});
   CHECK(Eventually([&] { return hopping.hops() >= hops; }, 120s));
-  const bool is_there = seen == Shared::By::kAll;
+  const bool is_there = seen == ClusterWithDirectory::By::kAll;
   CHECK(Eventually(
       [&] { return (GuestsWithPagesOf(cluster, "n2", file) > 0) == is_there; },
       30s));
@@ -74,7 +74,7 @@ void CheckLitmus(int hops, Shared::By seen = Shared::By::kHome) {
   CHECK((is_there ? touches == 0 : touches > 200));
 }
 TEST_CASE("litmus tests on a file that all nodes see", "[sample]") {
-  CheckLitmus(10, Shared::By::kAll);
+  CheckLitmus(10, ClusterWithDirectory::By::kAll);
 }
 TEST_CASE("litmus tests with home, remote and hopping members", "[sample]") {
   CheckLitmus(15);

@@ -23,8 +23,8 @@ inline constexpr const char* kPython = "/usr/bin/python3";
 inline constexpr const char* kFollowed = "/memfd:ssi-shared";
 
 // The program runs until Now() creates the file that GUEST_UNTIL names.
-struct Until {
-  Until() { spawn.environment["GUEST_UNTIL"] = directory.path() + "/until"; }
+struct StopFile {
+  StopFile() { spawn.environment["GUEST_UNTIL"] = directory.path() + "/until"; }
   void Now() const { std::ofstream(directory.path() + "/until") << "\n"; }
   TemporaryDirectory directory;
   Spawn spawn;

@@ -39,7 +39,7 @@ void CheckSharing(const Sharing& program) {
   if (Describe(RunToEnd(spawn).status) != "exit 0") {
     SkipTest("this fails: " + program.needs);
   }
-  const Shared shared;
+  const ClusterWithDirectory shared;
   const std::string& directory = shared.directory.path();
   spawn.command = {"sh", "-ec", program.script};
   spawn.directory = directory;

@@ -13,7 +13,7 @@
 #include <catch2/catch.hpp>
 
 #include "support/cluster.h"
-#include "waiting.h"
+#include "blocked_process.h"
 
 namespace ssi::test {
 namespace {
@@ -36,9 +36,9 @@ class Calls {
       REQUIRE(::mkdir((cluster.directory() + kind).c_str(), 0700) == 0);
     }
     for (const auto& call : calls) {
-      natives_.push_back(std::make_unique<Waiting>(cluster.directory() + "/native",
+      natives_.push_back(std::make_unique<BlockedProcess>(cluster.directory() + "/native",
                                                    call, how, nullptr));
-      jobs_.push_back(std::make_unique<Waiting>(cluster.directory() + "/job", call,
+      jobs_.push_back(std::make_unique<BlockedProcess>(cluster.directory() + "/job", call,
                                                 how, &cluster));
     }
     for (auto* list : {&natives_, &jobs_}) {
@@ -107,8 +107,8 @@ class Calls {
   Cluster& cluster_;
   double slowness_ = Slowness();
   int millis_;  // of a call that nothing interrupts
-  std::vector<std::unique_ptr<Waiting>> natives_;
-  std::vector<std::unique_ptr<Waiting>> jobs_;
+  std::vector<std::unique_ptr<BlockedProcess>> natives_;
+  std::vector<std::unique_ptr<BlockedProcess>> jobs_;
 };
 
 // Where the jobs are when they make their calls ("": at home), where they are

@@ -14,7 +14,7 @@
 #include <catch2/catch.hpp>
 
 #include "support/cluster.h"
-#include "waiting.h"
+#include "blocked_process.h"
 
 namespace ssi::test {
 namespace {
@@ -80,13 +80,13 @@ class InMove {
     // Refused where the signal has ended the process before.
     CHECK(migrate.Wait(30s).has_value());
   }
-  Waiting& waiting() { return waiting_; }
+  BlockedProcess& waiting() { return waiting_; }
   [[nodiscard]] const Moment& moment() const { return moment_; }
 
  private:
   const Cluster& cluster_;
   Moment moment_;
-  Waiting waiting_;
+  BlockedProcess waiting_;
 };
 
 // Each call at one of the moments, `turn` says at which.
@@ -99,12 +99,12 @@ void Check(const std::string& handler, const std::vector<Moment>& moments,
                                         "alone"};
   const std::string natively = cluster.directory() + "/native";
   REQUIRE(::mkdir(natively.c_str(), 0700) == 0);
-  std::vector<std::unique_ptr<Waiting>> natives;
+  std::vector<std::unique_ptr<BlockedProcess>> natives;
   std::vector<std::unique_ptr<InMove>> jobs;
   for (const auto& call : calls) {
     if (call != kCannotMove) {
       auto& native = *natives.emplace_back(
-          std::make_unique<Waiting>(natively, call, how, nullptr));
+          std::make_unique<BlockedProcess>(natively, call, how, nullptr));
       native.AwaitReady();
       native.Release();
       jobs.push_back(std::make_unique<InMove>(

@@ -11,7 +11,7 @@
 #include <catch2/catch.hpp>
 
 #include "checkpoint/processes/stopped_job.h"
-#include "integration/checkpoint/kept_process.h"
+#include "integration/checkpoint/snapshot_subject.h"
 #include "support/child.h"
 
 namespace ssi::checkpoint {
@@ -19,11 +19,11 @@ namespace {
 
 using test::InSpace;
 using test::Snapshots;
-using test::KeptProcess;
+using test::SnapshotSubject;
 
 constexpr std::size_t kSize = std::size_t{2} << 20;
 
-Result<ForkSnapshot> KeepStill(const KeptProcess& process) {
+Result<ForkSnapshot> KeepStill(const SnapshotSubject& process) {
   SSI_ASSIGN(auto still,
              StoppedJob::Stop(process.pid(), std::chrono::seconds(9)));
   return ForkSnapshot::Of(process.pid());
@@ -31,7 +31,7 @@ Result<ForkSnapshot> KeepStill(const KeptProcess& process) {
 
 TEST_CASE("a fork snapshot preserves memory without the process noticing") {
   CHECK(InSpace([]() -> std::string {
-          KeptProcess process(kSize);
+          SnapshotSubject process(kSize);
           auto snapshot = KeepStill(process);
           if (!snapshot) {
             return snapshot.error().message;
@@ -45,7 +45,7 @@ TEST_CASE("a fork snapshot preserves memory without the process noticing") {
           std::vector<std::byte> kept(kSize);
           auto read = snapshot->Read(process.address(), kept);
           return !read ? read.error().message
-                 : std::count(kept.begin(), kept.end(), KeptProcess::kBefore) ==
+                 : std::count(kept.begin(), kept.end(), SnapshotSubject::kBefore) ==
                          kSize
                      ? "right"
                      : "it has other contents";
@@ -54,7 +54,7 @@ TEST_CASE("a fork snapshot preserves memory without the process noticing") {
 
 TEST_CASE("a killed fork snapshot is reported and none is left behind") {
   CHECK(InSpace([]() -> std::string {
-          KeptProcess process(kSize);
+          SnapshotSubject process(kSize);
           {
             auto kept = KeepStill(process);
             auto killed = KeepStill(process);

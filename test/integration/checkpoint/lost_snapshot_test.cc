@@ -8,7 +8,7 @@
 #include "checkpoint/criu/find_criu.h"
 #include "checkpoint/processes/stopped_job.h"
 #include "checkpoint/space/namespace_criu_launcher.h"
-#include "integration/checkpoint/kept_process.h"
+#include "integration/checkpoint/snapshot_subject.h"
 #include "support/child.h"
 
 namespace ssi::checkpoint {
@@ -42,7 +42,7 @@ void KillSnapshots() {
 
 Result<std::string> SaveTwice(const std::string& directory,
                               const std::string& criu) {
-  test::KeptProcess process(kMemory);
+  test::SnapshotSubject process(kMemory);
   NamespaceCriuLauncher place(criu);
   SSI_ASSIGN(auto store, Store::OpenToWrite(directory));
   SSI_TRY(Save(store, place, process.pid(), [] {}));

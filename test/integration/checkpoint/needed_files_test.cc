@@ -11,7 +11,7 @@
 #include <catch2/catch.hpp>
 
 #include "fs/answer_question.h"
-#include "integration/checkpoint/kept_process.h"
+#include "integration/checkpoint/snapshot_subject.h"
 #include "support/child.h"
 
 namespace ssi::checkpoint {

@@ -6,7 +6,7 @@
 #include "checkpoint/criu/find_criu.h"
 #include "checkpoint/criu/kerndat_cache.h"
 #include "checkpoint/space/namespace_criu_launcher.h"
-#include "integration/checkpoint/kept_process.h"
+#include "integration/checkpoint/snapshot_subject.h"
 #include "support/child.h"
 
 namespace ssi::checkpoint {
@@ -19,7 +19,7 @@ TEST_CASE("an unused prestarted criu exits and the job continues") {
   }
   const test::TemporaryDirectory images;
   CHECK(test::InSpace([&]() -> std::string {
-          const test::KeptProcess process(std::size_t{1} << 20);
+          const test::SnapshotSubject process(std::size_t{1} << 20);
           NamespaceCriuLauncher place(criu->path);
           {
             auto dump =

@@ -20,7 +20,7 @@ ssi_test(job_in_space_test LABEL integration TIMEOUT 120
   DEPS ssi_test_support)
 add_dependencies(job_in_space_test ssirun)
 ssi_test(needed_files_test LABEL integration
-  SOURCES integration/checkpoint/kept_process.cc
+  SOURCES integration/checkpoint/snapshot_subject.cc
           integration/checkpoint/needed_files_test.cc
   DEPS ssi::checkpoint ssi_test_support)
 ssi_test(timed_waits_test LABEL integration
@@ -48,7 +48,7 @@ ssi_test(restart_command_test LABEL integration TIMEOUT 180
 add_dependencies(restart_command_test ssirun)
 ssi_test(keeper_test LABEL integration
   SOURCES integration/checkpoint/fork_snapshot_test.cc
-          integration/checkpoint/kept_process.cc
+          integration/checkpoint/snapshot_subject.cc
           integration/checkpoint/lost_snapshot_test.cc
           integration/checkpoint/prepared_dump_test.cc
   DEPS ssi::checkpoint ssi_test_support

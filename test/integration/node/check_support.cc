@@ -17,10 +17,10 @@
 
 namespace ssi::test {
 
-Forced::Forced(const char* value) {
+ScopedProbeOverride::ScopedProbeOverride(const char* value) {
   ::setenv("SSI_PROBE", value, 1);
 }
-Forced::~Forced() {
+ScopedProbeOverride::~ScopedProbeOverride() {
   ::unsetenv("SSI_PROBE");
 }
 

@@ -15,14 +15,14 @@
 namespace ssi::test {
 
 // Sets SSI_PROBE for a scope.
-class Forced {
+class ScopedProbeOverride {
  public:
-  explicit Forced(const char* value);
-  Forced(const Forced&) = delete;
-  Forced& operator=(const Forced&) = delete;
-  Forced(Forced&&) = delete;
-  Forced& operator=(Forced&&) = delete;
-  ~Forced();
+  explicit ScopedProbeOverride(const char* value);
+  ScopedProbeOverride(const ScopedProbeOverride&) = delete;
+  ScopedProbeOverride& operator=(const ScopedProbeOverride&) = delete;
+  ScopedProbeOverride(ScopedProbeOverride&&) = delete;
+  ScopedProbeOverride& operator=(ScopedProbeOverride&&) = delete;
+  ~ScopedProbeOverride();
 };
 
 // Returns the result with this id. Fails the test if there is none.

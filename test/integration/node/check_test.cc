@@ -31,7 +31,7 @@ namespace {
 
 using test::Children;
 using test::Find;
-using test::Forced;
+using test::ScopedProbeOverride;
 using test::InChild;
 using test::NotOk;
 
@@ -125,7 +125,7 @@ TEST_CASE("each check can be forced to count as absent", "[check]") {
   for (const auto& row : CheckTable()) {
     all += fmt::format("-{},", row.id);
   }
-  Forced forced(all.c_str());
+  ScopedProbeOverride forced(all.c_str());
   for (const auto& result : RunChecks()) {
     INFO(result.id);
     CHECK(result.state ==
@@ -137,7 +137,7 @@ TEST_CASE("each check can be forced to count as absent", "[check]") {
 }
 
 TEST_CASE("a forced absence shows, with what to do", "[check]") {
-  Forced forced("avx2,-seccomp_addfd,-pagemap_scan");
+  ScopedProbeOverride forced("avx2,-seccomp_addfd,-pagemap_scan");
   auto results = RunChecks();
   const auto& required = Find(results, "seccomp_addfd");
   CHECK(required.state == CheckResult::kMissing);
@@ -158,7 +158,7 @@ TEST_CASE("a forced absence shows, with what to do", "[check]") {
 }
 
 TEST_CASE("only required checks decide the verdict", "[check]") {
-  Forced forced("-pagemap_scan,-futex_waitv,-kernel");
+  ScopedProbeOverride forced("-pagemap_scan,-futex_waitv,-kernel");
   auto results = RunChecks();
   CHECK(Find(results, "kernel").state == CheckResult::kDegraded);
   CHECK(CheckExitStatus(results) == 0);
@@ -169,7 +169,7 @@ TEST_CASE("a machine without user namespaces takes guests behind Landlock",
   if (!CreateDenyAllRuleset()) {
     test::SkipTest("this kernel has no Landlock");
   }
-  Forced forced("-user_namespace");
+  ScopedProbeOverride forced("-user_namespace");
   auto results = RunChecks();
   CHECK(UsabilityOf(results) == Usability::kFull);
   CHECK(CheckExitStatus(results) == 0);
@@ -180,7 +180,7 @@ TEST_CASE("a machine without user namespaces takes guests behind Landlock",
 }
 
 TEST_CASE("a machine without Landlock, too, can be home", "[check]") {
-  Forced forced("-user_namespace,-landlock");
+  ScopedProbeOverride forced("-user_namespace,-landlock");
   auto results = RunChecks();
   CHECK(UsabilityOf(results) == Usability::kHomeOnly);
   CHECK(CheckExitStatus(results) == 1);
@@ -192,7 +192,7 @@ TEST_CASE("a machine without Landlock, too, can be home", "[check]") {
 }
 
 TEST_CASE("a container without pidfd_getfd takes guests", "[check]") {
-  Forced forced("-pidfd_getfd");
+  ScopedProbeOverride forced("-pidfd_getfd");
   auto results = RunChecks();
   CHECK(CheckExitStatus(results) == 1);
   CHECK(MakeCheckReport(results).takes_guests());
@@ -275,7 +275,7 @@ TEST_CASE("an older kernel is only degraded", "[check]") {
 }
 
 TEST_CASE("the table for people is aligned and not too wide", "[check]") {
-  Forced forced("-user_namespace,-trace_other");
+  ScopedProbeOverride forced("-user_namespace,-trace_other");
   std::string text = FormatChecks(RunChecks());
   INFO(text);
   std::istringstream lines(text);

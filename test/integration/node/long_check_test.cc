@@ -11,14 +11,14 @@ namespace ssi {
 namespace {
 
 using test::Find;
-using test::Forced;
+using test::ScopedProbeOverride;
 
 TEST_CASE("an older kernel's killable waits are judged by a long trial",
           "[check]") {
   test::TemporaryDirectory cache;
   REQUIRE(::setenv("XDG_CACHE_HOME", cache.path().c_str(), 1) == 0);
   {
-    Forced forced("-mended_waits");
+    ScopedProbeOverride forced("-mended_waits");
     auto before = Find(RunChecks(), "wait_killable");
     CHECK(before.state == CheckResult::kDegraded);
     CHECK(before.detail.find("may make a call twice") != std::string::npos);
@@ -30,7 +30,7 @@ TEST_CASE("an older kernel's killable waits are judged by a long trial",
     CHECK(after.state == CheckResult::kOk);
   }
   {
-    Forced forced("-mended_waits,-single_calls");
+    ScopedProbeOverride forced("-mended_waits,-single_calls");
     REQUIRE(RunLongChecks());
     auto after = Find(RunChecks(), "wait_killable");
     CHECK(after.state == CheckResult::kDegraded);

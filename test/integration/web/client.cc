@@ -42,8 +42,8 @@ std::string ReadToEnd(const UniqueFd& socket) {
   }
 }
 
-Heard Parse(const std::string& answer) {
-  Heard heard;
+ClientResponse Parse(const std::string& answer) {
+  ClientResponse heard;
   auto end = answer.find("\r\n\r\n");
   if (answer.starts_with("HTTP/1.1 ") && end != std::string::npos) {
     heard.status = std::atoi(answer.c_str() + 9);
@@ -53,7 +53,7 @@ Heard Parse(const std::string& answer) {
   return heard;
 }
 
-Heard Say(std::uint16_t port, const Said& said) {
+ClientResponse Say(std::uint16_t port, const ClientRequest& said) {
   auto socket = ConnectTo(port);
   auto text = fmt::format(
       "{} {} HTTP/1.1\r\nHost: {}\r\nConnection: close\r\n"

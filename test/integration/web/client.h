@@ -14,14 +14,14 @@ UniqueFd ConnectTo(std::uint16_t port);
 // Reads until the peer closes. Fails after 10 s of silence.
 std::string ReadToEnd(const UniqueFd& socket);
 
-struct Heard {
+struct ClientResponse {
   int status = 0;  // 0: no answer
   std::string head;
   std::string body;
 };
-Heard Parse(const std::string& answer);
+ClientResponse Parse(const std::string& answer);
 
-struct Said {
+struct ClientRequest {
   std::string method = "GET";
   std::string path = "/";
   std::string secret{};
@@ -30,7 +30,7 @@ struct Said {
   std::string body{};
 };
 // Sends one request on a new connection.
-Heard Say(std::uint16_t port, const Said& said);
+ClientResponse Say(std::uint16_t port, const ClientRequest& said);
 
 }  // namespace ssi::test
 

@@ -12,7 +12,7 @@
 namespace ssi::web {
 namespace {
 
-using test::Heard;
+using test::ClientResponse;
 using test::Say;
 
 constexpr const char* kHostile =
@@ -138,7 +138,7 @@ TEST_CASE("a link works once, and says so") {
 TEST_CASE("foreign host names and origins are rejected") {
   Served served;
   auto session = served.Enter();
-  test::Said move{.method = "POST",
+  test::ClientRequest move{.method = "POST",
                   .path = "/api/request",
                   .secret = session,
                   .body = R"({"move": {"pid": 7, "node": "n2"}})"};

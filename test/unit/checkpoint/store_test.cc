@@ -16,7 +16,7 @@
 #include "checkpoint/store/scratch_directory.h"
 #include "support/child.h"
 #include "support/without_locks.h"
-#include "unit/checkpoint/in_own_mounts.h"
+#include "unit/checkpoint/small_disk.h"
 
 namespace ssi::checkpoint {
 namespace {

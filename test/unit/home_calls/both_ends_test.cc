@@ -17,7 +17,7 @@
 #include "process/change.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
-#include "unit/home_calls/fake_line.h"
+#include "unit/home_calls/fake_connection.h"
 #include "unit/home_calls/home_rig.h"
 #include "unit/remote/fake_guest.h"
 #include "unit/remote/forwarder_rig.h"
@@ -34,14 +34,14 @@ constexpr KernelSigaction kHandler{0x1000, 0, 0, 0};
 // Frames of the test's own, in the place of a move's.
 enum class Move : std::uint64_t { kFreeze, kSettled, kGoOn };
 
-void Say(test::FakeLine::End& end, Move move) {
+void Say(test::FakeConnection::End& end, Move move) {
   end.Send(session::kMove, 0, static_cast<std::uint64_t>(move), {});
 }
 
 // The program, and what answers for it where it computes.
 class AwayEnd {
  public:
-  explicit AwayEnd(test::FakeLine::End& line) : line_(line) {
+  explicit AwayEnd(test::FakeConnection::End& line) : line_(line) {
     REQUIRE(state_.SetAction(kSignal, kHandler));
     guest_.blocks[kSignal] = 0;
     signals_.OnStarting();
@@ -184,7 +184,7 @@ class AwayEnd {
     });
   }
   void Tell(const Change& change) {
-    line_.Send(session::kChange, 0, session::CallId(Raw(test::Away::kTid), 0),
+    line_.Send(session::kChange, 0, session::CallId(Raw(test::ForwarderRig::kTid), 0),
                {std::as_bytes(std::span(&change, 1))});
   }
   void OnFrame(const proto::FrameHeader& header,
@@ -205,12 +205,12 @@ class AwayEnd {
     }
   }
 
-  test::FakeLine::End& line_;
-  test::Away away_;
+  test::FakeConnection::End& line_;
+  test::ForwarderRig away_;
   test::FakeGuest guest_;
   SignalState state_;
   ThreadSignals thread_signals_{state_, 0};
-  AwaySignals signals_{{test::Away::kTid, guest_, thread_signals_},
+  AwaySignals signals_{{test::ForwarderRig::kTid, guest_, thread_signals_},
                        {.answer =
                             [this](const wire::SignalAnswer& answer) {
                               line_.Send(
@@ -234,7 +234,7 @@ class AwayEnd {
 // The stand-in, what serves it, and its kernel.
 class HomeEnd {
  public:
-  HomeEnd(test::FakeLine::End& line, AwayEnd& away) : line_(line), away_(away) {
+  HomeEnd(test::FakeConnection::End& line, AwayEnd& away) : line_(line), away_(away) {
     REQUIRE(home_.state.SetAction(kSignal, kHandler));
     line_.on_frame = [this](const auto& header, auto payload) {
       OnFrame(header, payload);
@@ -336,7 +336,7 @@ class HomeEnd {
     }
   }
 
-  test::FakeLine::End& line_;
+  test::FakeConnection::End& line_;
   AwayEnd& away_;
   test::Home home_;
   std::optional<std::int64_t> result_;  // of the call that the agent is in
@@ -421,7 +421,7 @@ class World {
   }
 
   std::mt19937 random_;
-  test::FakeLine line_;
+  test::FakeConnection line_;
   AwayEnd away_{line_.away};
   HomeEnd home_{line_.home, away_};
 };

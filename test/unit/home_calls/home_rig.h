@@ -35,7 +35,7 @@ inline std::vector<std::byte> RequestFor(int nr, const CallArgs& args) {
 }
 
 // A message sent by home: a reply or a signal offer.
-struct Said {
+struct SentMessage {
   std::uint64_t id = 0;  // of the call; 0: an offer
   std::int64_t result = 0;
   std::vector<std::byte> data;
@@ -82,9 +82,9 @@ struct Home {
     home_signals.OnAnswer(answer);
     Run();
   }
-  Said Next() {
+  SentMessage Next() {
     REQUIRE_FALSE(said.empty());
-    Said first = said.front();
+    SentMessage first = said.front();
     said.erase(said.begin());
     return first;
   }
@@ -97,7 +97,7 @@ struct Home {
   ChildUsage children;
   GroupStop group_stop;
   SignalOrigins origins;
-  std::vector<Said> said;
+  std::vector<SentMessage> said;
   std::vector<int> stopped;
   int continued = 0;
   int masks_set = 0;
@@ -108,7 +108,7 @@ struct Home {
        FakeStandIn::kAgentCode},
       {.reply =
            [this](std::uint64_t id, const supervisor::CallReply& reply) {
-             Said& one = said.emplace_back();
+             SentMessage& one = said.emplace_back();
              one.id = id;
              one.result = reply.head.result;
              supervisor::ByteBuffer frame;

@@ -56,12 +56,12 @@ struct SentFrame {
 };
 
 // The output bytes of one argument.
-struct Back {
+struct OutBuffer {
   std::uint8_t arg = 0;
   Bytes bytes;
 };
 
-struct Away {
+struct ForwarderRig {
   static constexpr HomePid kTid{1234};
   static constexpr std::uint64_t kBuffer = 0x10000;
 
@@ -78,13 +78,13 @@ struct Away {
         [this](std::int64_t result) { results.push_back(result); }, {}, before);
   }
   Status Reply(std::uint64_t id, std::int64_t result,
-               const std::vector<Back>& back = {}, std::uint8_t flags = 0,
+               const std::vector<OutBuffer>& back = {}, std::uint8_t flags = 0,
                std::uint32_t time_limit = 0) {
     supervisor::CallReply reply;
     reply.head.result = result;
     reply.head.flags = flags;
     reply.head.time_limit = time_limit;
-    for (const Back& one : back) {
+    for (const OutBuffer& one : back) {
       std::size_t at = reply.head.buffer_count++;
       reply.head.buffers.at(at) = {
           one.arg, 0, supervisor::Direction::kOut, 0,

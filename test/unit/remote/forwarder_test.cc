@@ -19,16 +19,16 @@ using namespace std::chrono_literals;
 using supervisor::kMaxCallData;
 using supervisor::kReceivingAll;
 using supervisor::kRegularFile;
-using test::Away;
+using test::ForwarderRig;
 using test::Bytes;
 using test::BytesOf;
 
-constexpr std::uint64_t kBuffer = Away::kBuffer;
+constexpr std::uint64_t kBuffer = ForwarderRig::kBuffer;
 constexpr auto kPiece = static_cast<std::int64_t>(kMaxCallData);
 
 TEST_CASE("a large write goes home in pieces, and gives one result",
           "[forwarder]") {
-  Away away;
+  ForwarderRig away;
   away.memory->Map(kBuffer, 2 * kMaxCallData + 10);
   away.memory->Put(kBuffer + 2 * kMaxCallData, "the end");
   REQUIRE(away.Forward(SYS_write, {1, kBuffer, 2 * kMaxCallData + 10}));
@@ -58,7 +58,7 @@ TEST_CASE("a large write goes home in pieces, and gives one result",
 }
 
 TEST_CASE("a read continues after a full piece only on a regular file", "[forwarder]") {
-  Away away;
+  ForwarderRig away;
   away.memory->Map(kBuffer, kMaxCallData + 10);
   REQUIRE(away.Forward(SYS_read, {0, kBuffer, kMaxCallData + 10}));
   std::uint8_t flags = GENERATE(std::uint8_t{0}, std::uint8_t{kRegularFile});
@@ -77,7 +77,7 @@ TEST_CASE("a read continues after a full piece only on a regular file", "[forwar
 
 TEST_CASE("a cancelled transfer stops early, except on a regular file",
           "[forwarder]") {
-  Away away;
+  ForwarderRig away;
   away.memory->Map(kBuffer, 2 * kMaxCallData);
   REQUIRE(away.Forward(SYS_write, {1, kBuffer, 2 * kMaxCallData}));
   auto first = away.Next();
@@ -114,7 +114,7 @@ TEST_CASE("a cancelled transfer stops early, except on a regular file",
 
 TEST_CASE("a transfer interrupted by migration continues afterwards",
           "[forwarder]") {
-  Away away;
+  ForwarderRig away;
   away.memory->Map(kBuffer, 100);
   away.memory->Put(kBuffer + 60, "rest");
   REQUIRE(away.Forward(SYS_write, {1, kBuffer, 100},
@@ -129,7 +129,7 @@ TEST_CASE("a transfer interrupted by migration continues afterwards",
 // The guest cannot be told of them, because it has no memory there.
 TEST_CASE("a call is undone if the guest cannot store its result",
           "[forwarder]") {
-  Away away;
+  ForwarderRig away;
   away.memory->Map(kBuffer, 64, supervisor::FakeMemory::Access::kReadOnly);
   SECTION("two descriptors") {
     REQUIRE(away.Forward(SYS_pipe2, {kBuffer, 0}));
@@ -161,7 +161,7 @@ TEST_CASE("a call is undone if the guest cannot store its result",
 
 TEST_CASE("an undo cancelled before it began is retried",
           "[forwarder]") {
-  Away away;
+  ForwarderRig away;
   away.memory->Map(kBuffer, 64, supervisor::FakeMemory::Access::kReadOnly);
   REQUIRE(away.Forward(SYS_pipe2, {kBuffer, 0}));
   std::array<int, 2> made{5, 6};
@@ -181,7 +181,7 @@ TEST_CASE("an undo cancelled before it began is retried",
 
 TEST_CASE("an interrupted wait is made again with what is left of its time",
           "[forwarder]") {
-  Away away;
+  ForwarderRig away;
   away.memory->Map(kBuffer, sizeof(pollfd));
   CallArgs args{kBuffer, 1, 1000};
   REQUIRE(away.Forward(SYS_poll, args));
@@ -201,7 +201,7 @@ TEST_CASE("an interrupted wait is made again with what is left of its time",
 }
 
 TEST_CASE("a wait without a timeout has no remaining time", "[forwarder]") {
-  Away away;
+  ForwarderRig away;
   away.memory->Map(kBuffer, sizeof(pollfd));
   REQUIRE(away.Forward(SYS_poll, {kBuffer, 1, ~std::uint64_t{0}}));
   REQUIRE(away.Reply(away.Next().id, kRestartBlock));
@@ -211,7 +211,7 @@ TEST_CASE("a wait without a timeout has no remaining time", "[forwarder]") {
 
 // Only home knows the limit of a socket, and gives all of it to each call.
 TEST_CASE("the time limit of a socket does not begin anew", "[forwarder]") {
-  Away away;
+  ForwarderRig away;
   away.memory->Map(kBuffer, 8);
   CallArgs args{3, kBuffer, 8, 0, 0, 0};
   REQUIRE(away.Forward(SYS_recvfrom, args));
@@ -233,7 +233,7 @@ TEST_CASE("the time limit of a socket does not begin anew", "[forwarder]") {
 
 TEST_CASE("a call restarted by the stand-in returns its results and the clock",
           "[forwarder]") {
-  Away away;
+  ForwarderRig away;
   std::array<pollfd, 2> polled{pollfd{3, POLLIN, 0}, pollfd{4, POLLIN, 0}};
   away.memory->Map(kBuffer, sizeof polled);
   away.memory->PutValue(kBuffer, polled);
@@ -274,7 +274,7 @@ TEST_CASE("a call restarted by the stand-in returns its results and the clock",
 
 TEST_CASE("the guest's own memory files are read locally, with home's offset",
           "[forwarder]") {
-  Away away;
+  ForwarderRig away;
   away.memory->Map(kBuffer, 16);
   REQUIRE(away.Forward(SYS_read, {3, kBuffer, 16}));
   OwnFileRequest asked{OwnFile::kMaps, 1, 0, 0, 100};
@@ -294,7 +294,7 @@ TEST_CASE("the guest's own memory files are read locally, with home's offset",
 }
 
 TEST_CASE("a mask change is sent home and waits for the reply", "[forwarder]") {
-  Away away;
+  ForwarderRig away;
   std::uint64_t mask = SignalBit(SIGUSR1);
   away.forwarder.ChangeMask(
       mask, [&](std::int64_t result) { away.results.push_back(result); });
@@ -312,7 +312,7 @@ TEST_CASE("a mask change is sent home and waits for the reply", "[forwarder]") {
 
 TEST_CASE("an invalid reply is a protocol error and changes nothing",
           "[forwarder]") {
-  Away away;
+  ForwarderRig away;
   away.memory->Map(kBuffer, 16);
   auto refused = [](const Status& status) {
     return !status && status.error().code == ErrorCode::kProtocol;

@@ -1,4 +1,4 @@
-#include "waiting.h"
+#include "blocked_process.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -37,7 +37,7 @@ bool IsMadeAway(int number) {
 }
 }  // namespace
 
-Waiting::Waiting(const std::string& directory, const std::string& call,
+BlockedProcess::BlockedProcess(const std::string& directory, const std::string& call,
                  const std::vector<std::string>& how, const Cluster* cluster,
                  const std::string& fault)
     : call_(call), directory_(directory + "/" + call) {
@@ -60,7 +60,7 @@ Waiting::Waiting(const std::string& directory, const std::string& call,
   }
 }
 
-void Waiting::AwaitReady() {
+void BlockedProcess::AwaitReady() {
   INFO(call_);
   pid_t pid = Pid();
   REQUIRE(Eventually(
@@ -71,7 +71,7 @@ void Waiting::AwaitReady() {
       10s));
 }
 
-void Waiting::Release() {
+void BlockedProcess::Release() {
   INFO(call_);
   UniqueFd writer;
   REQUIRE(Eventually(
@@ -85,12 +85,12 @@ void Waiting::Release() {
       [&] { return ::access((directory_ + "/begun").c_str(), F_OK) == 0; }, 10s));
 }
 
-void Waiting::AwaitWait() {
+void BlockedProcess::AwaitWait() {
   INFO(call_);
   REQUIRE(Eventually([&] { return (waits_in_ = SleepsIn(Pid())) >= 0; }, 20s));
 }
 
-void Waiting::AwaitWaitOf(const Waiting& native,
+void BlockedProcess::AwaitWaitOf(const BlockedProcess& native,
                           const std::vector<pid_t>& bodies) {
   INFO(call_);
   const int call = native.waits_in_;
@@ -104,7 +104,7 @@ void Waiting::AwaitWaitOf(const Waiting& native,
       20s));
 }
 
-Waiting::Seen Waiting::End() {
+BlockedProcess::Seen BlockedProcess::End() {
   INFO(call_);
   Child& child = job_ ? job_->front() : *native_;
   CHECK(Describe(child.Wait(90s)) == "exit 0");

@@ -1,7 +1,7 @@
 // Detects a program that runs on two nodes at once, by sampling CPU time in
 // /proc. Used by FaultRun.
-#ifndef SSI_TEST_CLUSTER_FAULTS_TWICE_H_
-#define SSI_TEST_CLUSTER_FAULTS_TWICE_H_
+#ifndef SSI_TEST_CLUSTER_FAULTS_DOUBLE_RUN_DETECTOR_H_
+#define SSI_TEST_CLUSTER_FAULTS_DOUBLE_RUN_DETECTOR_H_
 
 #include <sys/types.h>
 
@@ -14,15 +14,15 @@
 
 namespace ssi::test {
 
-class Twice {
+class DoubleRunDetector {
  public:
   // `bodies` lists the guest processes. A thread calls it repeatedly.
-  explicit Twice(std::function<std::vector<pid_t>()> bodies);
-  ~Twice();
-  Twice(const Twice&) = delete;
-  Twice& operator=(const Twice&) = delete;
-  Twice(Twice&&) = delete;
-  Twice& operator=(Twice&&) = delete;
+  explicit DoubleRunDetector(std::function<std::vector<pid_t>()> bodies);
+  ~DoubleRunDetector();
+  DoubleRunDetector(const DoubleRunDetector&) = delete;
+  DoubleRunDetector& operator=(const DoubleRunDetector&) = delete;
+  DoubleRunDetector(DoubleRunDetector&&) = delete;
+  DoubleRunDetector& operator=(DoubleRunDetector&&) = delete;
 
   // Stops sampling. Describes two processes that ran alternately, or returns
   // "". Once a successor has run, its predecessor must never run again.
@@ -45,4 +45,4 @@ class Twice {
 
 }  // namespace ssi::test
 
-#endif  // SSI_TEST_CLUSTER_FAULTS_TWICE_H_
+#endif  // SSI_TEST_CLUSTER_FAULTS_DOUBLE_RUN_DETECTOR_H_

@@ -1,4 +1,4 @@
-#include "cluster/balance/quiet.h"
+#include "cluster/balance/cpu_pressure.h"
 
 #include <string>
 
@@ -20,10 +20,10 @@ double WaitedForCpus() {
 
 }  // namespace
 
-CpuWaits::CpuWaits()
+CpuPressure::CpuPressure()
     : begin_(std::chrono::steady_clock::now()), waited_(WaitedForCpus()) {}
 
-double CpuWaits::Part() const {
+double CpuPressure::Part() const {
   std::chrono::duration<double> passed =
       std::chrono::steady_clock::now() - begin_;
   return (WaitedForCpus() - waited_) / passed.count();

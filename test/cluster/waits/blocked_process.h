@@ -1,7 +1,7 @@
 // Drives the guest interrupted_calls, which blocks in one system call, natively
 // or as a job. Used by the tests in cluster/waits.
-#ifndef SSI_TEST_CLUSTER_WAITS_WAITING_H_
-#define SSI_TEST_CLUSTER_WAITS_WAITING_H_
+#ifndef SSI_TEST_CLUSTER_WAITS_BLOCKED_PROCESS_H_
+#define SSI_TEST_CLUSTER_WAITS_BLOCKED_PROCESS_H_
 
 #include <sys/types.h>
 
@@ -13,11 +13,11 @@
 
 namespace ssi::test {
 
-class Waiting {
+class BlockedProcess {
  public:
   // `how`: SECONDS HANDLER THREADS of the guest (interrupted_calls.cc).
   // `cluster`: null to run it natively. `fault`: SSI_FAULT of the job.
-  Waiting(const std::string& directory, const std::string& call,
+  BlockedProcess(const std::string& directory, const std::string& call,
           const std::vector<std::string>& how, const Cluster* cluster,
           const std::string& fault = "");
 
@@ -31,7 +31,7 @@ class Waiting {
   // Wait until the guest blocks in its call. For a remote job, `bodies` are the
   // guests on that node and `native` is blocked in the same call.
   void AwaitWait();
-  void AwaitWaitOf(const Waiting& native, const std::vector<pid_t>& bodies);
+  void AwaitWaitOf(const BlockedProcess& native, const std::vector<pid_t>& bodies);
   struct Seen {
     std::string result;
     int took = 0;
@@ -51,4 +51,4 @@ std::vector<std::string> CallsFrom(std::size_t first, std::size_t step);
 
 }  // namespace ssi::test
 
-#endif  // SSI_TEST_CLUSTER_WAITS_WAITING_H_
+#endif  // SSI_TEST_CLUSTER_WAITS_BLOCKED_PROCESS_H_

@@ -1,4 +1,4 @@
-#include "cluster/adopt/stranger.h"
+#include "cluster/adopt/unmanaged_process.h"
 
 #include <filesystem>
 #include <fstream>
@@ -22,11 +22,11 @@ Spawn InDirectory(const Cluster& cluster, std::vector<std::string> command,
 
 }  // namespace
 
-Stranger::Stranger(const Cluster& cluster, std::vector<std::string> command)
+UnmanagedProcess::UnmanagedProcess(const Cluster& cluster, std::vector<std::string> command)
     : cluster_(cluster),
       child_(InDirectory(cluster, std::move(command), directory_.path())) {}
 
-Output Stranger::Ssictl(const std::string& command,
+Output UnmanagedProcess::Ssictl(const std::string& command,
                         const std::string& more) const {
   std::vector<std::string> words = {command, std::to_string(pid())};
   if (!more.empty()) {
@@ -35,13 +35,13 @@ Output Stranger::Ssictl(const std::string& command,
   return cluster_.Ssictl(words);
 }
 
-bool Stranger::GoesTo(const std::string& node) const {
+bool UnmanagedProcess::GoesTo(const std::string& node) const {
   const Output moved = Ssictl("migrate", node);
   UNSCOPED_INFO(moved.out << moved.err);
   return moved.status == 0 && cluster_.SeenComputing(node);
 }
 
-std::string Stranger::End() {
+std::string UnmanagedProcess::End() {
   std::ofstream(directory_.path() + "/soon") << "now\n";
   std::filesystem::rename(directory_.path() + "/soon", directory_.path() + "/go");
   const std::string status = Describe(child_.Wait(std::chrono::seconds(30)));
@@ -50,7 +50,7 @@ std::string Stranger::End() {
 }
 
 std::string NativeEnd(const Cluster& cluster) {
-  Stranger native(cluster);
+  UnmanagedProcess native(cluster);
   REQUIRE(Eventually([&] { return UserTicks(native.pid()) > 1; },
                      std::chrono::seconds(20)));
   std::string end = native.End();

@@ -1,7 +1,7 @@
 // An in-memory connection that can be cut at any byte. Both ends use the real
 // retransmission logic (proto/retransmit_buffer.h). Used by both_ends_test.cc.
-#ifndef SSI_TEST_UNIT_HOME_CALLS_FAKE_LINE_H_
-#define SSI_TEST_UNIT_HOME_CALLS_FAKE_LINE_H_
+#ifndef SSI_TEST_UNIT_HOME_CALLS_FAKE_CONNECTION_H_
+#define SSI_TEST_UNIT_HOME_CALLS_FAKE_CONNECTION_H_
 
 #include <algorithm>
 #include <cstring>
@@ -18,7 +18,7 @@
 
 namespace ssi::test {
 
-class FakeLine {
+class FakeConnection {
  public:
   struct End {
     void Send(proto::FrameType type, std::uint16_t flags, std::uint64_t id,
@@ -36,7 +36,7 @@ class FakeLine {
     std::vector<std::byte> under_way;
   };
 
-  FakeLine() { Connect(); }
+  FakeConnection() { Connect(); }
 
   // Drops the bytes in flight and reconnects.
   void Cut() {
@@ -94,4 +94,4 @@ class FakeLine {
 
 }  // namespace ssi::test
 
-#endif  // SSI_TEST_UNIT_HOME_CALLS_FAKE_LINE_H_
+#endif  // SSI_TEST_UNIT_HOME_CALLS_FAKE_CONNECTION_H_

@@ -1,7 +1,7 @@
 // Fixture for the adoption tests: a process that is started without ssirun, and
 // helpers to migrate and observe it through ssictl.
-#ifndef SSI_TEST_CLUSTER_ADOPT_STRANGER_H_
-#define SSI_TEST_CLUSTER_ADOPT_STRANGER_H_
+#ifndef SSI_TEST_CLUSTER_ADOPT_UNMANAGED_PROCESS_H_
+#define SSI_TEST_CLUSTER_ADOPT_UNMANAGED_PROCESS_H_
 
 #include <sys/types.h>
 
@@ -19,9 +19,9 @@ inline constexpr const char* kSumUntilGo =
     "for (i = 0; i < 1e5; i++) s += i % 7}; print s, line; exit 7}";
 
 // A direct child of the test, started without ssi.
-class Stranger {
+class UnmanagedProcess {
  public:
-  explicit Stranger(const Cluster& cluster,
+  explicit UnmanagedProcess(const Cluster& cluster,
                     std::vector<std::string> command = {"mawk", kSumUntilGo});
 
   [[nodiscard]] pid_t pid() const { return child_.pid(); }
@@ -49,4 +49,4 @@ int RowsOf(const Cluster& cluster, pid_t pid);
 
 }  // namespace ssi::test
 
-#endif  // SSI_TEST_CLUSTER_ADOPT_STRANGER_H_
+#endif  // SSI_TEST_CLUSTER_ADOPT_UNMANAGED_PROCESS_H_

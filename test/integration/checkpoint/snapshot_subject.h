@@ -1,8 +1,8 @@
 // Fixtures for the fork snapshot and dump tests in integration/checkpoint: a
 // process with known memory contents, and a runner for code in a job's
 // namespaces.
-#ifndef SSI_TEST_INTEGRATION_CHECKPOINT_KEPT_PROCESS_H_
-#define SSI_TEST_INTEGRATION_CHECKPOINT_KEPT_PROCESS_H_
+#ifndef SSI_TEST_INTEGRATION_CHECKPOINT_SNAPSHOT_SUBJECT_H_
+#define SSI_TEST_INTEGRATION_CHECKPOINT_SNAPSHOT_SUBJECT_H_
 
 #include <sys/types.h>
 
@@ -26,11 +26,11 @@ std::vector<pid_t> Snapshots();
 
 // A process whose memory is filled with kBefore. On request it overwrites the
 // memory, checks that it has no children, and exits.
-class KeptProcess {
+class SnapshotSubject {
  public:
   static constexpr auto kBefore = std::byte{1};
 
-  explicit KeptProcess(std::size_t size);
+  explicit SnapshotSubject(std::size_t size);
   [[nodiscard]] HostPid pid() const { return HostPid{pid_}; }
   // The start of that memory.
   [[nodiscard]] std::uint64_t address() const {
@@ -50,4 +50,4 @@ class KeptProcess {
 
 }  // namespace ssi::test
 
-#endif  // SSI_TEST_INTEGRATION_CHECKPOINT_KEPT_PROCESS_H_
+#endif  // SSI_TEST_INTEGRATION_CHECKPOINT_SNAPSHOT_SUBJECT_H_

@@ -1,4 +1,4 @@
-#include "integration/checkpoint/kept_process.h"
+#include "integration/checkpoint/snapshot_subject.h"
 
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -51,7 +51,7 @@ std::vector<pid_t> Snapshots() {
   return found;
 }
 
-KeptProcess::KeptProcess(std::size_t size)
+SnapshotSubject::SnapshotSubject(std::size_t size)
     : memory_(
           static_cast<std::byte*>(::mmap(nullptr, size, PROT_READ | PROT_WRITE,
                                          MAP_PRIVATE | MAP_ANONYMOUS, -1, 0)),
@@ -82,14 +82,14 @@ KeptProcess::KeptProcess(std::size_t size)
   open_ = UniqueFd(open[0]);
 }
 
-bool KeptProcess::GoToEnd() const {
+bool SnapshotSubject::GoToEnd() const {
   int status = 0;
   return ::write(go_.get(), "x", 1) == 1 &&
          ::waitpid(pid_, &status, 0) == pid_ && WIFEXITED(status) &&
          WEXITSTATUS(status) == kRight;
 }
 
-bool KeptProcess::FilesAreClosed() const {
+bool SnapshotSubject::FilesAreClosed() const {
   char byte = 0;
   return ::read(open_.get(), &byte, 1) == 0;
 }

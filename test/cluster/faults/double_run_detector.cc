@@ -1,10 +1,10 @@
-#include "cluster/faults/twice.h"
+#include "cluster/faults/double_run_detector.h"
 
 #include "support/child.h"
 
 namespace ssi::test {
 
-Twice::Twice(std::function<std::vector<pid_t>()> bodies)
+DoubleRunDetector::DoubleRunDetector(std::function<std::vector<pid_t>()> bodies)
     : bodies_(std::move(bodies)), thread_([this] {
         while (!stop_) {
           Look();
@@ -12,14 +12,14 @@ Twice::Twice(std::function<std::vector<pid_t>()> bodies)
         }
       }) {}
 
-Twice::~Twice() {
+DoubleRunDetector::~DoubleRunDetector() {
   if (thread_.joinable()) {
     stop_ = true;
     thread_.join();
   }
 }
 
-void Twice::Look() {
+void DoubleRunDetector::Look() {
   ++looks_;
   for (pid_t pid : bodies_()) {
     unsigned long ticks = UserTicks(pid);
@@ -31,7 +31,7 @@ void Twice::Look() {
   }
 }
 
-std::string Twice::Stop() {
+std::string DoubleRunDetector::Stop() {
   if (thread_.joinable()) {
     stop_ = true;
     thread_.join();
