@@ -3,7 +3,7 @@ ssi_test(errors_test LABEL cluster TIMEOUT 200
           cluster/errors/cpu_limit_test.cc cluster/errors/cpus_test.cc
           cluster/errors/dumpable_test.cc
           cluster/errors/extra_node.cc cluster/errors/faults_test.cc
-          cluster/errors/features_test.cc cluster/errors/lingering_test.cc
+          cluster/errors/features_test.cc cluster/errors/vfork_parent_test.cc
           cluster/errors/lost_test.cc cluster/errors/memory_test.cc
           cluster/errors/no_namespaces_test.cc
           cluster/errors/options_test.cc cluster/errors/restart_test.cc

@@ -2,7 +2,7 @@ ssi_test(guests_test LABEL cluster TIMEOUT 400
   SOURCES cluster/guests/guests_test.cc cluster/guests/own_page_test.cc
           cluster/guests/children_test.cc
           cluster/guests/supervisor_death_test.cc
-          cluster/guests/coming_home_test.cc cluster/guests/let_go_test.cc
+          cluster/guests/coming_home_test.cc cluster/guests/exit_on_resume_test.cc
           cluster/guests/growing_file_test.cc
           cluster/guests/carried_vdso_test.cc cluster/guests/home_clock_test.cc
           cluster/errors/errors_support.cc

@@ -28,7 +28,7 @@ ssi_test(signal_view_test LABEL cluster TIMEOUT 60
           cluster/signals/terminal.cc
   DEPS ssi_test_support util)
 ssi_test(signal_once_test LABEL cluster TIMEOUT 120
-  SOURCES cluster/signals/once_test.cc cluster/signals/terminal.cc
+  SOURCES cluster/signals/exactly_once_test.cc cluster/signals/terminal.cc
   DEPS ssi_test_support util GUESTS signal_counts)
 foreach(test signal_once_test launch_test orphaned_test signal_view_test signal_delivery_test job_control_test death_test signal_model_test)
   add_dependencies(${test} ssid ssirun ssictl)
