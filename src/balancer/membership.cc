@@ -54,7 +54,7 @@ void Membership::PublishOwnEvent(State state, Reason reason, Moment now, Actions
     returned_ = self_.round;
   }
   Record(event, actions);
-  news_.Add(event);
+  gossip_queue_.Add(event);
 }
 
 void Membership::Announce(State state, Moment now, Actions& actions) {
@@ -150,11 +150,11 @@ void Membership::Hear(const Event& event, Moment now, Actions& actions) {
   bool news = actions.events.size() > known;
   if (event.node == self_.node) {
     if (news) {
-      news_.Add(event);
+      gossip_queue_.Add(event);
     }
     OnReportAboutSelf(AsMember(event), now, actions);
   } else if (Learn(AsMember(event), now, actions) || news) {
-    news_.Add(event);
+    gossip_queue_.Add(event);
   }
 }
 
@@ -205,8 +205,8 @@ void Membership::CompareDigests(const Datagram& datagram, Moment now,
     agreed_ = now.boot;
     return;
   }
-  bool quiet = news_.size() == 0 && datagram.events.empty();
-  if (quiet || news_.size() > kMaxGossipBacklog ||
+  bool quiet = gossip_queue_.size() == 0 && datagram.events.empty();
+  if (quiet || gossip_queue_.size() > kMaxGossipBacklog ||
       now.boot - std::max(agreed_, synced_) > kForcedSyncInterval) {
     Sync(datagram.from, now, actions);
   }

@@ -15,7 +15,7 @@
 #include "balancer/history.h"
 #include "balancer/load_board.h"
 #include "balancer/member_table.h"
-#include "balancer/news.h"
+#include "balancer/gossip_queue.h"
 #include "base/clock.h"
 
 namespace ssi::balancer {
@@ -197,7 +197,7 @@ class Membership {
   Random random_;
   MemberTable table_;
   History history_;
-  News news_;
+  GossipQueue gossip_queue_;
   std::vector<Probe> probes_;
   std::vector<Suspicion> suspicions_;
   std::vector<Relay> relays_;

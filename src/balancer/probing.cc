@@ -32,7 +32,7 @@ std::vector<Event> Membership::EventsFor(NodeId to) {
   // Both pings and acks carry events, so all nodes know after log2(n) periods.
   auto times =
       2 + 2 * static_cast<std::size_t>(std::bit_width(table_.members().size()));
-  auto news = news_.Take(kMaxEvents - events.size(), kMaxIntroductions, times);
+  auto news = gossip_queue_.Take(kMaxEvents - events.size(), kMaxIntroductions, times);
   events.insert(events.end(), news.begin(), news.end());
   return events;
 }

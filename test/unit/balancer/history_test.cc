@@ -5,7 +5,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "balancer/news.h"
+#include "balancer/gossip_queue.h"
 
 using namespace ssi::balancer;
 using ssi::Nanos;
@@ -60,7 +60,7 @@ TEST_CASE("the order in which events come makes no difference") {
 }
 
 TEST_CASE("news is gossiped a limited number of times, newest first") {
-  News news;
+  GossipQueue news;
   news.Add(Down(1, 1, 9));
   CHECK(news.Take(6, 4, 3).size() == 1);
   news.Add(Down(2, 2, 9));
@@ -79,7 +79,7 @@ TEST_CASE("a refuted suspicion is no longer gossiped") {
   Event refuted = suspected;
   refuted.reason = Reason::kRefuted;
   ++refuted.version.round;
-  News news;
+  GossipQueue news;
   news.Add(suspected);
   news.Add(refuted);
   auto taken = news.Take(6, 4, 3);
@@ -88,7 +88,7 @@ TEST_CASE("a refuted suspicion is no longer gossiped") {
 }
 
 TEST_CASE("a datagram carries few events that need an address") {
-  News news;
+  GossipQueue news;
   for (unsigned i = 0; i < 6; ++i) {
     Event up = Down(i, i, i);
     up.state = State::kUp;

@@ -5,7 +5,7 @@ ssi_test(proto_test LABEL unit TIMEOUT 300 HAS_LONG
           unit/proto/stall_detector_test.cc unit/proto/dial_test.cc
           unit/proto/datagram_test.cc unit/proto/frame_reader_test.cc
           unit/proto/greeting_test.cc unit/proto/hostile_peer_test.cc
-          unit/proto/key_test.cc unit/proto/ledger_rules_test.cc
+          unit/proto/key_test.cc unit/proto/retransmit_rules_test.cc
           unit/proto/retransmit_buffer_test.cc unit/proto/message_test.cc
           unit/proto/preamble_test.cc unit/proto/support.cc
           unit/proto/tls_test.cc unit/proto/stream_scheduler_test.cc

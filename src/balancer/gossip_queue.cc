@@ -1,10 +1,10 @@
-#include "balancer/news.h"
+#include "balancer/gossip_queue.h"
 
 #include <algorithm>
 
 namespace ssi::balancer {
 
-void News::Add(const Event& event) {
+void GossipQueue::Add(const Event& event) {
   // Only the latest suspicion or refutation matters, whereas every user-visible
   // event must reach all nodes. A superseding report of an event replaces the
   // old one.
@@ -17,7 +17,7 @@ void News::Add(const Event& event) {
   items_.insert(items_.begin(), Item{event});
 }
 
-std::vector<Event> News::Take(std::size_t most, std::size_t introductions,
+std::vector<Event> GossipQueue::Take(std::size_t most, std::size_t introductions,
                               std::size_t times) {
   std::vector<Event> taken;
   for (auto& item : items_) {

@@ -1,7 +1,7 @@
 // Queue of membership events waiting to be gossiped (SWIM's dissemination
 // component). Membership piggybacks them on its datagrams.
-#ifndef SSI_BALANCER_NEWS_H_
-#define SSI_BALANCER_NEWS_H_
+#ifndef SSI_BALANCER_GOSSIP_QUEUE_H_
+#define SSI_BALANCER_GOSSIP_QUEUE_H_
 
 #include <cstddef>
 #include <vector>
@@ -12,7 +12,7 @@ namespace ssi::balancer {
 
 // Each event is sent often enough to reach all nodes with high probability. The
 // events sent least often go first.
-class News {
+class GossipQueue {
  public:
   void Add(const Event& event);
   // Returns up to `most` events for one datagram, at most `introductions` of
@@ -34,4 +34,4 @@ class News {
 
 }  // namespace ssi::balancer
 
-#endif  // SSI_BALANCER_NEWS_H_
+#endif  // SSI_BALANCER_GOSSIP_QUEUE_H_
