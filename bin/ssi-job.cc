@@ -23,6 +23,7 @@
 #include "base/standard_streams.h"
 #include "batch/batch.h"
 #include "command_line.h"
+#include "help_formatter.h"
 #include "execute.h"
 #include "fs/canonical_paths.h"
 #include "job/adoption/adopting.h"
@@ -61,27 +62,23 @@ struct CommandLine {
 void AddBalancing(CLI::App& app, CommandLine& line) {
   auto* best =
       app.add_flag("-b,--best", line.job.best,
-                   "Start CMD on the node that has most to give just now");
+                   "Start CMD on the node with the most spare capacity");
   auto* near =
       app.add_option("-j,--near", line.near,
-                     "Move the processes of this job only to these nodes, and "
-                     "home")
+                     "Migrate only to these nodes, or home")
           ->type_name("NODE,...");
   auto* memory =
       app.add_option("--mem", line.memory,
-                     "Memory that each process will need, like 2G: counted "
-                     "before it shows")
+                     "Expect each process to need this much memory, like 2G")
           ->type_name("SIZE")
           ->check([](const std::string& text) {
-            return ssi::ParseSize(text) ? "" : text + " is no size (like 2G)";
+            return ssi::ParseSize(text) ? "" : text + " is not a size (like 2G)";
           });
   auto* cpu =
       app.add_flag("--cpu-bound", line.cpu_bound,
-                   "The processes will compute for long: moved at once if that "
-                   "helps");
+                   "Expect long computation, and migrate without delay");
   auto* io = app.add_flag("--io-bound", line.io_bound,
-                          "They will mostly read and write: they stay near "
-                          "their files, unless they turn out to compute");
+                          "Expect mostly I/O, and stay near the files unless the processes turn out to be CPU-bound");
   cpu->excludes(io);
   for (auto* option : {best, near, memory, cpu, io}) {
     option->excludes("--home");
@@ -93,31 +90,25 @@ void AddBalancing(CLI::App& app, CommandLine& line) {
 void AddBatchOptions(CLI::App& app, CommandLine& line) {
   line.batch_options = {
       app.add_option("-S,--jobs", line.batch.most,
-                     "CMD is a file (- for standard input): run each of its "
-                     "lines as a job, at most N at once")
+                     "Run each line of FILE (- for standard input) as a job, N at a time")
           ->type_name("N")
           ->check(CLI::Range(std::size_t{1}, std::size_t{100'000})),
       app.add_flag("-q,--queue", line.batch.fill,
-                   "The same, as many at once as the cluster has CPUs"),
+                   "Run each line of FILE as a job, one for each CPU in the cluster at a time"),
       app.add_option("--failed", line.batch.failed,
-                     "For -S and -q: keep the lines that failed or were not "
-                     "run in FILE (default: CMD.failed)")
+                     "Write failed and unstarted lines here (default: the task file's name plus .failed)")
           ->type_name("FILE"),
       app.add_flag("!--no-group", line.batch.group,
-                   "For -S and -q: let the jobs print at once, and not each "
-                   "when it has ended"),
+                   "Print output as it comes, not when each job ends"),
       app.add_flag("--progress", line.batch.progress,
-                   "For -S and -q: say how far it is also where standard error "
-                   "is no terminal")};
+                   "Show progress even if standard error is not a terminal")};
 }
 
 // Must follow the other options: --adopt excludes those that start a CMD.
 void AddAdopting(CLI::App& app, CommandLine& line) {
   auto* adopt =
       app.add_option("--adopt", line.adopt,
-                     "Without CMD, as `exec ssirun --adopt PID` in the shell "
-                     "that has started PID: makes a job of it where ssictl "
-                     "migrate may not (Yama). A new shell follows")
+                     "Make a running process a job where Yama restricts ptrace. Run it with exec, in the shell that started PID; you get a new shell")
           ->type_name("PID")
           ->check(CLI::PositiveNumber);
   for (const char* other :
@@ -132,55 +123,45 @@ void AddAdopting(CLI::App& app, CommandLine& line) {
 
 void AddOptions(CLI::App& app, CommandLine& line) {
   app.add_option("-r,--on", line.job.on,
-                 "Move CMD to NODE at its entry point; calls that need home "
-                 "are executed here")
+                 "Migrate CMD to NODE as soon as it starts")
       ->type_name("NODE");
-  app.add_flag("--home", line.home, "Run CMD here and never move it");
+  app.add_flag("--home", line.home, "Run CMD here and never migrate it");
   AddBalancing(app, line);
   app.add_flag("--home-clock", line.job.home_clock,
-               "On another node, let CMD read this node's CLOCK_REALTIME: each "
-               "time it asks, that is a call at home");
+               "Use the home node's time of day everywhere; each reading costs a round trip");
   auto* shared =
       app.add_option(
              "--dfsa", line.job.shared,
-             "Folder that all nodes see under this name: CMD uses files "
-             "there where it computes; may be repeated")
-          ->type_name("FOLDER")
+             "Access files in DIR directly, on nodes that share it under the same path; may be repeated")
+          ->type_name("DIR")
           ->allow_extra_args(false);
   auto* static_ones =
       app.add_option("--dfsa-static", line.job.static_directories,
-                     "The same of a folder that nobody changes while CMD runs: "
-                     "names there are looked up where it computes, also on NFS")
-          ->type_name("FOLDER")
+                     "Like --dfsa, for a tree that nobody changes; also works on NFS")
+          ->type_name("DIR")
           ->allow_extra_args(false);
   app.add_flag("!--no-dfsa", line.job.share_files,
-               "Use all files at home, also in folders that all nodes see")
+               "Access all files through the home node, even in shared directories")
       ->excludes(shared)
       ->excludes(static_ones);
   app.add_flag("!--no-readahead", line.job.lease_files,
-               "Read files of this node by calls at home: the other node keeps "
-               "nothing of them");
+               "Do not cache the home node's files on other nodes");
   app.add_flag("!--no-writebehind", line.job.post_writes,
-               "On another node, wait for each write to a file of this node");
+               "Wait for each write to reach the home node");
   app.add_flag(
       "!--no-in-place", line.job.in_place,
-      "On another node, leave CMD's C library as it is: calls on files "
-      "cost more");
+      "Do not patch CMD's C library on other nodes; file calls are then slower");
   app.add_flag("--explain", line.explain,
-               "Run CMD here, and say at its end what would happen to its "
-               "calls on another node, and the cost");
+               "Run CMD here, then estimate what its system calls would cost on another node");
   app.add_option("--assume", line.assume,
-                 "For --explain: call=MICROSECONDS,hop=MILLISECONDS,rate=MB/S "
-                 "(one or more of them)")
+                 "Costs for --explain, any of call=MICROSECONDS,hop=MILLISECONDS,rate=MB/S")
       ->type_name("FIGURES");
   app.add_option("--stats", line.stats_file,
-                 "Write hops, times frozen, CPU time on each node and calls by "
-                 "class to FILE (JSON) when CMD ends; with --explain, what "
-                 "that says")
+                 "Write migrations, downtime, CPU time and call counts (or the result of --explain) to FILE as JSON")
       ->type_name("FILE");
   ssi::AddCheckpointOptions(app, line.checkpoints);
   app.add_flag("-v,--verbose", line.job.verbose,
-               "Say on stderr what is moved, when and why");
+               "Report each migration and its reason on stderr");
   app.add_flag("--debug", line.job.debug, "Say everything")->group("");
   AddBatchOptions(app, line);
   AddAdopting(app, line);
@@ -190,10 +171,7 @@ void AddOptions(CLI::App& app, CommandLine& line) {
   app.positionals_at_end(true);
   app.set_version_flag("--version", std::string("ssirun ") + SSI_VERSION);
   app.footer(
-      "Exit status: that of CMD; 128+N if signal N ended it (and ssirun ends "
-      "by the same signal); 125 if ssirun itself fails or the node where CMD "
-      "computed is lost; 126 if CMD cannot be executed; 127 if it is not "
-      "found.");
+      "Exit status: that of CMD; 128+N if signal N killed it (ssirun dies of the same signal); 125 if ssirun fails or a node that ran CMD is lost; 126 if CMD cannot be executed; 127 if it is not found.");
 }
 
 // Returns the given options without the batch options. Each job of a batch is
@@ -318,7 +296,7 @@ std::optional<int> Settle(CommandLine& line) {
     return Complain("--home and --on exclude each other");
   }
   if (line.adopt > 0 && !line.job.command.empty()) {
-    return Complain("--adopt takes no CMD: it is for one that runs");
+    return Complain("--adopt takes no CMD: the process is already running");
   }
   line.job.bound = line.cpu_bound ? "cpu" : line.io_bound ? "io" : "";
   std::istringstream nodes(line.near);
@@ -418,6 +396,19 @@ std::optional<int> JoinOuterJob(const CommandLine& line) {
   return ssi::ExecuteHere(command.data());
 }
 
+ssi::HelpPage Help() {
+ return {.usage = "ssirun [OPTIONS] CMD [ARGUMENTS]\n"
+"       ssirun [OPTIONS] -q FILE\n"
+"       ssirun [OPTIONS] --restart DIR",
+.groups = {{"Common options", {"--on", "--queue", "--checkpoint", "--restart", "--verbose"}},
+{"Placement", {"--best", "--near", "--mem", "--cpu-bound", "--io-bound", "--home", "--engine"}},
+{"Task files", {"--jobs", "--failed", "--no-group", "--progress"}},
+{"Checkpoints", {"--every", "--keep", "--save", "--save-limit", "--on-loss", "--replicas", "--rollback", "--as-is", "--new-input"}},
+{"File access", {"--dfsa", "--dfsa-static", "--no-dfsa", "--no-readahead", "--no-writebehind", "--no-in-place"}},
+{"Measuring", {"--stats", "--explain", "--assume"}}},
+.examples = {"ssirun make -j32", "ssirun -q tasks.txt", "ssirun --checkpoint ~/saved ./simulate"}};
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -426,11 +417,9 @@ int main(int argc, char** argv) {
   ::prctl(PR_SET_NAME, begun ? ssi::kSupervisorName : ssi::kFrontName);
   ssi::HoldClosedStreams();
   CLI::App app(
-      "ssirun: run CMD on this node, its home. While it runs it can be moved "
-      "to any node of the cluster and back (--on, ssictl migrate); it computes "
-      "there, and everything else about it stays here: pid, terminal, files, "
-      "signals, exit status.",
+      "Run CMD and let its processes migrate across the cluster. They keep their pid, terminal, files, signals and exit status on this node, their home node.",
       "ssirun");
+  ssi::HelpFormatter::Install(app, Help());
   CommandLine line;
   AddOptions(app, line);
   if (auto ends = Parse(app, line, argc, argv)) {

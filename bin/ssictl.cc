@@ -13,6 +13,7 @@
 #include "base/paths.h"
 #include "base/standard_streams.h"
 #include "command_line.h"
+#include "help_formatter.h"
 #include "node/check/check.h"
 #include "node/control/control_client.h"
 #include "node/control/printing.h"
@@ -82,18 +83,18 @@ int PrintLocal(const std::vector<ssi::LocalNode>& nodes) {
 
 void AddLocal(CLI::App& app, int& status) {
   auto* local =
-      app.add_subcommand("local", "A cluster of several nodes on this machine");
+      app.add_subcommand("local", "Manage a trial cluster on this machine");
   local->require_subcommand(1);
-  auto* up = local->add_subcommand("up", "Start it");
+  auto* up = local->add_subcommand("up", "Start the local cluster");
   auto options = std::make_shared<ssi::LocalOptions>();
   up->add_option("-n,--nodes", options->nodes, "Number of nodes")
       ->type_name("N")
       ->capture_default_str();
   up->add_option("--shared", options->shared,
-                 "Folder that all nodes see; may be repeated")
-      ->type_name("FOLDER");
+                 "Directory that all nodes share; may be repeated")
+      ->type_name("DIR");
   up->add_option("--grace", options->grace_seconds,
-                 "Seconds that a process away may be out of reach")
+                 "Kill a migrated process after it has been unreachable for this long")
       ->type_name("SECONDS")
       ->capture_default_str();
   auto cpus = std::make_shared<std::string>();
@@ -104,11 +105,10 @@ void AddLocal(CLI::App& app, int& status) {
       ->check(ssi::CheckCpus);
   auto memory = std::make_shared<std::string>();
   up->add_option("--memory", *memory,
-                 "Memory of each node, like 2G (default its part of the "
-                 "machine's)")
+                 "Memory of each node, like 2G (default: an equal share)")
       ->type_name("SIZE")
       ->check([](const std::string& text) {
-        return ssi::ParseSize(text) ? "" : text + " is no size (like 2G)";
+        return ssi::ParseSize(text) ? "" : text + " is not a size (like 2G)";
       });
   up->add_option("--owner", options->owner,
                  "What guests do when other programs need their node: leave, "
@@ -120,9 +120,9 @@ void AddLocal(CLI::App& app, int& status) {
       })
       ->capture_default_str();
   up->add_flag("!--no-balance", options->balance,
-               "Leave processes where they are, unless somebody moves them");
+               "Migrate processes only on request");
   up->add_flag("--weak-sandbox", options->weak_sandbox,
-               "As of ssid: where there are neither namespaces nor Landlock");
+               "Accept guests even without namespaces or Landlock");
   up->add_option("--ssid-program", options->ssid,
                  "The ssid of all nodes, such as that of another build")
       ->group("");
@@ -135,11 +135,11 @@ void AddLocal(CLI::App& app, int& status) {
     auto nodes = ssi::LocalUp(*options);
     status = nodes ? PrintLocal(*nodes) : Complain(nodes.error());
   });
-  local->add_subcommand("down", "End it")->callback([&status] {
+  local->add_subcommand("down", "Stop the local cluster")->callback([&status] {
     auto down = ssi::LocalDown();
     status = down ? 0 : Complain(down.error());
   });
-  local->add_subcommand("status", "Show its daemons")->callback([&status] {
+  local->add_subcommand("status", "List its daemons")->callback([&status] {
     auto nodes = ssi::LocalStatus();
     status = nodes ? PrintLocal(*nodes) : Complain(nodes.error());
   });
@@ -147,8 +147,8 @@ void AddLocal(CLI::App& app, int& status) {
 
 void AddNodes(CLI::App& app, int& status) {
   auto json = std::make_shared<bool>(false);
-  auto* nodes = app.add_subcommand("nodes", "The nodes of the cluster");
-  nodes->add_flag("--json", *json, "As JSON");
+  auto* nodes = app.add_subcommand("nodes", "List the nodes and their load");
+  nodes->add_flag("--json", *json, "Print JSON");
   nodes->callback([json, &status] {
     Request request;
     request.mutable_nodes();
@@ -167,12 +167,11 @@ void AddProcessList(CLI::App& app, int& status) {
   };
   auto wanted = std::make_shared<Wanted>();
   auto* ps = app.add_subcommand(
-      "ps", "The processes of this node's jobs, and its guests");
-  ps->add_flag("--json", wanted->json, "As JSON");
-  ps->add_flag("-a,--all", wanted->all, "Those of all nodes");
+      "ps", "List the processes of this node's jobs, and its guests");
+  ps->add_flag("--json", wanted->json, "Print JSON");
+  ps->add_flag("-a,--all", wanted->all, "Include all nodes");
   ps->add_flag("-v,--verbose", wanted->more,
-               "A paragraph for each: CPU time by node, times frozen, calls by "
-               "class, what came home and why");
+               "Add CPU time by node, downtime and system call counts");
   ps->callback([wanted, &status] {
     Request request;
     request.mutable_processes()->set_stats(wanted->json || wanted->more);
@@ -193,16 +192,18 @@ void AddProcessList(CLI::App& app, int& status) {
 void AddWhy(CLI::App& app, int& status) {
   auto json = std::make_shared<bool>(false);
   auto* why = app.add_subcommand(
-      "why", "What happened to a process, and whether it can move");
+      "why", "Explain where a process runs, and whether it can migrate");
   auto process = std::make_shared<ssi::NamedProcess>();
   ssi::AddProcess(*why, *process)->required();
-  why->add_flag("--json", *json, "As JSON");
-  why->callback([json, process, &status] {
+  why->add_flag("--json", *json, "Print JSON");
+  auto verbose = std::make_shared<bool>(false);
+why->add_flag("-v,--verbose", *verbose, "Add the balancer's estimates, recent decisions and costs");
+why->callback([json, verbose, process, &status] {
     Request request = ssi::RequestAbout(*process);
     request.mutable_why()->set_pid(process->pid);
     status = Ask(request, [&](const Response& response) {
       return PrintText(*json ? ssi::AsJson(response.why())
-                             : ssi::WhyText(response.why()));
+                             : ssi::WhyText(response.why()) + (*verbose ? ssi::BalancerText(response.why()) : ""));
     });
   });
 }
@@ -211,20 +212,20 @@ void AddWhy(CLI::App& app, int& status) {
 void AddChecks(CLI::App& app, int& status) {
   auto json = std::make_shared<bool>(false);
   auto* check = app.add_subcommand(
-      "check", "Try what this machine must be able to do, and say what to do");
+      "check", "Test this machine's support for ssi, and suggest remedies");
   auto at_length = std::make_shared<bool>(false);
-  check->add_flag("--json", *json, "As JSON");
+  check->add_flag("--json", *json, "Print JSON");
   check->add_flag("--long", *at_length,
-                  "Also try what takes seconds, and keep what is found");
+                  "Also run the slow tests, and cache their results");
   check->callback([json, at_length, &status] {
     if (auto kept = *at_length ? ssi::RunLongChecks() : ssi::Status(); !kept) {
       (void)std::fprintf(stderr, "ssictl: --long: %s\n",
                          kept.error().message.c_str());
     }
     auto results = ssi::RunChecks();
-    (void)PrintText(*json ? ssi::AsJson(ssi::MakeCheckReport(results))
+    const int printed = PrintText(*json ? ssi::AsJson(ssi::MakeCheckReport(results))
                           : ssi::FormatChecks(results));
-    status = ssi::CheckExitStatus(results);
+    status = std::max(printed, ssi::CheckExitStatus(results));
   });
 }
 
@@ -258,14 +259,14 @@ void AddCluster(CLI::App& app, int& status) {
   auto json = std::make_shared<bool>(false);
   auto follow = std::make_shared<bool>(false);
   auto* events = app.add_subcommand(
-      "events", "When nodes came, left and were lost; the same on all nodes");
-  events->add_flag("-f,--follow", *follow, "Go on with what happens");
-  events->add_flag("--json", *json, "As JSON; with --follow one line an event");
+      "events", "Show when nodes joined, left or failed");
+  events->add_flag("-f,--follow", *follow, "Keep printing new events");
+  events->add_flag("--json", *json, "Print JSON; with --follow, one line for each event");
   events->callback(
       [json, follow, &status] { status = Events(*follow, *json); });
   auto address = std::make_shared<std::string>();
   auto* join = app.add_subcommand(
-      "join", "Let the ssid of this node join a cluster, by any member");
+      "join", "Join this node to a cluster");
   join->add_option("ADDRESS", *address, "HOST:PORT where a member listens")
       ->required();
   join->callback([address, &status] {
@@ -295,6 +296,18 @@ const char* UnknownSubcommand(CLI::App& app, int argc, char** argv) {
   return nullptr;
 }
 
+ssi::HelpPage Help() {
+ return {.usage = "",
+.groups = {{"Common commands", {"up", "down", "ps", "migrate", "why"}},
+{"Set up a cluster", {"check", "local", "init", "join", "leave"}},
+{"Control processes", {"home", "where", "lock", "unlock", "kill"}},
+{"Checkpoints", {"jobs", "checkpoint", "ends-soon", "get-criu"}},
+{"Monitor", {"nodes", "events", "web", "metrics"}},
+{"Files of other nodes", {"mount", "unmount"}},
+{"Control this node", {"bring", "expel", "block", "noblock", "stay", "nostay", "lstay", "nolstay", "quiet", "noquiet", "adopt", "noadopt"}}},
+.examples = {"ssictl up node[01-04]", "ssictl migrate 4711 node02", "ssictl up --help"}};
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -304,14 +317,15 @@ int main(int argc, char** argv) {
   if (auto answered = ssi::up::AnswerForSsh(argc, argv)) {
     return *answered;
   }
-  CLI::App app("ssictl: look at an ssi cluster and steer it.", "ssictl");
+  CLI::App app("Start, inspect and control an ssi cluster.", "ssictl");
+  ssi::HelpFormatter::Install(app, Help());
   app.require_subcommand(1);
   app.set_version_flag("--version", std::string("ssictl ") + SSI_VERSION);
   int status = 0;
   auto key = std::make_shared<std::string>();
-  auto* init = app.add_subcommand("init", "Make the key of a new cluster");
+  auto* init = app.add_subcommand("init", "Create the key for a new cluster");
   init->add_option("--key", *key,
-                   "Where (default $SSI_KEY or ~/.config/ssi/key)")
+                   "Key file (default $SSI_KEY or ~/.config/ssi/key)")
       ->type_name("FILE");
   init->callback([key, &status] { status = Init(*key); });
   AddNodes(app, status);

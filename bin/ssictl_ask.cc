@@ -14,8 +14,7 @@ namespace ssi {
 namespace {
 
 constexpr const char* kProcessHelp =
-    "Of any process of yours; PID@NODE: of another node's job; self: the one "
-    "that runs ssictl";
+    "A process of yours; PID@NODE if its home is another node; self for the caller";
 
 NamedProcess ReadProcess(const std::string& text) {
   if (text == "self") {
@@ -87,7 +86,7 @@ CLI::Option* AddProcesses(CLI::App& command,
 int ReportUnreachable(const google::protobuf::RepeatedPtrField<wire::Unheard>& nodes) {
   for (const auto& unheard : nodes) {
     (void)Complain(
-        fmt::format("not all: {}: {}", unheard.node(), unheard.reason()));
+        fmt::format("incomplete list: {}: {}", unheard.node(), unheard.reason()));
   }
   return nodes.empty() ? 0 : 1;
 }

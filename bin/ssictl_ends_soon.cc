@@ -105,8 +105,7 @@ void AddEndsSoon(CLI::App& app, int& status) {
   auto all = std::make_shared<bool>(false);
   auto* ends_soon = app.add_subcommand(
       "ends-soon",
-      "Say that the machines of this allocation, or this node, will soon be "
-      "taken away: guests go home, jobs with checkpoints are saved now");
+      "Prepare for the end of an allocation. Guests on its nodes (or on this node) return home, and jobs with checkpoints are saved now.");
   ends_soon->add_flag("--all", *all, "All nodes of the cluster");
   ends_soon->callback([all, &status] { status = SendEndsSoon(*all); });
 }

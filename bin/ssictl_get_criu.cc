@@ -37,9 +37,9 @@ Status ExecGetCriu(bool where) {
 
 void AddGetCriu(CLI::App& app, int& status) {
   auto* criu = app.add_subcommand(
-      "get-criu", "Build CRIU, with which checkpoints are made, for this user");
+      "get-criu", "Download and build CRIU, which checkpoints need");
   auto where = std::make_shared<bool>(false);
-  criu->add_flag("--where", *where, "Only say where it is");
+  criu->add_flag("--where", *where, "Only print its path");
   criu->callback([where, &status] {
     status = Complain(ExecGetCriu(*where).error().message);
   });

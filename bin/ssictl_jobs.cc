@@ -48,7 +48,7 @@ int Save(const NamedProcess& process) {
     return Complain(response.error().message);
   }
   const auto& made = response->checkpoint();
-  return PrintLine(fmt::format("{}/{}: the job stood still for {:.2f} s",
+  return PrintLine(fmt::format("{}/{}: the job was paused for {:.2f} s",
                                made.folder(), made.number(),
                                made.stood_still()));
 }
@@ -58,10 +58,10 @@ int Save(const NamedProcess& process) {
 void AddJobs(CLI::App& app, int& status) {
   auto json = std::make_shared<bool>(false);
   auto* jobs = app.add_subcommand(
-      "jobs", "The jobs of this node, and their checkpoints");
+      "jobs", "List jobs and their checkpoints");
   auto all = std::make_shared<bool>(false);
-  jobs->add_flag("--json", *json, "As JSON");
-  jobs->add_flag("-a,--all", *all, "Those of all nodes");
+  jobs->add_flag("--json", *json, "Print JSON");
+  jobs->add_flag("-a,--all", *all, "Include all nodes");
   jobs->callback([json, all, &status] {
     wire::Request request;
     request.mutable_jobs()->set_all(*all);
@@ -77,7 +77,7 @@ void AddJobs(CLI::App& app, int& status) {
   auto process = std::make_shared<NamedProcess>();
   auto* checkpoint = app.add_subcommand(
       "checkpoint",
-      "Save a job that runs with ssirun --checkpoint now, and wait");
+      "Take a checkpoint now. The job must run under ssirun --checkpoint.");
   AddProcess(*checkpoint, *process)->required();
   checkpoint->callback([process, &status] { status = Save(*process); });
 }

@@ -22,7 +22,7 @@ int Mount(const std::string& directory, bool foreground) {
   mfs::MountOptions options;
   options.directory = std::filesystem::canonical(directory, error);
   if (error || !std::filesystem::is_directory(options.directory, error)) {
-    return Complain(directory + " is no folder: make it first (mkdir)");
+    return Complain(directory + " is not a directory: create it first");
   }
   options.foreground = foreground;
   options.ask = [paths = ControlSocketPaths()](const wire::Request& request) {
@@ -41,8 +41,7 @@ int Unmount(const std::string& directory) {
   return done->exit_status == 0
              ? 0
              : Complain(directory +
-                        " is not unmounted: nothing is mounted there, or some "
-                        "program uses it");
+                        " cannot be unmounted: it is not mounted, or in use");
 }
 
 }  // namespace
@@ -52,13 +51,13 @@ void AddMount(CLI::App& app, int& status) {
   auto foreground = std::make_shared<bool>(false);
   auto* mount = app.add_subcommand(
       "mount",
-      "Show the files of every node below a folder, as FOLDER/NODE/path");
-  mount->add_option("FOLDER", *directory, "An empty one of yours")->required();
-  mount->add_flag("--foreground", *foreground, "Stay until it is unmounted");
+      "Mount the files of every node as DIR/NODE/path");
+  mount->add_option("DIR", *directory, "An empty directory that you own")->required();
+  mount->add_flag("--foreground", *foreground, "Stay in the foreground until unmounted");
   mount->callback(
       [directory, foreground, &status] { status = Mount(*directory, *foreground); });
-  auto* unmount = app.add_subcommand("unmount", "End that");
-  unmount->add_option("FOLDER", *directory, "Of ssictl mount")->required();
+  auto* unmount = app.add_subcommand("unmount", "Undo mount");
+  unmount->add_option("DIR", *directory, "The mount point")->required();
   unmount->callback([directory, &status] { status = Unmount(*directory); });
 }
 

@@ -83,7 +83,7 @@ class MigrationWatcher {
     sigdelset(&signals_, SIGINT);
     ::pthread_sigmask(SIG_SETMASK, &signals_, nullptr);
     (void)Complain(
-        "giving the move up, if it can be; Ctrl-C again ends the waiting");
+        "cancelling the migration if possible; press Ctrl-C again to stop waiting");
     wire::Request request = RequestAbout(process);
     request.mutable_steer()->set_pid(process.pid);
     request.mutable_steer()->set_locked(true);
@@ -125,18 +125,18 @@ void AddMoves(CLI::App& app, int& status) {
   auto process = std::make_shared<NamedProcess>();
   auto node = std::make_shared<std::string>();
   auto* migrate = app.add_subcommand(
-      "migrate", "Move any process of yours to a node, and wait");
+      "migrate", "Migrate a process to a node");
   AddProcess(*migrate, *process)->required();
-  migrate->add_option("NODE", *node, "Of a node in ssictl nodes")->required();
+  migrate->add_option("NODE", *node, "A name from ssictl nodes")->required();
   // --wait is accepted but has no effect: the command always waits.
   migrate->add_flag_callback(
-      "--wait", [] {}, "Wait until it is there (always so)");
+      "--wait", [] {}, "Wait for the migration (always done)");
   migrate->callback(
       [process, node, &status] { status = Move(*process, *node); });
-  auto* home = app.add_subcommand("home", "Bring a process home, and wait");
+  auto* home = app.add_subcommand("home", "Migrate a process back to its home node");
   AddProcess(*home, *process)->required();
   home->add_flag_callback(
-      "--wait", [] {}, "Wait until it is here (always so)");
+      "--wait", [] {}, "Wait for the migration (always done)");
   home->callback([process, &status] { status = Move(*process, ""); });
 }
 
@@ -146,11 +146,8 @@ void AddLocks(CLI::App& app, int& status) {
     auto* lock = app.add_subcommand(
         locked ? "lock" : "unlock",
         locked
-            ? "Let a process stay where it is, whatever the loads; a move that "
-              "is "
-              "under way is given up"
-            : "Let the balancer move a process: one that was locked, moved by "
-              "hand, or not started by ssirun");
+            ? "Pin a process to its current node. A migration in progress is cancelled."
+            : "Let the balancer place a process. Use it after lock or migrate, or for a process that ssirun did not start.");
     AddProcess(*lock, *process)->required();
     lock->callback([process, locked, &status] {
       wire::Request request = RequestAbout(*process);
@@ -164,7 +161,7 @@ void AddLocks(CLI::App& app, int& status) {
 void AddWhere(CLI::App& app, int& status) {
   auto process = std::make_shared<NamedProcess>(::getppid());
   auto* where =
-      app.add_subcommand("where", "The node on which a process computes");
+      app.add_subcommand("where", "Print the node where a process runs");
   AddProcess(*where, *process);
   where->callback([process, &status] {
     wire::Request request = RequestAbout(*process);
@@ -189,20 +186,19 @@ void AddSwitches(CLI::App& app, int& status) {
   };
   constexpr std::array<Entry, 10> kEntries = {{
       {"stay", true, balancer::kStay,
-       "From now on no process is moved away from this node by itself"},
-      {"nostay", false, balancer::kStay, "End that"},
+       "Stop the balancer from migrating anything off this node"},
+      {"nostay", false, balancer::kStay, "Undo stay"},
       {"lstay", true, balancer::kLocalStay,
-       "The same for processes of this node's own jobs; guests may leave"},
-      {"nolstay", false, balancer::kLocalStay, "End that"},
+       "Like stay, but guests may still leave"},
+      {"nolstay", false, balancer::kLocalStay, "Undo lstay"},
       {"quiet", true, balancer::kQuiet,
-       "Do not tell the other nodes the load of this one: they send nothing"},
-      {"noquiet", false, balancer::kQuiet, "End that"},
-      {"block", true, balancer::kNoGuests, "Take no more guests"},
-      {"noblock", false, balancer::kNoGuests, "Take guests again"},
+       "Stop publishing this node's load, so that it gets no work"},
+      {"noquiet", false, balancer::kQuiet, "Undo quiet"},
+      {"block", true, balancer::kNoGuests, "Refuse new guests"},
+      {"noblock", false, balancer::kNoGuests, "Undo block"},
       {"adopt", true, balancer::kAdopt,
-       "Balance all your programs here that have computed for 10 s, also those "
-       "that ssirun did not start"},
-      {"noadopt", false, balancer::kAdopt, "End that"},
+       "Also balance programs that ssirun did not start. They qualify after computing for 10 s."},
+      {"noadopt", false, balancer::kAdopt, "Undo adopt"},
   }};
   for (const auto& entry : kEntries) {
     app.add_subcommand(entry.name, entry.help)->callback([entry, &status] {
@@ -248,15 +244,14 @@ int Depart(const wire::Request& request, const std::string& done) {
 
 void AddDepartures(CLI::App& app, int& status) {
   app.add_subcommand("bring",
-                     "Bring home all processes of this node's jobs, wait, and "
-                     "let them stay (lstay)")
+                     "Bring this node's processes home, and set lstay")
       ->callback([&status] {
         wire::Request request;
         request.mutable_bring();
         status = Depart(request, "they stay until `ssictl nolstay`");
       });
   app.add_subcommand("expel",
-                     "Send all guests home, wait, and take no more (block)")
+                     "Send all guests home, and set block")
       ->callback([&status] {
         wire::Request request;
         request.mutable_expel();
@@ -265,11 +260,10 @@ void AddDepartures(CLI::App& app, int& status) {
   auto limit = std::make_shared<double>(60);
   auto* leave = app.add_subcommand(
       "leave",
-      "Leave the cluster: send guests home, bring own processes home, "
-      "and end this node's ssid");
+      "Remove this node from the cluster. Guests and its own processes return home, then ssid exits.");
   leave
       ->add_option("--limit", *limit,
-                   "Seconds after which it ends with what has not gone")
+                   "Stop waiting for processes to return home after this long")
       ->type_name("SECONDS")
       ->check(CLI::Range(0.001, 1e6))
       ->capture_default_str();
@@ -282,7 +276,7 @@ void AddDepartures(CLI::App& app, int& status) {
     // address.
     if (ssid && *ssid && !up::AwaitExit(**ssid)) {
       status = Complain(fmt::format(
-          "the ssid, process {}, has left but does not end", (*ssid)->pid));
+          "ssid (pid {}) has left the cluster but has not exited", (*ssid)->pid));
     }
   });
 }

@@ -33,8 +33,7 @@ struct NamedHosts {
     command.add_option("HOST", words, help)->type_name("");
     command
         .add_option("--hosts", files,
-                    "File with a host on each line; also those of MPI, PBS, "
-                    "SGE and GNU parallel")
+                    "File with one host on each line, or a host file of MPI, PBS, SGE or GNU parallel")
         ->allow_extra_args(false)
         ->type_name("FILE");
   }
@@ -86,19 +85,15 @@ int WithHosts(const NamedHosts& named, const Command& command) {
 void AddClusterUp(CLI::App& app, int& status) {
   auto* command = app.add_subcommand(
       "up",
-      "Make this machine and others one cluster, by ssh: copy the programs "
-      "where "
-      "they are missing, and start ssid. Again, it repairs what is not up");
+      "Start a cluster over ssh, or in a batch allocation. The programs are copied where they are missing. Run it again to restart failed nodes.");
   auto named = std::make_shared<NamedHosts>();
   named->AddTo(
       *command,
-      "Hosts as for ssh, also USER@HOST:PORT and n[01-12] (default those "
-      "of the last time)");
+      "Hosts as for ssh, also USER@HOST:PORT and n[01-12] (default: the previous ones)");
   auto options = std::make_shared<up::UpOptions>();
   command
       ->add_option("--port", options->port,
-                   "Port where each ssid listens, by TCP and UDP (default any "
-                   "that is free)")
+                   "TCP and UDP port of each ssid (default: any free port)")
       ->type_name("N")
       ->check(CLI::Range(1, 65535));
   auto more = std::make_shared<std::string>();
@@ -110,7 +105,7 @@ void AddClusterUp(CLI::App& app, int& status) {
   auto patience = std::make_shared<long>(options->patience.count());
   command
       ->add_option("--timeout", *patience,
-                   "Seconds after which a host that says nothing is given up")
+                   "Give up on a silent host after this long")
       ->type_name("SECONDS")
       ->check(CLI::Range(1, 3600))
       ->capture_default_str();
@@ -137,18 +132,18 @@ void AddClusterUp(CLI::App& app, int& status) {
 void AddClusterDown(CLI::App& app, int& status) {
   auto* command = app.add_subcommand(
       "down",
-      "End what `ssictl up` has started: guests go home, then each ssid ends");
+      "Stop the nodes that `ssictl up` started. Guests return home first.");
   auto named = std::make_shared<NamedHosts>();
-  named->AddTo(*command, "Only these (default all, and this machine's ssid)");
+  named->AddTo(*command, "Stop only these hosts (default: all, and this machine)");
   auto options = std::make_shared<up::DownOptions>();
   command
       ->add_option("--limit", options->limit_seconds,
-                   "Seconds after which a node ends with what has not gone")
+                   "Stop waiting for processes to return home after this long")
       ->type_name("SECONDS")
       ->check(CLI::Range(0.001, 1e6))
       ->capture_default_str();
   command->add_flag("--purge", options->purge,
-                    "Remove the programs that were copied there, too");
+                    "Also delete the copied programs");
   command->callback([named, options, &status] {
     options->can_ask = CanAsk();
     status = WithHosts(*named, [&](auto hosts, up::Report& report) {

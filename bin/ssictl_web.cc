@@ -86,8 +86,7 @@ int PrintPageLink(const wire::WebResponse& web, bool open) {
 
 int PrintMetricsSecret(const wire::WebResponse& web) {
   Hint(fmt::format(
-      "{}, for who shows this secret (\"Authorization: Bearer SECRET\"). It "
-      "stays the same; to keep the port, too: ssid --web-port {}",
+      "{} requires this secret (\"Authorization: Bearer SECRET\"), which does not change. For a fixed port, use ssid --web-port {}",
       web.link(), PortOf(web.link())));
   return PrintLine(web.secret());
 }
@@ -116,14 +115,14 @@ void AddWeb(CLI::App& app, int& status) {
   auto open = std::make_shared<bool>(false);
   auto metrics = std::make_shared<bool>(false);
   auto* web = app.add_subcommand(
-      "web", "A link to a live picture of the cluster, to steer it by mouse");
+      "web", "Print a link to a live web page of the cluster");
   web->add_option("--port", *port,
                   "Port of 127.0.0.1 to serve it at (default any)")
       ->type_name("PORT")
       ->check(CLI::Range(1, 65535));
   auto* opens = web->add_flag("--open", *open, "Open it in the browser");
   web->add_flag("--metrics", *metrics,
-                "The secret for /metrics instead, for Prometheus")
+                "Print the secret for /metrics instead")
       ->excludes(opens);
   web->callback([port, open, metrics, &status] {
     wire::Request request;
@@ -135,7 +134,7 @@ void AddWeb(CLI::App& app, int& status) {
     });
   });
   app.add_subcommand("metrics",
-                     "The figures of this node, as Prometheus reads them")
+                     "Print this node's metrics in Prometheus format")
       ->callback([&status] { status = PrintMetrics(); });
 }
 

@@ -13,6 +13,7 @@
 #include "base/standard_streams.h"
 #include "base/text_lines.h"
 #include "command_line.h"
+#include "help_formatter.h"
 #include "fs/canonical_paths.h"
 #include "mfs/file_host.h"
 #include "node/daemon.h"
@@ -97,43 +98,40 @@ void AddResources(CLI::App& app, Resources& resources,
       ->type_name("LIST")
       ->check(ssi::CheckCpus);
   app.add_option("--home-cpus", resources.home_cpus,
-                 "CPUs for programs whose home it is (default those of --cpus)")
+                 "CPUs for jobs started here (default: as --cpus)")
       ->type_name("LIST")
       ->check(ssi::CheckCpus);
   app.add_option("--memory-size", resources.memory_size,
-                 "Memory of this node, like 8G, if it is a part of a machine: "
-                 "what its own jobs and guests use of it counts")
+                 "Treat the node as having only this much of the machine's memory, like 8G")
       ->type_name("SIZE")
       ->check(CheckSize);
   app.add_option("--speed", options.speed,
-                 "Speed of a CPU, 1 being a standard one (default measured)")
+                 "Relative CPU speed, where 1 is typical (default: measured)")
       ->type_name("NUMBER")
       ->check(CLI::Range(0.01, 1000.0));
   app.add_option("--memory", resources.memory,
-                 "Memory that a guest may need at most, like 4G")
+                 "Memory limit for each guest, like 4G")
       ->type_name("SIZE")
       ->check(CheckSize);
   app.add_option("--guest-memory", resources.guest_memory,
-                 "Memory that all guests together may have, like 16G")
+                 "Memory limit for all guests together, like 16G")
       ->type_name("SIZE")
       ->check(CheckSize);
   app.add_option("--max-guests", options.max_guests,
-                 "Take at most N guests (0: no limit)")
+                 "Accept at most N guests; 0: no limit")
       ->type_name("N")
       ->capture_default_str();
   app.add_option("--hours", resources.hours,
-                 "Hours of the day in which guests may be here, like 18-8")
+                 "Accept guests only during these hours, like 18-8")
       ->type_name("FROM-TO")
       ->check(CheckHours);
   app.add_option("--owner", resources.owner,
-                 "What guests do when programs that are not of ssi need this "
-                 "node: leave, freeze (stand still) or share it")
+                 "What guests do when programs outside ssi need this node: leave, freeze or share")
       ->type_name("RULE")
       ->check(CheckOwner)
       ->capture_default_str();
   app.add_option("--ends-with", resources.ends_with,
-                 "Nodes that end together with this one, like n[01-12]: when "
-                 "that is near (SIGUSR1), their guests need not go home")
+                 "Nodes of the same allocation, like n[01-12]; guests from them are not sent home on SIGUSR1")
       ->type_name("NODES")
       ->check(CheckNodes);
 }
@@ -141,26 +139,21 @@ void AddResources(CLI::App& app, Resources& resources,
 // Adds the options that allow other nodes more than running sandboxed guests.
 void AddTrust(CLI::App& app, ssi::DaemonOptions& options) {
   app.add_flag("--weak-sandbox", options.weak_sandbox,
-               "Take guests also where there are neither namespaces nor "
-               "Landlock: only their filter keeps them from your account then");
+               "Accept guests even without namespaces or Landlock; only the seccomp filter then protects your account");
   app.add_flag("--accept-jobs", options.accept_jobs,
-               "Take whole jobs, too (ssirun --engine criu), and show this "
-               "node's files to the others (ssictl mount): unlike guests, they "
-               "may do what you may here");
+               "Accept whole jobs and export files to ssictl mount; both have all your permissions on this node");
 }
 
 void AddDirectories(CLI::App& app, ssi::DaemonOptions& options) {
   app.add_option(
          "--dfsa", options.shared,
-         "Folder that all nodes see under this name: programs use files "
-         "there where they compute; may be repeated")
-      ->type_name("FOLDER")
+         "Access files in DIR directly, on nodes that share it under the same path; may be repeated")
+      ->type_name("DIR")
       ->check(CheckDirectory)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
   app.add_option("--dfsa-static", options.static_directories,
-                 "The same of a folder that nobody changes while programs run: "
-                 "names there are looked up where they compute, also on NFS")
-      ->type_name("FOLDER")
+                 "Like --dfsa, for a tree that nobody changes; also works on NFS")
+      ->type_name("DIR")
       ->check(CheckDirectory)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
 }
@@ -168,14 +161,12 @@ void AddDirectories(CLI::App& app, ssi::DaemonOptions& options) {
 // Adds the monitoring options (docs/watching.md).
 void AddWatching(CLI::App& app, ssi::DaemonOptions& options) {
   app.add_option("--web-port", options.web_port,
-                 "Serve the page of ssictl web, and /metrics, at this port of "
-                 "127.0.0.1 from the start")
+                 "Serve the web page and /metrics on this port of 127.0.0.1")
       ->type_name("PORT")
       ->check(CLI::Range(1, 65535));
   app.add_option(
          "--log-moves", options.log_moves,
-         "Add a line of JSON to FILE for each move of a process of this "
-         "node's jobs: what, when, why, by which numbers")
+         "Append a line of JSON to FILE for each migration of this node's jobs")
       ->type_name("FILE");
 }
 
@@ -224,6 +215,17 @@ std::optional<int> RunRole(int argc, char** argv) {
                                : ssi::RunGuestSupervisor(*fd);
 }
 
+ssi::HelpPage Help() {
+ return {.usage = "",
+.groups = {{"Common options", {"--join", "--listen", "--name", "--config", "--owner"}},
+{"Network", {"--advertise", "--discover", "--key", "--grace"}},
+{"Resources", {"--cpus", "--home-cpus", "--memory-size", "--speed", "--ends-with"}},
+{"Guests", {"--no-guests", "--max-guests", "--memory", "--guest-memory", "--hours", "--accept-jobs", "--weak-sandbox"}},
+{"Jobs started on this node", {"--no-balance", "--adopt", "--dfsa", "--dfsa-static"}},
+{"Monitoring", {"--web-port", "--log-moves"}}},
+.examples = {"ssid --join login1:7421 --hours 18-8"}};
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -232,10 +234,9 @@ int main(int argc, char** argv) {
     return *status;
   }
   CLI::App app(
-      "ssid: the daemon of one node of an ssi cluster. Every node of a cluster "
-      "runs one, with the same key (ssictl init makes it). It accepts guests, "
-      "and serves ssirun and ssictl of the same user on this machine.",
+      "The node daemon. Each node of a cluster runs one, with the same key (ssictl init). It balances your jobs, and runs guests: processes that have migrated from other nodes. `ssictl up` starts it for you.",
       "ssid");
+  ssi::HelpFormatter::Install(app, Help());
   ssi::DaemonOptions options;
   options.name = ssi::HostName();
   Resources resources;
@@ -257,8 +258,7 @@ int main(int argc, char** argv) {
       ->type_name("ADDRESS")
       ->capture_default_str();
   app.add_option("--advertise", options.advertise,
-                 "HOST:PORT where the other nodes reach this one, if it is not "
-                 "where it listens (behind NAT or a proxy)")
+                 "HOST:PORT for other nodes to connect to, behind NAT or a proxy")
       ->type_name("ADDRESS")
       ->check(CheckAddress);
   app.add_option("--join", options.join,
@@ -276,18 +276,15 @@ int main(int argc, char** argv) {
   app.add_flag("--foreground", options.foreground,
                "Stay in the foreground and log to stderr");
   AddResources(app, resources, options);
-  app.add_flag("--no-guests", no_guests, "Take no guests");
+  app.add_flag("--no-guests", no_guests, "Accept no guests");
   AddTrust(app, options);
   AddDirectories(app, options);
   app.add_flag("--no-balance", no_balance,
-               "Leave the processes of this node's jobs where they are, unless "
-               "somebody moves them");
+               "Migrate this node's jobs only on request");
   app.add_flag("--adopt", options.adopt,
-               "Balance all your programs that have computed for 10 s, also "
-               "those that ssirun did not start");
+               "Also balance your programs that ssirun did not start, once they have computed for 10 s");
   app.add_option("--grace", grace,
-                 "Seconds that a process away may be out of reach before it is "
-                 "ended; 5 to 86400")
+                 "Kill a migrated process after it has been unreachable for this long; 5 to 86400")
       ->capture_default_str()
       ->check(CLI::Range(5.0, 86400.0))
       ->type_name("SECONDS");

@@ -11,6 +11,7 @@
 #include "base/paths.h"
 #include "base/standard_streams.h"
 #include "command_line.h"
+#include "help_formatter.h"
 #include "monitor/monitor.h"
 #include "monitor/screen.h"
 #include "node/control/printing.h"
@@ -46,25 +47,31 @@ int PrintOnce(bool json, bool all) {
   return ssi::PrintText("ssimon", text) ? 0 : 1;
 }
 
+ssi::HelpPage Help() {
+ return {.usage = "",
+.groups = {},
+.examples = {"ssimon --all --interval 5"}};
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
   ssi::HoldClosedStreams();
   CLI::App app(
-      "ssimon: watch the nodes of an ssi cluster and the processes of this "
-      "node, or of all, and move them. Press ? for the keys.",
+      "Monitor nodes and processes on a terminal, and migrate processes. Press ? for the keys.",
       "ssimon");
+  ssi::HelpFormatter::Install(app, Help());
   double interval = 1;
   bool once = false;
   bool json = false;
   bool all = false;
-  app.add_option("--interval", interval, "Seconds between two looks")
+  app.add_option("--interval", interval, "Refresh interval")
       ->type_name("SECONDS")
       ->check(CLI::Range(0.1, 3600.0))
       ->capture_default_str();
   app.add_flag("-a,--all", all, "Show the processes of all nodes' jobs");
-  app.add_flag("--once", once, "Print all there is to see as text, and end");
-  app.add_flag("--json", json, "The same as JSON");
+  app.add_flag("--once", once, "Print one snapshot as text and exit");
+  app.add_flag("--json", json, "Print one snapshot as JSON and exit");
   app.set_version_flag("--version", std::string("ssimon ") + SSI_VERSION);
   if (auto ends = ssi::ParseCommandLine(
           app, [&app, argc, argv] { app.parse(argc, argv); })) {

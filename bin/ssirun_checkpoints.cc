@@ -41,64 +41,54 @@ std::optional<Nanos> ParsePeriod(std::string_view text) {
 void AddCheckpointOptions(CLI::App& app, CheckpointFlags& line) {
   auto* checkpoint =
       app.add_option("--checkpoint", line.options.directory,
-                     "Save the job in DIR as it runs, so that it can go on "
-                     "from there")
+                     "Save checkpoints of the job in DIR")
           ->type_name("DIR");
   app.add_option(
          "--every", line.every,
-         "For --checkpoint: how often, like 30m or 2h (default 10m); 0: "
-         "only at `ssictl checkpoint`")
+         "Checkpoint interval, like 30m or 2h (default 10m); 0: only on `ssictl checkpoint`")
       ->type_name("TIME")
       ->check([](const std::string& text) {
-        return ParsePeriod(text) ? "" : text + " is no time (like 10m)";
+        return ParsePeriod(text) ? "" : text + " is not a duration (like 10m)";
       });
   app.add_option("--keep", line.options.keep,
-                 "For --checkpoint: how many to keep, the newest (default 3)")
+                 "Number of checkpoints to keep (default 3)")
       ->type_name("N")
       ->check(CLI::Range(1U, 1000U));
   app.add_option("--save", line.options.save,
-                 "For --checkpoint: a folder whose files belong to the job, "
-                 "besides the one where it starts; may be repeated")
-      ->type_name("FOLDER")
+                 "Also save the files in DIR, besides those in the starting directory; may be repeated")
+      ->type_name("DIR")
       ->allow_extra_args(false)
       ->check(CLI::ExistingDirectory);
   app.add_option("--save-limit", line.save_limit,
-                 "For --checkpoint: the most that is copied of files, like 10G "
-                 "(default 1G)")
+                 "Copy at most this much file data (default 1G)")
       ->type_name("SIZE")
       ->check([](const std::string& text) {
-        return ParseSize(text) ? "" : text + " is no size (like 2G)";
+        return ParseSize(text) ? "" : text + " is not a size (like 2G)";
       });
   app.add_option(
          "--on-loss", line.on_loss,
-         "For --checkpoint: what to do when a node is lost where a part "
-         "of the job computes: fail (default), or restart it from its "
-         "last checkpoint")
+         "If a remote node is lost: fail (default), or restart from the last checkpoint")
       ->type_name("RULE")
       ->check(CLI::IsMember({"fail", "restart"}));
   app.add_option("--replicas", line.options.replicas,
-                 "For --checkpoint: keep each on N other nodes, too, where the "
-                 "job can go on if this one is lost")
+                 "Copy each checkpoint to N other nodes")
       ->type_name("N")
       ->check(CLI::Range(0U, 1000U));
   auto* engine =
       app.add_option("--engine", line.engine,
-                     "How the job moves: home (default; each process by "
-                     "itself, its files stay here), or criu (all of it at "
-                     "once, where the other node sees its files)")
+                     "home (default): migrate single processes; criu: migrate the whole job, to nodes that share its files")
           ->type_name("ENGINE")
           ->check(CLI::IsMember({"home", "criu"}));
   auto* restart = app.add_option("--restart", line.restart,
-                                 "Let the job of the newest checkpoint in DIR "
-                                 "go on; it has its own CMD")
+                                 "Resume the job from the newest checkpoint in DIR")
                       ->type_name("DIR");
   app.add_flag("--rollback", line.roll_back,
-               "For --restart: put back files that have changed since");
+               "On restart, restore files that have changed");
   app.add_flag("--as-is", line.as_is,
-               "For --restart: go on with them as they are");
+               "On restart, accept changed files as they are");
   app.add_flag(
          "--new-input", line.new_input,
-         "For --restart: standard input is what follows, not the same again")
+         "On restart, standard input has only the data that the job has not read yet")
       ->needs(restart);
   checkpoint->excludes(restart);
   for (auto* option : {checkpoint, restart, engine}) {
@@ -126,7 +116,7 @@ std::optional<std::string> ResolveCheckpointOptions(CheckpointFlags& line,
     return "--rollback and --as-is are for --restart";
   }
   if (!line.restart.empty() && has_command) {
-    return "--restart goes on with the CMD of the checkpoint";
+    return "--restart takes no command: it resumes the CMD of the checkpoint";
   }
   options.every = ParsePeriod(line.every);
   options.save_limit = ParseSize(line.save_limit);

@@ -4,7 +4,7 @@
 # Prints the options of the command "$@".
 _ssi_options() {
   "$@" --help 2>/dev/null |
-    sed -nE 's/^  (-[^ {:=]*).*/\1/p' | tr ',' '\n'
+    sed -nE 's/^  ((-.), |    )(--[a-z-]+).*/\2 \3/p'
 }
 
 # Succeeds if option $1 of the command in the other arguments takes a value,
@@ -13,12 +13,12 @@ _ssi_takes_value() {
   local option=$1
   shift
   "$@" --help 2>/dev/null |
-    grep -qE -- "^  (-.,)?$option [A-Z]+([^a-z]|\$)|^  $option,[^ ]* [A-Z]+([^a-z]|\$)"
+    grep -qE -- "^  ((-., |    )$option|$option, [^ ]+) [A-Z]"
 }
 
 _ssi_subcommands() {
   "$@" --help 2>/dev/null |
-    awk '/^Subcommands:/ {on = 1; next} /^[^ ]/ {on = 0} on && NF {print $1}'
+    awk '/^  [a-z]/ {print $1}'
 }
 
 _ssi_nodes() { ssictl nodes 2>/dev/null | awk 'NR > 1 {print $1}'; }

@@ -106,32 +106,28 @@ std::string MostFrequent(
 
 std::string FreezeText(const wire::FreezeStats& freeze) {
   return fmt::format(
-      "frozen {:.1f} ms last, {:.1f} least, {:.1f} median, {:.1f} most, {:.1f} "
-      "in all",
+      "downtime {:.1f} ms last, {:.1f} min, {:.1f} median, {:.1f} max, {:.1f} total",
       freeze.last_ms(), freeze.min_ms(), freeze.median_ms(), freeze.max_ms(),
       freeze.total_ms());
 }
 
 std::string CallsText(const wire::ProcessStats& stats) {
+  std::uint64_t trapped = 0;
   std::uint64_t answered = 0;
-  std::string classes;
   for (const auto& sum : stats.classes()) {
+    trapped += sum.count();
     answered += sum.answered_there();
-    classes += fmt::format("{}{} {}", classes.empty() ? "" : "; ", sum.class_(),
-                           sum.count());
   }
-  if (classes.empty()) {
+  if (trapped == 0) {
     return "";
   }
-  std::string text =
-      WrapText("    calls away: ",
-              fmt::format("{} ({} answered there)", classes, answered));
+  std::string text = WrapText("    system calls: ", fmt::format("{} needed the home node, {} handled remotely", trapped - answered, answered));
   if (stats.home_calls_size() > 0) {
-    text += WrapText("    made at home: ", MostFrequent(stats.home_calls()));
+    text += WrapText("    forwarded: ", MostFrequent(stats.home_calls()));
   }
   for (const auto& call : stats.came_home()) {
     text += WrapText(
-        "    came home: ",
+        "    returned home for: ",
         fmt::format("{} {}: {}", call.name(), call.count(), call.reason()));
   }
   return text;
@@ -147,7 +143,7 @@ std::string StatsText(const wire::ProcessStatus& process) {
   }
   std::string text = WrapText("    CPU: ", cpu);
   if (stats.freeze().count() > 0) {
-    text += WrapText(kHead, fmt::format("{} hop{}, {}", process.hops(),
+    text += WrapText(kHead, fmt::format("{} migration{}, {}", process.hops(),
                                        process.hops() == 1 ? "" : "s",
                                        FreezeText(stats.freeze())));
   }
@@ -185,7 +181,7 @@ std::string EventsText(const wire::EventsResponse& events) {
                         event.node(), event.state(), event.reason());
     text += event.by() == event.node()
                 ? "\n"
-                : fmt::format(" ({} says)\n", event.by());
+                : fmt::format(" (reported by {})\n", event.by());
   }
   return text;
 }
@@ -260,8 +256,7 @@ std::string JobsTable(const wire::JobsResponse& jobs, Names names) {
                       job.command()});
       if (!job.home_is_up()) {
         advice += fmt::format(
-            "{} is down: `ssirun --restart {}` lets its job go on here, if it "
-            "does not run there any more\n",
+            "{} is down: `ssirun --restart {}` resumes its job here; make sure that it no longer runs there\n",
             job.home(), ShellQuote(kept.folder()));
       }
       continue;
@@ -293,7 +288,7 @@ std::string ProcessesText(const wire::ProcessesResponse& processes,
     }
     text += process.has_stats()
                 ? StatsText(process)
-                : WrapText(kHead, "(too many processes to tell more of each)");
+                : WrapText(kHead, "(too many processes to show details)");
     if (!process.last().empty()) {
       text += WrapText("    last: ", process.last());
     }
@@ -311,7 +306,7 @@ std::string CostsText(const wire::Decision& decision) {
     text += node.closed().empty()
                 ? fmt::format("{} {:.2f} ({:.2f} of a CPU)", node.node(),
                               node.cost(), node.speed())
-                : fmt::format("{} closed: {}", node.node(), node.closed());
+                : fmt::format("{} unavailable: {}", node.node(), node.closed());
   }
   return text;
 }
@@ -330,7 +325,7 @@ std::string PlacesText(const wire::WhyResponse& why) {
   }
   std::string text = closed.empty() || !why.cantmove().empty()
                          ? ""
-                         : WrapText("  not everywhere: ", closed);
+                         : WrapText("  except: ", closed);
   for (const auto& [note, nodes] : noted) {
     text += WrapText("  ", fmt::format("{}: {}", nodes, note));
   }
@@ -351,7 +346,7 @@ std::string ExpectationText(const wire::Expectation& expected) {
 
 std::string DecisionsText(const wire::WhyResponse& why) {
   std::string text =
-      why.decisions().empty() ? "" : "the balancer's findings:\n";
+      why.decisions().empty() ? "" : "balancer decisions:\n";
   for (const auto& decision : why.decisions()) {
     std::string times = decision.times() > 1
                             ? fmt::format(" ({} times)", decision.times())
@@ -370,27 +365,29 @@ std::string DecisionsText(const wire::WhyResponse& why) {
 std::string WhyText(const wire::WhyResponse& why) {
   const auto& process = why.process();
   std::string text = fmt::format(
-      "process {} ({}): {} on {}, {} hop{}, {} calls executed at home\n",
-      process.pid(), process.command(), process.state(), process.where(),
-      process.hops(), process.hops() == 1 ? "" : "s", process.home_calls());
+      "process {} ({}): {} on {}, {} migration{}\n", process.pid(), process.command(), process.state(), process.where(), process.hops(), process.hops() == 1 ? "" : "s");
   if (process.steered()) {
     text +=
-        "stays where somebody has put it (ssictl unlock lets the balancer "
-        "move it)\n";
+        "it is pinned there (ssictl unlock hands it to the balancer)\n";
   } else if (!why.unattended().empty()) {
     text += fmt::format(
         "the balancer leaves it alone: {} (ssictl unlock changes that)\n",
         why.unattended());
+  } else if (!why.decisions().empty()) {
+    text += WrapText("balancer: ", why.decisions().rbegin()->text());
   }
   text += why.cantmove().empty()
               ? std::string("can move now\n")
               : fmt::format("cannot move now: {}\n", why.cantmove());
   text += PlacesText(why);
-  text += why.has_expectation() ? ExpectationText(why.expectation()) : "";
   for (const auto& entry : why.history()) {
     text += fmt::format("{}  {}\n", ClockTime(entry.time()), entry.text());
   }
-  return text + DecisionsText(why);
+  return text;
+}
+
+std::string BalancerText(const wire::WhyResponse& why) {
+  return (why.has_expectation() ? ExpectationText(why.expectation()) : "") + DecisionsText(why);
 }
 
 }  // namespace ssi

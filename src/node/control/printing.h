@@ -29,7 +29,10 @@ std::string ProcessesText(const wire::ProcessesResponse& processes,
                           Names names);
 // Includes the table of batches.
 std::string JobsTable(const wire::JobsResponse& jobs, Names names);
+// Where a process runs and why, whether it can migrate, and its history.
 std::string WhyText(const wire::WhyResponse& why);
+// The balancer's estimate and decisions, for `ssictl why -v`.
+std::string BalancerText(const wire::WhyResponse& why);
 
 }  // namespace ssi
 

@@ -62,7 +62,7 @@ TEST_CASE("an adopted process back at home leaves only its history in ssi", "[sa
 
   REQUIRE(program.GoesTo("n2"));
   CHECK_THAT(program.Ssictl("why").out,
-             Contains("away on n2, 3 hops") && Contains("moved n2 -> n1"));
+             Contains("away on n2, 3 migrations") && Contains("moved n2 -> n1"));
   CHECK(program.End() == native);
 }
 

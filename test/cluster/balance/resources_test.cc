@@ -29,7 +29,7 @@ TEST_CASE("guests leave a node that its owner needs within five seconds") {
   {
     Child owner = OwnersLoop();
     CHECK(cluster.WaitForBodies("n2", 0, 5s));
-    CHECK_THAT(cluster.Ssictl({"why", away}).out,
+    CHECK_THAT(cluster.Ssictl({"why", "-v", away}).out,
                Contains("n2: its owner needs it"));
     // By hand neither.
     CHECK_THAT(cluster.Ssictl({"migrate", away, "n2"}).err,

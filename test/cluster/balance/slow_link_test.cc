@@ -133,7 +133,7 @@ TEST_CASE("a remote process that mostly waits for home soon returns for good") {
   REQUIRE(Describe(cluster.Ssictl({"unlock", pid}).status) == "exit 0");
   CHECK(
       Eventually([&] { return Find(cluster, "python3").where == "n1"; }, 15s));
-  auto why = cluster.Ssictl({"why", pid}).out;
+  auto why = cluster.Ssictl({"why", "-v", pid}).out;
   INFO(why);
   CHECK(why.find("of its time on the way home") != std::string::npos);
   // Somebody else needs its CPU: it does not go for that.

@@ -31,7 +31,7 @@ BehindProxy::BehindProxy(const std::vector<std::string>& options)
 }
 
 std::string BehindProxy::Why(pid_t pid) const {
-  return cluster_.Ssictl({"why", std::to_string(pid)}).out;
+  return cluster_.Ssictl({"why", "-v", std::to_string(pid)}).out;
 }
 
 std::vector<pid_t> ProcessesOf(const Cluster& cluster,

@@ -161,11 +161,11 @@ TEST_CASE("the balancer knows what a slow link costs before it has used it",
   const std::regex price("would take [1-9][0-9]\\.. s to get there");
   CHECK(Eventually(
       [&] {
-        why = cluster.Ssictl({"why", pid}).out;
+        why = cluster.Ssictl({"why", "-v", pid}).out;
         return std::regex_search(why, price);
       },
       60s));
-  CHECK_THAT(why, Contains(" 0 hops"));
+  CHECK_THAT(why, Contains(" 0 migrations"));
   CHECK(cluster.Bodies("n2").empty());
 }
 

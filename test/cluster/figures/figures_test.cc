@@ -212,9 +212,14 @@ TEST_CASE("hops, CPU time and calls of a migrating process", "[sample]") {
 
   auto text = cluster.Ssictl({"ps", "-v"}).out;
   INFO(text);
-  CHECK(text.find("    3 hops, frozen ") != std::string::npos);
-  CHECK(text.find("    calls away: ") != std::string::npos);
-  CHECK(text.find("home, known 75") != std::string::npos);
+  CHECK(text.find("    3 migrations, downtime ") != std::string::npos);
+  CHECK(text.find("    system calls: ") != std::string::npos);
+  const auto counted = Listed(cluster, pid).stats();
+  std::uint64_t answered = 0;
+  for (const auto& sum : counted.classes()) {
+    answered += sum.answered_there();
+  }
+  CHECK(text.contains(", " + std::to_string(answered) + " handled remotely"));
   std::istringstream lines(text);
   for (std::string line; std::getline(lines, line);) {
     CHECK((line.size() < 80 || line.find('/') != std::string::npos));

@@ -233,7 +233,7 @@ class Escape {
     auto from = said.find("): ");
     return from == std::string::npos
                ? said
-               : said.substr(from + 3, said.find(" hop") - from - 3);
+               : said.substr(from + 3, said.find(" migration") - from - 3);
   }
 
   void GoAway() {

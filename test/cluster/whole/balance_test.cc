@@ -41,11 +41,11 @@ TEST_CASE("one of two busy whole jobs migrates to the idle node",
       },
       kLimit);
   INFO(cluster->Ssictl({"ps"}).out
-       << cluster->Ssictl({"why", first.number()}).out
+       << cluster->Ssictl({"why", "-v", first.number()}).out
        << ReadAllOf(one + "/err"));
   CHECK(went);
   WholeJob& away = first.NamesOn("n1").empty() ? first : second;
-  const std::string why = cluster->Ssictl({"why", away.number()}).out;
+  const std::string why = cluster->Ssictl({"why", "-v", away.number()}).out;
   CHECK_THAT(why, Contains("all of it moved n1 -> n2: balance"));
   CHECK_THAT(cluster->Ssictl({"jobs"}).out, Contains("n1"));
   std::ofstream(one + "/end") << "\n";

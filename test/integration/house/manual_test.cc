@@ -50,7 +50,7 @@ Words Matches(const std::string& text, const std::string& pattern) {
 
 // Long options that a text of --help lists: at the start of a line.
 Words OptionsOfHelp(const std::string& help) {
-  return Matches(help, R"(^ +(?:-[a-zA-Z], ?)?(--[a-z][a-z-]*))");
+  return Matches(help, R"(^  (?:-[a-zA-Z], |    )(--[a-z][a-z-]*))");
 }
 
 Words OptionsIn(const std::string& text) {
@@ -58,9 +58,7 @@ Words OptionsIn(const std::string& text) {
 }
 
 Words SubcommandsOfHelp(const std::string& help) {
-  auto at = help.find("Subcommands:\n");
-  REQUIRE(at != std::string::npos);
-  return Matches(help.substr(at), R"(^  ([a-z]+(?:-[a-z]+)*) )");
+  return Matches(help, R"(^  ([a-z]+(?:-[a-z]+)*) )");
 }
 
 // Of the page's headings, "local up [-n N]": words before what varies.
@@ -73,6 +71,15 @@ std::map<std::string, std::string> SubcommandsOfPage(const std::string& page) {
     found[(*at)[1]] = (*at)[2];
   }
   return found;
+}
+
+TEST_CASE("help fits a terminal, has an example and no parser notation", "[house]") {
+  const std::string program = GENERATE("ssid", "ssirun", "ssictl", "ssimon");
+  const std::string help = HelpOf(program, "");
+  CHECK_THAT(help, Catch::Contains("\n  $ " + program));
+  CHECK(Matches(help, R"((.{81}|Excludes:|Needs:|\{false\}|UINT|TEXT))") == Words{});
+  // Every subcommand is in a named group.
+  CHECK_THAT(help, !Catch::Contains("\nCommands:"));
 }
 
 TEST_CASE("options of the programs are those of their man pages", "[house]") {
