@@ -27,29 +27,28 @@ Status Arrivals::Expect(const Arrival& arrival, unsigned guests,
     return Fail(ErrorCode::kDenied, "{}", limits.closed);
   }
   if (limits.guest_limit != 0 && guests + count(now) >= limits.guest_limit) {
-    return Fail(ErrorCode::kDenied, "it has {} guests and takes no more",
+    return Fail(ErrorCode::kDenied, "it has reached its limit of {} guests",
                 guests + count(now));
   }
   if (limits.memory_left) {
     std::uint64_t left =
         *limits.memory_left - std::min(memory(now), *limits.memory_left);
     if (arrival.memory > left) {
-      return Fail(ErrorCode::kDenied, "it has {} left for guests, not {}",
+      return Fail(ErrorCode::kDenied, "it has only {} left for guests, and {} is needed",
                   FormatSize(left), FormatSize(arrival.memory));
     }
   }
   if (limits.time_left &&
       kMinResidenceToTransferRatio * arrival.seconds > InSeconds(*limits.time_left)) {
     return Fail(ErrorCode::kDenied,
-                "it may be wanted back in {:.0f} s, and the memory takes "
-                "{:.1f} s each way",
+                "it may be reclaimed in {:.0f} s, and the transfer takes {:.1f} s each way",
                 InSeconds(*limits.time_left), arrival.seconds);
   }
   bool other = std::ranges::any_of(expected_, [&](const Expected& one) {
     return one.arrival.work > 0 && one.arrival.home != arrival.home;
   });
   if (other && arrival.work > 0) {
-    return Fail(ErrorCode::kRetry, "another one is on its way there");
+    return Fail(ErrorCode::kRetry, "another process is already migrating there");
   }
   expected_.push_back({arrival, now});
   // The value comes from the home node and is not trusted.

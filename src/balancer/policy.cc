@@ -218,7 +218,7 @@ void Chooser::JudgeBySpeed(const ProcessView& process, Finding& finding) {
   // Outranks the migrations that only gain speed.
   constexpr double kUrgencyBonus = 1e6;
   Propose(finding, process, *there,
-          waits ? fmt::format("it spends {:.0f} % of its time on the way home",
+          waits ? fmt::format("it spends {:.0f} % of its time waiting for its home node",
                               100 * std::min(1.0, process.waiting))
                 : fmt::format("balance: {:.2f} of a CPU there, {:.2f} here",
                               there->speed, here.speed),
@@ -234,14 +234,14 @@ std::string Chooser::WhyHere(const ProcessView& process, const Candidate& here,
   std::string text =
       fmt::format("{:.2f} of a CPU here, {:.2f} on {}, {}", here.speed,
                   fastest->speed, fastest->node,
-                  fastest->speed < least ? "the best other one"
+                  fastest->speed < least ? "the best alternative"
                   : fastest->speed < least * RiskOf(process, *fastest)
-                      ? "whose CPU can do more than home's"
-                      : "which does not pay for the move");
+                      ? "whose CPU has features that the home node lacks"
+                      : "too little gain to migrate");
   std::string why = rater_.Obstacle(process, *FindNode(fastest->node));
   if (why.empty() && fastest->speed >= least &&
       IsTooEarly(process, here, *fastest)) {
-    why = fmt::format("its memory would take {:.1f} s to get there",
+    why = fmt::format("its memory would take {:.1f} s to transfer",
                       InSeconds(Sending(process, *fastest)));
   }
   return why.empty() ? text : text + ": " + why;
@@ -266,25 +266,25 @@ Finding Chooser::Judge(const ProcessView& process, const NodeView& here) {
   bool waits = WaitsForHome(process);
   if (here.keeps) {
     finding.kind = Kind::kKept;
-    finding.why = fmt::format("{} keeps what it has", here.name);
+    finding.why = fmt::format("{} is set to keep its processes", here.name);
     return finding;
   }
   const Nanos residence =
       process.whole ? settings_.whole_job_residence : settings_.residence;
   if (!waits && process.settled < residence) {
     finding.kind = Kind::kJustArrived;
-    finding.why = fmt::format("it has just come to {}", here.name);
+    finding.why = fmt::format("it has just arrived on {}", here.name);
     return finding;
   }
   if (!crowded && !waits && process.work < settings_.min_work) {
     finding.kind = Kind::kIdle;
-    finding.why = "it hardly computes";
+    finding.why = "it is mostly idle";
     return finding;
   }
   if (!crowded && !waits && !process.expected &&
       process.used < settings_.min_cpu_time) {
     finding.kind = Kind::kYoung;
-    finding.why = "it has only begun to compute";
+    finding.why = "it has used too little CPU time so far";
     return finding;
   }
   finding.nodes = RateNodes(process);

@@ -72,9 +72,9 @@ std::string Rater::Obstacle(const ProcessView& process,
   }
   double most = std::max({link.calls, link.bytes, link.returns});
   return most == link.returns
-             ? "it would come home for each child that it starts"
-         : most == link.calls ? "its calls are home's"
-                             : "what it reads and writes is at home";
+             ? "it would return home for each child that it starts"
+         : most == link.calls ? "its system calls need the home node"
+                             : "its I/O goes through the home node";
 }
 
 double Rater::Growth(const ProcessView& process) const {

@@ -49,13 +49,12 @@ Result<std::vector<std::string>> AddressesOfHost(const std::string& name) {
   constexpr int kCommandNotFound = 127;
   if (answer.exit_status == kCommandNotFound) {
     return Fail(ErrorCode::kUnsupported,
-                "host \"{}\": there is no getent here to look up names; write "
-                "its address in numbers",
+                "cannot resolve host \"{}\": getent is not installed; use a numeric address",
                 name);
   }
   auto addresses = FirstWords(answer.text);
   if (answer.exit_status != 0 || addresses.empty()) {
-    return Fail(ErrorCode::kInvalid, "host \"{}\" is not known here", name);
+    return Fail(ErrorCode::kInvalid, "cannot resolve host \"{}\"", name);
   }
   return addresses;
 }

@@ -19,7 +19,7 @@ int dlclose(void* /*handle*/) noexcept {
   return -1;
 }
 char* dlerror() noexcept {
-  static char text[] = "this program loads no libraries";
+  static char text[] = "dynamic loading is not supported";
   return text;
 }
 int dladdr(const void* /*address*/, Dl_info* /*info*/) noexcept {

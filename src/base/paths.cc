@@ -109,7 +109,7 @@ Result<std::string> HomeDir() {
   if (home.empty()) {
     return Fail(
         ErrorCode::kInvalid,
-        "HOME is not set, and the password file has no home for user {}",
+        "HOME is not set, and the password file has no home directory for user {}",
         ::getuid());
   }
   return home;
@@ -117,7 +117,7 @@ Result<std::string> HomeDir() {
 
 std::string HomeNote() {
   return FromEnvironment("HOME").empty()
-             ? " (HOME is not set: the home of the password file is taken)"
+             ? " (HOME is not set; using the home directory from the password file)"
              : "";
 }
 
@@ -160,20 +160,19 @@ Status CheckPrivateDir(const std::string& path) {
     return FailErrno(errno, "stat {}", path);
   }
   if (!S_ISDIR(info.st_mode)) {
-    return Fail(ErrorCode::kDenied, "{} is no folder", path);
+    return Fail(ErrorCode::kDenied, "{} is not a directory", path);
   }
   if (info.st_uid != ::getuid()) {
     return Fail(ErrorCode::kDenied,
-                "{} belongs to user {}, not to you (user {}); name another "
-                "folder: SSI_RUNTIME_DIR",
+                "{} belongs to user {}, not to you (user {}); set SSI_RUNTIME_DIR to another directory",
                 path, info.st_uid, ::getuid());
   }
   if ((info.st_mode & 0077) != 0) {
     return Fail(ErrorCode::kDenied,
-                "{} must be a folder that nobody but you can enter ({})", path,
+                "{} must be a directory that only you can access ({})", path,
                 IsMadeForSsi(path)
                     ? "chmod 700 " + ShellQuote(path)
-                    : fmt::format("{}/ssi would be one: ssi makes it", path));
+                    : fmt::format("use {}/ssi, which ssi will create", path));
   }
   return {};
 }

@@ -152,7 +152,7 @@ Status TextLines::Decode(bool all) {
     if (code > 0x10FFFF || (code >= 0xD800 && code < 0xE000)) {
       auto before = std::count(text_.begin(), text_.end(), '\n');
       return Fail(ErrorCode::kInvalid,
-                  "line {} is neither UTF-8 nor whole UTF-{}",
+                  "line {} is neither UTF-8 nor valid UTF-{}",
                   lines_ + static_cast<std::size_t>(before) + 1, 8 * width_);
     }
     AppendUtf8(text_, code);
@@ -160,7 +160,7 @@ Status TextLines::Decode(bool all) {
   }
   raw_.erase(0, at);
   if (all && !raw_.empty()) {
-    return Fail(ErrorCode::kInvalid, "it ends within a character of UTF-{}",
+    return Fail(ErrorCode::kInvalid, "it ends in the middle of a UTF-{} character",
                 8 * width_);
   }
   return {};
@@ -176,12 +176,11 @@ Status TextLines::EmitLine(std::string_view line) {
   }
   if (line.find('\0') != std::string_view::npos) {
     return Fail(ErrorCode::kInvalid,
-                "line {} is no text: it has bytes that are 0", lines_);
+                "line {} is not text: it contains NUL bytes", lines_);
   }
   if (HasStrayReturn(line)) {
     return Fail(ErrorCode::kInvalid,
-                "line {} has a carriage return (CR) in it, though others end "
-                "with LF: give all lines the same end (dos2unix)",
+                "line {} contains a carriage return (CR), but other lines end with LF: convert the line endings (dos2unix)",
                 lines_);
   }
   on_line_(std::string(line));

@@ -161,7 +161,7 @@ OutputCollector::Hooks Batch::PrintingHooks() {
             ++unprinted_;
             Keep(line);
             if (stopped_by_ == 0 && failure_.empty()) {
-              failure_ = "what a job has printed could not be read back";
+              failure_ = "cannot read back the output of a job";
             }
           },
           [this](const std::string& text) {

@@ -34,7 +34,7 @@ Status FailedLines::OpenExclusive() {
     const int error = ::flock(file.get(), LOCK_EX | LOCK_NB) == 0 ? 0 : errno;
     if (error == EWOULDBLOCK) {
       return Fail(ErrorCode::kDenied,
-                  "another ssirun keeps its lines in {}: do they run already?",
+                  "another ssirun is using {}: are these lines already running?",
                   path_);
     }
     lacks_lock_ = IsFlockUnsupported(error);
@@ -56,8 +56,7 @@ Result<FailedLines> FailedLines::Open(const std::string& path,
       ::stat(source.c_str(), &of_source) == 0 && AreSame(of_path, of_source)) {
     return Fail(
         ErrorCode::kInvalid,
-        "{} has the lines that are to run: the failed ones need another "
-        "file",
+        "{} is the task file: choose another file for the failed lines",
         path);
   }
   FailedLines lines;
@@ -96,12 +95,12 @@ Result<FailedLines> OpenForUser(const std::string& path,
   auto opened = FailedLines::Open(path, source);
   if (!opened) {
     return std::unexpected(opened.error().WithContext(
-        "a file for the lines that fail (--failed FILE names another one)"));
+        "cannot open the list of failed lines (choose another with --failed FILE)"));
   }
   if (opened->lacks_lock()) {
     const std::string text =
         "ssirun: the file system of " + path +
-        " has no locks: do not run these lines twice at a time\n";
+        " does not support locks: do not run these lines twice at the same time\n";
     (void)WriteAll(STDERR_FILENO, text.data(), text.size());
   }
   return opened;

@@ -19,7 +19,7 @@ Result<std::unique_ptr<LineSource>> LineSource::Open(Loop& loop,
   }
   struct stat status {};
   if (::fstat(fd->get(), &status) == 0 && S_ISDIR(status.st_mode)) {
-    return Fail(ErrorCode::kInvalid, "{} is a folder", path);
+    return Fail(ErrorCode::kInvalid, "{} is a directory", path);
   }
   std::unique_ptr<LineSource> source(
       new LineSource(loop, path, *std::move(fd)));

@@ -49,7 +49,7 @@ void OutputCollector::OnSpoolChanged(const Output::Job& job) {
   if (const Error* why = job->BlockedReason(); why != nullptr && !warned_full_) {
     warned_full_ = true;
     hooks_.say(fmt::format(
-        "ssirun: {}: jobs wait until what they print can be written",
+        "ssirun: {}: jobs wait until their output can be written",
         why->message));
   }
   output_.Add(job);

@@ -31,7 +31,7 @@ Result<UniqueFd> MakeFile() {
   std::string path = directory + "/ssirun-XXXXXX";
   UniqueFd named(::mkostemp(path.data(), O_CLOEXEC));
   if (!named.valid()) {
-    return FailErrno(errno, "a file for output in {}", directory);
+    return FailErrno(errno, "create an output file in {}", directory);
   }
   ::unlink(path.c_str());
   return named;
@@ -48,7 +48,7 @@ Result<std::unique_ptr<Spool>> Spool::Make(Loop& loop,
                                            std::function<void()> on_news) {
   std::array<int, 2> fds{};
   if (::pipe2(fds.data(), O_CLOEXEC) != 0) {
-    return FailErrno(errno, "a pipe for output");
+    return FailErrno(errno, "create an output pipe");
   }
   std::unique_ptr<Spool> spool(
       new Spool(loop, UniqueFd(fds[0]), UniqueFd(fds[1]), std::move(on_news)));
@@ -93,7 +93,7 @@ Status Spool::Store() {
       continue;
     }
     if (n <= 0) {
-      return FailErrno(n < 0 ? errno : ENOSPC, "a file for output");
+      return FailErrno(n < 0 ? errno : ENOSPC, "write to the output file");
     }
     stored_ += n;
     held_.erase(0, static_cast<std::size_t>(n));

@@ -39,7 +39,7 @@ std::string SummaryText(const Counts& counts, std::size_t not_run, Nanos time) {
 std::string FailedFileText(const std::string& path, std::size_t lines) {
   return path.empty() || lines == 0
              ? ""
-             : fmt::format("; {} has the {} line{}", path, lines,
+             : fmt::format("; {} lists the {} line{}", path, lines,
                            lines == 1 ? "" : "s");
 }
 
@@ -47,7 +47,7 @@ std::string ExitStatusText(int wait_status, bool terminating) {
   return WIFSIGNALED(wait_status)
              ? fmt::format("signal {}", WTERMSIG(wait_status))
              : fmt::format("exit {}{}", WEXITSTATUS(wait_status),
-                           terminating ? " when told to end" : "");
+                           terminating ? " when asked to terminate" : "");
 }
 
 StatusLine::StatusLine(Shown shown)

@@ -182,7 +182,7 @@ Status SyncFileSystemsOf(const Manifest& manifest) {
       return std::unexpected(fd.error());
     }
     if (::syncfs(fd->get()) != 0) {
-      return FailErrno(errno, "write {} to the disk", file.path());
+      return FailErrno(errno, "sync {}", file.path());
     }
   }
   return {};
@@ -296,7 +296,7 @@ Status FinishCheckpoint(Store& store, TakenCheckpoint taken, unsigned keep) {
   LowerThreadPriority();
   auto written = Write(store, std::move(taken));
   if (!written && written.error().sys_errno == ENOSPC) {
-    return Fail(ErrorCode::kSystem, "the disk of the checkpoint is full ({})",
+    return Fail(ErrorCode::kSystem, "the checkpoint disk is full ({})",
                 written.error().message);
   }
   SSI_TRY(written);

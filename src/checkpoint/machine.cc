@@ -63,8 +63,7 @@ std::vector<std::string> WhyNotHere(const Manifest& then, const Manifest& now) {
   if (then.user().uid() != now.user().uid() ||
       then.user().gid() != now.user().gid()) {
     reasons.push_back(
-        fmt::format("it was made by user {} with group {}; this is user {} "
-                    "with group {} (`newgrp` changes the group)",
+        fmt::format("it was saved by user {} with group {}; this is user {} with group {} (`newgrp` changes the group)",
                     then.user().uid(), then.user().gid(), now.user().uid(),
                     now.user().gid()));
   }
@@ -74,7 +73,7 @@ std::vector<std::string> WhyNotHere(const Manifest& then, const Manifest& now) {
           ? then.user().groups_size() != now.user().groups_size()
           : GroupsOf(then.user()) != GroupsOf(now.user())) {
     reasons.push_back(
-        fmt::format("it was made with the groups {}; this login has {}",
+        fmt::format("it was saved with the groups {}; this login has {}",
                     fmt::join(GroupsOf(then.user()), ","),
                     fmt::join(GroupsOf(now.user()), ",")));
   }

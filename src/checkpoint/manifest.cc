@@ -40,7 +40,7 @@ Result<Manifest> ReadManifest(std::string_view bytes) {
   auto end = bytes.find('\n');
   std::string_view line = bytes.substr(0, end);
   if (end == std::string_view::npos || TakeWord(line) != kMagic) {
-    return Fail(ErrorCode::kInvalid, "not the manifest of a checkpoint");
+    return Fail(ErrorCode::kInvalid, "not a checkpoint manifest");
   }
   auto format = ParseNumber<unsigned>(TakeWord(line));
   std::string_view release = TakeWord(line);
@@ -49,8 +49,7 @@ Result<Manifest> ReadManifest(std::string_view bytes) {
   }
   if (*format > kManifestFormat) {
     return Fail(ErrorCode::kUnsupported,
-                "made by ssi {} in format {}, of which this release ({}) knows "
-                "up to {}: restart it with ssi {} or later",
+                "written by ssi {} in format {}, but this release ({}) reads only formats up to {}: restart it with ssi {} or later",
                 release, *format, SSI_VERSION, kManifestFormat, release);
   }
   std::string_view body = bytes.substr(end + 1);

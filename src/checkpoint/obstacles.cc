@@ -20,14 +20,14 @@ struct Uses {
 // Anonymous-inode files that CRIU cannot dump.
 constexpr std::array kUnsavedFiles = {
     Uses{"anon_inode:[io_uring]", "uses io_uring"},
-    Uses{"anon_inode:[perf_event]", "counts events of the CPU (perf)"},
+    Uses{"anon_inode:[perf_event]", "uses performance counters (perf)"},
     Uses{"anon_inode:[userfaultfd]", "handles page faults (userfaultfd)"},
     Uses{"anon_inode:[fanotify]", "watches files (fanotify)"},
     Uses{"anon_inode:inotify", "watches files (inotify)"},
     Uses{"anon_inode:bpf", "uses BPF"},
     Uses{"anon_inode:kvm", "runs a virtual machine"},
-    Uses{"anon_inode:[landlock", "makes rules for files (landlock)"},
-    Uses{"anon_inode:seccomp notify", "answers the system calls of others"},
+    Uses{"anon_inode:[landlock", "has a ruleset open (landlock)"},
+    Uses{"anon_inode:seccomp notify", "has a seccomp listener open"},
 };
 
 // Character devices by major number (Documentation/admin-guide/devices.txt):
@@ -86,18 +86,16 @@ class Search {
     if (auto tcp = other_ends_.find(inode);
         tcp != other_ends_.end() &&
         tcp->second.kind == TcpPeer::Kind::kOutside) {
-      return fmt::format("is connected to {}, which would not come along",
+      return fmt::format("has a connection to {}, which cannot be preserved",
                          InWords(tcp->second.own.peer));
     }
     if (connections_.multipath.contains(inode)) {
-      return "uses MPTCP, which is not saved (for programs in Go "
-             "GODEBUG=multipathtcp=0 turns it off)";
+      return "uses MPTCP, which cannot be saved (GODEBUG=multipathtcp=0 disables it in Go programs)";
     }
     auto local = connections_.local.find(inode);
     if (local != connections_.local.end() &&
         !sockets_.contains(local->second)) {
-      return "is connected to a process outside of the job, which would not "
-             "come along";
+      return "has a connection to a process outside of the job, which cannot be preserved";
     }
     return std::nullopt;
   }
@@ -131,7 +129,7 @@ std::optional<std::string> MappingObstacle(const Vma& area) {
                    area.kind == Vma::Kind::kVvar ||
                    area.kind == Vma::Kind::kVsyscall;
   if (area.kind == Vma::Kind::kOther || (area.Has(kVmaDevice) && !of_kernel)) {
-    return fmt::format("uses memory of a device ({}), which cannot be saved",
+    return fmt::format("maps device memory ({}), which cannot be saved",
                        area.name);
   }
   return std::nullopt;
@@ -153,7 +151,7 @@ std::vector<std::string> ObstaclesIn(const std::vector<ProcessFacts>& job,
       }
     };
     if (process.filters_calls) {
-      add("has a filter for its system calls, which criu cannot save");
+      add("has a seccomp filter, which criu cannot save");
     }
     if (process.tracer != 0 && process.tracer != own_tracer) {
       add(fmt::format("is traced by process {}", process.tracer));

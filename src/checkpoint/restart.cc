@@ -35,7 +35,7 @@ class UnpackedImages {
     UnpackedImages images(fmt::format("{}/.{}.images", store.directory(), number));
     SSI_TRY(RemoveDirectory(images.directory_));
     if (::mkdir(images.directory_.c_str(), 0700) != 0) {
-      return FailErrno(errno, "make {}", images.directory_);
+      return FailErrno(errno, "create {}", images.directory_);
     }
     const std::string start = fmt::format("{}/", kImagesName);
     for (const auto& file : manifest.stored()) {

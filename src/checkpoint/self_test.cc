@@ -139,12 +139,12 @@ Status RunInNewNamespaces(std::optional<ClockTimes> clocks, TrialEnd end,
   if (left.count() <= 0 ||
       ::poll(&ready, 1, static_cast<int>(left.count())) <= 0) {
     return Fail(ErrorCode::kRetry,
-                "it was not over in time; is this machine very busy?");
+                "the test timed out; is this machine very busy?");
   }
   std::array<char, kLongest> said{};
   const ssize_t size = ::read(report.out.get(), said.data(), said.size());
   if (size <= 0) {
-    return Fail(ErrorCode::kGone, "what tried it was killed");
+    return Fail(ErrorCode::kGone, "the test process was killed");
   }
   const std::string_view text(said.data(), static_cast<std::size_t>(size));
   return text == "+" ? Status()

@@ -42,7 +42,7 @@ Result<std::vector<std::string>> Nodes::InList(const std::string& list) const {
     const Node* last =
         dash == std::string::npos ? first : Find(part.substr(dash + 1));
     if (first == nullptr || last == nullptr || last < first) {
-      return Fail(ErrorCode::kInvalid, "{} is no list of nodes (like 1-3,5)",
+      return Fail(ErrorCode::kInvalid, "{} is not a list of nodes (like 1-3,5)",
                   list);
     }
     for (const Node* node = first; node <= last; ++node) {

@@ -137,8 +137,7 @@ class MosrunOptions {
     }
     if (kWithoutEffect.find(letter) == std::string_view::npos) {
       return Fail(ErrorCode::kInvalid,
-                  "mosrun's {} has no counterpart in ssi; `ssirun --help` "
-                  "shows what there is",
+                  "mosrun's {} has no counterpart in ssi; see `ssirun --help`",
                   word);
     }
     // Accept both openMosix's "-t 30" and MOSIX's "-t": no program is named 30.

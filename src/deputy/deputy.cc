@@ -108,7 +108,7 @@ AwayCallCounts Deputy::AwayCalls() const {
 
 bool Deputy::RegisterRequest(OnMoved moved) {
   if (moved_) {
-    moved({.reason = "a move is under way already",
+    moved({.reason = "a migration is already under way",
            .refusal = wire::REFUSAL_OF_PROCESS});
     return false;
   }

@@ -30,7 +30,7 @@ Status Deputy::OnExit(std::span<const std::byte> payload) {
   if (foreign || !exit.reason().empty()) {
     std::string why =
         exit.reason().empty()
-            ? "something there has killed it, maybe for want of memory"
+            ? "killed on that node, possibly out of memory"
             : exit.reason().substr(0, migration::kMaxPeerText);
     ReportLoss(why);
   }
@@ -44,7 +44,7 @@ Status Deputy::OnExit(std::span<const std::byte> payload) {
 // Reports that the process was lost on its current node.
 void Deputy::ReportLoss(const std::string& why) {
   std::string reason = fmt::format(
-      "node {}: {}; process {} ({}) computed there and is lost with its work",
+      "node {}: {}; process {} ({}) was running there and is lost with its work",
       Where(), why, Raw(process_.pid), process_.command);
   process_.history.Note(places_.clock.Real(), reason);
   hooks_.lost(reason);
@@ -59,7 +59,7 @@ void Deputy::MirrorExit(const wire::Exit& exit) {
   auto status = exit.killed() ? process_.stand_in->DieBySignal(exit.code())
                               : process_.stand_in->Exit(exit.code());
   if (!status && status.error().code != ErrorCode::kGone) {
-    spdlog::error("process {} cannot end as it did: {}", Raw(process_.pid),
+    spdlog::error("process {}: cannot reproduce its exit at home: {}", Raw(process_.pid),
                   status.error().message);
     ::kill(Raw(process_.pid), SIGKILL);
   }

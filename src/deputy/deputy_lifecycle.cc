@@ -82,7 +82,7 @@ Status Deputy::OnLifecycleRequest(std::span<const std::byte> payload) {
     case wire::LifeRequest::kExecute:
       return Execute(*thread, request);
     default:
-      return Fail(ErrorCode::kProtocol, "a life call of no kind");
+      return Fail(ErrorCode::kProtocol, "unknown kind of lifecycle call");
   }
   thread->executor.Submit(*thread->life);
   return {};
@@ -221,7 +221,7 @@ Status Deputy::EndUnborn(HomeThread& by, const wire::LifeRequest& request) {
   auto stat = StatFields::Read(child);
   constexpr std::size_t kParent = 4;  // proc_pid_stat(5)
   if (!stat || stat->Number(kParent) != Raw(process_.pid)) {
-    return Fail(ErrorCode::kProtocol, "{} is no child of it", Raw(child));
+    return Fail(ErrorCode::kProtocol, "{} is not its child", Raw(child));
   }
   by.life = UndoFork(by, child, [this, id = request.id()](std::int64_t result) {
     SendLifecycleReply(id, result);
@@ -235,7 +235,7 @@ Status Deputy::Execute(HomeThread& by, const wire::LifeRequest& request) {
   const std::uint64_t id = request.id();
   if (process_.cpu_timers && !process_.cpu_timers->Left().empty()) {
     // The timers survive exec, so they must first be restored to the process.
-    AnswerComeHome(id, "it has timers on CPU time");
+    AnswerComeHome(id, "it has CPU-time timers");
     return {};
   }
   if (placement_.state() != State::kAway || process_.threads.Offers()) {

@@ -59,14 +59,13 @@ std::string Deputy::DescribeRemoteAccesses() const {
       static_cast<double>(remote_accesses) / InSeconds(usage_.SinceArrival());
   if (process_.session->ownerships().HasAnyOf(*this)) {
     return fmt::format(
-        "shared memory is with it on {}; {:.0f} touches a second of what is "
-        "not",
+        "shared memory is with it on {}; {:.0f} remote accesses per second to the rest",
         Where(), rate);
   }
   return remote_accesses == 0
              ? ""
              : fmt::format(
-                   "its shared memory is at home: {:.0f} touches a second",
+                   "its shared memory is at home: {:.0f} remote accesses per second",
                    rate);
 }
 

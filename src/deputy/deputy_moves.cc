@@ -32,7 +32,7 @@ void Deputy::ReturnWithBulk() {
     if (process_.session && process_.session->Whole()) {
       LeaveNode();
     } else {
-      Feed(placement::Stayed{"the connection for its memory is lost"});
+      Feed(placement::Stayed{"the connection for memory transfer is lost"});
     }
   });
 }
@@ -69,7 +69,7 @@ void Deputy::PrepareOnward() {
   }
   auto where = proto::EncodeMessage(process_.other_session->where());
   if (!where || !process_.Away() || !process_.session) {
-    AbortOnward("it is away no more", placement::Obstacle::kProcess);
+    AbortOnward("it is no longer on a remote node", placement::Obstacle::kProcess);
     return;
   }
   (void)fault::Hit("home.onward");
@@ -148,7 +148,7 @@ void Deputy::BecomeAway() {
   usage_.Begin();
   MonitorFiles();
   if (const auto& why = process_.open_files->why_no_dfsa(); !why.empty()) {
-    Note(fmt::format("uses shared folders through home: {}", why));
+    Note(fmt::format("accesses shared directories through the home node: {}", why));
   }
 }
 

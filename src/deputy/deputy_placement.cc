@@ -134,7 +134,7 @@ void Deputy::Do(const placement::Return& back) {
   if (process_.session && !process_.session->Connected()) {
     process_.session->RenewBulk();
     Feed(placement::NotNow{fmt::format(
-        "the connection to {} is lost and being made anew", Where())});
+        "the connection to {} is lost and being reestablished", Where())});
     return;
   }
   next_ = {};
@@ -147,10 +147,10 @@ void Deputy::Do(const placement::Return& back) {
   if (back.need && back.need->call) {
     const std::string name = CallName(*back.need->call);
     next_.reason = fmt::format("for {}", name);
-    spdlog::info("process {} ({}): comes home for {}: {}", Raw(process_.pid),
+    spdlog::info("process {} ({}): returns home for {}: {}", Raw(process_.pid),
                  process_.command, name, back.reason);
   } else if (back.need) {
-    Note(fmt::format("comes home: {}", back.reason));
+    Note(fmt::format("returns home: {}", back.reason));
   }
   WithMemoryHome([this] { ReturnWithBulk(); });
 }
@@ -162,7 +162,7 @@ void Deputy::Do(const placement::GoOn& go_on) {
   }
   if (!process_.session || !process_.session->Connected()) {
     Feed(placement::NotNow{fmt::format(
-        "the connection to {} is lost and being made anew", Where())});
+        "the connection to {} is lost and being reestablished", Where())});
     return;
   }
   next_ = {};
@@ -245,7 +245,7 @@ void Deputy::OnTracedRunDone(TracedRun::Result result) {
     HostPid stopped = run_->thread();
     run_.reset();
     if (result == TracedRun::Result::kLetGo) {
-      Note("a program with privilege of its own runs at home, untraced");
+      Note("a privileged program runs at home, untraced");
       Feed(placement::LetGo{});
       return;
     }
@@ -293,8 +293,7 @@ void Deputy::Do(const placement::WarnStartsAtHome& tell) {
 
 void Deputy::Do(const placement::WarnCannotReturn& tell) {
   spdlog::warn(
-      "process {} ({}) is to come home: {}; it could not: {}; it goes on "
-      "trying",
+      "process {} ({}) must return home: {}; the return failed: {}; still trying",
       Raw(process_.pid), process_.command, tell.need, tell.reason);
 }
 

@@ -151,7 +151,7 @@ Status HomeMove::OnFrame(Link link, std::span<const std::byte> payload) {
   }
   SSI_ASSIGN(auto received, migration::FromWire(wire_move));
   if (received.from != PeerAt(link)) {
-    return Fail(ErrorCode::kProtocol, "the {} is elsewhere",
+    return Fail(ErrorCode::kProtocol, "message from the {} on the wrong link",
                 migration::NameOf(received.from));
   }
   progress_.Step(places_.clock.Monotonic());
@@ -391,10 +391,10 @@ std::string HomeMove::DescribeProgress() const {
     return "";
   }
   const bool is_again = BytesTransferred() > all + all / 50;  // beyond framing overhead
-  return fmt::format("{} of {}{} have come across{}",
+  return fmt::format("{} of {}{} transferred{}",
                      FormatSize(is_again ? BytesTransferred() : std::min(BytesTransferred(), all)),
-                     FormatSize(all), is_again ? " and its changes" : "",
-                     rounds_ == Rounds::kUnderWay ? "; it runs meanwhile" : "");
+                     FormatSize(all), is_again ? " plus dirtied pages" : "",
+                     rounds_ == Rounds::kUnderWay ? "; it keeps running" : "");
 }
 
 Nanos HomeMove::TimeLeft(migration::TimerKind kind, Nanos limit, Nanos waited) {

@@ -205,7 +205,7 @@ void Machine::AskedAway(const Asked& asked, Actions& out) {
 
 void Machine::AskedWhileBusy(const Asked& /*asked*/, Actions& out) {
   out.push_back(
-      Answer{Answer::Outcome::kStayed, "a move is under way already"});
+      Answer{Answer::Outcome::kStayed, "a migration is already under way"});
 }
 
 void Machine::AskedTooLate(const Asked& /*asked*/, Actions& out) {
@@ -238,7 +238,7 @@ void Machine::AtEntry(const RunOver& /*over*/, Actions& out) {
   if (place_ == home_) {
     BeHome(out);
   } else {
-    Leave(place_, Cause::kAtStart, "its program is to begin there", out);
+    Leave(place_, Cause::kAtStart, "initial placement", out);
   }
 }
 

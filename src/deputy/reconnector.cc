@@ -103,7 +103,7 @@ void Reconnector::TryAgain(const Error& error) {
   if (error.code == ErrorCode::kDenied ||
       error.code == ErrorCode::kUnsupported) {
     End(Error{ErrorCode::kGone,
-              fmt::format("it has ended the process ({}; {})", lost_why_,
+              fmt::format("it has killed the process ({}; {})", lost_why_,
                           error.message),
               0});
     return;
@@ -130,7 +130,7 @@ void Reconnector::WatchGrace() {
   Nanos left = lost_at_ + grace_ - clock_.Boot();
   if (left <= Nanos(0)) {
     End(Error{ErrorCode::kGone,
-              fmt::format("out of reach for {:.0f} s ({})", InSeconds(grace_),
+              fmt::format("unreachable for {:.0f} s ({})", InSeconds(grace_),
                           lost_why_),
               0});
     return;

@@ -163,7 +163,7 @@ void RemoteLink::OnBulkConnected(const Status& status) {
     EndRenewal();
     CheckOpen();
   } else if (Open()) {
-    spdlog::warn("node {}: connection for memory: {}", node(),
+    spdlog::warn("node {}: bulk connection: {}", node(),
                  status.error().message);
     EndRenewal();
   } else {

@@ -209,7 +209,7 @@ void SharedMemoryOwners::SendMore(std::uint64_t number, std::uint64_t offset) {
   if (offset >= end) {
     ownership.state = State::kThere;
     for (MemoryUser* user : UsersOf(ownership)) {
-      user->Note(fmt::format("{} of its shared memory have followed it to {}",
+      user->Note(fmt::format("{} of its shared memory followed it to {}",
                              FormatSize(ownership.part.size), node_));
     }
     RecallIfWanted(number);
@@ -228,7 +228,7 @@ void SharedMemoryOwners::Write(const Ownership& ownership, std::uint64_t offset,
     return;
   }
   for (const Place& place : PlacesOf(ownership)) {
-    spdlog::error("process {} is ended: its shared memory cannot come from {}",
+    spdlog::error("killing process {}: cannot retrieve its shared memory from {}",
                   Raw(place.thread), node_);
     ::kill(Raw(place.thread), SIGKILL);
   }

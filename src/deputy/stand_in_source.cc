@@ -208,7 +208,7 @@ void StandInSource::Resume(const std::string& /*reason*/) {
   if (process_.stand_in) {
     auto status = process_.stand_in->Resume();
     if (!status && status.error().code != ErrorCode::kGone) {
-      spdlog::error("process {} cannot go on: {}", Raw(process_.pid),
+      spdlog::error("process {} cannot resume: {}", Raw(process_.pid),
                     status.error().message);
     }
     hooks_.resumed();

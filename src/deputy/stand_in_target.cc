@@ -25,14 +25,12 @@ void ReportClockWait(HomeProcess& process, const std::string& node,
   if (stood >= kLogThreshold) {
     process.history.Note(
         clock.Real(),
-        fmt::format("stood still for {:.1f} s: the clock of {} was ahead",
+        fmt::format("paused for {:.1f} s: the clock of {} was ahead",
                     InSeconds(stood), node));
   }
   if (back > Nanos(0)) {
     spdlog::warn(
-        "process {} ({}) is home from {}, whose clock was {:.0f} s ahead: for "
-        "the program its clocks (CLOCK_MONOTONIC, CLOCK_BOOTTIME) go back by "
-        "that",
+        "process {} ({}) returned from {}, whose clock was {:.0f} s ahead: its clocks (CLOCK_MONOTONIC, CLOCK_BOOTTIME) jump back by that much",
         Raw(process.pid), process.command, node, InSeconds(back));
   }
 }
@@ -128,7 +126,7 @@ void StandInTarget::MakeStagingArea(int tries) {
 bool StandInTarget::HasLink() {
   const bool has = process_.session && process_.session->Whole();
   if (!has) {
-    Fail(Error{ErrorCode::kGone, "the connection for its memory is lost", 0});
+    Fail(Error{ErrorCode::kGone, "the connection for memory transfer is lost", 0});
   }
   return has;
 }
@@ -224,7 +222,7 @@ void StandInTarget::LearnCpu(const ProcessImage& image) {
 
 Status StandInTarget::BeginRefill(const CapturedProcess& image) {
   if (Raw(image.image.pid) != Raw(process_.pid)) {
-    return ssi::Fail(ErrorCode::kProtocol, "the image is of process {}",
+    return ssi::Fail(ErrorCode::kProtocol, "the image belongs to process {}",
                      Raw(image.image.pid));
   }
   SSI_TRY(fault::Try("home.arrived"));

@@ -152,7 +152,7 @@ class Answerer {
           Open(question_.files(i).path(), O_RDONLY | O_NONBLOCK | O_NOCTTY);
       auto hash = fd && std::chrono::steady_clock::now() < end
                       ? hashes.HashOf(fd->get(), kMaxHashedSize)
-                      : Fail(ErrorCode::kRetry, "no time");
+                      : Fail(ErrorCode::kRetry, "out of time");
       if (hash) {
         seen.set_sha256(*hash);
       } else {

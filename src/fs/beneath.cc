@@ -41,7 +41,7 @@ Result<UniqueFd> OpenBeneath(const Beneath& at, int flags, unsigned mode) {
   }
   return IsConclusiveError(errno) && !at.may_be_stale
              ? FailErrno(errno, "{}", at.path)
-             : Fail(ErrorCode::kUnsupported, "{} leads out", at.path);
+             : Fail(ErrorCode::kUnsupported, "{} resolves outside the directory", at.path);
 }
 
 Result<ParentAndName> OpenParent(const Beneath& at) {
@@ -49,7 +49,7 @@ Result<ParentAndName> OpenParent(const Beneath& at) {
   const bool above = slash != std::string::npos;
   std::string name = above ? at.path.substr(slash + 1) : at.path;
   if (name.empty() || name == "." || name == "..") {
-    return Fail(ErrorCode::kUnsupported, "{} ends with no name", at.path);
+    return Fail(ErrorCode::kUnsupported, "{} does not end in a file name", at.path);
   }
   SSI_ASSIGN(UniqueFd directory,
              OpenBeneath({at.directory, above ? at.path.substr(0, slash + 1) : ".",

@@ -102,7 +102,7 @@ Status BuildInHelper(MountPlan& plan) {
     // Tearing down its namespaces takes milliseconds.
     WorkerThreads::Start([pid] { ::waitpid(pid, nullptr, __WALL); });
   }
-  return plan.tree < 0 ? FailErrno(error, "mount the shared folders")
+  return plan.tree < 0 ? FailErrno(error, "mount the shared directories")
                        : Status();
 }
 
@@ -143,7 +143,7 @@ Result<UniqueFd> ConfinedTree::Open(const UniqueFd& outside) const {
            IsInOrBelow(path, one.directory.path);
   });
   if (root == roots_.end()) {
-    return Fail(ErrorCode::kUnsupported, "{} is in no folder", path);
+    return Fail(ErrorCode::kUnsupported, "{} is not in a shared directory", path);
   }
   const std::shared_ptr<const UniqueFd> from(&root->opened, [](auto*) {});
   SSI_ASSIGN(UniqueFd opened,
@@ -151,7 +151,7 @@ Result<UniqueFd> ConfinedTree::Open(const UniqueFd& outside) const {
                          O_RDONLY | O_DIRECTORY));
   SSI_ASSIGN(const FileStat found, StatFile(opened.get()));
   if (found.inode != wanted.inode) {
-    return Fail(ErrorCode::kUnsupported, "{} is another folder by now", path);
+    return Fail(ErrorCode::kUnsupported, "directory {} has been replaced", path);
   }
   return opened;
 }

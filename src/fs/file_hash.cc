@@ -66,7 +66,7 @@ Result<std::string> Sha256OfFile(int fd, std::uint64_t size) {
       return FailErrno(errno, "read");
     }
     if (n == 0) {
-      return Fail(ErrorCode::kRetry, "the file became shorter");
+      return Fail(ErrorCode::kRetry, "the file was truncated");
     }
     EVP_DigestUpdate(context.get(), buffer.data(), static_cast<std::size_t>(n));
     done += static_cast<std::uint64_t>(n);

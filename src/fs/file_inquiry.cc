@@ -265,7 +265,7 @@ Result<std::vector<FileInquiry::Unseen>> FileInquiry::FindUnseen(
     const FileAnswer& answer, std::chrono::milliseconds limit) const {
   if (answer.files_size() != question_.files_size()) {
     return Fail(ErrorCode::kProtocol,
-                "an answer of {} files to a question of {}",
+                "the reply lists {} files, expected {}",
                 answer.files_size(), question_.files_size());
   }
   std::vector<std::pair<AskedFile, SeenFile>> doubtful;

@@ -215,7 +215,7 @@ Result<MarkerFiles> MarkerFiles::Make(const Places& places, milliseconds limit) 
                   places[i].empty() ? "?" : places[i].front());
     }
     if (::recv(marks.socket_.get(), &made, sizeof made, 0) != sizeof made) {
-      return Fail(ErrorCode::kSystem, "the process that makes marks was lost");
+      return Fail(ErrorCode::kSystem, "the process that creates marker files died");
     }
     marks.marks_.push_back(
         made.directory >= 0 ? std::optional(guard.MarkOf(i, made)) : std::nullopt);

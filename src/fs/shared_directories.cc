@@ -42,7 +42,7 @@ Result<SharedDirectory> InspectDirectory(const std::string& name,
   const std::string path = std::filesystem::canonical(name, unused).native();
   SSI_ASSIGN(FileStat look, StatFile(path.empty() ? name : path));
   if (!S_ISDIR(look.mode)) {
-    return Fail(ErrorCode::kInvalid, "{} is no folder", path);
+    return Fail(ErrorCode::kInvalid, "{} is not a directory", path);
   }
   auto mounted = mounts.find(look.mount);
   struct statfs system {};
@@ -193,7 +193,7 @@ Result<UniqueFd> OpenShared(const SharedDirectories& directories,
       return file;
     }
   }
-  return Fail(ErrorCode::kUnsupported, "{} is another file here", path);
+  return Fail(ErrorCode::kUnsupported, "{} is a different file here", path);
 }
 
 }  // namespace ssi

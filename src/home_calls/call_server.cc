@@ -313,7 +313,7 @@ Status CallServer::OnRemoteAccess(std::uint64_t id,
   RemoteAccess remote_access;
   std::memcpy(&remote_access, payload.data(), std::min(payload.size(), sizeof remote_access));
   if (payload.size() != sizeof remote_access || !remote_access_.Begin(remote_access, answer)) {
-    return Fail(ErrorCode::kProtocol, "an instruction that is no touch");
+    return Fail(ErrorCode::kProtocol, "invalid instruction for a remote access");
   }
   agent_.Submit(remote_access_);
   return {};
@@ -348,7 +348,7 @@ Status CallServer::OnChange(std::uint64_t id, bool answer,
                             std::span<const std::byte> payload) {
   Change change;
   if (payload.size() != sizeof change) {
-    return Fail(ErrorCode::kProtocol, "told {} bytes", payload.size());
+    return Fail(ErrorCode::kProtocol, "state update of {} bytes", payload.size());
   }
   std::memcpy(&change, payload.data(), sizeof change);
   if (change.kind == Change::Kind::kPosition) {
@@ -362,7 +362,7 @@ Status CallServer::OnChange(std::uint64_t id, bool answer,
                (change.kind == Change::Kind::kAction && change.signal >= 1 &&
                 change.signal <= kSignalCount);
   if (!known) {
-    return Fail(ErrorCode::kProtocol, "told something unknown");
+    return Fail(ErrorCode::kProtocol, "unknown state update");
   }
   if (answer && held_) {
     // The signals that it unblocks could not be delivered before it returns, so

@@ -44,8 +44,7 @@ std::string NoteOfCpu(const wire::NodeInfo& home, const wire::NodeInfo& node) {
   return more.empty()
              ? ""
              : fmt::format(
-                   "the second choice: its CPU can do more than home's ({}), "
-                   "and code that is generated there may rely on that",
+                   "second choice: its CPU has features that the home node lacks ({}), and code generated there may depend on them",
                    FormatFeatureList(more));
 }
 

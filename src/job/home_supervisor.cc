@@ -69,7 +69,7 @@ Status HomeSupervisor::ConnectDaemon() {
     }
   };
   hooks.on_closed = [this] {
-    spdlog::info("this node's ssid is gone; the job goes on");
+    spdlog::info("this node's ssid is gone; the job continues");
   };
   hooks.describe = [this] {
     return Registration();
@@ -112,7 +112,7 @@ std::unique_ptr<JobDirectories> HomeSupervisor::MakeDirectories() {
 }
 
 void HomeSupervisor::OnDaemon(const wire::Registered& registered) const {
-  spdlog::info("an ssid runs on this node again, and knows the job");
+  spdlog::info("ssid is running on this node again, and has registered the job");
   job_.places->grace = GraceOf(registered);
 }
 
@@ -207,7 +207,7 @@ std::optional<int> HomeSupervisor::Start(Launch launch) {
   job_.front->Tell(FrontMessage::Kind::kStarted, job_.pids.ToNode(job_.main));
   if (job_.options.InOwnNamespaces()) {
     if (auto begun = space_.Begin([this] { OnChildSignal(); }); !begun) {
-      spdlog::warn("the job is not saved, and does not move as a whole: {}",
+      spdlog::warn("the job cannot be checkpointed or migrated as a whole: {}",
                    begun.error().message);
     }
     space_.PlaceWhole(registered_.best());
@@ -238,8 +238,7 @@ std::optional<int> HomeSupervisor::Execute(Launch& launch) {
                      StatusOfExecError(error));
   }
   if (started->filter_error != 0) {
-    return FailStart(fmt::format("the kernel refuses the filter of --explain "
-                                 "(see `ssictl check`): {}",
+    return FailStart(fmt::format("the kernel rejects the seccomp filter for --explain (see `ssictl check`): {}",
                                  std::strerror(started->filter_error)),
                      kOwnFailure);
   }

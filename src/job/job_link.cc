@@ -40,7 +40,7 @@ Result<wire::Registered> Register(int socket, const wire::RegisterJob& job) {
   wire::JobMessage answer;
   SSI_TRY(proto::DecodeMessage(received.data, answer));
   if (!answer.has_registered()) {
-    return Fail(ErrorCode::kProtocol, "ssid answered something else");
+    return Fail(ErrorCode::kProtocol, "unexpected reply from ssid");
   }
   if (!answer.registered().error().empty()) {
     return Fail(ErrorCode::kDenied, "{}", answer.registered().error());
@@ -118,7 +118,7 @@ void JobLink::ScheduleReconnect() {
 
 void JobLink::OnRegistered(const wire::Registered& registered) {
   if (!registered.error().empty()) {
-    spdlog::debug("the new ssid does not take the job: {}", registered.error());
+    spdlog::debug("the new ssid rejected the job: {}", registered.error());
     Drop();
     return;
   }

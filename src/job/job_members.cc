@@ -106,7 +106,7 @@ bool JobMembers::BringHome(pid_t pid, std::function<void()> then, int tries) {
     });
   };
   found->second->Move(
-      job_.node(), "another process looks at its memory",
+      job_.node(), "another process is accessing its memory",
       [look_again](const Deputy::MoveResult& /*result*/) { look_again(); });
   return true;
 }

@@ -21,7 +21,7 @@ namespace {
 
 wire::Response NotOfThisJob(pid_t pid) {
   wire::Response response;
-  response.set_error(fmt::format("process {} is not of this job", pid));
+  response.set_error(fmt::format("process {} does not belong to this job", pid));
   response.set_code(ESRCH);
   return response;
 }
@@ -91,7 +91,7 @@ void JobRequests::OnRequest(const wire::Request& request) {
       return;
     default: {
       wire::Response response;
-      response.set_error("a job does not know this request");
+      response.set_error("the job does not support this request");
       job_.Respond(request, std::move(response));
       return;
     }
@@ -211,7 +211,7 @@ void JobRequests::OnMoveRequest(const wire::Request& request, int tries) {
   if (request.move().asker() == wire::MoveRequest::BALANCER &&
       members_.IsSteered(pid)) {
     job_.Respond(request,
-                 MigrationRefusal(node, "a person has said where it is", EBUSY));
+                 MigrationRefusal(node, "it was placed manually", EBUSY));
     return;
   }
   std::string reason = request.move().reason();
@@ -284,7 +284,7 @@ void JobRequests::OnSteerRequest(const wire::Request& request) {
   } else if (request.steer().locked()) {
     members_.Steer(pid);
     if (cancellable_.contains(pid)) {
-      members_.DeputyOf(pid).AbortMove("its user has given the move up");
+      members_.DeputyOf(pid).AbortMove("cancelled by the user");
     }
   } else {
     members_.Unsteer(pid);

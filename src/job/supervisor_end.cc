@@ -106,7 +106,7 @@ FrontStops::Hooks HomeSupervisor::StopHooks() {
 void HomeSupervisor::OnFrontGone() {
   front_gone_ = true;
   if (!job_.main_status) {
-    KillJob("the front of ssirun was killed");
+    KillJob("the ssirun front end was killed");
   } else {
     EndIfEmpty();
   }
@@ -124,7 +124,7 @@ bool HomeSupervisor::RestartFromCheckpoint(const std::string& reason) {
   ending_ = true;
   job_.front->SendText(
       FrontMessage::Kind::kRestartFromCheckpoint,
-      fmt::format("{}; the job goes back to its checkpoint {}", reason, last));
+      fmt::format("{}; the job rolls back to checkpoint {}", reason, last));
   return true;
 }
 
@@ -208,8 +208,7 @@ void HomeSupervisor::OnProcessesRemain() {
   job_.front->Tell(FrontMessage::Kind::kProcessesRemain, 0);
   if (!job_.front->Exists()) {
     spdlog::warn(
-        "stays until what was started here has ended; the terminal may be "
-        "closed. Ctrl-C brings all home, where it goes on");
+        "waiting until the processes started here exit; you can close the terminal. Ctrl-C brings them home, where they continue");
     front_gone_ = true;  // no further reports are expected
   }
 }
@@ -223,7 +222,7 @@ int HomeSupervisor::ExitStatus() const {
 }
 
 void HomeSupervisor::KillJob(const std::string& reason) {
-  spdlog::error("the job is ended: {}", reason);
+  spdlog::error("terminating the job: {}", reason);
   ending_ = true;
   if (!job_.main_status && job_.options.stats_fd >= 0) {
     job_.main_status = SIGKILL;

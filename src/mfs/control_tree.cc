@@ -162,7 +162,7 @@ Result<std::vector<std::string>> ControlTree::List(
 Result<std::string> ControlTree::Read(const std::string& path) const {
   const Path parts = PartsOf(path);
   if (parts.size() != 3) {
-    return FailErrno(EISDIR, "{} is a folder", path);
+    return FailErrno(EISDIR, "{} is a directory", path);
   }
   if (parts[0] == "nodes") {
     SSI_ASSIGN(auto nodes, Nodes());
@@ -196,10 +196,10 @@ Status ControlTree::Write(const std::string& path,
                        ? ParseNumber<std::int32_t>(parts[1])
                        : std::nullopt;
   if (!pid) {
-    return FailErrno(EACCES, "{} is only read", path);
+    return FailErrno(EACCES, "{} is read-only", path);
   }
   if (first == std::string::npos) {
-    return FailErrno(EINVAL, "no node is named");
+    return FailErrno(EINVAL, "no node specified");
   }
   const std::string node = text.substr(first, last + 1 - first);
   wire::Request request;

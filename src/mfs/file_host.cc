@@ -62,7 +62,7 @@ class FileHost {
     } else if (message.has_connection() && fds.size() == 1 && key_) {
       if (auto status = Connect(message.connection(), std::move(fds[0]));
           !status) {
-        spdlog::warn("a connection for files: {}", status.error().message);
+        spdlog::warn("file connection: {}", status.error().message);
       }
     }
   }

@@ -448,13 +448,12 @@ Status Mount(MountOptions options) {
       ::fuse_new(&args, &operations, sizeof operations, &mounted);
   ::fuse_opt_free_args(&args);
   if (made == nullptr) {
-    return Fail(ErrorCode::kSystem, "libfuse makes no file system");
+    return Fail(ErrorCode::kSystem, "cannot create a FUSE file system");
   }
   const std::unique_ptr<fuse, void (*)(fuse*)> session(made, &::fuse_destroy);
   if (::fuse_mount(made, options.directory.c_str()) != 0) {
     return Fail(ErrorCode::kUnsupported,
-                "{} cannot be mounted on: that takes the package fuse3, and a "
-                "folder of yours (ssictl check, file_server)",
+                "cannot mount on {}: this requires the fuse3 package and a directory that you own (see file_server in ssictl check)",
                 options.directory);
   }
   if (::fuse_daemonize(options.foreground ? 1 : 0) == 0) {

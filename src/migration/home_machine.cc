@@ -224,9 +224,9 @@ void HomeMachine::OnFailed(const Failed& failed, Actions& out) {
 void HomeMachine::OnCommitLimit(const TimerFired& fired, Actions& out) {
   std::string reason =
       fmt::format("{} for {}{}{}",
-                  held_    ? move_.target + " did not go on to rebuild it"
-                  : ready_ ? move_.source + " did not say that it holds it"
-                           : "nothing of its image came across",
+                  held_    ? move_.target + " made no progress restoring it"
+                  : ready_ ? move_.source + " did not confirm sending its image"
+                           : "the transfer made no progress",
                   Seconds(StallLimitOf(move_)),
                   fired.detail.empty() ? "" : ": ", fired.detail);
   DropTarget(reason, out);
@@ -238,7 +238,7 @@ void HomeMachine::OnAbortRequested(const AbortRequested& request,
   if (source_lost_) {
     // The source's watchdog will kill its copy, so the migration must continue.
     out.push_back(RefuseAbort{
-        fmt::format("the link to {} is lost, it can only go on to {}",
+        fmt::format("the link to {} is lost, it can only continue to {}",
                     move_.source, move_.target)});
     return;
   }
@@ -260,7 +260,7 @@ void HomeMachine::OnLinkLost(const LinkLost& lost, Actions& out) {
   if (held_) {
     return;  // the source cannot resume on its own: await READY and commit
   }
-  std::string reason = fmt::format("the link to {}, where it was, was lost: {}",
+  std::string reason = fmt::format("the link to its source node {} was lost: {}",
                                    move_.source, lost.reason);
   DropTarget(reason, out);
   ReturnToSource(reason, out);
@@ -312,7 +312,7 @@ void HomeMachine::OnStartFailed(const Failed& failed, Actions& out) {
 }
 
 void HomeMachine::OnStartLimit(const TimerFired& /*fired*/, Actions& out) {
-  std::string reason = fmt::format("{} did not say within {} that it runs",
+  std::string reason = fmt::format("{} did not confirm within {} that it is running",
                                    move_.target, Seconds(StallLimitOf(move_)));
   out.push_back(BreakLink{Role::kTarget, reason});
   target_lost_ = true;
@@ -327,8 +327,7 @@ void HomeMachine::OnLinkLostAfterGo(const LinkLost& lost, Actions& out) {
   if (state_ == State::kStarting) {
     target_lost_ = true;
     AwaitEnd(State::kUncertain,
-             fmt::format("the link to {} was lost while it was started there: "
-                         "{}",
+             fmt::format("the link to {} was lost while it was starting there: {}",
                          move_.target, lost.reason),
              out);
   }
@@ -371,16 +370,14 @@ void HomeMachine::OnGraceWithoutSource(const TimerFired& /*fired*/,
     return;
   }
   Finish(Outcome::kLost,
-         fmt::format("{} is gone or out of reach, and the process there has "
-                     "ended ({})",
+         fmt::format("{} is gone or unreachable, and the process there has ended ({})",
                      move_.source, reason_),
          out);
 }
 
 void HomeMachine::OnGraceWithoutTarget(const TimerFired& /*fired*/,
                                        Actions& out) {
-  FinishLost(fmt::format("{} is gone or out of reach since it was told to "
-                         "start the process ({})",
+  FinishLost(fmt::format("{} has been gone or unreachable since it was told to start the process ({})",
                          move_.target, reason_),
              out);
 }

@@ -121,7 +121,7 @@ class Sender {
     Checksum got{};
     SSI_TRY(stream_.Read(std::as_writable_bytes(std::span(&head, 1))));
     if (head.type != RecordType::kAck || head.length != sizeof got) {
-      return Fail(ErrorCode::kProtocol, "bulk: no word of the receiver");
+      return Fail(ErrorCode::kProtocol, "bulk: no acknowledgement from the receiver");
     }
     SSI_TRY(stream_.Read(std::as_writable_bytes(std::span(&got, 1))));
     return SendResult{sum, bytes_};
@@ -336,7 +336,7 @@ Result<SendResult> StreamImage(proto::BulkStream& stream,
         files.begin(), files.end(),
         [id](const FileSource& source) { return source.id == id; });
     if (file == files.end()) {
-      return Fail(ErrorCode::kProtocol, "bulk: file {} is wanted", id);
+      return Fail(ErrorCode::kProtocol, "bulk: request for unknown file {}", id);
     }
     SSI_TRY(sender.File(*file));
   }

@@ -81,7 +81,7 @@ Result<ImageArea> AreaFromWire(const wire::Area& in, std::uint64_t after) {
   constexpr std::uint32_t kAllProt = 7;
   if (!placed || in.prot() > kAllProt || in.protection_key() > kMaxProtectionKey ||
       in.source() > static_cast<std::uint32_t>(ImageArea::Source::kVvar)) {
-    return Fail(ErrorCode::kProtocol, "image: bad area at {:#x}", in.start());
+    return Fail(ErrorCode::kProtocol, "image: bad mapping at {:#x}", in.start());
   }
   area.vma.offset = in.offset();
   area.vma.prot = static_cast<std::uint8_t>(in.prot());
@@ -356,7 +356,7 @@ Result<SharedFile> SharedFileFromWire(const wire::SharedFile& in) {
   SharedFile file;
   for (std::uint32_t number : in.numbers()) {
     if (number >= kFdLimit) {
-      return Fail(ErrorCode::kProtocol, "a file with number {}", number);
+      return Fail(ErrorCode::kProtocol, "file descriptor {} is out of range", number);
     }
     file.numbers.push_back(static_cast<std::int32_t>(number));
   }
@@ -415,12 +415,12 @@ void ToWire(const CapturedProcess& captured, wire::Image& out) {
 
 Result<CapturedProcess> FromWire(const wire::Image& in) {
   if (in.format() != kImageFormat) {
-    return Fail(ErrorCode::kUnsupported, "image format {}, this is {}",
+    return Fail(ErrorCode::kUnsupported, "image format {}, expected {}",
                 in.format(), kImageFormat);
   }
   if (in.pid() <= 0 || in.areas_size() > kMaxImageAreas || in.threads_size() < 1 ||
       in.threads_size() > kMaxImageThreads) {
-    return Fail(ErrorCode::kProtocol, "image: {} areas, {} threads",
+    return Fail(ErrorCode::kProtocol, "image: {} mappings, {} threads",
                 in.areas_size(), in.threads_size());
   }
   CapturedProcess captured;
@@ -455,7 +455,7 @@ Result<CapturedProcess> FromWire(const wire::Image& in) {
   image.vdso.assign(vdso.begin(), vdso.end());
   captured.memory.contents = RunsFromWire(in.contents());
   if (!ContentsFit(captured)) {
-    return Fail(ErrorCode::kProtocol, "image: contents outside of areas");
+    return Fail(ErrorCode::kProtocol, "image: contents outside of mappings");
   }
   SSI_ASSIGN(image.home_cpu, CpuTableFrom(in.home_cpu()));
   image.home_cpu_count = in.home_cpu_count();

@@ -26,7 +26,7 @@ SharedObject SharedObject::Of(const Vma& vma) {
 Result<OwnershipMessage> ParseOwnershipMessage(std::span<const std::byte>& payload) {
   OwnershipMessage word;
   if (payload.size() < sizeof word) {
-    return Fail(ErrorCode::kProtocol, "a short word of shared memory");
+    return Fail(ErrorCode::kProtocol, "truncated shared memory message");
   }
   std::memcpy(&word, payload.data(), sizeof word);
   payload = payload.subspan(sizeof word);

@@ -59,7 +59,7 @@ Status ReadAnswer(proto::BulkStream& stream, const std::vector<PageHash>& offers
   SSI_ASSIGN(const Record answer, ReadRecord(stream, buffer));
   if (answer.type != RecordType::kAck ||
       answer.payload.size() != offers.size()) {
-    return Fail(ErrorCode::kProtocol, "bulk: no answer to an offer");
+    return Fail(ErrorCode::kProtocol, "bulk: no reply to page hashes");
   }
   for (std::size_t i = 0; i < offers.size(); ++i) {
     if (answer.payload[i] != std::byte{0}) {
@@ -129,7 +129,7 @@ Result<std::vector<MemoryRun>> SendPageHashes(proto::BulkStream& stream,
                                           const std::vector<MemoryRun>& pages,
                                           const std::atomic<bool>& enough) {
   if (payload.size() < sizeof(std::uint64_t)) {
-    return Fail(ErrorCode::kProtocol, "bulk: no list of left pages");
+    return Fail(ErrorCode::kProtocol, "bulk: no list of retained pages");
   }
   const std::uint64_t seed = ArrayOf<std::uint64_t>(payload).front();
   auto runs = IntersectRuns(
@@ -164,7 +164,7 @@ Status MatchPageHashes(proto::BulkStream& stream, HostPid in, const StagingArea&
   for (;;) {
     SSI_ASSIGN(const Record record, ReadRecord(stream, buffer));
     if (record.type != RecordType::kPageHashes) {
-      return Fail(ErrorCode::kProtocol, "bulk: no offer");
+      return Fail(ErrorCode::kProtocol, "bulk: no page hashes");
     }
     if (record.payload.empty()) {
       return {};

@@ -36,17 +36,16 @@ bool IsWorthPreCopy(HostPid pid) {
 std::string PreCopyOutcome::Describe() const {
   if (outrun != 0) {
     return fmt::format(
-        "it writes faster than the link carries: after {} it stands still for "
-        "the last {}",
+        "it dirties pages faster than the link carries them: after {} it is frozen for the last {}",
         FormatSize(sent), FormatSize(outrun));
   }
   if (rounds == 0) {
     return "";
   }
   return fmt::format(
-      "{} were sent while it ran, in {} round{}{}", FormatSize(sent), rounds,
+      "{} pre-copied while it ran, in {} round{}{}", FormatSize(sent), rounds,
       rounds == 1 ? "" : "s",
-      spared == 0 ? "" : "; home still had " + FormatSize(spared));
+      spared == 0 ? "" : "; the home node had retained " + FormatSize(spared));
 }
 
 // ---- while the process runs -------------------------------------------------
@@ -80,7 +79,7 @@ Result<bool> PreCopySender::Begin(proto::BulkStream& stream) {
     SSI_ASSIGN(answer, ReadRecord(stream, buffer));
   }
   if (answer.type != RecordType::kAck) {
-    return Fail(ErrorCode::kProtocol, "bulk: no word of the receiver");
+    return Fail(ErrorCode::kProtocol, "bulk: no acknowledgement from the receiver");
   }
   staging_ = answer.payload.empty() ? StagingArea() : std::move(staging);
   return !answer.payload.empty();
@@ -201,7 +200,7 @@ Result<PreCopy> ParseStagingRecord(std::span<const std::byte> payload) {
   if (payload.size() < sizeof(StagingHeader) + sizeof(StagingPart) ||
       payload.size() >
           sizeof(StagingHeader) + StagingArea::kMaxStagingParts * sizeof(StagingPart)) {
-    return Fail(ErrorCode::kProtocol, "bulk: a stage of {} bytes",
+    return Fail(ErrorCode::kProtocol, "bulk: staging area layout of {} bytes",
                 payload.size());
   }
   StagingHeader head;
@@ -210,7 +209,7 @@ Result<PreCopy> ParseStagingRecord(std::span<const std::byte> payload) {
               RemoteAddr{head.site},
               {ArrayOf<StagingPart>(payload.subspan(sizeof head))}};
   if (!pre_copy.staging.IsSound()) {
-    return Fail(ErrorCode::kProtocol, "bulk: a stage whose parts do not fit");
+    return Fail(ErrorCode::kProtocol, "bulk: inconsistent staging area");
   }
   return pre_copy;
 }
@@ -232,7 +231,7 @@ Result<Staged> ReadPreCopy(proto::BulkStream& stream, const StagingArea& staging
     const auto words = ArrayOf<std::uint64_t>(record.payload);
     if (record.type != RecordType::kStaged || words.empty() ||
         words[0] > (words.size() - 1) / 2) {
-      return Fail(ErrorCode::kProtocol, "bulk: no end of the rounds");
+      return Fail(ErrorCode::kProtocol, "bulk: malformed end of pre-copy");
     }
     const auto runs =
         ArrayOf<MemoryRun>(record.payload.subspan(sizeof words[0]));

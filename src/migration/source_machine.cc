@@ -129,7 +129,7 @@ void SourceMachine::OnSettled(const HomeCallsSettled& /*settled*/,
 }
 
 void SourceMachine::OnSettleLimit(const TimerFired& fired, Actions& out) {
-  GiveUp(PastLimit("not all home calls ended", kSettleLimit, fired.detail),
+  GiveUp(PastLimit("not all forwarded calls finished", kSettleLimit, fired.detail),
          out);
 }
 

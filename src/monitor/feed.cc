@@ -24,11 +24,11 @@ std::string Feed::Trouble() const {
   }
   Nanos now = clock_.Boot();
   if (nodes_asked_ && now - *nodes_asked_ > kSlow) {
-    return fmt::format("ssid has not answered for {}: this is old",
+    return fmt::format("ssid has not answered for {}: data is stale",
                        FormatDuration(now - *nodes_asked_));
   }
   if (processes_asked_ && now - *processes_asked_ > kSlow) {
-    return fmt::format("a job has not answered for {}: the processes are old",
+    return fmt::format("a job has not answered for {}: the process list is stale",
                        FormatDuration(now - *processes_asked_));
   }
   return "";

@@ -144,13 +144,13 @@ wire::Request Lock(wire::Request request, std::int32_t pid, bool locked) {
 std::optional<wire::Request> Steer(Model& model, char key) {
   const wire::ProcessStatus* process = SelectedProcess(model);
   if (process == nullptr) {
-    model.message = "no process is chosen";
+    model.message = "no process selected";
     return std::nullopt;
   }
   std::int32_t pid = process->pid();
   if (process->guest()) {
     model.message = fmt::format(
-        "process {} is a guest: its home, {}, steers it", pid, process->home());
+        "process {} is a guest: its home node, {}, controls it", pid, process->home());
     return std::nullopt;
   }
   switch (key) {
@@ -165,7 +165,7 @@ std::optional<wire::Request> Steer(Model& model, char key) {
       }
       return std::nullopt;
     case 'h':
-      model.message = fmt::format("process {} comes home ...", pid);
+      model.message = fmt::format("bringing process {} home ...", pid);
       return MoveTo(RequestFor(model, *process), pid, "");
     default:
       return Lock(RequestFor(model, *process), pid, key == 'l');
@@ -184,7 +184,7 @@ std::optional<wire::Request> PressInMove(Model& model, Key key,
       std::int32_t pid = process.pid();
       model.mode = Mode::kProcesses;
       model.message =
-          fmt::format("process {} goes to {} ...", pid, model.chosen_node);
+          fmt::format("moving process {} to {} ...", pid, model.chosen_node);
       return MoveTo(RequestFor(model, process), pid, model.chosen_node);
     }
     case Key::Kind::kErase:
@@ -230,7 +230,7 @@ std::optional<wire::Request> PressCharacter(Model& model, char key) {
           (static_cast<std::size_t>(model.order) + 1) % kOrders.size());
       return std::nullopt;
     case 'b': {
-      model.message = "all processes come home ...";
+      model.message = "bringing all processes home ...";
       wire::Request request;
       request.mutable_bring();
       return request;

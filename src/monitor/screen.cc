@@ -55,7 +55,7 @@ std::string Title(const Model& model) {
       model.all ? "all " : "", model.processes.processes_size() - guests, away,
       guests);
   if (!model.filter.empty()) {
-    text += "; only with \"" + model.filter + "\"";
+    text += "; filter \"" + model.filter + "\"";
   }
   return text;
 }
@@ -72,10 +72,10 @@ Line BottomLine(const Model& model, std::size_t width) {
       std::string(NameOf(model.order)) + "  / filter";
   Style style = Style::kDim;
   if (model.mode == Mode::kFilter) {
-    text = "only processes with: " + model.filter + "_";
+    text = "filter: " + model.filter + "_";
     style = Style::kChosen;
   } else if (model.mode == Mode::kMove) {
-    text = fmt::format("move {} to {}  (arrows or name, Enter moves, Esc not)",
+    text = fmt::format("move {} to {}  (arrows or name, Enter moves, Esc cancels)",
                        SelectedProcess(model) == nullptr ? 0 : SelectedProcess(model)->pid(),
                        model.chosen_node);
     style = Style::kChosen;
@@ -106,26 +106,26 @@ std::vector<Line> Help(std::size_t width, std::size_t height) {
   for (const char* text : {
            "ssimon: the nodes of the cluster, this node's processes and guests",
            "",
-           "  arrows, PgUp, PgDn, Home, End   choose a process",
-           "  Tab      choose among the nodes, and back",
+           "  arrows, PgUp, PgDn, Home, End   select a process",
+           "  Tab      switch between processes and nodes",
            "  m        move the process: choose a node, Enter",
            "  mouse    the same: click on the process, then on the node",
            "  h        bring it home",
            "  b        bring all home; they stay until ssictl nolstay",
            "  l  u     lock it where it is; let the balancer move it again",
-           "  a        processes of all nodes' jobs, or of this node's alone",
+           "  a        show the processes of all nodes, or of this node only",
            "  s        sort by CPU, memory, calls, hops, place, pid",
-           "  /        show only processes with a text; Esc shows all",
+           "  /        filter processes by text; Esc clears the filter",
            "  q        quit",
            "",
-           "  LOAD     threads that compute or wait, full: one for each CPU;",
-           "           # the owner's, | those of jobs and guests",
+           "  LOAD     runnable threads; a full bar is one per CPU",
+           "           # the owner's threads, | jobs and guests",
            "  MEMORY   in use",
-           "  SPEED    of a CPU; 1: a standard one",
-           "  AGE      of what is known of the node",
-           "  CALLS/S  calls that were executed at home for it",
+           "  SPEED    relative CPU speed; 1 is the reference",
+           "  AGE      time since the node's last report",
+           "  CALLS/S  system calls forwarded to the home node",
            "",
-           "Any key goes back.",
+           "Press any key to return.",
        }) {
     lines.push_back({{Fit(text, width), Style::kPlain}});
   }

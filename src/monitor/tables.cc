@@ -208,7 +208,7 @@ Table ProcessesTable(const Model& model, std::size_t width) {
     table.rows.push_back(
         {{Fit(model.filter.empty() ? model.all ? "  no jobs on any node"
                                                : "  no jobs here, and no guests"
-                                   : "  no process has this text",
+                                   : "  no process matches the filter",
               width),
           Style::kDim}});
   }

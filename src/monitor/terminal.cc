@@ -102,8 +102,7 @@ std::optional<Key> KeyOf(int code) {
 Result<std::unique_ptr<Terminal>> Terminal::Open() {
   if (::isatty(0) != 1 || ::isatty(1) != 1) {
     return Fail(ErrorCode::kUnsupported,
-                "standard input and output are no terminal; --once prints what "
-                "there is to see");
+                "standard input and output must be a terminal; use --once to print a snapshot");
   }
   (void)::setlocale(LC_ALL, "");
   // Search the bundled terminfo after the system's, which may be missing. The
@@ -114,8 +113,7 @@ Result<std::unique_ptr<Terminal>> Terminal::Open() {
   // initscr would exit on failure.
   if (::newterm(nullptr, stdout, stdin) == nullptr) {
     return Fail(ErrorCode::kUnsupported,
-                "no terminal of the type TERM={} is known; try TERM=vt100, or "
-                "--once",
+                "unknown terminal type TERM={}; try TERM=vt100, or --once",
                 type == nullptr ? "" : type);
   }
   std::unique_ptr<Terminal> terminal(new Terminal);

@@ -107,7 +107,7 @@ Status Daemon::Start() {
   StartBalancing();
   StartPreemptionHandler();
   SSI_TRY(StartWeb());  // last: it queries the nodes at once
-  spdlog::info("node {} serves at {}, control socket {}", options_.name,
+  spdlog::info("node {} listens on {}, control socket {}", options_.name,
                listener_->address(), ControlSocketPath());
   return {};
 }
@@ -353,7 +353,7 @@ void Daemon::OnSignal(const signalfd_siginfo& info) {
 
 void Daemon::OnTerminationSignal() {
   if (steering_->leaving()) {
-    spdlog::warn("told to end a second time: at once");
+    spdlog::warn("second termination signal: exiting immediately");
     loop_.stop();
     return;
   }
@@ -361,7 +361,7 @@ void Daemon::OnTerminationSignal() {
 }
 
 void Daemon::Leave(const wire::LeaveRequest& request, Respond respond) {
-  spdlog::info("leaves the cluster: guests and own processes go home first");
+  spdlog::info("leaving the cluster: guests and this node's processes return home first");
   Nanos limit = kLeaveLimit;
   if (request.limit_seconds() > 0) {
     limit = std::chrono::duration_cast<Nanos>(

@@ -254,7 +254,7 @@ void Daemon::OnRequest(const wire::Request& request, Respond respond) {
     case wire::Request::kJobEnded:
     case wire::Request::kReplica:
     case wire::Request::WHAT_NOT_SET:
-      respond(ErrorResponse("this ssid does not know the request"));
+      respond(ErrorResponse("this ssid does not support the request"));
       return;
   }
 }
@@ -289,7 +289,7 @@ void Daemon::OnPeerRequest(const wire::Request& request,
     }
     OnRequest(here, respond);
   } else {
-    respond(ErrorResponse("not a request between nodes"));
+    respond(ErrorResponse("this request is not valid between nodes"));
   }
 }
 

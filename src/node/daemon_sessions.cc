@@ -99,7 +99,7 @@ Result<wire::SessionOpened> Daemon::OpenForJob(
 wire::Response Daemon::OpenFiles() {
   if (!options_.accept_jobs) {
     return ErrorResponse(
-        fmt::format("{} shows its files to nobody (ssid --accept-jobs)",
+        fmt::format("{} does not export its files (ssid --accept-jobs)",
                     options_.name),
         EACCES);
   }

@@ -260,7 +260,7 @@ Result<std::string> ReadReady(int fd) {
     char byte = 0;
     ssize_t n = ::read(fd, &byte, 1);
     if (n <= 0) {
-      return Fail(ErrorCode::kGone, "it ended at once");
+      return Fail(ErrorCode::kGone, "it exited immediately");
     }
     if (byte == '\n') {
       return line;
@@ -336,7 +336,7 @@ Status WaitUntilJoined(const std::vector<Entry>& entries) {
     timespec pause{0, kPauseNs};
     ::nanosleep(&pause, nullptr);
   }
-  return Fail(ErrorCode::kGone, "the nodes do not find each other; see {}",
+  return Fail(ErrorCode::kGone, "the nodes cannot find each other; see {}",
               Directory());
 }
 
@@ -379,16 +379,13 @@ Result<std::vector<LocalNode>> LocalUp(const LocalOptions& options) {
   if (AskDaemon(RuntimeDir() + "/control", request) ||
       (earlier && std::any_of(earlier->begin(), earlier->end(), Runs))) {
     return Fail(ErrorCode::kDenied,
-                "an ssid of yours runs on this machine already (ssictl local "
-                "down ends a local cluster)");
+                "your ssid is already running on this machine (ssictl local down stops a local cluster)");
   }
   auto sandbox = StrongestSandbox(SandboxKind::kFilter);
   if (sandbox == SandboxKind::kFilter && !options.weak_sandbox &&
       options.nodes > 1) {
     return Fail(ErrorCode::kUnsupported,
-                "this machine gives users neither namespaces nor Landlock, so "
-                "that only their filter would keep guests from your account: "
-                "add --weak-sandbox if that will do");
+                "this machine allows neither user namespaces nor Landlock, so only seccomp would isolate guests from your account: add --weak-sandbox to accept that");
   }
   std::string key_path = Directory() + "/key";
   ::unlink(key_path.c_str());

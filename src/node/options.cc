@@ -16,7 +16,7 @@ Result<std::vector<unsigned>> ParseCpuList(const std::string& text) {
                     ? first
                     : ParseNumber<unsigned>(part.substr(dash + 1));
     if (!first || !last || *last < *first || *last >= CPU_SETSIZE) {
-      return Fail(ErrorCode::kInvalid, "{} is no list of CPUs (like 0,2-3)",
+      return Fail(ErrorCode::kInvalid, "{} is not a list of CPUs (like 0,2-3)",
                   text);
     }
     for (unsigned cpu = *first; cpu <= *last; ++cpu) {
@@ -36,7 +36,7 @@ Result<OwnerRule> ParseOwnerRule(const std::string& text) {
   if (text == "share") {
     return OwnerRule::kShare;
   }
-  return Fail(ErrorCode::kInvalid, "{} is none of leave, freeze, share", text);
+  return Fail(ErrorCode::kInvalid, "{} is not one of leave, freeze, share", text);
 }
 
 std::string FormatCpuList(const std::vector<unsigned>& cpus) {

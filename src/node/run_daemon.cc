@@ -66,7 +66,7 @@ Result<proto::Key> ReadKey(const std::string& path) {
   auto key = proto::Key::Load(file);
   if (!key) {
     return Fail(key.error().code,
-                "{}{}; make a key with `ssictl init` and copy it to every node",
+                "{}{}; create a key with `ssictl init` and copy it to every node",
                 key.error().message, path.empty() ? HomeNote() : "");
   }
   return key;
@@ -102,8 +102,7 @@ Status Serve(DaemonOptions options, const UniqueFd& background) {
     }
     if (started.error().sys_errno == EADDRINUSE) {
       return Fail(ErrorCode::kDenied,
-                  "{}; if that is an ssid of yours, `ssictl nodes` shows it, "
-                  "else take another port: --listen 0.0.0.0:PORT",
+                  "{}; if that is your ssid, `ssictl nodes` shows it; otherwise choose another port: --listen 0.0.0.0:PORT",
                   started.error().message);
     }
     return started;
@@ -115,7 +114,7 @@ Status Serve(DaemonOptions options, const UniqueFd& background) {
   }
   if (background.valid()) {
     SSI_TRY(LogToFile("ssid", log_path, LogLevel::kInfo));
-    std::string line = fmt::format("ssid: node {} serves at {}; log {}\n", name,
+    std::string line = fmt::format("ssid: node {} listens on {}; log {}\n", name,
                                    daemon.address(), log_path);
     (void)WriteAll(terminal.get(), line.data(), line.size());
     terminal.Reset();

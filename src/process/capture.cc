@@ -216,8 +216,7 @@ Status CaptureByCalls(CallRunner& runner, ProcessImage& image) {
   SSI_TRY(runner.Run(calls));
   if (calls.back().result == 0) {
     return Fail(ErrorCode::kUnsupported,
-                "it has forbidden itself the CPUID instruction "
-                "(ARCH_SET_CPUID)");
+                "it has disabled the CPUID instruction (ARCH_SET_CPUID)");
   }
   calls.pop_back();
   image.home_cpu = CpuHere();

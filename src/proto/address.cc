@@ -84,7 +84,7 @@ Result<std::vector<SocketAddress>> ResolveAddress(const std::string& text,
                                                   AddressUse use) {
   SSI_ASSIGN(HostPort where, ParseHostPort(text));
   if (use == AddressUse::kConnect && (where.host.empty() || where.port == 0)) {
-    return Fail(ErrorCode::kInvalid, "\"{}\" names no node to connect to",
+    return Fail(ErrorCode::kInvalid, "\"{}\" lacks a host or port to connect to",
                 text);
   }
   std::vector<std::string> hosts = {where.host};

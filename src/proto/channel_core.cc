@@ -336,7 +336,7 @@ void Channel::Core::CheckForStall() {
   if (sent && stall_detector_.HasFailed(*sent, clock_.Boot(), last_received_,
                                   limits_.silence)) {
     Fail(
-        Error{ErrorCode::kGone, "what is sent to the peer does not arrive", 0});
+        Error{ErrorCode::kGone, "data sent to the peer is not arriving", 0});
   }
 }
 

@@ -21,7 +21,7 @@ Status SendGreeting(int socket, std::span<const std::byte> head,
     return std::unexpected(ConnectionError(errno, "the connection broke"));
   }
   if (static_cast<std::size_t>(n) != bytes.size()) {
-    return Fail(ErrorCode::kGone, "the connection takes no greeting");
+    return Fail(ErrorCode::kGone, "cannot send the greeting on the connection");
   }
   return {};
 }
@@ -54,7 +54,7 @@ class Greeting::State : public std::enable_shared_from_this<State> {
       if (auto state = weak.lock()) {
         state->Finish(std::unexpected(
             Error{ErrorCode::kGone,
-                  fmt::format("the peer did not introduce itself in {:.3g} s",
+                  fmt::format("the peer sent no greeting within {:.3g} s",
                               InSeconds(limit)),
                   ETIMEDOUT}));
       }

@@ -81,8 +81,7 @@ Result<struct stat> CheckKeyFile(int fd, const std::string& path) {
 Status CheckMode(const struct stat& info, const std::string& path) {
   if ((info.st_mode & 077) != 0) {
     return Fail(ErrorCode::kDenied,
-                "key file {} is open to other users (mode {:04o}); run: "
-                "chmod 600 {}",
+                "key file {} is accessible to other users (mode {:04o}); run: chmod 600 {}",
                 path, info.st_mode & 07777, ShellQuote(path));
   }
   return {};
@@ -153,7 +152,7 @@ Result<Key> Key::Generate(const std::string& path) {
   if (!fd) {
     if (fd.error().sys_errno == EEXIST) {
       return Fail(ErrorCode::kInvalid,
-                  "{} exists already; a key is never overwritten", path);
+                  "{} already exists; a key is never overwritten", path);
     }
     return std::unexpected(fd.error().WithContext("key file"));
   }

@@ -69,7 +69,7 @@ Result<Key> ReadKeyLine(int fd, const std::string& name) {
       size == kKeySize;
   if (!is_key) {
     return Fail(ErrorCode::kInvalid,
-                "{} gives no key: it must be a line of {} hexadecimal digits",
+                "no key in {}: expected a line of {} hexadecimal digits",
                 name, kDigits);
   }
   return Key::FromBytes(std::as_bytes(std::span(read.bytes)));

@@ -155,7 +155,7 @@ Status RetransmitBuffer::TakeResume(const FrameHeader& header) {
   }
   if (header.length != 0 || header.number != 0 || header.id < received_) {
     return Fail(ErrorCode::kProtocol,
-                "resumed after frame {}, and frame {} has come", header.id,
+                "resumed after frame {}, but frame {} was already received", header.id,
                 received_);
   }
   SSI_TRY(TakeAcknowledged(header.acknowledged));
@@ -168,7 +168,7 @@ Status RetransmitBuffer::TakeResume(const FrameHeader& header) {
 Status RetransmitBuffer::TakeAcknowledged(std::uint64_t number) {
   if (number < acknowledged_ || number > sent_) {
     return Fail(ErrorCode::kProtocol,
-                "frame {} is acknowledged, of {} to {} that can be", number,
+                "acknowledgement of frame {}, expected {} to {}", number,
                 acknowledged_, sent_);
   }
   for (; acknowledged_ < number; ++acknowledged_) {

@@ -10,7 +10,7 @@ Result<proto::TlsContext> ContextOf(const wire::GuestConnection& connection,
                                     const proto::Key& key) {
   proto::Preamble preamble;
   if (connection.session().size() != preamble.session.size()) {
-    return Fail(ErrorCode::kProtocol, "a connection for no session");
+    return Fail(ErrorCode::kProtocol, "connection without a valid session");
   }
   preamble.purpose = PurposeOf(connection);
   preamble.number = connection.number();

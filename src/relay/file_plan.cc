@@ -122,7 +122,7 @@ void PlanAlwaysRestored(const Manifest& manifest, ChangedFiles changed,
   }
   if (!theirs.empty() && changed != ChangedFiles::kAsIs) {
     plan.notices.push_back(
-        "other programs write to these, which stay as they are:" +
+        "other programs write to these files, so they are left unchanged:" +
         SomeLines(theirs));
   }
 }
@@ -132,16 +132,15 @@ Status PlanRollback(const Manifest& manifest,
   const auto lost = Take(differences, HasNoCopy);
   if (!plan.accepts_changes) {
     SSI_TRY(RefuseIfAny(
-        lost, "the job may need files that cannot be put back",
-        "Restore them with their times (cp -p). Or --rollback --as-is puts "
-        "back the others, and takes these as they are"));
+        lost, "the job may need files that cannot be rolled back",
+        "Restore them with their timestamps (cp -p), or use --rollback --as-is to keep these as they are and roll back the others"));
     SSI_TRY(RefuseIfAny(
         MovedIn(manifest, differences),
         "files have been moved here from elsewhere",
         "Move them back, or set them aside with --rollback --as-is"));
   } else if (!lost.empty()) {
     plan.notices.push_back(
-        "these cannot be put back, and the job goes on without that:" +
+        "these files cannot be rolled back; the job continues anyway:" +
         SomeLines(lost));
   }
   for (const Difference& one : differences) {
@@ -157,7 +156,7 @@ Status PlanRollback(const Manifest& manifest,
 }  // namespace
 
 std::string RecreatedNotice(const std::string& path) {
-  return path + " was missing and has been made anew";
+  return path + " was missing and has been recreated";
 }
 
 std::set<std::string> FilePlan::Restored() const {
@@ -186,14 +185,13 @@ Result<FilePlan> PlanFiles(const checkpoint::Store& store,
   if (!plan.accepts_changes) {
     SSI_TRY(
         RefuseIfAny(lost,
-                    "temporary files of the job were too large for its "
-                    "checkpoint (--save-limit), and are not as it knew them",
-                    "--as-is goes on with them as they are"));
+                    "temporary files of the job were too large for its checkpoint (--save-limit), and have changed since",
+                    "--as-is continues with them as they are"));
   }
   if (changed == ChangedFiles::kRefuse) {
     SSI_TRY(
-        RefuseIfAny(differences, "files are not as the checkpoint knew them",
-                    "--rollback puts them back, --as-is goes on with them"));
+        RefuseIfAny(differences, "files have changed since the checkpoint",
+                    "--rollback restores them, --as-is continues with them"));
   } else if (changed != ChangedFiles::kAsIs) {
     std::erase_if(modes, IsUnwritable);
     std::ranges::move(modes, std::back_inserter(differences));
@@ -201,14 +199,14 @@ Result<FilePlan> PlanFiles(const checkpoint::Store& store,
   }
   SSI_TRY(
       RefuseIfAny(Take(plan.rolled_back, IsUnwritable),
-                  "this user may not put these files back",
+                  "no permission to roll back these files",
                   "Restart on a machine where their directories are writable"));
   const auto restored = plan.Restored();
   auto reasons = ChangedData(store, manifest, restored, plan.accepts_changes);
   std::ranges::move(UnreachablePaths(manifest, restored),
                     std::back_inserter(reasons));
   if (!reasons.empty()) {
-    return Fail(ErrorCode::kUnsupported, "the job cannot go on here:{}",
+    return Fail(ErrorCode::kUnsupported, "the job cannot resume here:{}",
                 Lines(reasons));
   }
   return plan;
@@ -223,8 +221,8 @@ Status ApplyFilePlan(const FilePlan& plan, const checkpoint::Store& store,
              RollBack(store, number, manifest, std::move(all)));
   std::ranges::for_each(plan.notices, say);
   if (!plan.rolled_back.empty() || !aside.empty()) {
-    say("files are as the checkpoint knew them" +
-        (aside.empty() ? "" : "; what they were until now is in " + aside));
+    say("files were rolled back to the checkpoint" +
+        (aside.empty() ? "" : "; the replaced versions are in " + aside));
   }
   SSI_ASSIGN(const auto made, RecreateOpenPaths(manifest));
   for (const std::string& path : made) {

@@ -66,14 +66,12 @@ void WarnAboutLock(const checkpoint::JobLock& copy, const std::string& directory
                 const UniqueFd& front) {
   if (!copy.is_locked()) {
     PrintViaFront(front,
-               fmt::format("ssirun: the file system of {} has no locks: see to "
-                           "it that this job runs on no other machine\n",
+               fmt::format("ssirun: the file system of {} does not support locks: make sure that this job is not running on another machine\n",
                            directory));
   }
   if (copy.before() && copy.before()->node != NodeName()) {
     PrintViaFront(front,
-               fmt::format("ssirun: the job ran last on {}, which has "
-                           "not said that it ended there{}\n",
+               fmt::format("ssirun: the job last ran on {}, which has not recorded its exit{}\n",
                            copy.before()->node,
                            copy.is_locked() ? "; its lock is free" : ""));
   }
@@ -103,7 +101,7 @@ Status AwaitRestored(const UniqueFd& socket, const UniqueFd& front,
       continue;
     }
     if (ready <= 0) {
-      return Fail(ErrorCode::kGone, "nothing was heard of it in time");
+      return Fail(ErrorCode::kGone, "it did not respond in time");
     }
     if (wait[1].revents != 0) {
       return Fail(ErrorCode::kGone, "ssirun was killed");
@@ -114,7 +112,7 @@ Status AwaitRestored(const UniqueFd& socket, const UniqueFd& front,
     if (!message || message->data.size() < sizeof head) {
       return Fail(
           ErrorCode::kGone, "{}",
-          said.empty() ? "the job could not be made again" : WithoutName(said));
+          said.empty() ? "the job could not be restored" : WithoutName(said));
     }
     std::memcpy(&head, message->data.data(), sizeof head);
     const std::string_view text(
@@ -224,8 +222,7 @@ Result<checkpoint::Streams> Generations::MakeStreams() {
   } else if (restarted_ && !streams.InputIsFile()) {
     if (!logs_.input.Text()) {
       return Fail(ErrorCode::kUnsupported,
-                  "the job has read more from its standard input since its "
-                  "last checkpoint than was kept: it cannot go back");
+                  "the job has read more standard input since its last checkpoint than was kept: it cannot roll back");
     }
     streams.BeginInputWith(*logs_.input.Text(), input_ended_);
   }
@@ -268,8 +265,7 @@ Result<Generations::Generation> Generations::StartLocal() {
                              streams.terminal(), scratch_));
   if (options_.verbose && !restarted_) {
     PrintViaFront(front_,
-               "ssirun: the job sees its own processes and no others, files "
-               "of other users as nobody's; set-uid programs have no effect\n");
+               "ssirun: the job sees only its own processes; other users' files appear owned by nobody; set-uid has no effect\n");
   }
   SendToFront(front_, FrontMessage::Kind::kApart, 0);
   Generation life{std::move(space), {}, {}, {}, std::move(streams)};

@@ -24,7 +24,7 @@ Status Generations::PrepareNext() {
     checkpoint::Manifest here;
     checkpoint::DescribeMachine(here);
     if (auto why = checkpoint::WhyNotOnThisCpu(restarted_->manifest(), here)) {
-      return Fail(ErrorCode::kUnsupported, "the job cannot go on here: {}",
+      return Fail(ErrorCode::kUnsupported, "the job cannot resume here: {}",
                   *why);
     }
   }
@@ -63,7 +63,7 @@ Status Generations::MakeTemporaryDirectory(const NoticePrinter& tell) {
       !directory.empty() && ::access(DirectoryOf(directory).c_str(), F_OK) != 0;
   SSI_ASSIGN(temporary_, restarted_->MakeTemporaryDirectory());
   if (scratch_) {
-    tell(fmt::format("{} is gone: the job finds {} under that name",
+    tell(fmt::format("{} is gone: the job sees {} at that path",
                      scratch_->path, scratch_->source));
   } else if (is_missing) {
     tell(RecreatedNotice(DirectoryOf(directory)));
@@ -115,8 +115,7 @@ Status Generations::SettleStreams(int first_fd, const NoticePrinter& tell) {
   }
   for (const auto& [path, tail] : logs) {
     tell(path +
-         " is not cut, since other programs may have written to it; lines that "
-         "the job repeats exactly are left out");
+         " is not truncated, since other programs may have written to it; lines that the job repeats exactly are omitted");
   }
   shared_logs_ = std::move(logs);
   SSI_TRY(ResumeStreamFiles(manifest, first_fd, others_, shared_logs_, tell));
@@ -129,8 +128,7 @@ Status Generations::SuppressRepeatedOutput(const checkpoint::Streams::FdFlags& c
     const auto& before = logs_.outputs.at(i).Text();
     if (!cut.at(stream) && (files_.at(stream) || !before)) {
       return Fail(ErrorCode::kUnsupported,
-                  "the job does not go back by itself, for it would write once "
-                  "more what its output has already{}",
+                  "the job does not roll back automatically, because it would duplicate its output{}",
                   RestartHint(options_.checkpoints.directory, restarted_->number()));
     }
     logs_.repeated_output.at(i) = cut.at(stream) ? "" : *before;

@@ -163,8 +163,7 @@ void HomeEnd::Connect() {
   hooks.lost = [this](const Error& error) {
     if (!over_) {
       spdlog::warn(
-          "{} is out of reach ({}); the job there goes on, and waits for "
-          "nothing but its streams",
+          "{} is unreachable ({}); the job continues there, and blocks only on its standard streams",
           job_.where.node(), error.message);
     }
   };
@@ -252,7 +251,7 @@ void HomeEnd::OnLost(const std::string& reason) {
   if (last > 0 && job_.goes_back) {
     SendToRelay(
         Kind::kRestartFromCheckpoint, 0,
-        fmt::format("{}; the job goes back to its checkpoint {}", loss, last));
+        fmt::format("{}; the job rolls back to checkpoint {}", loss, last));
   } else {
     spdlog::error("{}{}", loss, RestartHint(job_.checkpoints, last));
     SendToRelay(Kind::kFailed, kOwnFailure);

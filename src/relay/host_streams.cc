@@ -64,7 +64,7 @@ Status HostStreams::OpenFiles(const checkpoint::Manifest& manifest) {
     output = at == STDOUT_FILENO ? stream.key() : output;
     if (::lseek(jobs_.at(at).get(), static_cast<off_t>(stream.length()),
                 SEEK_SET) < 0) {
-      return FailErrno(errno, "go on in {}", stream.path());
+      return FailErrno(errno, "seek in {}", stream.path());
     }
   }
   return {};

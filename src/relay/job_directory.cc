@@ -72,7 +72,7 @@ Result<JobDirectory> JobDirectory::Make() {
   RemoveStaleDirectories(path);
   path += fmt::format("/{}XXXXXX", kName);
   if (::mkdtemp(path.data()) == nullptr) {
-    return FailErrno(errno, "a temporary folder for the job, {}", path);
+    return FailErrno(errno, "create the job's temporary directory {}", path);
   }
   return Lock(std::move(path));
 }
@@ -80,7 +80,7 @@ Result<JobDirectory> JobDirectory::Make() {
 Result<JobDirectory> JobDirectory::MakeAgain(const std::string& path) {
   // A corrupt manifest must not cause the removal of an unrelated directory.
   if (!std::filesystem::path(path).filename().native().starts_with(kName)) {
-    return Fail(ErrorCode::kInvalid, "{} is no temporary folder of a job",
+    return Fail(ErrorCode::kInvalid, "{} is not a job's temporary directory",
                 path);
   }
   std::error_code failed;
@@ -88,7 +88,7 @@ Result<JobDirectory> JobDirectory::MakeAgain(const std::string& path) {
                                       failed);
   if (failed || (::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST)) {
     return FailErrno(failed ? failed.value() : errno,
-                     "make the job's temporary folder {}", path);
+                     "create the job's temporary directory {}", path);
   }
   SSI_TRY(CheckPrivateDir(path));
   return Lock(path);

@@ -63,8 +63,7 @@ std::optional<std::string> WhyNotByClock(Nanos then) {
     return std::nullopt;
   }
   return fmt::format(
-      "its clock is {:.1f} s {} that of the job's home, to which the job keeps "
-      "(--home-clock)",
+      "its clock is {:.1f} s {} that of the job's home node, which the job follows (--home-clock)",
       std::abs(InSeconds(ahead)), ahead > Nanos(0) ? "ahead of" : "behind");
 }
 
@@ -86,7 +85,7 @@ std::vector<std::string> WhyNotHere(const checkpoint::Manifest& about,
   if (const std::string& directory = terms.checkpoints();
       !directory.empty() && ::access((directory + "/lock").c_str(), R_OK) != 0) {
     reasons.push_back(fmt::format(
-        "it does not see {}, where the job's checkpoints go", directory));
+        "it does not see {}, the job's checkpoint directory", directory));
   }
   return reasons;
 }
@@ -112,16 +111,16 @@ struct JobHost::Arrival {
     checkpoint::Manifest about;
     if (!about.ParseFromString(offer.about()) ||
         !terms.ParseFromString(offer.options())) {
-      return Fail(ErrorCode::kProtocol, "the offer of a job makes no sense");
+      return Fail(ErrorCode::kProtocol, "malformed job offer");
     }
     comes_home = offer.comes_home();
     if (offer.version() != SSI_VERSION) {
-      return Refuse(stream, fmt::format("it runs ssi {}, and the job's node {}",
+      return Refuse(stream, fmt::format("it runs ssi {}, but the job's node runs {}",
                                         SSI_VERSION, offer.version()));
     }
     FileQuestion question;
     if (!question.ParseFromString(offer.files())) {
-      return Fail(ErrorCode::kProtocol, "the offer of a job makes no sense");
+      return Fail(ErrorCode::kProtocol, "malformed job offer");
     }
     wire::JobAnswer answer;
     answer.set_boot(BootId());
@@ -171,7 +170,7 @@ JobHost::JobHost(Loop& loop, UniqueFd daemon)
                   Send(type, stream, payload);
                 }),
       timer_(loop) {
-  timer_.Start(kHostConnectLimit, [this] { End("nobody has sent a job"); });
+  timer_.Start(kHostConnectLimit, [this] { End("no job was received"); });
 }
 
 JobHost::~JobHost() {
@@ -280,7 +279,7 @@ void JobHost::KeepForRelay() {
           (void)stream.Read(std::span(&more, 1));
         }
       },
-      [this] { End("the relay has what has come"); });
+      [this] { End("the job was handed to the relay"); });
 }
 
 void JobHost::Make() {
@@ -377,7 +376,7 @@ void JobHost::Answer(const wire::JobArrived& arrived) {
   }
   const bool is_here = arrived.error().empty();
   if (is_here) {
-    timer_.Start(kUnclaimedLimit, [this] { End("home has not taken it"); });
+    timer_.Start(kUnclaimedLimit, [this] { End("the home node did not claim it"); });
   }
   link_.Run(
       [arrived, is_here](proto::BulkStream& stream) {
@@ -390,9 +389,9 @@ void JobHost::Answer(const wire::JobArrived& arrived) {
       },
       [this, is_here] {
         if (!is_here) {
-          timer_.Start(kReadLimit, [this] { End("the job cannot be here"); });
+          timer_.Start(kReadLimit, [this] { End("the job cannot run here"); });
         } else if (!open_) {
-          End("who has sent the job does not want it here");
+          End("the sender withdrew the job");
         }
       });
 }

@@ -74,7 +74,7 @@ void JobHost::OnSupervisorOver() {
   }
   if (state_ == State::kMaking) {
     wire::JobArrived arrived;
-    arrived.set_error(restore_log_.empty() ? "the job could not be made again"
+    arrived.set_error(restore_log_.empty() ? "the job could not be restored"
                                     : restore_log_.substr(0, restore_log_.find('\n')));
     Answer(arrived);
     return;
@@ -150,8 +150,8 @@ void JobHost::Send(proto::FrameType type, std::uint64_t stream,
 void JobHost::WatchHome() {
   const Nanos grace = InNanos(setup_.grace_seconds());
   if (clock_.Boot() - heard_ > migration::GuestTimeoutFor(grace)) {
-    spdlog::error("job {} ends here: its home is out of reach", setup_.job());
-    End("its home is out of reach");
+    spdlog::error("terminating job {}: its home node is unreachable", setup_.job());
+    End("its home node is unreachable");
     return;
   }
   timer_.Start(kHomeCheckInterval, [this] { WatchHome(); });

@@ -73,7 +73,7 @@ Status RequestMemory(const std::string& directory, HostPid supervisor) {
                           answer.data.size());
   return words == "given"
              ? Status()
-             : Fail(ErrorCode::kGone, "its memory is not there: {}", words);
+             : Fail(ErrorCode::kGone, "its memory is unavailable: {}", words);
 }
 
 }  // namespace ssi

@@ -183,7 +183,7 @@ bool Relay::OnGenerationMessage(FrontKind kind, std::string text) {
   } else if (kind == FrontKind::kMoved) {
     moved_.emplace();
     if (!moved_->ParseFromString(text)) {
-      Stay("its supervisor does not say where it is");
+      Stay("its supervisor did not report its location");
     }
   } else if (kind == FrontKind::kStats) {
     wire::JobStats stats;
@@ -247,8 +247,7 @@ void Relay::Forward() {
   for (auto& output : streams_.outputs()) {
     if (output.TakeDifference()) {
       PrintViaFront(front_,
-                 "ssirun: the job writes now what it did not write before it "
-                 "went back: its output has both\n");
+                 "ssirun: the job's output differs from what it wrote before the rollback: both versions are kept\n");
     }
   }
   if (auto failure = streams_.TakeFailure()) {

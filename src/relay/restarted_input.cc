@@ -99,31 +99,27 @@ Status SkipTakenInput(const checkpoint::Manifest& manifest, InputDigest& digest,
   if (!manifest.has_pipe_input()) {
     if (!manifest.knows_inputs() && stream->path().empty() &&
         stream->key().starts_with("pipe:")) {
-      say("this checkpoint does not tell how much of its input the job has "
-          "read: standard input is taken as the rest of it");
+      say("this checkpoint does not record how much input the job has read: treating standard input as the remainder");
     }
     return {};
   }
   const checkpoint::PipeInput& input = manifest.pipe_input();
   constexpr const char* kAdvice =
-      "Give it the same input again, as in `COMMAND | ssirun --restart DIR`. "
-      "With --new-input, standard input is taken as what follows";
+      "Give it the same input again, as in `COMMAND | ssirun --restart DIR`. With --new-input, standard input is treated as the remainder";
   if (IsUnredirected(STDIN_FILENO)) {
     // srun and ssh give a pipe to programs that never read it.
     if (input.size() == 0 && !input.is_awaited()) {
-      say("the job's input was a pipe that had delivered nothing yet; now it "
-          "has that of ssirun");
+      say("the job's input was a pipe that had delivered nothing yet; it now reads ssirun's standard input");
       return {};
     }
     return Fail(ErrorCode::kInvalid,
-                "the job was reading from a pipe, and had got {} bytes. {}",
+                "the job was reading from a pipe, and had received {} bytes. {}",
                 input.size(), kAdvice);
   }
   SSI_TRY(ReadInto(digest, input.size(), front));
   if (digest.Taken() != checkpoint::TakenInput{input.size(), input.digest()}) {
     return Fail(ErrorCode::kInvalid,
-                "standard input does not begin with the {} bytes that the job "
-                "has got. {}",
+                "standard input does not begin with the {} bytes that the job had received. {}",
                 input.size(), kAdvice);
   }
   return {};
@@ -161,9 +157,7 @@ Result<std::string> FindInputFile(const checkpoint::Store& store,
     return std::string("/dev/null");
   }
   return Fail(ErrorCode::kInvalid,
-              "the job's input {} has changed or is gone, and is too large to "
-              "be in the checkpoint: name a copy, as in `ssirun --restart DIR "
-              "<FILE`. With --as-is it is not compared",
+              "the job's input {} has changed or is gone, and is too large to be in the checkpoint: supply a copy, as in `ssirun --restart DIR <FILE`. --as-is skips the comparison",
               file->path());
 }
 
@@ -178,7 +172,7 @@ Status ResumeInputFile(const checkpoint::Manifest& manifest,
       static_cast<off_t>(StreamOf(manifest, STDIN_FILENO)->length());
   return ::lseek(STDIN_FILENO, position, SEEK_SET) >= 0
              ? Status()
-             : FailErrno(errno, "go on in {}", path);
+             : FailErrno(errno, "seek in {}", path);
 }
 
 }  // namespace ssi

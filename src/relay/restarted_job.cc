@@ -52,9 +52,7 @@ Result<checkpoint::JobLock> LockForNewJob(const std::string& directory) {
     SSI_TRY(store.Prune(0));
   } else if (!numbers.empty()) {
     return Fail(ErrorCode::kInvalid,
-                "{} has checkpoints of another job. `ssirun --restart {} "
-                "--rollback` goes on with that one; a new job needs a folder "
-                "of its own",
+                "{} has checkpoints of another job. `ssirun --restart {} --rollback` resumes that job; a new job needs its own directory",
                 directory, ShellQuote(directory));
   }
   ::unlink(FinishedMarkerPath(directory).c_str());
@@ -84,12 +82,12 @@ Result<RestartedJob> RestartedJob::Choose(const std::string& directory) {
                           : std::unexpected(manifest.error());
   if (!reasons && numbers.size() > 1) {
     reasons.error().message +=
-        fmt::format("; move {} away to go on from the checkpoint before it",
+        fmt::format("; move {} aside to resume from the previous checkpoint",
                     store.PathOf(newest));
   }
   SSI_TRY(reasons);
   if (!reasons->empty()) {
-    return Fail(ErrorCode::kUnsupported, "the job cannot go on here:\n  {}",
+    return Fail(ErrorCode::kUnsupported, "the job cannot resume here:\n  {}",
                 fmt::join(*reasons, "\n  "));
   }
   return RestartedJob(std::move(store), newest, *std::move(manifest));
@@ -127,7 +125,7 @@ checkpoint::ClockTimes RestartedJob::Clocks() const {
 Status RestartedJob::EnterWorkingDirectory() const {
   if (!manifest_.working_directory().empty() &&
       ::chdir(manifest_.working_directory().c_str()) != 0) {
-    return FailErrno(errno, "the job's folder {}", manifest_.working_directory());
+    return FailErrno(errno, "the job's working directory {}", manifest_.working_directory());
   }
   return {};
 }
@@ -153,8 +151,7 @@ Result<std::string> RestartedJob::KeyFor(const checkpoint::Stream& stream,
   const bool is_file = checkpoint::Streams::IsFile(now);
   if (stream.open_twice() && stream.fd() == STDIN_FILENO && !is_file) {
     return Fail(ErrorCode::kUnsupported,
-                "the job reads its input {} at two places, and here it is no "
-                "file",
+                "the job has its input {} open twice, but here it is not a regular file",
                 stream.path());
   }
   return stream.key().substr(stream.open_twice() && is_file ? 0 : 1);

@@ -61,8 +61,7 @@ Status ResumeWithoutFile(const Manifest& manifest, const Stream& stream,
                    const Error& why, const NoticePrinter& say) {
   if (stream.fd() != STDIN_FILENO) {
     say(
-        fmt::format("the job's {} was {}, which cannot be opened ({}): the "
-                    "rest goes where that of ssirun does",
+        fmt::format("the job's {} was {}, which cannot be opened ({}): using ssirun's instead",
                     stream.fd() == STDOUT_FILENO ? "output" : "standard error",
                     stream.path(), why.message));
     return {};
@@ -71,9 +70,7 @@ Status ResumeWithoutFile(const Manifest& manifest, const Stream& stream,
   return was_read || manifest.input_ended()
              ? Status()
              : Fail(why.code,
-                    "the job has not read all of its input, {}, which cannot "
-                    "be opened ({}): name it, as in `ssirun --restart DIR "
-                    "<FILE`",
+                    "the job has not read all of its input, {}, which cannot be opened ({}): supply it, as in `ssirun --restart DIR <FILE`",
                     stream.path(), why.message);
 }
 
@@ -108,7 +105,7 @@ Result<bool> SeekToSavedOffset(const Stream& stream, bool is_others) {
                                    : std::min(length, there);
   if ((cuts && ::ftruncate(stream.fd(), std::min(size, there)) != 0) ||
       ::lseek(stream.fd(), at, SEEK_SET) < 0) {
-    return FailErrno(errno, "go on in {}", stream.path());
+    return FailErrno(errno, "seek in {}", stream.path());
   }
   return cuts;
 }
@@ -123,8 +120,7 @@ Result<bool> ResumeStreamFile(const Manifest& manifest, const Stream& stream,
                            !manifest.input_ended() && IsUnredirected(STDIN_FILENO);
     return is_missed
                ? Fail(ErrorCode::kInvalid,
-                      "the job's input was deleted before it had read all of "
-                      "it: name a copy, as in `ssirun --restart DIR <FILE`")
+                      "the job's input was deleted before it had read all of it: supply a copy, as in `ssirun --restart DIR <FILE`")
                : Result<bool>(false);
   }
   if (!IsSameFile(stream.fd(), stream.path())) {
@@ -151,7 +147,7 @@ Result<bool> ResumeStreamFile(const Manifest& manifest, const Stream& stream,
   }
   const bool is_others = others.NonAncestorsWriteTo(stream.path());
   if (is_others && stream.fd() != STDIN_FILENO) {
-    say(fmt::format("{} stays as it is, for others write to it, too",
+    say(fmt::format("{} is left unchanged, because other programs also write to it",
                     stream.path()));
   }
   return SeekToSavedOffset(stream, is_others || logs.contains(stream.path()));

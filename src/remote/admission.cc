@@ -35,7 +35,7 @@ std::uint64_t MemInfo(std::string_view field) {
 std::optional<std::string> MemoryRefusal(std::uint64_t size,
                                           const GuestPolicy& policy) {
   if (policy.memory_limit != 0 && size > policy.memory_limit) {
-    return fmt::format("it needs {}, and {} gives a guest {}", FormatSize(size),
+    return fmt::format("it needs {}, and {} limits a guest to {}", FormatSize(size),
                        policy.node, FormatSize(policy.memory_limit));
   }
   // Reserve an eighth of the available memory for the node itself.
@@ -60,9 +60,7 @@ std::optional<std::string> CpuRefusal(const CpuTable& home,
   auto overflowing = OverflowingRegisters(home, here, CpuidShows::kTarget);
   if (!overflowing.empty()) {
     return fmt::format(
-        "the CPU of {0} has more registers than home's ({1}), and saving them "
-        "could overwrite the program's stack; start the program on a machine "
-        "like {0}",
+        "the CPU of {0} has more registers than the home node's ({1}), and saving them could overwrite the program's stack; start the program on a machine like {0}",
         policy.node, FormatFeatureList(overflowing));
   }
   return std::nullopt;
@@ -107,7 +105,7 @@ std::optional<std::string> ReasonToRefuse(const migration::Ask& ask,
                                            return cpu < details.possible_cpus();
                                          });
   if (!numbered) {
-    return fmt::format("all CPU numbers of {} are beyond home's", policy.node);
+    return fmt::format("all CPU numbers of {} are outside the home node's range", policy.node);
   }
   if (auto reason =
           PidRefusal(HomePid{details.highest_pid()}, policy.sandbox)) {

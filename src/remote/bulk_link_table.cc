@@ -11,7 +11,7 @@ Result<std::shared_ptr<migration::BulkLink>> BulkLinkTable::Get(
   // One per process on this node, plus some idle ones.
   constexpr std::size_t kMost = 65536;
   if (links_.size() >= kMost && !links_.contains(number)) {
-    return Fail(ErrorCode::kProtocol, "{} connections for memory",
+    return Fail(ErrorCode::kProtocol, "too many bulk connections ({})",
                 links_.size());
   }
   auto& link = links_[number];
@@ -25,14 +25,14 @@ Status BulkLinkTable::Connect(std::uint64_t number, UniqueFd socket,
                             const proto::TlsContext& context) {
   SSI_ASSIGN(auto link, Get(number));
   if (link->Good()) {
-    return Fail(ErrorCode::kDenied, "connection {} for memory is there already",
+    return Fail(ErrorCode::kDenied, "bulk connection {} already exists",
                 number);
   }
   SSI_ASSIGN(auto stream,
              proto::BulkStream::Server(std::move(socket), context));
   link->Open(std::move(stream), [number](const Status& status) {
     if (!status) {
-      spdlog::warn("connection {} for memory: {}", number,
+      spdlog::warn("bulk connection {}: {}", number,
                    status.error().message);
     }
   });

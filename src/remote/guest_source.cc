@@ -10,7 +10,7 @@
 namespace ssi {
 
 namespace {
-constexpr const char* kLinkLost = "the connection for its memory is lost";
+constexpr const char* kLinkLost = "the connection for memory transfer is lost";
 }  // namespace
 
 void GuestSource::Fail(std::string reason) {
@@ -175,7 +175,7 @@ void GuestSource::OnSent(const Result<migration::SendResult>& sent) {
 }
 
 void GuestSource::Resume(const std::string& reason) {
-  spdlog::info("{}: goes on here: {}", process_.name, reason);
+  spdlog::info("{}: resumes here: {}", process_.name, reason);
   process_.memory->WhenGood(nullptr);
   process_.memory->Stop();
   Close();

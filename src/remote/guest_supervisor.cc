@@ -188,7 +188,7 @@ Status GuestSupervisor::OnSession(const wire::GuestSession& session) {
 Status GuestSupervisor::OnConnection(const wire::GuestConnection& connection,
                                      UniqueFd socket) {
   if (!remote_job_ || connection.session() != session_) {
-    return Fail(ErrorCode::kProtocol, "a connection for no camp");
+    return Fail(ErrorCode::kProtocol, "connection for an unknown remote job");
   }
   return remote_job_->Connect(connection, std::move(socket));
 }
@@ -247,7 +247,7 @@ void GuestSupervisor::SendHome(RemoteJob::Member& member,
   member.too_large = true;
   member.remote_process->FreezeGuest(true);
   std::string reason = fmt::format(
-      "it has grown to {}, and {} gives a guest {}", FormatSize(memory),
+      "it has grown to {}, and {} limits a guest to {}", FormatSize(memory),
       policy_.node, FormatSize(policy_.memory_limit));
   spdlog::info("job {} process {} is asked to go home: {}", job_, member.pid,
                reason);

@@ -111,7 +111,7 @@ void GuestTarget::PrepareSandbox() {
 
 void GuestTarget::Receive() {
   if (process_.memory->IsBroken()) {
-    Fail(Error{ErrorCode::kGone, "the connection for its memory is lost", 0});
+    Fail(Error{ErrorCode::kGone, "the connection for memory transfer is lost", 0});
     return;
   }
   process_.memory->WhenGood([this] { ReadImage(std::nullopt); });
@@ -302,7 +302,7 @@ void GuestTarget::StartProcess() {
 }
 
 void GuestTarget::Discard(const std::string& reason) {
-  spdlog::info("{}: arrival given up: {}", process_.name, reason);
+  spdlog::info("{}: arrival aborted: {}", process_.name, reason);
   served_code_.reset();
   hooks_.drop_guest();
 }

@@ -45,7 +45,7 @@ Error WithCheckHint(std::string_view check_id, const Error& error) {
   return other
              ? error
              : Error{error.code,
-                     fmt::format("{} (see {} in what ssictl check says there)",
+                     fmt::format("{} (see {} in ssictl check on that node)",
                                  error.message, check_id),
                      error.sys_errno};
 }
@@ -73,8 +73,7 @@ std::optional<std::string> PidRefusal(HomePid highest, std::int32_t pid_max,
   }
   constexpr std::int32_t kPidMaxLimit = 4 << 20;  // PID_MAX_LIMIT with 64 bits
   return fmt::format(
-      "it has process id {} at home, and there kernel.pid_max is {}: set it as "
-      "high as home's (sysctl -w kernel.pid_max={})",
+      "it has pid {} at home, but on that node kernel.pid_max is {}: raise it to the home node's value (sysctl -w kernel.pid_max={})",
       Raw(highest), pid_max, kPidMaxLimit);
 }
 
@@ -107,8 +106,7 @@ std::optional<std::string> MemlockRefusal(std::uint64_t locked,
     return std::nullopt;
   }
   return fmt::format(
-      "it has locked {} of its memory, and there a process may lock {} "
-      "(RLIMIT_MEMLOCK of ssid)",
+      "it has locked {} of its memory, but the limit there is {} (RLIMIT_MEMLOCK of ssid)",
       FormatSize(locked), FormatSize(most));
 }
 

@@ -73,7 +73,7 @@ proto::SharedChannel::Callbacks RemoteJob::ChannelCallbacks() {
   callbacks.on_lost = [this](const Error& error) {
     // A job that exits does not close its empty remote jobs gracefully.
     spdlog::log(processes_.empty() ? spdlog::level::debug : spdlog::level::warn,
-                "job {}: connection to home lost, it may come back: {}", job_,
+                "job {}: connection to home lost, waiting for it to reconnect: {}", job_,
                 error.message);
     Tell([&](RemoteProcess& remote_process) { remote_process.OnLost(error); });
   };
@@ -106,7 +106,7 @@ Status RemoteJob::OnImageConnection(std::uint64_t stream, UniqueFd socket,
                                const wire::GuestConnection& connection) {
   auto found = processes_.find(stream);
   if (found == processes_.end()) {
-    return Fail(ErrorCode::kDenied, "an image for no process");
+    return Fail(ErrorCode::kDenied, "image for an unknown process");
   }
   SSI_ASSIGN(auto context,
              ContextOf(connection, proto::KeyForImage(key_, stream)));
@@ -136,7 +136,7 @@ void RemoteJob::OnFrame(const proto::FrameHeader& header,
   } else if (header.type == proto::session::kDropBulk) {
     bulk_links_.Drop(header.id);
   } else {
-    status = Fail(ErrorCode::kProtocol, "frame type {} for no process",
+    status = Fail(ErrorCode::kProtocol, "frame type {} for an unknown process",
                   static_cast<unsigned>(header.type));
   }
   if (!status) {
@@ -161,7 +161,7 @@ Status RemoteJob::OnEnter(std::uint64_t number, std::span<const std::byte> paylo
   wire::Enter enter;
   SSI_TRY(proto::DecodeMessage(payload, enter));
   if (number == 0 || processes_.contains(number)) {
-    return Fail(ErrorCode::kProtocol, "stay {} begins twice", number);
+    return Fail(ErrorCode::kProtocol, "duplicate stream id {}", number);
   }
   // The process is known to be elsewhere, so any earlier instance of it here is
   // obsolete.
@@ -204,7 +204,7 @@ Status RemoteJob::OnBorn(std::uint64_t number, std::span<const std::byte> payloa
   wire::Born born;
   SSI_TRY(proto::DecodeMessage(payload, born));
   if (number == 0 || processes_.contains(number)) {
-    return Fail(ErrorCode::kProtocol, "stay {} begins twice", number);
+    return Fail(ErrorCode::kProtocol, "duplicate stream id {}", number);
   }
   auto parent = processes_.find(born.parent());
   auto child = parent == processes_.end()
@@ -274,7 +274,7 @@ void RemoteJob::WatchHome() {
   const Nanos limit = migration::GuestTimeoutFor(places_.policy.grace);
   if (SinceHeard() > limit) {
     End(Error{ErrorCode::kGone,
-              fmt::format("nothing was heard from home for {:.1f} s",
+              fmt::format("no contact with the home node for {:.1f} s",
                           InSeconds(limit)),
               0});
     return;
@@ -286,7 +286,7 @@ void RemoteJob::End(const Error& error) {
   if (std::exchange(over_, true)) {
     return;
   }
-  spdlog::debug("job {}: its camp ends: {}", job_, error.message);
+  spdlog::debug("job {}: closing the remote job: {}", job_, error.message);
   Tell([&](RemoteProcess& remote_process) { remote_process.OnHomeGone(error); });
   // Deferred, so as not to run inside a callback of the channel.
   later_.Call(hooks_.ended);

@@ -75,7 +75,7 @@ void RemoteProcess::Enter(const wire::GuestAdmission& admission) {
 
 Status RemoteProcess::TakeImage(UniqueFd socket, const proto::TlsContext& context) {
   if (!image_expected_) {
-    return Fail(ErrorCode::kDenied, "{}: an image that home has not announced",
+    return Fail(ErrorCode::kDenied, "{}: unannounced image",
                 process_.name);
   }
   SSI_ASSIGN(auto stream,
@@ -176,7 +176,7 @@ void RemoteProcess::OnHomeGone(const Error& error) {
 }
 
 void RemoteProcess::Leave() {
-  const std::string reason = "home has no more use for it";
+  const std::string reason = "the home node released it";
   Feed(migration::LinkLost{Role::kHome, reason});
   DropGuest();
   EndProcess(reason);
@@ -190,7 +190,7 @@ void RemoteProcess::EndProcess(const std::string& reason) {
   if (process_.guest) {
     spdlog::warn("{}: the guest is killed: {}", process_.name, reason);
   } else {
-    spdlog::debug("{}: its stream ends: {}", process_.name, reason);
+    spdlog::debug("{}: stream closed: {}", process_.name, reason);
   }
   DropGuest();
   wire::Left left;
@@ -213,13 +213,13 @@ Status RemoteProcess::OnMoveFrame(std::span<const std::byte> payload) {
   }
   SSI_ASSIGN(auto received, migration::FromWire(move));
   if (received.from != Role::kHome) {
-    return Fail(ErrorCode::kProtocol, "a move not from home");
+    return Fail(ErrorCode::kProtocol, "migration message not from the home node");
   }
   const bool moves = mover_.HasActiveRole(Role::kTarget) || mover_.HasActiveRole(Role::kSource);
   const MoveId id = migration::MoveOf(received.message);
   if (move.has_ask()) {
     if (process_.guest || moves) {
-      return Fail(ErrorCode::kProtocol, "asked while it has a process");
+      return Fail(ErrorCode::kProtocol, "migration request for a stream that already has a process");
     }
     const wire::AskDetails& details = move.ask().details();
     process_.home_node = details.home();
@@ -240,7 +240,7 @@ Status RemoteProcess::OnOnward(std::span<const std::byte> payload) {
   wire::SessionOpened where;
   SSI_TRY(proto::DecodeMessage(payload, where));
   if (Leaves()) {
-    return Fail(ErrorCode::kProtocol, "onward while it leaves");
+    return Fail(ErrorCode::kProtocol, "onward request while it is already leaving");
   }
   source_.Connect(where, [this](const Status& status) {
     wire::OnwardReady ready;
@@ -396,7 +396,7 @@ void RemoteProcess::OnInvalidate(std::uint32_t version) {
     return;  // an arriving guest checks its files when it starts
   }
   if (version == proto::session::kMountsChanged) {
-    process_.guest->Recall("home has a new mount in a shared folder");
+    process_.guest->Recall("the home node has a new mount in a shared directory");
   } else {
     process_.guest->RecallIfStale();
   }

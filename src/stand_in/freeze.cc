@@ -34,7 +34,7 @@ std::string DescribeActivity(HostPid thread) {
     return "is in an unknown call";
   }
   if (!call->number) {
-    return std::string(call->running ? kRunnable : "waits in no call");
+    return std::string(call->running ? kRunnable : "is blocked outside a system call");
   }
   const auto* row = supervisor::FindCall(static_cast<int>(*call->number));
   return row != nullptr ? fmt::format("is in call {}", row->name)
@@ -228,7 +228,7 @@ class Freezer {
                                        : fmt::format("thread {} of process {}",
                                                      Raw(thread), Raw(pid_));
       return Fail(ErrorCode::kRetry, "{} does not stop: it {}", who,
-                  starved ? "waits for a CPU" : std::string_view(does));
+                  starved ? "is waiting for a CPU" : std::string_view(does));
     }
     // The signal whose delivery was to stop it may have been withdrawn.
     return starved ? Status() : one.tracee.Interrupt();

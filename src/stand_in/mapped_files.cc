@@ -21,7 +21,7 @@ FileInMaps InMaps(const Vma& vma) {
 
 Result<UniqueFd> OpenAgain(const Vma& vma) {
   if (vma.Deleted() || !vma.name.starts_with("/")) {
-    return Fail(ErrorCode::kGone, "{} cannot be opened again", vma.name);
+    return Fail(ErrorCode::kGone, "{} cannot be reopened", vma.name);
   }
   // O_NONBLOCK: if the path is a FIFO by now, do not wait for a writer.
   auto fd = Open(vma.name, O_RDONLY | O_NONBLOCK);
@@ -32,7 +32,7 @@ Result<UniqueFd> OpenAgain(const Vma& vma) {
   // The device is not compared: on btrfs and overlayfs, /proc/PID/maps shows a
   // different one.
   if (file.inode != vma.inode) {
-    return Fail(ErrorCode::kGone, "{} is another file by now", vma.name);
+    return Fail(ErrorCode::kGone, "{} has been replaced", vma.name);
   }
   return fd;
 }
@@ -60,7 +60,7 @@ Result<std::uint32_t> MappedFiles::Add(UniqueFd fd, const std::string& path,
   if (shared && version->check >= FileCheck::kContents) {
     return Fail(
         ErrorCode::kUnsupported,
-        "a shared mapping of a file that is open for writing is made at home");
+        "a shared mapping of a file that is open for writing must be created at home");
   }
   for (const auto& [id, entry] : entries_) {
     if (entry.version == version && entry.file.shared == shared &&

@@ -78,7 +78,7 @@ std::optional<std::string> WhyStatusForbids(HostPid thread,
   }
   auto tracer = StatusNumber(status, "TracerPid").value_or(0);
   if (tracer != 0 && !traced_by_us) {
-    return fmt::format("process {} traces it", tracer);
+    return fmt::format("it is traced by process {}", tracer);
   }
   auto filters = StatusNumber(status, "Seccomp_filters").value_or(0);
   if (filters > baseline.seccomp_filters) {
@@ -169,7 +169,7 @@ std::optional<std::string> WhyGrowthForbids(
       if (vma.inode == file.inode && vma.name == file.path &&
           vma.offset + vma.size() > PageUp(file.size)) {
         return fmt::format(
-            "it maps more of {} than there is, and can write the rest",
+            "it maps past the end of {}, which it can extend",
             ValidUtf8(file.path));
       }
     }
@@ -181,7 +181,7 @@ std::optional<std::string> WhyDescriptorsForbid(HostPid pid) {
   std::string path = fmt::format("/proc/{}/fd", Raw(pid));
   std::unique_ptr<DIR, int (*)(DIR*)> dir(::opendir(path.c_str()), &::closedir);
   if (!dir) {
-    return fmt::format("it cannot be looked into ({})", path);
+    return fmt::format("it cannot be inspected ({})", path);
   }
   std::vector<WrittenFile> written;
   while (const dirent* entry = ::readdir(dir.get())) {
@@ -201,7 +201,7 @@ std::optional<std::string> WhyDescriptorsForbid(HostPid pid) {
     }
     if (name == "anon_inode:[fanotify]" &&
         HandlesPermissionEvents(pid, static_cast<const char*>(entry->d_name))) {
-      return "it permits or denies the use of files (fanotify)";
+      return "it handles file permission events (fanotify)";
     }
   }
   return WhyGrowthForbids(pid, written);
@@ -250,8 +250,7 @@ std::optional<std::string> WhyNotMovable(HostPid pid, const Baseline& baseline,
   if (::stat(fmt::format("/proc/{}/environ", Raw(living)).c_str(), &info) ==
           0 &&
       info.st_uid != ::geteuid()) {
-    return "it is not dumpable, so its memory is closed to ssi "
-           "(PR_SET_DUMPABLE, or a program that cannot be read)";
+    return "it is not dumpable, so ssi cannot access its memory (PR_SET_DUMPABLE, or an unreadable executable)";
   }
   if (auto why = traced_by_us ? std::nullopt : WhyYamaForbids(living)) {
     return why;

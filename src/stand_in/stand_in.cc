@@ -315,8 +315,7 @@ Result<CapturedProcess> StandIn::Capture(MappedFiles& files) {
       std::any_of(vmas_.begin(), vmas_.end(),
                   [](const Vma& vma) { return (vma.prot & kBoth) == kBoth; })) {
     return Fail(ErrorCode::kUnsupported,
-                "it has code that can be written, and has forbidden itself "
-                "more of it (PR_SET_MDWE)");
+                "it has writable code, and has disabled new mappings of that kind (PR_SET_MDWE)");
   }
   SSI_ASSIGN(auto scanner, PageScanner::Open(living()));
   ScannedPages pages;

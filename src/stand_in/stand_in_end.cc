@@ -25,7 +25,7 @@ Status IgnoreUnlessGone(const Status& status) {
   if (status || status.error().code == ErrorCode::kGone) {
     return status;
   }
-  spdlog::info("a process goes on natively, but for one thing: {}",
+  spdlog::info("a process resumes natively, but was not fully restored: {}",
                status.error().message);
   return {};
 }

@@ -166,7 +166,7 @@ Status StandIn::MatchKept() {
       if (area.vma.offset < kept.vma.offset || from < at ||
           from + area.vma.size() > kept.vma.end) {
         return Fail(ErrorCode::kUnsupported,
-                    "a mapping of {} came home in another form", kept.vma.name);
+                    "a mapping of {} changed its layout on the remote node", kept.vma.name);
       }
       area.source = ImageArea::Source::kKept;
       area.kept_at = from;

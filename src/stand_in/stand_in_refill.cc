@@ -158,7 +158,7 @@ Status StandIn::Refill(const CapturedProcess& incoming,
                   0}};
     SSI_TRY(runner.Run(open));
     if (open[0].result < 0) {
-      return FailErrno(static_cast<int>(-open[0].result), "open {} again",
+      return FailErrno(static_cast<int>(-open[0].result), "reopen {}",
                        files.Get(id)->path);
     }
     return numbers[id] = FileToMap{static_cast<int>(open[0].result),
@@ -216,12 +216,12 @@ Status StandIn::CheckThreads(const ProcessImage& image) const {
     bool there = Find(HostPid{Raw(thread.tid)}) != nullptr;
     if (there == thread.exited) {
       return Fail(ErrorCode::kProtocol, "thread {} {}", Raw(thread.tid),
-                  there ? "has not ended here" : "is not known here");
+                  there ? "has not exited here" : "is not known here");
     }
     living += thread.exited ? 0U : 1U;
   }
   if (living != threads_.size()) {
-    return Fail(ErrorCode::kProtocol, "{} threads come home of {}", living,
+    return Fail(ErrorCode::kProtocol, "{} of {} threads returned home", living,
                 threads_.size());
   }
   return {};

@@ -55,7 +55,7 @@ void ClearClonePtrace(const Tracee& tracee) {
 
 void Report(const Status& status) {
   if (!status && status.error().code != ErrorCode::kGone) {
-    spdlog::error("a process at home does not go on: {}",
+    spdlog::error("cannot resume a process at home: {}",
                   status.error().message);
   }
 }

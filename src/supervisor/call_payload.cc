@@ -29,7 +29,7 @@ Status ReadHead(std::span<const std::byte> bytes, std::size_t fixed,
   }
   std::size_t entries = head.buffer_count * sizeof(BufferEntry);
   if (bytes.size() - fixed < entries) {
-    return Fail(ErrorCode::kProtocol, "a call cut in its buffers");
+    return Fail(ErrorCode::kProtocol, "a call with truncated buffers");
   }
   // Copied as raw bytes, so a direction may be invalid until it is checked
   // below.

@@ -124,7 +124,7 @@ const CallRow* FindCall(std::string_view name) {
 Decision Decide(int nr, const CallArgs& args, HomePid self) {
   const CallRow* row = FindCall(nr);
   if (row == nullptr) {
-    return Decision{.note = "unknown number"};
+    return Decision{.note = "unknown syscall number"};
   }
   if (!row->rules.empty()) {
     CallArgs plain = Raw(self) == 0 ? args : WithoutOwnPid(*row, args, self);

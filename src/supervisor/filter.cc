@@ -169,7 +169,7 @@ Result<FilterTemplate> FilterTemplate::Make(Realtime realtime,
     } else if (labels.actions.contains(label)) {
       tail.RedirectTo(i, labels.actions[label]);
     } else {
-      return Fail(ErrorCode::kSystem, "libseccomp made an action of its own");
+      return Fail(ErrorCode::kSystem, "libseccomp generated an unexpected action");
     }
   }
   for (const auto& [label, sources] : rows) {

@@ -82,7 +82,7 @@ Status Layout::CheckText(const Arg& arg,
   bool terminated = nul != bytes.end() && nul + 1 == bytes.end();
   if (bytes.size() > arg.limit ||
       (!terminated && (nul != bytes.end() || bytes.size() != arg.limit))) {
-    return Fail(ErrorCode::kProtocol, "a text of {} bytes", bytes.size());
+    return Fail(ErrorCode::kProtocol, "a string of {} bytes", bytes.size());
   }
   return {};
 }

@@ -50,7 +50,7 @@ Status ReplyWriter::Check() {
     auto bytes = static_cast<std::uint64_t>(result);
     bool brings = !IsOutput(data.direction) || PartOf(0).size() == bytes;
     if (bytes > request_.pieces.Next() || !brings) {
-      return Fail(ErrorCode::kProtocol, "the reply to {} says {}",
+      return Fail(ErrorCode::kProtocol, "the reply to {} has invalid result {}",
                   request_.row->name, result);
     }
   }

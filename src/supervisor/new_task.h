@@ -57,8 +57,7 @@ constexpr NewTask NewTaskOf(std::uint64_t flags) {
 }
 
 inline constexpr std::string_view kCloneAtHomeReason =
-    "it makes namespaces, or a process that shares memory or has another "
-    "parent";
+    "it creates namespaces, or a process that shares memory or has another parent";
 
 }  // namespace ssi::supervisor
 

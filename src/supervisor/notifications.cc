@@ -73,7 +73,7 @@ Status Notifications::AddFd(std::uint64_t id, int fd, int at) const {
   add.newfd = static_cast<std::uint32_t>(at);
   add.newfd_flags = O_CLOEXEC;
   if (::ioctl(listener_, SECCOMP_IOCTL_NOTIF_ADDFD, &add) < 0) {
-    return std::unexpected(NotificationError(errno, "give a descriptor"));
+    return std::unexpected(NotificationError(errno, "add a descriptor"));
   }
   return {};
 }

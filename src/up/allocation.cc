@@ -33,7 +33,7 @@ Result<std::pair<unsigned, unsigned>> ParseRepeated(std::string_view part) {
                                 : std::nullopt;
   }
   if (!value || !times || *times == 0 || *times > kMaxAllocatedNodes) {
-    return Fail(ErrorCode::kInvalid, "\"{}\" is no number for nodes", part);
+    return Fail(ErrorCode::kInvalid, "\"{}\" is not a valid per-node count", part);
   }
   return std::pair(*value, *times);
 }
@@ -70,7 +70,7 @@ Result<std::vector<AllocatedNode>> ReadComponent(const BatchEnvironment& around,
              ParsePerNode(around.variable("SLURM_JOB_CPUS_PER_NODE" + suffix)));
   if (cpus.size() != hosts.size()) {
     return Fail(ErrorCode::kInvalid,
-                "SLURM_JOB_CPUS_PER_NODE{} is for {} nodes, and there are {}",
+                "SLURM_JOB_CPUS_PER_NODE{} lists {} nodes, but there are {}",
                 suffix, cpus.size(), hosts.size());
   }
   const std::uint64_t of_node = MemoryIn(around, "SLURM_MEM_PER_NODE" + suffix);
@@ -194,7 +194,7 @@ Result<std::optional<Allocation>> FindAllocation(const BatchEnvironment& around)
     return std::nullopt;
   }();
   if (found && *found && (*found)->nodes.empty()) {
-    return Fail(ErrorCode::kInvalid, "the job of {} has no nodes",
+    return Fail(ErrorCode::kInvalid, "the {} job has no nodes",
                 NameOf((*found)->system));
   }
   return found;

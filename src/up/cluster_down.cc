@@ -104,10 +104,10 @@ class ClusterShutdown {
  private:
   void ReportStopped(const Host& host, NodeScript::Task task, const NodeLine& line) {
     const char* what =
-        task == NodeScript::Task::kPurge ? "the programs are removed"
+        task == NodeScript::Task::kPurge ? "the programs were removed"
         : line.rest.empty()
-            ? "ended by ssh"
-            : "its ssid was started by hand, and is left as it is";
+            ? "stopped over ssh"
+            : "its ssid was started manually, and is left running";
     report_.Line(fmt::format("{}: {}", FormatHost(host), what));
   }
 
@@ -169,11 +169,11 @@ bool IsLocalUp() {
 Status EndHome(const RunningSsid& ssid, double limit_seconds, Report& report) {
   if (!IsStartedHere(ssid)) {
     report.Line(
-        "this machine: its ssid was started by hand, and is left as it is");
+        "this machine: its ssid was started manually, and is left running");
     return {};
   }
   SSI_TRY(EndSsid(ssid, limit_seconds));
-  report.Line("this machine: its ssid has ended");
+  report.Line("this machine: its ssid has stopped");
   return {};
 }
 
@@ -220,10 +220,10 @@ Result<bool> BringDown(const DownOptions& options, Report& report) {
       SSI_TRY(EndHome(*ssid, options.limit_seconds, report));
     }
   } else {
-    report.Line("no cluster of ssictl up is up here");
+    report.Line("no cluster started by ssictl up is running here");
   }
   if (options.hosts.empty() && IsLocalUp()) {
-    report.Line("a local cluster is up: `ssictl local down` ends that");
+    report.Line("a local cluster is up: stop it with `ssictl local down`");
   }
   if (options.purge) {
     std::vector<Host> hosts;
@@ -238,7 +238,7 @@ Result<bool> BringDown(const DownOptions& options, Report& report) {
   Forget(options.hosts, failed, cluster);
   for (const auto& host : options.hosts) {
     if (cluster.Find(host) == nullptr) {
-      report.Line(FormatHost(host) + ": no longer of this cluster");
+      report.Line(FormatHost(host) + ": removed from this cluster");
     }
   }
   SSI_TRY(SaveCluster(cluster));

@@ -159,8 +159,7 @@ class ClusterStartup {
     report_.Line(fmt::format("{}: node {} {}", FormatHost(host), name, what));
     if (const auto lack = outcome.line->Rest(3); !lack.empty()) {
       report_.Failure(fmt::format(
-          "{}: it takes no guests, for lack of this: {}; `{} check` there says "
-          "what to do",
+          "{}: it takes no guests, because it lacks: {}; run `{} check` there for advice",
           FormatHost(host), lack, outcome.ssictl));
     }
     if (how == "started" && outcome.ssictl != Outcome().ssictl) {

@@ -18,7 +18,7 @@ Result<proto::Key> EnsureKey(Report& report) {
     SSI_TRY(MakeMissingDirectories(directory));
   }
   SSI_ASSIGN(key, proto::Key::Generate(path));
-  report.Line("made the key of a new cluster: " + path);
+  report.Line("created a new cluster key: " + path);
   return key;
 }
 
@@ -37,24 +37,20 @@ Result<Home> EnsureHome(const proto::Key& key, std::uint16_t port,
         StartSsid(key, {"--listen", fmt::format("0.0.0.0:{}", port)}, logout));
     if (logout == Logout::kKillsAll) {
       report.Line(
-          "this machine: its ssid will end with your last login here "
-          "(KillUserProcesses of systemd), unless you say `loginctl "
-          "enable-linger`");
+          "this machine: its ssid will be killed when you last log out (systemd's KillUserProcesses), unless you run `loginctl enable-linger`");
     }
     SSI_ASSIGN(ssid, FindSsid());
   }
   if (!ssid) {
     return Fail(ErrorCode::kGone,
-                "ssid has ended at once; {}/ssid.log says more", RuntimeDir());
+                "ssid exited immediately; see {}/ssid.log", RuntimeDir());
   }
   SSI_ASSIGN(auto info, QueryNodeInfo(*ssid));
   if (was_there) {
     auto same = CheckKeyOf(info.address(), key);
     if (!same && same.error().code == ErrorCode::kDenied) {
       return Fail(ErrorCode::kDenied,
-                  "the ssid that runs here has another key than yours: end it "
-                  "first (`ssictl local down` if it is a local cluster, else "
-                  "`ssictl leave`)");
+                  "the ssid running here uses a different key: stop it first (`ssictl local down` for a local cluster, otherwise `ssictl leave`)");
     }
   }
   report.Line(fmt::format("this machine: node {} {}", info.name(),

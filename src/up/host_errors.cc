@@ -14,30 +14,23 @@ struct ScriptFailure {
   std::string_view text;
 };
 constexpr std::array kScriptFailures = {
-    ScriptFailure{"machine", "it is {0}, and ssi is for Linux x86_64"},
+    ScriptFailure{"machine", "it is {0}, but ssi requires Linux x86_64"},
     ScriptFailure{"folder",
-               "the programs have no place there ({0}): make your home folder "
-               "writable, or set XDG_CACHE_HOME there"},
+               "cannot create a directory for the programs ({0}): make your home directory writable, or set XDG_CACHE_HOME there"},
     ScriptFailure{
         "write",
-        "the programs could not be written there ({0}): make room, or set "
-        "XDG_CACHE_HOME there to a folder on another disk"},
+        "the programs could not be written there ({0}): free some space, or set XDG_CACHE_HOME there to a directory on another disk"},
     ScriptFailure{"run",
-               "the programs do not run there ({0}): if the disk is mounted "
-               "noexec, set XDG_CACHE_HOME there to a folder on another one"},
+               "the programs do not run there ({0}): if the disk is mounted noexec, set XDG_CACHE_HOME there to a directory on another disk"},
     ScriptFailure{"logout",
-               "it ends what you started when you log out ({0} of systemd): "
-               "say `loginctl enable-linger` there, once, or ask its "
-               "administrator to"},
+               "it kills your processes when you log out (systemd's {0}): run `loginctl enable-linger` there once, or ask its administrator to"},
     ScriptFailure{"start", "ssid does not start there: {0}"},
     ScriptFailure{"cluster",
-               "{0}: end it there first (`{1} leave`, or `{1} local down`)"},
+               "{0}: stop it there first (`{1} leave`, or `{1} local down`)"},
     ScriptFailure{
         "join",
-        "ssid ran there, but it and this machine do not reach each other "
-        "({0}): open a port for TCP and UDP between all hosts, and name it: "
-        "--port N"},
-    ScriptFailure{"end", "its ssid could not be ended: {0}"},
+        "ssid started there, but it and this machine cannot reach each other ({0}): open a port for TCP and UDP between all hosts, and pass it with --port N"},
+    ScriptFailure{"end", "its ssid could not be stopped: {0}"},
     ScriptFailure{"purge", "the programs could not be removed: {0}"},
 };
 
@@ -52,11 +45,11 @@ std::string ExplainFailure(const Outcome& outcome) {
     return !rest.empty() && rest[0] == trouble.kind;
   });
   if (known == kScriptFailures.end()) {
-    return "it answers what this release does not understand";
+    return "its reply is not understood by this release";
   }
   const std::string words = outcome.line->Rest(1);
   return fmt::format(fmt::runtime(known->text),
-                     words.empty() ? "no reason is given" : words,
+                     words.empty() ? "no reason given" : words,
                      outcome.ssictl);
 }
 

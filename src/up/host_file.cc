@@ -102,8 +102,7 @@ Status TakePair(std::string_view word, Extras& extras) {
   auto equals = word.find('=');
   if (equals == std::string_view::npos) {
     return Fail(ErrorCode::kInvalid,
-                "\"{}\" after the host is not known: write one host a line, or "
-                "commas between them",
+                "unexpected \"{}\" after the host: write one host per line, or separate them with commas",
                 word);
   }
   auto key = word.substr(0, equals);
@@ -119,12 +118,12 @@ Status TakePair(std::string_view word, Extras& extras) {
   bool is_slots = IsOneOf(kSlotKeys, key);
   if (!is_slots && !IsOneOf(kMaxSlotKeys, key) && key != "port") {
     return Fail(ErrorCode::kInvalid,
-                "\"{}\" is not known (but slots=, max_slots=, user=, port=)",
+                "unknown option \"{}\" (expected slots=, max_slots=, user=, port=)",
                 word);
   }
   if (!number || *number == 0) {
     return Fail(ErrorCode::kInvalid,
-                "\"{}\": that is no number from 1 to 65535", word);
+                "\"{}\": expected a number from 1 to 65535", word);
   }
   if (key == "port") {
     extras.port = *number;
@@ -166,23 +165,17 @@ Status CheckNamesHosts(const LineWords& words) {
   const char* trouble = nullptr;
   if (has_name && IsAddress(words[0])) {
     trouble =
-        "this is a line of /etc/hosts, which has other machines, too: take "
-        "those that you mean, like `awk '/node/ {print $2}' /etc/hosts | "
-        "ssictl "
-        "up --hosts -`";
+        "this looks like /etc/hosts, which also lists unrelated machines: select the ones you want, as in `awk '/node/ {print $2}' /etc/hosts | ssictl up --hosts -`";
   } else if (words[0].starts_with('+')) {
     trouble =
-        "+n and +e of Open MPI count the machines of a job: there `ssictl up` "
-        "needs no file, and elsewhere it needs their names";
+        "Open MPI's +n and +e refer to the machines of a batch job: inside one `ssictl up` needs no file, and elsewhere it needs host names";
   } else if (words[0] == "rank" && words.size() > 1 &&
              words[1].find('=') != std::string::npos) {
     trouble =
-        "this is a rank file of Open MPI: name its host file, or write one "
-        "host a line";
+        "this is an Open MPI rank file: pass its host file, or write one host per line";
   } else if (words[0] == "..") {
     trouble =
-        "for \"..\" of GNU parallel name that file, too: --hosts "
-        "~/.parallel/sshloginfile";
+        "for GNU parallel's \"..\", also pass that file: --hosts ~/.parallel/sshloginfile";
   }
   return trouble == nullptr ? Status()
                             : Fail(ErrorCode::kInvalid, "{}", trouble);
@@ -229,8 +222,7 @@ Result<LineWords> WithoutSsh(LineWords words) {
   }
   if (plain[0].empty()) {
     return Fail(ErrorCode::kInvalid,
-                "of a command that logs in only `ssh -p PORT -l USER HOST` is "
-                "read: write the host alone, and the rest into ~/.ssh/config");
+                "the only supported login command is `ssh -p PORT -l USER HOST`: write just the host, and put the rest in ~/.ssh/config");
   }
   return plain;
 }

@@ -33,7 +33,7 @@ Status CheckHostName(std::string_view name) {
   };
   if (name.empty() || name.front() == '-' ||
       !std::ranges::all_of(name, is_good)) {
-    return Fail(ErrorCode::kInvalid, "\"{}\" is no name of a host", name);
+    return Fail(ErrorCode::kInvalid, "\"{}\" is not a valid host name", name);
   }
   return {};
 }
@@ -89,7 +89,7 @@ Status ParseItem(std::string_view item, std::vector<Host>& hosts) {
                   "for on the terminal");
     }
     if (host.user.empty() || host.user.front() == '-') {
-      return Fail(ErrorCode::kInvalid, "\"{}\" is no name of a user",
+      return Fail(ErrorCode::kInvalid, "\"{}\" is not a valid user name",
                   host.user);
     }
   }

@@ -20,10 +20,10 @@ Result<std::vector<std::string>> ExpandNumbers(std::string_view part) {
   auto last = ParseNumber<std::uint64_t>(high);
   if (!first || !last || *last < *first) {
     return Fail(ErrorCode::kInvalid,
-                "[{}] is no range of numbers (like [01-12,15])", part);
+                "[{}] is not a range of numbers (like [01-12,15])", part);
   }
   if (*last - *first >= kMaxHosts) {
-    return Fail(ErrorCode::kInvalid, "[{}] are more than {} hosts", part,
+    return Fail(ErrorCode::kInvalid, "[{}] expands to more than {} hosts", part,
                 kMaxHosts);
   }
   std::vector<std::string> numbers;
@@ -65,7 +65,7 @@ Result<std::vector<std::string>> ExpandHostRange(std::string_view text) {
     }
     SSI_ASSIGN(auto numbers, ExpandBracket(text.substr(1, close - 1)));
     if (names.size() * numbers.size() > kMaxHosts) {
-      return Fail(ErrorCode::kInvalid, "these are more than {} hosts",
+      return Fail(ErrorCode::kInvalid, "the list expands to more than {} hosts",
                   kMaxHosts);
     }
     std::vector<std::string> all;

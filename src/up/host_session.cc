@@ -103,7 +103,7 @@ void HostSession::OnEnd(const std::string& errors) {
   auto trouble = ExplainSsh(
       host_, errors.empty() && !last_other_line_.empty() ? last_other_line_ : errors);
   if (hello_) {
-    trouble.text = "the connection ended too early: " + trouble.text;
+    trouble.text = "the connection closed unexpectedly: " + trouble.text;
   }
   End({std::nullopt, hello_.has_value(), std::move(trouble)});
 }
@@ -115,7 +115,7 @@ void HostSession::OnSilence() {
   }
   End({std::nullopt,
        hello_.has_value(),
-       {fmt::format("it has not answered for {} s while {}; `{}` tries",
+       {fmt::format("it has not answered for {} s while {}; try `{}`",
                     task_.patience.count(), Step(), FormatSshCommand(host_))}});
 }
 

@@ -140,7 +140,7 @@ std::string MissingGuestFeature(const wire::NodeInfo& self) {
 int ComeUp(const NodeStart& start) {
   auto ssid = FindSsid();
   if (!ssid || !*ssid) {
-    return PrintFailed("start", "ssid has ended at once; its log says more");
+    return PrintFailed("start", "ssid exited immediately; see its log");
   }
   auto self = QueryNodeInfo(**ssid);
   if (!self) {

@@ -51,7 +51,7 @@ Passwords::Step Passwords::Asked(const Question& question) {
   // If the first host rejects the shared password, assume a typo and ask again.
   if (MayShare(question) && (!shared_ || shared_for_ == question.ssh)) {
     asks_for_all_ = true;
-    return {.prompt = fmt::format("{}Password for {} (empty: one for each): ",
+    return {.prompt = fmt::format("{}Password for {} (empty to ask per host): ",
                                   is_first ? "" : "That was refused. ",
                                   fmt::join(sharing_, ", "))};
   }

@@ -75,7 +75,7 @@ Result<Trailer> ReadTrailer(std::string_view parcel) {
       trailer.first_size + trailer.packed_size + sizeof trailer !=
           parcel.size() ||
       trailer.whole_size > kLargest) {
-    return Fail(ErrorCode::kProtocol, "the programs did not arrive whole");
+    return Fail(ErrorCode::kProtocol, "the programs arrived incomplete");
   }
   return trailer;
 }
@@ -89,7 +89,7 @@ Result<std::string> Unpack(std::string_view first, std::string_view packed,
   std::size_t got = ZSTD_decompressDCtx(context.get(), whole.data(), size,
                                         packed.data(), packed.size());
   if (ZSTD_isError(got) != 0 || got != size) {
-    return Fail(ErrorCode::kProtocol, "the programs were damaged on their way");
+    return Fail(ErrorCode::kProtocol, "the programs were corrupted in transit");
   }
   return whole;
 }
@@ -229,7 +229,7 @@ Status UnpackPrograms(const std::string& from, const std::string& to) {
     line >> name >> size;
     rest.remove_prefix(std::min(end + 1, rest.size()));
     if (std::ranges::find(kNames, name) == kNames.end() || size > rest.size()) {
-      return Fail(ErrorCode::kProtocol, "the programs are of no known form");
+      return Fail(ErrorCode::kProtocol, "the program archive has an unknown format");
     }
     SSI_TRY(WriteProgram(from + "/" + name, rest.substr(0, size)));
     rest.remove_prefix(size);

@@ -31,7 +31,7 @@ void Report::Failure(const std::string& text) {
 
 void Report::Copying(std::size_t size) {
   if (!std::exchange(told_copying_, true)) {
-    Line("copying the programs to where they are missing: " + FormatSize(size) +
+    Line("copying the programs to hosts that lack them: " + FormatSize(size) +
          " each");
   }
 }
@@ -39,7 +39,7 @@ void Report::Copying(std::size_t size) {
 void Report::NoLocks(const std::string& path) {
   if (!std::exchange(told_no_locks_, true)) {
     Failure("the file system of " + path +
-            " has no locks: run one ssictl up or down at a time");
+            " does not support locks: run one ssictl up or down at a time");
   }
 }
 

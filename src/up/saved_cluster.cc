@@ -121,7 +121,7 @@ Result<SavedCluster> ParseCluster(std::string_view text) {
   if (!form || *form > kForm) {
     return Fail(form ? ErrorCode::kUnsupported : ErrorCode::kInvalid, "{}",
                 form ? "it was written by a later release of ssi"
-                     : "it is no list of a cluster");
+                     : "it is not a cluster file");
   }
   SavedCluster cluster;
   while (std::getline(lines, line)) {

@@ -32,7 +32,7 @@ Result<bool> BringDownInSlurm(const Allocation& allocation,
                               const DownOptions& options, Report& report) {
   SSI_ASSIGN(auto home, FindSsid());
   if (!home) {
-    report.Line("no cluster of ssictl up is up here");
+    report.Line("no cluster started by ssictl up is running here");
     return true;
   }
   SSI_ASSIGN(auto others, OthersUp(allocation));
@@ -48,7 +48,7 @@ Result<bool> BringDownInSlurm(const Allocation& allocation,
   };
   hooks.on_end = [&](const std::set<std::string>& stayed) {
     for (const auto& node : stayed) {
-      report.Failure(node + ": does not answer; it ends with the job");
+      report.Failure(node + ": does not answer; it will stop when the job ends");
       good = false;
     }
     loop.stop();
@@ -59,7 +59,7 @@ Result<bool> BringDownInSlurm(const Allocation& allocation,
   // Under salloc, the submit host's ssid may predate the job.
   if (IsStartedHere(*home) || !allocation.here.empty()) {
     SSI_TRY(EndSsid(*home, options.limit_seconds));
-    report.Line("this machine: its ssid has ended");
+    report.Line("this machine: its ssid has stopped");
   }
   return good;
 }

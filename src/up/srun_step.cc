@@ -153,7 +153,7 @@ std::optional<NodeLine> SrunStep::Next(Nanos deadline) {
 
 std::string SrunStep::Trouble() const {
   return !trouble_.empty() ? "srun: " + trouble_
-         : ended()         ? "srun has ended"
+         : ended()         ? "srun has exited"
                            : "it does not answer";
 }
 

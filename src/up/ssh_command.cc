@@ -45,43 +45,37 @@ struct KnownSshError {
 constexpr std::array kKnown = {
     KnownSshError{
         "Could not resolve hostname",
-        "no host has the name {0}: is it spelt right, and known to DNS, "
-        "/etc/hosts or ~/.ssh/config?"},
+        "cannot resolve host {0}: is it spelt right, and known to DNS, /etc/hosts or ~/.ssh/config?"},
     KnownSshError{"REMOTE HOST IDENTIFICATION HAS CHANGED",
-                 "its host key is another one than before. If it was installed "
-                 "anew: `ssh-keygen -R {3}`, then `{1}`"},
+                 "its host key has changed. If it was reinstalled: `ssh-keygen -R {3}`, then `{1}`"},
     KnownSshError{"Host key verification failed",
-                 "its host key is not known here: `{1}` shows it and asks",
+                 "its host key is not known here: run `{1}` to verify it",
                  Remedy::kAsk},
     KnownSshError{
         "Permission denied (",
-        "it takes no key of yours: `ssh-copy-id {2}` brings one there; "
-        "if yours has a passphrase, `ssh-add` first",
+        "it accepts none of your keys: install one with `ssh-copy-id {2}`; if yours has a passphrase, run `ssh-add` first",
         Remedy::kAsk},
     KnownSshError{
         "Too many authentication failures",
-        "it refuses you after the first keys of your agent: name the "
-        "right one in ~/.ssh/config (IdentityFile, IdentitiesOnly yes)",
+        "your agent offered too many keys: specify the right one in ~/.ssh/config (IdentityFile, IdentitiesOnly yes)",
         Remedy::kAsk},
     KnownSshError{"Connection refused",
-                 "no ssh server answers there (connection refused): another "
-                 "port is USER@HOST:PORT"},
+                 "no ssh server answers there (connection refused): for another port, use USER@HOST:PORT"},
     KnownSshError{
         "timed out",
-        "it does not answer: is it switched on, and does a firewall let "
-        "ssh through? `{1}` tries"},
+        "it does not answer: is it switched on, and does a firewall let ssh through? Try `{1}`"},
     KnownSshError{
         "No route to host",
-        "there is no way to it (no route to host): is it switched on?"},
+        "no route to host: is it switched on?"},
     KnownSshError{"Network is unreachable",
-                 "there is no way to it: the network is unreachable"},
+                 "the network is unreachable"},
     // Too many concurrent logins for the server or a jump host.
     KnownSshError{"kex_exchange_identification",
-                 "its ssh server ends the connection at once: `{1}` tries",
+                 "its ssh server closed the connection immediately: try `{1}`",
                  Remedy::kAgain},
-    KnownSshError{"Connection closed by", "it ends the connection: `{1}` tries",
+    KnownSshError{"Connection closed by", "it closed the connection: try `{1}`",
                  Remedy::kAgain},
-    KnownSshError{"Connection reset by", "it ends the connection: `{1}` tries",
+    KnownSshError{"Connection reset by", "it closed the connection: try `{1}`",
                  Remedy::kAgain},
 };
 
@@ -149,7 +143,7 @@ SshFailure ExplainSsh(const Host& host, std::string_view errors) {
   });
   if (known == kKnown.end()) {
     std::string last = LastErrorLine(errors);
-    return {last.empty() ? "ssh has ended without a word" : "ssh: " + last};
+    return {last.empty() ? "ssh exited without a message" : "ssh: " + last};
   }
   const bool usual_port = host.port == 0 || host.port == 22;
   return {

@@ -70,8 +70,7 @@ Result<wire::NodeInfo> QueryNodeInfo(const RunningSsid& ssid) {
   auto answer = AskDaemon(ControlSocketPaths(), request);
   if (!answer) {
     return Fail(ErrorCode::kGone,
-                "the ssid that runs there (process {}) does not answer; `kill "
-                "-KILL {}` ends it",
+                "the ssid running there (process {}) does not answer; stop it with `kill -KILL {}`",
                 ssid.pid, ssid.pid);
   }
   return answer->status().info();
@@ -103,7 +102,7 @@ Status StartSsid(const proto::Key& key, const std::vector<std::string>& options,
   if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
     std::string text = LastLine(said.get());
     return Fail(ErrorCode::kSystem, "{}",
-                text.empty() ? "ssid ended without a word" : text);
+                text.empty() ? "ssid exited without a message" : text);
   }
   return {};
 }
@@ -145,7 +144,7 @@ Status EndSsid(const RunningSsid& ssid, double limit_seconds) {
     return FailErrno(errno, "kill process {}", ssid.pid);
   }
   if (!AwaitExit(ssid)) {
-    return Fail(ErrorCode::kSystem, "process {} does not end, though killed",
+    return Fail(ErrorCode::kSystem, "process {} did not exit after SIGKILL",
                 ssid.pid);
   }
   return {};

@@ -36,7 +36,7 @@ Result<wire::Request> ParseAction(const std::string& json) {
       request.mutable_expel();
       return request;
     default:
-      return Fail(ErrorCode::kInvalid, "the page may not ask that");
+      return Fail(ErrorCode::kInvalid, "this request is not allowed from the web page");
   }
 }
 

@@ -70,7 +70,7 @@ std::optional<HttpAnswer> ClientErrorResponse(const beast::error_code& failed) {
           make_error_code(http::error::bad_method).category() &&
       failed != http::error::end_of_stream &&
       failed != http::error::partial_message) {
-    return HttpError(400, "this is no HTTP request");
+    return HttpError(400, "malformed HTTP request");
   }
   return std::nullopt;
 }

@@ -38,26 +38,26 @@ void AddNodes(const wire::Picture& picture, MetricsWriter& writer) {
   OfNodes(picture, writer,
           [](const NodeStatus& node) { return node.info().cpus_size(); });
   writer.Gauge("ssi_node_cpu_speed_ratio",
-               "Speed of one of its CPUs, 1 being a standard one.");
+               "Relative speed of one of the node's CPUs; 1 is the reference.");
   OfNodes(picture, writer,
           [](const NodeStatus& node) { return node.load().speed(); });
   writer.Gauge("ssi_node_load1", "Runnable tasks, one-minute average.");
   OfNodes(picture, writer,
           [](const NodeStatus& node) { return node.load().load(); });
   writer.Gauge("ssi_node_runnable_threads",
-               "Threads that compute on its CPUs or wait for one.");
+               "Threads running or waiting for a CPU on the node.");
   OfNodes(picture, writer,
           [](const NodeStatus& node) { return node.load().runnable(); });
   writer.Gauge("ssi_node_memory_bytes", "Memory of the node.");
   OfNodes(picture, writer,
           [](const NodeStatus& node) { return node.info().memory_total(); });
-  writer.Gauge("ssi_node_memory_free_bytes", "What of it is free.");
+  writer.Gauge("ssi_node_memory_free_bytes", "Free memory of the node.");
   OfNodes(picture, writer,
           [](const NodeStatus& node) { return node.load().memory_free(); });
   writer.Gauge("ssi_node_guests", "Processes of other nodes that it hosts.");
   OfNodes(picture, writer,
           [](const NodeStatus& node) { return node.load().guests(); });
-  writer.Gauge("ssi_node_jobs", "Jobs that were started on it.");
+  writer.Gauge("ssi_node_jobs", "Jobs started on the node.");
   OfNodes(picture, writer,
           [](const NodeStatus& node) { return node.load().jobs(); });
 }
@@ -71,7 +71,7 @@ void AddProcesses(const wire::Picture& picture, MetricsWriter& writer) {
     }
   }
   writer.Gauge("ssi_processes",
-               "Processes of this node's jobs, by where they compute.");
+               "Processes of this node's jobs, by where they run.");
   writer.Sample(static_cast<double>(here), {{"place", "here"}});
   writer.Sample(static_cast<double>(away), {{"place", "away"}});
 }
@@ -79,14 +79,13 @@ void AddProcesses(const wire::Picture& picture, MetricsWriter& writer) {
 void AddMoves(const wire::Picture& picture, MetricsWriter& writer) {
   const auto& totals = picture.totals();
   writer.Counter("ssi_moves",
-                 "Moves of processes of this node's jobs, and those that were "
-                 "tried in vain.");
+                 "Migrations of this node's processes, including failed attempts.");
   writer.Sample(static_cast<double>(totals.moved()), {{"outcome", "moved"}});
   writer.Sample(static_cast<double>(totals.stayed()), {{"outcome", "stayed"}});
-  writer.Counter("ssi_moved_bytes", "Memory and files that moves have sent.");
+  writer.Counter("ssi_moved_bytes", "Bytes of memory and files sent by migrations.");
   writer.Sample(static_cast<double>(totals.bytes()));
   writer.Counter("ssi_frozen_seconds",
-                 "How long processes stood still because they were moved.");
+                 "Time that processes were frozen for migration.");
   writer.Sample(totals.frozen_seconds());
   writer.Counter("ssi_dropped_datagrams",
                  "Datagrams from other nodes that were dropped.");
@@ -130,13 +129,12 @@ void AddCheckpoints(const wire::Picture& picture, MetricsWriter& writer) {
     oldest = std::min(oldest.value_or(since), since);
   }
   writer.Gauge("ssi_checkpoint_age_seconds",
-               "What a crash would cost: the age of the newest checkpoint of "
-               "the job whose is the oldest.");
+               "Longest time since any job's latest checkpoint: the work that a crash would lose.");
   if (oldest) {
     writer.Sample(std::max(0.0, picture.time() - *oldest));
   }
   writer.Gauge("ssi_checkpoint_failing_jobs",
-               "Jobs whose last checkpoint could not be made.");
+               "Jobs whose last checkpoint failed.");
   writer.Sample(static_cast<double>(failing));
 }
 

@@ -72,7 +72,7 @@ Server::Server(Loop& loop, const Clock& clock, Identity identity, Ask ask)
 
 Result<std::uint16_t> Server::Listen(std::uint32_t port) {
   if (port > std::numeric_limits<std::uint16_t>::max()) {
-    return Fail(ErrorCode::kInvalid, "{} is no port", port);
+    return Fail(ErrorCode::kInvalid, "{} is not a valid port", port);
   }
   auto known = port == 0 ? listeners_.begin()
                          : listeners_.find(static_cast<std::uint16_t>(port));
@@ -128,11 +128,11 @@ void Server::Look() {
 
 void Server::Handle(const HttpRequest& request, const HttpRespond& respond) {
   if (!IsLoopbackHost(request.host)) {
-    respond(HttpError(421, "this page is only at 127.0.0.1 and localhost"));
+    respond(HttpError(421, "this page is only served at 127.0.0.1 and localhost"));
     return;
   }
   if (!request.origin.empty() && !IsSameOrigin(request.origin, request.host)) {
-    respond(HttpError(403, "pages of other sites may not ask this"));
+    respond(HttpError(403, "cross-origin requests are not allowed"));
     return;
   }
   if (request.method != "GET" && request.method != "POST") {
@@ -149,7 +149,7 @@ void Server::Handle(const HttpRequest& request, const HttpRespond& respond) {
     respond({.type = std::string(asset->type),
              .body = std::string(asset->contents)});
   } else {
-    respond(HttpError(404, "there is nothing at " + request.path));
+    respond(HttpError(404, "not found: " + request.path));
   }
 }
 
@@ -168,7 +168,7 @@ void Server::ServeSession(const HttpRequest& request,
 void Server::ServeMetrics(const HttpRequest& request,
                          const HttpRespond& respond) {
   if (!IsSameSecret(request.secret, identity_.metrics_secret)) {
-    respond(HttpError(401, "`ssictl web --metrics` says how to get these"));
+    respond(HttpError(401, "unauthorized: see `ssictl web --metrics`"));
     return;
   }
   bool open =
@@ -188,8 +188,7 @@ void Server::HandleData(const HttpRequest& request,
                         const HttpRespond& respond) {
   if (!access_.IsOpen(request.secret)) {
     respond(HttpError(401,
-                      "This page is not open any more. `ssictl web` prints a "
-                      "new link."));
+                      "This session has expired. `ssictl web` prints a new link."));
   } else if (request.path == "/api/picture") {
     ServePicture(respond);
   } else if (request.path == "/api/past") {
@@ -197,7 +196,7 @@ void Server::HandleData(const HttpRequest& request,
   } else if (request.path == "/api/request" && request.method == "POST") {
     Act(request, respond);
   } else {
-    respond(HttpError(404, "there is nothing at " + request.path));
+    respond(HttpError(404, "not found: " + request.path));
   }
 }
 

@@ -59,8 +59,8 @@ TEST_CASE("interactive and pinned processes are not adopted",
         hosts.Must("a", "cat plain"));
   for (const auto& [name, why] :
        {std::pair{"shell", "it is an interactive shell"},
-        {"keys", "it reads the keys of a terminal"},
-        {"terminals", "it serves terminals"},
+        {"keys", "it reads a terminal in raw mode"},
+        {"terminals", "it holds a pseudoterminal master"},
         {"kept", "it was started by ssirun --home"}}) {
     CHECK_THAT(hosts.Must("a", std::string("ssictl why $(cat ") + name + ")"),
                Catch::Contains(why));
@@ -72,7 +72,7 @@ TEST_CASE("interactive and pinned processes are not adopted",
       hosts
           .Run("b", "~/.cache/ssi/programs/bin/ssictl migrate " + kept + "@a b")
           .err,
-      Catch::Contains("is not of a job of this node"));
+      Catch::Contains("does not belong to a job on this node"));
   hosts.Must("a", "echo now >go");
   CHECK(programs.Wait(60s) == 0);
 }

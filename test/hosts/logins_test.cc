@@ -44,7 +44,7 @@ Host *
   hosts.Must("a", "ssh c </dev/null >/dev/null 2>&1");
   hosts.Must("c", "rm .ssh/authorized_keys");
   CHECK_THAT(hosts.Must("a", "ssictl down --purge"),
-             Contains("c: the programs are removed"));
+             Contains("c: the programs were removed"));
   hosts.Must("a", "ssh -O exit c");
 }
 
@@ -103,7 +103,7 @@ TEST_CASE("a password is asked for once", "[hosts][sample]") {
       hosts.Must("a", "python3 at-terminal ssictl down --limit 1 --purge c");
   INFO(shown);
   CHECK(CountOf("assword", shown) == 1);
-  CHECK_THAT(shown, Contains("ended by ssh") && Contains("are removed"));
+  CHECK_THAT(shown, Contains("stopped over ssh") && Contains("were removed"));
 }
 
 // Played: programs that answer as those of systemd do.

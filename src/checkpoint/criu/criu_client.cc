@@ -23,7 +23,7 @@ constexpr int kNoNetworkLock = 3;
 Status Send(int socket, const criu::Request& request) {
   std::string bytes = request.SerializeAsString();
   if (::send(socket, bytes.data(), bytes.size(), MSG_NOSIGNAL) < 0) {
-    return FailErrno(errno, "ask criu");
+    return FailErrno(errno, "send a request to criu");
   }
   return {};
 }
@@ -36,14 +36,14 @@ Result<criu::Answer> Receive(int socket) {
       continue;
     }
     if (n < 0 && errno != ECONNRESET) {
-      return FailErrno(errno, "hear from criu");
+      return FailErrno(errno, "receive from criu");
     }
     if (n <= 0) {
-      return Fail(ErrorCode::kGone, "criu ended without an answer");
+      return Fail(ErrorCode::kGone, "criu exited without replying");
     }
     criu::Answer answer;
     if (!answer.ParseFromArray(buffer.data(), static_cast<int>(n))) {
-      return Fail(ErrorCode::kProtocol, "criu answered what is no answer");
+      return Fail(ErrorCode::kProtocol, "malformed reply from criu");
     }
     return answer;
   }
@@ -165,7 +165,7 @@ Result<unsigned> CriuClient::Version() {
   SSI_ASSIGN(auto answer, Ask(socket_.get(), request));
   const criu::Release& release = answer.release();
   if (!answer.success() || release.major_number() <= 0) {
-    return Fail(ErrorCode::kUnsupported, "criu does not tell its version");
+    return Fail(ErrorCode::kUnsupported, "criu does not report its version");
   }
   return static_cast<unsigned>(release.major_number() * 10'000 +
                                release.minor_number() * 100 +

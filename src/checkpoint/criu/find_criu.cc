@@ -27,7 +27,7 @@ Result<Criu> CheckCriuVersion(const std::string& path) {
   SSI_ASSIGN(auto answer, CaptureProgramOutput({path, "--version"}));
   auto version = ParseCriuVersion(answer.text);
   if (!version) {
-    return Fail(ErrorCode::kUnsupported, "{} does not tell its version", path);
+    return Fail(ErrorCode::kUnsupported, "{} does not report its version", path);
   }
   if (*version < kOldestCriu) {
     return Fail(ErrorCode::kUnsupported,
@@ -121,7 +121,7 @@ Result<Criu> FindCriu() {
   if (newest) {
     return *newest;
   }
-  std::string found = "there is no criu";
+  std::string found = "criu not found";
   for (const auto& path : InstalledCriuPaths()) {
     if (::access(path.c_str(), X_OK) != 0) {
       continue;

@@ -21,7 +21,7 @@ Result<HiddenAreas> HiddenAreas::Make() {
       static_cast<std::size_t>(ssi_hidden_areas_end - ssi_hidden_areas)));
   SSI_ASSIGN(UniqueFd shared, MakeMemFd("ssi-hidden-list"));
   if (::ftruncate(shared.get(), sizeof(HiddenList)) != 0) {
-    return FailErrno(errno, "make a list for criu");
+    return FailErrno(errno, "create the mapping list for criu");
   }
   void* list = ::mmap(nullptr, sizeof(HiddenList), PROT_READ | PROT_WRITE,
                       MAP_SHARED, shared.get(), 0);

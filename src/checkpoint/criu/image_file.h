@@ -19,7 +19,7 @@ inline constexpr std::uint32_t kImageMagic = 0x54564319;
 
 inline std::unexpected<Error> UnknownImage() {
   return Fail(ErrorCode::kUnsupported,
-              "this criu writes its images in another way than 4.2");
+              "this criu's image format differs from that of 4.2");
 }
 
 // Reads integers and messages sequentially from an image.

@@ -40,7 +40,7 @@ Status CopyRange(int from, int to, off_t at, off_t end) {
       return FailErrno(errno, "copy");
     }
     if (n == 0) {
-      return Fail(ErrorCode::kRetry, "the file became shorter");
+      return Fail(ErrorCode::kRetry, "the file was truncated");
     }
   }
   return {};
@@ -84,7 +84,7 @@ Result<CopyMethod> CopyAll(const std::string& from, int to, CopyMethod at_most) 
     return FailErrno(errno, "stat");
   }
   if (!S_ISREG(info.st_mode)) {
-    return Fail(ErrorCode::kInvalid, "no regular file");
+    return Fail(ErrorCode::kInvalid, "not a regular file");
   }
   SSI_ASSIGN(CopyMethod way,
              CopyContents(source.get(), to, info.st_size, at_most));

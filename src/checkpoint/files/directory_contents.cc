@@ -141,8 +141,7 @@ Status DirectoryWalk::AddBelow(const std::string& directory,
     }
     if (contents.files.size() > kMaxScannedFiles) {
       return Fail(ErrorCode::kInvalid,
-                  "more than {} files are below {}: start the job in a folder "
-                  "of its own",
+                  "more than {} files under {}: start the job in its own directory",
                   kMaxScannedFiles, directory);
     }
   }

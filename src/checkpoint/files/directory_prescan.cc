@@ -58,7 +58,7 @@ Status DirectoryPrescan::Watch(int fd, const std::string& path) {
   }
   // A directory that is mounted at two paths has only one watch.
   if (watched_.try_emplace(watch, path).first->second != path) {
-    return Fail(ErrorCode::kUnsupported, "{} is in two places", path);
+    return Fail(ErrorCode::kUnsupported, "{} is reachable by two paths", path);
   }
   return {};
 }

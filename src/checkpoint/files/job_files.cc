@@ -103,7 +103,7 @@ std::string Describe(const Difference& difference) {
       text += " is new";
       break;
     case Difference::Kind::kMode:
-      text += " has other permissions";
+      text += " has different permissions";
       break;
     case Difference::Kind::kGone:
       text += " is gone";
@@ -111,7 +111,7 @@ std::string Describe(const Difference& difference) {
     case Difference::Kind::kChanged:
       text += " was changed";
       if (difference.size_now != difference.size_then) {
-        text += fmt::format(": {} bytes, the checkpoint knew {}",
+        text += fmt::format(": {} bytes, {} at the checkpoint",
                             difference.size_now, difference.size_then);
       }
       break;

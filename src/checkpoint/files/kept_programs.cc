@@ -109,7 +109,7 @@ Status KeptPrograms::Settle() {
   SSI_ASSIGN(UniqueFd directory, Open(directory_, O_RDONLY));
   // A single sync for all copies.
   if (::syncfs(directory.get()) != 0) {
-    return FailErrno(errno, "write {} to the disk", directory_);
+    return FailErrno(errno, "sync {}", directory_);
   }
   for (const auto& path : fresh_) {
     if (::rename(DraftOf(path).c_str(), path.c_str()) != 0) {

@@ -233,28 +233,25 @@ std::string Describe(const FileInquiry::Unseen& unseen,
       break;
     case SeenFile::NOT_COMPARED:
       line = fmt::format(
-          "{} has a file of the same size as {}, too large to be compared: "
-          "only files that all nodes see can be open",
+          "{} has a file of the same size as {}, but it is too large to compare: open files must be visible on all nodes",
           node, what);
       break;
     case SeenFile::UNPROVEN:
       line = fmt::format(
-          "it cannot be told whether {} sees {}: this user may write nowhere "
-          "on its file system",
+          "cannot determine whether {} sees {}: this user cannot write anywhere on its file system",
           node, what);
       break;
     case SeenFile::OTHER:
       if (use.need.need == AskedFile::CONTENTS) {
         line = fmt::format(
-            "{} has another {}: only files that are the same on all nodes can "
-            "be open",
+            "{} has a different {}: open files must be identical on all nodes",
             node, what);
         break;
       }
       [[fallthrough]];
     default:
       line = fmt::format(
-          "{} does not see {}: only files that all nodes see can be open", node,
+          "{} does not see {}: open files must be visible on all nodes", node,
           what);
   }
   // Paths may contain any bytes.
@@ -270,7 +267,7 @@ Result<NeededFiles> NeededFiles::Ask(std::span<const HostPid> processes,
                auto look = [&] {
                  FileSearch search(left_out);
                  for (HostPid pid : pids) {
-                   at.Set(fmt::format("what process {} has open", Raw(pid)));
+                   at.Set(fmt::format("the open files of process {}", Raw(pid)));
                    search.Add(pid);
                  }
                  return search.Take();

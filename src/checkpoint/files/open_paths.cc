@@ -28,7 +28,7 @@ std::vector<std::string> UnreachablePaths(
         problem = "is gone: use --rollback, or create it";
       }
     } else if ((now->mode & S_IFMT) != (open.mode() & S_IFMT)) {
-      problem = "is another type of file now: move that away";
+      problem = "is now a different type of file: move it aside";
     } else if (now->owner != ::geteuid() &&
                ::access(open.path().c_str(),
                         S_ISREG(open.mode()) ? W_OK : F_OK) != 0) {

@@ -41,7 +41,7 @@ std::vector<Difference> EntriesAmong(
 Status SetMode(const std::string& path, mode_t mode) {
   return ::chmod(path.c_str(), mode) == 0
              ? Status()
-             : FailErrno(errno, "permissions of {}", path);
+             : FailErrno(errno, "chmod {}", path);
 }
 
 std::map<std::string, const OtherEntry*> EntriesOf(const Manifest& manifest) {
@@ -66,7 +66,7 @@ Status MakeEntry(const OtherEntry& entry) {
     return {};
   }
   if (made != 0 && errno != EEXIST) {
-    return FailErrno(errno, "make {}", entry.path());
+    return FailErrno(errno, "create {}", entry.path());
   }
   // This process's umask may differ from the job's.
   return S_ISLNK(entry.mode())

@@ -26,7 +26,7 @@ Status MakeDirectoryOf(const std::string& path) {
   std::error_code error;
   std::filesystem::create_directories(std::filesystem::path(path).parent_path(),
                                       error);
-  return error ? FailErrno(error.value(), "make the folder of {}", path)
+  return error ? FailErrno(error.value(), "create the directory of {}", path)
                : Status();
 }
 
@@ -40,7 +40,7 @@ Status SetModeAndTime(const Difference& difference) {
   const char* path = difference.path.c_str();
   if (::chmod(path, difference.mode_then) != 0 ||
       ::utimensat(AT_FDCWD, path, times.data(), 0) != 0) {
-    return FailErrno(errno, "mode and time of {}", difference.path);
+    return FailErrno(errno, "set mode and time of {}", difference.path);
   }
   return {};
 }

@@ -32,7 +32,7 @@ Status RollbackBackup::MakeDirectory() {
     if (::mkdir(next.c_str(), 0700) == 0) {
       directory_ = std::move(next);
     } else if (errno != EEXIST) {
-      return FailErrno(errno, "make {}", next);
+      return FailErrno(errno, "create {}", next);
     }
   }
   return {};

@@ -210,7 +210,7 @@ class NamedFile {
         "ssi-XXXXXX";
     UniqueFd fd(::mkostemp(name.data(), O_CLOEXEC));
     if (!fd.valid()) {
-      return FailErrno(errno, "make {}", name);
+      return FailErrno(errno, "create {}", name);
     }
     return NamedFile(std::move(name), std::move(fd));
   }

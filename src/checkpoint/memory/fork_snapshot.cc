@@ -69,11 +69,11 @@ Result<HostPid> Fork(HostPid process, HeldProcess& held, RemoteAddr code) {
   SSI_TRY(held.calls().MustCall("wait4", SYS_wait4, {child, 0, __WALL}));
   SSI_ASSIGN(auto report, ReadObject<Report>(process, report_at));
   if (report.pid < 0) {
-    return FailErrno(-report.pid, "copy process {}", Raw(process));
+    return FailErrno(-report.pid, "snapshot process {}", Raw(process));
   }
   if (report.ready != 1) {
     ::kill(report.pid, SIGKILL);
-    return Fail(ErrorCode::kSystem, "the copy of process {} is not ready",
+    return Fail(ErrorCode::kSystem, "the snapshot of process {} is not ready",
                 Raw(process));
   }
   return HostPid{report.pid};
@@ -109,7 +109,7 @@ Result<ForkSnapshot> ForkSnapshot::Of(HostPid process) {
   // A process of the job may itself be a subreaper.
   if (ParentOf(*pid) != Raw(kInit)) {
     return Fail(ErrorCode::kUnsupported,
-                "a process of the job takes the orphans of others");
+                "a process of the job is a child subreaper");
   }
   return snapshot;
 }
@@ -124,8 +124,7 @@ ForkSnapshot::~ForkSnapshot() {
 Status ForkSnapshot::CheckAlive() const {
   return HasEnded(process_, 0)
              ? Fail(ErrorCode::kRetry,
-                    "memory is short: the copy of a process that the "
-                    "checkpoint was written from was ended")
+                    "memory is short: a process snapshot was killed while the checkpoint was being written")
              : Status();
 }
 

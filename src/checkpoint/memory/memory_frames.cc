@@ -20,7 +20,7 @@ Status CheckFrame(const MemoryFrame& frame) {
       frame.size > kEndOfMemory - frame.address ||
       (pieces && frame.address % kMaxMemoryFrameBytes + frame.size > kMaxMemoryFrameBytes)) {
     return Fail(ErrorCode::kProtocol,
-                "the source of the job's memory says what makes no sense");
+                "malformed frame in the job's memory stream");
   }
   return {};
 }

@@ -166,7 +166,7 @@ Status MemoryReceiver::AddContents(const MemoryFrame& frame) {
   if (frame.address < end || frame.size > contents_budget_ ||
       !store_.Has(frame.process, {frame.address, frame.size})) {
     return Fail(ErrorCode::kProtocol,
-                "pages of process {} have not come with the others",
+                "pages of process {} are missing from the transfer",
                 frame.process);
   }
   contents_budget_ -= frame.size;
@@ -185,7 +185,7 @@ Status MemoryReceiver::PutInto(const std::vector<HostPid>& processes) {
     auto process = by_number.find(number);
     if (process == by_number.end()) {
       return Fail(ErrorCode::kProtocol,
-                  "there is memory of process {}, which was not restored",
+                  "received memory for process {}, which was not restored",
                   number);
     }
     SSI_TRY(AskForHugePages(process->second, contents));

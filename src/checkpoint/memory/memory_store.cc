@@ -72,7 +72,7 @@ Status MemoryStore::AllocateChunk(Chunk& chunk, bool huge) {
     void* made = ::mmap(nullptr, kBlock + kChunk, PROT_READ | PROT_WRITE,
                         MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     if (made == MAP_FAILED) {
-      return FailErrno(errno, "make room for the memory of a job");
+      return FailErrno(errno, "allocate memory for a job");
     }
     auto* begin = static_cast<std::byte*>(made);
     blocks_.emplace_back(begin, kBlock + kChunk);

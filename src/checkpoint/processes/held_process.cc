@@ -97,7 +97,7 @@ HeldProcess::~HeldProcess() {
 
 Result<RemoteAddr> HeldProcess::Place(std::span<const std::byte> data) {
   if (data.size() > kScratchPageSize) {
-    return Fail(ErrorCode::kInvalid, "{} bytes are too many", data.size());
+    return Fail(ErrorCode::kInvalid, "{} bytes exceed the scratch page", data.size());
   }
   if (Raw(scratch_page_) == 0) {
     SSI_ASSIGN(scratch_page_, Map(RemoteAddr{0}, kScratchPageSize, PROT_READ | PROT_WRITE,

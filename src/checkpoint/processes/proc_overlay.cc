@@ -43,12 +43,12 @@ Status ProcOverlay::Cover(const std::string& path, const std::string& text) {
   std::string name = std::filesystem::temp_directory_path() / "ssi-XXXXXX";
   UniqueFd file(::mkostemp(name.data(), O_CLOEXEC));
   if (!file.valid()) {
-    return FailErrno(errno, "make {}", name);
+    return FailErrno(errno, "create {}", name);
   }
   Status done = WriteAll(file.get(), text.data(), text.size());
   if (done &&
       ::mount(name.c_str(), path.c_str(), nullptr, MS_BIND, nullptr) != 0) {
-    done = FailErrno(errno, "cover {}", path);
+    done = FailErrno(errno, "bind-mount over {}", path);
   }
   ::unlink(name.c_str());
   if (done) {

@@ -67,7 +67,7 @@ std::vector<std::string> UnmetLimits(const Manifest& manifest) {
 
 std::vector<std::string> LimitWarnings(const Manifest& manifest) {
   return DescribeExcess(manifest, &SavedLimit::is_maximized,
-                        "it goes on with that; if it needs more, restart it");
+                        "it continues with that limit; if it needs more, restart it");
 }
 
 Status RestoreLimits(const Manifest& manifest) {

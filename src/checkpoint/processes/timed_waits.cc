@@ -291,7 +291,7 @@ Status FindWaits(std::span<const HostPid> processes, const Manifest& before,
 Status RenewWaits(const Manifest& manifest, Nanos now) {
   for (const auto& wait : manifest.waits()) {
     if (FindTimed(wait.number()) == nullptr || wait.args_size() != 6) {
-      return Fail(ErrorCode::kInvalid, "the manifest has a wait that is none");
+      return Fail(ErrorCode::kInvalid, "invalid timed wait in the manifest");
     }
     if (!HasExited(HostPid{wait.thread()})) {
       SSI_TRY(RenewWait(wait, now));

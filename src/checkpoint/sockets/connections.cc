@@ -75,7 +75,7 @@ Status AskForUnixSockets(int netlink) {
   question.request.udiag_states = ~0U;
   question.request.udiag_show = UDIAG_SHOW_PEER;
   if (::send(netlink, &question, sizeof(question), 0) < 0) {
-    return FailErrno(errno, "ask for the Unix sockets");
+    return FailErrno(errno, "query Unix sockets");
   }
   return {};
 }
@@ -108,7 +108,7 @@ Result<bool> TakeAnswer(const char* data, std::size_t size,
       return true;
     }
     if (header->nlmsg_type == NLMSG_ERROR) {
-      return Fail(ErrorCode::kUnsupported, "the kernel tells no Unix sockets");
+      return Fail(ErrorCode::kUnsupported, "the kernel does not list Unix sockets");
     }
     TakeUnixSocket(header, connections);
   }
@@ -126,7 +126,7 @@ Status ReadUnixSockets(Connections& connections) {
   for (bool done = false; !done;) {
     ssize_t n = ::recv(netlink.get(), buffer.data(), buffer.size(), 0);
     if (n <= 0) {
-      return FailErrno(errno, "hear of the Unix sockets");
+      return FailErrno(errno, "read the list of Unix sockets");
     }
     SSI_ASSIGN(done, TakeAnswer(buffer.data(), static_cast<std::size_t>(n),
                                 connections));

@@ -23,8 +23,7 @@ constexpr std::size_t kMoreRoom = std::size_t{256} << 10;
 
 Status TooMuch() {
   return Fail(ErrorCode::kRetry,
-              "too much is on its way from a program that has ended its "
-              "connection");
+              "too much data is in flight from a program that has closed its connection");
 }
 
 // Flushes corked or Nagle-delayed data and delayed ACKs. Returns the number of
@@ -112,7 +111,7 @@ Status ResendData(const TcpSocket& to, const TcpSocket& from, std::string_view d
     }
     if (std::chrono::steady_clock::now() > end) {
       return Fail(ErrorCode::kSystem,
-                  "{} of {} bytes that were on their way to {} do not fit",
+                  "{} of {} bytes in flight to {} do not fit in the socket buffer",
                   data.size(), total, InWords(to.BoundAddress()));
     }
     to.GrowReceiveBuffer(total + kMoreRoom * tries);

@@ -122,7 +122,7 @@ Status SimultaneousOpen(const TcpSocket& server, const TcpSocket& client) {
   server.Set(hops.least, 0);
   client.Set(hops.sent, sent);
   if (!met) {
-    return FailErrno(refused, "connect {} with {} again", InWords(to_client),
+    return FailErrno(refused, "reconnect {} with {}", InWords(to_client),
                      InWords(to_server));
   }
   // A second connect(2) marks each socket as connected.
@@ -142,7 +142,7 @@ Status ConnectToListener(const TcpConnection& saved, std::string_view data,
   SSI_TRY(BindAgain(client, AddressOf(one), keeps_port));
   const int refused = client.Connect(listener);
   if ((refused != 0 && refused != EINPROGRESS) || !AwaitConnected(client)) {
-    return FailErrno(refused, "connect to {} again", InWords(listener));
+    return FailErrno(refused, "reconnect to {}", InWords(listener));
   }
   (void)client.Connect(listener);
   SSI_TRY(ResendData(client, client, data));

@@ -254,7 +254,7 @@ Status TcpRestorer::Offer(const TcpConnection& connection) {
   return WaitingAt(port) > before
              ? Status()
              : Fail(ErrorCode::kRetry,
-                    "another program listens at port {}, too", port);
+                    "another program is also listening on port {}", port);
 }
 
 }  // namespace
@@ -270,14 +270,12 @@ Status CheckListeners(const Manifest& manifest) {
     }
     if (error == EADDRINUSE) {
       return Fail(ErrorCode::kDenied,
-                  "port {}, where process {} ({}) listens, is taken on this "
-                  "machine",
+                  "port {}, where process {} ({}) listens, is in use on this machine",
                   address.port, listener.pid(), listener.program());
     }
     if (error == EADDRNOTAVAIL) {
       return Fail(ErrorCode::kDenied,
-                  "process {} ({}) listens at {}, which is not an address of "
-                  "this machine",
+                  "process {} ({}) listens on {}, which is not an address of this machine",
                   listener.pid(), listener.program(), InWords(address));
     }
   }

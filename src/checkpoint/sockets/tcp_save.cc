@@ -131,7 +131,7 @@ Status Save::All(HostPid root) {
   for (const auto& [inode, queue] : FindQueues(lines, inodes)) {
     if (queue.of_job > 0 && queue.outside > 0) {
       return Fail(ErrorCode::kRetry,
-                  "programs outside of the job wait to be accepted by {}, too",
+                  "clients outside of the job are also waiting to be accepted by {}",
                   NameOf(sockets_.at(inode).pid));
     }
     if (queue.of_job > 0) {
@@ -162,7 +162,7 @@ Status Save::Connected(std::uint64_t inode, const HeldSocket& held,
       break;
   }
   return Fail(ErrorCode::kRetry,
-              "process {} ({}) is connected to {}, which would not come along",
+              "process {} ({}) has a connection to {}, which cannot be preserved",
               Raw(held.pid), NameOf(held.pid), InWords(other.own.peer));
 }
 

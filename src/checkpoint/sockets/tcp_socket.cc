@@ -84,7 +84,7 @@ Result<TcpSocket> TcpSocket::Make(bool is_ipv4) {
   UniqueFd fd(::socket(is_ipv4 ? AF_INET : AF_INET6,
                        SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   return fd.valid() ? Result<TcpSocket>(TcpSocket(std::move(fd)))
-                    : FailErrno(errno, "make a socket");
+                    : FailErrno(errno, "create a socket");
 }
 
 bool TcpSocket::IsTcp() const {

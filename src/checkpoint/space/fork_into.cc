@@ -42,8 +42,8 @@ enum class Entry : int {
   kCapabilities,
 };
 constexpr std::array kEntryNames = {
-    "make a process", "begin",          "find its namespaces", "enter it",
-    "working folder", "make a process", "choose a number",     "capabilities"};
+    "create a process", "begin",          "open namespaces", "enter namespaces",
+    "working directory", "create a process", "set the pid",     "capabilities"};
 
 // ---- entering the namespaces ------------------------------------------------
 
@@ -340,9 +340,9 @@ Result<HostPid> ForkInto(HostPid init, Numbers numbers,
     Reap(made);
   }
   if (!failed) {
-    return Fail(ErrorCode::kGone, "the job's space has ended");
+    return Fail(ErrorCode::kGone, "the job's pid namespace has ended");
   }
-  return FailErrno(failed->err, "the job's space: {}",
+  return FailErrno(failed->err, "the job's namespaces: {}",
                    kEntryNames.at(static_cast<std::size_t>(failed->step)));
 }
 

@@ -42,12 +42,12 @@ enum class SetupStep : int {
   kProc,
   kExecute,
 };
-constexpr std::array kSetupStepNames = {"make namespaces",
-                                     "make its first process",
+constexpr std::array kSetupStepNames = {"create namespaces",
+                                     "create its first process",
                                      "set its clocks",
-                                     "have mounts",
+                                     "mount file systems",
                                      "see its former scratch directory",
-                                     "have a /proc of its own",
+                                     "mount its own /proc",
                                      "start its init"};
 
 // ---- in the new processes ---------------------------------------------------
@@ -223,7 +223,7 @@ Result<HostPid> AwaitInit(pid_t maker, Pipe reports, Pipe mapped) {
     Reap(init);
   }
   SSI_TRY(status);
-  return Fail(ErrorCode::kGone, "what makes the job's space was killed");
+  return Fail(ErrorCode::kGone, "the process creating the job's namespaces was killed");
 }
 
 void Await(const UniqueFd& process) {

@@ -96,7 +96,7 @@ Status NamespaceCriuLauncher::Show(const std::string& contents, const std::strin
   }
   if (status != 0) {
     return FailErrno(WIFEXITED(status) ? WEXITSTATUS(status) : EINTR,
-                     "show {} as {}", contents, path);
+                     "mount {} on {}", contents, path);
   }
   return {};
 }

@@ -53,7 +53,7 @@ Result<std::string> OffsetsFor(const ClockTimes& wanted, const ClockTimes& now,
   auto boot = OffsetOf(text, "boottime");
   if (!monotonic || !boot) {
     return Fail(ErrorCode::kUnsupported,
-                "the kernel tells its clock offsets in another way: {}", text);
+                "unknown format of the kernel's clock offsets: {}", text);
   }
   return Line("monotonic", *monotonic + wanted.monotonic - now.monotonic) +
          Line("boottime", *boot + wanted.boot - now.boot);

@@ -16,7 +16,7 @@ namespace fs = std::filesystem;
 Status SyncPath(const std::string& path) {
   SSI_ASSIGN(UniqueFd fd, Open(path, O_RDONLY));
   if (::fsync(fd.get()) != 0) {
-    return FailErrno(errno, "write {} to the disk", path);
+    return FailErrno(errno, "sync {}", path);
   }
   return {};
 }

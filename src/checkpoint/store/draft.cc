@@ -28,7 +28,7 @@ StoredFile::Packing PackingOf(const std::string& path) {
 
 Result<Draft> Draft::Begin(std::string directory, std::string target) {
   if (::mkdir(directory.c_str(), 0700) != 0) {
-    return FailErrno(errno, "make {}", directory);
+    return FailErrno(errno, "create {}", directory);
   }
   return Draft(std::move(directory), std::move(target));
 }
@@ -46,7 +46,7 @@ Draft::~Draft() {
 Result<std::string> Draft::Subdirectory(const std::string& name) const {
   std::string directory = directory_ + "/" + name;
   if (::mkdir(directory.c_str(), 0700) != 0 && errno != EEXIST) {
-    return FailErrno(errno, "make {}", directory);
+    return FailErrno(errno, "create {}", directory);
   }
   return directory;
 }

@@ -80,15 +80,14 @@ Result<JobLock> JobLock::Lock(const std::string& directory,
     if (errno != EWOULDBLOCK) {
       return FailErrno(errno, "lock {}", path);
     }
-    return Fail(ErrorCode::kDenied, "the job of {} runs already, {}", directory,
+    return Fail(ErrorCode::kDenied, "the job of {} is already running, {}", directory,
                 Describe(ReadJobLockHolder(file.get())));
   }
   auto before = ReadJobLockHolder(file.get());
   if (!is_locked && before && before->node == runner.node && before->pid > 0 &&
       before->pid != runner.pid && ::kill(before->pid, 0) == 0) {
     return Fail(ErrorCode::kDenied,
-                "the job of {} runs already, {}; if that process is another "
-                "program by now: `rm {}`",
+                "the job of {} is already running, {}; if that pid now belongs to another program: `rm {}`",
                 directory, Describe(before), ShellQuote(path));
   }
   std::string text =

@@ -71,12 +71,12 @@ Status Decompress(int from, int to) {
     }
   }
   return left == 0 ? Status()
-                   : Fail(ErrorCode::kInvalid, "the file ends too early");
+                   : Fail(ErrorCode::kInvalid, "unexpected end of file");
 }
 
 Status Sync(int fd) {
   if (::fsync(fd) != 0) {
-    return FailErrno(errno, "write to the disk");
+    return FailErrno(errno, "sync to disk");
   }
   return {};
 }

@@ -71,13 +71,13 @@ Result<ScratchDirectory> ScratchDirectory::Make() {
       continue;
     }
     if (!made) {
-      return FailErrno(errno, "make {}", path);
+      return FailErrno(errno, "create {}", path);
     }
     if (UniqueFd lock = LockOf(path, Unlockable::kOurs); lock.valid()) {
       return ScratchDirectory(std::move(path), std::move(lock));
     }
   }
-  return Fail(ErrorCode::kRetry, "no folder in {} can be locked", place);
+  return Fail(ErrorCode::kRetry, "cannot lock a directory in {}", place);
 }
 
 ScratchDirectory::~ScratchDirectory() {

@@ -66,7 +66,7 @@ Result<Store> Store::OpenToRead(const std::string& directory) {
   Store store(directory);
   SSI_ASSIGN(auto numbers, store.Numbers());
   if (numbers.empty()) {
-    return Fail(ErrorCode::kInvalid, "no complete checkpoint is in {}", directory);
+    return Fail(ErrorCode::kInvalid, "no complete checkpoint in {}", directory);
   }
   return store;
 }

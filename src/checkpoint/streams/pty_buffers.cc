@@ -51,7 +51,7 @@ struct Master {
     UniqueFd slave(::ioctl(fd.get(), TIOCGPTPEER,
                            O_RDWR | O_NOCTTY | O_NONBLOCK | O_CLOEXEC));
     return slave.valid() ? Result<UniqueFd>(std::move(slave))
-                         : FailErrno(errno, "a terminal of the job");
+                         : FailErrno(errno, "open a terminal of the job");
   }
 };
 
@@ -100,7 +100,7 @@ Status WriteTo(int fd, std::string_view text) {
     const ssize_t n = ::write(fd, text.data(), text.size());
     pollfd room{fd, POLLOUT, 0};
     if (n < 0 && (errno != EAGAIN || ::poll(&room, 1, kLimitMs) <= 0)) {
-      return FailErrno(errno, "what waits in a terminal of the job");
+      return FailErrno(errno, "restore pending data in a terminal of the job");
     }
     text.remove_prefix(n < 0 ? 0 : static_cast<std::size_t>(n));
   }

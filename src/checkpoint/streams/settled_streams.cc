@@ -96,7 +96,7 @@ Result<SettledStreams> ParseSettledStreams(std::string_view text) {
     key = Take(text, ' ');
     if (!key.empty() && !key.starts_with(kPipeKey) &&
         !key.starts_with(kTerminalKey) && !key.starts_with(kFileKey)) {
-      return Fail(ErrorCode::kProtocol, "the relay tells of no streams");
+      return Fail(ErrorCode::kProtocol, "malformed stream list from the relay");
     }
   }
   while (!text.empty()) {
@@ -107,7 +107,7 @@ Result<SettledStreams> ParseSettledStreams(std::string_view text) {
     auto flags = ParseNumber<unsigned>(Take(line, ' '));
     const bool is_shared = Take(line, ' ') == "1";
     if (!stream || !at || !size || !flags || line.empty()) {
-      return Fail(ErrorCode::kProtocol, "the relay tells of no streams");
+      return Fail(ErrorCode::kProtocol, "malformed stream list from the relay");
     }
     streams.files.push_back(
         {*stream, std::string(line), *at, *size, *flags, is_shared});

@@ -17,7 +17,7 @@ Result<Terminal> Terminal::Make(int user, bool keys) {
   if (!master.valid() || ::grantpt(master.get()) != 0 ||
       ::unlockpt(master.get()) != 0 ||
       ::ptsname_r(master.get(), name.data(), name.size()) != 0) {
-    return FailErrno(errno, "a terminal for the job");
+    return FailErrno(errno, "create a terminal for the job");
   }
   SSI_ASSIGN(UniqueFd slave, Open(name.data(), O_RDWR | O_NOCTTY));
   termios settings{};

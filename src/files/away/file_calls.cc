@@ -286,7 +286,7 @@ bool FileCalls::OnData() {
   }
   if (files_.LetsThrough() && IsWorthReturningHome()) {
     thread_.ComeHome(call_,
-                     "it uses files natively that are open when it arrives");
+                     "to get native access to its open files when it migrates again");
   } else {
     ExecuteLocally();
   }

@@ -77,7 +77,7 @@ void FileMapper::OnThreadGone(HostPid thread) {
 
 void FileMapper::BeginMap() {
   if (Shared() && (call_.args[kProtArgument] & PROT_WRITE) != 0) {
-    ComeHome("memory that it shares is mapped at home");
+    ComeHome("shared memory must be mapped at home");
     return;
   }
   if (call_.args[kOffsetArgument] % kPageSize != 0) {
@@ -179,7 +179,7 @@ Status FileMapper::OnReply(const wire::MapFileReply& reply) {
     return {};  // for a thread that has exited
   }
   if (reply.id() != *id_ || step_ != Step::kAsking) {
-    return Fail(ErrorCode::kProtocol, "map reply to no request");
+    return Fail(ErrorCode::kProtocol, "unexpected map reply");
   }
   if (!reply.come_home().empty()) {
     ComeHome(reply.come_home().substr(0, kMaxReasonLength));
@@ -245,7 +245,7 @@ void FileMapper::Done() {
                                 (MAP_POPULATE | MAP_LOCKED)) != 0)) {
     // The event loop waits for an injected mmap, and so could not accept the
     // connection on which the pages arrive.
-    ComeHome("it populates or locks a mapping of a large file of home");
+    ComeHome("it populates or locks a mapping of a large file on the home node");
   } else {
     Map(guest_.local_files().FindToMap(file_)->get());
   }
@@ -328,7 +328,7 @@ std::int64_t FileMapper::InjectMapCall() {
   const auto result = guest_.Inject(
       call_.thread, static_cast<std::uint64_t>(call_.number), args);
   if (!result) {
-    spdlog::error("guest: a call for it: {}", result.error().message);
+    spdlog::error("guest: injected call: {}", result.error().message);
   } else if (!has_file_) {
     (void)guest_.Inject(call_.thread, SYS_close, {args[Argument()]});
   }

@@ -257,7 +257,7 @@ Status FileServer::Session::Start(UniqueFd device) {
   };
   if (session_ == nullptr ||
       ::fuse_session_custom_io(session_, &io, device.get()) != 0) {
-    return Fail(ErrorCode::kUnsupported, "libfuse makes no session");
+    return Fail(ErrorCode::kUnsupported, "cannot create a FUSE session");
   }
   (void)device.Release();
   SSI_ASSIGN(thread_,

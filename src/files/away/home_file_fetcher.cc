@@ -35,7 +35,7 @@ void HomeFileFetcher::Fill(std::uint32_t file, const MemoryRun& part,
       if (*status) {
         *status =
             answer.error != 0
-                ? FailErrno(answer.error, "a mapped file of home")
+                ? FailErrno(answer.error, "fetch a mapped file from the home node")
                 : LocalFiles::WriteAt(to->get(), at,
                                       std::as_bytes(std::span(answer.bytes)));
       }

@@ -40,16 +40,16 @@ Result<UniqueFd> LocalFiles::OpenIdentical(const MappedFile& file) {
     }
   }
   if (file.sha256.empty() || file.shared) {
-    return Fail(ErrorCode::kUnsupported, "home does not know its hash");
+    return Fail(ErrorCode::kUnsupported, "the home node has no hash for it");
   }
   SSI_ASSIGN(UniqueFd fd, Open(file.path, O_RDONLY | O_NONBLOCK));
   SSI_ASSIGN(FileIdentity identity, IdentifyFile(fd.get()));
   if (identity.size != file.size) {
-    return Fail(ErrorCode::kUnsupported, "another size");
+    return Fail(ErrorCode::kUnsupported, "the size differs");
   }
   SSI_ASSIGN(std::string hash, hashes_.HashOf(fd.get(), kMaxHashedSize));
   if (hash != file.sha256) {
-    return Fail(ErrorCode::kUnsupported, "other contents");
+    return Fail(ErrorCode::kUnsupported, "the contents differ");
   }
   return fd;
 }
@@ -82,7 +82,7 @@ Result<LocalFiles::Entry> LocalFiles::MakeEntry(const MappedFile& file) {
     if (file.check != FileCheck::kTimes) {
       // Home relies on this node mapping the file itself, not a copy.
       return Fail(itself.error().code,
-                  "cannot open a mapped file in a shared folder: {}",
+                  "cannot open a mapped file in a shared directory: {}",
                   itself.error().message);
     }
   }

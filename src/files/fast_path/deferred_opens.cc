@@ -223,7 +223,7 @@ void DeferredOpens::Take(int number, const PendingOpen& told) {
   file.flags &= ~O_CLOEXEC;
   if (told.how == Try::kNothing) {
     spdlog::error(
-        "guest: descriptor {} is lost: {} has gone before home could open it",
+        "guest: descriptor {} is lost: {} disappeared before the home node could open it",
         number, file.path);
   } else if (told.is_directory) {
     page_->numbers[number] = FdSlot::kDirectory;

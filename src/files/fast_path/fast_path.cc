@@ -135,7 +135,7 @@ void FastPath::OnStopped(HostPid thread) {
       page_ = std::move(new_page_);
       on_open_(*page_);
     } else {
-      spdlog::debug("guest: no calls in place: {}", mapped.error().message);
+      spdlog::debug("guest: fast path unavailable: {}", mapped.error().message);
     }
   }
   for (const auto& [call, number] : waiting_) {

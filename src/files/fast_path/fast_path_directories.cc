@@ -64,7 +64,7 @@ void FastPathDirectories::CreateTree() {
       [directories = directories_]() -> Made {
         auto made = ConfinedTree::Make(directories);
         if (!made) {
-          spdlog::debug("guest: no names in place: {}", made.error().message);
+          spdlog::debug("guest: fast path unavailable for path lookups: {}", made.error().message);
           return nullptr;
         }
         return std::make_shared<const ConfinedTree>(*std::move(made));

@@ -73,7 +73,7 @@ bool HomeFiles::CanOvertakeInvalidation(const MappedFile& file) const {
 std::string HomeFiles::WhyNoDfsa() const {
   for (const MappedFile* file : parts_.mapped.All()) {
     if (CanOvertakeInvalidation(*file)) {
-      return fmt::format("it has mapped {}, which only home has", file->path);
+      return fmt::format("it has mapped {}, which exists only on the home node", file->path);
     }
   }
   const SharedDirectories coherent = CoherentDirectories(parts_.directories);
@@ -232,7 +232,7 @@ void HomeFiles::OnMapFile(const wire::MapFileRequest& request) {
   if (file != nullptr && why_no_dfsa_.empty() &&
       CanOvertakeInvalidation(*file)) {
     reply.set_come_home(
-        "it maps a data file of home while it uses shared folders");
+        "it maps a data file from the home node while using shared directories");
   }
   Transmit(session::kMapFileReply, reply);
 }

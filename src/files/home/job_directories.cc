@@ -43,7 +43,7 @@ void JobDirectories::OnQuestion(Result<DirectoryQuestion> made) {
     for (const auto& path : std::exchange(told_, true)
                                 ? std::vector<std::string>()
                                 : made->missing) {
-      spdlog::warn("{}: no such folder to share; its files are used at home",
+      spdlog::warn("{}: no such directory to share; its files are accessed at home",
                    path);
     }
     directories_ = made->directories;
@@ -54,7 +54,7 @@ void JobDirectories::OnQuestion(Result<DirectoryQuestion> made) {
                         });
     question_ = question;
   } else {
-    spdlog::warn("files are only used at home: {}", made.error().message);
+    spdlog::warn("all file access goes through the home node: {}", made.error().message);
   }
   for (const auto& waits : std::exchange(waiting_, {})) {
     if (auto asker = waits.lock()) {

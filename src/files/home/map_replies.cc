@@ -46,7 +46,7 @@ bool AnswersAtOnce(const UniqueFd& fd, const struct stat& info,
     return true;
   }
   if (!S_ISREG(info.st_mode)) {
-    reply.set_come_home("only home can map what is not a regular file");
+    reply.set_come_home("special files can only be mapped at home");
     return true;
   }
   struct statfs system {};
@@ -56,7 +56,7 @@ bool AnswersAtOnce(const UniqueFd& fd, const struct stat& info,
     return true;
   }
   if (shared && (flags & O_ACCMODE) != O_RDONLY) {
-    reply.set_come_home("memory that it shares is mapped at home");
+    reply.set_come_home("shared memory must be mapped at home");
     return true;
   }
   // Data that the process appends must appear in the mapping (movable.cc).
@@ -64,7 +64,7 @@ bool AnswersAtOnce(const UniqueFd& fd, const struct stat& info,
       request.offset() + request.size() >
           PageUp(static_cast<std::uint64_t>(info.st_size))) {
     reply.set_come_home(
-        "it maps more of a file than there is, and can write the rest");
+        "it maps past the end of a file that it can extend");
     return true;
   }
   return false;

@@ -46,7 +46,7 @@ bool WriteBehind::Allow(int number) {
 Status WriteBehind::OnWrite(std::span<const std::byte> payload) {
   AsyncWrite write;
   if (payload.size() < sizeof write || !writer_) {
-    return Fail(ErrorCode::kProtocol, "a write that nobody allowed");
+    return Fail(ErrorCode::kProtocol, "unexpected write-behind request");
   }
   std::memcpy(&write, payload.data(), sizeof write);
   const auto data = payload.subspan(sizeof write);
@@ -69,7 +69,7 @@ Status WriteBehind::OnWrite(std::span<const std::byte> payload) {
 void WriteBehind::OnLost(int number, int error, std::size_t lost) {
   if (!lost_.contains(number)) {
     auto open = InspectOpenFile(pid_, number);
-    Lost first{error, fmt::format("what it wrote to {} is lost: {}",
+    Lost first{error, fmt::format("data written to {} is lost: {}",
                                   open ? open->file.path
                                        : fmt::format("descriptor {}", number),
                                   std::strerror(error))};
@@ -121,7 +121,7 @@ std::string WriteBehind::TakeUnreportedError() {
   Forget(0, supervisor::kFdUpperBound, Told::kNo);
   const std::string what = std::exchange(unreported_, "");
   return what.empty() ? ""
-                      : fmt::format("{} does not know that {}", name_, what);
+                      : fmt::format("{} was not notified that {}", name_, what);
 }
 
 int WriteBehind::ErrorFor(std::uint64_t id, std::span<const std::byte> payload) {

@@ -81,9 +81,7 @@ int SuperviseAsAncestor(JobOptions options, pid_t pid) {
   const pid_t child = OurChildAbove(pid);
   if (child == 0) {
     spdlog::error(
-        "process {0} was not started here. Type `exec ssirun --adopt {0}` in "
-        "the shell that has started it; on most machines `ssictl unlock {0}` "
-        "does the same from anywhere",
+        "process {0} was not started here. Run `exec ssirun --adopt {0}` in the shell that started it; on most machines `ssictl unlock {0}` does the same from anywhere",
         pid);
     // A typo must not cost the user their shell.
     if (on_terminal &&

@@ -13,7 +13,7 @@ namespace ssi {
 
 namespace {
 
-constexpr const char* kToEnd = "its home supervisor is to end";
+constexpr const char* kToEnd = "its home supervisor is shutting down";
 
 }  // namespace
 

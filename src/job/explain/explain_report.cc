@@ -22,29 +22,19 @@ double Micros(std::chrono::nanoseconds time) {
 // Adds the assumptions behind the figures.
 void AddNotes(const balancer::Costs& assumed, wire::Explanation& to) {
   to.add_notes(
-      fmt::format("A call asked of home takes {:.0f} us, one answered there "
-                  "{:.0f} us, a hop {:.0f} ms; the link carries {:.0f} MB/s. "
-                  "Yours differ: --assume.",
+      fmt::format("Assumed: {:.0f} us per forwarded call, {:.0f} us per call answered on the remote node, {:.0f} ms per hop, and a link of {:.0f} MB/s. Set your own values with --assume.",
                   Micros(assumed.call), Micros(assumed.answer),
                   Micros(assumed.move) / 1000, assumed.bytes_per_second / 1e6));
   to.add_notes(
-      "All processes of CMD are taken as if they were away, and each call that "
-      "comes home as a hop there and one back.");
+      "All processes of CMD are treated as remote. Each call that comes home counts as two hops: home and back.");
   to.add_notes(
-      "Local calls are let through unseen, as away: neither counted nor "
-      "slowed. A change of the signal mask counts as asked of home unless it "
-      "only blocks.");
+      "Local calls are neither counted nor slowed, as on a remote node. A change of the signal mask counts as forwarded unless it only blocks signals.");
   to.add_notes(
-      "Bytes are the results of reads and writes. Files that are mapped are "
-      "not in them: they are sent only to a node that does not have them.");
+      "Bytes are those read and written. Mapped files are not included: they are sent only to a node that lacks them.");
   to.add_notes(
-      "Shared files are those that other nodes see, and those of home that are "
-      "only read: calls on them cost nothing more. Nobody waits for a write to "
-      "a regular file.");
+      "Shared files are files that other nodes see, and home node files that are only read: calls on them cost nothing extra. Writes to regular files are asynchronous.");
   to.add_notes(
-      "Uses of shared memory are no calls, and not in it. Each costs a call "
-      "asked of home, unless all its users are on one node: --stats counts "
-      "them as touches.");
+      "Accesses to shared memory are not included. Each costs one forwarded call, unless all its users are on one node; --stats lists them as \"touch of shared memory\".");
   to.add_notes(
       "CMD was traced, with no_new_privs: set-uid programs had no privilege, "
       "and debuggers did not work.");
@@ -66,7 +56,7 @@ std::string ClassTable(const wire::Explanation& from) {
     text += fmt::format("{:<12} {:>10} {:>14} {:>12}\n", sum.class_(),
                         sum.count(), sum.round_trips(), Bytes(sum.bytes()));
   }
-  return text + fmt::format("{:<12} {:>10}\n", "local", "not seen");
+  return text + fmt::format("{:<12} {:>10}\n", "local", "not traced");
 }
 
 std::vector<wire::ExplainedCall> SortedByCount(const wire::Explanation& from) {
@@ -120,7 +110,7 @@ std::string EstimateText(const wire::ExplainedCost& cost) {
   auto line = [&text](const std::string& what, double seconds) {
     text += fmt::format("  {:<50} {:>12}\n", what, Time(seconds));
   };
-  line(fmt::format("{} calls asked of home, {} answered there",
+  line(fmt::format("{} calls forwarded, {} answered remotely",
                    cost.round_trips(), cost.answered_there()),
        cost.call_seconds());
   line(fmt::format("{} read and written",
@@ -162,8 +152,7 @@ Result<balancer::Costs> ParseAssumptions(std::string_view text) {
     if (field == fields.end() || number.empty() || *end != '\0' ||
         !(value > 0 && value <= kMaxValue)) {
       return Fail(ErrorCode::kInvalid,
-                  "--assume {}: not call=MICROSECONDS, hop=MILLISECONDS or "
-                  "rate=MB/S above 0",
+                  "--assume {}: expected call=MICROSECONDS, hop=MILLISECONDS or rate=MB/S, above 0",
                   part);
     }
     field->second(value);
@@ -214,7 +203,7 @@ void DescribeTally(const supervisor::CallTally& tally,
 }
 
 std::string ExplanationText(const wire::Explanation& explanation) {
-  std::string text = "ssirun: what would happen to the calls of CMD away\n\n";
+  std::string text = "ssirun: how the system calls of CMD would run on a remote node\n\n";
   text += ClassTable(explanation) + "\n";
   text += NumberTable(explanation) + "\n";
   text += ComeHomeTable(explanation) + "\n";

@@ -386,8 +386,7 @@ void Front::DieBy(int signal) {
 int Front::KillJob() {
   KillDescendants();
   (void)std::fprintf(stderr,
-                     "ssirun: the home supervisor was killed; the job was "
-                     "ended\n");
+                     "ssirun: the home supervisor was killed; the job was terminated\n");
   return kOwnFailure;
 }
 

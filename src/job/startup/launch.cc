@@ -139,8 +139,7 @@ Result<Launch::Outcome> Launch::Go(pid_t front, const OnState& on_state) {
           "cannot trace CMD ({}): {}; without {} CMD runs at home untraced",
           begun.error().message,
           WhyYamaForbids(HostPid{pid_})
-              .value_or("does strace or a debugger follow ssirun's children? "
-                        "`ssictl check` tells more"),
+              .value_or("is strace or a debugger following ssirun's children? See `ssictl check`"),
           trace_ == Trace::kCalls ? "--explain" : "--on");
     }
   }
@@ -178,7 +177,7 @@ constexpr int kPollIntervalMs = 50;
 Status CheckFront(pid_t front) {
   return ::getppid() == front
              ? Status()
-             : Fail(ErrorCode::kGone, "the front of ssirun was killed");
+             : Fail(ErrorCode::kGone, "the ssirun front end was killed");
 }
 
 }  // namespace

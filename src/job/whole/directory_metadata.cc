@@ -52,14 +52,14 @@ Status SetModeAndTimes(const wire::DirectoryEntry& entry,
   const bool same_mode = (now.st_mode & ALLPERMS) == (entry.mode() & ALLPERMS);
   if (!S_ISLNK(entry.mode()) && !same_mode &&
       ::chmod(name.c_str(), entry.mode() & ALLPERMS) != 0) {
-    return FailErrno(errno, "rights of {}", name);
+    return FailErrno(errno, "chmod {}", name);
   }
   const std::array times = {InTimespec(Nanos(entry.read_at())),
                             InTimespec(Nanos(entry.written_at()))};
   if (InNanos(now.st_mtim).count() != entry.written_at() &&
       ::utimensat(AT_FDCWD, name.c_str(), times.data(), AT_SYMLINK_NOFOLLOW) !=
           0) {
-    return FailErrno(errno, "times of {}", name);
+    return FailErrno(errno, "set times of {}", name);
   }
   return {};
 }
@@ -119,13 +119,13 @@ Status RestoreDirectoryMetadata(const std::string& directory, const std::string&
   SSI_ASSIGN(std::string text, ReadFile(file));
   wire::DirectoryShape shape;
   if (!shape.ParseFromString(text)) {
-    return Fail(ErrorCode::kProtocol, "{} makes no sense", file);
+    return Fail(ErrorCode::kProtocol, "{} is malformed", file);
   }
   for (const auto& entry : shape.entries()) {
     if (!checkpoint::IsPathBelow(entry.path()) ||
         (!entry.same_as().empty() &&
          !checkpoint::IsPathBelow(entry.same_as()))) {
-      return Fail(ErrorCode::kProtocol, "{} is not below a folder",
+      return Fail(ErrorCode::kProtocol, "{} is outside the directory",
                   entry.path());
     }
     if (!entry.same_as().empty()) {

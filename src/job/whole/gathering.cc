@@ -68,7 +68,7 @@ void Gathering::Look() {
     std::exchange(then_, nullptr)({});
   } else if (clock_.Monotonic() - began_ > kLimit) {
     const Status late = Fail(
-        ErrorCode::kRetry, "process {} ({}) did not come home within {} s{}",
+        ErrorCode::kRetry, "process {} ({}) did not return home within {} s{}",
         Raw(missing->pid()), missing->command(), kLimit / 1s,
         obstacle_.empty() ? "" : ": " + obstacle_);
     LetGo();
@@ -117,7 +117,7 @@ void Gathering::LetGo() {
   for (Deputy* deputy : deputies_()) {
     auto place = places_.find(deputy->pid());
     if (place != places_.end()) {
-      deputy->Move(place->second, "back after that",
+      deputy->Move(place->second, "back to its previous node",
                    [](const Deputy::MoveResult& /*result*/) {});
     }
   }

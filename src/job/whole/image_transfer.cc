@@ -28,13 +28,13 @@ static_assert(std::endian::native == std::endian::little);
 // Also creates the parent directories.
 Result<UniqueFd> Create(const std::string& directory, const std::string& path) {
   if (!checkpoint::IsPathBelow(path)) {
-    return Fail(ErrorCode::kProtocol, "the other node sends a file {}", path);
+    return Fail(ErrorCode::kProtocol, "the other node sent an invalid path: {}", path);
   }
   const std::filesystem::path whole = directory + "/" + path;
   std::error_code failed;
   std::filesystem::create_directories(whole.parent_path(), failed);
   if (failed) {
-    return FailErrno(failed.value(), "make the folder of {}", whole.native());
+    return FailErrno(failed.value(), "create the directory of {}", whole.native());
   }
   return Open(whole, O_WRONLY | O_CREAT | O_EXCL, 0600);
 }
@@ -97,7 +97,7 @@ class IncomingFile {
   [[nodiscard]] Status Add(const wire::ImagePart& part) const {
     if (part.at() > head_.size() ||
         part.data().size() > head_.size() - part.at()) {
-      return Fail(ErrorCode::kProtocol, "{} is longer than it was to be",
+      return Fail(ErrorCode::kProtocol, "{} is longer than announced",
                   head_.path());
     }
     if (::lseek(file_.get(), static_cast<off_t>(part.at()), SEEK_SET) < 0) {
@@ -111,7 +111,7 @@ class IncomingFile {
                               InTimespec(Nanos(head_.written_at()))};
     if (::fchmod(file_.get(), head_.mode() & ALLPERMS) != 0 ||
         ::futimens(file_.get(), times.data()) != 0) {
-      return FailErrno(errno, "mode and times of {}", head_.path());
+      return FailErrno(errno, "set mode and times of {}", head_.path());
     }
     return {};
   }

@@ -79,7 +79,7 @@ void JobCheckpoints::StopJob() {
 void JobCheckpoints::WarnAboutClients() {
   auto clients = checkpoint::FindClients(checkpoint::TreeBelow(plan_.root));
   if (clients && !clients->empty() && !std::exchange(told_clients_, true)) {
-    spdlog::warn("connections from outside of the job end at a restart: {}",
+    spdlog::warn("connections from outside of the job will not survive a restart: {}",
                  fmt::join(*clients, ", "));
   }
 }
@@ -152,8 +152,7 @@ void JobCheckpoints::WarnAboutUnsavedFiles(const checkpoint::Manifest& manifest)
   }
   if (!paths.empty() && paths != left_out_) {
     spdlog::warn(
-        "files that the job can have changed are not in its checkpoints, for "
-        "they are larger than --save-limit allows: {}",
+        "files that the job may have changed exceed --save-limit and are not in its checkpoints: {}",
         fmt::join(paths, ", "));
   }
   left_out_ = std::move(paths);
@@ -174,7 +173,7 @@ void JobCheckpoints::End(const Status& status) {
     newest_ = *result;
     failure_.clear();
     made_();
-    spdlog::info("checkpoint {} in {}: the job stood still for {:.2f} s", last,
+    spdlog::info("checkpoint {} in {}: the job was paused for {:.2f} s", last,
                  plan_.directory, InSeconds(taken_.stood_still));
   } else {
     result = std::unexpected(status.error());
@@ -182,9 +181,9 @@ void JobCheckpoints::End(const Status& status) {
     const bool is_known = failure_ == status.error().message;
     failure_ = status.error().message;
     spdlog::log(is_known ? spdlog::level::debug : spdlog::level::warn,
-                "no checkpoint, the job goes on: {}; {}", failure_,
+                "no checkpoint, the job continues: {}; {}", failure_,
                 last == 0 ? "there is none yet"
-                          : fmt::format("the last is number {}", last));
+                          : fmt::format("the latest is number {}", last));
   }
   for (const auto& taken : std::exchange(asked_, {})) {
     taken(result);

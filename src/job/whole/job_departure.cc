@@ -64,7 +64,7 @@ Status CheckNoneIsPaused(HostPid root) {
   for (HostPid pid : LivingOf(root)) {
     if (auto stat = StatFields::Read(pid); stat && stat->state() == 'T') {
       return Fail(ErrorCode::kRetry,
-                  "{} is stopped: the job can move when it runs",
+                  "{} is stopped: the job can migrate once it continues",
                   CommandOf(Raw(pid)));
     }
   }
@@ -77,8 +77,7 @@ Status CheckNoneIsConnected(HostPid root) {
   return clients.empty()
              ? Status()
              : Fail(ErrorCode::kRetry,
-                    "it is connected from outside, which would not come along: "
-                    "{}",
+                    "it has connections from outside, which cannot be preserved: {}",
                     fmt::join(clients, ", "));
 }
 
@@ -100,7 +99,7 @@ Status CompareFiles(const checkpoint::NeededFiles& needed,
                     std::vector<std::string>& relayed) {
   FileAnswer files;
   if (!files.ParseFromString(answer.files())) {
-    return Fail(ErrorCode::kProtocol, "{} does not say which files it has",
+    return Fail(ErrorCode::kProtocol, "{} sent a malformed file list",
                 node);
   }
   SSI_ASSIGN(auto compared, needed.Compare(files, node, kFilesLimit));
@@ -272,7 +271,7 @@ void JobDeparture::PreCopyMemory() {
     GiveUp(runs.error());
     return;
   }
-  AwaitProgress(migration::kGracePeriod, "does not take its memory");
+  AwaitProgress(migration::kGracePeriod, "is not receiving its memory");
   checkpoint::MemorySender& sender = *image_->sender;
   if (sender.WantsToTrack(LivingOf(root_))) {
     auto tracked = quiescer_.Pause([&] { return sender.Track(LivingOf(root_)); });
@@ -306,7 +305,7 @@ void JobDeparture::StopJob() {
   timer_.Stop();
   link_->Join();  // no worker thread while forking
   quiescer_.Begin(
-      "to move with all of its job", [this] { return Prepare(); },
+      "to migrate with its whole job", [this] { return Prepare(); },
       [this](const auto& streams) { Copy(streams); });
 }
 
@@ -351,8 +350,7 @@ void JobDeparture::Copy(const Result<checkpoint::StoppedStreams>& streams) {
   if (!taken) {
     if (taken.error().code == ErrorCode::kGone) {
       spdlog::error(
-          "criu was killed while it saved the job, which may end by signal {} "
-          "for that",
+          "criu was killed while saving the job, which may therefore die of signal {}",
           SIGTRAP);
     }
     GiveUp(taken.error());
@@ -376,7 +374,7 @@ bool JobDeparture::WaitsForLock() {
       std::ranges::all_of(checkpoint::TreeBelow(root_), checkpoint::IsStoppedOrGone)) {
     return false;
   }
-  lock_ = lock.value_or("a process that held a lock has started another one");
+  lock_ = lock.value_or("a process that held a lock has started another process");
   const Nanos now = clock_.Monotonic();
   lock_since_ = lock_since_.value_or(now);
   state_ = State::kAsking;
@@ -394,8 +392,7 @@ void JobDeparture::AwaitUnlocked(Nanos tried) {
   const Nanos now = clock_.Monotonic();
   if (now - *lock_since_ > kLimit) {
     GiveUp(Error{ErrorCode::kRetry,
-                 fmt::format("{} for more than {} s: it cannot be held at two "
-                             "places",
+                 fmt::format("{} for more than {} s: a lock cannot be held on two nodes",
                              lock_, kLimit / 1s),
                  0});
   } else if (!checkpoint::IsLockHeld(checkpoint::TreeBelow(root_))) {
@@ -415,7 +412,7 @@ void JobDeparture::Send() {
   wire::JobTerms terms = plan_.terms;
   *terms.mutable_history() = history;
   AwaitProgress(migration::JobRestoreLimit(MemoryBelow(root_)),
-                "did not make the job again in time");
+                "did not restore the job in time");
   Work(
       [image = image_, node = to_.node, terms = std::move(terms),
        own = plan_.about.temporary_directory()](

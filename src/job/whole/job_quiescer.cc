@@ -49,7 +49,7 @@ void JobQuiescer::StopAll(const Status& together) {
   }
   still_.emplace(*std::move(still));
   timer_.Start(kSettleLimit, [this] {
-    Tell(Fail(ErrorCode::kRetry, "nobody reads what the job has written"));
+    Tell(Fail(ErrorCode::kRetry, "the job's output is not being read"));
   });
   hooks_.settle_streams(
       [this, asked = ++asked_](Result<checkpoint::StoppedStreams> streams) {
@@ -62,7 +62,7 @@ void JobQuiescer::StopAll(const Status& together) {
 void JobQuiescer::Tell(Result<checkpoint::StoppedStreams> streams) {
   timer_.Stop();
   if (streams && postponed_) {
-    streams = Fail(ErrorCode::kRetry, "the job is to be stopped");
+    streams = Fail(ErrorCode::kRetry, "the job is about to be stopped");
   }
   if (!streams) {
     End();

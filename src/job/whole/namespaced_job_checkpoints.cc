@@ -134,7 +134,7 @@ void NamespacedJob::ReplicateCheckpoint() {
       failure = failure.empty() ? done.failure() : failure;
     }
     if (!failure.empty() && failure != replicas_.failure) {
-      spdlog::warn("checkpoint {} is not on as many other nodes as wanted: {}",
+      spdlog::warn("checkpoint {} has fewer replicas than requested: {}",
                    last, failure);
     }
     replicas_.failure = std::move(failure);
@@ -173,7 +173,7 @@ void NamespacedJob::OnStreamsSettled(std::int32_t number, std::string_view text,
           : ReadFile(fmt::format("/proc/self/fd/{}", fds.front().get()));
   if (!streams || !unread) {
     on_settled(Fail(ErrorCode::kSystem,
-                    "what the job has not read of its input cannot be kept"));
+                    "cannot save the job's unread input"));
   } else {
     on_settled(
         checkpoint::StoppedStreams{*std::move(streams), *std::move(unread)});

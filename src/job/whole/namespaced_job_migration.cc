@@ -30,11 +30,10 @@ void NamespacedJob::OnWholeMoveRequest(const wire::Request& request) {
   if (!departure_ || job_.main_status) {
     job_.Respond(request,
                  MigrationRefusal(node,
-                                "nothing can save it here: see its first "
-                                "messages",
+                                "it cannot be saved on this node: see its startup messages",
                                 EBUSY));
   } else if (departure_->busy()) {
-    auto refused = MigrationRefusal(node, "it is on its way already", EBUSY);
+    auto refused = MigrationRefusal(node, "it is already migrating", EBUSY);
     refused.mutable_move()->set_refusal(wire::REFUSAL_ANOTHER);
     job_.Respond(request, std::move(refused));
   } else if (node == job_.node()) {
@@ -44,7 +43,7 @@ void NamespacedJob::OnWholeMoveRequest(const wire::Request& request) {
     Depart(request);
   } else if (!job_.options.away_from.empty()) {
     job_.Respond(request, MigrationRefusal(node,
-                                         fmt::format("its home, {}, moves it",
+                                         fmt::format("only its home node, {}, can migrate it",
                                                      job_.options.away_from),
                                          EBUSY));
   } else {
@@ -111,7 +110,7 @@ void NamespacedJob::PlaceWhole(const std::string& best) {
   auto& move = *request.mutable_move();
   move.set_pid(job_.options.front);
   move.set_node(node);
-  move.set_reason("its user wants it there");
+  move.set_reason("requested by the user");
   if (!job_.options.on.empty()) {
     members_.Steer(job_.options.front);
   }
@@ -159,7 +158,7 @@ wire::JobHistory NamespacedJob::HistoryWith(const std::string& node,
   auto& line = *history.add_lines();
   line.set_time(now);
   line.set_text(
-      fmt::format("all of it moved {} -> {}: {}", job_.node(), node, reason));
+      fmt::format("whole job moved {} -> {}: {}", job_.node(), node, reason));
   *history.mutable_stats() = StatsOfWhole();
   auto& hop = *history.mutable_stats()->add_hops();
   hop.set_from(job_.node());

@@ -109,10 +109,10 @@ std::optional<std::string> WhyNotAutoMigrated(pid_t pid) {
     return "it is an interactive shell";
   }
   if (ReadsRawTerminal(pid, *stat)) {
-    return "it reads the keys of a terminal";
+    return "it reads a terminal in raw mode";
   }
   if (HoldsPtyMaster(pid)) {
-    return "it serves terminals";
+    return "it holds a pseudoterminal master";
   }
   return std::nullopt;
 }

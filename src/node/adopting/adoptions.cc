@@ -181,7 +181,7 @@ std::optional<wire::Response> Adoptions::Refuse(
         ESRCH);
   }
   if (info.st_uid != ::geteuid()) {
-    return ErrorResponse(fmt::format("process {} is another user's", pid),
+    return ErrorResponse(fmt::format("process {} belongs to another user", pid),
                          EPERM);
   }
   // Refuse ssi's own processes, guests, and the jobs of other daemons.
@@ -259,8 +259,8 @@ void Adoptions::Ask(pid_t pid, const wire::Request& request,
       Ask(pid, request, respond, tries + 1);
     } else {
       respond(ErrorResponse(
-          fmt::format("process {} gets no home supervisor: {}", pid,
-                      last ? "each one has ended" : last.error().message)));
+          fmt::format("cannot start a home supervisor for process {}: {}", pid,
+                      last ? "it exited on every attempt" : last.error().message)));
     }
   };
   if (const std::string job = jobs_.JobOf(pid); !job.empty()) {
@@ -299,7 +299,7 @@ void Adoptions::OnAnswer(pid_t pid, const wire::Request& request,
   if (auto alone = WhyBalancerMayNot(pid)) {
     why.set_unattended(*alone);
   } else if (HeadOf(pid) == 0 && why.process().state() == "home") {
-    why.set_unattended(adopts_() ? "it has not computed for 10 s in a row"
+    why.set_unattended(adopts_() ? "it has not been busy for 10 s in a row"
                                  : "ssirun did not start it");
   }
 }

@@ -61,7 +61,7 @@ void MigrationLogFile::Add(const wire::MoveMade& made, const std::string& home,
                     const std::optional<wire::Decision>& decision) {
   auto added = AppendLine(path_, AsJsonLine(LineOf(made, home, decision)));
   if (!added && !std::exchange(failing_, true)) {
-    spdlog::warn("moves are not logged: {}", added.error().message);
+    spdlog::warn("cannot log migrations: {}", added.error().message);
   }
   failing_ = !added;
 }

@@ -28,7 +28,7 @@ Result<Probed> Try(const CheckRow& row, const Ids& forced, Absent& absent,
     found = Fail(ErrorCode::kUnsupported, "not tried: needs {}", root);
   } else if (forced.contains(row.id)) {
     found = Fail(ErrorCode::kUnsupported,
-                 "counts as not there because of SSI_PROBE");
+                 "disabled by SSI_PROBE");
   } else {
     found = RunBounded(row.probe, limit);
   }

@@ -175,7 +175,7 @@ Answer Supervise(Probe probe, milliseconds limit, UniqueFd& out) {
   }
   if (!ended) {
     return Encode(Fail(ErrorCode::kUnsupported,
-                       "the check did not end within {} ms", limit.count()));
+                       "the check did not finish within {} ms", limit.count()));
   }
   return Encode(Fail(ErrorCode::kUnsupported, "the check crashed: {}",
                      ended->Describe()));
@@ -232,7 +232,7 @@ Result<Probed> RunBounded(Probe probe, milliseconds limit) {
   }
   ReapGuard(guard);
   if (!answer) {
-    return Fail(ErrorCode::kUnsupported, "the check was lost");
+    return Fail(ErrorCode::kUnsupported, "the check returned no result");
   }
   return Decode(*answer);
 }

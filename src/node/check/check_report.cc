@@ -77,13 +77,13 @@ std::string CheckSummary(const std::vector<CheckResult>& results) {
                   CountOf(results, CheckResult::kMissing));
   switch (UsabilityOf(results)) {
     case Usability::kFull:
-      return text + "This machine can be home and take guests.";
+      return text + "This machine can be a home node and take guests.";
     case Usability::kHomeOnly:
-      return text + "This machine can be home, but takes no guests.";
+      return text + "This machine can be a home node, but takes no guests.";
     case Usability::kGuestsOnly:
-      return text + "This machine takes guests, but cannot be home.";
+      return text + "This machine takes guests, but cannot be a home node.";
     case Usability::kNone:
-      return text + "Nothing can move from or to this machine.";
+      return text + "Nothing can migrate from or to this machine.";
   }
   return text;
 }

@@ -76,16 +76,14 @@ constexpr std::array kSettings = {
             "user.max_time_namespaces is 0: as root, raise it with sysctl."},
     // Documentation/admin-guide/LSM/Yama.rst.
     Setting{kBlocksNonChildTracing, "/proc/sys/kernel/yama/ptrace_scope", IsOne,
-            "kernel.yama.ptrace_scope is 1, which allows only processes below "
-            "the tracer; 0 allows all of the same user."},
+            "kernel.yama.ptrace_scope is 1, which allows tracing only descendants; 0 allows all processes of the same user."},
     Setting{kBlocksTracing | kBlocksNonChildTracing,
             "/proc/sys/kernel/yama/ptrace_scope", IsTwo,
             "kernel.yama.ptrace_scope is 2, for administrators only: as root, "
             "sysctl kernel.yama.ptrace_scope=1."},
     Setting{kBlocksTracing | kBlocksNonChildTracing,
             "/proc/sys/kernel/yama/ptrace_scope", IsThree,
-            "kernel.yama.ptrace_scope is 3, which only a reboot without it "
-            "can undo."},
+            "kernel.yama.ptrace_scope is 3: remove the setting and reboot."},
     Setting{kBlocksTracing | kBlocksNonChildTracing,
             "/sys/fs/selinux/booleans/deny_ptrace", IsOne,
             "SELinux forbids tracing: as root, setsebool deny_ptrace 0."},
@@ -101,11 +99,7 @@ constexpr std::array kSettings = {
             "The kernel was started with proc_mem.force_override=never: use "
             "ptrace or always."},
     Setting{~0U, "/proc/self/status", HasFilter,
-            "This shell is under a seccomp filter of a container or batch "
-            "system, which may refuse it: try outside, or with a profile that "
-            "allows unshare, clone3, mount, pivot_root, ptrace, pidfd_getfd, "
-            "process_vm_readv, userfaultfd and seccomp. A call that it refuses "
-            "is refused to guests, too, even if home would make it."}};
+            "This shell is under a seccomp filter of a container or batch system, which may be the cause: try outside it, or with a profile that allows unshare, clone3, mount, pivot_root, ptrace, pidfd_getfd, process_vm_readv, userfaultfd and seccomp. Calls that it denies are denied to guests too, even those that would be forwarded."}};
 
 }  // namespace
 

@@ -103,8 +103,7 @@ std::string AdviseOnNamespaces(const std::string& programs,
   const std::string settings =
       ObstaclesInForce(kBlocksNamespaces | kBlocksMemfds, root);
   std::string advice =
-      "Whole jobs and checkpoints need namespaces of their own, which users "
-      "may not make here. " +
+      "Whole jobs and checkpoints need namespaces, which users may not create here. " +
       (settings.empty() ? "Ask an administrator to allow user namespaces."
                         : settings);
   const auto restricts =
@@ -114,10 +113,9 @@ std::string AdviseOnNamespaces(const std::string& programs,
   }
   if (!IsPlainPath(programs)) {
     return advice +
-           " Install ssi in /usr or /usr/local: there this check has the "
-           "command that allows them for ssi alone.";
+           " Install ssi in /usr or /usr/local; this check then prints a command that allows them for ssi alone.";
   }
-  return advice + " This line, as root, allows them for ssi alone:\n" +
+  return advice + " Run this as root to allow them for ssi alone:\n" +
          AllowingCommand(programs, root);
 }
 

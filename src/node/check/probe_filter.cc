@@ -116,7 +116,7 @@ struct Notified {
   Result<Probed> Finish() {
     SSI_ASSIGN(int code, helper.ExitCode());
     if (code != 0) {
-      return Fail(ErrorCode::kUnsupported, "the call gave another result");
+      return Fail(ErrorCode::kUnsupported, "the call returned the wrong result");
     }
     return Probed{};
   }
@@ -159,18 +159,16 @@ Probed JudgeKernel() {
     case KillableWait::kFixed:
       return {};
     case KillableWait::kCleared:
-      return {fmt::format("tried for long with Linux {}", release)};
+      return {fmt::format("Linux {} passed the long check", release)};
     case KillableWait::kRepeats:
       return {
-          fmt::format("Linux {} has made a call twice in the long check, so "
-                      "signals break them",
+          fmt::format("Linux {} executed a call twice in the long check, so calls stay interruptible",
                       release),
           Probed::Quality::kPoor};
     case KillableWait::kUntested:
       break;
   }
-  return {fmt::format("Linux {} may make a call twice (`ssictl check --long` "
-                      "finds out), so signals break them",
+  return {fmt::format("Linux {} may execute a call twice (test with `ssictl check --long`), so calls stay interruptible",
                       release),
           Probed::Quality::kPoor};
 }
@@ -223,7 +221,7 @@ Result<Probed> KillableWait() {
   constexpr int kTimeToBreakMs = 5;
   (void)::poll(nullptr, 0, kTimeToBreakMs);
   if (!notified.notifications().Answer(notification.id, kToken)) {
-    return Fail(ErrorCode::kUnsupported, "a signal broke the wait");
+    return Fail(ErrorCode::kUnsupported, "a signal interrupted the wait");
   }
   SSI_TRY(notified.Finish());
   return JudgeKernel();
@@ -248,20 +246,20 @@ Result<Probed> TracedCall() {
   SSI_TRY(SendNumber(helper.socket(), 0));
   SSI_ASSIGN(Stop stop, tracee.Wait());
   if (stop.kind != Stop::Kind::kSeccomp) {
-    return Fail(ErrorCode::kUnsupported, "no seccomp stop but: {}",
+    return Fail(ErrorCode::kUnsupported, "expected a seccomp stop, got: {}",
                 stop.Describe());
   }
   SSI_ASSIGN(std::uint64_t data, tracee.GetEventMessage());
   SSI_ASSIGN(auto registers, tracee.GetRegisters());
   if (data != kTraceData || registers.call_number() != SYS_getppid) {
-    return Fail(ErrorCode::kUnsupported, "the stop is of another call");
+    return Fail(ErrorCode::kUnsupported, "stopped in the wrong call");
   }
   registers.SkipCall(kToken);
   SSI_TRY(tracee.SetRegisters(registers));
   SSI_TRY(tracee.Continue());
   SSI_ASSIGN(int code, helper.ExitCode());
   if (code != 0) {
-    return Fail(ErrorCode::kUnsupported, "the call gave another result");
+    return Fail(ErrorCode::kUnsupported, "the call returned the wrong result");
   }
   return Probed{};
 }
@@ -306,7 +304,7 @@ Result<Probed> QuickAnswers() {
   for (std::uint64_t next = 1; next <= kCalls; ++next) {
     SSI_ASSIGN(auto notification, notified.Receive());
     if (notification.args[0] != next) {
-      return Probed{fmt::format("call {} came again", notification.args[0]),
+      return Probed{fmt::format("call {} was repeated", notification.args[0]),
                     Probed::Quality::kPoor};
     }
     SSI_TRY(notified.notifications().Answer(notification.id, kToken));
@@ -315,7 +313,7 @@ Result<Probed> QuickAnswers() {
   pollfd more{notified.listener.get(), POLLIN, 0};
   (void)::poll(&more, 1, -1);
   if ((more.revents & POLLIN) != 0) {
-    return Probed{"the last call came again", Probed::Quality::kPoor};
+    return Probed{"the last call was repeated", Probed::Quality::kPoor};
   }
   return notified.Finish();
 }

@@ -72,7 +72,7 @@ Result<std::int64_t> ReceiveNumber(int socket) {
   std::int64_t number = 0;
   SSI_ASSIGN(auto message, ReceiveWithFds(socket, sizeof number));
   if (message.data.size() != sizeof number) {
-    return Fail(ErrorCode::kGone, "a child ended without an answer");
+    return Fail(ErrorCode::kGone, "a child exited without replying");
   }
   std::memcpy(&number, message.data.data(), sizeof number);
   return number;

@@ -120,7 +120,7 @@ Result<Probed> KernelVersion() {
     return Probed{text};
   }
   return Probed{text + (version >= kBestEffort
-                            ? ": best effort; 6.7 and newer are promised"
+                            ? ": best effort; 6.7 and newer are supported"
                             : ": older than 5.14, not supported"),
                 Probed::Quality::kPoor};
 }
@@ -158,7 +158,7 @@ Result<Probed> Processes() {
   for (int i = 0; i < kManyProcesses; ++i) {
     auto helper = Helper::StartIdle();
     if (!helper) {
-      return Fail(ErrorCode::kRetry, "only {} more could be made: {}", i,
+      return Fail(ErrorCode::kRetry, "only {} more could be created: {}", i,
                   helper.error().message);
     }
     helpers.push_back(*std::move(helper));
@@ -194,8 +194,7 @@ Result<Probed> ClockSource() {
 Result<Probed> CpuidFaulting() {
   if (!CpuidTrap::Works()) {
     return Fail(ErrorCode::kUnsupported,
-                "arch_prctl(ARCH_SET_CPUID): this CPU, or the virtual machine, "
-                "cannot");
+                "arch_prctl(ARCH_SET_CPUID): not supported by this CPU or virtual machine");
   }
   return Probed{};
 }

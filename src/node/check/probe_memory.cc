@@ -196,7 +196,7 @@ Result<Probed> DirtyTracking() {
   SSI_ASSIGN(auto after, ScanPages(pages, kPageIsWritten, 0));
   if (before.first != 0 || after.first != 1 ||
       !IsUsedPage(pages, after.second.start, after.second.end)) {
-    return Fail(ErrorCode::kUnsupported, "it does not show what was written");
+    return Fail(ErrorCode::kUnsupported, "it does not report dirty pages");
   }
   return Probed{};
 }
@@ -233,12 +233,12 @@ Result<Probed> MovedVdso() {
   SSI_ASSIGN(auto vmas, ReadVmas(HostPid{::getpid()}));
   auto areas = KernelPages(vmas);
   if (areas.empty()) {
-    return Fail(ErrorCode::kUnsupported, "there is none");
+    return Fail(ErrorCode::kUnsupported, "no vdso");
   }
   std::uint64_t start = areas.front().start;
   auto free = FindFree(vmas, areas.back().end - start, kSiteFrom, kSiteLimit);
   if (!free) {
-    return Fail(ErrorCode::kUnsupported, "no room");
+    return Fail(ErrorCode::kUnsupported, "no free address range");
   }
   SSI_ASSIGN(auto helper, Helper::Start([&](int socket) -> int {
                std::int64_t error = 0;

@@ -115,7 +115,7 @@ Result<Probed> PassedDescriptor() {
   std::uint64_t value = 0;
   SSI_TRY(ReadAll(message.fds[0].get(), &value, sizeof value));
   if (value != kToken) {
-    return Fail(ErrorCode::kUnsupported, "another descriptor arrived");
+    return Fail(ErrorCode::kUnsupported, "received the wrong descriptor");
   }
   return Probed{};
 }

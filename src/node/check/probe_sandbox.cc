@@ -105,14 +105,14 @@ Status Trace(const SpawnedProcess& process, const Tracee& tracee) {
   SSI_TRY(tracee.Interrupt());
   SSI_ASSIGN(Stop stop, tracee.Wait());
   if (stop.kind != Stop::Kind::kInterrupted) {
-    return Fail(ErrorCode::kUnsupported, "no interrupt stop but: {}",
+    return Fail(ErrorCode::kUnsupported, "expected an interrupt stop, got: {}",
                 stop.Describe());
   }
   auto code = AgentCode();
   std::vector<std::byte> found(code.size());
   SSI_TRY(ReadMemory(process.pid, kCode, found));
   if (!std::equal(code.begin(), code.end(), found.begin())) {
-    return Fail(ErrorCode::kUnsupported, "other bytes were read");
+    return Fail(ErrorCode::kUnsupported, "read the wrong data");
   }
   return {};
 }
@@ -183,7 +183,7 @@ Result<Probed> WholeSandbox() {
 Result<Probed> ChosenPid() {
   SSI_ASSIGN(auto sandbox, Strongest());
   if (!HasNamespaces(sandbox.kind())) {
-    return Probed{"not needed: its supervisor tells it"};
+    return Probed{"not needed: the guest supervisor emulates the pid"};
   }
   SSI_ASSIGN(auto process, sandbox.Spawn(HomePid{::getpid()}, kCode));
   SSI_ASSIGN(std::int64_t pid, CallInside(process, SYS_getpid, {}));
@@ -215,7 +215,7 @@ Result<Probed> TimeNamespace() {
   std::memcpy(&inside, process.site.window(0).data().data(), sizeof inside);
   Nanos there = InNanos(inside);
   if (there < before + kAhead || there > after + kAhead) {
-    return Fail(ErrorCode::kUnsupported, "the offset does not show inside");
+    return Fail(ErrorCode::kUnsupported, "the offset has no effect in the namespace");
   }
   return Probed{};
 }
@@ -247,7 +247,7 @@ Result<Probed> FuseFiles() {
   std::array<char, 10> found{};
   if (::read(file.get(), found.data(), found.size()) != std::ssize(bytes) ||
       found.data() != bytes) {
-    return Fail(ErrorCode::kUnsupported, "other bytes were read");
+    return Fail(ErrorCode::kUnsupported, "read the wrong data");
   }
   return Probed{};
 }

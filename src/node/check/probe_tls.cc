@@ -55,7 +55,7 @@ Status Handshake(proto::TlsSession& client, proto::TlsSession& server) {
       return {};
     }
   }
-  return Fail(ErrorCode::kUnsupported, "the handshake does not end");
+  return Fail(ErrorCode::kUnsupported, "the handshake does not complete");
 }
 
 }  // namespace
@@ -80,7 +80,7 @@ Result<Probed> SharedKeyTls() {
   SSI_ASSIGN(std::size_t size, server->Read(got));
   if (size != kSent.size() ||
       !std::equal(kSent.begin(), kSent.end(), got.begin())) {
-    return Fail(ErrorCode::kUnsupported, "other bytes arrived");
+    return Fail(ErrorCode::kUnsupported, "received the wrong data");
   }
   return Probed{OpenSSL_version(OPENSSL_VERSION_STRING)};
 }

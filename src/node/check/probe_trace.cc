@@ -37,7 +37,7 @@ struct Stopped {
     SSI_TRY(tracee.Interrupt());
     SSI_ASSIGN(Stop stop, tracee.Wait());
     if (stop.kind != Stop::Kind::kInterrupted) {
-      return Fail(ErrorCode::kUnsupported, "no interrupt stop but: {}",
+      return Fail(ErrorCode::kUnsupported, "expected an interrupt stop, got: {}",
                   stop.Describe());
     }
     return Stopped{std::move(helper), tracee};
@@ -139,12 +139,12 @@ Result<Probed> ForeignMemory() {
   RemoteAddr at = RemoteAddressOf(&object);
   SSI_ASSIGN(auto read, ReadObject<std::uint64_t>(helper.pid(), at));
   if (read != kWord) {
-    return Fail(ErrorCode::kUnsupported, "other bytes were read");
+    return Fail(ErrorCode::kUnsupported, "read the wrong data");
   }
   SSI_TRY(WriteObject(helper.pid(), at, ~kWord));
   SSI_ASSIGN(read, ReadObject<std::uint64_t>(helper.pid(), at));
   if (read != ~kWord) {
-    return Fail(ErrorCode::kUnsupported, "other bytes were written");
+    return Fail(ErrorCode::kUnsupported, "wrote the wrong data");
   }
   return Probed{};
 }
@@ -180,7 +180,7 @@ Result<Probed> ForeignDescriptor() {
   std::uint64_t value = 0;
   SSI_TRY(ReadAll(taken.get(), &value, sizeof value));
   if (value != 1) {
-    return Fail(ErrorCode::kUnsupported, "another descriptor came");
+    return Fail(ErrorCode::kUnsupported, "received the wrong descriptor");
   }
   return Probed{};
 }

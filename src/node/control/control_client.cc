@@ -55,8 +55,7 @@ Status AwaitAnswer(int socket, std::chrono::milliseconds limit) {
     int unread = 0;
     if (::ioctl(socket, SIOCOUTQ, &unread) == 0 && unread > 0) {
       return Fail(ErrorCode::kGone,
-                  "ssid has not read the request within {} s: it is stopped, "
-                  "or has no descriptors left; its log says more",
+                  "ssid has not read the request within {} s: it is stopped, or has no descriptors left; see its log",
                   kReadLimit.count());
     }
     }
@@ -88,7 +87,7 @@ Result<wire::Response> ReadResponse(int socket) {
     whole = reader.Read(received.data, answer);
   }
   if (!whole || !answer.has_response()) {
-    return Fail(ErrorCode::kGone, "ssid ended the connection");
+    return Fail(ErrorCode::kGone, "ssid closed the connection");
   }
   if (!answer.response().error().empty()) {
     return std::unexpected(Error{ErrorCode::kDenied, answer.response().error(),

@@ -36,7 +36,7 @@ ControlServer::ControlServer(Loop& loop, Hooks hooks)
 void ControlServer::OnConnection(UniqueFd socket) {
   auto peer = CredentialsOf(socket.get());
   if (!peer || peer->uid != ::getuid()) {
-    spdlog::warn("a process of another user was turned away");
+    spdlog::warn("rejected a connection from another user");
     return;
   }
   auto client = std::make_shared<Client>();

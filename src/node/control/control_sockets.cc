@@ -85,7 +85,7 @@ void ControlSockets::Look() {
     bool made = Make(place).has_value();
     place.pause = made ? 0 : kPause;
     if (made && had) {
-      spdlog::info("the control socket {} was gone: it is there again",
+      spdlog::info("the control socket {} was missing and has been recreated",
                    place.path);
     }
   }

@@ -21,7 +21,7 @@ wire::Response ErrorResponse(const std::string& error, int code) {
 wire::Response NoSuchProcess(std::int32_t pid) {
   return ErrorResponse(
       fmt::format(
-          "process {} is not of a job of this node (see ssictl ps --all)", pid),
+          "process {} does not belong to a job on this node (see ssictl ps --all)", pid),
       ESRCH);
 }
 

@@ -41,7 +41,7 @@ void Steering::Set(const wire::SwitchesRequest& request,
                    const Respond& respond) {
   wire::Response response;
   if (((request.on() | request.off()) & ~kUserSwitches) != 0) {
-    response.set_error("this ssid does not know the switch");
+    response.set_error("this ssid does not support the setting");
     response.set_code(EINVAL);
   } else {
     switches_ = (switches_ | request.on()) & ~request.off();
@@ -94,8 +94,8 @@ void Steering::Look() {
     guests = guests || departure.guests;
   }
   if (guests && looks_ % kPollsPerEvictionRequest == 0) {
-    hooks_.ask_guests_to_leave(leaving() ? "its node leaves the cluster"
-                                         : "its node sends all guests home");
+    hooks_.ask_guests_to_leave(leaving() ? "its node is leaving the cluster"
+                                         : "its node is sending all guests home");
   }
   ++looks_;
   hooks_.processes([this](const wire::Response& response) {
@@ -182,7 +182,7 @@ void Steering::Send(const wire::ProcessStatus& process) {
   wire::MoveRequest move;
   move.set_pid(process.pid());
   move.set_asker(wire::MoveRequest::ITS_NODE);
-  move.set_reason(leaving() ? "its home leaves the cluster" : "brought home");
+  move.set_reason(leaving() ? "its home is leaving the cluster" : "brought home");
   hooks_.move(move, [this, pid = process.pid()](const wire::Response& answer) {
     asked_.erase(pid);
     if (answer.move().outcome() == wire::MoveResponse::MOVED) {

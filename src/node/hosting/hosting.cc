@@ -160,7 +160,7 @@ void Hosting::EnforceOwnerPriority() {
     asked_ = clock_.Boot();
     std::string why =
         balancer::WhyClosed(now & (balancer::kOwner | balancer::kHours));
-    spdlog::info("{} guests are asked to go home: {}", guests_.guests(), why);
+    spdlog::info("sending {} guests home: {}", guests_.guests(), why);
     guests_.AskToLeave(fmt::format("{}: {}", options_.name, why));
   }
 }

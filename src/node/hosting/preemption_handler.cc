@@ -20,7 +20,7 @@ constexpr int kMinPolls = 8;
 void LogJob(const wire::JobStatus& job) {
   const auto& saved = job.checkpoints();
   if (saved.folder().empty()) {
-    spdlog::warn("job {} ({}) has no checkpoints: it ends with this machine",
+    spdlog::warn("job {} ({}) has no checkpoints: it will not survive this machine's shutdown",
                  job.pid(), job.command());
   } else if (!saved.failure().empty()) {
     spdlog::warn("job {} ({}) was not saved: {}", job.pid(), job.command(),
@@ -47,7 +47,7 @@ void PreemptionHandler::Begin(Respond respond) {
     return;
   }
   spdlog::info(
-      "this machine will soon be taken away: guests go home, jobs are saved");
+      "this machine is about to be preempted: sending guests home and saving jobs");
   hooks_.take_no_more_guests();
   looks_ = 0;
   polling_guests_ = true;
@@ -82,7 +82,7 @@ bool PreemptionHandler::MustLeave(const wire::ProcessStatus& process) const {
 
 void PreemptionHandler::PollGuests() {
   if (looks_ % kPollsPerLeaveRequest == 0) {
-    hooks_.ask_guests_to_leave("its node will soon be taken away", homes_);
+    hooks_.ask_guests_to_leave("its node is about to be preempted", homes_);
   }
   ++looks_;
   hooks_.processes([this](const wire::Response& response) {

@@ -87,7 +87,7 @@ void ReplicaSender::NextNode(const Shared& transfer) {
     Begin(transfer);
     return;
   } else if (done.failure().empty()) {
-    done.set_failure(fmt::format("only {} of {} nodes can have it",
+    done.set_failure(fmt::format("only {} of {} nodes can store it",
                                  done.nodes_size(), wanted));
   }
   transfer->respond(std::move(transfer->response));

@@ -48,7 +48,7 @@ Result<std::vector<std::string>> Begin(const std::string& job, unsigned number,
   std::vector<std::string> missing;
   for (const auto& program : begin.programs()) {
     if (!checkpoint::IsPathBelow(program)) {
-      return Fail(ErrorCode::kProtocol, "a program {}", program);
+      return Fail(ErrorCode::kProtocol, "invalid program path {}", program);
     }
     if (::access(fmt::format("{}/{}{}", job, kPrograms, program).c_str(),
                  F_OK) != 0) {
@@ -61,7 +61,7 @@ Result<std::vector<std::string>> Begin(const std::string& job, unsigned number,
 Status WritePart(const std::string& job, unsigned number,
                  const wire::ReplicaPart& part) {
   if (!checkpoint::IsPathBelow(part.path())) {
-    return Fail(ErrorCode::kProtocol, "a file {}", part.path());
+    return Fail(ErrorCode::kProtocol, "invalid file path {}", part.path());
   }
   const bool program = part.path().starts_with(kPrograms);
   const std::string path = program ? IncomingProgramsPath(job, number) + "/" +
@@ -90,7 +90,7 @@ Status TakeProgram(Store& store, const checkpoint::KeptProgram& program,
   SSI_ASSIGN(UniqueFd file, Open(path, O_RDONLY));
   SSI_ASSIGN(std::string hash, Sha256OfFile(file.get(), program.size()));
   if (hash != program.sha256()) {
-    return Fail(ErrorCode::kInvalid, "{} came damaged", program.path());
+    return Fail(ErrorCode::kInvalid, "{} was corrupted in transit", program.path());
   }
   if (::rename(path.c_str(), target.c_str()) != 0) {
     return FailErrno(errno, "rename {}", path);
@@ -113,7 +113,7 @@ Status VerifyAndCommit(const std::string& job, unsigned number, unsigned keep) {
   }
   SSI_ASSIGN(UniqueFd directory, Open(job, O_RDONLY | O_DIRECTORY));
   if (::syncfs(directory.get()) != 0) {
-    return FailErrno(errno, "write {} to the disk", job);
+    return FailErrno(errno, "sync {}", job);
   }
   SSI_TRY(checkpoint::RemoveDirectory(store.PathOf(number)));
   if (::rename(coming.c_str(), store.PathOf(number).c_str()) != 0) {
@@ -162,7 +162,7 @@ void ReplicaStore::OnRequest(const wire::ReplicaRequest& request,
       respond(ToResponse(checkpoint::RemoveDirectory(job)));
       return;
     case wire::ReplicaRequest::STEP_NOT_SET:
-      respond(ErrorResponse("this ssid does not know the request"));
+      respond(ErrorResponse("this ssid does not support the request"));
       return;
   }
 }
@@ -171,7 +171,7 @@ void ReplicaStore::Complete(const std::string& job, unsigned number,
                             unsigned keep, const Respond& respond) {
   auto& task = tasks_[job];
   if (task) {
-    respond(ErrorResponse("the node still checks the one before"));
+    respond(ErrorResponse("the node is still verifying the previous checkpoint"));
     return;
   }
   auto status = std::make_shared<Status>();

@@ -152,8 +152,7 @@ void GossipRoutes::NoteAnswer(NodeId from, bool by_link) {
     route.link_answers = 0;
   } else if (socket_ && ++route.link_answers == kBlocked) {
     spdlog::warn(
-        "node {} answers by TCP, but not by UDP: is UDP blocked on the way to "
-        "{}? It goes on by TCP, which takes more of the network",
+        "node {} answers by TCP, but not by UDP: is UDP to {} blocked? Falling back to TCP, which causes more traffic",
         route.name, route.told);
   }
 }

@@ -267,7 +267,7 @@ void Links::OnHello(const LinkPointer& link,
   }
   const std::string& wanted = link->target.node;
   if (!wanted.empty() && wanted != info.name()) {
-    OnLost(link, Fail(ErrorCode::kGone, "at {} there is node {}, not {}",
+    OnLost(link, Fail(ErrorCode::kGone, "the node at {} is {}, not {}",
                       link->target.address, info.name(), wanted)
                      .error());
     return;

@@ -57,8 +57,7 @@ void Peers::Start(const std::string& address,
                   const std::vector<std::string>& join) {
   if (auto status = routes_.Listen(address); !status) {
     spdlog::warn(
-        "{}: the membership goes by TCP, which takes more of the "
-        "network",
+        "{}: membership falls back to TCP, which causes more traffic",
         status.error().message);
   }
   if (join.empty()) {

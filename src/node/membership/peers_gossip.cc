@@ -199,7 +199,7 @@ void Peers::OnNameConflictChecked(std::uint64_t incarnation, const std::string& 
   // A dead daemon creates no new incarnations. If the same address appears
   // again, the namesake is alive but reachable only by the other nodes.
   if (why == namesake || (!itself && address == gone_from_)) {
-    spdlog::error("{}: the others do not see this one any more", namesake);
+    spdlog::error("{}: the others no longer see this node", namesake);
     return;
   }
   max_own_incarnation_ = std::max(max_own_incarnation_, incarnation);  // the report will recur
@@ -256,7 +256,7 @@ void Peers::OnFrame(const std::string& node, const proto::FrameHeader& header,
   }
   auto heard = DecodeState(payload);
   if (!heard) {
-    spdlog::warn("node {} sends a state that this one cannot read", node);
+    spdlog::warn("cannot decode the state sent by node {}", node);
     return;
   }
   for (const auto& info : heard->infos) {

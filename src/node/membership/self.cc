@@ -63,13 +63,12 @@ wire::NodeInfo DescribeSelf(const DaemonOptions& options,
 std::string AnnounceSandbox(const Result<SandboxKind>& kind) {
   if (!kind) {
     spdlog::warn(
-        "no guest can compute here, for want of a sandbox ({}): ssictl "
-        "check says what to do",
+        "cannot run guests: no sandbox is available ({}); see ssictl check",
         kind.error().message);
     return "none";
   }
   if (*kind != SandboxKind::kNamespaces) {
-    spdlog::info("the sandbox of guests is {}: {}", NameOf(*kind),
+    spdlog::info("the guest sandbox is {}: {}", NameOf(*kind),
                  MeaningOf(*kind));
   }
   return std::string(NameOf(*kind));

@@ -180,7 +180,7 @@ std::string ToText(const CpuTable& table) {
 
 Result<CpuTable> CpuTableFrom(std::string_view text) {
   auto bad = [] {
-    return Fail(ErrorCode::kProtocol, "the table of a CPU cannot be read");
+    return Fail(ErrorCode::kProtocol, "malformed CPUID table");
   };
   if (text.size() > kMaxCpuText) {
     return bad();

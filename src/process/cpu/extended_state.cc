@@ -72,7 +72,7 @@ Status CopyParts(std::span<const std::byte> area, const XsaveLayout& from,
     }
     const StatePart* part = from.Find(number);
     if (part == nullptr || part->offset + part->size > area.size()) {
-      return Fail(ErrorCode::kProtocol, "registers {} without a place", number);
+      return Fail(ErrorCode::kProtocol, "XSAVE component {} is out of bounds", number);
     }
     auto bytes = area.subspan(part->offset, part->size);
     const StatePart* there = to.Find(number);

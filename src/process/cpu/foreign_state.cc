@@ -129,7 +129,7 @@ Status ConvertFrame(HostPid pid, std::uint64_t address, const XsaveLayout& from,
   auto converted = ConvertFrameState(area, from, to);
   if (!converted) {
     return std::unexpected(converted.error().WithContext(
-        "a signal handler is under way, after which"));
+        "a signal handler is under way, and in the context that it interrupted"));
   }
   return WriteMemory(pid, RemoteAddr{address}, area);
 }
@@ -148,8 +148,7 @@ Status CheckSignalStack(const ThreadImage& thread,
   }
   return Fail(
       ErrorCode::kUnsupported,
-      "its stack for signal handlers has {} bytes, and the registers of "
-      "this CPU need {}",
+      "its signal stack has {} bytes, and the registers of this CPU need {}",
       stack.size, needed);
 }
 

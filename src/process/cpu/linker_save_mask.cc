@@ -86,10 +86,8 @@ Status NarrowSaveMasks(HostPid pid, ProcessImage& image) {
       4;  // save and restore, with XSAVE and with XSAVEC
   if (found < kMinSites || has_small_stack) {
     return Fail(ErrorCode::kUnsupported,
-                "this CPU has more registers than home's, and saving them "
-                "could overwrite the stack of a program {}; start it on a "
-                "machine like this one",
-                has_small_stack ? "with so small a signal stack"
+                "this CPU has more registers than the home node's, and saving them could overwrite the stack of a program {}; start it on a machine like this one",
+                has_small_stack ? "with such a small signal stack"
                                 : "without glibc's dynamic linker");
   }
   return {};

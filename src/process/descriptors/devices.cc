@@ -101,7 +101,7 @@ Result<UniqueFd> OpenDevice(Device device, int flags) {
              Open(path, flags & (O_ACCMODE | O_NONBLOCK | O_APPEND)));
   struct stat info {};
   if (::fstat(opened.get(), &info) != 0 || DeviceIn(info) != device) {
-    return Fail(ErrorCode::kUnsupported, "{} is something else here",
+    return Fail(ErrorCode::kUnsupported, "{} is not the expected device here",
                 named->path);
   }
   return opened;

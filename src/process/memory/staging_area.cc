@@ -116,14 +116,14 @@ Status MoveStagedIntoPlace(CallRunner& runner, const StagingArea& staging, const
                whole.address < area.vma.end;
       })) {
     return Fail(ErrorCode::kRetry,
-                "it has mapped where its memory was sent to");
+                "a new mapping overlaps the pre-copy staging area");
   }
   CallBatch batch(runner);
   batch.Add("madvise", SYS_madvise, {whole.address, whole.size, MADV_DOFORK});
   for (const MemoryRun& area : staged.areas) {
     const StagingPart* part = staging.PartContaining(area);
     if (part == nullptr) {
-      return Fail(ErrorCode::kProtocol, "nothing has come for {:#x}",
+      return Fail(ErrorCode::kProtocol, "no pre-copied pages for {:#x}",
                   area.address);
     }
     batch.Add("mremap", SYS_mremap,

@@ -70,7 +70,7 @@ Status Change(PageBytes vdso) {
                                            kClockCall.begin(), kClockCall.end())
                            .empty()) {
     return Fail(ErrorCode::kUnsupported,
-                "not one call of clock_gettime in the vdso");
+                "expected exactly one clock_gettime call in the vdso");
   }
   auto at = static_cast<std::size_t>(call.begin() - vdso.begin());
   std::size_t block = vdso.size() - kBlockSize;

@@ -122,8 +122,7 @@ Result<std::optional<CpuTimer>> CpuTimerOf(const TimerLine& line,
   if (of == 0) {
     // The kernel does not expose which thread created a timer.
     return Fail(ErrorCode::kUnsupported,
-                "it has a timer on the CPU time of one of its threads, and it "
-                "cannot be seen of which");
+                "it has a CPU-time timer whose thread cannot be determined");
   }
   timer.thread = HostPid{of};
   bool ours = std::ranges::find(threads, timer.thread) != threads.end();

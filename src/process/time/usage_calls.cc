@@ -43,7 +43,7 @@ Status FindCallSites(const MemoryFile& memory, const Vma& libc,
     const auto* found = static_cast<const std::byte*>(
         ::memmem(text.data(), text.size(), site.data(), site.size()));
     if (found == nullptr) {
-      return Fail(ErrorCode::kUnsupported, "the C library has an unknown form");
+      return Fail(ErrorCode::kUnsupported, "unrecognized C library code");
     }
     data.return_addresses.at(i) =
         libc.start + static_cast<std::uint64_t>(found - text.data()) +
@@ -84,7 +84,7 @@ Status AddToUsageCalls(const MemoryFile& memory, const ProcessImage& image,
   } else if (std::ranges::count(tail, std::byte{}) == std::ssize(tail)) {
     SSI_TRY(FindCallSites(memory, *libc, data));
   } else {
-    return Fail(ErrorCode::kUnsupported, "no room behind the C library's code");
+    return Fail(ErrorCode::kUnsupported, "no room after the C library's code");
   }
   data.clock_table = Raw(clock_table);
   data.pid = Raw(image.pid);

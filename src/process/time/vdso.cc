@@ -301,7 +301,7 @@ Result<VdsoDetours> MakeDetours(Bytes carried, Bytes local,
     if (function->size < kJumpSize || function->offset > carried.size() ||
         carried.size() - function->offset < kJumpSize) {
       return Fail(ErrorCode::kUnsupported,
-                  "no room for a jump in {} of home's vdso", detour.name);
+                  "no room for a jump in {} of the home node's vdso", detour.name);
     }
     const auto* target = Find(there, detour.name);
     bool by_call = places.clocks.realtime_by_call;

@@ -40,7 +40,7 @@ void AgentRunner::Start(std::span<const AgentCall> calls) {
 
 Status AgentRunner::Finish(std::span<AgentCall> calls) {
   if (!posted_) {
-    return Fail(ErrorCode::kGone, "the agent in {} died in a job before",
+    return Fail(ErrorCode::kGone, "the agent in {} died during an earlier request",
                 Raw(tracee_.pid()));
   }
   StopStorm storm;
@@ -110,7 +110,7 @@ Status InjectingRunner::Put(std::size_t offset,
 
 Status InjectingRunner::Get(std::size_t offset, std::span<std::byte> out) {
   if (offset > size_ || out.size() > size_ - offset) {
-    return Fail(ErrorCode::kInvalid, "{} bytes beyond the space", out.size());
+    return Fail(ErrorCode::kInvalid, "{} bytes beyond the buffer", out.size());
   }
   return ReadMemory(pid_, space_ + offset, out);
 }

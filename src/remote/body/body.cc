@@ -53,7 +53,7 @@ Result<RemoteAddr> PlaceForAgent(const ProcessImage& image) {
   }
   auto at = FindFree(vmas, SiteSize(1), kSiteFrom, kSiteLimit);
   if (!at) {
-    return Fail(ErrorCode::kUnsupported, "no room for our page");
+    return Fail(ErrorCode::kUnsupported, "no room for the runtime's page");
   }
   return RemoteAddr{*at};
 }
@@ -124,7 +124,7 @@ Status Body::MakeStagingArea(const StagingArea& staging) {
   std::vector<AgentCall> calls = staging.SetupCalls();
   SSI_TRY(AgentRunner(tracee_, site_->window(0)).Run(calls));
   if (!StagingArea::SetupSucceeded(calls)) {
-    return Fail(ErrorCode::kUnsupported, "no room for what comes ahead");
+    return Fail(ErrorCode::kUnsupported, "no room for the pre-copy staging area");
   }
   staging_ = staging;
   return {};
@@ -141,13 +141,13 @@ Status Body::Fill(const CapturedProcess& incoming, const LocalFile& local_file,
     return std::unexpected(ExplainPidError(highest, SystemError(EINVAL, "set_tid")));
   }
   if (incoming.image.pid != number_) {
-    return Fail(ErrorCode::kProtocol, "the image is of another process");
+    return Fail(ErrorCode::kProtocol, "the image belongs to another process");
   }
   incoming_ = incoming;
   for (auto& area : incoming_.image.areas) {
     if (area.vma.start < Raw(own_page_) + site_->size() &&
         Raw(own_page_) < area.vma.end) {
-      return Fail(ErrorCode::kRetry, "it has mapped where our page was to be");
+      return Fail(ErrorCode::kRetry, "a new mapping overlaps the runtime's page");
     }
     // A mapping that the stand-in keeps is an ordinary file mapping here.
     if (area.source == ImageArea::Source::kKept) {
@@ -330,7 +330,7 @@ Status Body::LeaveAgent(Injector& injector) {
   SSI_TRY(injector.MustCall("munmap of the window", SYS_munmap,
                             {Raw(site_->window(0).remote()), kWindowSize}));
   SSI_TRY(
-      injector.MustCall("mmap of our page", SYS_mmap,
+      injector.MustCall("mmap of the runtime's page", SYS_mmap,
                         {Raw(scratch_page()), kPageSize, PROT_READ | PROT_WRITE,
                          MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED_NOREPLACE,
                          ~std::uint64_t{0}, 0}));

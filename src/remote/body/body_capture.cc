@@ -16,8 +16,7 @@ Status Body::LeaveVdso(const Tracee& tracee, const std::vector<Vma>& vmas) {
   out_of_vdso_.push_back(tracee.pid());
   SSI_ASSIGN(bool awaited, vdso_->HasSignalFrameInBlock(tracee, vmas));
   return awaited ? Fail(ErrorCode::kRetry,
-                        "a handler of a fault in a clock of this node is "
-                        "under way")
+                        "a handler for a fault in this node's vdso is under way")
                  : Status();
 }
 

@@ -68,7 +68,7 @@ Result<UniqueFd> Body::GiveFile(CallRunner& runner, int number) {
   SSI_TRY(PassFile(runner, SYS_sendmsg, number));
   SSI_ASSIGN(auto message, ReceiveWithFds(file_socket_.get(), 1));
   if (message.fds.size() != 1) {
-    return Fail(ErrorCode::kGone, "the new process gave no file");
+    return Fail(ErrorCode::kGone, "the new process sent no descriptor");
   }
   return std::move(message.fds[0]);
 }

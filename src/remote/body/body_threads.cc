@@ -172,7 +172,7 @@ Status Body::ExitLeader() {
   // The filter stops a syscall from the runtime's page once.
   SSI_ASSIGN(Stop stop, NextStop(tracee_));
   if (stop.kind != Stop::Kind::kSeccomp) {
-    return Fail(ErrorCode::kSystem, "the first thread of {} does not end",
+    return Fail(ErrorCode::kSystem, "the main thread of {} does not exit",
                 Raw(pid()));
   }
   SSI_TRY(tracee_.Continue());
@@ -208,7 +208,7 @@ Result<HostPid> Body::RunClone(const Tracee& tracee, bool entered) {
         break;
       default:
         return Fail(ErrorCode::kProtocol,
-                    "it made another process than a thread");
+                    "it created a process instead of a thread");
     }
   }
 }

@@ -36,15 +36,14 @@ Status CpuidPatches::Patch(HostPid pid, const Vma& area) {
   }
   if (area.size() > kMaxScannedCode) {
     return Fail(ErrorCode::kUnsupported,
-                "the CPU there has features that home's lacks, and cannot hide "
-                "them from a library with over 256 MB of code");
+                "the CPU there has features that the home node lacks, and cannot hide them from a library with over 256 MB of code");
   }
   SSI_ASSIGN(const auto memory, MemoryFile::Open(pid));
   const std::string code = ReadCode(memory, area.start, area.size());
   if (code.size() < area.size()) {
     return Fail(
         ErrorCode::kRetry,
-        "its code cannot be read there now, to hide a newer CPU from it");
+        "cannot read its code there to hide newer CPU features from it");
   }
   for (const std::size_t site : FindCpuidSites(code)) {
     sites_[area.start + site] = code.substr(site, kSiteBytes);

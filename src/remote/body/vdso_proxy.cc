@@ -137,7 +137,7 @@ Status VdsoProxy::MakeBlock(CallRunner& runner,
                block_.address + kPageSize + (vma.start - kernel[0].start)});
   }
   auto map = [&batch](std::uint64_t address, std::uint64_t size, int prot) {
-    batch.Add("mmap of home's vdso", SYS_mmap,
+    batch.Add("mmap of the home node's vdso", SYS_mmap,
               {address, size, static_cast<std::uint64_t>(prot),
                MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, ~std::uint64_t{0}, 0});
   };
@@ -188,7 +188,7 @@ Status VdsoProxy::LeaveBlock(const Tracee& tracee,
   }
   return !InDetour(registers.ip())
              ? Status()
-             : Fail(ErrorCode::kRetry, "it faults while it reads a clock");
+             : Fail(ErrorCode::kRetry, "it faulted while reading a clock");
 }
 
 // Relocates pointers into the spare: in registers, and return addresses on the

@@ -265,13 +265,13 @@ void AwayCalls::SignalReturn(const Notification& call) {
   const auto ip =
       ReadObject<RemoteAddr>(parts_.thread_id, here->sp + kContextIp);
   if (ip && hooks_.is_in_home_vdso(*ip)) {
-    ComeHome(call, "its signal handler returns into home's vdso");
+    ComeHome(call, "its signal handler returns into the home node's vdso");
     return;
   }
   ChangeMask(*mask & ~kNeverBlocked, [this] {
     if (starvation_.OnReturn(parts_.clock.Monotonic(),
                              !parts_.signals.Undelivered().empty())) {
-      hooks_.recall("its signals come faster than home can be reached");
+      hooks_.recall("its signals arrive faster than they can be forwarded");
     }
   });
 }

@@ -29,7 +29,7 @@ bool AwayCalls::OnSharedMemory(const Notification& call) {
     parts_.thread.AddHold(GuestThread::kHoldMemory);
     Answer(kRestartNoIntr);
   } else {
-    ComeHome(call, "it is on shared memory");
+    ComeHome(call, "the call operates on shared memory");
   }
   return true;
 }

@@ -32,7 +32,7 @@ bool AwayCalls::OnPlain(const Notification& call) {
     *current_ += {1, 1};
     if (call.number == SYS_clock_nanosleep) {
       ComeHome(call,
-               "a node without namespaces knows that clock by another number");
+               "that clock has a different id on a node without namespaces");
     } else {
       to_renumber_ = call;
       parts_.thread.Answer(kRestartNoIntr);
@@ -52,7 +52,7 @@ bool AwayCalls::OnPlain(const Notification& call) {
     // unmodified.
     current_ = &counts_[{CallClass::kComeHome, call.number}];
     ++current_->calls;
-    ComeHome(call, "a node without namespaces has other clocks and thread ids");
+    ComeHome(call, "clocks and thread ids differ on a node without namespaces");
     return true;
   }
   current_ = &counts_[{CallClass::kHomeKnown, call.number}];

@@ -39,7 +39,7 @@ std::uint64_t AwaySignals::MaskNow() const {
 Status AwaySignals::OnOffer(const wire::SignalOffer& offer) {
   auto info = InfoOf(offer);
   if (!info) {
-    return Fail(ErrorCode::kProtocol, "an offer of no signal");
+    return Fail(ErrorCode::kProtocol, "malformed signal offer");
   }
   waiting_.push_back({offer.offer(),
                       {*info, offer.of_thread()},

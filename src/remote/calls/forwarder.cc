@@ -120,7 +120,7 @@ void Forwarder::ChangeMask(std::uint64_t mask, Finish finish) {
 void Forwarder::ForwardRemoteAccess(
     const RemoteAccess& remote_access,
     std::function<void(const std::optional<RemoteAccess::State>&)> then) {
-  SSI_CHECK(!finish_, "a touch while a call is under way");
+  SSI_CHECK(!finish_, "a remote access while a call is under way");
   finish_ = [this, then = std::move(then)](std::int64_t) {
     then(access_result_);
   };
@@ -139,7 +139,7 @@ Status Forwarder::OnReply(std::uint64_t id,
                           std::span<const std::byte> payload) {
   loop_.EventArrived();
   if (!Outstanding() || id != id_) {
-    return Fail(ErrorCode::kProtocol, "reply {} to no call", id);
+    return Fail(ErrorCode::kProtocol, "unexpected reply {}", id);
   }
   SSI_ASSIGN(auto reply, supervisor::DecodeReply(payload));
   bool further = kind_ == Kind::kUndo || kind_ == Kind::kMove;
@@ -227,7 +227,7 @@ Status Forwarder::MakeHere(const ReplyView& allowed) {
   auto head = allowed.head.Buffers();
   if (head.size() != 2 || head[0].length != sizeof asked ||
       request_.head.buffer_count == 0) {
-    return Fail(ErrorCode::kProtocol, "a strange answer to {}",
+    return Fail(ErrorCode::kProtocol, "malformed reply to {}",
                 request_.row->name);
   }
   std::memcpy(&asked, allowed.data.data(), sizeof asked);

@@ -111,7 +111,7 @@ Status Guest::Build(const CapturedProcess& incoming, const ClockOffsets& shift,
     shift_ = shift;
   } else if (std::max(shift.monotonic - shift_.monotonic,
                       shift.boot - shift_.boot) > 500ms) {
-    return Fail(ErrorCode::kRetry, "its clocks have fallen behind meanwhile");
+    return Fail(ErrorCode::kRetry, "its clocks fell behind during the migration");
   }
   incoming_ = incoming;
   for (auto& thread : incoming_.image.threads) {
@@ -421,8 +421,7 @@ std::string Guest::DescribeBlocker() const {
   for (const auto& [here, task] : tasks_) {
     if (task->vfork) {
       return fmt::format(
-          "thread {} waits for a child that has its memory "
-          "(vfork)",
+          "thread {} is waiting for a child that shares its memory (vfork)",
           Raw(task->tid));
     }
     if (task->Settled()) {

@@ -406,7 +406,7 @@ std::function<void()> Guest::AwaitChild(GuestTask& task) {
 // syscall at home.
 void Guest::UndoChild(GuestTask& task, const LifecycleCall& life, HomePid pid,
                       const Error& error) {
-  spdlog::info("process {}: no child can be made here: {}", Raw(tracked_image_.pid),
+  spdlog::info("process {}: cannot create a child here: {}", Raw(tracked_image_.pid),
                error.message);
   made_at_home_.insert(supervisor::NewTask::kProcess);
   wire::LifeRequest request;

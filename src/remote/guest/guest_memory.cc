@@ -111,7 +111,7 @@ void Guest::OnMemoryLeaves() {
     Hold(GuestThread::kHoldHome);
     wire::ComeHome come;
     come.set_number(-1);
-    come.set_reason("it holds a robust lock, and its shared memory goes home");
+    come.set_reason("it holds a robust lock, and its shared memory is returning home");
     hooks_.come_home(come);
   }
 }
@@ -155,7 +155,7 @@ bool Guest::OnRemoteAccess(GuestTask& task) {
   if (life_.IsLeaving() || use.bytes == Bytes::kMoving) {
     task.thread.GoOn();  // it is held, and retries when it resumes
   } else if (use.bytes != Bytes::kAtHome) {
-    ComeHomeForSignal(task, "it has a fault in its shared memory");
+    ComeHomeForSignal(task, "it faulted in its shared memory");
   } else if (length == 0 || is_robust || SweepsMemory(task, address)) {
     if (shared_areas_.job_memory().Need(*use.ownership)) {
       task.thread.AddHold(GuestThread::kHoldMemory);
@@ -163,7 +163,7 @@ bool Guest::OnRemoteAccess(GuestTask& task) {
     } else {
       ComeHomeForSignal(
           task, is_robust ? "it takes a robust lock in shared memory"
-                          : "it computes with its shared memory, or copies it");
+                          : "it computes on or copies its shared memory");
     }
   } else {
     task.thread.AddHold(GuestThread::kHoldRemoteAccess);
@@ -175,7 +175,7 @@ bool Guest::OnRemoteAccess(GuestTask& task) {
             (void)task.thread.tracee().SetRegisters(
                 AfterRemoteAccess(before, *state, length));
           } else {
-            ComeHomeForSignal(task, "it has a fault in its shared memory");
+            ComeHomeForSignal(task, "it faulted in its shared memory");
           }
           task.thread.DropHold(GuestThread::kHoldRemoteAccess);
         });

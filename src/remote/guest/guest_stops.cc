@@ -142,7 +142,7 @@ void Guest::OnSignalStop(GuestTask& task, int signal) {
   } else if (signal == SIGBUS && OnRemoteAccess(task)) {
     // The thread resumes when the access is complete.
   } else if (signal == SIGBUS && MayBeInFile(*body_, tracee, task.signals)) {
-    ComeHomeForSignal(task, "it reads on where a mapped file ended");
+    ComeHomeForSignal(task, "it reads past the former end of a mapped file");
   } else {
     task.calls.BeforeSignal();
     if (!task.away_signals.OnDeliveryStop(signal)) {
@@ -271,7 +271,7 @@ void Guest::OnComeHomeCall(GuestTask& task, const Registers& registers,
   auto decision = unknown ? supervisor::Decision{} : DecideHere(registers);
   ComeHome(task, number,
            decision.row == nullptr
-               ? "a call that is not in the table"
+               ? "unknown system call"
                : supervisor::ReasonOf(
                      decision.note,
                      supervisor::UnknownOption(decision, registers.args())));

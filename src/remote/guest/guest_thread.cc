@@ -109,7 +109,7 @@ void GuestThread::ClearMark() {
     CallArgs args = registers->args();
     args[0] &= ~kMark;
     registers->SetArgs(args);
-    Expect(tracee_.SetRegisters(*registers), "take a mark off");
+    Expect(tracee_.SetRegisters(*registers), "unmark a call");
   }
 }
 
@@ -168,7 +168,7 @@ void GuestThread::PutResult(std::int64_t result) {
 }
 
 void GuestThread::Answer(std::int64_t result) {
-  SSI_CHECK(place_ == Place::kNotified, "answer to nothing");
+  SSI_CHECK(place_ == Place::kNotified, "no notification to answer");
   if (result == kRestartNoIntr && interrupted_) {
     result = interrupted_->code;
   } else if (result == kRestartNoIntr && notification_.number == SYS_pause) {
@@ -206,7 +206,7 @@ void GuestThread::Answer(std::int64_t result) {
 }
 
 void GuestThread::ContinueInKernel() {
-  SSI_CHECK(place_ == Place::kNotified, "answer to nothing");
+  SSI_CHECK(place_ == Place::kNotified, "no notification to answer");
   StopIfMarked();
   if (Torn()) {
     Answer(kRestartNoIntr);
@@ -219,7 +219,7 @@ void GuestThread::ContinueInKernel() {
 
 Status GuestThread::AddFd(int fd, int at) {
   if (Torn()) {
-    return Fail(ErrorCode::kGone, "its wait is torn");
+    return Fail(ErrorCode::kGone, "its wait was interrupted");
   }
   return notifications_.AddFd(notification_.id, fd, at);
 }

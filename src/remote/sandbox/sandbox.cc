@@ -114,11 +114,11 @@ Result<ReceivedMessage> Sandbox::Ask(const InitRequest& request,
 
 Status Sandbox::SetClockOffsets(const ClockOffsets& offsets) {
   if (IsFeatureDisabled("time_namespace")) {
-    return FailErrno(EINVAL, "sandbox: make a time namespace");
+    return FailErrno(EINVAL, "sandbox: create a time namespace");
   }
   InitRequest request{};
   request.command = InitCommand::kNewTime;
-  SSI_TRY(Ask(request, {}, "make a time namespace"));
+  SSI_TRY(Ask(request, {}, "create a time namespace"));
   return WriteProcFile(fmt::format("/proc/{}/timens_offsets", Raw(init_pid_)),
                        FormatOffset("monotonic", offsets.monotonic) +
                            FormatOffset("boottime", offsets.boot));
@@ -127,7 +127,7 @@ Status Sandbox::SetClockOffsets(const ClockOffsets& offsets) {
 Result<SpawnedProcess> Sandbox::Spawn(HomePid pid, RemoteAddr code) {
   const bool numbered = HasNamespaces(kind_);
   if (numbered && IsFeatureDisabled("set_tid")) {
-    return FailErrno(EINVAL, "sandbox: make process {}", Raw(pid));
+    return FailErrno(EINVAL, "sandbox: create process {}", Raw(pid));
   }
   SSI_ASSIGN(UniqueFd memory, MakeMemFd("ssi-window"));
   if (::ftruncate(memory.get(), kWindowSize) != 0) {
@@ -140,7 +140,7 @@ Result<SpawnedProcess> Sandbox::Spawn(HomePid pid, RemoteAddr code) {
                       kWindowSize,         0};
   std::array fds{memory.get(), files.second.get()};
   SSI_ASSIGN(auto answer,
-             Ask(request, fds, fmt::format("make process {}", Raw(pid))));
+             Ask(request, fds, fmt::format("create process {}", Raw(pid))));
   if (answer.fds.size() != 1) {
     return Fail(ErrorCode::kGone, "the sandbox's init sent no pidfd");
   }
@@ -182,7 +182,7 @@ Result<UniqueFd> Sandbox::OpenFile(std::uint64_t name) {
   InitRequest request{};
   request.command = InitCommand::kOpen;
   request.file = name;
-  SSI_ASSIGN(auto answer, Ask(request, {}, "open a file of home"));
+  SSI_ASSIGN(auto answer, Ask(request, {}, "open a home node file"));
   if (answer.fds.size() != 1) {
     return Fail(ErrorCode::kGone, "the sandbox's init sent no file");
   }

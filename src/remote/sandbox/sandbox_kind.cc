@@ -18,16 +18,13 @@ struct KindDescription {
 
 constexpr std::array kKindDescriptions = {
     KindDescription{SandboxKind::kNamespaces, "namespaces",
-                "behind the filter is an empty world"},
+                "seccomp, and namespaces that hide this node's files, processes and network"},
     KindDescription{SandboxKind::kFewNamespaces, "few-namespaces",
-                "behind the filter is no file and no process, but this node's "
-                "network"},
+                "seccomp, and namespaces that hide this node's files and processes, but not its network"},
     KindDescription{SandboxKind::kLandlock, "landlock",
-                "no namespaces; behind the filter Landlock keeps guests from "
-                "the contents of your files and from your processes"},
+                "no namespaces; seccomp and Landlock isolate guests from your file contents and processes"},
     KindDescription{SandboxKind::kFilter, "filter",
-                "no namespaces and no Landlock; nothing but the filter keeps "
-                "guests from your account"}};
+                "no namespaces and no Landlock; only seccomp isolates guests from your account"}};
 
 const KindDescription& InWords(SandboxKind kind) {
   return kKindDescriptions.at(static_cast<std::size_t>(kind));

@@ -36,7 +36,7 @@ void SharedSandbox::ServeFiles() {
   auto server = device ? FileServer::Start(loop_, *std::move(device))
                        : std::unexpected(device.error());
   if (!server) {
-    spdlog::debug("files of home are read by calls there: {}",
+    spdlog::debug("reads of home node files are forwarded: {}",
                   server.error().message);
   }
   files_ = server.value_or(nullptr);

@@ -86,7 +86,7 @@ void WaitForExitOf(pid_t supervisor) {
       return over;
     });
     if (!sandboxes.empty() && BootNow() - heard.load() > limit) {
-      KillAll(sandboxes, "nothing was heard from its home node");
+      KillAll(sandboxes, "no contact with its home node");
       sandboxes.clear();
     }
   }

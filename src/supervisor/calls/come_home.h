@@ -8,23 +8,22 @@
 
 namespace ssi::supervisor::rows {
 
-inline constexpr Note kShm = "System V IPC: its memory is shared";
+inline constexpr Note kShm = "attaches System V shared memory";
 inline constexpr CallRow kComesHomeForNow[] = {
     ForNow(30, "shmat", {}, kShm),
 };
 
-inline constexpr Note kMounts = "changes home's mounts";
-inline constexpr Note kModules = "changes home's kernel";
-inline constexpr Note kSwap = "changes home's swap";
-inline constexpr Note kReboot = "restarts home's machine";
-inline constexpr Note kNamespaces = "enters or makes namespaces at home";
+inline constexpr Note kMounts = "changes the home node's mounts";
+inline constexpr Note kModules = "changes the home node's kernel";
+inline constexpr Note kSwap = "changes the home node's swap";
+inline constexpr Note kReboot = "reboots the home node";
+inline constexpr Note kNamespaces = "enters or creates namespaces at home";
 inline constexpr Note kFilters =
-    "a filter of its own: it would judge our calls, and away two filters "
-    "would stack";
+    "installs its own filter, which would apply to ssi's calls and stack with the guest filter";
 inline constexpr Note kIoUring =
-    "a ring is shared with home's kernel and would bypass the traps";
-inline constexpr Note kAioRing = "an AIO ring is shared with home's kernel";
-inline constexpr Note kPorts = "I/O ports are a device of home's machine";
+    "the ring is shared with the home node's kernel and would bypass interception";
+inline constexpr Note kAioRing = "an AIO ring is shared with the home node's kernel";
+inline constexpr Note kPorts = "I/O ports belong to the home node";
 
 inline constexpr CallRow kComesHomeAlways[] = {
     Permanent(101, "ptrace", "traces processes at home"),
@@ -46,8 +45,8 @@ inline constexpr CallRow kComesHomeAlways[] = {
     Permanent(313, "finit_module", kModules),
     Permanent(317, "seccomp", kFilters),
     Permanent(320, "kexec_file_load", kReboot),
-    Permanent(321, "bpf", "runs programs in home's kernel"),
-    Permanent(323, "userfaultfd", "handles faults of the memory at home"),
+    Permanent(321, "bpf", "runs programs in the home node's kernel"),
+    Permanent(323, "userfaultfd", "handles page faults at home"),
     Permanent(425, "io_uring_setup", kIoUring),
     Permanent(426, "io_uring_enter", kIoUring),
     Permanent(427, "io_uring_register", kIoUring),

@@ -13,13 +13,12 @@ namespace ssi::supervisor::rows {
 // Maximum window space for a directory read or a poll array.
 inline constexpr std::uint32_t kMaxBulk = 768 << 10;
 inline constexpr Note kInPieces =
-    "above 1 MiB in pieces, each atomic by itself";
+    "split above 1 MiB; each piece is atomic";
 inline constexpr Note kOneVector =
-    "home sees one buffer: a driver that takes each iovec as a call of its "
-    "own sees one call";
+    "forwarded as one buffer: a driver that treats each iovec as a separate call sees only one";
 inline constexpr Note kMovesSome =
-    "one that is under way when the process moves ends with what it has moved";
-inline constexpr Note kManyFds = "more than 98304 descriptors are EFAULT";
+    "returns a partial count if the process migrates during the call";
+inline constexpr Note kManyFds = "EFAULT with more than 98304 descriptors";
 
 // struct epoll_event, which is packed on x86-64.
 inline constexpr Arg kEpollEvents = ArrayOut(2, 12, kMaxBulk, LengthType::kInt);
@@ -104,8 +103,7 @@ inline constexpr CallRow kDescriptorCalls[] = {
     Home(277, "sync_file_range", {kFd, kInt, kInt, kFlags})
         .With(Does::kAdvises),
     Home(278, "vmsplice", {kFd, VectorEither(2, kMaxCallData), kLength, kFlags},
-         "the pipe has the bytes of that moment, not the program's pages; at "
-         "most 1 MiB a call")
+         "the pipe gets a copy of the data, not the program's pages; at most 1 MiB per call")
         .With(Does::kAtHome),
     Home(281, "epoll_pwait",
          {kFd, kEpollEvents, kLength, kInt, Sigset(5), kLength})
@@ -136,7 +134,7 @@ inline constexpr CallRow kDescriptorCalls[] = {
         .With(Does::kWrites),
     Home(306, "syncfs", {kFd}).With(Does::kAtHome),
     Home(319, "memfd_create", {String(250), kFlags},
-         "mapping it shared comes home")
+         "a shared mapping of it brings the process home")
         .With(kCreatesFd),
     Home(326, "copy_file_range",
          {kFd, InOut(8, OutRule::kPositive), kFd, InOut(8, OutRule::kPositive),
@@ -160,7 +158,7 @@ inline constexpr CallRow kDescriptorCalls[] = {
         .With(kEintrAtFreeze)
         .With(kTemporaryMask)
         .With(Does::kAtHome),
-    Home(447, "memfd_secret", {kFlags}, "mapping it shared comes home")
+    Home(447, "memfd_secret", {kFlags}, "a shared mapping of it brings the process home")
         .With(kCreatesFd),
     Home(451, "cachestat", {kFd, In(16), Out(40), kFlags}).With(Does::kAtHome),
 };

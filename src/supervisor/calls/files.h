@@ -12,11 +12,11 @@ inline constexpr std::uint32_t kStatSize = 144;
 inline constexpr std::uint32_t kStatfsSize = 120;
 inline constexpr std::uint32_t kStatxSize = 256;
 inline constexpr Note kProcSelf =
-    "/proc/self/{maps,smaps,mem,pagemap,...} show the memory where it computes";
+    "/proc/self/{maps,smaps,mem,pagemap,...} show the memory on the node where it runs";
 
 // FAN_CLASS_CONTENT and FAN_CLASS_PRE_CONTENT.
 inline constexpr Note kPermission =
-    "it is asked before files are used, also by what it needs to be away";
+    "it must approve file accesses, including those needed to run it remotely";
 inline constexpr ArgRule kFanotifyRules[] = {
     IfComesHome(0, 4, ComesHome::kPermanent, kPermission, 0xc),
     IfComesHome(0, 8, ComesHome::kPermanent, kPermission, 0xc),
@@ -119,11 +119,11 @@ inline constexpr CallRow kFileCalls[] = {
          {Kind(ArgKind::kSized),
           ArrayInOut(2, 1, 256 << 10, LengthType::kSize, OutRule::kChanged),
           kLength, kFlags},
-         "a buffer above 256 KiB is EFAULT"),
+         "EFAULT with a buffer above 256 KiB"),
     Home(458, "listmount",
          {Kind(ArgKind::kSized), ArrayOut(2, 8, 512 << 10, LengthType::kSize),
           kLength, kFlags},
-         "at most 65536 mounts a call"),
+         "at most 65536 mounts per call"),
     Home(468, "file_getattr",
          {kDirFd, kPath,
           ArrayOut(3, 1, kMaxSized, LengthType::kSize, OutRule::kSuccess,
@@ -137,7 +137,7 @@ inline constexpr CallRow kFileCalls[] = {
     Home(470, "listns",
          {Kind(ArgKind::kSized), ArrayOut(2, 8, 512 << 10, LengthType::kSize),
           kLength, kFlags},
-         "at most 65536 namespaces a call"),
+         "at most 65536 namespaces per call"),
 };
 
 }  // namespace ssi::supervisor::rows

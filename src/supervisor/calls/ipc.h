@@ -25,7 +25,7 @@ inline constexpr Arg kMessageOut{.kind = ArgKind::kMessage,
                                  .ref = 2,
                                  .limit = kMaxMessage};
 
-inline constexpr Note kNoContext = "a process away has no AIO context: EINVAL";
+inline constexpr Note kNoContext = "a remote process has no AIO context: EINVAL";
 
 inline constexpr CallRow kIpcCalls[] = {
     Home(29, "shmget", {kInt, kInt, kFlags}),
@@ -34,7 +34,7 @@ inline constexpr CallRow kIpcCalls[] = {
     Home(65, "semop", {kInt, kSemOperations, kLength}).With(kEintrAtFreeze),
     Home(66, "semctl", {kInt, kInt, kInt, kIpcBuffer},
          "GETALL and SETALL: sets of up to 32,000, which is SEMMSL"),
-    Home(67, "shmdt", {kInt}, "of memory that is attached: comes home"),
+    Home(67, "shmdt", {kInt}, "comes home if the segment is attached"),
     Home(68, "msgget", {kInt, kFlags}),
     Home(69, "msgsnd", {kInt, kMessageIn, kLength, kFlags}),
     Home(70, "msgrcv", {kInt, kMessageOut, kLength, kInt, kFlags}),
@@ -52,11 +52,11 @@ inline constexpr CallRow kIpcCalls[] = {
     Home(242, "mq_timedsend",
          {kFd, ArrayIn(2, 1, kMaxMessage, LengthType::kSize), kLength, kInt,
           In(16)},
-         "its time limit is by home's CLOCK_REALTIME")
+         "the timeout uses the home node's CLOCK_REALTIME")
         .With(Does::kAtHome),
     Home(243, "mq_timedreceive",
          {kFd, BytesOut(2, kMaxMessage), kLength, Out(4), In(16)},
-         "its time limit is by home's CLOCK_REALTIME")
+         "the timeout uses the home node's CLOCK_REALTIME")
         .With(Does::kAtHome),
     Home(244, "mq_notify", {kFd, Kind(ArgKind::kSigevent)}).With(Does::kAtHome),
     Home(245, "mq_getsetattr", {kFd, In(64), Out(64)}).With(Does::kAtHome),

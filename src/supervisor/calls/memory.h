@@ -8,7 +8,7 @@
 namespace ssi::supervisor::rows {
 
 inline constexpr Note kNuma =
-    "nodes are those of the machine it computes on; not carried by a move";
+    "refers to the NUMA nodes of the current machine; not preserved by migration";
 
 // MAP_TYPE (15) and MAP_ANONYMOUS (32) decide; the kernel ignores the flags'
 // upper half. Type 0 is EINVAL, but EBADF for a bad fd comes before that.
@@ -21,17 +21,17 @@ inline constexpr ArgRule kMmapRules[] = {
     If(3, 0x22, CallClass::kLocal, Special::kNone, kMapMask,
        "private anonymous"),
     If(3, 0x02, CallClass::kBoth, Special::kMapFile, kMapMask,
-       "private, of a file: home's bytes are mapped"),
+       "private file mapping: maps the home node's contents"),
     If(3, 0x01, CallClass::kBoth, Special::kMapFile, kMapMask,
-       "shared, of a file: read-only a copy of it, else it comes home"),
+       "shared file mapping: a copy if read-only, otherwise comes home"),
     If(3, 0x28, CallClass::kLocal, Special::kNone, kMapMask,
        "MAP_DROPPABLE, always anonymous"),
     If(3, 0x20, CallClass::kLocal, Special::kNone, kMapMask,
-       "no type: EINVAL anywhere"),
+       "no mapping type: always EINVAL"),
 };
 // MADV_HWPOISON and MADV_SOFT_OFFLINE act on a physical page.
 inline constexpr Note kPoisons =
-    "takes a page of home's machine out of service";
+    "takes a physical page of the home node out of service";
 inline constexpr ArgRule kMadviseRules[] = {
     IfComesHome(2, 100, ComesHome::kPermanent, kPoisons),
     IfComesHome(2, 101, ComesHome::kPermanent, kPoisons),
@@ -40,24 +40,24 @@ inline constexpr ArgRule kIfPidZero[] = {
     If(0, 0, CallClass::kLocal, Special::kNone, 0xffffffff, "the caller")};
 
 inline constexpr CallRow kMemoryCalls[] = {
-    ForNow(9, "mmap", {}, "memory that it shares is mapped at home")
+    ForNow(9, "mmap", {}, "shared memory must be mapped at home")
         .With(kMmapRules)
         .With(Does::kMaps),
     Local(10, "mprotect"),
     Local(11, "munmap"),
     Local(12, "brk"),
     Told(25, "mremap", Special::kRemap,
-         "a private file mapping that grows needs more of home's bytes"),
-    Local(26, "msync", "of shared memory: made at home"),
+         "growing a private file mapping fetches more data from the home node"),
+    Local(26, "msync", "executed at home for shared memory"),
     Local(27, "mincore"),
     Local(28, "madvise",
-          "an advice that the kernel there does not know is EINVAL")
+          "EINVAL for advice that the remote kernel does not support")
         .With(kMadviseRules),
     Local(149, "mlock"),
     Local(150, "munlock"),
     Told(151, "mlockall", Special::kNone),
     Local(152, "munlockall"),
-    Local(216, "remap_file_pages", "of shared memory: comes home"),
+    Local(216, "remap_file_pages", "comes home for shared memory"),
     Local(237, "mbind", kNuma),
     Local(238, "set_mempolicy", kNuma),
     Local(239, "get_mempolicy", kNuma),
@@ -81,8 +81,7 @@ inline constexpr CallRow kMemoryCalls[] = {
     Local(331, "pkey_free"),
     Local(450, "set_mempolicy_home_node", kNuma),
     ForNow(453, "map_shadow_stack", {},
-           "a move cannot carry a shadow stack: made away, it would keep the "
-           "process from ever coming home"),
+           "a shadow stack cannot migrate: creating one remotely would prevent the process from returning home"),
     Local(462, "mseal"),
 };
 

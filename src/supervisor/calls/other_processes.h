@@ -14,8 +14,7 @@ inline constexpr Arg TargetVectors(std::uint8_t ref) {
   return ArrayIn(ref, 16, 16 * kMaxVectors, LengthType::kSize);
 }
 inline constexpr Note kOwnMemoryHere =
-    "its own memory is where it computes; of another process that is away "
-    "there is none";
+    "its own memory is accessed where it runs; that of another remote process is inaccessible";
 
 inline constexpr CallRow kOtherProcessCalls[] = {
     Home(310, "process_vm_readv",

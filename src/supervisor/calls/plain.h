@@ -24,8 +24,7 @@ inline constexpr ArgRule kPlainTimeRules[] = {
     If(0, 6, CallClass::kHomeKnown), If(0, 7, CallClass::kHomeKnown)};
 
 inline constexpr Note kInherits =
-    "a node without namespaces knows the owner of a priority-inheriting lock "
-    "by another number";
+    "the owner of a priority-inheriting lock has a different tid on a node without namespaces";
 inline constexpr std::uint32_t kFutexOperation = 0x7f;
 inline constexpr std::uint32_t kFutexRealtime = 0x100;
 inline constexpr ArgRule kPlainFutexRules[] = {
@@ -42,7 +41,7 @@ inline constexpr ArgRule kPlainFutexRules[] = {
 
 // A stop makes these calls restart and read their timeout again.
 inline constexpr Note kOtherClock =
-    "a node without namespaces would wait by its own clock";
+    "a node without namespaces would time the wait with its own clock";
 inline constexpr ArgRule kPlainWaitvRules[] = {
     IfNull(3, CallClass::kLocal),
     IfComesHome(4, 1, ComesHome::kForNow, kOtherClock)};

@@ -74,7 +74,7 @@ constexpr PrctlRow PrctlDumpable(std::uint32_t option, std::string_view name) {
           .call_class = CallClass::kHomeKnown,
           .args = kAllInts,
           .special = Special::kDumpable,
-          .note = "recorded; takes effect when the process is home"};
+          .note = "recorded; takes effect when the process returns home"};
 }
 
 // Sorted by option.
@@ -100,7 +100,7 @@ inline constexpr PrctlRow kPrctls[] = {
     NotOnX86(20, "PR_SET_ENDIAN"),
     PrctlHome(21, "PR_GET_SECCOMP"),
     PrctlReturns(22, "PR_SET_SECCOMP", ComesHome::kPermanent,
-                 "a filter of its own"),
+                 "installs its own filter"),
     PrctlHome(23, "PR_CAPBSET_READ"),
     PrctlHome(24, "PR_CAPBSET_DROP"),
     PrctlLocal(25, "PR_GET_TSC"),
@@ -114,7 +114,7 @@ inline constexpr PrctlRow kPrctls[] = {
     PrctlBoth(33, "PR_MCE_KILL"),
     PrctlHome(34, "PR_MCE_KILL_GET"),
     PrctlReturns(35, "PR_SET_MM", ComesHome::kPermanent,
-                 "changes what home's kernel knows of its memory"),
+                 "changes the memory layout recorded by the home node's kernel"),
     PrctlHome(36, "PR_SET_CHILD_SUBREAPER"),
     PrctlHome(37, "PR_GET_CHILD_SUBREAPER", FirstIs(Out(4))),
     PrctlBoth(38, "PR_SET_NO_NEW_PRIVS", Special::kNoNewPrivs),
@@ -137,7 +137,7 @@ inline constexpr PrctlRow kPrctls[] = {
     PrctlHome(57, "PR_SET_IO_FLUSHER"),
     PrctlHome(58, "PR_GET_IO_FLUSHER"),
     PrctlReturns(59, "PR_SET_SYSCALL_USER_DISPATCH", ComesHome::kPermanent,
-                 "its calls would be dispatched before they are seen"),
+                 "its calls would be dispatched before ssi intercepts them"),
     NotOnX86(60, "PR_PAC_SET_ENABLED_KEYS"),
     NotOnX86(61, "PR_PAC_GET_ENABLED_KEYS"),
     // PR_SCHED_CORE_GET writes a u64; the other commands require 0 there.
@@ -159,12 +159,11 @@ inline constexpr PrctlRow kPrctls[] = {
     PrctlHome(77, "PR_TIMER_CREATE_RESTORE_IDS"),
     PrctlLocal(78, "PR_FUTEX_HASH", "its own futexes"),
     PrctlReturns(79, "PR_RSEQ_SLICE_EXTENSION", ComesHome::kForNow,
-                 "only home's kernel knows whether it may; a move switches "
-                 "longer slices off"),
+                 "only the home node's kernel can grant it; migration disables slice extension"),
     NotOnX86(80, "PR_GET_CFI"),
     NotOnX86(81, "PR_SET_CFI"),
     PrctlLocal(0x41555856, "PR_GET_AUXV"),
-    PrctlLocal(0x53564d41, "PR_SET_VMA", "names of anonymous areas"),
+    PrctlLocal(0x53564d41, "PR_SET_VMA", "names of anonymous mappings"),
     PrctlHome(0x59616d61, "PR_SET_PTRACER"),
 };
 

@@ -16,12 +16,12 @@ inline constexpr std::uint32_t kMaxCpuMask = 8192;
 inline constexpr ArgRule kKnownIfPidZero[] = {
     If(0, 0, CallClass::kHomeKnown, Special::kNone, 0xffffffff, "the caller")};
 inline constexpr ArgRule kPersonalityRules[] = {If(
-    0, 0xffffffff, CallClass::kHome, Special::kNone, 0xffffffff, "only asks")};
+    0, 0xffffffff, CallClass::kHome, Special::kNone, 0xffffffff, "query only")};
 inline constexpr ArgRule kPrlimitRules[] = {
-    IfNull(2, CallClass::kHome, "only asks")};
+    IfNull(2, CallClass::kHome, "query only")};
 
 // The mask ignores SCHED_RESET_ON_FORK (0x40000000).
-inline constexpr Note kRealTime = "real-time scheduling cannot be kept away";
+inline constexpr Note kRealTime = "real-time scheduling is not available on a remote node";
 inline constexpr std::uint32_t kPolicyMask = 0xbfffffff;
 inline constexpr ArgRule kSchedulerRules[] = {
     IfComesHome(1, 1, ComesHome::kPermanent, kRealTime, kPolicyMask),
@@ -31,7 +31,7 @@ inline constexpr ArgRule kSchedulerRules[] = {
 
 // A migration image cannot hold this state, so a process that had it could no
 // longer be captured.
-inline constexpr Note kNotCarried = "a move cannot carry this state";
+inline constexpr Note kNotCarried = "this state cannot migrate";
 inline constexpr ArgRule kArchPrctlRules[] = {
     IfComesHome(0, 0x1012, ComesHome::kForNow, kNotCarried),  // SET_CPUID
     IfComesHome(0, 0x4002, ComesHome::kForNow, kNotCarried),  // LAM
@@ -45,9 +45,9 @@ inline constexpr ArgRule kArchPrctlRules[] = {
 // FUTEX_WAIT (0) is the only operation with a relative timeout. When a freeze
 // interrupts it, the kernel does not report the remaining time.
 inline constexpr ArgRule kFutexRules[] = {
-    IfNull(3, CallClass::kLocal, "no time limit"),
+    IfNull(3, CallClass::kLocal, "no timeout"),
     If(1, 0, CallClass::kLocalTold, Special::kSleep, 0x7f,
-       "FUTEX_WAIT with a time limit: its start is remembered"),
+       "FUTEX_WAIT with a timeout: the start time is recorded"),
 };
 
 // Every kernel accepts a 32-byte rseq area. Other sizes depend on the kernel,
@@ -56,10 +56,9 @@ inline constexpr ArgRule kRseqRules[] = {
     If(1, 32, CallClass::kLocal, Special::kNone, 0xffffffff, "32 bytes")};
 
 inline constexpr Note kNewTaskNote =
-    "made at home, which numbers it, and where its parent is; one that makes "
-    "namespaces, or shares memory for good, comes home";
+    "created both at home, which assigns its id, and on its parent's node; comes home if it creates namespaces or shares memory permanently";
 inline constexpr Note kNewProgram =
-    "home executes it: the old memory stays where it is and ends there";
+    "executed at home; the old memory is discarded without being transferred";
 
 inline constexpr CallRow kProcessCalls[] = {
     Local(24, "sched_yield"),
@@ -68,7 +67,7 @@ inline constexpr CallRow kProcessCalls[] = {
     Lifecycle(57, "fork", kNewTaskNote),
     Lifecycle(58, "vfork", kNewTaskNote),
     Lifecycle(59, "execve", kNewProgram),
-    Lifecycle(60, "exit", "the thread ends on both sides"),
+    Lifecycle(60, "exit", "the thread exits on both nodes"),
     Home(61, "wait4",
          {kInt, Out(4, OutRule::kPositive), kFlags,
           Out(144, OutRule::kPositive)}),
@@ -107,12 +106,12 @@ inline constexpr CallRow kProcessCalls[] = {
     Home(203, "sched_setaffinity",
          {kInt, kLength,
           ArrayIn(1, 1, kMaxCpuMask, LengthType::kUint, Overlong::kTruncate)},
-         "recorded at home; away it has no effect"),
+         "recorded at home; no effect on a remote node"),
     Home(204, "sched_getaffinity",
          {kInt, kLength, BytesOut(1, kMaxCpuMask, LengthType::kUint)},
          "home's CPUs"),
     Told(218, "set_tid_address", Special::kNone),
-    Lifecycle(231, "exit_group", "the stand-in ends with it"),
+    Lifecycle(231, "exit_group", "the stand-in exits with it"),
     Home(247, "waitid", {kInt, kInt, MaybeOut(128), kFlags, MaybeOut(144)}),
     Home(251, "ioprio_set", {kInt, kInt, kInt}),
     Home(252, "ioprio_get", {kInt, kInt}),
@@ -125,12 +124,12 @@ inline constexpr CallRow kProcessCalls[] = {
         .With(kPrlimitRules)
         .With(Does::kLimits),
     Local(309, "getcpu",
-          "the CPU of the node where it computes, as the vdso and rseq say"),
+          "the CPU of the node where it runs, consistent with the vdso and rseq"),
     Both(314, "sched_setattr",
          {kInt,
           Kind(ArgKind::kSized, Direction::kInOut, OutRule::kChangedQuietly),
           kFlags},
-         Special::kPriority, "a real-time policy in it comes home"),
+         Special::kPriority, "comes home for a real-time policy"),
     Home(315, "sched_getattr",
          {kInt,
           ArrayOut(2, 1, kMaxSized, LengthType::kUint, OutRule::kSuccess,
@@ -139,11 +138,10 @@ inline constexpr CallRow kProcessCalls[] = {
     Lifecycle(322, "execveat", kNewProgram),
     Local(324, "membarrier"),
     Row(CallClass::kAdapted, 334, "rseq", {},
-        "a kernel that refuses the length gets 32 bytes; the length is kept "
-        "for the next place")
+        "uses 32 bytes if the kernel rejects the length; the original length is kept for the next node")
         .With(kRseqRules),
-    Local(335, "uretprobe", "SIGILL unless the kernel's own page calls it"),
-    Local(336, "uprobe", "SIGILL unless the kernel's own page calls it"),
+    Local(335, "uretprobe", "SIGILL unless called from the kernel's trampoline"),
+    Local(336, "uprobe", "SIGILL unless called from the kernel's trampoline"),
     Lifecycle(435, "clone3", kNewTaskNote),
     Local(449, "futex_waitv"),
     Local(454, "futex_wake"),

@@ -10,14 +10,14 @@ namespace ssi::supervisor::rows {
 
 inline constexpr std::uint32_t kSiginfoSize = 128;
 inline constexpr ArgRule kSigprocmaskRules[] = {
-    IfNull(1, CallClass::kLocal, "only asks")};
+    IfNull(1, CallClass::kLocal, "query only")};
 inline constexpr ArgRule kSigactionRules[] = {
-    IfNull(1, CallClass::kLocal, "only asks")};
+    IfNull(1, CallClass::kLocal, "query only")};
 
 inline constexpr CallRow kSignalCalls[] = {
     Told(13, "rt_sigaction", Special::kSignalAction).With(kSigactionRules),
     Told(14, "rt_sigprocmask", Special::kSignalMask,
-         "one that unblocks waits for home")
+         "unblocking waits for the home node")
         .With(kSigprocmaskRules),
     Told(15, "rt_sigreturn", Special::kSignalReturn),
     Home(34, "pause", {}),
@@ -34,7 +34,7 @@ inline constexpr CallRow kSignalCalls[] = {
     Local(131, "sigaltstack"),
     Home(200, "tkill", {kInt, kInt}),
     Told(219, "restart_syscall", Special::kRestart,
-         "the call that was interrupted goes on with the time left"),
+         "the interrupted call resumes with the remaining time"),
     Home(234, "tgkill", {kInt, kInt, kInt}),
     Home(297, "rt_tgsigqueueinfo", {kInt, kInt, kInt, In(kSiginfoSize)}),
 };

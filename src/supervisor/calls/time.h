@@ -10,8 +10,7 @@ namespace ssi::supervisor::rows {
 
 inline constexpr std::uint32_t kTimexSize = 208;
 inline constexpr Note kRealtime =
-    "CLOCK_REALTIME is that of the node where it computes; with --home-clock "
-    "home's, and forwarded";
+    "CLOCK_REALTIME is that of the node where it runs; with --home-clock, forwarded to the home node";
 // CPU clocks of the caller itself: clock ids -1 to -8 (pid 0 in the id).
 inline constexpr std::uint32_t kOwnCpuClock = 0xfffffff8;
 
@@ -51,7 +50,7 @@ inline constexpr ArgRule kSleepRules[] = {
 };
 
 inline constexpr Note kCpuTimes =
-    "on CPU time: that of both places, known from reports";
+    "CPU-time timers count both nodes, based on usage reports";
 
 inline constexpr CallRow kTimeCalls[] = {
     Told(35, "nanosleep", Special::kSleep),
@@ -61,8 +60,8 @@ inline constexpr CallRow kTimeCalls[] = {
         .With(Special::kTimer),
     Local(96, "gettimeofday", kRealtime),
     Both(98, "getrusage", {kInt, Out(144)}, Special::kCpuTime,
-         "CPU time of both places; faults and switches are the stand-in's"),
-    Both(100, "times", {Out(32)}, Special::kCpuTime, "CPU time of both places"),
+         "CPU time of both nodes; page faults and context switches are the stand-in's"),
+    Both(100, "times", {Out(32)}, Special::kCpuTime, "CPU time of both nodes"),
     Home(159, "adjtimex", {InOut(kTimexSize, OutRule::kAlways)}),
     Home(164, "settimeofday", {In(16), In(8)}),
     Local(201, "time", kRealtime),
@@ -80,7 +79,7 @@ inline constexpr CallRow kTimeCalls[] = {
     Home(228, "clock_gettime", {kInt, Out(16)}, kRealtime).With(kGetTimeRules),
     Home(229, "clock_getres", {kInt, Out(16)}).With(kGetResolutionRules),
     Home(230, "clock_nanosleep", {kInt, kFlags, In(16), MaybeOut(16)},
-         "sleeps by the clock that it reads")
+         "sleeps on the same clock that the process reads")
         .With(kSleepRules),
     Home(305, "clock_adjtime", {kInt, InOut(kTimexSize)}),
 };

@@ -44,7 +44,7 @@ async function enter() {
   }
   const session = sessionStorage.getItem(kKey);
   if (!session) {
-    throw new Refused("This page opens by a link. `ssictl web` prints one.");
+    throw new Refused("This page needs an access link. `ssictl web` prints one.");
   }
   return session;
 }
@@ -90,7 +90,7 @@ export class Api {
           return;
         }
         console.error(error);
-        onTrouble("ssid does not answer. This page goes on when it does.");
+        onTrouble("ssid does not answer. This page will resume when it does.");
       }
       await this.pause();
     }

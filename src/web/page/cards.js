@@ -35,7 +35,7 @@ function tellBusy(node, small) {
   if (small) {
     return `${busy} / ${node.cpus}`;
   }
-  return busy > node.cpus ? `${busy} want ${count(node.cpus, "CPU")}`
+  return busy > node.cpus ? `${busy} threads on ${count(node.cpus, "CPU")}`
                           : `${busy} of ${count(node.cpus, "CPU")} busy`;
 }
 
@@ -49,13 +49,13 @@ function tellNode(node, small) {
     parts.push(count(node.guests, "guest"));
   }
   if (node.switches.includes("block")) {
-    parts.push("takes none");
+    parts.push("takes no guests");
   }
   if (node.switches.includes("owner")) {
     parts.push("its owner needs it");
   }
   if (node.switches.includes("lstay") || node.switches.includes("stay")) {
-    parts.push("nothing leaves");
+    parts.push("keeps its processes");
   }
   if (node.speed > 0 && !small) {
     parts.push(`speed ${node.speed.toFixed(1)}`);

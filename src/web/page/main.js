@@ -32,7 +32,7 @@ function say(text) {
 }
 
 async function move(process, node) {
-  say(`${process.name} goes to ${node || process.home} …`);
+  say(`Moving ${process.name} to ${node || process.home} …`);
   const answer = await api.request({ at: process.home, move: { pid: process.pid, node } });
   say(tellOutcome(process, answer));
   api.look();
@@ -41,7 +41,7 @@ async function move(process, node) {
 async function lock(process, locked) {
   const answer = await api.request({ at: process.home, steer: { pid: process.pid, locked } });
   say(answer.error ?? (locked ? `${process.name} stays where it is`
-                              : `The cluster may move ${process.name}`));
+                              : `The balancer may move ${process.name}`));
   api.look();
 }
 

@@ -57,7 +57,7 @@ export class Menus {
       type: "search", placeholder: "Find a node", "aria-label": "Find a node",
       oninput: () => this.refresh(),
     });
-    const list = make("ul", { class: "places", "aria-label": "Nodes to which it can go" });
+    const list = make("ul", { class: "places", "aria-label": "Target nodes" });
     const explain = button("Why is it here?", async () => {
       explain.disabled = true;
       showWhy(why, await this.hooks.why(process));
@@ -71,7 +71,7 @@ export class Menus {
       }
       setText(facts, tellProcess(now));
       home.hidden = !now.away;
-      setText(lock, now.locked ? "Let the cluster move it" : "Keep it where it is");
+      setText(lock, now.locked ? "Let the balancer move it" : "Keep it where it is");
       this.fillPlaces(list, search, now);
     };
     this.open(`${process.name} (${process.pid})`,
@@ -109,13 +109,13 @@ export class Menus {
     const switches = (text, change) => request(text, { switches: change });
     const rows = [
       [() => true, request("Send all guests home", { expel: {} }),
-        "They go on there. None comes until guests are taken again."],
+        "They continue at home. New guests are blocked until you allow them again."],
       [(node) => !node.switches.includes("block"),
-        switches("Take no more guests", { on: kSwitches.block }), "Those that are here stay."],
+        switches("Take no more guests", { on: kSwitches.block }), "Current guests stay."],
       [(node) => node.switches.includes("block"),
         switches("Take guests again", { off: kSwitches.block }), ""],
       [() => true, request("Bring its own processes home", { bring: {} }),
-        "Those of jobs that were started on it. They stay until they may leave again."],
+        "Applies to jobs started on this node. They stay until you let them leave."],
       [(node) => node.switches.includes("lstay"),
         switches("Let its own processes leave again", { off: kSwitches.lstay }), ""],
       [(node) => node.switches.includes("stay"),
@@ -134,8 +134,8 @@ export class Menus {
 
 function tellProcess(process) {
   return [
-    process.away ? `Its home is ${process.home}, it computes on ${process.where}`
-                 : `It computes at home, on ${process.home}`,
+    process.away ? `Its home is ${process.home}, it runs on ${process.where}`
+                 : `It runs at home, on ${process.home}`,
     `${percent(process.cpu)} of a CPU`,
     bytes(process.memory),
     process.hops > 0 ? `moved ${count(process.hops, "time")}` : "never moved",

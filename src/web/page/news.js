@@ -11,11 +11,11 @@ const byId = (id) => document.getElementById(id);
 
 function makeMove(move) {
   const hop = move.hop ?? {};
-  const frozen = hop.moved ? ` · stood still for ${milliseconds(hop.frozen_ms ?? 0)}` : "";
+  const frozen = hop.moved ? ` · frozen for ${milliseconds(hop.frozen_ms ?? 0)}` : "";
   return make("li", { class: hop.moved ? "" : "stayed" },
     make("time", {}, clock(hop.time ?? 0)), " ",
     make("b", {}, shortCommand(move.command)), ` ${hop.from} → ${hop.to}`,
-    hop.moved ? "" : " did not work",
+    hop.moved ? "" : " failed",
     make("p", {}, (hop.reason ?? "") + frozen));
 }
 

@@ -87,7 +87,7 @@ TEST_CASE("a shell becomes the supervisor of its child", "[sample]") {
   }
   SECTION("and brings it home for who wants to leave") {
     login.terminal.Type("exit 3\n");
-    login.Sees("Ctrl-C brings all home");
+    login.Sees("Ctrl-C brings them home");
     login.terminal.Type("\x03");
     CHECK(Describe(login.terminal.Wait(20s)) == "exit 3");
     CHECK(TracerOf(login.program) == 0);

@@ -101,7 +101,7 @@ TEST_CASE("the loss of an adopted process is reported on its standard error",
   REQUIRE(program.GoesTo("n2"));
   ::kill(cluster.Bodies("n2").at(0), SIGKILL);
   CHECK(program.child().Wait(30s));
-  const std::string words = "computed there and is lost with its work";
+  const std::string words = "was running there and is lost with its work";
   CHECK_THAT(program.End(), Catch::StartsWith("signal 9\nssi: node n2: ") &&
                                 Catch::Contains(words));
   CHECK(Eventually(

@@ -115,7 +115,7 @@ TEST_CASE("a node takes no more guests than it may") {
   REQUIRE(second.CommandPid() > 0);
   CHECK_FALSE(second.MoveTo("n2"));
   CHECK_THAT(second.last_refusal(),
-             Contains("n2 has 1 guests and takes no more"));
+             Contains("n2 has reached its limit of 1 guests"));
 }
 
 }  // namespace

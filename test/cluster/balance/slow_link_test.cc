@@ -135,7 +135,7 @@ TEST_CASE("a remote process that mostly waits for home soon returns for good") {
       Eventually([&] { return Find(cluster, "python3").where == "n1"; }, 15s));
   auto why = cluster.Ssictl({"why", "-v", pid}).out;
   INFO(why);
-  CHECK(why.find("of its time on the way home") != std::string::npos);
+  CHECK(why.find("of its time waiting for its home node") != std::string::npos);
   // Somebody else needs its CPU: it does not go for that.
   Job busy(cluster, {"--home"}, {"sh", "-c", "while :; do :; done"});
   int hops = Find(cluster, "python3").hops;

@@ -246,7 +246,7 @@ TEST_CASE("a line interrupted by a signal is kept whatever its status",
   CHECK(Describe(batch.Wait(20s)) == "signal 15");
   CHECK(exists("saved"));
   CHECK(alone.Contents("jobs.failed") == lines);
-  CHECK(alone.Contents("err").find("exit 0 when told to end: trap") !=
+  CHECK(alone.Contents("err").find("exit 0 when asked to terminate: trap") !=
         std::string::npos);
 }
 
@@ -261,7 +261,7 @@ TEST_CASE("the same file is not run twice at once", "[sample]") {
   REQUIRE(Eventually([&] { return !alone.Contents("out").empty(); }, 20s));
   auto second = alone.Run({"--home", "-q", "jobs"});
   CHECK(Describe(second.status) == "exit 125");
-  CHECK(second.err.find("jobs.failed: do they run already?") !=
+  CHECK(second.err.find("jobs.failed: are these lines already running?") !=
         std::string::npos);
   std::ofstream(alone.directory.path() + "/go") << "";
   CHECK(Describe(first.Wait(20s)) == "exit 1");

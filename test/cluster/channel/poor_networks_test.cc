@@ -158,7 +158,7 @@ TEST_CASE("the balancer knows what a slow link costs before it has used it",
   REQUIRE(Eventually([&] { return ReadAllOf(spawn.out) == "."; }, 30s));
   const Job busy(cluster, {"--home"}, {"sh", "-c", "while :; do :; done"});
   std::string why;
-  const std::regex price("would take [1-9][0-9]\\.. s to get there");
+  const std::regex price("would take [1-9][0-9]\\.. s to transfer");
   CHECK(Eventually(
       [&] {
         why = cluster.Ssictl({"why", "-v", pid}).out;

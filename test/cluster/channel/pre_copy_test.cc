@@ -81,7 +81,7 @@ class Changing {
   Child BeginMove(const std::string& node) {
     Child move = Ask(node);
     REQUIRE(Eventually(
-        [this] { return Why().find("it runs meanwhile") != std::string::npos; },
+        [this] { return Why().find("it keeps running") != std::string::npos; },
         30s));
     return move;
   }
@@ -118,7 +118,7 @@ void CheckHops(int laps) {
       REQUIRE(program.IsWell());
     }
   }
-  CHECK_THAT(program.Why(), Contains("were sent while it ran"));
+  CHECK_THAT(program.Why(), Contains("pre-copied while it ran"));
   program.End();
 }
 
@@ -147,13 +147,13 @@ TEST_CASE("at 100 Mbit/s a process runs during pre-copy, which can be aborted",
     CHECK(Eventually(
         [&] {
           return ReadAllOf(cluster.directory() + "/told")
-                     .find("it runs meanwhile") != std::string::npos;
+                     .find("it keeps running") != std::string::npos;
         },
         20s));
     move.Kill(SIGINT);
     CHECK(Describe(move.Wait(20s)) == "signal 2");
     CHECK_THAT(ReadAllOf(cluster.directory() + "/told"),
-               Contains("its user has given the move up"));
+               Contains("cancelled by the user"));
     CHECK(cluster.WaitForBodies("n2", bodies));
     CHECK(program.IsWell());
 
@@ -178,7 +178,7 @@ TEST_CASE(
   nodes.proxy().Slow(kHundredMbit);
   REQUIRE(program.job().MoveTo("n2"));
   CHECK(nodes.cluster().SeenComputing("n2"));
-  CHECK_THAT(program.Why(), Contains("it writes faster than the link carries"));
+  CHECK_THAT(program.Why(), Contains("it dirties pages faster than the link carries"));
   program.End();
 }
 
@@ -240,7 +240,7 @@ void CheckRetainedPages(Back way) {
   REQUIRE(program.IsWell());
   if (way == Back::kRunning) {
     REQUIRE(program.job().MoveTo("n1"));
-    CHECK_THAT(program.Why(), Contains("home still had"));
+    CHECK_THAT(program.Why(), Contains("the home node had retained"));
     CHECK(sent() < 30);
   } else if (way == Back::kSentHome) {
     REQUIRE(Describe(OnNode(cluster, "n2", {"expel"}).status) == "exit 0");

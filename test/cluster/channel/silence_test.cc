@@ -131,7 +131,7 @@ TEST_CASE("a node is stopped for longer than the grace period",
   Counter counter(cluster);
   auto all = ProcessesOf(cluster, "n2");
   SignalAll(all, SIGSTOP);
-  counter.CheckLost("out of reach for 5 s");
+  counter.CheckLost("unreachable for 5 s");
   CHECK_FALSE(counter.BodyGone());  // it could not even end it
   SignalAll(all, SIGCONT);
   CHECK(Eventually([&] { return counter.BodyGone(); }, 10s));
@@ -153,9 +153,9 @@ TEST_CASE("on a silent network the guest is killed before home gives up",
   CHECK(Eventually([&] { return counter.BodyGone(); }, 10s));
   CHECK(counter.job().front().Runs());
   CHECK(StateOf(counter.pid()) != '-');
-  counter.CheckLost("out of reach for 6 s");
+  counter.CheckLost("unreachable for 6 s");
   CHECK_THAT(nodes.cluster().log("n2"),
-             Contains("the guest is killed: nothing was heard from home"));
+             Contains("the guest is killed: no contact with the home node"));
   nodes.proxy().Pause(false);
 }
 
@@ -191,7 +191,7 @@ TEST_CASE("a message queued in a stopped node does not count as recent",
   CHECK(Eventually([&] { return counter.BodyGone(); }, 20s));
   CHECK(std::chrono::steady_clock::now() - begin < 12s);
   CHECK(counter.job().front().Runs());
-  counter.CheckLost("out of reach for 12 s");
+  counter.CheckLost("unreachable for 12 s");
   nodes.proxy().Pause(false);
 }
 

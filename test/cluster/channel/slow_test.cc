@@ -38,12 +38,12 @@ TEST_CASE("a large process comes home however long its memory takes",
   Child home(cluster.Ours({std::string(SSI_BIN_DIR) + "/ssictl", "home", pid}));
   CHECK(Eventually(
       [&] {
-        return cluster.Ssictl({"why", pid}).out.find(" have come across") !=
+        return cluster.Ssictl({"why", pid}).out.find(" transferred") !=
                std::string::npos;
       },
       20s));
   CHECK_THAT(cluster.Ssictl({"ps", "-v"}).out,
-             Contains("last: ") && Contains(" have come across"));
+             Contains("last: ") && Contains(" transferred"));
   CHECK(Describe(home.Wait(100s)) == "exit 0");
   CHECK(std::chrono::steady_clock::now() - begin > 15s);
   CHECK(cluster.WaitForBodies("n2", 0));

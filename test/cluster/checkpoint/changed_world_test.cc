@@ -107,7 +107,7 @@ TEST_CASE("a restart with a changed standard input", "[sample]") {
        .start = R"sh(exec "$@" <../in >../out)sh",
        .change = "mv ../in ../moved",
        .refused = kPlain,
-       .refusal = "name a copy",
+       .refusal = "supply a copy",
        .restart = R"sh(exec "$@" <../moved)sh"},
   });
 }
@@ -141,7 +141,7 @@ TEST_CASE("a rollback undoes each kind of change", "[sample]") {
        .refused = kRollBack,
        .refusal = "--rollback --as-is",
        .restart = R"sh(exec "$@" --rollback --as-is)sh",
-       .notice = "cannot be put back"},
+       .notice = "cannot be rolled back"},
       {.name = "a file was fetched from elsewhere",
        .setup = "seq 9 >../in",
        .job = "pause; mv ../in .; cat in",
@@ -182,7 +182,7 @@ TEST_CASE("a restart with changed attributes", "[sample]") {
        .job = "mkdir ../dir; cd ../dir; mkfifo p; exec 3<>p; echo 1 >&3; "
               "pause; head -n 1 <&3",
        .change = "rm -r ../dir",
-       .notice = "dir was missing and has been made anew"},
+       .notice = "dir was missing and has been recreated"},
       {.name = "an open log is gone",
        .job = "exec 3>>../log; echo 1 >&3; pause; echo 2 >&3; cat ../log",
        .change = "rm ../log",
@@ -240,7 +240,7 @@ TEST_CASE("a restart keeps what others have written to its output",
        .job = "seq 2; pause; seq 3 4; await end; echo 5",
        .change = R"sh(printf '3\nother\n4\ndied\n' >>../out)sh",
        .restart = R"sh(exec >>../out; "$@" || exit)sh",
-       .notice = "is not cut",
+       .notice = "is not truncated",
        .check = R"sh(test "$(xargs <../out)" = "1 2 3 other 4 died 5")sh"},
       {.name = "a log that ends within a line",
        .job = "pause; echo one; echo three",
@@ -272,7 +272,7 @@ TEST_CASE("a restart with another scratch directory", "[sample]") {
               "$TMPDIR/a $(mktemp) ../scratch/data",
        .change = "rm -r ../scratch/1; mkdir ../scratch/2; chmod 555 ../scratch",
        .restart = R"sh(TMPDIR=$ROOT/scratch/2 exec "$@")sh",
-       .notice = "under that name"},
+       .notice = "at that path"},
       {.name = "the working directory",
        .job = "exec 3>result; echo 1 >&3; pause; echo 2 >&3",
        .start = R"sh(cd $TMPDIR; exec "$@" >$ROOT/out)sh",
@@ -283,7 +283,7 @@ TEST_CASE("a restart with another scratch directory", "[sample]") {
        .job = "pause; cat $(mktemp)",
        .change = "rm -r ../scratch/1",
        .restart = R"sh(TMPDIR=$ROOT exec "$@")sh",
-       .notice = "made anew"},
+       .notice = "recreated"},
   });
 }
 

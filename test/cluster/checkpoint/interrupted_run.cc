@@ -20,7 +20,7 @@ constexpr auto kLimit = 60s;
 
 // The node knows of no such job: not yet, or not any more.
 bool IsUnknown(const Output& answer) {
-  return answer.err.find("is not of ") != std::string::npos;
+  return answer.err.find("does not belong to ") != std::string::npos;
 }
 
 void KillAllOf(Child& front) {

@@ -57,7 +57,7 @@ TEST_CASE("the error for an unknown node lists the known nodes",
   CHECK_THAT(run.err, Contains("no node n7") && Contains("n1, n2"));
   auto migrate = cluster.Ssictl({"migrate", "1", "n2"});
   CHECK(Describe(migrate.status) == "exit 1");
-  CHECK_THAT(migrate.err, Contains("not of a job of this node"));
+  CHECK_THAT(migrate.err, Contains("does not belong to a job on this node"));
 }
 
 TEST_CASE("a node that takes no guests is reported, and CMD runs at home",
@@ -99,10 +99,10 @@ TEST_CASE("a process that is too large for a node is refused",
       },
       10s));
   CHECK_FALSE(job.MoveTo("n2"));
-  CHECK_THAT(job.last_refusal(), Contains("it needs") && Contains("n2 gives"));
+  CHECK_THAT(job.last_refusal(), Contains("it needs") && Contains("n2 limits"));
   auto why = cluster.Ssictl({"why", std::to_string(job.CommandPid())});
   CHECK_THAT(why.out, Contains("cannot move now: n2 refused: it needs") &&
-                          Contains("n2 gives a guest 4"));
+                          Contains("n2 limits a guest to 4"));
   Job small(cluster, {}, {"sleep", "60"});
   why = cluster.Ssictl({"why", std::to_string(small.CommandPid())});
   CHECK_THAT(why.out, Contains("can move now\n"));

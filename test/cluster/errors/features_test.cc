@@ -35,7 +35,7 @@ void CheckRefusal(const Cluster& cluster, const std::string& id) {
   CHECK(Describe(run.status) == "exit 0");
   CHECK(run.out == NativeOutput(ComputingCommand()));
   CHECK_THAT(run.err, Contains("runs at home: n2: ") &&
-                          Contains("(see " + id + " in what ssictl check"));
+                          Contains("(see " + id + " in ssictl check"));
 }
 
 TEST_CASE("a node's missing feature is named, and CMD runs at home",

@@ -70,7 +70,7 @@ TEST_CASE("a guest survives the signals of a pre-empted Slurm step",
   ::kill(cluster.Bodies("n2").at(0), SIGTERM);
   ::kill(daemon, SIGTERM);
   REQUIRE(Eventually(
-      [&] { return cluster.log("n2").contains("leaves the cluster"); }, 60s));
+      [&] { return cluster.log("n2").contains("leaving the cluster"); }, 60s));
   ::kill(daemon, SIGTERM);
   run.Release("ready");
   run.CheckEnd();

@@ -146,7 +146,7 @@ TEST_CASE("explain: nothing of the job outlives its supervisor or front",
     ::kill(supervisor, SIGKILL);
     CHECK(Describe(front.Wait(10s)) == "exit 125");
     CHECK(ReadAllOf(spawn.err) ==
-          "ssirun: the home supervisor was killed; the job was ended\n");
+          "ssirun: the home supervisor was killed; the job was terminated\n");
   }
   CHECK(Eventually(
       [&] {
@@ -182,7 +182,7 @@ TEST_CASE("explain: a filter of the program's own", "[sample]") {
   auto rows = RowsOf(run.explanation, "seccomp");
   REQUIRE(rows.size() == 1);
   CHECK(rows[0].comes_home() == "permanent");
-  CHECK(rows[0].reason().find("a filter of its own") == 0);
+  CHECK(rows[0].reason().find("installs its own filter") == 0);
 }
 
 // Each guest checks itself; natively all pass.

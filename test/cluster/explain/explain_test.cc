@@ -325,9 +325,9 @@ TEST_CASE("explain: the text report uses the figures of --assume",
   CHECK(run.err.find("Would come home, and why:") != std::string::npos);
   CHECK(run.err.find("ptrace                 traces processes at home "
                      "(permanent)") != std::string::npos);
-  CHECK(run.err.find("takes 1000 us") != std::string::npos);
-  CHECK(run.err.find("a hop 2000 ms") != std::string::npos);
-  CHECK(run.err.find("carries 1 MB/s") != std::string::npos);
+  CHECK(run.err.find("1000 us per forwarded call") != std::string::npos);
+  CHECK(run.err.find("2000 ms per hop") != std::string::npos);
+  CHECK(run.err.find("a link of 1 MB/s") != std::string::npos);
   CHECK(run.err.find("no_new_privs") != std::string::npos);
   std::istringstream lines(run.err);
   Names rows;
@@ -361,7 +361,7 @@ TEST_CASE("explain: unsupported uses are reported", "[sample]") {
   for (const char* wrong : {"call", "call=", "call=x", "speed=3", "hop=-1",
                             "rate=0", "rate=1e99", "call=3us"}) {
     INFO(wrong);
-    CHECK(error({"--assume", wrong}).find("not call=MICROSECONDS") !=
+    CHECK(error({"--assume", wrong}).find("expected call=MICROSECONDS") !=
           std::string::npos);
   }
   spawn.command = {"./nosuch"};

@@ -244,7 +244,7 @@ pid_t FaultRun::MoveToStep(std::optional<Child>& move) {
     paused = AwaitStep(move);
     reached_ = paused > 0;
     missed_ = ReadAllOf(directory_.path() + "/move");
-    if (missed_.find("under way already") == std::string::npos) {
+    if (missed_.find("already under way") == std::string::npos) {
       break;
     }
   }

@@ -323,7 +323,7 @@ TEST_CASE("a call that is notified and then comes home", "[sample]") {
   REQUIRE(process.came_home_size() == 1);
   CHECK(process.came_home(0).name() == "mmap");
   CHECK(process.came_home(0).reason() ==
-        "memory that it shares is mapped at home");
+        "shared memory must be mapped at home");
   CHECK(CountOf(process.calls(), "mmap", "come home").calls == 1);
 }
 

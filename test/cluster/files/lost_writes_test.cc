@@ -96,7 +96,7 @@ TEST_CASE("a job fails if a full disk truncates its result",
       const auto spawn = Writer(cluster, {ssirun, "--on", "n2"}, program);
       CHECK(EndOf(spawn, disk) == "exit 125");
       CHECK_THAT(ReadAllOf(spawn.err),
-                 Contains("does not know that what it wrote to") &&
+                 Contains("was not notified that data written to") &&
                      Contains("/disk/file is lost: No space left"));
     }
     ::rmdir((cluster.directory() + "/disk").c_str());

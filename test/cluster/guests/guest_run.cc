@@ -100,7 +100,7 @@ void Count(const std::string& path, GuestOutcome& outcome) {
       if (hop.moved()) {
         ++outcome.counted_moves;
         outcome.recalls_for_signals +=
-            hop.reason().contains("signals come faster") ? 1 : 0;
+            hop.reason().contains("signals arrive faster") ? 1 : 0;
       } else if (!over && !is_repeated && !OfBusyMachine(hop.reason())) {
         outcome.failed_moves.insert(hop.from() + " -> " + hop.to() + ": " +
                                     hop.reason());

@@ -109,7 +109,7 @@ TEST_CASE("a program comes home although its clock goes back",
   CHECK(nodes.cluster().WaitForBodies("n2", 0));
   CHECK(std::stoi(run.End()) < 60);
   std::string said = run.Err();
-  CHECK_THAT(said, Contains("n2") && Contains("go back"));
+  CHECK_THAT(said, Contains("n2") && Contains("jump back"));
   CHECK(std::count(said.begin(), said.end(), '\n') == 1);
 }
 

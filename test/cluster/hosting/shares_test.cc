@@ -98,7 +98,7 @@ TEST_CASE("a guest that outgrows its node continues at home", "[sample]") {
   CHECK(largest < 150e6);  // it has more in the end
   CHECK(cluster.Bodies("n2").empty());
   auto why = cluster.Ssictl({"why", std::to_string(job.CommandPid())});
-  CHECK_THAT(why.out, Contains("n2 gives a guest 60.0 MiB"));
+  CHECK_THAT(why.out, Contains("n2 limits a guest to 60.0 MiB"));
   std::ofstream(cluster.directory() + "/end") << "";
   CHECK(Describe(job.front().Wait(20s)) == "exit 0");
   CHECK(ReadAllOf(spawn.err).empty());

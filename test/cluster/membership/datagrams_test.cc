@@ -70,7 +70,7 @@ TEST_CASE("membership falls back to TCP when UDP is blocked",
       cluster,
       {.under = {std::string(SSI_BIN_DIR) + "/../tests/without", "udp"}});
   deaf.AwaitUp();
-  CHECK(deaf.LogSays("the membership goes by TCP"));
+  CHECK(deaf.LogSays("membership falls back to TCP"));
   CHECK(Eventually(
       [&] {
         return cluster.log("n1").find(

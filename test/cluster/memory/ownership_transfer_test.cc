@@ -74,7 +74,7 @@ void CheckFollows(std::size_t rounds) {
   }
   REQUIRE(family.Gather("n2"));
   CHECK_THAT(cluster.Ssictl({"why", std::to_string(family.member(0))}).out,
-             Catch::Contains("3.0 MiB of its shared memory have followed it"));
+             Catch::Contains("3.0 MiB of its shared memory followed it"));
   family.CheckEnd();
 }
 TEST_CASE("litmus tests while shared memory follows its users", "[sample]") {
@@ -94,7 +94,7 @@ TEST_CASE("litmus tests on shared memory that must stay at home", "[sample]") {
         }
         return cluster.Bodies("n2").size() == 3 &&
                cluster.Ssictl({"why", std::to_string(family.member(0))})
-                   .out.contains("touches a second");
+                   .out.contains("remote accesses per second");
       },
       60s));
   CHECK(GuestsWithPagesOf(cluster, "n2", kFollowed) == 0);
@@ -187,7 +187,7 @@ void CheckBytesStay(const std::string& memory,
   CHECK(Eventually(
       [&] {
         cluster.Ssictl({"migrate", pid, "n2"});
-        return cluster.Ssictl({"why", pid}).out.contains("touches a second");
+        return cluster.Ssictl({"why", pid}).out.contains("remote accesses per second");
       },
       60s));
   Witness witness(cluster, "n2", true);

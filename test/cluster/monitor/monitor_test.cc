@@ -35,7 +35,7 @@ TEST_CASE("keys migrate a process, and the terminal is restored", "[sample]") {
   // A daemon that does not answer keeps no key waiting.
   ::kill(cluster.daemon("n1"), SIGSTOP);
   terminal.Type("?");
-  CHECK(terminal.Await("Any key goes back"));
+  CHECK(terminal.Await("Press any key to return"));
   ::kill(cluster.daemon("n1"), SIGCONT);
   terminal.Type("xh");
   CHECK(cluster.WaitForBodies("n2", 0));

@@ -133,7 +133,7 @@ TEST_CASE("a job goes back to its checkpoint when a node is lost", "[sample]") {
   CHECK(ReadAllOf(job.Path("work/output")) == native.out);
   CHECK(ReadAllOf(job.Path("work/log")) == ReadAllOf(job.Path("native/log")));
   CHECK_THAT(ReadAllOf(job.Path("err")),
-             Catch::Contains("the job goes back to its checkpoint 1"));
+             Catch::Contains("the job rolls back to checkpoint 1"));
 }
 
 TEST_CASE("a job set to fail on node loss explains how to restart it") {

@@ -67,7 +67,7 @@ TEST_CASE("an unknown process or node is reported", "[sample]") {
   Cluster cluster;
   auto stranger = OnNode(cluster, "n2", {"kill", "1@n1"});
   CHECK(Describe(stranger.status) == "exit 1");
-  CHECK(Has(stranger.err, "process 1 is not of a job of this node"));
+  CHECK(Has(stranger.err, "process 1 does not belong to a job on this node"));
   auto nowhere = cluster.Ssictl({"home", "1@n9"});
   CHECK(Describe(nowhere.status) == "exit 1");
   CHECK(Has(nowhere.err, "no node n9 in this cluster"));

@@ -184,7 +184,7 @@ TEST_CASE("a node that is told twice to end does so at once") {
   ::kill(supervisor, SIGSTOP);
   ::kill(cluster.daemon("n2"), SIGTERM);
   CHECK(Eventually(
-      [&] { return cluster.log("n2").find("leaves") != std::string::npos; },
+      [&] { return cluster.log("n2").find("leaving the cluster") != std::string::npos; },
       10s));
   CHECK_FALSE(HasEnded(cluster.daemon("n2")));
   // A second SIGTERM so soon would be taken for Slurm's.

@@ -21,9 +21,9 @@ using Catch::Contains;
 void CheckGoesOn(const Output& run) {
   INFO(run.out << run.err);
   CHECK(Describe(run.status) == "exit 0");
-  const auto first = run.err.find("has no locks");
+  const auto first = run.err.find("does not support locks");
   CHECK(first != std::string::npos);
-  CHECK(run.err.rfind("has no locks") == first);
+  CHECK(run.err.rfind("does not support locks") == first);
 }
 
 TEST_CASE("up and down work without locks", "[up][sample]") {
@@ -74,7 +74,7 @@ TEST_CASE("a checkpointed job works without locks but cannot run twice",
       },
       20s));
   CHECK_THAT(without_locks({"--restart", saved}).err,
-             Contains("runs already") && Contains("as process " + pid));
+             Contains("is already running") && Contains("as process " + pid));
   // One that is killed leaves its TMPDIR for a restart.
   job.front().Kill(SIGTERM);
   CHECK(job.front().Wait(20s));

@@ -107,7 +107,7 @@ void CheckWhole(const std::string& how, const std::vector<std::string>& route,
     bool moved = job.MoveTo(node);
     const std::string& why = job.last_refusal();
     if (!moved && (why.find("ended") != std::string::npos ||
-                   why.find("not of a job") != std::string::npos)) {
+                   why.find("does not belong to a job") != std::string::npos)) {
       break;
     }
     INFO(how << " to " << node << ": " << why);

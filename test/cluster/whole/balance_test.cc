@@ -46,7 +46,7 @@ TEST_CASE("one of two busy whole jobs migrates to the idle node",
   CHECK(went);
   WholeJob& away = first.NamesOn("n1").empty() ? first : second;
   const std::string why = cluster->Ssictl({"why", "-v", away.number()}).out;
-  CHECK_THAT(why, Contains("all of it moved n1 -> n2: balance"));
+  CHECK_THAT(why, Contains("whole job moved n1 -> n2: balance"));
   CHECK_THAT(cluster->Ssictl({"jobs"}).out, Contains("n1"));
   std::ofstream(one + "/end") << "\n";
   std::ofstream(two + "/end") << "\n";

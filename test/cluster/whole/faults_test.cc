@@ -92,7 +92,7 @@ TEST_CASE("a node that does not take a whole job leaves it where it is",
   REQUIRE(Eventually(
       [&] {
         refused = cluster->Ssictl({"migrate", job.number(), "n2"}, kLimit);
-        return refused.err.find("is not of ") == std::string::npos;
+        return refused.err.find("does not belong to ") == std::string::npos;
       },
       kLimit));
   CHECK(Describe(refused.status) == "exit 1");

@@ -96,7 +96,7 @@ TEST_CASE("whole-job migration loses no input or output",
     INFO(moved.out << moved.err);
     // A machine may be so fast that it has ended.
     const bool ended = moved.err.find("has ended") != std::string::npos ||
-                       moved.err.find("is not of ") != std::string::npos;
+                       moved.err.find("does not belong to ") != std::string::npos;
     CHECK((Describe(moved.status) == "exit 0" || ended));
   }
   REQUIRE(Describe(shell.Wait(kLimit)) == "exit 0");

@@ -134,7 +134,7 @@ TEST_CASE("a criu that hangs is killed", "[criu]") {
   const TemporaryDirectory directory;
   const std::string lock = directory.path() + "/lock";
   CHECK_THAT(LineWith(PlayCriu(directory, "exec flock " + lock + " sleep 1000")),
-             StartsWith("degraded | ") && Contains("was not over in time"));
+             StartsWith("degraded | ") && Contains("the test timed out"));
   Spawn spawn;
   spawn.command = {"flock", "-n", lock, "true"};
   CHECK(fs::exists(lock));
@@ -156,8 +156,7 @@ TEST_CASE("without namespaces the check says that jobs need them", "[criu]") {
     SkipTest("no user namespace in which they could be forbidden");
   }
   CHECK_THAT(line,
-             StartsWith("degraded | this machine does not let the job make "
-                        "namespaces: No space") &&
+             StartsWith("degraded | this machine does not let the job create namespaces: No space") &&
                  Contains("Whole jobs and checkpoints need namespaces") &&
                  Contains("user.max_user_namespaces is 0") &&
                  !Contains("get-criu"));

@@ -65,8 +65,7 @@ TEST_CASE("a checkpoint that loses its fork snapshots fails harmlessly") {
         auto said = SaveTwice(directory.path() + "/checkpoints", criu->path);
         return said ? *said : said.error().message;
       }) ==
-      "memory is short: the copy of a process that the checkpoint was written "
-      "from was ended; 1 there; the process was right");
+      "memory is short: a process snapshot was killed while the checkpoint was being written; 1 there; the process was right");
 }
 
 }  // namespace

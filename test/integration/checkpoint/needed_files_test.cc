@@ -112,8 +112,7 @@ TEST_CASE("a job is told which of its files a node does not see") {
   REQUIRE(comparison);
   CHECK_THAT(comparison->obstacles,
              Catch::VectorContains(fmt::format(
-                 "n2 does not see {}/out (process {}, bash): only files that "
-                 "all nodes see can be open",
+                 "n2 does not see {}/out (process {}, bash): open files must be visible on all nodes",
                  directory.path(), Raw(program.pid()))));
   // Its program and libraries can be carried along.
   const auto& programs = comparison->other_programs;

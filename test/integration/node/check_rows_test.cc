@@ -136,7 +136,7 @@ TEST_CASE("a hung check is killed with all its descendants", "[check]") {
   auto results = RunChecks(rows, 200ms);
   CHECK(SteadyClock::now() - start < 5s);
   CHECK(results[0].state == CheckResult::kMissing);
-  CHECK(results[0].detail == "the check did not end within 200 ms");
+  CHECK(results[0].detail == "the check did not finish within 200 ms");
   CHECK(results[1].state == CheckResult::kOk);
   CHECK(Children() == before);
 }

@@ -197,7 +197,7 @@ TEST_CASE("a container without pidfd_getfd takes guests", "[check]") {
   CHECK(CheckExitStatus(results) == 1);
   CHECK(MakeCheckReport(results).takes_guests());
   CHECK_FALSE(MakeCheckReport(results).can_be_home());
-  CHECK(CheckSummary(results).ends_with("cannot be home."));
+  CHECK(CheckSummary(results).ends_with("cannot be a home node."));
 }
 
 TEST_CASE("checks work for a caller that ignores and blocks signals",
@@ -253,7 +253,7 @@ TEST_CASE("a container without ptrace shows as such", "[check]") {
   CHECK(found.find("missing injection | not tried: needs trace_child | See "
                    "trace_child.") != std::string::npos);
   CHECK(found.find("ok process_memory") != std::string::npos);
-  CHECK(found.find("Nothing can move") != std::string::npos);
+  CHECK(found.find("Nothing can migrate") != std::string::npos);
 }
 
 TEST_CASE("an older kernel is only degraded", "[check]") {

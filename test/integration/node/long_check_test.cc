@@ -21,7 +21,7 @@ TEST_CASE("an older kernel's killable waits are judged by a long trial",
     ScopedProbeOverride forced("-mended_waits");
     auto before = Find(RunChecks(), "wait_killable");
     CHECK(before.state == CheckResult::kDegraded);
-    CHECK(before.detail.find("may make a call twice") != std::string::npos);
+    CHECK(before.detail.find("may execute a call twice") != std::string::npos);
     CHECK(before.detail.find("ssictl check --long") != std::string::npos);
 
     REQUIRE(RunLongChecks());
@@ -34,7 +34,7 @@ TEST_CASE("an older kernel's killable waits are judged by a long trial",
     REQUIRE(RunLongChecks());
     auto after = Find(RunChecks(), "wait_killable");
     CHECK(after.state == CheckResult::kDegraded);
-    CHECK(after.detail.find("has made a call twice") != std::string::npos);
+    CHECK(after.detail.find("executed a call twice") != std::string::npos);
   }
   CHECK(Find(RunChecks(), "wait_killable").state == CheckResult::kOk);
   ::unsetenv("XDG_CACHE_HOME");

@@ -252,7 +252,7 @@ TEST_CASE("a stack for handlers must have room for this CPU's registers",
   auto refused = child.Adapt();
   REQUIRE_FALSE(refused);
   CHECK_THAT(refused.error().message,
-             Catch::Contains("its stack for signal handlers has 1 bytes"));
+             Catch::Contains("its signal stack has 1 bytes"));
 }
 
 }  // namespace

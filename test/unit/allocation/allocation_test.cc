@@ -137,7 +137,7 @@ TEST_CASE("an invalid allocation is an error that names the value") {
     return found ? "" : found.error().message;
   };
   CHECK(said("n[1-2]", "4,8").empty());
-  CHECK_THAT(said("n[1-2]", "4"), Contains("1 nodes, and there are 2"));
+  CHECK_THAT(said("n[1-2]", "4"), Contains("1 nodes, but there are 2"));
   CHECK_THAT(said("n[1-2", "4"), Contains("bracket"));
   for (const char* wrong : {"", "x", "4(x", "4(x)", "4(x0)", "4(x2", "4,",
                             "4(x4000000000)", "-1"}) {

@@ -91,7 +91,7 @@ TEST_CASE("slots are reserved for incoming processes") {
   CHECK(Said(arrivals.Expect(Process(1, "n1"), 1, limits, 0s)) == Answer());
   CHECK(Said(arrivals.Expect(Process(2, "n1"), 1, limits, 0s)) == Answer());
   CHECK(Said(arrivals.Expect(Process(3, "n1"), 1, limits, 0s)) ==
-        Answer("it has 3 guests and takes no more"));
+        Answer("it has reached its limit of 3 guests"));
   CHECK(arrivals.work(0s) == Approx(2 * Arrivals::kInTransitFactor));
   arrivals.Settle("job of n1", 1);
   CHECK(arrivals.count(0s) == 1);
@@ -105,14 +105,14 @@ TEST_CASE("memory is reserved for incoming processes") {
   limits.memory_left = 150;
   CHECK(Said(arrivals.Expect(Process(1, "n1"), 0, limits, 0s)) == Answer());
   CHECK(Said(arrivals.Expect(Process(2, "n1"), 0, limits, 0s)) ==
-        Answer("it has 50 B left for guests, not 100 B"));
+        Answer("it has only 50 B left for guests, and 100 B is needed"));
 }
 
 TEST_CASE("balancers of two homes send one at a time, unlike users") {
   Arrivals arrivals;
   CHECK(Said(arrivals.Expect(Process(1, "n1"), 0, {}, 0s)) == Answer());
   CHECK(Said(arrivals.Expect(Process(1, "n2"), 0, {}, 0s)) ==
-        Answer("another one is on its way there"));
+        Answer("another process is already migrating there"));
   // That is over in a moment; what a node does not take is not.
   CHECK(arrivals.Expect(Process(1, "n2"), 0, {}, 0s).error().code ==
         ErrorCode::kRetry);
@@ -142,7 +142,7 @@ TEST_CASE(
   Arrival arrival = Process(1, "n1");
   arrival.seconds = 4;
   CHECK(Said(arrivals.Expect(arrival, 0, limits, 40s)) ==
-        Answer("it may be wanted back in 30 s, and the memory takes 4.0 s "
+        Answer("it may be reclaimed in 30 s, and the transfer takes 4.0 s "
                "each way"));
   arrival.seconds = 2;
   CHECK(Said(arrivals.Expect(arrival, 0, limits, 40s)) == Answer());

@@ -137,7 +137,7 @@ TEST_CASE("a node whose CPU can do more than home's is the second choice") {
       Decide({Node("n1", 3, 2), more}, {Loop(1, "n1")}, "n1", {}, First);
   CHECK_FALSE(decision.choice);
   CHECK(decision.findings.at(0).why ==
-        "0.67 of a CPU here, 1.00 on n2, whose CPU can do more than home's");
+        "0.67 of a CPU here, 1.00 on n2, whose CPU has features that the home node lacks");
   // What is on such a node already loses nothing by another one.
   NodeView busy = Node("n3", 2);
   busy.has_extra_cpu_features = true;
@@ -291,22 +291,22 @@ TEST_CASE("each process has its reason, with the numbers") {
   ProcessView loop = Loop(1, "n1");
   CHECK(Found(nodes, loop) == "to n2: balance: 1.00 of a CPU there, 0.50 here");
   loop.settled = 1s;
-  CHECK(Found(nodes, loop) == "stays: it has just come to n1");
+  CHECK(Found(nodes, loop) == "stays: it has just arrived on n1");
   loop = Loop(1, "n1");
   loop.used = 10ms;
-  CHECK(Found(nodes, loop) == "stays: it has only begun to compute");
+  CHECK(Found(nodes, loop) == "stays: it has used too little CPU time so far");
   loop.work = 0.1;
-  CHECK(Found(nodes, loop) == "stays: it hardly computes");
+  CHECK(Found(nodes, loop) == "stays: it is mostly idle");
   loop = Loop(1, "n1");
   nodes[1].runnable = 1;
   CHECK(Found(nodes, loop) ==
-        "stays: 0.50 of a CPU here, 0.50 on n2, the best other one");
+        "stays: 0.50 of a CPU here, 0.50 on n2, the best alternative");
   nodes[1].closed = "it is full";
   CHECK(Found(nodes, loop) == "stays: no other node can take it");
   auto decision = Decide(nodes, {loop}, "n1", {}, First);
   CHECK(decision.findings[0].nodes[1].closed == "it is full");
   nodes[0].keeps = true;
-  CHECK(Found(nodes, loop) == "stays: n1 keeps what it has");
+  CHECK(Found(nodes, loop) == "stays: n1 is set to keep its processes");
 }
 
 TEST_CASE("the cost of a call is each node's latency") {
@@ -331,8 +331,7 @@ TEST_CASE("a process that forks constantly stays with its children") {
   ProcessView make = Loop(1, "n1");
   make.returns = 50;  // for each second of CPU time
   CHECK(Found(nodes, make) ==
-        "stays: 0.33 of a CPU here, 0.21 on n2, the best other one: it would "
-        "come home for each child that it starts");
+        "stays: 0.33 of a CPU here, 0.21 on n2, the best alternative: it would return home for each child that it starts");
   make.returns = 0.1;  // it mostly computes
   CHECK(Chosen(nodes, {make}) == "1 n1 -> n2");
 }
@@ -350,7 +349,7 @@ TEST_CASE("a guest that waits for home comes back, and first") {
   }
   CHECK(Chosen(nodes, {Loop(2, "n1"), waits}) == "1 n2 -> n1");
   CHECK(Found(nodes, waits) ==
-        "to n1: it spends 80 % of its time on the way home");
+        "to n1: it spends 80 % of its time waiting for its home node");
   // It would get less CPU time there than the latency leaves it now.
   waits.work = 0.8;
   waits.used = 10s;
@@ -361,7 +360,7 @@ TEST_CASE("a guest that waits for home comes back, and first") {
   // At home there is no latency to wait for.
   waits.where = "n1";
   waits.work = 0.1;
-  CHECK(Found(nodes, waits) == "stays: it has just come to n1");
+  CHECK(Found(nodes, waits) == "stays: it has just arrived on n1");
 }
 
 // A cluster as it may be at any moment.
@@ -478,7 +477,7 @@ TEST_CASE("a large process stays until migrating costs a tenth of its age") {
   const auto early = Decide({Node("n1", 2), away}, {large}, "n1", {}, First);
   CHECK_FALSE(early.choice);
   CHECK_THAT(early.findings.at(0).why,
-             Catch::Contains("its memory would take 5.0 s to get there"));
+             Catch::Contains("its memory would take 5.0 s to transfer"));
   large.used = 26s;
   CHECK(Chosen({Node("n1", 2), away}, {large}) == "1 n1 -> n2");
   ProcessView small = Loop(1, "n1");

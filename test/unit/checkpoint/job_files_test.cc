@@ -78,7 +78,7 @@ TEST_CASE("each difference says whether it can be undone") {
     told.push_back(Describe(difference));
   }
   CHECK(told == std::vector<std::string>{
-                    "grown was changed: 1200 bytes, the checkpoint knew 900",
+                    "grown was changed: 1200 bytes, 900 at the checkpoint",
                     "input was changed (the checkpoint has no copy of it)",
                     "removed is gone", "later is new"});
 }

@@ -72,10 +72,10 @@ TEST_CASE("an obstacle is reported with its process") {
   CHECK_THAT(told(WithArea("/SYSV00000000 (deleted)", Vma::Kind::kShared)),
              Contains("System V shared memory"));
   CHECK_THAT(told(WithArea("/dev/nvidia0", Vma::Kind::kShared, kVmaDevice)),
-             Contains("memory of a device"));
+             Contains("device memory"));
   ProcessFacts facts = Process("chrome");
   facts.filters_calls = true;
-  CHECK_THAT(told(facts), Contains("(chrome) has a filter"));
+  CHECK_THAT(told(facts), Contains("(chrome) has a seccomp filter"));
   facts = Process("a.out");
   facts.tracer = 99;
   CHECK_THAT(told(facts), Contains("is traced by process 99"));
@@ -93,8 +93,7 @@ TEST_CASE("a connection to outside the job is an obstacle") {
       connections.tcp);
   CHECK(Only(ObstaclesIn({WithFile("socket:[5]", S_IFSOCK)}, connections,
                           kUs)) ==
-        "process 17 (psql) is connected to 10.0.0.5:5432, which would not come "
-        "along");
+        "process 17 (psql) has a connection to 10.0.0.5:5432, which cannot be preserved");
   CHECK(ObstaclesIn({WithFile("socket:[6]", S_IFSOCK, 6)}, connections, kUs)
             .empty());  // it listens
 }
@@ -120,7 +119,7 @@ TEST_CASE("criu's first real error is found and explained") {
       "(00.004600) Error (criu/cr-restore.c:2): Restoring FAILED.\n";
   CHECK(FirstError(kLog) == "File data.txt has bad size 31 (expect 26)");
   CHECK_THAT(ExplainCriuError(FirstError(kLog)),
-             Contains("another length now") && Contains("data.txt"));
+             Contains("has changed size") && Contains("data.txt"));
   CHECK(ExplainCriuError("Something new") == "criu: Something new");
   CHECK(FirstError("all is well\n").empty());
 }
@@ -136,7 +135,7 @@ TEST_CASE("a restart requires the same user and groups") {
   now.mutable_user()->add_groups(100);
   CHECK(WhyNotHere(then, now) ==
         std::vector<std::string>{
-            "it was made with the groups 44,100; this login has 100"});
+            "it was saved with the groups 44,100; this login has 100"});
   now = then;
   now.mutable_user()->set_uid(1001);
   CHECK(WhyNotHere(then, now).size() == 1);

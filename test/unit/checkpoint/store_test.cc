@@ -235,7 +235,7 @@ TEST_CASE("only one copy of a job can run") {
     auto refused = JobLock::Lock(directory.path(), second);
     REQUIRE_FALSE(refused);
     CHECK_THAT(refused.error().message,
-               Contains("runs already, on n1 as process 4711"));
+               Contains("is already running, on n1 as process 4711"));
   }
   auto running = JobLock::Lock(directory.path(), second);
   REQUIRE(running);

@@ -70,7 +70,7 @@ TEST_CASE("an option without a counterpart is not silently ignored") {
   CHECK(Mosrun("-E make").starts_with("error: mosrun's -E has no counterpart"));
   CHECK(Mosrun("-r n9 make") == "error: no node n9 (see ssictl nodes)");
   CHECK(Mosrun("-9 make") == "error: no node 9 (see ssictl nodes)");
-  CHECK(Mosrun("-j2-1 make").starts_with("error: 2-1 is no list of nodes"));
+  CHECK(Mosrun("-j2-1 make").starts_with("error: 2-1 is not a list of nodes"));
   CHECK(Migrate("12 n9") == "error: no node n9 (see ssictl nodes)");
   CHECK(Migrate("12").starts_with("error: usage: migrate PID"));
 }

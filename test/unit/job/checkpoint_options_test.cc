@@ -39,7 +39,7 @@ TEST_CASE(
     "the restart command is quoted for any directory name") {
   CHECK(RestartHint("/saved", 0) == "");
   CHECK(RestartHint("/me/saved_1", 7) ==
-        "; `ssirun --restart /me/saved_1 --rollback` goes on from checkpoint "
+        "; `ssirun --restart /me/saved_1 --rollback` resumes from checkpoint "
         "7");
   CHECK(RestartHint("/my 'old' runs/$1", 7)
             .find(R"(--restart '/my '\''old'\'' runs/$1' --rollback)") !=

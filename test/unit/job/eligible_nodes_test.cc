@@ -67,7 +67,7 @@ TEST_CASE("a node whose CPU can do more than home's is open, with a note",
   auto why = Look(nodes, {History()});
   CHECK(WhyNoEligibleNode(why).empty());
   CHECK_THAT(why.places(0).note(),
-             Contains("the second choice") && Contains("(avx)"));
+             Contains("second choice") && Contains("(avx)"));
   CHECK(why.places(1).note().empty());
 }
 

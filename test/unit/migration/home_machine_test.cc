@@ -120,7 +120,7 @@ TEST_CASE("home: an abort between FREEZE and GO resumes the source",
   SECTION("nothing happens any more") {
     Lines lines = Play(home, {kHeld, TimerFired{TimerKind::kCommit, "all"}});
     CHECK(lines.back() ==
-          "finished: stayed (B did not go on to rebuild it for 60 s: all)");
+          "finished: stayed (B made no progress restoring it for 60 s: all)");
   }
   SECTION("the source went on by itself") {
     std::string why = "not all threads stopped within 200 ms: 41 in ioctl";
@@ -147,15 +147,15 @@ TEST_CASE(
   HomeMachine home = Return();
   Lines lines =
       Play(home, {kRequest, kAccept, PreCopied{}, kReady, kSourceLost});
-  CHECK(lines == Lines{"send ABORT (the link to B, where it was, was lost: "
+  CHECK(lines == Lines{"send ABORT (the link to its source node B was lost: "
                        "reset) to target",
                        "stop timer commit", "start timer grace"});
   CHECK(home.state() == HomeMachine::State::kCutOff);
   CHECK(Play(home, {AbortRequested{"x"}}) ==
         Lines{"refuse abort (the link to B is lost)"});
   CHECK(Play(home, {TimerFired{TimerKind::kGrace, ""}}) ==
-        Lines{"finished: lost (B is gone or out of reach, and the process "
-              "there has ended (the link to B, where it was, was lost: "
+        Lines{"finished: lost (B is gone or unreachable, and the process "
+              "there has ended (the link to its source node B was lost: "
               "reset))"});
 }
 
@@ -165,7 +165,7 @@ TEST_CASE("home: the migration completes if the source is cut off after HELD",
   CHECK(
       Play(home, {kRequest, kAccept, PreCopied{}, kHeld, kSourceLost}).empty());
   CHECK(Play(home, {AbortRequested{"x"}}) ==
-        Lines{"refuse abort (the link to B is lost, it can only go on to C)"});
+        Lines{"refuse abort (the link to B is lost, it can only continue to C)"});
   SECTION("to the target") {
     CHECK(Play(home, {kReady}).at(2) == "send GO to target");
     CHECK(Play(home, {FromTarget(Running{kId})}) ==
@@ -188,9 +188,9 @@ TEST_CASE("home: after GO the source never resumes", "[migration]") {
           Lines{"stop timer start", "start timer grace"});
     Lines lines = Play(home, {TimerFired{TimerKind::kGrace, ""}});
     REQUIRE(lines.size() == 2);
-    CHECK(lines[0].starts_with("send DESTROY (lost: C is gone or out of"));
+    CHECK(lines[0].starts_with("send DESTROY (lost: C has been gone or unreachable"));
     CHECK(
-        lines[1].starts_with("finished: lost (C is gone or out of reach since "
+        lines[1].starts_with("finished: lost (C has been gone or unreachable since "
                              "it was told to start the process ("));
   }
   SECTION("the start fails") {
@@ -201,7 +201,7 @@ TEST_CASE("home: after GO the source never resumes", "[migration]") {
   }
   SECTION("the target is silent") {
     CHECK(Play(home, {TimerFired{TimerKind::kStart, ""}}) ==
-          Lines{"break link (C did not say within 60 s that it runs)",
+          Lines{"break link (C did not confirm within 60 s that it is running)",
                 "start timer grace"});
   }
   SECTION("the user is too late") {

@@ -104,7 +104,7 @@ TEST_CASE("source: any failure before HELD resumes the process and is reported",
     SourceMachine source = After(2);
     CHECK(Play(source, {TimerFired{TimerKind::kSettle, "read on a disk"}})
               .back() ==
-          "finished: stayed (not all home calls ended within 1000 ms: read on "
+          "finished: stayed (not all forwarded calls finished within 1000 ms: read on "
           "a disk)");
   }
   SECTION("the image breaks off") {

@@ -97,7 +97,7 @@ TEST_CASE("a guest can be steered only from its home") {
   Press(model, {Kind::kDown}, 10);
   REQUIRE(SelectedProcess(model)->pid() == 77);
   CHECK_FALSE(Type(model, "h"));
-  CHECK(model.message == "process 77 is a guest: its home, n2, steers it");
+  CHECK(model.message == "process 77 is a guest: its home node, n2, controls it");
 }
 
 TEST_CASE("a filter shows and selects only matching rows") {

@@ -95,7 +95,7 @@ TEST_CASE("the selection stays visible in long lists") {
 
 TEST_CASE("trouble, messages and questions have their lines") {
   Model model = SmallCluster();
-  model.trouble = "ssid has not answered for 5s: this is old";
+  model.trouble = "ssid has not answered for 5s: data is stale";
   model.message = "process 102 is on n2 (9.0 ms)";
   auto lines = Render(model, 80, 24);
   CHECK(PlainText(lines.front()) == model.trouble);
@@ -103,7 +103,7 @@ TEST_CASE("trouble, messages and questions have their lines") {
   CHECK(PlainText(lines.back()) == model.message);
   Press(model, {Key::Kind::kCharacter, 'm'}, 1);
   CHECK(PlainText(Render(model, 80, 24).back()) ==
-        "move 102 to n1  (arrows or name, Enter moves, Esc not)");
+        "move 102 to n1  (arrows or name, Enter moves, Esc cancels)");
 }
 
 TEST_CASE("ssimon --once shows all rows regardless of screen size") {

@@ -307,7 +307,7 @@ TEST_CASE("a node does not mistake a namesake for its own old incarnation", "[no
   CHECK(RunUntil(loop, [&] {
     return said.str().find(
                "another node has this one's name, n2: the others "
-               "do not see this one") != std::string::npos;
+               "no longer see this node") != std::string::npos;
   }));
   sinks.pop_back();
   CHECK(incarnation(*nodes[1]) == first);

@@ -35,7 +35,7 @@ TEST_CASE("a process id that a node does not give", "[remote]") {
   auto reason = PidRefusal(HomePid{32768}, 32768, can_make(false));
   CHECK(tried == 2);
   REQUIRE(reason);
-  CHECK_THAT(*reason, Contains("process id 32768") &&
+  CHECK_THAT(*reason, Contains("pid 32768") &&
                           Contains("kernel.pid_max is 32768") &&
                           Contains("sysctl -w kernel.pid_max="));
 }
@@ -59,7 +59,7 @@ TEST_CASE(
     auto reason = ReasonToRefuse(ask, details, policy);
     INFO(highest << ": " << reason.value_or("taken"));
     CHECK(reason.has_value() == refused);
-    CHECK((!refused || reason->starts_with("it has process id 1000")));
+    CHECK((!refused || reason->starts_with("it has pid 1000")));
   }
   ::unsetenv("SSI_PROBE");
 }
@@ -77,7 +77,7 @@ TEST_CASE("locked memory needs a node that allows as much", "[remote]") {
   CHECK_FALSE(MemlockRefusal(std::uint64_t{1} << 40, RLIM_INFINITY));
   auto reason = MemlockRefusal(64 << 20, 8 << 20);
   REQUIRE(reason);
-  CHECK_THAT(*reason, Contains("locked 64") && Contains("may lock 8") &&
+  CHECK_THAT(*reason, Contains("locked 64") && Contains("the limit there is 8") &&
                           Contains("RLIMIT_MEMLOCK"));
 }
 

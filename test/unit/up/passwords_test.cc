@@ -14,7 +14,7 @@ std::string Shown(const Passwords::Step& step) {
   return step.answer.value_or("? " + step.prompt);
 }
 
-constexpr const char* kForAll = "? Password for b, c (empty: one for each): ";
+constexpr const char* kForAll = "? Password for b, c (empty to ask per host): ";
 
 TEST_CASE("one password goes to the hosts that its prompt names", "[up]") {
   Passwords passwords;

@@ -19,23 +19,23 @@ TEST_CASE("ssh errors are reported with advice", "[up]") {
   for (const auto& [errors, text, remedy] : {
            Case{
                "ssh: Could not resolve hostname b: Name or service not known\n",
-               "no host has the name b", Remedy::kNone},
+               "cannot resolve host b", Remedy::kNone},
            {"ssh: connect to host b port 22: Connection refused\r\n",
             "connection refused", Remedy::kNone},
            {"ssh: connect to host b port 22: Connection timed out\r\n",
             "firewall", Remedy::kNone},
            {"Welcome!\nme@b: Permission denied (publickey,password).\n",
             "`ssh-copy-id -p 2222 me@b`", Remedy::kAsk},
-           {"Host key verification failed.\n", "`ssh -p 2222 me@b` shows it",
+           {"Host key verification failed.\n", "`ssh -p 2222 me@b` to verify it",
             Remedy::kAsk},
            {"@ WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED! @\nx\n"
             "Host key verification failed.\n",
             "ssh-keygen -R '[b]:2222'", Remedy::kNone},
            {"kex_exchange_identification: Connection closed by remote host\n",
-            "ends the connection", Remedy::kAgain},
+            "closed the connection", Remedy::kAgain},
            {"Warning: Permanently added 'b' to the list.\nsomething else\n\n",
             "ssh: something else", Remedy::kNone},
-           {"", "without a word", Remedy::kNone},
+           {"", "without a message", Remedy::kNone},
        }) {
     INFO(errors);
     auto trouble = ExplainSsh(host, errors);
