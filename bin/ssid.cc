@@ -29,7 +29,7 @@ namespace {
 
 // CLI11 validators. Each returns an empty string if `text` is valid.
 std::string CheckSize(const std::string& text) {
-  return ssi::ParseSize(text) ? "" : text + " is no size (like 4G)";
+  return ssi::ParseSize(text) ? "" : text + " is not a size (like 4G)";
 }
 std::string CheckName(const std::string& text) {
   return ssi::IsNodeName(text)

@@ -33,7 +33,7 @@ const std::vector<std::string> kEndsWithUs = {"setpriv", "--pdeathsig", "KILL",
                                               "--"};
 
 // The daemons are nobody's children. Once this program has ended, however it
-// did, another one ends the clusters whose folders it was told and that nobody
+// did, another one ends the clusters whose directories it was told and that nobody
 // has ended.
 void EndWithUs(const std::string& directory) {
   static const int keeper = [] {

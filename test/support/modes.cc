@@ -54,7 +54,7 @@ void CheckSameText(const std::string& what, const std::string& native,
   CHECK(same);
 }
 
-// One mode's folder, and the scripts around the program.
+// One mode's directory, and the scripts around the program.
 class Place {
  public:
   Place(const Program& program, const std::string& directory)

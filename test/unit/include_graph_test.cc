@@ -1,4 +1,4 @@
-// Holds the folder graph of the architecture: reads every #include line under
+// Holds the directory graph of the architecture: reads every #include line under
 // src/ and bin/ and fails on an edge that is not in the list below.
 #include <filesystem>
 #include <fstream>
@@ -12,7 +12,7 @@ namespace {
 
 using Edges = std::map<std::string, std::set<std::string>>;
 
-// What each folder may include, besides itself.
+// What each directory may include, besides itself.
 const Edges kAllowed = {
     {"base", {}},
     {"process", {"base"}},
@@ -53,7 +53,7 @@ const Edges kAllowed = {
              "relay",     "up",      "mfs",        "libssi",   "stand_in"}},
 };
 
-// The folder named in `#include "folder/file.h"`, or "".
+// The directory named in `#include "directory/file.h"`, or "".
 std::string DirectoryOf(const std::string& line) {
   const std::string start = "#include \"";
   auto at = line.find(start);
@@ -106,7 +106,7 @@ TEST_CASE("the #include lines follow the directory graph", "[house]") {
 }
 
 TEST_CASE("the directory graph has no cycle", "[house]") {
-  // Peels off folders whose targets are all gone; a cycle stays.
+  // Peels off directories whose targets are all gone; a cycle stays.
   Edges left = kAllowed;
   for (bool changed = true; changed;) {
     changed = false;

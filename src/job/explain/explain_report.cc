@@ -51,7 +51,7 @@ std::string Bytes(std::uint64_t bytes) {
 
 std::string ClassTable(const wire::Explanation& from) {
   std::string text = fmt::format("{:<12} {:>10} {:>14} {:>12}\n", "CLASS",
-                                 "CALLS", "ASKED OF HOME", "BYTES");
+                                 "CALLS", "FORWARDED", "BYTES");
   for (const auto& sum : from.classes()) {
     text += fmt::format("{:<12} {:>10} {:>14} {:>12}\n", sum.class_(),
                         sum.count(), sum.round_trips(), Bytes(sum.bytes()));

@@ -14,7 +14,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// A folder with a file `jobs`, for an ssirun that finds no daemon.
+// A directory with a file `jobs`, for an ssirun that finds no daemon.
 struct Alone {
   explicit Alone(const std::string& lines) {
     std::ofstream(directory.path() + "/jobs") << lines;
@@ -135,7 +135,7 @@ TEST_CASE("a line can be longer than an argument, and is kept whole",
 
 TEST_CASE("no output is lost when there is no space to buffer it",
           "[sample]") {
-  // More than the file of each may be long, which is what a full folder says.
+  // More than the file of each may be long, which is what a full directory says.
   Alone alone(
       "seq -f 'a %.0f' 30000; seq -f 'A %.0f' 30000 >&2\n"
       "seq -f 'b %.0f' 30000\n"

@@ -13,7 +13,7 @@ struct BatchJob {
   std::string name;
   // A shell command that fails if the job's programs are not installed.
   std::string available;
-  std::string script;  // for bash, in an empty folder
+  std::string script;  // for bash, in an empty directory
   // Never drawn at random. Set for jobs whose programs only the long suite
   // installs, so that the draw does not depend on the installed packages.
   bool only_by_name = false;

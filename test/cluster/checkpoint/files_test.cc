@@ -27,7 +27,7 @@ constexpr const char* kTwice =
        while (<STDIN>) { $sum += $_ } print "sum $sum\n";
        seek(STDOUT, 0, 0); printf "%08d\n", $n; await("../end"); exit 4)";
 
-// A folder with a job's input, and another one where it runs natively.
+// A directory with a job's input, and another one where it runs natively.
 class Directories {
  public:
   Directories() {
@@ -118,7 +118,7 @@ TEST_CASE("a job continues at the file offset that the previous job left", "[sam
         ReadAllOf(directories.Path("native/out")));
 }
 
-// The folder of its output is gone, and a file has its name.
+// The directory of its output is gone, and a file has its name.
 TEST_CASE("a job restarts without an output that cannot be opened", "[sample]") {
   const Directories directories;
   fs::create_directory(directories.Path("logs"));

@@ -46,7 +46,7 @@ TEST_CASE("a program notices nothing of the fast path, for a minute") {
   CheckCalls(shared, Mode::kHopping, "30");
 }
 
-// A program in Perl on n2, in the folder. `step` lets the test act in between.
+// A program in Perl on n2, in the directory. `step` lets the test act in between.
 class Script {
  public:
   Script(const ClusterWithDirectory& shared, std::vector<std::string> options,

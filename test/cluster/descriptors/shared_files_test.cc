@@ -350,7 +350,7 @@ print "close: ", close($f) ? 'good' : $!, "\n";
 
 // ---- several processes ------------------------------------------------------
 
-// Makes the steps of three processes in one folder: two of one job, which are
+// Makes the steps of three processes in one directory: two of one job, which are
 // on n2 and n3 where there is a cluster, and one that knows nothing of that.
 // What they said, and the files.
 std::string MakeTogether(const ClusterWithDirectory& shared, bool away, int seed, int count) {

@@ -15,7 +15,7 @@ namespace {
 
 using Catch::Contains;
 
-// With a key and a runtime folder: only `options` can be wrong.
+// With a key and a runtime directory: only `options` can be wrong.
 Output Ssid(const TemporaryDirectory& directory, std::vector<std::string> options) {
   Spawn spawn;
   spawn.environment = {{"SSI_RUNTIME_DIR", directory.path() + "/run"}};

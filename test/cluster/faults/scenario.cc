@@ -105,7 +105,7 @@ while [ $n -lt 25 ]; do
   echo $n $word
 done
 cat | wc -c)"}},
-      // Signals to itself, timers, files in its folder.
+      // Signals to itself, timers, files in its directory.
       {"perl timers", {"perl", "-MTime::HiRes=ualarm", "-e", R"(
 $| = 1; my $ticks = 0; my $got = 0;
 $SIG{ALRM} = sub {$ticks++; ualarm 3000 if $ticks < 60};

@@ -98,7 +98,7 @@ TEST_CASE("guests: hostile") {
   CheckGroup("hostile");
 }
 
-// In a folder that all nodes see.
+// In a directory that all nodes see.
 TEST_CASE("guests on shared files") {
   for (const char* group :
        {"files", "descriptors", "process", "ends", "forks"}) {

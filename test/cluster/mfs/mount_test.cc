@@ -20,7 +20,7 @@ using namespace std::chrono_literals;
 
 const std::string kSsictl = std::string(SSI_BIN_DIR) + "/ssictl";
 
-// A cluster with one folder that both nodes see, and its nodes mounted.
+// A cluster with one directory that both nodes see, and its nodes mounted.
 class Mounted {
  public:
   explicit Mounted(unsigned nodes = 2)
@@ -122,7 +122,7 @@ TEST_CASE("files of different nodes are told apart", "[sample]") {
   const std::string look = "stat -c %i . n2 n2/etc .ssi .ssi/nodes/n2/state";
   CHECK(RunIn(nodes.mfs(), {"sh", "-c", look}) ==
         RunIn(nodes.mfs(), {"sh", "-c", look}));
-  // Folders in folders of one number are a loop to these.
+  // Directories in directories of one number are a loop to these.
   CHECK(RunIn(nodes.mfs(),
               {"sh", "-c",
                "find .ssi/nodes -name state | sort && grep -rl up .ssi/nodes | "

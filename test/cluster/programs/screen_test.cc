@@ -82,7 +82,7 @@ class Screen {
   Terminal terminal_;
 };
 
-// `drive` with the program natively and away; the folder's files are the same.
+// `drive` with the program natively and away; the directory's files are the same.
 void CheckOnScreen(const std::string& setup,
                    const std::vector<std::string>& program,
                    const std::function<void(Screen&)>& drive) {

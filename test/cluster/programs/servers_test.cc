@@ -18,7 +18,7 @@ using namespace std::chrono_literals;
 
 struct Server {
   std::string setup{};  // a script that makes its files
-  // Listens at "socket" in the folder where it is started.
+  // Listens at "socket" in the directory where it is started.
   std::vector<std::string> command;
   // A script of clients that prints what they are answered, the same each time.
   std::string clients;

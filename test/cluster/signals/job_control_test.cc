@@ -114,7 +114,7 @@ class Shell {
       CHECK(cluster_->WaitForBodies("n2", 0, 15s));
     }
   }
-  // Its history goes with the folder: a shell that is hung up early writes one
+  // Its history goes with the directory: a shell that is hung up early writes one
   // before it has read a line that forbids it.
   static std::map<std::string, std::string> Environment(
       const Cluster* cluster, const std::string& home) {

@@ -20,7 +20,7 @@ namespace {
     const std::vector<char*>& arguments,
     const std::map<std::string, std::string>& environment,
     const std::string& directory) {
-  // What a shell keeps (its history) goes with the folder.
+  // What a shell keeps (its history) goes with the directory.
   ::setenv("HOME", directory.c_str(), 1);
   ::setenv("HISTFILE", (directory + "/history").c_str(), 1);
   for (const auto& [name, value] : environment) {

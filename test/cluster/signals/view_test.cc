@@ -117,7 +117,7 @@ TEST_CASE("a set-uid child of a program that came home has its privilege",
   }
   Cluster cluster;
   TemporaryDirectory directory;
-  // Not below a private folder: others must be able to execute it.
+  // Not below a private directory: others must be able to execute it.
   std::string program = directory.path() + "/who";
   REQUIRE(::chmod(directory.path().c_str(), 0755) == 0);
   Spawn copy;

@@ -169,7 +169,7 @@ TEST_CASE("a node that Slurm loses does not end the others", "[sample]") {
   (void)slurm.Run({"sh", "-c", "echo >go"});
   CHECK(Describe(login.Wait(40s)) == "exit 0");
   CHECK_THAT(ReadAllOf(typed.out), Contains("\nn1\n"));
-  // A node that is killed does not clear its folder away.
+  // A node that is killed does not clear its directory away.
   CHECK(Eventually([&] { return Slurm::SsidOf(job, "n2") < 0; }, 20s));
   std::filesystem::remove_all("/tmp/ssi-0-slurm-" + job + "-n2");
 }

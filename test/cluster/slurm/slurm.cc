@@ -131,7 +131,7 @@ Slurm::Slurm(const std::map<std::string, std::string>& environment, Nodes nodes)
   const std::string munge = directory_.path() + "/munge";
   Start("munged",
         {"munged", "--foreground",
-         "--force",  // a folder that only root can enter will do
+         "--force",  // a directory that only root can enter will do
          "--key-file=" + munge + ".key", "--socket=" + munge,
          "--pid-file=" + munge + ".pid", "--log-file=" + munge + ".log",
          "--seed-file=" + munge + ".seed"});

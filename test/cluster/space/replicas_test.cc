@@ -64,7 +64,7 @@ TEST_CASE("a job restarts from a checkpoint replica on another node",
       },
       kLimit));
 
-  // Home is lost, with the job and its folders.
+  // Home is lost, with the job and its directories.
   job->Kill(SIGKILL);
   job.reset();
   ::kill(cluster.daemon("n1"), SIGKILL);

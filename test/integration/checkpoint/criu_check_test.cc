@@ -181,7 +181,7 @@ TEST_CASE("where AppArmor forbids namespaces, one line allows them", "[criu]") {
              Contains("alone:\ncp /usr/share/ssi/apparmor/ssi /etc/apparmor.d/ "
                       "&& apparmor_parser -r /etc/apparmor.d/ssi\n"));
 
-  // Root is given no line in which a folder's name means something.
+  // Root is given no line in which a directory's name means something.
   for (const char* programs : {"/home/o'neil/bin", "/a b", "/home/*", ""}) {
     CHECK_THAT(probes::AdviseOnNamespaces(programs, root),
                Contains("Install ssi in /usr") && !Contains("\n"));

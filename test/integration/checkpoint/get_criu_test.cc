@@ -1,5 +1,5 @@
 // Where get-criu finds its source. apt is the real one, with a root of its own;
-// all archives are folders of one server of the test's.
+// all archives are directories of one server of the test's.
 #include <filesystem>
 #include <fstream>
 #include <regex>

@@ -31,7 +31,7 @@ void Write(const std::string& path, const std::string& text) {
   std::ofstream(path) << text;
 }
 
-// Two files with one name, and a folder for each, of which the second node has
+// Two files with one name, and a directory for each, of which the second node has
 // `other` where the first has `shown`.
 struct TwoDirectories {
   test::TemporaryDirectory directory;
@@ -85,7 +85,7 @@ TEST_CASE("a directory mounted at another path is recognised as the same") {
         }) == "");
 }
 
-// As a server's disk, of which it gives the others one folder.
+// As a server's disk, of which it gives the others one directory.
 TEST_CASE("a node sees a directory without its parents") {
   test::SkipWithoutMounts();
   test::TemporaryDirectory directory;
@@ -180,7 +180,7 @@ TEST_CASE("a file that a job writes must not be read-only on the target") {
   };
   CHECK(ask(NoMounts, kWritten) == "NO_ACCESS " + file + "\n");
   CHECK(ask(NoMounts, kRead) == "");
-  // The asker marks another folder of the same disk.
+  // The asker marks another directory of the same disk.
   CHECK(ask(read_only, {AskedFile::SAME, R_OK}) == "");
 }
 

@@ -1,4 +1,4 @@
-// Where an ssid is looked for, and which folders are trusted.
+// Where an ssid is looked for, and which directories are trusted.
 #include "base/paths.h"
 
 #include <sys/stat.h>

@@ -39,7 +39,7 @@ std::string Text(const DirectoryContents& contents) {
   return text;
 }
 
-// A folder with some files, that was looked through.
+// A directory with some files, that was looked through.
 struct Looked {
   test::TemporaryDirectory temporary;
   std::string directory = temporary.path() + "/work";

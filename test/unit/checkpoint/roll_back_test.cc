@@ -20,7 +20,7 @@
 namespace ssi::checkpoint {
 namespace {
 
-// A job's folder with a checkpoint of its files; this process is the job.
+// A job's directory with a checkpoint of its files; this process is the job.
 class SavedDirectory {
  public:
   SavedDirectory() : store_(*Store::OpenToWrite(directory() + "/checkpoints")) {

@@ -45,7 +45,7 @@ Status TakeOne(const Store& store, const std::string& contents) {
   return draft.Finish(manifest);
 }
 
-// A folder with one complete checkpoint.
+// A directory with one complete checkpoint.
 class WithOne {
  public:
   WithOne() : store_(*Store::OpenToWrite(directory())) {

@@ -23,7 +23,7 @@ std::uint64_t AddressOf(const void* pointer) {
   return reinterpret_cast<std::uint64_t>(pointer);
 }
 
-// With a folder as its working one, and a file as number kFile.
+// With a directory as its working one, and a file as number kFile.
 class SteppedFastPath {
  public:
   static constexpr int kFile = 900;

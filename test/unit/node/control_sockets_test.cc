@@ -1,4 +1,4 @@
-// The daemon's sockets outlive the folders that they are in.
+// The daemon's sockets outlive the directories that they are in.
 #include "node/control/control_sockets.h"
 
 #include <sys/stat.h>

@@ -17,7 +17,7 @@
 namespace ssi::proto {
 namespace {
 
-// A folder of its own, gone at the end.
+// A directory of its own, gone at the end.
 class TempDir {
  public:
   TempDir() : path_(ssi::test::TemporaryName("ssi-key")) {

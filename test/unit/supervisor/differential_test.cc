@@ -192,7 +192,7 @@ const std::vector<Probe>& Probes() {
        {TCGETS, TCGETA, TIOCGWINSZ, TIOCGPGRP, TIOCGSID, TIOCOUTQ, FIONREAD,
         TIOCGETD, TIOCGEXCL, TIOCGPTN, TIOCGPTLCK, TIOCGPKT, TIOCMGET, 2,
         0x80086601, 0x801c581f, 0x80081272, 0x1268}},
-      // Interfaces, extents of a file, a part of its folder's tree.
+      // Interfaces, extents of a file, a part of its directory's tree.
       {SYS_ioctl,
        "dvp",
        {0x8910, 0x8912, 0x8913, 0x8915, 0x8921, 0x8927, 0x8933, 0x8942, 0x8905,

@@ -38,7 +38,7 @@ case "$2" in
 esac
 )";
 
-// A machine to be: folders, and a shell that runs the script.
+// A machine to be: directories, and a shell that runs the script.
 class Machine {
  public:
   explicit Machine(std::string shell) : shell_(std::move(shell)) {}
