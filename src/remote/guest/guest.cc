@@ -427,7 +427,7 @@ std::string Guest::DescribeBlocker() const {
     if (task->Settled()) {
       continue;
     }
-    std::string where = "computes";
+    std::string where = "is running";
     if (task->thread.place() == GuestThread::Place::kNotified) {
       const auto* row =
           supervisor::FindCall(task->thread.notification().number);
