@@ -28,12 +28,12 @@ namespace {
 
 Status SendNow(int socket, std::span<const std::byte> data,
                const std::vector<UniqueFd>& fds) {
-  std::vector<int> numbers;
-  numbers.reserve(fds.size());
+  std::vector<int> raw_fds;
+  raw_fds.reserve(fds.size());
   for (const auto& fd : fds) {
-    numbers.push_back(fd.get());
+    raw_fds.push_back(fd.get());
   }
-  return SendWithFds(socket, data, numbers);
+  return SendWithFds(socket, data, raw_fds);
 }
 
 }  // namespace

@@ -95,8 +95,8 @@ std::optional<std::string> Deputy::WhyNotMovable() const {
 std::map<int, std::uint64_t> Deputy::HomeCalls() const {
   auto calls = process_.history.home_calls();
   if (!Ended()) {
-    for (const auto& [number, count] : process_.threads.Counts()) {
-      calls[number] += count;
+    for (const auto& [nr, count] : process_.threads.Counts()) {
+      calls[nr] += count;
     }
   }
   return calls;

@@ -22,7 +22,7 @@ Status Deputy::OnExit(std::span<const std::byte> payload) {
   }
   for (const auto& file : exit.files()) {
     SSI_ASSIGN(auto ended, migration::SharedFileFromWire(file));
-    SetPosition({process_.pid, ended.numbers[0]}, ended.position);
+    SetPosition({process_.pid, ended.fds[0]}, ended.position);
   }
   // A SIGKILL sent at home kills the stand-in first and the remote second, so
   // this one originated on the remote node.

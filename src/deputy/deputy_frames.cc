@@ -32,12 +32,12 @@ Status OnSignalAnswer(HomeProcess& process,
 // Returns the target pid of a process_vm_readv or process_vm_writev request,
 // and 0 for other syscalls.
 HostPid ProcessVmTarget(std::span<const std::byte> payload) {
-  std::uint32_t number = 0;  // the first field of a request
-  if (payload.size() < sizeof number) {
+  std::uint32_t nr = 0;  // the first field of a request
+  if (payload.size() < sizeof nr) {
     return {};
   }
-  std::memcpy(&number, payload.data(), sizeof number);
-  if (number != SYS_process_vm_readv && number != SYS_process_vm_writev) {
+  std::memcpy(&nr, payload.data(), sizeof nr);
+  if (nr != SYS_process_vm_readv && nr != SYS_process_vm_writev) {
     return {};
   }
   auto request = supervisor::DecodeRequest(payload);

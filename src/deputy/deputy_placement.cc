@@ -12,9 +12,9 @@ namespace ssi {
 
 namespace {
 
-std::string CallName(int number) {
-  const auto* row = supervisor::FindCall(number);
-  return row == nullptr ? fmt::format("call {}", number)
+std::string CallName(int nr) {
+  const auto* row = supervisor::FindCall(nr);
+  return row == nullptr ? fmt::format("call {}", nr)
                         : std::string(row->name);
 }
 

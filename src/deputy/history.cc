@@ -42,8 +42,8 @@ void History::Note(Nanos at, std::string text) {
 }
 
 void History::CountHomeCalls(const std::map<int, std::uint64_t>& calls) {
-  for (const auto& [number, count] : calls) {
-    home_calls_[number] += count;
+  for (const auto& [nr, count] : calls) {
+    home_calls_[nr] += count;
   }
 }
 

@@ -44,9 +44,9 @@ class History {
  public:
   void Add(const Hop& hop);
   void Note(Nanos at, std::string text);
-  void CountComeHome(int number, const std::string& reason) {
+  void CountComeHome(int nr, const std::string& reason) {
     bool many = came_home_.size() >= kMaxReasons;
-    ++came_home_[{number, many ? "for several reasons" : reason}];
+    ++came_home_[{nr, many ? "for several reasons" : reason}];
   }
   void CountHomeCalls(const std::map<int, std::uint64_t>& calls);
   // Adds the syscall counts of one period on a remote node.

@@ -229,7 +229,7 @@ Status StandInTarget::BeginRefill(const CapturedProcess& image) {
   SSI_TRY(process_.stand_in->StopServing());
   state_ = State::kRefilling;
   for (const auto& file : image.image.shared_files) {
-    SetPosition({process_.pid, file.numbers[0]}, file.position);
+    SetPosition({process_.pid, file.fds[0]}, file.position);
   }
   SSI_TRY(process_.stand_in->Refill(image, process_.files));
   return pre_copy_ && pre_copy_->staged

@@ -9,79 +9,79 @@ namespace ssi {
 
 void FileTable::MirrorTo(std::span<State> shown) {
   shown_ = shown;
-  for (const auto& [number, entry] : entries_) {
-    Set(number, entry.state);
+  for (const auto& [fd, entry] : entries_) {
+    Set(fd, entry.state);
   }
 }
 
-FileTable::Entry& FileTable::Set(int number, State state) {
-  if (static_cast<std::size_t>(number) < shown_.size()) {
-    shown_[static_cast<std::size_t>(number)] = state;
+FileTable::Entry& FileTable::Set(int fd, State state) {
+  if (static_cast<std::size_t>(fd) < shown_.size()) {
+    shown_[static_cast<std::size_t>(fd)] = state;
   }
-  Entry& entry = entries_[number];
+  Entry& entry = entries_[fd];
   entry.state = state;
   return entry;
 }
 
-FileTable::State FileTable::StateOf(int number) const {
-  const auto found = entries_.find(number);
+FileTable::State FileTable::StateOf(int fd) const {
+  const auto found = entries_.find(fd);
   return found == entries_.end() ? State::kHomes : found->second.state;
 }
 
-bool FileTable::IsHere(int number) const {
-  return HasPosition(number) || StateOf(number) == State::kDevice;
+bool FileTable::IsHere(int fd) const {
+  return HasPosition(fd) || StateOf(fd) == State::kDevice;
 }
 
-bool FileTable::HasPosition(int number) const {
-  const State state = StateOf(number);
+bool FileTable::HasPosition(int fd) const {
+  const State state = StateOf(fd);
   return state == State::kShared || state == State::kLeased;
 }
 
 std::vector<int> FileTable::Between(int first, int last) const {
-  std::vector<int> numbers;
+  std::vector<int> fds;
   for (auto at = entries_.lower_bound(first);
        at != entries_.end() && at->first <= last; ++at) {
-    numbers.push_back(at->first);
+    fds.push_back(at->first);
   }
-  return numbers;
+  return fds;
 }
 
 std::vector<int> FileTable::FdsOf(Selection some) const {
   if (some.kind <= Selection::Kind::kFile) {
-    return IsHere(some.number) ? FileOf(some.number).numbers
+    return IsHere(some.fd) ? FileOf(some.fd).fds
                                : std::vector<int>();
   }
-  std::vector<int> numbers;
-  for (const auto& [number, entry] : entries_) {
+  std::vector<int> fds;
+  for (const auto& [fd, entry] : entries_) {
     if (entry.here &&
         (some.kind == Selection::Kind::kAll || entry.state != State::kDevice)) {
-      numbers.push_back(number);
+      fds.push_back(fd);
     }
   }
-  return numbers;
+  return fds;
 }
 
 std::vector<int> FileTable::Files() const {
-  auto numbers = FdsOf(kAll);
-  std::erase_if(numbers, [this](int number) {
-    return FileOf(number).numbers[0] != number;
+  auto fds = FdsOf(kAll);
+  std::erase_if(fds, [this](int fd) {
+    return FileOf(fd).fds[0] != fd;
   });
-  return numbers;
+  return fds;
 }
 
 bool FileTable::Has(int first, int last) const {
-  return std::ranges::any_of(Between(first, last), [this](int number) {
-    return IsHere(number) || entries_.at(number).left != Left::kNothing;
+  return std::ranges::any_of(Between(first, last), [this](int fd) {
+    return IsHere(fd) || entries_.at(fd).left != Left::kNothing;
   });
 }
 
 // ---- fds open in the guest's kernel -----------------------------------------
 
 // Resets the entry, except for its filter state.
-FileTable::Entry& FileTable::Clear(int number) {
-  Entry& entry = Set(number, State::kHomes);
+FileTable::Entry& FileTable::Clear(int fd) {
+  Entry& entry = Set(fd, State::kHomes);
   if (entry.here) {
-    std::erase(entry.here->file.numbers, number);
+    std::erase(entry.here->file.fds, fd);
   }
   return entry = {.filter = entry.filter};
 }
@@ -91,61 +91,61 @@ void FileTable::Add(const SharedFile& file, Opened opened) {
   const State state = file.device != Device::kNone ? State::kDevice
                       : file.lease != 0             ? State::kLeased
                                                    : State::kShared;
-  for (int number : file.numbers) {
-    Clear(number).here = here;
-    Set(number, state);
+  for (int fd : file.fds) {
+    Clear(fd).here = here;
+    Set(fd, state);
   }
 }
 
-void FileTable::Copy(int number, int copy) {
-  const Entry original = entries_.at(number);
+void FileTable::Copy(int fd, int copy) {
+  const Entry original = entries_.at(fd);
   Clear(copy).here = original.here;
-  Set(copy, original.state).here->file.numbers.push_back(copy);
+  Set(copy, original.state).here->file.fds.push_back(copy);
 }
 
 void FileTable::Leave(int first, int last) {
-  for (int number : Between(first, last)) {
-    if (IsHere(number)) {
-      Clear(number).left = Left::kUnseen;
+  for (int fd : Between(first, last)) {
+    if (IsHere(fd)) {
+      Clear(fd).left = Left::kUnseen;
     }
   }
 }
 
 void FileTable::CloseHidden() {
-  for (auto& [number, entry] : entries_) {
+  for (auto& [fd, entry] : entries_) {
     entry.left = entry.left == Left::kUnseen ? Left::kToClose : entry.left;
   }
 }
 
 std::vector<int> FileTable::TakeToClose() {
-  std::vector<int> numbers;
-  for (auto& [number, entry] : entries_) {
+  std::vector<int> fds;
+  for (auto& [fd, entry] : entries_) {
     if (entry.left == Left::kToClose) {
       entry.left = Left::kNothing;
-      numbers.push_back(number);
+      fds.push_back(fd);
     }
   }
-  return numbers;
+  return fds;
 }
 
 std::vector<int> FileTable::Close(int first, int last, HostPid closer) {
   std::vector<int> had;
-  for (int number : Between(first, last)) {
-    if (Has(number, number)) {
-      had.push_back(number);
+  for (int fd : Between(first, last)) {
+    if (Has(fd, fd)) {
+      had.push_back(fd);
     }
-    if (Clear(number).filter == Filter::kStops) {
-      entries_.erase(number);
+    if (Clear(fd).filter == Filter::kStops) {
+      entries_.erase(fd);
     }
   }
   closing_.push_back({first, last, closer});
   return had;
 }
 
-void FileTable::CloseInStop(std::span<const int> numbers) {
-  for (int number : numbers) {
-    if (!IsHere(number)) {
-      entries_[number].left = Left::kToClose;
+void FileTable::CloseInStop(std::span<const int> fds) {
+  for (int fd : fds) {
+    if (!IsHere(fd)) {
+      entries_[fd].left = Left::kToClose;
     }
   }
 }
@@ -155,45 +155,45 @@ void FileTable::EndCloses(HostPid closer) {
                 [closer](const Closing& one) { return one.closer == closer; });
 }
 
-bool FileTable::IsBeingClosed(int number) const {
-  return std::ranges::any_of(closing_, [number](const Closing& one) {
-    return one.first <= number && number <= one.last;
+bool FileTable::IsBeingClosed(int fd) const {
+  return std::ranges::any_of(closing_, [fd](const Closing& one) {
+    return one.first <= fd && fd <= one.last;
   });
 }
 
 FileTable FileTable::ForChild() const {
   FileTable child;
   child.stops_ = stops_;
-  for (const auto& [number, entry] : entries_) {
-    child.entries_[number] = {.left = entry.left, .filter = entry.filter};
+  for (const auto& [fd, entry] : entries_) {
+    child.entries_[fd] = {.left = entry.left, .filter = entry.filter};
   }
-  for (int number : Files()) {
-    child.Add(FileOf(number), OpenedOf(number));
+  for (int fd : Files()) {
+    child.Add(FileOf(fd), OpenedOf(fd));
   }
   return child;
 }
 
 // ---- the filter -------------------------------------------------------------
 
-void FileTable::LetThrough(std::span<const int> numbers) {
-  for (int number : numbers) {
-    entries_[number].filter = Filter::kLetsThrough;
+void FileTable::LetThrough(std::span<const int> fds) {
+  for (int fd : fds) {
+    entries_[fd].filter = Filter::kLetsThrough;
   }
 }
 
 // Every additional filter slows every call a little, so after the first few the
 // next filter traps all remaining fds.
-bool FileTable::StopFilter(std::span<const int> numbers) {
+bool FileTable::StopFilter(std::span<const int> fds) {
   constexpr std::size_t kMaxSelectiveFilters = 4;
-  if (std::ranges::all_of(numbers, [this](int number) {
-        return entries_.at(number).filter == Filter::kStops;
+  if (std::ranges::all_of(fds, [this](int fd) {
+        return entries_.at(fd).filter == Filter::kStops;
       })) {
     return true;
   }
   const bool all = ++stops_ > kMaxSelectiveFilters;
-  for (auto& [number, entry] : entries_) {
+  for (auto& [fd, entry] : entries_) {
     if (entry.filter == Filter::kLetsThrough &&
-        (all || std::ranges::find(numbers, number) != numbers.end())) {
+        (all || std::ranges::find(fds, fd) != fds.end())) {
       entry.filter = Filter::kStopPending;
     }
   }
@@ -209,19 +209,19 @@ bool FileTable::MayChange(Selection some) {
 }
 
 std::vector<int> FileTable::TakeStopped() {
-  std::vector<int> numbers;
-  for (auto& [number, entry] : entries_) {
+  std::vector<int> fds;
+  for (auto& [fd, entry] : entries_) {
     if (entry.filter == Filter::kStopPending) {
       entry.filter = Filter::kStops;
-      numbers.push_back(number);
+      fds.push_back(fd);
     }
   }
-  return numbers;
+  return fds;
 }
 
-std::uint64_t FileTable::CountNotified(int number) {
+std::uint64_t FileTable::CountNotified(int fd) {
   constexpr std::uint64_t kReportInterval = 1024;
-  if (++entries_.at(number).here->notified % kReportInterval != 0) {
+  if (++entries_.at(fd).here->notified % kReportInterval != 0) {
     return 0;
   }
   std::uint64_t all = 0;
@@ -233,9 +233,9 @@ std::uint64_t FileTable::CountNotified(int number) {
 
 // ---- writes to home files ---------------------------------------------------
 
-FileTable::Write FileTable::OnWrite(int number, std::uint64_t size) {
+FileTable::Write FileTable::OnWrite(int fd, std::uint64_t size) {
   constexpr std::uint64_t kMaxWriteBehindBytes = std::uint64_t{512} << 10;
-  const State state = StateOf(number);
+  const State state = StateOf(fd);
   write_behind_bytes_ += size;
   if (state == State::kWriteBehind && write_behind_bytes_ <= kMaxWriteBehindBytes) {
     return Write::kPost;
@@ -244,26 +244,26 @@ FileTable::Write FileTable::OnWrite(int number, std::uint64_t size) {
   if (state != State::kHomes) {
     return Write::kWait;
   }
-  Set(number, State::kWaits);
+  Set(fd, State::kWaits);
   return Write::kAsk;
 }
 
-void FileTable::OnWriteBehindAllowed(int number) {
-  if (StateOf(number) == State::kWaits) {
-    Set(number, State::kWriteBehind);
+void FileTable::OnWriteBehindAllowed(int fd) {
+  if (StateOf(fd) == State::kWaits) {
+    Set(fd, State::kWriteBehind);
   }
 }
 
-void FileTable::OnWriteBehindDenied(int number) {
-  if (!IsHere(number)) {
-    Set(number, State::kWaits);
+void FileTable::OnWriteBehindDenied(int fd) {
+  if (!IsHere(fd)) {
+    Set(fd, State::kWaits);
   }
 }
 
 void FileTable::ForgetWrites(int first, int last) {
-  for (int number : Between(first, last)) {
-    if (!IsHere(number)) {
-      Set(number, State::kHomes);
+  for (int fd : Between(first, last)) {
+    if (!IsHere(fd)) {
+      Set(fd, State::kHomes);
     }
   }
 }

@@ -45,28 +45,28 @@ class FileTable {
   struct Selection {
     enum class Kind : std::uint8_t { kNone, kFile, kWithPosition, kAll };
     Kind kind = Kind::kAll;
-    int number = -1;  // for kFile: any fd of the file
+    int fd = -1;  // for kFile: any fd of the file
   };
   static constexpr Selection kWithPosition{Selection::Kind::kWithPosition, -1};
   static constexpr Selection kNone{Selection::Kind::kNone, -1};
   static constexpr Selection kAll{Selection::Kind::kAll, -1};
-  static constexpr Selection File(int number) { return {Selection::Kind::kFile, number}; }
+  static constexpr Selection File(int fd) { return {Selection::Kind::kFile, fd}; }
 
   // Mirrors the states of the lowest fds into `shown` from now on.
   void MirrorTo(std::span<State> shown);
 
-  [[nodiscard]] State StateOf(int number) const;
-  [[nodiscard]] bool IsHere(int number) const;
-  [[nodiscard]] bool HasPosition(int number) const;
+  [[nodiscard]] State StateOf(int fd) const;
+  [[nodiscard]] bool IsHere(int fd) const;
+  [[nodiscard]] bool HasPosition(int fd) const;
   [[nodiscard]] std::vector<int> FdsOf(Selection some) const;
   // Returns one fd for each local file.
   [[nodiscard]] std::vector<int> Files() const;
   // Returns a local file as it was opened, but with its current fds.
-  [[nodiscard]] const SharedFile& FileOf(int number) const {
-    return entries_.at(number).here->file;
+  [[nodiscard]] const SharedFile& FileOf(int fd) const {
+    return entries_.at(fd).here->file;
   }
-  [[nodiscard]] const Opened& OpenedOf(int number) const {
-    return entries_.at(number).here->opened;
+  [[nodiscard]] const Opened& OpenedOf(int fd) const {
+    return entries_.at(fd).here->opened;
   }
   // Whether any fd in this range is open in the guest's kernel.
   [[nodiscard]] bool Has(int first, int last) const;
@@ -74,8 +74,8 @@ class FileTable {
   // ---- fds open in the guest's kernel ----
   // Records that the guest has `opened` under the fds of `file`.
   void Add(const SharedFile& file, Opened opened);
-  // Records that `copy` is a duplicate of `number`.
-  void Copy(int number, int copy);
+  // Records that `copy` is a duplicate of `fd`.
+  void Copy(int fd, int copy);
   // Hands these fds back to home. They stay open in the guest, hidden from the
   // program, until they are closed or reused.
   void Leave(int first, int last);
@@ -86,16 +86,16 @@ class FileTable {
   // the fds in it that were open in the guest. If the thread cannot make the
   // call, CloseInStop has them closed at the next ptrace stop.
   std::vector<int> Close(int first, int last, HostPid closer);
-  void CloseInStop(std::span<const int> numbers);
+  void CloseInStop(std::span<const int> fds);
   // Records that `closer` has finished its close call.
   void EndCloses(HostPid closer);
-  [[nodiscard]] bool IsBeingClosed(int number) const;
+  [[nodiscard]] bool IsBeingClosed(int fd) const;
   // Returns the table for a child with its own fd table. Files with an offset
   // must have been handed back to home.
   [[nodiscard]] FileTable ForChild() const;
 
   // ---- the filter ----
-  void LetThrough(std::span<const int> numbers);
+  void LetThrough(std::span<const int> fds);
   // Announces that these fds may soon refer to other files. Returns false while
   // the filter still lets one of them through; the call must then wait.
   [[nodiscard]] bool MayChange(int first, int last);
@@ -104,16 +104,16 @@ class FileTable {
   std::vector<int> TakeStopped();
   // Counts a notified call on a local file. Periodically returns the total for
   // all files that are still local, otherwise 0.
-  std::uint64_t CountNotified(int number);
+  std::uint64_t CountNotified(int fd);
 
   // ---- writes to home files ----
   // kAsk: request write-behind from home now; this write is synchronous. So is
   // an occasional later write, or home would fall far behind.
   enum class Write : std::uint8_t { kWait, kAsk, kPost };
-  Write OnWrite(int number, std::uint64_t size);
+  Write OnWrite(int fd, std::uint64_t size);
   void CountWriteBehind(std::uint64_t size) { write_behind_bytes_ += size; }
-  void OnWriteBehindAllowed(int number);
-  void OnWriteBehindDenied(int number);
+  void OnWriteBehindAllowed(int fd);
+  void OnWriteBehindDenied(int fd);
   // Resets the write-behind state because the files or their flags may change.
   void ForgetWrites(int first, int last);
 
@@ -139,9 +139,9 @@ class FileTable {
   };
 
   [[nodiscard]] std::vector<int> Between(int first, int last) const;
-  bool StopFilter(std::span<const int> numbers);
-  Entry& Clear(int number);
-  Entry& Set(int number, State state);
+  bool StopFilter(std::span<const int> fds);
+  Entry& Clear(int fd);
+  Entry& Set(int fd, State state);
 
   std::map<int, Entry> entries_;  // fds without an entry are at home
   std::span<State> shown_;

@@ -41,8 +41,8 @@ void HomeThreads::Remove(HostPid tid) {
   if (found == threads_.end()) {
     return;
   }
-  for (const auto& [number, count] : found->second->calls.counts()) {
-    counted_[number] += count;
+  for (const auto& [nr, count] : found->second->calls.counts()) {
+    counted_[nr] += count;
   }
   threads_.erase(found);
   origins_.Forget(tid);
@@ -208,8 +208,8 @@ void HomeThreads::OfferAgain() {
 std::map<int, std::uint64_t> HomeThreads::Counts() const {
   auto counts = counted_;
   for (const auto& [tid, thread] : threads_) {
-    for (const auto& [number, count] : thread->calls.counts()) {
-      counts[number] += count;
+    for (const auto& [nr, count] : thread->calls.counts()) {
+      counts[nr] += count;
     }
   }
   return counts;

@@ -60,8 +60,8 @@ void TakeTimes(std::span<std::byte> bytes, CpuTimer& timer) {
   }
 }
 
-bool IsInterval(int number) {
-  return number == SYS_getitimer || number == SYS_setitimer;
+bool IsInterval(int nr) {
+  return nr == SYS_getitimer || nr == SYS_setitimer;
 }
 
 // Returns the CPU-time timer that `call` refers to; nullopt for other clocks.

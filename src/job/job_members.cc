@@ -191,7 +191,7 @@ void JobMembers::ReportExit(const Deputy& deputy) {
   }
   CpuTime at_home = UsedAtHome(Raw(deputy.pid()));
   ended.set_cpu(ended.cpu_away() + InSeconds(at_home.user + at_home.system));
-  for (const auto& [number, count] : deputy.HomeCalls()) {
+  for (const auto& [nr, count] : deputy.HomeCalls()) {
     ended.set_home_calls(ended.home_calls() + count);
   }
   job_.link->ReportExit(ended);
@@ -217,7 +217,7 @@ wire::ProcessStatus JobMembers::StatusOf(pid_t pid) const {
       status.set_busy_away(InSeconds(deputy.BusyAway()));
     }
     status.set_hops(deputy.history().hops());
-    for (const auto& [number, count] : deputy.HomeCalls()) {
+    for (const auto& [nr, count] : deputy.HomeCalls()) {
       status.set_home_calls(status.home_calls() + count);
     }
     for (const auto& [came, count] : deputy.history().came_home()) {

@@ -21,13 +21,13 @@ double Milliseconds(Nanos time) {
   return std::chrono::duration<double, std::milli>(time).count();
 }
 
-void DescribeCall(int number, std::uint64_t count, wire::CallStats& stats) {
-  stats.set_number(number);
+void DescribeCall(int nr, std::uint64_t count, wire::CallStats& stats) {
+  stats.set_number(nr);
   stats.set_count(count);
-  if (const auto* row = supervisor::FindCall(number)) {
+  if (const auto* row = supervisor::FindCall(nr)) {
     stats.set_name(std::string(row->name));
     stats.set_class_(std::string(supervisor::NameOf(row->call_class)));
-  } else if (number == supervisor::kRemoteAccessNumber) {
+  } else if (nr == supervisor::kRemoteAccessNumber) {
     stats.set_name("touch of shared memory");
     stats.set_class_(std::string(NameOf(supervisor::CallClass::kHome)));
   }
@@ -136,13 +136,13 @@ void DescribeMoved(const Deputy& deputy, const std::string& home,
     AddCpu(node, used, stats);
   }
   auto calls = deputy.AwayCalls();
-  for (const auto& [number, count] : deputy.HomeCalls()) {
+  for (const auto& [nr, count] : deputy.HomeCalls()) {
     auto& call = *stats.add_home_calls();
-    DescribeCall(number, count, call);
+    DescribeCall(nr, count, call);
     // The class can depend on the arguments, so prefer the observed class to
     // the table's.
     for (const auto& [key, counted] : calls) {
-      if (key.second == number && counted.count > counted.answered_there &&
+      if (key.second == nr && counted.count > counted.answered_there &&
           key.first != supervisor::CallClass::kComeHome) {
         call.set_class_(std::string(supervisor::NameOf(key.first)));
       }

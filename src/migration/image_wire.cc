@@ -340,7 +340,7 @@ MappedFile FileFromWire(const wire::MappedFile& in) {
 }
 
 void SharedFileToWire(const SharedFile& file, wire::SharedFile& out) {
-  out.mutable_numbers()->Assign(file.numbers.begin(), file.numbers.end());
+  out.mutable_numbers()->Assign(file.fds.begin(), file.fds.end());
   out.set_path(file.path);
   out.set_inode(file.inode);
   out.set_flags(static_cast<std::uint32_t>(file.flags));
@@ -354,11 +354,11 @@ void SharedFileToWire(const SharedFile& file, wire::SharedFile& out) {
 Result<SharedFile> SharedFileFromWire(const wire::SharedFile& in) {
   constexpr std::uint32_t kFdLimit = 1 << 30;  // exceeds fs.nr_open
   SharedFile file;
-  for (std::uint32_t number : in.numbers()) {
-    if (number >= kFdLimit) {
-      return Fail(ErrorCode::kProtocol, "file descriptor {} is out of range", number);
+  for (std::uint32_t fd : in.numbers()) {
+    if (fd >= kFdLimit) {
+      return Fail(ErrorCode::kProtocol, "file descriptor {} is out of range", fd);
     }
-    file.numbers.push_back(static_cast<std::int32_t>(number));
+    file.fds.push_back(static_cast<std::int32_t>(fd));
   }
   file.path = in.path();
   file.inode = in.inode();
@@ -368,7 +368,7 @@ Result<SharedFile> SharedFileFromWire(const wire::SharedFile& in) {
   file.leased_size = in.leased_size();
   file.awaited = in.awaited();
   file.device = DeviceFromMinor(in.device());
-  if (file.numbers.empty() || !file.path.starts_with('/') ||
+  if (file.fds.empty() || !file.path.starts_with('/') ||
       file.path.find('\0') != std::string::npos || file.position < 0) {
     return Fail(ErrorCode::kProtocol, "a bad open file");
   }

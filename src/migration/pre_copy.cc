@@ -65,7 +65,7 @@ Result<bool> PreCopySender::Begin(proto::BulkStream& stream) {
     return false;
   }
   SSI_TRY(WriteRecord(stream, RecordType::kStaging,
-                      {BytesOf(StagingHeader{Raw(number_), *site}),
+                      {BytesOf(StagingHeader{Raw(home_pid_), *site}),
                        std::as_bytes(std::span(staging.parts))}));
   std::vector<std::byte> buffer;
   SSI_ASSIGN(Record answer, ReadRecord(stream, buffer));

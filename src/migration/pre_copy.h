@@ -49,8 +49,8 @@ struct PreCopyOutcome {
 // Threads: one at a time; Expedite() from any thread.
 class PreCopySender {
  public:
-  PreCopySender(HomePid number, PreCopyRounds rounds)
-      : number_(number), rounds_(std::move(rounds)) {}
+  PreCopySender(HomePid home_pid, PreCopyRounds rounds)
+      : home_pid_(home_pid), rounds_(std::move(rounds)) {}
 
   // Sends rounds until another one would not reduce the downtime.
   Status SendRounds(proto::BulkStream& stream);
@@ -72,7 +72,7 @@ class PreCopySender {
   Status SendSome(proto::BulkStream& stream, const CapturedMemory& some);
   [[nodiscard]] std::uint64_t DirtyBytes() const;
 
-  HomePid number_;
+  HomePid home_pid_;
   PreCopyRounds rounds_;
   StagingArea staging_;                  // empty if the receiver has none
   std::vector<MemoryRun> sent_;  // sent or scheduled for sending

@@ -74,7 +74,7 @@ struct MappedFile {
 // Home keeps it open while the process is remote, but the file position travels
 // with the process.
 struct SharedFile {
-  std::vector<std::int32_t> numbers;  // fds that share a file position
+  std::vector<std::int32_t> fds;  // fds that share a file position
   std::string path;
   std::uint64_t inode = 0;
   std::int32_t flags = 0;  // as returned by F_GETFL

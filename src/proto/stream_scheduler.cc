@@ -23,12 +23,12 @@ std::optional<StreamScheduler::Part> StreamScheduler::Next() {
   if (turns_.empty()) {
     return std::nullopt;
   }
-  const std::uint64_t number = turns_.front();
-  Stream& stream = streams_.at(number);
+  const std::uint64_t stream_id = turns_.front();
+  Stream& stream = streams_.at(stream_id);
   Frame& frame = stream.frames.front();
   const std::size_t begin = stream.done;
   const std::size_t size = std::min(limits_.part, frame.payload.size() - begin);
-  Part part{frame.type, frame.flags, frame.id, number, {}};
+  Part part{frame.type, frame.flags, frame.id, stream_id, {}};
   stream.waiting -= size;
   stream.done += size;
   if (stream.done < frame.payload.size()) {
@@ -42,10 +42,10 @@ std::optional<StreamScheduler::Part> StreamScheduler::Next() {
   }
   // Move the stream to the back of the queue. Stream 0 stays in front until
   // empty.
-  if (number != 0 || stream.frames.empty()) {
+  if (stream_id != 0 || stream.frames.empty()) {
     turns_.pop_front();
     if (!stream.frames.empty()) {
-      turns_.push_back(number);
+      turns_.push_back(stream_id);
     }
   }
   return part;

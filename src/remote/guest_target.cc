@@ -26,11 +26,11 @@ std::vector<HomePid> FdsOf(const migration::FirstRecord& first) {
     return {pre_copy->number};
   }
   const ProcessImage& image = std::get<CapturedProcess>(first).image;
-  std::vector<HomePid> numbers = {image.pid};
+  std::vector<HomePid> tids = {image.pid};
   for (const auto& thread : image.threads) {
-    numbers.push_back(thread.tid);
+    tids.push_back(thread.tid);
   }
-  return numbers;
+  return tids;
 }
 
 }  // namespace

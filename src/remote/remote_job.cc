@@ -54,7 +54,7 @@ RemoteJob::~RemoteJob() {
 }
 
 void RemoteJob::Tell(const std::function<void(RemoteProcess&)>& what) {
-  for (auto& [number, member] : processes_) {
+  for (auto& [stream, member] : processes_) {
     what(*member.remote_process);
   }
 }
@@ -157,11 +157,11 @@ void RemoteJob::OnInvalidate(std::uint32_t version) {
   Tell([version](RemoteProcess& remote_process) { remote_process.OnInvalidate(version); });
 }
 
-Status RemoteJob::OnEnter(std::uint64_t number, std::span<const std::byte> payload) {
+Status RemoteJob::OnEnter(std::uint64_t stream, std::span<const std::byte> payload) {
   wire::Enter enter;
   SSI_TRY(proto::DecodeMessage(payload, enter));
-  if (number == 0 || processes_.contains(number)) {
-    return Fail(ErrorCode::kProtocol, "duplicate stream id {}", number);
+  if (stream == 0 || processes_.contains(stream)) {
+    return Fail(ErrorCode::kProtocol, "duplicate stream id {}", stream);
   }
   // The process is known to be elsewhere, so any earlier instance of it here is
   // obsolete.
@@ -173,59 +173,59 @@ Status RemoteJob::OnEnter(std::uint64_t number, std::span<const std::byte> paylo
   if (enter.gives_pages()) {
     places_.files.ServeLarge();
   }
-  AddProcess(number, enter.pid(),
+  AddProcess(stream, enter.pid(),
           enter.image_from_other() ? RemoteProcess::FirstImage::kOfOther
                                    : RemoteProcess::FirstImage::kOfHome);
-  processes_.at(number).known = true;
+  processes_.at(stream).known = true;
   wire::GuestArrival arrival;
-  arrival.set_stream(number);
+  arrival.set_stream(stream);
   arrival.set_pid(enter.pid());
   *arrival.mutable_load() = enter.load();
   hooks_.ask(arrival);
   return {};
 }
 
-RemoteProcess& RemoteJob::AddProcess(std::uint64_t number, std::int32_t pid,
+RemoteProcess& RemoteJob::AddProcess(std::uint64_t stream, std::int32_t pid,
                     RemoteProcess::FirstImage first) {
-  Member& member = processes_[number];
+  Member& member = processes_[stream];
   member.pid = pid;
   member.remote_process = std::make_unique<RemoteProcess>(
       places_, fmt::format("job {} process {}", job_, pid),
-      RemoteProcess::Callbacks{channel_, number, bulk_links_, shared_, first},
-      RemoteProcess::Hooks{hooks_.arrived, [this, number] {
-                    OnProcessEnded(number);
+      RemoteProcess::Callbacks{channel_, stream, bulk_links_, shared_, first},
+      RemoteProcess::Hooks{hooks_.arrived, [this, stream] {
+                    OnProcessEnded(stream);
                   }});
   return *member.remote_process;
 }
 
 // Forked children bypass admission. If they overload the node, they are asked
 // to leave later.
-Status RemoteJob::OnBorn(std::uint64_t number, std::span<const std::byte> payload) {
+Status RemoteJob::OnBorn(std::uint64_t stream, std::span<const std::byte> payload) {
   wire::Born born;
   SSI_TRY(proto::DecodeMessage(payload, born));
-  if (number == 0 || processes_.contains(number)) {
-    return Fail(ErrorCode::kProtocol, "duplicate stream id {}", number);
+  if (stream == 0 || processes_.contains(stream)) {
+    return Fail(ErrorCode::kProtocol, "duplicate stream id {}", stream);
   }
   auto parent = processes_.find(born.parent());
   auto child = parent == processes_.end()
                    ? Fail(ErrorCode::kGone, "its parent has left")
                    : parent->second.remote_process->MakeChild(born);
   if (child) {
-    AddProcess(number, born.node_pid(), RemoteProcess::FirstImage::kOfHome)
+    AddProcess(stream, born.node_pid(), RemoteProcess::FirstImage::kOfHome)
         .Begin(*std::move(child), *parent->second.remote_process);
   } else if (child.error().code != ErrorCode::kRetry) {
-    ReportForkFailed(number);
+    ReportForkFailed(stream);
   }
   return {};
 }
 
-void RemoteJob::ReportForkFailed(std::uint64_t number) {
+void RemoteJob::ReportForkFailed(std::uint64_t stream) {
   wire::Exit exit;
   exit.set_killed(true);
   exit.set_code(SIGKILL);
   exit.set_unborn(true);
   if (auto bytes = proto::EncodeMessage(exit)) {
-    proto::StreamChannel(channel_, number, {})
+    proto::StreamChannel(channel_, stream, {})
         .Send(proto::session::kExit, 0, 0, *bytes);
   }
 }
@@ -237,10 +237,10 @@ void RemoteJob::Admit(const wire::GuestAdmission& admission) {
   }
 }
 
-void RemoteJob::OnProcessEnded(std::uint64_t number) {
-  const std::int32_t pid = processes_.at(number).pid;
-  const bool known = processes_.at(number).known;
-  processes_.erase(number);
+void RemoteJob::OnProcessEnded(std::uint64_t stream) {
+  const std::int32_t pid = processes_.at(stream).pid;
+  const bool known = processes_.at(stream).known;
+  processes_.erase(stream);
   const bool again = std::ranges::any_of(
       processes_, [pid](const auto& entry) { return entry.second.pid == pid; });
   if (!again && known) {

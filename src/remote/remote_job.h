@@ -69,13 +69,13 @@ class RemoteJob {
                std::span<const std::byte> payload);
   Status OnPages(std::uint64_t number);
   void OnInvalidate(std::uint32_t version);
-  Status OnEnter(std::uint64_t number, std::span<const std::byte> payload);
-  Status OnBorn(std::uint64_t number, std::span<const std::byte> payload);
-  void ReportForkFailed(std::uint64_t number);
-  RemoteProcess& AddProcess(std::uint64_t number, std::int32_t pid, RemoteProcess::FirstImage first);
+  Status OnEnter(std::uint64_t stream, std::span<const std::byte> payload);
+  Status OnBorn(std::uint64_t stream, std::span<const std::byte> payload);
+  void ReportForkFailed(std::uint64_t stream);
+  RemoteProcess& AddProcess(std::uint64_t stream, std::int32_t pid, RemoteProcess::FirstImage first);
   Status OnImageConnection(std::uint64_t stream, UniqueFd socket,
                            const wire::GuestConnection& connection);
-  void OnProcessEnded(std::uint64_t number);
+  void OnProcessEnded(std::uint64_t stream);
   void OnReceived();
   [[nodiscard]] Nanos SinceHeard() const;
   void WatchHome();

@@ -24,9 +24,9 @@ bool IsWriter(pid_t pid, const std::string& path) {
   const std::string descriptors = fmt::format("/proc/{}/fd", pid);
   bool found = false;
   ForEachNumericEntry(::open(descriptors.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC),
-             [&](int, int number) {
+             [&](int, int fd) {
                const std::string link =
-                   fmt::format("{}/{}", descriptors, number);
+                   fmt::format("{}/{}", descriptors, fd);
                struct stat mode {};  // the link's mode is the access mode
                found = found || (TargetOf(link) == path &&
                                  ::lstat(link.c_str(), &mode) == 0 &&

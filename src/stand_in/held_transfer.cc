@@ -28,12 +28,12 @@ void HeldTransfer::MakePart(const Tracee& tracee) {
 
 bool HeldTransfer::NextPart(const Tracee& tracee) {
   ProcessMemory memory(tracee.pid());
-  auto number = static_cast<int>(cut_.number);
+  auto nr = static_cast<int>(cut_.number);
   std::uint64_t skip = cut_.done;
   for (const auto& range :
-       supervisor::RangesOfTransfer(number, cut_.args, memory)) {
+       supervisor::RangesOfTransfer(nr, cut_.args, memory)) {
     if (skip < range.length) {
-      part_ = supervisor::ContinuationCall(number, cut_.args,
+      part_ = supervisor::ContinuationCall(nr, cut_.args,
                                    {range.address + skip, range.length - skip});
       return true;
     }

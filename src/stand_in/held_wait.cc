@@ -15,9 +15,9 @@ namespace {
 
 // Returns the syscall's result on timeout: EAGAIN for sigtimedwait(2), semop(2)
 // and socket(7); the others return an event count.
-std::int64_t ResultOfTimeout(std::uint64_t number) {
-  bool counts = supervisor::TimedCallOf(static_cast<int>(number)) != nullptr &&
-                number != SYS_rt_sigtimedwait && number != SYS_semtimedop;
+std::int64_t ResultOfTimeout(std::uint64_t nr) {
+  bool counts = supervisor::TimedCallOf(static_cast<int>(nr)) != nullptr &&
+                nr != SYS_rt_sigtimedwait && nr != SYS_semtimedop;
   return counts ? 0 : -EAGAIN;
 }
 

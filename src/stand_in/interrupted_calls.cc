@@ -47,11 +47,11 @@ std::optional<PendingCall> FindPartialTransfer(HostPid thread,
     return std::nullopt;
   }
   ProcessMemory memory(thread);
-  auto number = static_cast<int>(registers.call_number());
+  auto nr = static_cast<int>(registers.call_number());
   auto args = registers.args();
   auto done = static_cast<std::uint64_t>(registers.result());
   std::uint64_t total = 0;
-  for (const auto& range : supervisor::RangesOfTransfer(number, args, memory)) {
+  for (const auto& range : supervisor::RangesOfTransfer(nr, args, memory)) {
     total += range.length;
   }
   if (done >= total) {
@@ -59,7 +59,7 @@ std::optional<PendingCall> FindPartialTransfer(HostPid thread,
   }
   auto fd = static_cast<int>(args[0]);
   mode_t kind = FileKind(thread, fd);
-  bool waits = supervisor::ReceivesAll(number, args)
+  bool waits = supervisor::ReceivesAll(nr, args)
                    ? IsStreamSocket(thread, fd)
                    : S_ISFIFO(kind) || S_ISSOCK(kind) || S_ISCHR(kind);
   return waits ? std::optional(PendingCall{registers.call_number(), args,

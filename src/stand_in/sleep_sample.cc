@@ -68,20 +68,20 @@ bool IsFutexWait(const CallArgs& args) {
   return (static_cast<int>(args[1]) & FUTEX_CMD_MASK) == FUTEX_WAIT;
 }
 
-std::optional<Nanos> UnpreservedTimeout(HostPid process, HostPid thread, int number,
+std::optional<Nanos> UnpreservedTimeout(HostPid process, HostPid thread, int nr,
                                   const CallArgs& args) {
-  const auto* row = supervisor::FindCall(number);
-  bool kept = number == SYS_futex
+  const auto* row = supervisor::FindCall(nr);
+  bool kept = nr == SYS_futex
                   ? !IsFutexWait(args)
                   : row == nullptr || !row->Has(supervisor::kEintrAtFreeze);
   if (kept) {
     return std::nullopt;
   }
-  if (supervisor::TimedCallOf(number) != nullptr) {
+  if (supervisor::TimedCallOf(nr) != nullptr) {
     ProcessMemory memory(thread);
-    return supervisor::TimeLeft(number, args, memory);
+    return supervisor::TimeLeft(nr, args, memory);
   }
-  return SocketTimeout(process, static_cast<std::uint64_t>(number),
+  return SocketTimeout(process, static_cast<std::uint64_t>(nr),
                        static_cast<int>(args[0]));
 }
 

@@ -30,7 +30,7 @@ bool IsFutexWait(const CallArgs& args);
 
 // Returns the timeout of a syscall whose remaining time the kernel does not
 // preserve; nullopt for other syscalls, or if there is no timeout.
-std::optional<Nanos> UnpreservedTimeout(HostPid process, HostPid thread, int number,
+std::optional<Nanos> UnpreservedTimeout(HostPid process, HostPid thread, int nr,
                                   const CallArgs& args);
 
 // Samples a thread before it is stopped. Returns nullopt unless it sleeps in

@@ -140,9 +140,9 @@ Status StandIn::Refill(const CapturedProcess& incoming,
   AgentRunner runner = RunnerOf(first());
   // Open each file through our own fd, since its path may have changed.
   CallBatch batch(runner);
-  std::map<std::uint32_t, FileToMap> numbers;
+  std::map<std::uint32_t, FileToMap> fds_by_id;
   auto number_of = [&](std::uint32_t id) -> Result<FileToMap> {
-    if (auto known = numbers.find(id); known != numbers.end()) {
+    if (auto known = fds_by_id.find(id); known != fds_by_id.end()) {
       return known->second;
     }
     if (files.fd(id) < 0) {
@@ -161,12 +161,12 @@ Status StandIn::Refill(const CapturedProcess& incoming,
       return FailErrno(static_cast<int>(-open[0].result), "reopen {}",
                        files.Get(id)->path);
     }
-    return numbers[id] = FileToMap{static_cast<int>(open[0].result),
+    return fds_by_id[id] = FileToMap{static_cast<int>(open[0].result),
                                    files.Get(id)->shared};
   };
   auto mapped =
       MapAreas(runner, incoming_.image, incoming_.memory.contents, number_of);
-  for (const auto& [id, file] : numbers) {
+  for (const auto& [id, file] : fds_by_id) {
     batch.Add("close", SYS_close, {static_cast<std::uint64_t>(file.number)});
   }
   SSI_TRY(batch.Flush());
@@ -266,9 +266,9 @@ Status StandIn::PutUndeliveredInFront(StandInThread& thread,
                                       std::uint64_t pending) {
   std::map<int, QueuedSignals> older;
   for (const auto& signal : thread.image.undelivered) {
-    int number = signal.info.si_signo;
-    if (number >= kFirstRealTime && (pending & SignalBit(number)) != 0) {
-      auto& queues = older[number];
+    int signo = signal.info.si_signo;
+    if (signo >= kFirstRealTime && (pending & SignalBit(signo)) != 0) {
+      auto& queues = older[signo];
       (signal.of_thread ? queues.of_thread : queues.of_process)
           .push_back(signal.info);
     }

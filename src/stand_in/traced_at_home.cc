@@ -50,17 +50,17 @@ bool TracedAtHome::Hold(const Tracee& thread,
 }
 
 bool TracedAtHome::HoldFromStart(HostPid process, const Tracee& thread,
-                                 int number, Nanos now) {
+                                 int nr, Nanos now) {
   constexpr Nanos kForEver = std::chrono::years(100);
-  const auto* row = supervisor::FindCall(number);
+  const auto* row = supervisor::FindCall(nr);
   auto registers = thread.GetRegisters();
   if (row == nullptr || !row->Has(supervisor::kEintrAtFreeze) || !registers) {
     return false;
   }
   CallArgs args = registers->args();
   HostPid tid = thread.pid();
-  Nanos limit = UnpreservedTimeout(process, tid, number, args).value_or(kForEver);
-  PendingCall call{static_cast<std::uint64_t>(number), args, limit};
+  Nanos limit = UnpreservedTimeout(process, tid, nr, args).value_or(kForEver);
+  PendingCall call{static_cast<std::uint64_t>(nr), args, limit};
   running.insert(tid);
   TraceForWait(thread);
   (void)waits.emplace(tid, WaitDeadline{call, now + limit})

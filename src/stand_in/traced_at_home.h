@@ -33,10 +33,10 @@ struct TracedAtHome {
   // stopped.
   bool Hold(const Tracee& thread, const std::optional<WaitDeadline>& wait,
             const Registers& registers);
-  // Like Hold(), for a thread about to enter syscall `number`. Applies to
+  // Like Hold(), for a thread about to enter syscall `nr`. Applies to
   // syscalls that an ignored signal would end only because the thread is
   // traced. For others, returns false and leaves the thread stopped.
-  bool HoldFromStart(HostPid process, const Tracee& thread, int number,
+  bool HoldFromStart(HostPid process, const Tracee& thread, int nr,
                      Nanos now);
   // Takes over a running thread, with its wait or transfer.
   void TakeRunning(TracedAtHome& from, HostPid thread);

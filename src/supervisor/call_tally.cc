@@ -14,8 +14,8 @@ namespace ssi::supervisor {
 
 namespace {
 
-bool IsClock(int number) {
-  return number >= SYS_clock_gettime && number <= SYS_clock_nanosleep;
+bool IsClock(int nr) {
+  return nr >= SYS_clock_gettime && nr <= SYS_clock_nanosleep;
 }
 
 void ComeHome(Decision& decision, std::string_view reason) {
@@ -32,20 +32,20 @@ bool SharesWritably(const Decision& decision, const CallArgs& args) {
 
 }  // namespace
 
-bool DependsOnCaller(int number) {
-  const CallRow* row = FindCall(number);
-  return IsResultCached(number) || IsClock(number) ||
+bool DependsOnCaller(int nr) {
+  const CallRow* row = FindCall(nr);
+  return IsResultCached(nr) || IsClock(nr) ||
          (row != nullptr && row->Has(kOwnPid));
 }
 
-bool TransfersData(int number) {
-  const CallRow* row = FindCall(number);
+bool TransfersData(int nr) {
+  const CallRow* row = FindCall(nr);
   return row != nullptr && std::ranges::any_of(row->args, [](const Arg& arg) {
            return arg.kind == ArgKind::kData || arg.kind == ArgKind::kVector;
          });
 }
 
-RemoteCallCost CallTally::CostOf(int number, const Decision& decision,
+RemoteCallCost CallTally::CostOf(int nr, const Decision& decision,
                            const CallArgs& args, HomePid process) {
   switch (decision.call_class) {
     case CallClass::kLocal:
@@ -61,7 +61,7 @@ RemoteCallCost CallTally::CostOf(int number, const Decision& decision,
                  ? RemoteCallCost::kRoundTrip
                  : RemoteCallCost::kNotified;
     case CallClass::kHomeKnown:
-      return IsResultCached(number) && !kept_.insert({process, number}).second
+      return IsResultCached(nr) && !kept_.insert({process, nr}).second
                  ? RemoteCallCost::kNotified
                  : RemoteCallCost::kRoundTrip;
     case CallClass::kBoth:
@@ -74,17 +74,17 @@ RemoteCallCost CallTally::CostOf(int number, const Decision& decision,
   return RemoteCallCost::kHops;
 }
 
-TallyRow& CallTally::Add(int number, const CallArgs& args, HomePid process,
+TallyRow& CallTally::Add(int nr, const CallArgs& args, HomePid process,
                          std::optional<std::uint64_t> clone_flags,
                          DataRoute data) {
-  Decision decision = Decide(number, args, process);
+  Decision decision = Decide(nr, args, process);
   if (data == DataRoute::kThere) {
     decision.call_class = CallClass::kSharedFile;
   }
   if (SharesWritably(decision, args)) {
     ComeHome(decision, FindCall(SYS_mmap)->note);
   }
-  if (number == SYS_clone) {
+  if (nr == SYS_clone) {
     clone_flags = args[0] & ~std::uint64_t{CSIGNAL};
   }
   if (clone_flags && NewTaskOf(*clone_flags) == NewTask::kAtHome) {
@@ -95,8 +95,8 @@ TallyRow& CallTally::Add(int number, const CallArgs& args, HomePid process,
         kept_, [process](const auto& known) { return known.first == process; });
   }
   auto unknown = UnknownOption(decision, args);
-  TallyRow& row = rows_[{decision.call_class, number, decision.note, unknown}];
-  row.number = number;
+  TallyRow& row = rows_[{decision.call_class, nr, decision.note, unknown}];
+  row.number = nr;
   row.name = decision.row == nullptr ? "?" : decision.row->name;
   row.call_class = decision.call_class;
   row.comes_home = decision.comes_home;
@@ -104,7 +104,7 @@ TallyRow& CallTally::Add(int number, const CallArgs& args, HomePid process,
   row.unknown_option = unknown;
   ++row.count;
   if (data != DataRoute::kWriteBehind &&
-      CostOf(number, decision, args, process) == RemoteCallCost::kRoundTrip) {
+      CostOf(nr, decision, args, process) == RemoteCallCost::kRoundTrip) {
     ++row.round_trips;
   }
   return row;

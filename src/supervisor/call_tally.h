@@ -55,7 +55,7 @@ class CallTally {
   // Counts one call of `process`. The returned reference stays valid.
   // `clone_flags` is for clone3, which passes them in memory; without them the
   // call is assumed to create a thread.
-  TallyRow& Add(int number, const CallArgs& args, HomePid process,
+  TallyRow& Add(int nr, const CallArgs& args, HomePid process,
                 std::optional<std::uint64_t> clone_flags = std::nullopt,
                 DataRoute data = DataRoute::kAsTable);
   // Records that a read or write counted in `row` has transferred `bytes`.
@@ -67,7 +67,7 @@ class CallTally {
   [[nodiscard]] const std::map<Key, TallyRow>& rows() const { return rows_; }
 
  private:
-  RemoteCallCost CostOf(int number, const Decision& decision, const CallArgs& args,
+  RemoteCallCost CostOf(int nr, const Decision& decision, const CallArgs& args,
                   HomePid process);
 
   std::map<Key, TallyRow> rows_;
@@ -77,10 +77,10 @@ class CallTally {
 
 // Whether the handling of this call depends on the caller. If not, the
 // `process` argument of CallTally::Add is irrelevant.
-bool DependsOnCaller(int number);
+bool DependsOnCaller(int nr);
 
 // Whether this is a read or write, whose result is the byte count transferred.
-bool TransfersData(int number);
+bool TransfersData(int nr);
 
 struct RemoteEstimate {
   std::uint64_t round_trips = 0;

@@ -53,13 +53,13 @@ FilterProgram AllowFrom(RemoteAddr page) {
 }
 
 // Runs `ending` for data calls on these fds; other calls fall through.
-FilterProgram Head(std::span<const int> numbers, const FilterProgram& ending) {
-  SSI_CHECK(numbers.size() <= kMaxLetThrough);
+FilterProgram Head(std::span<const int> fds, const FilterProgram& ending) {
+  SSI_CHECK(fds.size() <= kMaxLetThrough);
   constexpr std::size_t kArgument = offsetof(seccomp_data, args);
   FilterProgram head;
   const auto data_calls = PlainDataCalls();
   const std::size_t calls = data_calls.size();
-  const std::size_t after = numbers.size() + ending.size();
+  const std::size_t after = fds.size() + ending.size();
   head.push_back(Load(offsetof(seccomp_data, arch)));
   head.push_back(IfEqual(AUDIT_ARCH_X86_64, 0, 1 + calls + 3 + after));
   head.push_back(Load(offsetof(seccomp_data, nr)));
@@ -70,10 +70,10 @@ FilterProgram Head(std::span<const int> numbers, const FilterProgram& ending) {
   head.push_back(Load(kArgument + sizeof(std::uint32_t)));
   head.push_back(IfEqual(0, 0, 1 + after));
   head.push_back(Load(kArgument));
-  for (std::size_t i = 0; i < numbers.size(); ++i) {
-    const bool last = i + 1 == numbers.size();
-    head.push_back(IfEqual(static_cast<std::uint32_t>(numbers[i]),
-                           numbers.size() - 1 - i, last ? ending.size() : 0));
+  for (std::size_t i = 0; i < fds.size(); ++i) {
+    const bool last = i + 1 == fds.size();
+    head.push_back(IfEqual(static_cast<std::uint32_t>(fds[i]),
+                           fds.size() - 1 - i, last ? ending.size() : 0));
   }
   head.insert(head.end(), ending.begin(), ending.end());
   return head;
@@ -81,22 +81,22 @@ FilterProgram Head(std::span<const int> numbers, const FilterProgram& ending) {
 
 }  // namespace
 
-FilterProgram LetThrough(std::span<const int> numbers,
+FilterProgram LetThrough(std::span<const int> fds,
                          const FilterProgram& rest) {
-  if (numbers.empty()) {
+  if (fds.empty()) {
     return rest;
   }
-  FilterProgram program = Head(numbers, {Return(SECCOMP_RET_ALLOW)});
+  FilterProgram program = Head(fds, {Return(SECCOMP_RET_ALLOW)});
   program.insert(program.end(), rest.begin(), rest.end());
   return program;
 }
 
-FilterProgram StopAt(std::span<const int> numbers, RemoteAddr fast_path) {
-  SSI_CHECK(!numbers.empty());
+FilterProgram StopAt(std::span<const int> fds, RemoteAddr fast_path) {
+  SSI_CHECK(!fds.empty());
   FilterProgram ending = AllowFrom(fast_path);
   ending.push_back(Return(SECCOMP_RET_TRACE |
                           static_cast<std::uint32_t>(TraceReason::kFile)));
-  FilterProgram program = Head(numbers, ending);
+  FilterProgram program = Head(fds, ending);
   program.push_back(Return(SECCOMP_RET_ALLOW));
   return program;
 }

@@ -20,13 +20,13 @@ namespace ssi::supervisor {
 inline constexpr std::size_t kMaxLetThrough = 64;
 
 // Returns `rest`, extended to allow reads, writes and seeks on the fds
-// `numbers`.
-FilterProgram LetThrough(std::span<const int> numbers,
+// `fds`.
+FilterProgram LetThrough(std::span<const int> fds,
                          const FilterProgram& rest);
 
 // Returns an additional filter that makes those calls TRACE kFile, except from
 // the fast path.
-FilterProgram StopAt(std::span<const int> numbers, RemoteAddr fast_path);
+FilterProgram StopAt(std::span<const int> fds, RemoteAddr fast_path);
 
 // LetFastPathPass extends `rest` to allow the calls of the handler in the page
 // at `fast_path` (files/fast_path/fast_path.h). A program can put its own code

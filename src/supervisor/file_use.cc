@@ -53,11 +53,11 @@ FileUse UseOfCommand(const CallArgs& args) {
 }
 
 FileCall CloseOfRange(const CallArgs& args) {
-  auto number = [](std::uint64_t argument) {
+  auto to_fd = [](std::uint64_t argument) {
     return static_cast<int>(std::min(static_cast<std::uint32_t>(argument),
                                      std::uint32_t{kFdUpperBound}));
   };
-  const FileCall call{FileUse::kCloses, number(args[0]), number(args[1])};
+  const FileCall call{FileUse::kCloses, to_fd(args[0]), to_fd(args[1])};
   return call.number <= call.other ? call : FileCall();
 }
 
@@ -67,10 +67,10 @@ FileCall LimitOfSize(std::uint64_t resource, std::uint64_t limit) {
 }
 
 FileCall MapOfFile(const CallArgs& args) {
-  const int number = static_cast<int>(args[4]);
+  const int fd = static_cast<int>(args[4]);
   return (args[3] & MAP_ANONYMOUS) != 0
              ? FileCall()
-             : FileCall{FileUse::kMaps, number, -1, number};
+             : FileCall{FileUse::kMaps, fd, -1, fd};
 }
 
 }  // namespace

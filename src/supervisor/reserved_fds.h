@@ -11,8 +11,8 @@ constexpr int kFirstReservedFd = 1000;
 constexpr int kMmapFd = 1022;
 constexpr int kSharedPageFd = 1023;
 
-constexpr bool IsReservedFd(int number) {
-  return kFirstReservedFd <= number && number <= kSharedPageFd;
+constexpr bool IsReservedFd(int fd) {
+  return kFirstReservedFd <= fd && fd <= kSharedPageFd;
 }
 
 }  // namespace ssi::supervisor

@@ -111,21 +111,21 @@ Result<RemoteAddr> HeldProcess::PlaceText(const std::string& text) {
   return Place(std::as_bytes(std::span(text.c_str(), text.size() + 1)));
 }
 
-Status HeldProcess::WaitIn(std::uint64_t number, const CallArgs& args) {
-  SSI_ASSIGN(std::int64_t result, injector_.CallAndInterrupt(number, args));
+Status HeldProcess::WaitIn(std::uint64_t nr, const CallArgs& args) {
+  SSI_ASSIGN(std::int64_t result, injector_.CallAndInterrupt(nr, args));
   after_ = injector_.saved();
   if (result == kRestartBlock) {
-    after_->SetInterrupted(number, result);
+    after_->SetInterrupted(nr, result);
   } else {
     after_->FinishCall(result);  // completed without blocking
   }
   return {};
 }
 
-void HeldProcess::CallAgain(std::uint64_t number, const CallArgs& args) {
+void HeldProcess::CallAgain(std::uint64_t nr, const CallArgs& args) {
   after_ = injector_.saved();
   after_->SetArgs(args);
-  after_->RewindCall(number);
+  after_->RewindCall(nr);
 }
 
 // The default action of SIGCONT only ends the stop. All signals are blocked
@@ -151,10 +151,10 @@ Status HeldProcess::ResumeSilently() {
 
 Result<std::uint64_t> HeldProcess::MustCallAt(RemoteAddr instruction,
                                               const char* what,
-                                              std::uint64_t number,
+                                              std::uint64_t nr,
                                               const CallArgs& args) {
   SSI_ASSIGN(auto calls, Injector::Begin(tracee_, instruction));
-  auto result = calls.MustCall(what, number, args);
+  auto result = calls.MustCall(what, nr, args);
   SSI_TRY(calls.End());
   return result;
 }

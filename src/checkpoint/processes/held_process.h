@@ -51,12 +51,12 @@ class HeldProcess {
   // `to`.
   Status Replace(RemoteAddr from, std::uint64_t length, int protection,
                  RemoteAddr to);
-  // Makes the thread resume waiting in its interrupted system call `number`.
+  // Makes the thread resume waiting in its interrupted system call `nr`.
   // `args` are the original arguments with an updated timeout.
-  Status WaitIn(std::uint64_t number, const CallArgs& args);
+  Status WaitIn(std::uint64_t nr, const CallArgs& args);
   // Like WaitIn, for a call that the kernel does not restart: it is executed
   // again from the beginning.
-  void CallAgain(std::uint64_t number, const CallArgs& args);
+  void CallAgain(std::uint64_t nr, const CallArgs& args);
 
   // Resumes the whole process on destruction, without running the program's
   // SIGCONT handler.
@@ -67,7 +67,7 @@ class HeldProcess {
   // Injects a call through the `syscall` instruction at `instruction`. A child
   // that the call creates continues after that instruction.
   Result<std::uint64_t> MustCallAt(RemoteAddr instruction, const char* what,
-                                   std::uint64_t number, const CallArgs& args);
+                                   std::uint64_t nr, const CallArgs& args);
 
  private:
   HeldProcess(const Tracee& tracee, const Injector& injector)

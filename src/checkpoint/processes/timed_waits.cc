@@ -41,10 +41,10 @@ constexpr std::array kTimedCalls = {
     TimedCall{SYS_epoll_wait, 3, std::nullopt, -EINTR},
     TimedCall{SYS_epoll_pwait, 3, std::nullopt, -EINTR}};
 
-const TimedCall* FindTimed(std::uint64_t number) {
+const TimedCall* FindTimed(std::uint64_t nr) {
   const auto* found = std::find_if(
       kTimedCalls.begin(), kTimedCalls.end(),
-      [number](const auto& call) { return call.number == number; });
+      [nr](const auto& call) { return call.number == nr; });
   return found == kTimedCalls.end() ? nullptr : found;
 }
 

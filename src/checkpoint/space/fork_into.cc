@@ -243,7 +243,7 @@ int PassCapabilitiesToExec() {
 
 // Like fork(2), but with CLONE_PARENT and a chosen pid. libc caches its tid at
 // the clear_child_tid address, so the kernel is told to update it.
-pid_t ForkForParent(pid_t number) {
+pid_t ForkForParent(pid_t pid) {
   std::uint64_t library_tid = 0;
   if (::prctl(PR_GET_TID_ADDRESS, &library_tid) != 0) {
     return -1;
@@ -251,8 +251,8 @@ pid_t ForkForParent(pid_t number) {
   clone_args args{};
   args.flags = CLONE_PARENT | CLONE_CHILD_SETTID | CLONE_CHILD_CLEARTID;
   args.child_tid = library_tid;
-  args.set_tid = number > 0 ? reinterpret_cast<std::uint64_t>(&number) : 0;
-  args.set_tid_size = number > 0 ? 1 : 0;
+  args.set_tid = pid > 0 ? reinterpret_cast<std::uint64_t>(&pid) : 0;
+  args.set_tid_size = pid > 0 ? 1 : 0;
   return static_cast<pid_t>(::syscall(SYS_clone3, &args, sizeof args));
 }
 
@@ -289,8 +289,8 @@ Status ContinuePidsAfter(pid_t last) {
 pid_t PidInLargestGap(std::vector<pid_t> taken, pid_t limit) {
   constexpr pid_t kFirst =
       300;  // the first pid after wraparound
-  std::erase_if(taken, [limit](pid_t number) {
-    return number < kFirst || number > limit;
+  std::erase_if(taken, [limit](pid_t pid) {
+    return pid < kFirst || pid > limit;
   });
   taken.push_back(kFirst);
   taken.push_back(limit);

@@ -86,12 +86,12 @@ void FindOpenTwice(std::span<const HostPid> processes, Manifest& manifest) {
              at(fmt::format("/proc/{}/fd", Raw(pid)), gone),
          end;
          !gone && at != end; at.increment(gone)) {
-      auto number = ParseNumber<int>(at->path().filename().native());
+      auto fd = ParseNumber<int>(at->path().filename().native());
       auto its = known.find(KeyOfFile(at->path()));
-      if (!number || its == known.end()) {
+      if (!fd || its == known.end()) {
         continue;
       }
-      const HeldDescriptor held{pid, *number};
+      const HeldDescriptor held{pid, *fd};
       if (its->second.number < 0) {
         its->second = held;
       } else if (!MayShareDescription(its->second, held)) {

@@ -250,17 +250,17 @@ void FileCalls::Leave(FileTable::Selection some, std::int64_t result) {
   }
 }
 
-void FileCalls::SendOffset(int number) {
-  if (table_.HasPosition(number)) {
-    thread_.Tell(files_.PositionOf(number));
+void FileCalls::SendOffset(int fd) {
+  if (table_.HasPosition(fd)) {
+    thread_.Tell(files_.PositionOf(fd));
   }
 }
 
 // Before a close, sends the offsets of files that other processes use later.
 void FileCalls::SendAwaitedOffsets(int first, int last) {
-  for (int number : table_.Files()) {
-    if (first <= number && number <= last && table_.FileOf(number).awaited) {
-      SendOffset(number);
+  for (int fd : table_.Files()) {
+    if (first <= fd && fd <= last && table_.FileOf(fd).awaited) {
+      SendOffset(fd);
     }
   }
 }
@@ -273,8 +273,8 @@ void FileCalls::SendOffsetForFdinfo() {
   }
   const std::string path =
       ReadPath(call_.thread, RemoteAddr{file_call_.path}).value_or("");
-  if (auto number = ParseNumber<int>(path.substr(path.rfind('/') + 1))) {
-    SendOffset(*number);
+  if (auto fd = ParseNumber<int>(path.substr(path.rfind('/') + 1))) {
+    SendOffset(*fd);
   }
 }
 
@@ -345,20 +345,20 @@ bool FileCalls::OnMove() {
     ExecuteLocally();
     return true;
   }
-  const int number = table_.IsHere(file_call_.number) ? file_call_.number : file_call_.other;
-  if (!table_.HasPosition(number)) {
+  const int fd = table_.IsHere(file_call_.number) ? file_call_.number : file_call_.other;
+  if (!table_.HasPosition(fd)) {
     return false;
   }
-  SendOffset(number);
-  Ask([this, number](std::int64_t result) { FetchOffset(number, result); });
+  SendOffset(fd);
+  Ask([this, fd](std::int64_t result) { FetchOffset(fd, result); });
   return true;
 }
 
-void FileCalls::FetchOffset(int number, std::int64_t result) {
-  const CallArgs where = {static_cast<std::uint64_t>(number), 0, SEEK_CUR};
-  auto learn = [this, number, result](std::int64_t position) {
-    if (position >= 0 && table_.IsHere(number)) {
-      ::lseek(table_.OpenedOf(number)->get(), position, SEEK_SET);
+void FileCalls::FetchOffset(int fd, std::int64_t result) {
+  const CallArgs where = {static_cast<std::uint64_t>(fd), 0, SEEK_CUR};
+  auto learn = [this, fd, result](std::int64_t position) {
+    if (position >= 0 && table_.IsHere(fd)) {
+      ::lseek(table_.OpenedOf(fd)->get(), position, SEEK_SET);
     }
     thread_.Answer(result);
   };

@@ -54,7 +54,7 @@ class FileCalls {
   void ExecuteLocally();
   void Ask(Finish finish);
   void Leave(FileTable::Selection some, std::int64_t result);
-  void SendOffset(int number);
+  void SendOffset(int fd);
   void SendAwaitedOffsets(int first, int last);
   void SendOffsetForFdinfo();
 
@@ -62,7 +62,7 @@ class FileCalls {
   [[nodiscard]] bool IsWorthReturningHome() const;
   bool TryWriteBehind();
   bool OnMove();
-  void FetchOffset(int number, std::int64_t result);
+  void FetchOffset(int fd, std::int64_t result);
   bool OnFlags();
 
   [[nodiscard]] bool WaitsForFilter(int first, int last);
@@ -71,7 +71,7 @@ class FileCalls {
   void OnClosed(const std::vector<int>& had, std::int64_t result);
   bool OnCopy();
   void OnCopied(int copy);
-  [[nodiscard]] bool Put(const FileTable::Opened& opened, int number);
+  [[nodiscard]] bool Put(const FileTable::Opened& opened, int fd);
   void OnOpened(std::int64_t result);
 
   bool RequestPathState();

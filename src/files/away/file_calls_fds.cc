@@ -77,9 +77,9 @@ bool FileCalls::OnClose() {
   }
   // Another thread can be given these fds and use them before the reply
   // arrives, so they count as home fds from now on.
-  for (int number : table_.FdsOf(FileTable::kWithPosition)) {
-    if (file_call_.number <= number && number <= file_call_.other) {
-      SendOffset(number);
+  for (int fd : table_.FdsOf(FileTable::kWithPosition)) {
+    if (file_call_.number <= fd && fd <= file_call_.other) {
+      SendOffset(fd);
     }
   }
   const auto had = table_.Close(file_call_.number, file_call_.other, call_.thread);
@@ -124,12 +124,12 @@ bool FileCalls::OnCopy() {
 }
 
 void FileCalls::OnCopied(int copy) {
-  const int number = file_call_.number;
+  const int fd = file_call_.number;
   table_.Leave(copy, copy);
-  if (table_.IsHere(number) && Put(table_.OpenedOf(number), copy)) {
-    table_.Copy(number, copy);
-  } else if (table_.HasPosition(number)) {
-    Leave(FileTable::File(number), copy);  // two nodes cannot share an offset
+  if (table_.IsHere(fd) && Put(table_.OpenedOf(fd), copy)) {
+    table_.Copy(fd, copy);
+  } else if (table_.HasPosition(fd)) {
+    Leave(FileTable::File(fd), copy);  // two nodes cannot share an offset
     return;
   }
   thread_.Answer(copy);
@@ -137,15 +137,15 @@ void FileCalls::OnCopied(int copy) {
 
 // Installs the file in the guest unless another thread is about to close that
 // fd.
-bool FileCalls::Put(const FileTable::Opened& opened, int number) {
-  auto is_open = [this, number] {
+bool FileCalls::Put(const FileTable::Opened& opened, int fd) {
+  auto is_open = [this, fd] {
     const auto path =
-        fmt::format("/proc/{}/fdinfo/{}", Raw(files_.guest().pid()), number);
+        fmt::format("/proc/{}/fdinfo/{}", Raw(files_.guest().pid()), fd);
     return ::access(path.c_str(), F_OK) == 0;
   };
-  return opened && !supervisor::IsReservedFd(number) &&
-         !(table_.IsBeingClosed(number) && is_open()) &&
-         thread_.AddFd(opened->get(), number);
+  return opened && !supervisor::IsReservedFd(fd) &&
+         !(table_.IsBeingClosed(fd) && is_open()) &&
+         thread_.AddFd(opened->get(), fd);
 }
 
 void FileCalls::OnOpened(std::int64_t result) {

@@ -75,7 +75,7 @@ class GuestProcessInterface {
   virtual void ReleaseThreads() = 0;
 
   // Injects a system call into a stopped thread.
-  virtual Result<std::int64_t> Inject(HostPid thread, std::uint64_t number,
+  virtual Result<std::int64_t> Inject(HostPid thread, std::uint64_t nr,
                                       const CallArgs& args) = 0;
   // Returns null if `vma` does not map a home file.
   [[nodiscard]] virtual const MappedFile* FileOf(const Vma& vma) const = 0;
@@ -109,7 +109,7 @@ class GuestThreadInterface {
   virtual void ComeHome(const Notification& call, std::string_view reason) = 0;
 
   // Has home execute a call for the thread. Returns false if it cannot be sent.
-  [[nodiscard]] virtual bool Ask(int number, const CallArgs& args,
+  [[nodiscard]] virtual bool Ask(int nr, const CallArgs& args,
                                  Finish finish) = 0;
   // Home applies `change` before this thread's next call.
   virtual void Tell(const Change& change) = 0;

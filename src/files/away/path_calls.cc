@@ -49,7 +49,7 @@ class PathCallDecoder {
   }
   // For a call that also accepts an fd with an empty path (AT_EMPTY_PATH).
   [[nodiscard]] std::optional<Place> PathOrFd(std::uint64_t flags) const;
-  [[nodiscard]] std::optional<Place> File(int number) const;
+  [[nodiscard]] std::optional<Place> File(int fd) const;
 
   template <typename Make>
   static Found Use(std::optional<Place> place, Make make,
@@ -100,17 +100,17 @@ std::optional<Place> PathCallDecoder::Name(int directory, std::size_t path) cons
   return text ? names_.Find(directory, *std::move(text)) : std::nullopt;
 }
 
-std::optional<Place> PathCallDecoder::File(int number) const {
+std::optional<Place> PathCallDecoder::File(int fd) const {
   if (const auto found =
-          deferred_.IsFile(number) ? deferred_.Find(number) : std::nullopt) {
+          deferred_.IsFile(fd) ? deferred_.Find(fd) : std::nullopt) {
     return names_.FindOpen(found->file.path, found->opened);
   }
-  if (!files_.IsHere(number)) {
-    return names_.FindOpenDirectory(number);
+  if (!files_.IsHere(fd)) {
+    return names_.FindOpenDirectory(fd);
   }
-  return files_.StateOf(number) == FileTable::State::kShared
-             ? names_.FindOpen(files_.FileOf(number).path,
-                               files_.OpenedOf(number))
+  return files_.StateOf(fd) == FileTable::State::kShared
+             ? names_.FindOpen(files_.FileOf(fd).path,
+                               files_.OpenedOf(fd))
              : std::nullopt;
 }
 
@@ -253,11 +253,11 @@ PathCallDecoder::Found PathCallDecoder::FindSymlink(std::optional<Place> place) 
 }
 
 PathCallDecoder::Found PathCallDecoder::FindTruncate() const {
-  const int number = static_cast<int>(Arg(0));
-  if (!files_.IsHere(number)) {
+  const int fd = static_cast<int>(Arg(0));
+  if (!files_.IsHere(fd)) {
     return std::nullopt;
   }
-  return Use(File(number), [size = Arg(1)](const Place& at) {
+  return Use(File(fd), [size = Arg(1)](const Place& at) {
     return names::ChangeSize(at, static_cast<off_t>(size));
   });
 }

@@ -22,10 +22,10 @@ namespace session = proto::session;
 
 namespace {
 
-Change NewPosition(int number, std::int64_t position) {
+Change NewPosition(int fd, std::int64_t position) {
   Change change;
   change.kind = Change::Kind::kPosition;
-  change.descriptor = number;
+  change.descriptor = fd;
   change.position = position;
   return change;
 }
@@ -62,7 +62,7 @@ std::span<const FileTable::Opened> RemoteFiles::Arrive(
   opened_ = std::move(opened);
   opened_.resize(arriving_.size());
   for (std::size_t i = 0; i < arriving_.size(); ++i) {
-    if (std::ranges::any_of(arriving_[i].numbers, supervisor::IsReservedFd)) {
+    if (std::ranges::any_of(arriving_[i].fds, supervisor::IsReservedFd)) {
       opened_[i] = nullptr;
     } else if (arriving_[i].lease != 0) {
       opened_[i] = OpenLeased(arriving_[i]);
@@ -72,32 +72,32 @@ std::span<const FileTable::Opened> RemoteFiles::Arrive(
 }
 
 std::vector<int> RemoteFiles::ToLetThrough() const {
-  std::vector<int> numbers;
+  std::vector<int> fds;
   for (std::size_t i = 0; i < opened_.size(); ++i) {
     if (opened_[i]) {
-      const auto& more = arriving_[i].numbers;
-      numbers.insert(numbers.end(), more.begin(), more.end());
+      const auto& more = arriving_[i].fds;
+      fds.insert(fds.end(), more.begin(), more.end());
     }
   }
-  std::ranges::sort(numbers);
-  numbers.resize(std::min(numbers.size(), max_let_through_));
-  return numbers;
+  std::ranges::sort(fds);
+  fds.resize(std::min(fds.size(), max_let_through_));
+  return fds;
 }
 
 void RemoteFiles::OnInstalled(const std::set<int>& placed) {
   table_.LetThrough(ToLetThrough());
-  auto is_placed = [&placed](int number) {
-    return placed.contains(number);
+  auto is_placed = [&placed](int fd) {
+    return placed.contains(fd);
   };
   std::vector<SharedFile> homes;
   for (std::size_t i = 0; i < opened_.size(); ++i) {
     const SharedFile& file = arriving_[i];
-    if (opened_[i] && std::ranges::all_of(file.numbers, is_placed)) {
+    if (opened_[i] && std::ranges::all_of(file.fds, is_placed)) {
       table_.Add(file, opened_[i]);
       continue;
     }
-    for (int number : file.numbers) {
-      (void)table_.MayChange(number, number);
+    for (int fd : file.fds) {
+      (void)table_.MayChange(fd, fd);
     }
     homes.push_back(file);
   }
@@ -108,7 +108,7 @@ void RemoteFiles::OnInstalled(const std::set<int>& placed) {
 // Sends home the offsets of the files that could not be installed here.
 void RemoteFiles::OnStarted() {
   for (const SharedFile& file : std::exchange(arriving_, {})) {
-    guest_.TellHome(NewPosition(file.numbers[0], file.position));
+    guest_.TellHome(NewPosition(file.fds[0], file.position));
   }
 }
 
@@ -158,29 +158,29 @@ void RemoteFiles::OnFreezing() {
 
 std::vector<SharedFile> RemoteFiles::Describe() const {
   std::vector<SharedFile> files;
-  for (int number : table_.Files()) {
-    SharedFile& file = files.emplace_back(table_.FileOf(number));
-    file.flags = ::fcntl(table_.OpenedOf(number)->get(), F_GETFL);
+  for (int fd : table_.Files()) {
+    SharedFile& file = files.emplace_back(table_.FileOf(fd));
+    file.flags = ::fcntl(table_.OpenedOf(fd)->get(), F_GETFL);
     file.position =
-        table_.HasPosition(number) ? PositionOf(number).position : 0;
+        table_.HasPosition(fd) ? PositionOf(fd).position : 0;
   }
   return files;
 }
 
 // Reads fdinfo: lseek would block behind another thread's read, which may be
 // waiting for a file server.
-Change RemoteFiles::PositionOf(int number) const {
+Change RemoteFiles::PositionOf(int fd) const {
   const auto info = ReadFile(
-      fmt::format("/proc/self/fdinfo/{}", table_.OpenedOf(number)->get()));
-  return NewPosition(number,
+      fmt::format("/proc/self/fdinfo/{}", table_.OpenedOf(fd)->get()));
+  return NewPosition(fd,
                      static_cast<std::int64_t>(
                          info ? StatusNumber(*info, "pos").value_or(0) : 0));
 }
 
 void RemoteFiles::SendOffsets() {
-  for (int number : table_.Files()) {
-    if (table_.HasPosition(number)) {
-      guest_.TellHome(PositionOf(number));
+  for (int fd : table_.Files()) {
+    if (table_.HasPosition(fd)) {
+      guest_.TellHome(PositionOf(fd));
     }
   }
 }
@@ -216,9 +216,9 @@ Status RemoteFiles::OnFrame(const proto::FrameHeader& header,
     SSI_TRY(proto::DecodeMessage(payload, names));
     OnNames(header.id, names);
   } else if (header.type == session::kTakenNumbers) {
-    wire::TakenNumbers numbers;
-    SSI_TRY(proto::DecodeMessage(payload, numbers));
-    deferred_.Learn(numbers);
+    wire::TakenNumbers used_fds;
+    SSI_TRY(proto::DecodeMessage(payload, used_fds));
+    deferred_.Learn(used_fds);
   } else if (header.type == session::kOpenedThere) {
     wire::OpenedThere failed;
     SSI_TRY(proto::DecodeMessage(payload, failed));
@@ -240,9 +240,9 @@ Status RemoteFiles::OnFrame(const proto::FrameHeader& header,
   return {};
 }
 
-std::optional<SharedFile> RemoteFiles::TakeOffer(std::int64_t number) {
+std::optional<SharedFile> RemoteFiles::TakeOffer(std::int64_t fd) {
   auto offered = std::exchange(offered_, std::nullopt);
-  return offered && offered->numbers[0] == number ? offered : std::nullopt;
+  return offered && offered->fds[0] == fd ? offered : std::nullopt;
 }
 
 void RemoteFiles::OnOpenDirectory(const wire::OpenDirectory& directory) {
@@ -281,9 +281,9 @@ void RemoteFiles::GiveBack(std::uint32_t lease) {
   if (offered_ && offered_->lease == lease) {
     offered_.reset();
   }
-  for (int number : table_.Files()) {
-    if (table_.IsHere(number) && table_.FileOf(number).lease == lease) {
-      Leave(FileTable::File(number), HostPid{}, nullptr);
+  for (int fd : table_.Files()) {
+    if (table_.IsHere(fd) && table_.FileOf(fd).lease == lease) {
+      Leave(FileTable::File(fd), HostPid{}, nullptr);
     }
   }
 }
@@ -311,8 +311,8 @@ void RemoteFiles::OnThreadQuiescent() {
     SendOffsets();
   }
   for (const Leaving& one : leaving) {
-    for (int number : table_.FdsOf(one.some)) {
-      table_.Leave(number, number);
+    for (int fd : table_.FdsOf(one.some)) {
+      table_.Leave(fd, fd);
     }
   }
   for (const Leaving& one : leaving) {

@@ -96,11 +96,11 @@ class RemoteFiles {
                  std::span<const std::byte> payload);
   // Returns the file that home opened as this fd in the call just answered, if
   // home offered it for local use.
-  std::optional<SharedFile> TakeOffer(std::int64_t number);
+  std::optional<SharedFile> TakeOffer(std::int64_t fd);
   // Opens a leased file. Returns null on failure.
   FileTable::Opened OpenLeased(const SharedFile& file);
   // Returns the current offset of a local file.
-  [[nodiscard]] Change PositionOf(int number) const;
+  [[nodiscard]] Change PositionOf(int fd) const;
   // Hands the selected files back to home and replays all deferred opens there.
   // All threads are stopped first, because a read in progress in another thread
   // advances the offset when it completes. Calls `then` afterwards if the

@@ -108,8 +108,8 @@ const SharedPaths::Root* SharedPaths::RootAt(const std::string& path) const {
 }
 
 std::optional<SharedPaths::Place> SharedPaths::FindOpenDirectory(
-    int number) const {
-  auto directory = directories_.find(number);
+    int fd) const {
+  auto directory = directories_.find(fd);
   return directory == directories_.end() || !AreKnown() ? std::nullopt
                                                  : FindFrom(directory->second, "");
 }
@@ -191,13 +191,13 @@ void SharedPaths::Learn(std::uint64_t question, std::optional<Opened> opened) {
   roots_ = std::move(opened->roots);
   umask_ = opened->umask;
   working_ = std::move(opened->working);
-  for (auto& [number, directory] : opened->directories) {
+  for (auto& [fd, directory] : opened->directories) {
     const bool over =
-        std::ranges::any_of(forgotten_, [at = number](const auto& range) {
+        std::ranges::any_of(forgotten_, [at = fd](const auto& range) {
           return range.first <= at && at <= range.second;
         });
     if (!over) {
-      directories_.emplace(number, std::move(directory));
+      directories_.emplace(fd, std::move(directory));
     }
   }
 }
@@ -249,8 +249,8 @@ void SharedPaths::Forget(int first, int last) {
   }
 }
 
-void SharedPaths::Copy(int number, int copy) {
-  if (auto directory = directories_.find(number); directory != directories_.end()) {
+void SharedPaths::Copy(int fd, int copy) {
+  if (auto directory = directories_.find(fd); directory != directories_.end()) {
     const Directory same = directory->second;
     directories_[copy] = same;
   }

@@ -52,7 +52,7 @@ class SharedPaths {
   // Returns the location of a file that is open locally under `path`.
   [[nodiscard]] std::optional<Place> FindOpen(
       const std::string& path, std::shared_ptr<const UniqueFd> file) const;
-  [[nodiscard]] std::optional<Place> FindOpenDirectory(int number) const;
+  [[nodiscard]] std::optional<Place> FindOpenDirectory(int fd) const;
   [[nodiscard]] bool AreKnown() const {
     return state_ == State::kKnown && changes_ == 0;
   }
@@ -101,7 +101,7 @@ class SharedPaths {
   void EndChange();
   // Drops these fds, which may soon refer to other files.
   void Forget(int first, int last);
-  void Copy(int number, int copy);
+  void Copy(int fd, int copy);
   // Returns a copy for a child that does not share this state with its parent.
   [[nodiscard]] SharedPaths ForChild() const;
   // Disables local resolution permanently, for example because another process

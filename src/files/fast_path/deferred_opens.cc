@@ -47,36 +47,36 @@ bool IsFollowed(const Notification& made, supervisor::FileUse use) {
 // ---- fd allocation ----------------------------------------------------------
 
 void DeferredOpens::BeforeOpen() {
-  if (numbers_ == Numbers::kKnown) {
+  if (used_fds_state_ == UsedFdsState::kKnown) {
     Allow();
-  } else if (numbers_ == Numbers::kUnknown && names_.AreInstalled() &&
+  } else if (used_fds_state_ == UsedFdsState::kUnknown && names_.AreInstalled() &&
              guest_.HasOneThread()) {
-    numbers_ = Numbers::kAsked;
+    used_fds_state_ = UsedFdsState::kAsked;
     guest_.Send(proto::session::kAskUsedFds, 0, {{}});
   }
 }
 
-void DeferredOpens::Learn(const wire::TakenNumbers& numbers) {
-  if (numbers_ != Numbers::kAsked) {
+void DeferredOpens::Learn(const wire::TakenNumbers& used_fds) {
+  if (used_fds_state_ != UsedFdsState::kAsked) {
     return;
   }
-  numbers_ = guest_.HasOneThread() ? Numbers::kRefused : Numbers::kUnknown;
-  if (numbers.below() == 0 || !guest_.HasOneThread() ||
+  used_fds_state_ = guest_.HasOneThread() ? UsedFdsState::kRefused : UsedFdsState::kUnknown;
+  if (used_fds.below() == 0 || !guest_.HasOneThread() ||
       guest_.IsSizeLimited()) {
     return;
   }
-  const std::span known(page_->numbers);
+  const std::span known(page_->fd_slots);
   std::array<FdSlot, fast_path::kFirstReservedFd> now{};
   now.fill(FdSlot::kFreed);
-  for (const std::uint32_t number : numbers.taken()) {
-    if (number < now.size()) {
-      now.at(number) =
-          known[number] == FdSlot::kDirectory ? FdSlot::kDirectory : FdSlot::kTaken;
+  for (const std::uint32_t fd : used_fds.taken()) {
+    if (fd < now.size()) {
+      now.at(fd) =
+          known[fd] == FdSlot::kDirectory ? FdSlot::kDirectory : FdSlot::kTaken;
     }
   }
   std::ranges::copy(now, known.begin());
-  below_ = std::min<std::uint32_t>(numbers.below(), now.size());
-  numbers_ = Numbers::kKnown;
+  below_ = std::min<std::uint32_t>(used_fds.below(), now.size());
+  used_fds_state_ = UsedFdsState::kKnown;
   Allow();
 }
 
@@ -111,9 +111,9 @@ void DeferredOpens::OnTick(std::uint32_t opened) {
 void DeferredOpens::Forget(int first, int last) {
   for (int at = std::max(first, 0);
        page_ != nullptr && at <= last && at < fast_path::kFirstReservedFd; ++at) {
-    FdSlot& number = page_->numbers[at];
-    if (number == FdSlot::kDirectory || number == FdSlot::kPlaceholder) {
-      number = FdSlot::kTaken;
+    FdSlot& slot = page_->fd_slots[at];
+    if (slot == FdSlot::kDirectory || slot == FdSlot::kPlaceholder) {
+      slot = FdSlot::kTaken;
     }
   }
 }
@@ -122,7 +122,7 @@ void DeferredOpens::OnMade(const Notification& call,
                          const supervisor::FileCall& does,
                          std::int64_t result) {
   using supervisor::FileUse;
-  if (numbers_ == Numbers::kUnknown || IsRestart(result)) {
+  if (used_fds_state_ == UsedFdsState::kUnknown || IsRestart(result)) {
     return;
   }
   if (!IsFollowed(call, does.use)) {
@@ -135,33 +135,33 @@ void DeferredOpens::OnMade(const Notification& call,
                           : gives                  ? result
                                                    : -1;
   if (0 <= at && at < fast_path::kFirstReservedFd) {
-    page_->numbers[at] = gives ? FdSlot::kTaken : FdSlot::kFreed;
+    page_->fd_slots[at] = gives ? FdSlot::kTaken : FdSlot::kFreed;
   }
 }
 
 void DeferredOpens::InvalidateFds() {
-  if (numbers_ == Numbers::kKnown || numbers_ == Numbers::kRefused) {
-    numbers_ = Numbers::kUnknown;
+  if (used_fds_state_ == UsedFdsState::kKnown || used_fds_state_ == UsedFdsState::kRefused) {
+    used_fds_state_ = UsedFdsState::kUnknown;
     page_->opens_below = 0;
   }
 }
 
 // ---- files ------------------------------------------------------------------
 
-bool DeferredOpens::IsFile(int number) const {
-  return MayBeAny() && 0 <= number && number < fast_path::kFirstReservedFd &&
-         page_->numbers[number] == FdSlot::kDeferredFile;
+bool DeferredOpens::IsFile(int fd) const {
+  return MayBeAny() && 0 <= fd && fd < fast_path::kFirstReservedFd &&
+         page_->fd_slots[fd] == FdSlot::kDeferredFile;
 }
 
 bool DeferredOpens::Any() const {
-  return MayBeAny() && std::ranges::any_of(page_->numbers, fast_path::IsDeferred);
+  return MayBeAny() && std::ranges::any_of(page_->fd_slots, fast_path::IsDeferred);
 }
 
-std::optional<DeferredOpens::Found> DeferredOpens::Find(int number) const {
+std::optional<DeferredOpens::Found> DeferredOpens::Find(int fd) const {
   const pid_t pid = Raw(guest_.pid());
-  const auto info = ReadFile(fmt::format("/proc/{}/fdinfo/{}", pid, number));
+  const auto info = ReadFile(fmt::format("/proc/{}/fdinfo/{}", pid, fd));
   const auto process = PidFdOpen(pid);
-  auto file = info && process ? PidFdGetFd(process->get(), number)
+  auto file = info && process ? PidFdGetFd(process->get(), fd)
                               : Fail(ErrorCode::kGone, "it is not open");
   if (!file) {
     return std::nullopt;
@@ -172,7 +172,7 @@ std::optional<DeferredOpens::Found> DeferredOpens::Find(int number) const {
     return std::nullopt;
   }
   Found found{std::make_shared<const UniqueFd>(*std::move(file)), {}};
-  found.file.numbers = {number};
+  found.file.fds = {fd};
   found.file.path = std::move(named->path);
   found.file.inode = StatusNumber(*info, "ino").value_or(0);
   found.file.flags =
@@ -184,13 +184,13 @@ std::optional<DeferredOpens::Found> DeferredOpens::Find(int number) const {
 
 void DeferredOpens::Tell() {
   for (int at = 0; MayBeAny() && at < fast_path::kFirstReservedFd; ++at) {
-    const FdSlot number = page_->numbers[at];
-    if (!fast_path::IsDeferred(number)) {
+    const FdSlot slot = page_->fd_slots[at];
+    if (!fast_path::IsDeferred(slot)) {
       continue;
     }
-    page_->numbers[at] = FdSlot::kTaken;
+    page_->fd_slots[at] = FdSlot::kTaken;
     if (auto found = Find(at)) {
-      replaying_[at] = {*std::move(found), number == FdSlot::kDeferredDirectory};
+      replaying_[at] = {*std::move(found), slot == FdSlot::kDeferredDirectory};
     }
   }
   if (IsReplaying()) {
@@ -200,9 +200,9 @@ void DeferredOpens::Tell() {
 
 void DeferredOpens::Send() {
   wire::OpenedThere opened;
-  for (const auto& [number, one] : replaying_) {
+  for (const auto& [fd, one] : replaying_) {
     auto& file = *opened.add_files();
-    file.set_number(number);
+    file.set_number(fd);
     if (one.how == Try::kNothing) {
       file.set_path("/");
       file.set_flags(O_PATH | (one.found.file.flags & O_CLOEXEC));
@@ -218,15 +218,15 @@ void DeferredOpens::Send() {
   }
 }
 
-void DeferredOpens::Take(int number, const PendingOpen& told) {
+void DeferredOpens::Take(int fd, const PendingOpen& told) {
   SharedFile file = told.found.file;
   file.flags &= ~O_CLOEXEC;
   if (told.how == Try::kNothing) {
     spdlog::error(
         "guest: descriptor {} is lost: {} disappeared before the home node could open it",
-        number, file.path);
+        fd, file.path);
   } else if (told.is_directory) {
-    page_->numbers[number] = FdSlot::kDirectory;
+    page_->fd_slots[fd] = FdSlot::kDirectory;
   } else {
     table_.Add(file, told.found.opened);
   }
@@ -253,8 +253,8 @@ void DeferredOpens::OnReplayed(const wire::OpenedThere& failed) {
 }
 
 void DeferredOpens::TryAgain() {
-  for (auto& [number, one] : replaying_) {
-    auto now = one.how == Try::kByPath ? Find(number) : std::nullopt;
+  for (auto& [fd, one] : replaying_) {
+    auto now = one.how == Try::kByPath ? Find(fd) : std::nullopt;
     const bool is_renamed = now && now->file.path != one.found.file.path &&
                             !now->file.path.ends_with(" (deleted)");
     one.how = is_renamed ? Try::kByNewPath : Try::kNothing;

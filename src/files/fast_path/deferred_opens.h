@@ -53,7 +53,7 @@ class DeferredOpens {
   // ---- fd allocation ----
   // Called before an open is forwarded to home.
   void BeforeOpen();
-  void Learn(const wire::TakenNumbers& numbers);
+  void Learn(const wire::TakenNumbers& used_fds);
   // Called when these fds may soon refer to other files.
   void Forget(int first, int last);
   // Called after home has executed `call`.
@@ -63,11 +63,11 @@ class DeferredOpens {
   // True if home reported no file locks, and the process has made no call since
   // that could take one.
   [[nodiscard]] bool HoldsNoLocks() const {
-    return numbers_ == Numbers::kKnown;
+    return used_fds_state_ == UsedFdsState::kKnown;
   }
 
   // ---- files ----
-  [[nodiscard]] bool IsFile(int number) const;
+  [[nodiscard]] bool IsFile(int fd) const;
   // Whether deferred opens may exist now or by the time all threads are
   // stopped.
   [[nodiscard]] bool MayBeAny() const {
@@ -79,13 +79,13 @@ class DeferredOpens {
     SharedFile file;
   };
   // These two require that no thread is running.
-  [[nodiscard]] std::optional<Found> Find(int number) const;
+  [[nodiscard]] std::optional<Found> Find(int fd) const;
   void Tell();
   [[nodiscard]] bool IsReplaying() const { return !replaying_.empty(); }
   void OnReplayed(const wire::OpenedThere& failed);
 
  private:
-  enum class Numbers : std::uint8_t { kUnknown, kAsked, kRefused, kKnown };
+  enum class UsedFdsState : std::uint8_t { kUnknown, kAsked, kRefused, kKnown };
   // How home is asked to open the file. kNothing only occupies the fd.
   enum class Try : std::uint8_t { kByPath, kByNewPath, kNothing };
   struct PendingOpen {
@@ -96,7 +96,7 @@ class DeferredOpens {
   void Allow();
   void OnTick(std::uint32_t opened);
   void Send();
-  void Take(int number, const PendingOpen& told);
+  void Take(int fd, const PendingOpen& told);
   void TryAgain();
 
   GuestProcessInterface& guest_;
@@ -104,7 +104,7 @@ class DeferredOpens {
   const FastPathDirectories& names_;
   Hooks hooks_;
   fast_path::Page* page_ = nullptr;
-  Numbers numbers_ = Numbers::kUnknown;
+  UsedFdsState used_fds_state_ = UsedFdsState::kUnknown;
   std::uint32_t below_ = 0;  // the process's fd limit
   int busy_ticks_ = 0;         // consecutive ticks that found deferred opens
   bool has_opened_ = false;  // deferred opens were enabled at some point

@@ -138,7 +138,7 @@ void FastPath::OnStopped(HostPid thread) {
       spdlog::debug("guest: fast path unavailable: {}", mapped.error().message);
     }
   }
-  for (const auto& [call, number] : waiting_) {
+  for (const auto& [call, nr] : waiting_) {
     if (!places_.HasPageFor(call) && state_ == State::kOpen) {
       MapTrampolines(thread, call);
     }
@@ -176,7 +176,7 @@ void FastPath::SetOpen(bool open) const {
 
 // Queues this call site, and all sites of the same library that guests of the
 // remote job have called from.
-bool FastPath::QueueCallSite(std::uint64_t call, int number) {
+bool FastPath::QueueCallSite(std::uint64_t call, int nr) {
   const auto vma = VmaFinder().At(guest_.pid(), call);
   const MappedFile* file = vma ? guest_.FileOf(*vma) : nullptr;
   if (file == nullptr || vma->kind != Vma::Kind::kFile ||
@@ -185,7 +185,7 @@ bool FastPath::QueueCallSite(std::uint64_t call, int number) {
   }
   auto& known = guest_.sandbox().CallSitesIn({file->path, vma->inode});
   if (known.size() < kMaxCallSites) {
-    known[call - vma->start + vma->offset] = number;
+    known[call - vma->start + vma->offset] = nr;
   }
   for (const auto& [offset, made] : known) {
     const std::uint64_t at = offset - vma->offset + vma->start;
@@ -194,7 +194,7 @@ bool FastPath::QueueCallSite(std::uint64_t call, int number) {
       waiting_[at] = made;
     }
   }
-  waiting_[call] = number;
+  waiting_[call] = nr;
   return true;
 }
 
@@ -229,8 +229,8 @@ void FastPath::PatchWaiting() {
   fast_path::CodeHead head{};
   std::memcpy(&head, fast_path::Code().data(), sizeof head);
   if (const auto memory = MemoryFile::Open(guest_.pid())) {
-    for (const auto& [call, number] : waiting) {
-      places_.Patch(*memory, call, number, Raw(code_) + head.entry);
+    for (const auto& [call, nr] : waiting) {
+      places_.Patch(*memory, call, nr, Raw(code_) + head.entry);
     }
   }
 }
@@ -268,10 +268,10 @@ void FastPath::Undo() {
 
 // ---- cached results and statistics ------------------------------------------
 
-void FastPath::CacheResult(int number, std::int64_t answer) {
+void FastPath::CacheResult(int nr, std::int64_t answer) {
   CountMissed();
   if (page_) {
-    std::span(page_->answers)[static_cast<std::size_t>(number)] =
+    std::span(page_->answers)[static_cast<std::size_t>(nr)] =
         static_cast<std::uint64_t>(answer) + 1;
   }
 }
@@ -283,19 +283,19 @@ void FastPath::ClearCachedResults() {
 }
 
 void FastPath::ReportCallCounts(
-    const std::function<void(int number, GuestThreadInterface::Made,
+    const std::function<void(int nr, GuestThreadInterface::Made,
                              std::uint64_t count)>& count) const {
-  for (int number = 0; page_ && number < int{fast_path::kCalls}; ++number) {
-    const std::uint64_t all = page_->made[number];
+  for (int nr = 0; page_ && nr < int{fast_path::kCalls}; ++nr) {
+    const std::uint64_t all = page_->made[nr];
     const std::uint64_t posted =
-        std::min(all, number == SYS_write      ? page_->posted[0]
-                      : number == SYS_pwrite64 ? page_->posted[1]
+        std::min(all, nr == SYS_write      ? page_->posted[0]
+                      : nr == SYS_pwrite64 ? page_->posted[1]
                                                : 0);
     if (posted != 0) {
-      count(number, GuestThreadInterface::Made::kWriteBehind, posted);
+      count(nr, GuestThreadInterface::Made::kWriteBehind, posted);
     }
     if (all != posted) {
-      count(number, GuestThreadInterface::Made::kHere, all - posted);
+      count(nr, GuestThreadInterface::Made::kHere, all - posted);
     }
   }
 }

@@ -71,9 +71,9 @@ class FastPath {
   void Undo();
 
   // Caches the result of a call without arguments, for all threads.
-  void CacheResult(int number, std::int64_t answer);
+  void CacheResult(int nr, std::int64_t answer);
   void ClearCachedResults();
-  void ReportCallCounts(const std::function<void(int number, GuestThreadInterface::Made,
+  void ReportCallCounts(const std::function<void(int nr, GuestThreadInterface::Made,
                                           std::uint64_t count)>& count) const;
 
   struct Inherited {
@@ -92,7 +92,7 @@ class FastPath {
   Status MapAt(HostPid thread, const CallArgs& args);
   void SetOpen(bool open) const;
   Next ConsiderCallSite(const Notification& call);
-  bool QueueCallSite(std::uint64_t call, int number);
+  bool QueueCallSite(std::uint64_t call, int nr);
   void MapTrampolines(HostPid thread, std::uint64_t call);
 
   GuestProcessInterface& guest_;

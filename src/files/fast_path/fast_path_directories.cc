@@ -155,9 +155,9 @@ void FastPathDirectories::InstallDirectories(GuestThreadInterface& thread, int d
                                                     : fast_path::Working::kShared;
   }
   if (0 <= directory && directory < fast_path::kFirstReservedFd &&
-      page_->numbers[directory] != fast_path::FdSlot::kDirectory &&
+      page_->fd_slots[directory] != fast_path::FdSlot::kDirectory &&
       Give(thread, directory, directory)) {
-    page_->numbers[directory] = fast_path::FdSlot::kDirectory;
+    page_->fd_slots[directory] = fast_path::FdSlot::kDirectory;
   }
   std::atomic_ref(page_->root_count).store(roots_);
 }

@@ -20,7 +20,7 @@
 extern "C" {
 // NOLINTNEXTLINE(readability-function-size): a call has its arguments
 int64_t FastPathCall(uint64_t a, uint64_t b, uint64_t c, uint64_t d, uint64_t e,
-                 int64_t* result, uint64_t number);
+                 int64_t* result, uint64_t nr);
 int64_t FastPathStore(volatile uint64_t* where, uint64_t value, uint64_t gives,
                   int64_t* result);
 }
@@ -56,14 +56,14 @@ class Call {
 
  private:
   [[nodiscard]] uint64_t Arg(size_t at) const { return frame_.args[at]; }
-  static int64_t Query(uint64_t number, uint64_t a, uint64_t b = 0,
+  static int64_t Query(uint64_t nr, uint64_t a, uint64_t b = 0,
                       uint64_t c = 0, uint64_t d = 0, uint64_t e = 0) {
     int64_t result = 0;
-    return FastPathCall(a, b, c, d, e, &result, number);
+    return FastPathCall(a, b, c, d, e, &result, nr);
   }
-  int64_t Effect(uint64_t number, uint64_t a, uint64_t b = 0, uint64_t c = 0,
+  int64_t Effect(uint64_t nr, uint64_t a, uint64_t b = 0, uint64_t c = 0,
                  uint64_t d = 0, uint64_t e = 0) {
-    return FastPathCall(a, b, c, d, e, &frame_.made, number);
+    return FastPathCall(a, b, c, d, e, &frame_.made, nr);
   }
   // Executes the program's call unchanged.
   int64_t Pass() {
@@ -87,7 +87,7 @@ class Call {
   }
   [[nodiscard]] FdSlot SlotOf(uint64_t fd) const {
     const auto at = static_cast<uint32_t>(fd);
-    return at < kFirstReservedFd ? page_.numbers[at] : FdSlot::kTaken;
+    return at < kFirstReservedFd ? page_.fd_slots[at] : FdSlot::kTaken;
   }
   [[nodiscard]] bool IsShared(uint64_t fd) const {
     return FileOf(fd) == FileState::kShared ||
@@ -134,11 +134,11 @@ class Call {
   static int64_t ReadLink(PathArg name, uint64_t to, uint64_t size);
   int64_t OnChange();
   int64_t OnRemoval();
-  int64_t Change(uint64_t number, PathArg name, uint64_t c = 0, uint64_t d = 0,
+  int64_t Change(uint64_t nr, PathArg name, uint64_t c = 0, uint64_t d = 0,
                  uint64_t e = 0) {
     return name.path == 0
                ? kFallBack
-               : IfConclusive(Effect(number, name.directory, name.path, c, d, e));
+               : IfConclusive(Effect(nr, name.directory, name.path, c, d, e));
   }
   int64_t Rename(PathArg from, PathArg to, uint64_t flags) {
     return to.path == 0
@@ -215,7 +215,7 @@ int64_t Call::Close() {
   frame_.marked = static_cast<uint32_t>(Arg(0));
   frame_.mark = static_cast<uint64_t>(FdSlot::kFree);
   const int64_t result = Effect(SYS_close, Arg(0));
-  page_.numbers[frame_.marked] = FdSlot::kFree;
+  page_.fd_slots[frame_.marked] = FdSlot::kFree;
   return result;
 }
 
@@ -223,20 +223,20 @@ int64_t Call::Close() {
 // so that this kernel allocates the same one.
 int64_t Call::NextFd() const {
   for (uint32_t at = 0; at < page_.opens_below; ++at) {
-    volatile FdSlot& number = page_.numbers[at];
-    if (number == FdSlot::kFreed) {
+    volatile FdSlot& slot = page_.fd_slots[at];
+    if (slot == FdSlot::kFreed) {
       Query(SYS_close, at);
-      number = FdSlot::kFree;
+      slot = FdSlot::kFree;
     }
-    if (number == FdSlot::kFree) {
+    if (slot == FdSlot::kFree) {
       return at;
     }
-    if (number == FdSlot::kTaken) {
+    if (slot == FdSlot::kTaken) {
       if (page_.files[at] < FileState::kShared &&
           Query(SYS_dup3, kFirstReservedFd, at) < 0) {
         break;
       }
-      number = FdSlot::kPlaceholder;
+      slot = FdSlot::kPlaceholder;
     }
   }
   return kFallBack;
@@ -266,8 +266,8 @@ int64_t Call::Open(PathArg name, uint64_t flags) {
   if (name.path == 0 || (how & ~kKnown) != 0) {
     return kFallBack;
   }
-  const int64_t number = NextFd();
-  const int64_t kind = number < 0 ? kFallBack : StatBeforeOpen(name, how);
+  const int64_t fd = NextFd();
+  const int64_t kind = fd < 0 ? kFallBack : StatBeforeOpen(name, how);
   if (kind < 0) {
     return kind;
   }
@@ -276,12 +276,12 @@ int64_t Call::Open(PathArg name, uint64_t flags) {
   }
   const FdSlot deferred =
       kind == S_IFDIR ? FdSlot::kDeferredDirectory : FdSlot::kDeferredFile;
-  frame_.marked = static_cast<uint64_t>(number);
+  frame_.marked = static_cast<uint64_t>(fd);
   frame_.mark = static_cast<uint64_t>(deferred);
   page_.opened = page_.opened + 1;
   const int64_t result = Effect(SYS_openat, name.directory, name.path, how);
-  if (result == number) {
-    page_.numbers[number] = deferred;
+  if (result == fd) {
+    page_.fd_slots[fd] = deferred;
   } else if (result >= 0) {
     Query(SYS_close, static_cast<uint64_t>(result));
     return kFallBack;
@@ -294,7 +294,7 @@ bool Call::MayRemove() const {
     static_assert(static_cast<int>(FdSlot::kDeferredFile) == 5);
     // Checks eight fds at once: adding 3 sets bit 3 in any byte of 5 or more.
     const uint64_t eight =
-        *At<volatile uint64_t>(AddressOf(page_.numbers + at));
+        *At<volatile uint64_t>(AddressOf(page_.fd_slots + at));
     if (((eight + 0x0303030303030303) & 0x0808080808080808) != 0) {
       return false;
     }

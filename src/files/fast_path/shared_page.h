@@ -67,8 +67,8 @@ enum class FdSlot : uint8_t {
   kDeferredFile,    // open here, not yet at home
   kDeferredDirectory,  // likewise
 };
-constexpr bool IsDeferred(FdSlot number) {
-  return number == FdSlot::kDeferredFile || number == FdSlot::kDeferredDirectory;
+constexpr bool IsDeferred(FdSlot slot) {
+  return slot == FdSlot::kDeferredFile || slot == FdSlot::kDeferredDirectory;
 }
 
 // A shared directory. Its fd is kFirstReservedFd plus its index.
@@ -126,7 +126,7 @@ constexpr size_t kCalls = 456;  // above every syscall number handled
 // page.
 struct Page {
   FileState files[kFirstReservedFd];
-  FdSlot numbers[kFirstReservedFd];
+  FdSlot fd_slots[kFirstReservedFd];
   uint32_t opens_below;  // a deferred open may return fds below this
   uint32_t opened;       // deferred opens so far
   uint32_t root_count;   // 0 while paths cannot be resolved locally

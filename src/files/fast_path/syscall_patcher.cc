@@ -66,19 +66,19 @@ std::optional<std::size_t> FindPadding(std::string_view code, std::size_t at) {
 
 }  // namespace
 
-bool Takes(int number) {
+bool Takes(int nr) {
   using supervisor::FileUse;
-  const FileUse use = supervisor::FileCallOf(number).use;
+  const FileUse use = supervisor::FileCallOf(nr).use;
   return supervisor::IsDataCall(use) || supervisor::IsPathCall(use) ||
-         use == FileUse::kOpens || supervisor::IsResultCached(number) ||
-         number == SYS_close || number == SYS_fcntl || number == SYS_ioctl ||
-         number == SYS_getdents64 || number == SYS_getpid;
+         use == FileUse::kOpens || supervisor::IsResultCached(nr) ||
+         nr == SYS_close || nr == SYS_fcntl || nr == SYS_ioctl ||
+         nr == SYS_getdents64 || nr == SYS_getpid;
 }
 
 // Matching bytes may be the tail of a longer instruction, such as one with a
 // REX prefix for r8 or one that stores a constant on the stack.
 std::optional<PatchPattern> MatchPattern(std::span<const std::uint8_t> code, std::size_t at,
-                             int number) {
+                             int nr) {
   const std::string_view text(reinterpret_cast<const char*>(code.data()),
                               code.size());
   if (at < 8 || !text.substr(at).starts_with("\x0f\x05")) {
@@ -86,7 +86,7 @@ std::optional<PatchPattern> MatchPattern(std::span<const std::uint8_t> code, std
   }
   const std::string_view before = text.substr(0, at);
   Text load = {0xb8};
-  Append(load, static_cast<std::uint64_t>(number), 4);
+  Append(load, static_cast<std::uint64_t>(nr), 4);
   const bool is_part = (code[at - 6] & 0xf1) == 0x41 || code[at - 7] == 0xc7 ||
                        (code[at - 8] == 0xc7 && code[at - 7] == 0x44);
   const std::string_view head = before.substr(at - kJumpSize, 4);
@@ -96,7 +96,7 @@ std::optional<PatchPattern> MatchPattern(std::span<const std::uint8_t> code, std
       head == "\x48\x8b\x44\x24" || head == "\x4c\x89\x5c\x24") {
     return PatchPattern{kJumpSize};
   }
-  const bool clears = number == SYS_read && before.ends_with("\x31\xc0") &&
+  const bool clears = nr == SYS_read && before.ends_with("\x31\xc0") &&
                       (code[at - 3] & 0xf0) != 0x40;
   const auto padding = clears ? FindPadding(text, at) : std::nullopt;
   return padding ? std::optional(PatchPattern{2, padding}) : std::nullopt;
@@ -120,7 +120,7 @@ std::optional<std::uint64_t> SyscallPatcher::PageFor(std::uint64_t call) const {
   return std::nullopt;
 }
 
-void SyscallPatcher::Patch(const MemoryFile& memory, std::uint64_t call, int number,
+void SyscallPatcher::Patch(const MemoryFile& memory, std::uint64_t call, int nr,
                        std::uint64_t entry) {
   constexpr std::size_t kBefore = 8;
   const std::uint64_t from = call - kBefore;
@@ -129,7 +129,7 @@ void SyscallPatcher::Patch(const MemoryFile& memory, std::uint64_t call, int num
   const auto shape =
       page && memory.Read(RemoteAddr{from},
                           std::as_writable_bytes(std::span(code)))
-          ? MatchPattern(code, kBefore, number)
+          ? MatchPattern(code, kBefore, nr)
           : std::nullopt;
   if (!shape) {
     return;

@@ -17,7 +17,7 @@
 namespace ssi::fast_path {
 
 // Whether the fast path can handle this syscall number.
-bool Takes(int number);
+bool Takes(int nr);
 
 // The instruction before a `syscall`, if a jump can replace it.
 struct PatchPattern {
@@ -26,9 +26,9 @@ struct PatchPattern {
   // which holds the jump to the trampoline.
   std::optional<std::size_t> padding{};
 };
-// `code` has a `syscall` at offset `at` that has just made the call `number`.
+// `code` has a `syscall` at offset `at` that has just made the call `nr`.
 std::optional<PatchPattern> MatchPattern(std::span<const std::uint8_t> code, std::size_t at,
-                             int number);
+                             int nr);
 
 // The patched call sites of one guest, each with its own trampoline. The
 // `syscall` and the code after it are unchanged, so return addresses, thread
@@ -46,7 +46,7 @@ class SyscallPatcher {
 
   // No thread may be running. Does nothing if the code matches no known
   // pattern.
-  void Patch(const MemoryFile& memory, std::uint64_t call, int number,
+  void Patch(const MemoryFile& memory, std::uint64_t call, int nr,
              std::uint64_t entry);
   // Restores the original code wherever the patch is still intact.
   void Undo(const MemoryFile& memory) const;

@@ -58,7 +58,7 @@ bool Finish(const Frame& frame, Page& page) {
       opens ? frame.made == static_cast<std::int64_t>(frame.marked)
             : frame.made != kNotExecuted;
   if (is_made && frame.marked < kFirstReservedFd) {
-    page.numbers[frame.marked] = static_cast<FdSlot>(frame.mark);
+    page.fd_slots[frame.marked] = static_cast<FdSlot>(frame.mark);
   }
   return is_made;
 }

@@ -17,7 +17,7 @@ namespace ssi {
 struct AsyncWriter::State {
   struct Job {
     std::shared_ptr<const Result<UniqueFd>> file;
-    int number = -1;
+    int fd = -1;
     std::optional<std::uint64_t> offset;
     std::vector<std::byte> data;
   };
@@ -61,17 +61,17 @@ AsyncWriter::~AsyncWriter() {
 
 // No call of the process runs while writes are queued, so the fd keeps
 // referring to the same file.
-void AsyncWriter::Write(int number, std::optional<std::uint64_t> offset,
+void AsyncWriter::Write(int fd, std::optional<std::uint64_t> offset,
                          std::span<const std::byte> data) {
-  auto file = files_[number].lock();
+  auto file = files_[fd].lock();
   if (!file) {
-    file = std::make_shared<const Result<UniqueFd>>(state_->hooks.file(number));
-    files_[number] = file;
+    file = std::make_shared<const Result<UniqueFd>>(state_->hooks.file(fd));
+    files_[fd] = file;
   }
   {
     const std::scoped_lock lock(state_->mutex);
     state_->jobs.push_back(
-        {std::move(file), number, offset, {data.begin(), data.end()}});
+        {std::move(file), fd, offset, {data.begin(), data.end()}});
   }
   state_->changed.notify_one();
   if (!thread_.joinable()) {
@@ -84,9 +84,9 @@ void AsyncWriter::Write(int number, std::optional<std::uint64_t> offset,
   }
 }
 
-void AsyncWriter::ClearError(int number) {
+void AsyncWriter::ClearError(int fd) {
   const std::scoped_lock lock(state_->mutex);
-  state_->failed.erase(number);
+  state_->failed.erase(fd);
 }
 
 bool AsyncWriter::Idle() const {
@@ -132,7 +132,7 @@ int AsyncWriter::State::Make(const Job& job, std::size_t& left) {
 
 void AsyncWriter::State::WriteNext(std::unique_lock<std::mutex>& lock) {
   const Job& job = jobs.front();
-  const auto known = failed.find(job.number);
+  const auto known = failed.find(job.fd);
   int error = known == failed.end() ? 0 : known->second;
   std::size_t left = job.data.size();
   if (error == 0) {
@@ -141,14 +141,14 @@ void AsyncWriter::State::WriteNext(std::unique_lock<std::mutex>& lock) {
     lock.lock();
   }
   if (error != 0) {
-    failed[job.number] = error;
+    failed[job.fd] = error;
     ++unreported;
-    PostToLoop([this, number = job.number, error, left] {
+    PostToLoop([this, fd = job.fd, error, left] {
       {
         const std::scoped_lock told(mutex);
         --unreported;
       }
-      hooks.failed(number, error, left);
+      hooks.failed(fd, error, left);
     });
   }
   jobs.pop_front();

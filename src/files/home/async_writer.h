@@ -24,9 +24,9 @@ class AsyncWriter {
  public:
   struct Hooks {
     // Returns a duplicate of this fd of the process.
-    std::function<Result<UniqueFd>(int number)> file;
+    std::function<Result<UniqueFd>(int fd)> file;
     // Called on the event loop when `lost` bytes of a write were not written.
-    std::function<void(int number, int error, std::size_t lost)> failed;
+    std::function<void(int fd, int error, std::size_t lost)> failed;
     // Called once after WhenIdle, when all writes have completed.
     std::function<void()> idle;
   };
@@ -37,12 +37,12 @@ class AsyncWriter {
   AsyncWriter(AsyncWriter&&) = delete;
   AsyncWriter& operator=(AsyncWriter&&) = delete;
 
-  // Queues a write to the process's fd `number`. After a failure, writes to
+  // Queues a write to the process's fd `fd`. After a failure, writes to
   // that fd are dropped until ClearError(). Queued writes share one duplicate of
   // the fd.
-  void Write(int number, std::optional<std::uint64_t> offset,
+  void Write(int fd, std::optional<std::uint64_t> offset,
              std::span<const std::byte> data);
-  void ClearError(int number);
+  void ClearError(int fd);
   // Whether all writes have completed and all failures have been reported.
   [[nodiscard]] bool Idle() const;
   void WhenIdle();

@@ -30,13 +30,13 @@ std::uint64_t HexField(std::string_view line, std::string_view name) {
 }
 
 void AddWatchesOf(pid_t pid, WatchedInodes& watched) {
-  for (const int number : DescriptorsOf(HostPid{pid})) {
-    if (TargetOf(fmt::format("/proc/{}/fd/{}", pid, number)) !=
+  for (const int fd : DescriptorsOf(HostPid{pid})) {
+    if (TargetOf(fmt::format("/proc/{}/fd/{}", pid, fd)) !=
         "anon_inode:inotify") {
       continue;
     }
     std::istringstream lines(
-        ReadFile(fmt::format("/proc/{}/fdinfo/{}", pid, number)).value_or(""));
+        ReadFile(fmt::format("/proc/{}/fdinfo/{}", pid, fd)).value_or(""));
     for (std::string line; std::getline(lines, line);) {
       const std::uint64_t mask = HexField(line, " mask:") & IN_ALL_EVENTS;
       // The kernel's own encoding has 20 bits for the minor number.

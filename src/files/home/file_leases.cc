@@ -61,8 +61,8 @@ std::size_t ReadBegin(const UniqueFd& file, std::span<std::byte> room) {
 
 }  // namespace
 
-std::optional<SharedFile> FileLeases::Find(HostPid pid, int number) {
-  const std::string path = fmt::format("/proc/{}/fd/{}", Raw(pid), number);
+std::optional<SharedFile> FileLeases::Find(HostPid pid, int fd) {
+  const std::string path = fmt::format("/proc/{}/fd/{}", Raw(pid), fd);
   struct stat info {};
   struct statfs system {};
   if (::stat(path.c_str(), &info) != 0 || !S_ISREG(info.st_mode) ||
@@ -70,7 +70,7 @@ std::optional<SharedFile> FileLeases::Find(HostPid pid, int number) {
       ::statfs(path.c_str(), &system) != 0 || !IsLocal(system)) {
     return std::nullopt;
   }
-  auto open = InspectOpenFile(pid, number);
+  auto open = InspectOpenFile(pid, fd);
   if (!open || (open->file.flags & (O_ACCMODE | O_DIRECT)) != O_RDONLY ||
       open->file.position + kMinLeaseSize > info.st_size) {
     return std::nullopt;
@@ -91,29 +91,29 @@ bool FileLeases::Grant(HostPid pid, SharedFile& file) {
   }
   // Reopen the file: a duplicate would keep the program's open file description
   // alive.
-  auto own = Open(fmt::format("/proc/{}/fd/{}", Raw(pid), file.numbers[0]),
+  auto own = Open(fmt::format("/proc/{}/fd/{}", Raw(pid), file.fds[0]),
                   O_RDONLY | O_NONBLOCK | O_NOCTTY);
   const auto now = IdentifyFile(own ? own->get() : -1);
   if (!now || files_.size() >= kMaxLeases || !CheckDescriptorHeadroom()) {
     return false;
   }
   file.leased_size = now->size;
-  for (const auto& [number, known] : files_) {
+  for (const auto& [lease_id, known] : files_) {
     if (known.identity == *now && !known.over) {
-      file.lease = number;
+      file.lease = lease_id;
       return true;
     }
   }
-  const std::uint32_t number = FileVersions::NewNumber();
+  const std::uint32_t lease_id = FileVersions::NewNumber();
   auto watched = watch_.Watch(
-      *own, [this, number](FileWatch::What what) { OnUse(number, what); });
+      *own, [this, lease_id](FileWatch::What what) { OnUse(lease_id, what); });
   // An ELF file is about to be mapped, which needs the real file.
   if (!watched || !HasNoWriters(*own) || IsElf(*own)) {
     return false;
   }
-  files_[number] = {std::make_shared<const UniqueFd>(*std::move(own)), *now,
+  files_[lease_id] = {std::make_shared<const UniqueFd>(*std::move(own)), *now,
                     *std::move(watched)};
-  file.lease = number;
+  file.lease = lease_id;
   return true;
 }
 
@@ -122,9 +122,9 @@ void FileLeases::DropClosed(HostPid pid) {
     return;
   }
   std::set<std::pair<dev_t, ino_t>> open;
-  for (int number : DescriptorsOf(pid)) {
+  for (int fd : DescriptorsOf(pid)) {
     struct stat info {};
-    if (::stat(fmt::format("/proc/{}/fd/{}", Raw(pid), number).c_str(),
+    if (::stat(fmt::format("/proc/{}/fd/{}", Raw(pid), fd).c_str(),
                &info) == 0) {
       open.emplace(info.st_dev, info.st_ino);
     }
@@ -142,30 +142,30 @@ void FileLeases::SendFirstBytes(const SharedFile& file) {
   send_(proto::session::kLeaseBegin, file.lease, std::span(room).first(size));
 }
 
-ExportedFile FileLeases::FindExported(std::uint32_t number) const {
-  const auto found = files_.find(number);
+ExportedFile FileLeases::FindExported(std::uint32_t lease_id) const {
+  const auto found = files_.find(lease_id);
   return found == files_.end()
              ? ExportedFile()
              : ExportedFile{found->second.descriptor, found->second.identity};
 }
 
 void FileLeases::ResendRevocations() {
-  for (const auto& [number, file] : files_) {
+  for (const auto& [lease_id, file] : files_) {
     if (file.over) {
-      send_(proto::session::kLeaseRevoked, number, {});
+      send_(proto::session::kLeaseRevoked, lease_id, {});
     }
   }
 }
 
-void FileLeases::OnUse(std::uint32_t number, FileWatch::What what) {
-  auto found = files_.find(number);
+void FileLeases::OnUse(std::uint32_t lease_id, FileWatch::What what) {
+  auto found = files_.find(lease_id);
   if (found == files_.end() || found->second.over) {
     return;
   }
   if (what == FileWatch::What::kWritten ||
       !HasNoWriters(*found->second.descriptor)) {
     found->second.over = true;
-    send_(proto::session::kLeaseRevoked, number, {});
+    send_(proto::session::kLeaseRevoked, lease_id, {});
   }
 }
 

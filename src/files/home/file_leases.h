@@ -42,14 +42,14 @@ class FileLeases {
   // Returns the file behind an fd if it qualifies for a lease. Returns nullopt
   // if home must read it, or if so little is left that reading at home is
   // faster.
-  static std::optional<SharedFile> Find(HostPid pid, int number);
+  static std::optional<SharedFile> Find(HostPid pid, int fd);
   // Leases a file that Find() returned. Returns false if that is not possible.
   bool Grant(HostPid pid, SharedFile& file);
   // Sends the first bytes of the file.
   void SendFirstBytes(const SharedFile& file);
   // Resends all revocations, to the node at which the process has arrived.
   void ResendRevocations();
-  [[nodiscard]] ExportedFile FindExported(std::uint32_t number) const;
+  [[nodiscard]] ExportedFile FindExported(std::uint32_t lease_id) const;
   // Releases the files that the process has closed.
   void DropClosed(HostPid pid);
   // Drops all leases when the process is back at home.
@@ -63,7 +63,7 @@ class FileLeases {
     bool over = false;
   };
 
-  void OnUse(std::uint32_t number, FileWatch::What what);
+  void OnUse(std::uint32_t lease_id, FileWatch::What what);
 
   FileWatch& watch_;
   Send send_;

@@ -29,8 +29,8 @@ HomeFiles::HomeFiles(Parts parts)
     : parts_(std::move(parts)),
       writes_(parts_.loop, parts_.pid, parts_.name,
               {parts_.made,
-               [this](int number) {
-                 SendWriteMode(session::kWriteBehindDenied, number);
+               [this](int fd) {
+                 SendWriteMode(session::kWriteBehindDenied, fd);
                }}),
       workers_(parts_.loop) {
   if (parts_.watch != nullptr) {
@@ -49,8 +49,8 @@ void HomeFiles::Transmit(proto::FrameType type,
   }
 }
 
-void HomeFiles::SendWriteMode(proto::FrameType type, int number) const {
-  parts_.send(type, static_cast<std::uint64_t>(number), {{}});
+void HomeFiles::SendWriteMode(proto::FrameType type, int fd) const {
+  parts_.send(type, static_cast<std::uint64_t>(fd), {{}});
 }
 
 // ---- migration --------------------------------------------------------------
@@ -104,19 +104,19 @@ std::vector<SharedFile> HomeFiles::FilesToMigrate(Node node) {
   node = Restrict(node);
   const HostPid pid = parts_.pid;
   std::set<int> to_lease;
-  auto look = [&](int number) {
+  auto look = [&](int fd) {
     auto file = node.knows_directories
-                    ? InspectSharedFile(pid, number, parts_.directories)
+                    ? InspectSharedFile(pid, fd, parts_.directories)
                     : std::nullopt;
     if (!file && leases_ && node.borrows) {
-      file = FileLeases::Find(pid, number);
-      to_lease.insert(number);
+      file = FileLeases::Find(pid, fd);
+      to_lease.insert(fd);
     }
     return file;
   };
   std::vector<SharedFile> files = FindDevices(pid);
   for (auto& file : FindExclusiveFiles(pid, parts_.front, look)) {
-    if (!to_lease.contains(file.numbers[0]) || leases_->Grant(pid, file)) {
+    if (!to_lease.contains(file.fds[0]) || leases_->Grant(pid, file)) {
       files.push_back(std::move(file));
     }
   }
@@ -139,12 +139,12 @@ std::string HomeFiles::OnBack() {
 
 // ---- while the process is remote --------------------------------------------
 
-void HomeFiles::OnFdCreated(int call, int number, Node node) {
+void HomeFiles::OnFdCreated(int call, int fd, Node node) {
   if (supervisor::FileCallOf(call).use != supervisor::FileUse::kOpens) {
     return;
   }
   node = Restrict(node);
-  if (auto file = Offer(number, node)) {
+  if (auto file = Offer(fd, node)) {
     wire::SharedFile out;
     migration::SharedFileToWire(*file, out);
     Transmit(session::kSharedFile, out);
@@ -153,7 +153,7 @@ void HomeFiles::OnFdCreated(int call, int number, Node node) {
     }
   } else if (auto directory =
                  node.knows_directories
-                     ? InspectOpenDirectory(parts_.pid, number, parts_.directories)
+                     ? InspectOpenDirectory(parts_.pid, fd, parts_.directories)
                      : std::nullopt) {
     Transmit(session::kOpenDirectory, *directory);
     SendUsedFds();
@@ -195,20 +195,20 @@ void HomeFiles::OpenNext(wire::OpenedThere left, wire::OpenedThere failed) {
   });
 }
 
-std::optional<SharedFile> HomeFiles::Offer(int number, Node node) {
+std::optional<SharedFile> HomeFiles::Offer(int fd, Node node) {
   const HostPid pid = parts_.pid;
   if (auto shared = node.knows_directories
-                        ? InspectSharedFile(pid, number, parts_.directories)
+                        ? InspectSharedFile(pid, fd, parts_.directories)
                         : std::nullopt) {
     return shared;
   }
   auto file =
-      leases_ && node.borrows ? FileLeases::Find(pid, number) : std::nullopt;
+      leases_ && node.borrows ? FileLeases::Find(pid, fd) : std::nullopt;
   if (file && leases_->Grant(pid, *file)) {
     leases_->SendFirstBytes(*file);
     return file;
   }
-  auto device = InspectDevice(pid, number);
+  auto device = InspectDevice(pid, fd);
   return device && HasPrivateFdTable(pid) ? device : std::nullopt;
 }
 
@@ -249,10 +249,10 @@ Status HomeFiles::OnFrame(const proto::FrameHeader& header,
   } else if (header.type == session::kUnmapped) {
     parts_.mapped.Remove(static_cast<std::uint32_t>(header.id));
   } else if (header.type == session::kAskWriteBehind) {
-    const int number = static_cast<int>(header.id);
-    const bool allowed = parts_.write_behind_enabled && !CanOvertakeWrites(number) &&
-                         writes_.Allow(number);
-    SendWriteMode(allowed ? session::kWriteBehindAllowed : session::kWriteBehindDenied, number);
+    const int fd = static_cast<int>(header.id);
+    const bool allowed = parts_.write_behind_enabled && !CanOvertakeWrites(fd) &&
+                         writes_.Allow(fd);
+    SendWriteMode(allowed ? session::kWriteBehindAllowed : session::kWriteBehindDenied, fd);
   } else if (header.type == session::kAskNames) {
     OnPathStateRequest(header.id);
   } else if (header.type == session::kAskUsedFds) {
@@ -270,9 +270,9 @@ Status HomeFiles::OnFrame(const proto::FrameHeader& header,
 // Shared memory, files in a shared directory and the process's own mapping of
 // the file bypass home, so a reader could learn of a write through them and
 // then read the old data.
-bool HomeFiles::CanOvertakeWrites(int number) const {
+bool HomeFiles::CanOvertakeWrites(int fd) const {
   const std::string link =
-      fmt::format("/proc/{}/fd/{}", Raw(parts_.pid), number);
+      fmt::format("/proc/{}/fd/{}", Raw(parts_.pid), fd);
   struct stat file {};
   return !parts_.directories.empty() || parts_.mapped.HasWritableSharedMemory() ||
          ::stat(link.c_str(), &file) != 0 ||

@@ -87,7 +87,7 @@ class HomeFiles {
 
   // Called when a forwarded call has created an fd. Describes the file to the
   // node ahead of the reply.
-  void OnFdCreated(int call, int number, Node node);
+  void OnFdCreated(int call, int fd, Node node);
   // Call periodically: a removed file keeps its blocks while it is leased.
   void ReleaseClosed();
   // Whether this frame type is accepted from a process that is no longer
@@ -102,8 +102,8 @@ class HomeFiles {
 
  private:
   // Returns the file behind a newly opened fd if `node` can use it directly.
-  std::optional<SharedFile> Offer(int number, Node node);
-  [[nodiscard]] bool CanOvertakeWrites(int number) const;
+  std::optional<SharedFile> Offer(int fd, Node node);
+  [[nodiscard]] bool CanOvertakeWrites(int fd) const;
   [[nodiscard]] bool CanOvertakeInvalidation(const MappedFile& file) const;
   [[nodiscard]] std::string WhyNoDfsa() const;
   [[nodiscard]] Node Restrict(Node node) const;
@@ -114,7 +114,7 @@ class HomeFiles {
   void Transmit(proto::FrameType type,
                 const google::protobuf::MessageLite& message,
                 std::uint64_t id = 0) const;
-  void SendWriteMode(proto::FrameType type, int number) const;
+  void SendWriteMode(proto::FrameType type, int fd) const;
 
   Parts parts_;
   std::unique_ptr<FileLeases> leases_;  // null if leases are disabled

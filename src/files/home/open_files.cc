@@ -39,14 +39,14 @@ Directory DirectoryOfDescriptors(HostPid pid) {
 
 // Returns the directory's numeric entries, sorted.
 std::vector<int> NumbersIn(const Directory& directory) {
-  std::vector<int> numbers;
+  std::vector<int> fds;
   while (const dirent* entry = directory ? ::readdir(directory.get()) : nullptr) {
-    if (auto number = ParseNumber<int>(entry->d_name)) {
-      numbers.push_back(*number);
+    if (auto fd = ParseNumber<int>(entry->d_name)) {
+      fds.push_back(*fd);
     }
   }
-  std::ranges::sort(numbers);
-  return numbers;
+  std::ranges::sort(fds);
+  return fds;
 }
 
 // Returns the path of an fd. `directory` is AT_FDCWD or /proc/PID/fd.
@@ -56,23 +56,23 @@ std::string PathOf(int directory, const std::string& descriptor) {
       ::readlinkat(directory, descriptor.c_str(), path.data(), path.size());
   return {path.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0))};
 }
-std::string PathOf(const Directory& descriptors, int number) {
+std::string PathOf(const Directory& descriptors, int fd) {
   return descriptors
-             ? PathOf(::dirfd(descriptors.get()), std::to_string(number))
+             ? PathOf(::dirfd(descriptors.get()), std::to_string(fd))
              : "";
 }
-std::string PathOf(HostPid pid, int number) {
-  return PathOf(AT_FDCWD, fmt::format("/proc/{}/fd/{}", Raw(pid), number));
+std::string PathOf(HostPid pid, int fd) {
+  return PathOf(AT_FDCWD, fmt::format("/proc/{}/fd/{}", Raw(pid), fd));
 }
 
 // Merges fds that share an open file description into one entry.
 void Add(HostPid pid, SharedFile file, std::vector<SharedFile>& files) {
   auto same = std::ranges::find_if(files, [&](const SharedFile& known) {
     return known.inode == file.inode && known.path == file.path &&
-           MayShareDescription({pid, known.numbers[0]}, {pid, file.numbers[0]});
+           MayShareDescription({pid, known.fds[0]}, {pid, file.fds[0]});
   });
   if (same != files.end()) {
-    same->numbers.push_back(file.numbers[0]);
+    same->fds.push_back(file.fds[0]);
   } else if (files.size() < kMaxRemoteFiles) {
     files.push_back(std::move(file));
   }
@@ -100,11 +100,11 @@ bool WaitsForExitOf(HostPid other, HostPid pid) {
 bool HasQueuedFds(int process) {
   const HostPid pid{process};
   const Directory descriptors = DirectoryOfDescriptors(pid);
-  return std::ranges::any_of(NumbersIn(descriptors), [&](int number) {
-    if (!PathOf(descriptors, number).starts_with("socket:")) {
+  return std::ranges::any_of(NumbersIn(descriptors), [&](int fd) {
+    if (!PathOf(descriptors, fd).starts_with("socket:")) {
       return false;
     }
-    auto info = ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(pid), number));
+    auto info = ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(pid), fd));
     return info && StatusNumber(*info, "scm_fds").value_or(0) > 0 &&
            !ReadFile(fmt::format("/proc/{}/comm", process))
                 .value_or("")
@@ -116,15 +116,15 @@ bool HasQueuedFds(int process) {
 void ExcludeSharedWith(HostPid pid, HostPid other, bool is_front,
               std::vector<SharedFile>& files) {
   const Directory descriptors = DirectoryOfDescriptors(other);
-  auto numbers = NumbersIn(descriptors);
+  auto fds = NumbersIn(descriptors);
   if (is_front) {
-    std::erase_if(numbers, [](int number) { return number != STDERR_FILENO; });
+    std::erase_if(fds, [](int fd) { return fd != STDERR_FILENO; });
   }
-  for (int number : numbers) {
-    const std::string path = PathOf(descriptors, number);
+  for (int fd : fds) {
+    const std::string path = PathOf(descriptors, fd);
     auto same = std::ranges::find_if(files, [&](const SharedFile& file) {
       return file.path == path &&
-             MayShareDescription({pid, file.numbers[0]}, {other, number});
+             MayShareDescription({pid, file.fds[0]}, {other, fd});
     });
     // A waiting shell still writes: from a trap, or when its command is killed.
     if (same != files.end() &&
@@ -138,9 +138,9 @@ void ExcludeSharedWith(HostPid pid, HostPid other, bool is_front,
   }
 }
 
-std::optional<OpenFile> InspectOpenFile(HostPid pid, int number,
+std::optional<OpenFile> InspectOpenFile(HostPid pid, int fd,
                                        std::string path) {
-  auto info = ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(pid), number));
+  auto info = ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(pid), fd));
   if (!info) {
     return std::nullopt;
   }
@@ -158,7 +158,7 @@ std::optional<OpenFile> InspectOpenFile(HostPid pid, int number,
   OpenFile open;
   open.mount = *mount;
   open.file.path = std::move(path);
-  open.file.numbers = {number};
+  open.file.fds = {fd};
   open.file.inode = *inode;
   open.file.flags =
       static_cast<std::int32_t>(*flags & ~std::uint64_t{O_CLOEXEC});
@@ -172,17 +172,17 @@ std::vector<int> DescriptorsOf(HostPid pid) {
   return NumbersIn(DirectoryOfDescriptors(pid));
 }
 
-std::optional<OpenFile> InspectOpenFile(HostPid pid, int number) {
-  return InspectOpenFile(pid, number, PathOf(pid, number));
+std::optional<OpenFile> InspectOpenFile(HostPid pid, int fd) {
+  return InspectOpenFile(pid, fd, PathOf(pid, fd));
 }
 
-std::optional<SharedFile> InspectSharedFile(HostPid pid, int number,
+std::optional<SharedFile> InspectSharedFile(HostPid pid, int fd,
                                            const SharedDirectories& directories) {
-  std::string path = PathOf(pid, number);
+  std::string path = PathOf(pid, fd);
   if (!MayBeShared(directories, path)) {
     return std::nullopt;
   }
-  auto open = InspectOpenFile(pid, number, std::move(path));
+  auto open = InspectOpenFile(pid, fd, std::move(path));
   const SharedDirectory* directory =
       open ? FindDirectory(directories, open->file.path, open->mount) : nullptr;
   if (directory == nullptr) {
@@ -195,10 +195,10 @@ std::optional<SharedFile> InspectSharedFile(HostPid pid, int number,
              : std::optional(std::move(open->file));
 }
 
-std::optional<SharedFile> InspectDevice(HostPid pid, int number) {
-  const Device device = DeviceOf(pid, number);
+std::optional<SharedFile> InspectDevice(HostPid pid, int fd) {
+  const Device device = DeviceOf(pid, fd);
   auto open =
-      device == Device::kNone ? std::nullopt : InspectOpenFile(pid, number);
+      device == Device::kNone ? std::nullopt : InspectOpenFile(pid, fd);
   if (!open ||
       (device == Device::kNull && (open->file.flags & O_ACCMODE) == O_RDONLY)) {
     return std::nullopt;
@@ -209,8 +209,8 @@ std::optional<SharedFile> InspectDevice(HostPid pid, int number) {
 
 std::vector<SharedFile> FindDevices(HostPid pid) {
   std::vector<SharedFile> files;
-  for (int number : DescriptorsOf(pid)) {
-    if (auto file = InspectDevice(pid, number)) {
+  for (int fd : DescriptorsOf(pid)) {
+    if (auto file = InspectDevice(pid, fd)) {
       Add(pid, *std::move(file), files);
     }
   }
@@ -219,10 +219,10 @@ std::vector<SharedFile> FindDevices(HostPid pid) {
 
 std::vector<SharedFile> FindExclusiveFiles(
     HostPid pid, HostPid front,
-    const std::function<std::optional<SharedFile>(int number)>& look) {
+    const std::function<std::optional<SharedFile>(int fd)>& look) {
   std::vector<SharedFile> files;
-  for (int number : DescriptorsOf(pid)) {
-    if (auto file = look(number)) {
+  for (int fd : DescriptorsOf(pid)) {
+    if (auto file = look(fd)) {
       Add(pid, *std::move(file), files);
     }
   }

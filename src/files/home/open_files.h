@@ -21,17 +21,17 @@ struct OpenFile {
   SharedFile file;
   std::uint64_t mount = 0;
 };
-std::optional<OpenFile> InspectOpenFile(HostPid pid, int number);
+std::optional<OpenFile> InspectOpenFile(HostPid pid, int fd);
 
 // Returns the file behind an fd that the process itself has just opened, if it
 // is in a shared directory. Never blocks on a file server.
-std::optional<SharedFile> InspectSharedFile(HostPid pid, int number,
+std::optional<SharedFile> InspectSharedFile(HostPid pid, int fd,
                                            const SharedDirectories& directories);
 
 // Returns the file behind an fd if it is a device that every node has. Skips a
 // read-only /dev/null, the standard input of most jobs, which is at EOF at
 // once.
-std::optional<SharedFile> InspectDevice(HostPid pid, int number);
+std::optional<SharedFile> InspectDevice(HostPid pid, int fd);
 // Returns all such devices of a stopped process.
 std::vector<SharedFile> FindDevices(HostPid pid);
 
@@ -44,7 +44,7 @@ std::vector<int> DescriptorsOf(HostPid pid);
 // error.
 std::vector<SharedFile> FindExclusiveFiles(
     HostPid pid, HostPid front,
-    const std::function<std::optional<SharedFile>(int number)>& look);
+    const std::function<std::optional<SharedFile>(int fd)>& look);
 
 }  // namespace ssi
 

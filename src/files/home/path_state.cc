@@ -48,8 +48,8 @@ bool HasOwnDirectory(HostPid pid) {
 // Home's kernel would send the process no events for its own path calls on
 // another node.
 bool HasFileWatches(HostPid pid) {
-  return std::ranges::any_of(DescriptorsOf(pid), [pid](int number) {
-    const auto name = TargetOf(fmt::format("/proc/{}/fd/{}", Raw(pid), number));
+  return std::ranges::any_of(DescriptorsOf(pid), [pid](int fd) {
+    const auto name = TargetOf(fmt::format("/proc/{}/fd/{}", Raw(pid), fd));
     return name == "anon_inode:inotify" || name == "anon_inode:[fanotify]";
   });
 }
@@ -114,21 +114,21 @@ SharedDirectories WithoutMountsBelow(SharedDirectories directories) {
 
 }  // namespace
 
-std::optional<wire::OpenDirectory> InspectOpenDirectory(HostPid pid, int number,
+std::optional<wire::OpenDirectory> InspectOpenDirectory(HostPid pid, int fd,
                                                  const SharedDirectories& directories) {
   const std::string path =
-      TargetOf(fmt::format("/proc/{}/fd/{}", Raw(pid), number));
+      TargetOf(fmt::format("/proc/{}/fd/{}", Raw(pid), fd));
   if (!MayBeShared(directories, path)) {
     return std::nullopt;
   }
-  auto info = ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(pid), number));
+  auto info = ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(pid), fd));
   const auto flags = info ? StatusNumber(*info, "flags", 8) : std::nullopt;
   const auto inode = info ? StatusNumber(*info, "ino") : std::nullopt;
   if (!flags || !inode || (*flags & O_DIRECTORY) == 0) {
     return std::nullopt;
   }
   wire::OpenDirectory directory;
-  directory.set_number(number);
+  directory.set_number(fd);
   directory.set_path(path);
   directory.set_inode(*inode);
   return directory;
@@ -164,8 +164,8 @@ wire::Names DescribePathState(HostPid pid, const SharedDirectories& directories)
   } else {
     names.set_working(working);
   }
-  for (int number : DescriptorsOf(pid)) {
-    if (auto directory = InspectOpenDirectory(pid, number, directories)) {
+  for (int fd : DescriptorsOf(pid)) {
+    if (auto directory = InspectOpenDirectory(pid, fd, directories)) {
       *names.add_directories() = *std::move(directory);
     }
   }
@@ -175,24 +175,24 @@ wire::Names DescribePathState(HostPid pid, const SharedDirectories& directories)
 // Refuses if the process holds locks: closing any fd of a file releases its
 // record locks, and home would not learn of that close.
 wire::TakenNumbers DescribeUsedFds(HostPid pid) {
-  wire::TakenNumbers numbers;
+  wire::TakenNumbers used_fds;
   const auto threads = ThreadsOf(pid);
   rlimit limit{};
   if (!threads || threads->size() != 1 || !HasPrivateFdTable(pid) ||
       ::prlimit(Raw(pid), RLIMIT_NOFILE, nullptr, &limit) != 0) {
     return {};
   }
-  for (const int number : DescriptorsOf(pid)) {
+  for (const int fd : DescriptorsOf(pid)) {
     const auto info =
-        ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(pid), number));
+        ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(pid), fd));
     if (!info || info->contains("\nlock:")) {
       return {};
     }
-    numbers.add_taken(static_cast<std::uint32_t>(number));
+    used_fds.add_taken(static_cast<std::uint32_t>(fd));
   }
-  numbers.set_below(static_cast<std::uint32_t>(
+  used_fds.set_below(static_cast<std::uint32_t>(
       std::min<rlim_t>(limit.rlim_cur, supervisor::kFirstReservedFd)));
-  return numbers;
+  return used_fds;
 }
 
 }  // namespace ssi

@@ -15,7 +15,7 @@ namespace ssi {
 // Describes a directory that the process has just opened. Returns nullopt if
 // the fd is not a directory within `directories`. Never blocks on a file
 // server.
-std::optional<wire::OpenDirectory> InspectOpenDirectory(HostPid pid, int number,
+std::optional<wire::OpenDirectory> InspectOpenDirectory(HostPid pid, int fd,
                                                  const SharedDirectories& directories);
 
 // The result has no roots if resolution depends on state that cannot be sent,

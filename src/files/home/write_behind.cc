@@ -18,8 +18,8 @@ namespace ssi {
 
 // ---- the writes -------------------------------------------------------------
 
-bool WriteBehind::Allow(int number) {
-  if (!AllowsWriteBehind(pid_, number)) {
+bool WriteBehind::Allow(int fd) {
+  if (!AllowsWriteBehind(pid_, fd)) {
     return false;
   }
   if (!writer_) {
@@ -66,18 +66,18 @@ Status WriteBehind::OnWrite(std::span<const std::byte> payload) {
 }
 
 // Records the error for the program's next call on the fd.
-void WriteBehind::OnLost(int number, int error, std::size_t lost) {
-  if (!lost_.contains(number)) {
-    auto open = InspectOpenFile(pid_, number);
+void WriteBehind::OnLost(int fd, int error, std::size_t lost) {
+  if (!lost_.contains(fd)) {
+    auto open = InspectOpenFile(pid_, fd);
     Lost first{error, fmt::format("data written to {} is lost: {}",
                                   open ? open->file.path
-                                       : fmt::format("descriptor {}", number),
+                                       : fmt::format("descriptor {}", fd),
                                   std::strerror(error))};
     spdlog::warn("{}: {}", name_, first.what);
-    lost_.emplace(number, std::move(first));
-    hooks_.must_wait(number);
+    lost_.emplace(fd, std::move(first));
+    hooks_.must_wait(fd);
   }
-  spdlog::debug("{}: {} bytes of descriptor {} are lost", name_, lost, number);
+  spdlog::debug("{}: {} bytes of descriptor {} are lost", name_, lost, fd);
 }
 
 // ---- work queued behind the writes ------------------------------------------

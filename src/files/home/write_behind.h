@@ -31,7 +31,7 @@ class WriteBehind {
   struct Hooks {
     std::function<void(int call)> made;
     // Makes the process's writes to this fd synchronous again.
-    std::function<void(int number)> must_wait;
+    std::function<void(int fd)> must_wait;
   };
   // `name` is the process name, for messages.
   WriteBehind(Loop& loop, HostPid pid, std::string name, Hooks hooks)
@@ -41,7 +41,7 @@ class WriteBehind {
         hooks_(std::move(hooks)) {}
 
   // Returns whether this fd may use write-behind.
-  bool Allow(int number);
+  bool Allow(int fd);
   // Handles a kWrite frame.
   Status OnWrite(std::span<const std::byte> payload);
 
@@ -71,7 +71,7 @@ class WriteBehind {
   };
   enum class Told : std::uint8_t { kYes, kNo };
 
-  void OnLost(int number, int error, std::size_t lost);
+  void OnLost(int fd, int error, std::size_t lost);
   void GoOn();
   void Forget(int first, int last, Told told);
 

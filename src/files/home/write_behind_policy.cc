@@ -39,11 +39,11 @@ bool HasNoSizeLimit(HostPid pid) {
 
 }  // namespace
 
-bool AllowsWriteBehind(HostPid pid, int number) {
-  const std::string path = fmt::format("/proc/{}/fd/{}", Raw(pid), number);
+bool AllowsWriteBehind(HostPid pid, int fd) {
+  const std::string path = fmt::format("/proc/{}/fd/{}", Raw(pid), fd);
   struct stat info {};
   struct statfs system {};
-  auto open = InspectOpenFile(pid, number);
+  auto open = InspectOpenFile(pid, fd);
   if (!open || (open->file.flags & O_ACCMODE) == O_RDONLY ||
       (open->file.flags & (O_SYNC | O_DSYNC | O_DIRECT)) != 0 ||
       ::stat(path.c_str(), &info) != 0) {

@@ -10,7 +10,7 @@ namespace ssi {
 
 // Whether a write to this fd of the process is expected to complete in full and
 // without blocking, so that the process need not wait for the result.
-bool AllowsWriteBehind(HostPid pid, int number);
+bool AllowsWriteBehind(HostPid pid, int fd);
 
 }  // namespace ssi
 

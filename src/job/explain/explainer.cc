@@ -69,28 +69,28 @@ void Explainer::OnCall(const Tracee& tracee) {
   }
   // The table does not cover syscall numbers of other architectures.
   bool ours = info->arch == AUDIT_ARCH_X86_64;
-  int number = ours ? static_cast<int>(info->seccomp.nr) : -1;
+  int nr = ours ? static_cast<int>(info->seccomp.nr) : -1;
   if (again_.erase(thread) == 0) {
     supervisor::CallArgs args{};
     std::copy_n(info->seccomp.args, args.size(), args.begin());
-    HomePid process = supervisor::DependsOnCaller(number)
+    HomePid process = supervisor::DependsOnCaller(nr)
                           ? HomePid{Raw(ProcessOf(tracee.pid()))}
                           : HomePid{thread};
     std::optional<std::uint64_t> flags;
-    if (number == SYS_clone3) {  // the first word of clone_args
+    if (nr == SYS_clone3) {  // the first word of clone_args
       auto word = ReadObject<std::uint64_t>(tracee.pid(), RemoteAddr{args[0]});
       flags = word ? std::optional(*word) : std::nullopt;
     }
     auto data = supervisor::DataRoute::kAsTable;
-    if (supervisor::TransfersData(number)) {
+    if (supervisor::TransfersData(nr)) {
       data =
-          PredictDataCall(tracee.pid(), number, static_cast<int>(args[0]), directories_);
-    } else if (supervisor::IsPathCall(supervisor::FileCallOf(number).use)) {
-      data = PredictPathCall(tracee.pid(), number, args, directories_);
+          PredictDataCall(tracee.pid(), nr, static_cast<int>(args[0]), directories_);
+    } else if (supervisor::IsPathCall(supervisor::FileCallOf(nr).use)) {
+      data = PredictPathCall(tracee.pid(), nr, args, directories_);
     }
-    auto& row = tally_.Add(number, args, process, flags, data);
+    auto& row = tally_.Add(nr, args, process, flags, data);
     transfers_.erase(thread);
-    if (supervisor::TransfersData(number)) {
+    if (supervisor::TransfersData(nr)) {
       transfers_[thread] = &row;
     }
   }

@@ -60,9 +60,9 @@ bool ReadsRawTerminal(pid_t pid, const StatFields& stat) {
 bool HoldsPtyMaster(pid_t pid) {
   bool found = false;
   ForEachNumericEntry(OpenProcDirectory(fmt::format("/proc/{}/fd", pid)),
-             [&found](int directory, int number) {
+             [&found](int directory, int fd) {
                std::array<char, 16> name{};
-               (void)!::readlinkat(directory, std::to_string(number).c_str(),
+               (void)!::readlinkat(directory, std::to_string(fd).c_str(),
                                    name.data(), name.size() - 1);
                const std::string_view file(name.data());
                found = found || file == "/dev/ptmx" || file == "/dev/pts/ptmx";

@@ -77,10 +77,10 @@ std::string RefusedKinds() {
 }
 
 // Executes a call in a process that runs nothing but the agent.
-Result<std::int64_t> CallInside(SpawnedProcess& process, std::uint64_t number,
+Result<std::int64_t> CallInside(SpawnedProcess& process, std::uint64_t nr,
                                 const CallArgs& args) {
   AgentCall& call = process.site.window(0).calls()[0];
-  call.number = number;
+  call.number = nr;
   call.args = args;
   process.site.window(0).Post(1);
   if (!process.site.window(0).WaitDone(2s)) {

@@ -174,9 +174,9 @@ Result<Probed> ForeignDescriptor() {
                ::pause();
                return made;
              }));
-  SSI_ASSIGN(std::int64_t number, ReceiveNumber(helper.socket()));
+  SSI_ASSIGN(std::int64_t target_fd, ReceiveNumber(helper.socket()));
   SSI_ASSIGN(auto pid_fd, PidFdOpen(Raw(helper.pid())));
-  SSI_ASSIGN(auto taken, PidFdGetFd(pid_fd.get(), static_cast<int>(number)));
+  SSI_ASSIGN(auto taken, PidFdGetFd(pid_fd.get(), static_cast<int>(target_fd)));
   std::uint64_t value = 0;
   SSI_TRY(ReadAll(taken.get(), &value, sizeof value));
   if (value != 1) {

@@ -73,8 +73,8 @@ Device DeviceFromMinor(std::uint32_t minor) {
   return found == kNamedDevices.end() ? Device::kNone : found->device;
 }
 
-Device DeviceOf(HostPid thread, int number) {
-  const std::string link = fmt::format("/proc/{}/fd/{}", Raw(thread), number);
+Device DeviceOf(HostPid thread, int fd) {
+  const std::string link = fmt::format("/proc/{}/fd/{}", Raw(thread), fd);
   struct stat info {};
   std::error_code none;
   // Check the path first, because stat may block on a file server. A device

@@ -25,9 +25,9 @@ enum class Device : std::uint8_t {
 
 // Returns kNone for any other minor number.
 Device DeviceFromMinor(std::uint32_t minor);
-// Returns the device that a thread has open as fd `number`. Never blocks on a
+// Returns the device that a thread has open as fd `fd`. Never blocks on a
 // file server.
-Device DeviceOf(HostPid thread, int number);
+Device DeviceOf(HostPid thread, int fd);
 // Opens this machine's device. `flags` is as returned by F_GETFL.
 Result<UniqueFd> OpenDevice(Device device, int flags);
 // Returns true if an fd from OpenDevice() cannot be used to change the device's

@@ -22,11 +22,11 @@ constexpr std::array<std::uint64_t, 8> kReceive = {
 constexpr std::array<std::uint64_t, 6> kSend = {
     SYS_write, SYS_writev, SYS_sendto, SYS_sendmsg, SYS_sendmmsg, SYS_sendfile};
 
-std::optional<int> OptionOf(std::uint64_t number) {
-  if (std::ranges::find(kReceive, number) != kReceive.end()) {
+std::optional<int> OptionOf(std::uint64_t nr) {
+  if (std::ranges::find(kReceive, nr) != kReceive.end()) {
     return SO_RCVTIMEO;
   }
-  bool sends = std::ranges::find(kSend, number) != kSend.end();
+  bool sends = std::ranges::find(kSend, nr) != kSend.end();
   return sends ? std::optional(SO_SNDTIMEO) : std::nullopt;
 }
 
@@ -53,9 +53,9 @@ std::optional<T> OptionValue(HostPid thread, int fd, int option) {
 
 }  // namespace
 
-std::optional<Nanos> SocketTimeout(HostPid thread, std::uint64_t number,
+std::optional<Nanos> SocketTimeout(HostPid thread, std::uint64_t nr,
                                    int fd) {
-  auto option = OptionOf(number);
+  auto option = OptionOf(nr);
   auto limit =
       option ? OptionValue<timeval>(thread, fd, *option) : std::nullopt;
   Nanos time = limit ? InNanos(*limit) : Nanos(0);

@@ -38,15 +38,15 @@ bool TakeTimer(std::string_view& text, TimerLine& timer) {
   auto id = ParseNumber<int>(AfterPrefix("ID: ", TakeLine(text)));
   auto signal = AfterPrefix("signal: ", TakeLine(text));  // "34/00007f0012345678"
   auto slash = signal.find('/');
-  auto number = ParseNumber<int>(signal.substr(0, slash));
+  auto signo = ParseNumber<int>(signal.substr(0, slash));
   auto notify = AfterPrefix("notify: ", TakeLine(text));  // "signal/tid.4711"
   auto clock = ParseNumber<clockid_t>(AfterPrefix("ClockID: ", TakeLine(text)));
-  if (!id || !number || slash == std::string_view::npos || !clock ||
+  if (!id || !signo || slash == std::string_view::npos || !clock ||
       notify.empty()) {
     return false;
   }
   timer.id = *id;
-  timer.signal = *number;
+  timer.signal = *signo;
   timer.value =
       ParseNumber<std::uint64_t>(signal.substr(slash + 1), 16).value_or(0);
   timer.silent = notify.starts_with("none");

@@ -22,7 +22,7 @@ namespace {
 // header, so nothing is written into the tracee.
 Result<UniqueFd> MakeWindowMemory(const Tracee& tracee, Injector& injector,
                                   const std::vector<Vma>& vmas,
-                                  std::size_t windows, std::uint64_t& number) {
+                                  std::size_t windows, std::uint64_t& target_fd) {
   auto vdso = std::find_if(vmas.begin(), vmas.end(), [](const Vma& vma) {
     return vma.kind == Vma::Kind::kVdso;
   });
@@ -31,13 +31,13 @@ Result<UniqueFd> MakeWindowMemory(const Tracee& tracee, Injector& injector,
                 Raw(tracee.pid()));
   }
   constexpr std::uint64_t kElfPadding = 9;  // EI_PAD: zeros up to byte 15
-  SSI_ASSIGN(number,
+  SSI_ASSIGN(target_fd,
              injector.MustCall("memfd_create", SYS_memfd_create,
                                {vdso->start + kElfPadding, MFD_CLOEXEC}));
   // Through /proc, which works for any thread: the leader may have exited.
   SSI_ASSIGN(
       UniqueFd memory,
-      Open(fmt::format("/proc/{}/fd/{}", Raw(tracee.pid()), number), O_RDWR));
+      Open(fmt::format("/proc/{}/fd/{}", Raw(tracee.pid()), target_fd), O_RDWR));
   if (::ftruncate(memory.get(), static_cast<off_t>(windows * kWindowSize)) !=
       0) {
     return FailErrno(errno, "size of an agent's window");
@@ -122,12 +122,12 @@ Result<AgentSite> InstallAgentSite(const Tracee& tracee, Injector& injector,
     return Fail(ErrorCode::kUnsupported, "no room for the agent in process {}",
                 Raw(tracee.pid()));
   }
-  std::uint64_t number = ~std::uint64_t{0};
-  auto memory = MakeWindowMemory(tracee, injector, vmas, windows, number);
-  Status mapped = memory ? MapInto(tracee, injector, *code, windows, number)
+  std::uint64_t target_fd = ~std::uint64_t{0};
+  auto memory = MakeWindowMemory(tracee, injector, vmas, windows, target_fd);
+  Status mapped = memory ? MapInto(tracee, injector, *code, windows, target_fd)
                          : Status(std::unexpected(memory.error()));
-  if (number != ~std::uint64_t{0}) {
-    SSI_TRY(injector.Call(SYS_close, {number}));
+  if (target_fd != ~std::uint64_t{0}) {
+    SSI_TRY(injector.Call(SYS_close, {target_fd}));
   }
   if (!mapped) {
     SSI_TRY(injector.Call(SYS_munmap, {*code, SiteSize(windows)}));

@@ -115,9 +115,9 @@ Status InjectingRunner::Get(std::size_t offset, std::span<std::byte> out) {
   return ReadMemory(pid_, space_ + offset, out);
 }
 
-void CallBatch::Add(const char* what, std::uint64_t number,
+void CallBatch::Add(const char* what, std::uint64_t nr,
                     const CallArgs& args, int tolerated) {
-  calls_.push_back({number, args, 0});
+  calls_.push_back({nr, args, 0});
   entries_.push_back({what, tolerated});
 }
 

@@ -93,7 +93,7 @@ class CallBatch {
   explicit CallBatch(CallRunner& runner) : runner_(runner) {}
   // `what` is for the error text; a literal. `tolerated` is an errno (positive)
   // that does not count as a failure, 0 for none.
-  void Add(const char* what, std::uint64_t number, const CallArgs& args,
+  void Add(const char* what, std::uint64_t nr, const CallArgs& args,
            int tolerated = 0);
   // Copies `data` into the scratch memory and returns its address there.
   // Flushes first if that is full, so all data of one syscall must be placed in

@@ -101,9 +101,9 @@ Status Injector::RunToTrap() {
   }
 }
 
-Result<std::int64_t> Injector::Call(std::uint64_t number,
+Result<std::int64_t> Injector::Call(std::uint64_t nr,
                                     const CallArgs& args) {
-  SSI_TRY(tracee_.SetRegisters(saved_.ForCall(instruction_, number, args)));
+  SSI_TRY(tracee_.SetRegisters(saved_.ForCall(instruction_, nr, args)));
   SSI_ASSIGN(std::uint64_t mask, tracee_.GetSignalMask());
   if ((mask & SignalBit(SIGTRAP)) != 0) {
     SSI_TRY(RunToResult(tracee_, stop_pending_, cloned_));
@@ -115,14 +115,14 @@ Result<std::int64_t> Injector::Call(std::uint64_t number,
   return registers.result();
 }
 
-Result<HostPid> Injector::CloneThread(std::uint64_t number,
+Result<HostPid> Injector::CloneThread(std::uint64_t nr,
                                       const CallArgs& args) {
   cloned_ = 0;
   // A pending stop makes clone fail with ERESTARTNOINTR (copy_process,
   // kernel/fork.c). The stop is consumed by the time of the retry.
   constexpr int kMaxTries = 16;
   for (int i = 0; i < kMaxTries; ++i) {
-    SSI_ASSIGN(std::int64_t result, Call(number, args));
+    SSI_ASSIGN(std::int64_t result, Call(nr, args));
     if (result == kRestartNoIntr) {
       continue;
     }
@@ -144,9 +144,9 @@ Status Injector::RequeueCurrentSignal(int signal) {
   return tracee_.SetSignalMask(MaskForCalls(tracee_));
 }
 
-Result<std::uint64_t> Injector::MustCall(const char* what, std::uint64_t number,
+Result<std::uint64_t> Injector::MustCall(const char* what, std::uint64_t nr,
                                          const CallArgs& args) {
-  SSI_ASSIGN(std::int64_t result, Call(number, args));
+  SSI_ASSIGN(std::int64_t result, Call(nr, args));
   if (result < 0 && result > -4096) {
     return FailErrno(static_cast<int>(-result), "{} in process {}", what,
                      Raw(tracee_.pid()));
@@ -154,10 +154,10 @@ Result<std::uint64_t> Injector::MustCall(const char* what, std::uint64_t number,
   return static_cast<std::uint64_t>(result);
 }
 
-Result<std::int64_t> Injector::CallAndInterrupt(std::uint64_t number,
+Result<std::int64_t> Injector::CallAndInterrupt(std::uint64_t nr,
                                                 const CallArgs& args) {
   SSI_TRY(tracee_.SetSignalMask(kAllSignals | SignalBit(SIGTRAP)));
-  SSI_TRY(tracee_.SetRegisters(saved_.ForCall(instruction_, number, args)));
+  SSI_TRY(tracee_.SetRegisters(saved_.ForCall(instruction_, nr, args)));
   SSI_TRY(tracee_.StepToSyscall());
   bool entered = false;
   StopStorm storm;

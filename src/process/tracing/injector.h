@@ -27,14 +27,14 @@ class Injector {
 
   // Returns the syscall's result or -errno. Continues through a
   // SECCOMP_RET_TRACE stop from the tracee's filter.
-  Result<std::int64_t> Call(std::uint64_t number, const CallArgs& args);
+  Result<std::int64_t> Call(std::uint64_t nr, const CallArgs& args);
   // Like Call(), but turns -errno into an Error that names `what`.
-  Result<std::uint64_t> MustCall(const char* what, std::uint64_t number,
+  Result<std::uint64_t> MustCall(const char* what, std::uint64_t nr,
                                  const CallArgs& args);
 
   // Creates a thread with clone or clone3; needs PTRACE_O_TRACECLONE. The new
   // thread may not have reached its first stop yet.
-  Result<HostPid> CloneThread(std::uint64_t number, const CallArgs& args);
+  Result<HostPid> CloneThread(std::uint64_t nr, const CallArgs& args);
 
   // If Begin() was called in the signal-delivery-stop of `signal`, returns that
   // signal to the kernel, which appends it to its queue.
@@ -43,7 +43,7 @@ class Injector {
   // Starts a blocking syscall and interrupts it at once. Returns rax: a restart
   // code, or the result if it did not block. The caller must set the registers
   // afterwards.
-  Result<std::int64_t> CallAndInterrupt(std::uint64_t number,
+  Result<std::int64_t> CallAndInterrupt(std::uint64_t nr,
                                         const CallArgs& args);
 
   // Restores the registers and the mask. The tracee stays stopped in the signal

@@ -3,10 +3,10 @@
 namespace ssi {
 
 Registers Registers::ForCall(RemoteAddr syscall_instruction,
-                             std::uint64_t number, const CallArgs& args) const {
+                             std::uint64_t nr, const CallArgs& args) const {
   Registers made = *this;
   made.raw_.rip = Raw(syscall_instruction);
-  made.raw_.rax = number;
+  made.raw_.rax = nr;
   made.raw_.orig_rax = kNoCall;
   made.raw_.rdi = args[0];
   made.raw_.rsi = args[1];

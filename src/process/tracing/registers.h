@@ -39,8 +39,8 @@ class Registers {
   [[nodiscard]] CallArgs args() const {
     return {raw_.rdi, raw_.rsi, raw_.rdx, raw_.r10, raw_.r8, raw_.r9};
   }
-  [[nodiscard]] bool IsInCallWith(std::uint64_t number, const CallArgs& args) const {
-    return InCall() && call_number() == number && this->args() == args;
+  [[nodiscard]] bool IsInCallWith(std::uint64_t nr, const CallArgs& args) const {
+    return InCall() && call_number() == nr && this->args() == args;
   }
   [[nodiscard]] std::int64_t result() const {
     return static_cast<std::int64_t>(raw_.rax);
@@ -62,22 +62,22 @@ class Registers {
 
   // Rewinds a thread that is just past `syscall`, so that it executes the
   // syscall again from the start.
-  void RewindCall(std::uint64_t number) {
-    raw_.rax = number;
+  void RewindCall(std::uint64_t nr) {
+    raw_.rax = nr;
     raw_.rip -= kSyscallLength;
     raw_.orig_rax = kNoCall;
   }
-  // Returns true if the kernel has set the thread up to execute `number` in
+  // Returns true if the kernel has set the thread up to execute `nr` in
   // place of the interrupted syscall, which orig_rax still shows
   // (arch_do_signal_or_restart, arch/x86/kernel/signal.c).
-  [[nodiscard]] bool AboutToRestart(std::uint64_t number) const {
-    return InCall() && raw_.rax == number;
+  [[nodiscard]] bool AboutToRestart(std::uint64_t nr) const {
+    return InCall() && raw_.rax == nr;
   }
   // Likewise for the `syscall` that precedes address `after`. Also works if the
   // thread was preempted just before it, when orig_rax shows no syscall.
-  [[nodiscard]] bool AboutToRestart(std::uint64_t number,
+  [[nodiscard]] bool AboutToRestart(std::uint64_t nr,
                                     RemoteAddr after) const {
-    return raw_.rax == number && raw_.rip + kSyscallLength == Raw(after);
+    return raw_.rax == nr && raw_.rip + kSyscallLength == Raw(after);
   }
   // Undoes that setup, as if the syscall had just been interrupted with restart
   // code `code`.
@@ -104,8 +104,8 @@ class Registers {
     raw_.r9 = args[5];
   }
   // At a seccomp stop: substitutes another syscall.
-  void ReplaceCall(std::uint64_t number, const CallArgs& args) {
-    raw_.orig_rax = number;
+  void ReplaceCall(std::uint64_t nr, const CallArgs& args) {
+    raw_.orig_rax = nr;
     SetArgs(args);
   }
   // After ReplaceCall(), in each thread that returns from the substitute:
@@ -118,14 +118,14 @@ class Registers {
   // with `result`.
   void FinishCall(std::int64_t result) { SkipCall(result); }
   // As if a call had been interrupted just now with restart code `code`.
-  void SetInterrupted(std::uint64_t number, std::int64_t code) {
-    raw_.orig_rax = number;
+  void SetInterrupted(std::uint64_t nr, std::int64_t code) {
+    raw_.orig_rax = nr;
     raw_.rax = static_cast<std::uint64_t>(code);
   }
 
   // Registers for executing `number(args)` at a `syscall` instruction.
   [[nodiscard]] Registers ForCall(RemoteAddr syscall_instruction,
-                                  std::uint64_t number,
+                                  std::uint64_t nr,
                                   const CallArgs& args) const;
   // Registers for jumping to `entry` with rbx = `argument`, no stack and no
   // syscall in progress.
@@ -138,9 +138,9 @@ class Registers {
 
   // For a thread that is just past `syscall`: registers for executing another
   // syscall with that instruction.
-  [[nodiscard]] Registers ForOtherCall(std::uint64_t number,
+  [[nodiscard]] Registers ForOtherCall(std::uint64_t nr,
                                        const CallArgs& args) const {
-    return ForCall(RemoteAddr{raw_.rip - kSyscallLength}, number, args);
+    return ForCall(RemoteAddr{raw_.rip - kSyscallLength}, nr, args);
   }
 
  private:

@@ -106,13 +106,13 @@ Result<Body> Body::Build(
   return body;
 }
 
-Result<Body> Body::Spawn(Sandbox& sandbox, HomePid number, RemoteAddr code) {
-  auto spawned = sandbox.Spawn(number, code);
+Result<Body> Body::Spawn(Sandbox& sandbox, HomePid home_pid, RemoteAddr code) {
+  auto spawned = sandbox.Spawn(home_pid, code);
   if (!spawned) {
-    return std::unexpected(ExplainPidError(number, spawned.error()));
+    return std::unexpected(ExplainPidError(home_pid, spawned.error()));
   }
   SpawnedProcess made = *std::move(spawned);
-  Body body(Tracee(made.pid), std::move(made.pid_fd), number, code,
+  Body body(Tracee(made.pid), std::move(made.pid_fd), home_pid, code,
             sandbox.kind());
   SSI_TRY(body.tracee_.Seize(kAwayOptions));
   body.site_.emplace(std::move(made.site));
@@ -140,7 +140,7 @@ Status Body::Fill(const CapturedProcess& incoming, const LocalFile& local_file,
   if (HasNamespaces(sandbox_) && ExceedsSimulatedPidMax(highest)) {
     return std::unexpected(ExplainPidError(highest, SystemError(EINVAL, "set_tid")));
   }
-  if (incoming.image.pid != number_) {
+  if (incoming.image.pid != home_pid_) {
     return Fail(ErrorCode::kProtocol, "the image belongs to another process");
   }
   incoming_ = incoming;
@@ -201,19 +201,19 @@ Status Body::MapContents(const LocalFile& local_file, const VdsoClocks& clocks,
   SSI_ASSIGN(auto vdso, VdsoProxy::Place(runner, pid(), now, incoming_.image,
                                            site, clocks));
   vdso_.emplace(std::move(vdso));
-  std::map<std::uint32_t, FileToMap> numbers;
+  std::map<std::uint32_t, FileToMap> fds_by_id;
   auto number_of = [&](std::uint32_t id) -> Result<FileToMap> {
-    if (auto known = numbers.find(id); known != numbers.end()) {
+    if (auto known = fds_by_id.find(id); known != fds_by_id.end()) {
       return known->second;
     }
     SSI_ASSIGN(const UniqueFd* file, local_file(id));
-    SSI_ASSIGN(int number, TakeFile(runner, *file));
+    SSI_ASSIGN(int fd, TakeFile(runner, *file));
     // Map it shared if it was at home, so that mprotect refuses PROT_WRITE.
     const auto& files = incoming_.image.files;
     bool shared = std::any_of(files.begin(), files.end(), [id](auto& one) {
       return one.id == id && one.in_maps.shared;
     });
-    return numbers[id] = FileToMap{number, shared};
+    return fds_by_id[id] = FileToMap{fd, shared};
   };
   SSI_TRY(
       MapAreas(runner, incoming_.image, incoming_.memory.contents, number_of));
@@ -446,7 +446,7 @@ Result<DirtyPageTracker> Body::Track(const Tracee& tracee) {
   return tracker;
 }
 
-Result<std::int64_t> Body::Inject(const Tracee& tracee, std::uint64_t number,
+Result<std::int64_t> Body::Inject(const Tracee& tracee, std::uint64_t nr,
                                   const CallArgs& args,
                                   std::span<const std::byte> in,
                                   std::span<std::byte> out) {
@@ -455,7 +455,7 @@ Result<std::int64_t> Body::Inject(const Tracee& tracee, std::uint64_t number,
     SSI_TRY(WriteMemory(living(), scratch_page(), in));
   }
   SSI_ASSIGN(auto injector, Injector::Begin(tracee, instruction));
-  auto result = injector.Call(number, args);
+  auto result = injector.Call(nr, args);
   if (!result) {
     return result;
   }

@@ -70,7 +70,7 @@ class Body {
       const VdsoClocks& clocks = {});
   // Build() in steps, for pre-copy: Spawn, MakeStagingArea, (pages), Fill.
   // `code` is an address where the image has room for the runtime pages.
-  static Result<Body> Spawn(Sandbox& sandbox, HomePid number, RemoteAddr code);
+  static Result<Body> Spawn(Sandbox& sandbox, HomePid home_pid, RemoteAddr code);
   Status MakeStagingArea(const StagingArea& staging);
   Status Fill(const CapturedProcess& incoming, const LocalFile& local_file,
               std::span<const std::shared_ptr<const UniqueFd>> opened,
@@ -94,10 +94,10 @@ class Body {
                                                : pid();
   }
   [[nodiscard]] bool leader_exited() const { return leader_exited_; }
-  [[nodiscard]] HomePid number() const { return number_; }
+  [[nodiscard]] HomePid home_pid() const { return home_pid_; }
   // Returns whether this is the home id of the process or one of its threads.
-  [[nodiscard]] bool HasTid(HomePid number) const {
-    return number == number_ || threads_.contains(number);
+  [[nodiscard]] bool HasTid(HomePid tid) const {
+    return tid == home_pid_ || threads_.contains(tid);
   }
   // Returns the listener that init holds, unless other processes share it.
   [[nodiscard]] Sandbox::Held ExclusiveListener() const {
@@ -155,7 +155,7 @@ class Body {
   [[nodiscard]] const VdsoProxy& vdso() const { return *vdso_; }
 
   // Executes one syscall in a stopped thread, from the runtime's code page.
-  Result<std::int64_t> Inject(const Tracee& tracee, std::uint64_t number,
+  Result<std::int64_t> Inject(const Tracee& tracee, std::uint64_t nr,
                               const CallArgs& args,
                               std::span<const std::byte> in = {},
                               std::span<std::byte> out = {});
@@ -179,17 +179,17 @@ class Body {
   }
 
  private:
-  Body(Tracee tracee, UniqueFd pid_fd, HomePid number, RemoteAddr own_page,
+  Body(Tracee tracee, UniqueFd pid_fd, HomePid home_pid, RemoteAddr own_page,
        SandboxKind sandbox)
       : tracee_(tracee),
         pid_fd_(std::move(pid_fd)),
-        number_(number),
+        home_pid_(home_pid),
         own_page_(own_page),
         sandbox_(sandbox) {}
   Status MapContents(const LocalFile& local_file, const VdsoClocks& clocks,
                      const Staged& staged);
   Result<int> TakeFile(CallRunner& runner, const UniqueFd& file);
-  Result<UniqueFd> GiveFile(CallRunner& runner, int number);
+  Result<UniqueFd> GiveFile(CallRunner& runner, int fd);
   Status TakeSharedFiles(
       std::span<const std::shared_ptr<const UniqueFd>> opened);
   Status PlaceSharedFiles(CallRunner& runner);
@@ -238,7 +238,7 @@ class Body {
 
   Tracee tracee_;
   UniqueFd pid_fd_;
-  HomePid number_;
+  HomePid home_pid_;
   RemoteAddr own_page_;
   SandboxKind sandbox_;
   // The seccomp filter, installed by this process or inherited.

@@ -21,14 +21,14 @@ struct FileMessage {
   msghdr message;
   iovec vector;
   alignas(cmsghdr) std::array<std::byte, sizeof(cmsghdr)> control;
-  int number;
+  int fd;
   std::array<std::byte, 4> data;
 };
-static_assert(offsetof(FileMessage, number) - offsetof(FileMessage, control) ==
+static_assert(offsetof(FileMessage, fd) - offsetof(FileMessage, control) ==
               CMSG_LEN(0));
 
 // Runs sendmsg or recvmsg on the file socket. Returns the fd in the message.
-Result<int> PassFile(CallRunner& runner, std::uint64_t call, int number) {
+Result<int> PassFile(CallRunner& runner, std::uint64_t call, int fd) {
   const std::uint64_t at = Raw(runner.space());
   auto pointer = [at](std::size_t offset) {
     return reinterpret_cast<void*>(at + offset);
@@ -39,13 +39,13 @@ Result<int> PassFile(CallRunner& runner, std::uint64_t call, int number) {
       static_cast<iovec*>(pointer(offsetof(FileMessage, vector)));
   one.message.msg_iovlen = 1;
   one.message.msg_control = pointer(offsetof(FileMessage, control));
-  one.message.msg_controllen = CMSG_LEN(sizeof number);
+  one.message.msg_controllen = CMSG_LEN(sizeof fd);
   cmsghdr header{};
-  header.cmsg_len = CMSG_LEN(sizeof number);
+  header.cmsg_len = CMSG_LEN(sizeof fd);
   header.cmsg_level = SOL_SOCKET;
   header.cmsg_type = SCM_RIGHTS;
   std::memcpy(one.control.data(), &header, sizeof header);
-  one.number = number;
+  one.fd = fd;
   SSI_TRY(runner.Put(0, std::as_bytes(std::span(&one, 1))));
   std::array<AgentCall, 1> calls = {AgentCall{call, {kFileSocket, at, 0}, 0}};
   SSI_TRY(runner.Run(calls));
@@ -53,7 +53,7 @@ Result<int> PassFile(CallRunner& runner, std::uint64_t call, int number) {
     return FailErrno(static_cast<int>(-calls[0].result), "pass a file");
   }
   SSI_TRY(runner.Get(0, std::as_writable_bytes(std::span(&one, 1))));
-  return one.number;
+  return one.fd;
 }
 
 }  // namespace
@@ -64,8 +64,8 @@ Result<int> Body::TakeFile(CallRunner& runner, const UniqueFd& file) {
 }
 
 // Avoids pidfd_getfd, which containers forbid.
-Result<UniqueFd> Body::GiveFile(CallRunner& runner, int number) {
-  SSI_TRY(PassFile(runner, SYS_sendmsg, number));
+Result<UniqueFd> Body::GiveFile(CallRunner& runner, int fd) {
+  SSI_TRY(PassFile(runner, SYS_sendmsg, fd));
   SSI_ASSIGN(auto message, ReceiveWithFds(file_socket_.get(), 1));
   if (message.fds.size() != 1) {
     return Fail(ErrorCode::kGone, "the new process sent no descriptor");
@@ -81,7 +81,7 @@ Status Body::TakeSharedFiles(
   for (std::size_t i = 0; i < opened.size(); ++i) {
     if (opened[i]) {
       SSI_ASSIGN(int taken, TakeFile(runner, *opened[i]));
-      taken_files_.emplace_back(taken, files[i].numbers);
+      taken_files_.emplace_back(taken, files[i].fds);
     }
   }
   return {};
@@ -94,12 +94,12 @@ Status Body::PlaceSharedFiles(CallRunner& runner) {
     return runner.Run(close);
   }
   int above = kFileSocket;
-  for (const auto& [taken, numbers] : taken_files_) {
-    above = std::max({above, taken, *std::ranges::max_element(numbers)});
+  for (const auto& [taken, fds] : taken_files_) {
+    above = std::max({above, taken, *std::ranges::max_element(fds)});
   }
   const auto base = static_cast<std::uint64_t>(above) + 1;
   std::vector<AgentCall> calls;
-  for (const auto& [taken, numbers] : taken_files_) {
+  for (const auto& [taken, fds] : taken_files_) {
     calls.push_back(
         {SYS_fcntl, {static_cast<std::uint64_t>(taken), F_DUPFD, base}, 0});
   }
@@ -107,10 +107,10 @@ Status Body::PlaceSharedFiles(CallRunner& runner) {
   SSI_TRY(runner.Run(calls));
   std::vector<AgentCall> places;
   for (std::size_t i = 0; i < taken_files_.size(); ++i) {
-    for (std::int32_t number : taken_files_[i].second) {
+    for (std::int32_t fd : taken_files_[i].second) {
       places.push_back({SYS_dup2,
                         {static_cast<std::uint64_t>(calls[i].result),
-                         static_cast<std::uint64_t>(number)},
+                         static_cast<std::uint64_t>(fd)},
                         0});
     }
   }

@@ -7,9 +7,9 @@
 namespace ssi {
 
 void AcceptedSignals::Add(const QueuedSignal& signal) {
-  int number = signal.info.si_signo;
-  auto& queue = queued_[Queue{number, signal.of_thread}];
-  if (queue.empty() || number >= kFirstRealTime) {
+  int signo = signal.info.si_signo;
+  auto& queue = queued_[Queue{signo, signal.of_thread}];
+  if (queue.empty() || signo >= kFirstRealTime) {
     queue.push_back(signal.info);
   }
 }

@@ -122,10 +122,10 @@ void AwayCalls::Count(const Notification& call, Made made) {
   ++current_->answered_here;
 }
 
-bool AwayCalls::Ask(int number, const CallArgs& args, Finish finish) {
+bool AwayCalls::Ask(int nr, const CallArgs& args, Finish finish) {
   Before before;
-  before.is_follow_up = number == SYS_lseek;  // file position after a transfer
-  return parts_.forwarder.Forward(*supervisor::FindCall(number), args,
+  before.is_follow_up = nr == SYS_lseek;  // file position after a transfer
+  return parts_.forwarder.Forward(*supervisor::FindCall(nr), args,
                                   std::move(finish), {}, before);
 }
 
@@ -147,7 +147,7 @@ void AwayCalls::Home(const Notification& call, const Decision& decision) {
   if (AnsweredHere(call, decision)) {
     return;
   }
-  int number = call.number;
+  int nr = call.number;
   Before before;
   if (auto rest = std::exchange(rest_, std::nullopt);
       rest && IsCall(*rest, call)) {
@@ -155,12 +155,12 @@ void AwayCalls::Home(const Notification& call, const Decision& decision) {
   }
   bool sent = parts_.forwarder.Forward(
       *decision.row, call.args,
-      [this, number](std::int64_t result) {
+      [this, nr](std::int64_t result) {
         if (result == supervisor::kExecuteRemotely) {
           files_.Map(parts_.thread.notification());
           return;
         }
-        known_.Learn(number, result);
+        known_.Learn(nr, result);
         files_.OnHomeResult(result);
       },
       {}, before);

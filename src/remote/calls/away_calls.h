@@ -56,7 +56,7 @@ class AwayCalls final : private GuestThreadInterface {
   struct Hooks {
     std::function<void(const Change&)> tell;
     // The syscall cannot be served remotely; requests a return home.
-    std::function<void(int number, std::string_view reason)> come_home;
+    std::function<void(int nr, std::string_view reason)> come_home;
     // See Guest::Recall.
     std::function<void(const std::string& reason)> recall;
     // See VdsoProxy::IsMidFunction.
@@ -69,7 +69,7 @@ class AwayCalls final : private GuestThreadInterface {
     // Returns the local tid of a thread of this process.
     std::function<std::optional<HostPid>(HomePid)> thread_of;
     // Injects a syscall into this thread, which must be stopped.
-    std::function<Result<std::int64_t>(int number, const CallArgs&)> inject;
+    std::function<Result<std::int64_t>(int nr, const CallArgs&)> inject;
   };
 
   AwayCalls(Parts parts, Hooks hooks)
@@ -128,8 +128,8 @@ class AwayCalls final : private GuestThreadInterface {
   // The same for the whole process.
   [[nodiscard]] CpuTime UsedAway() const;
   // Counts a syscall that is handled in a ptrace stop or by a return home.
-  void CountStop(supervisor::CallClass call_class, int number) {
-    ++counts_[{call_class, number}].calls;
+  void CountStop(supervisor::CallClass call_class, int nr) {
+    ++counts_[{call_class, nr}].calls;
   }
 
  private:
@@ -160,7 +160,7 @@ class AwayCalls final : private GuestThreadInterface {
   void Answer(std::int64_t result) override;
   void ContinueInKernel() override;
   void SendHome(const Notification& call) override;
-  bool Ask(int number, const CallArgs& args, Finish finish) override;
+  bool Ask(int nr, const CallArgs& args, Finish finish) override;
   void Tell(const Change& change) override { hooks_.tell(change); }
   Status AddFd(int fd, int at) override { return parts_.thread.AddFd(fd, at); }
   void RequestStop() override { parts_.thread.RequestStop(); }
@@ -184,7 +184,7 @@ class AwayCalls final : private GuestThreadInterface {
   bool FinishPartialTransfer(Registers& registers) const;
 
   void CpuClock(const Notification& call, const supervisor::Decision& decision);
-  void AddPeakRss(int number, std::span<std::byte> bytes) const;
+  void AddPeakRss(int nr, std::span<std::byte> bytes) const;
   bool CopiedHere(const Notification& call);
   void Dumpable(const Notification& call);
   void AfterBoth(const Notification& call, supervisor::Special special,

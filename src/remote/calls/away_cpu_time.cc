@@ -56,8 +56,8 @@ std::optional<HomePid> AwayCalls::ThreadOfClock(
 namespace {
 
 // Adds remote CPU time to the home kernel's result for the stand-in.
-void AddCpuTime(int number, const CpuTime& more, std::span<std::byte> bytes) {
-  switch (number) {
+void AddCpuTime(int nr, const CpuTime& more, std::span<std::byte> bytes) {
+  switch (nr) {
     case SYS_times:  // struct tms begins with utime and stime
       AddToTicks(bytes, more);
       break;
@@ -74,9 +74,9 @@ void AddCpuTime(int number, const CpuTime& more, std::span<std::byte> bytes) {
 
 }  // namespace
 
-void AwayCalls::AddPeakRss(int number, std::span<std::byte> bytes) const {
+void AwayCalls::AddPeakRss(int nr, std::span<std::byte> bytes) const {
   rusage used{};
-  if (number != SYS_getrusage || bytes.size() < sizeof used) {
+  if (nr != SYS_getrusage || bytes.size() < sizeof used) {
     return;
   }
   std::memcpy(&used, bytes.data(), sizeof used);
@@ -90,21 +90,21 @@ void AwayCalls::CpuClock(const Notification& call, const Decision& decision) {
   // Home adds the children's remote time itself (home_calls/child_usage.h).
   bool own = call.number != SYS_getrusage ||
              static_cast<int>(call.args[0]) != RUSAGE_CHILDREN;
-  int number = call.number;
+  int nr = call.number;
   Forwarder::Adjust adjust;
   if (auto thread = ThreadOfClock(call)) {
     auto here = hooks_.thread_of(*thread);
     if (here) {
-      adjust = [this, number, tid = *thread, here = *here](
+      adjust = [this, nr, tid = *thread, here = *here](
                    std::uint8_t, std::span<std::byte> bytes) {
-        AddCpuTime(number, UsedByThread(tid, here), bytes);
-        AddPeakRss(number, bytes);
+        AddCpuTime(nr, UsedByThread(tid, here), bytes);
+        AddPeakRss(nr, bytes);
       };
     }
   } else if (own) {
-    adjust = [this, number](std::uint8_t, std::span<std::byte> bytes) {
-      AddCpuTime(number, UsedAway(), bytes);
-      AddPeakRss(number, bytes);
+    adjust = [this, nr](std::uint8_t, std::span<std::byte> bytes) {
+      AddCpuTime(nr, UsedAway(), bytes);
+      AddPeakRss(nr, bytes);
     };
   }
   (void)parts_.forwarder.Forward(

@@ -271,12 +271,12 @@ Status Forwarder::MakeHere(const ReplyView& allowed) {
 // Records a partial transfer for resumption, since natively only a signal would
 // cut it short.
 void Forwarder::RecordPartialTransfer(bool of_file) {
-  int number = request_.row->nr;
+  int nr = request_.row->nr;
   const auto& pieces = request_.pieces;
-  bool goes_on = receives_all_ || (supervisor::SendsAll(number) && !of_file);
+  bool goes_on = receives_all_ || (supervisor::SendsAll(nr) && !of_file);
   if (cancelled_ && goes_on && pieces.done() > 0 &&
       pieces.done() < pieces.total()) {
-    cut_ = PendingCall{static_cast<std::uint64_t>(number), request_.args,
+    cut_ = PendingCall{static_cast<std::uint64_t>(nr), request_.args,
                        Nanos(-1), pieces.done()};
   }
 }

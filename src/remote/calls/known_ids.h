@@ -14,13 +14,13 @@ namespace ssi {
 
 class KnownIds {
  public:
-  [[nodiscard]] std::optional<std::int64_t> Find(int number) const {
-    auto known = values_.find(number);
+  [[nodiscard]] std::optional<std::int64_t> Find(int nr) const {
+    auto known = values_.find(nr);
     return known == values_.end() ? std::nullopt : std::optional(known->second);
   }
-  void Learn(int number, std::int64_t value) {
-    if (supervisor::IsResultCached(number) && value >= 0) {
-      values_[number] = value;
+  void Learn(int nr, std::int64_t value) {
+    if (supervisor::IsResultCached(nr) && value >= 0) {
+      values_[nr] = value;
     }
   }
   void Forget() { values_.clear(); }

@@ -36,9 +36,9 @@ std::optional<Nanos> ReadTimeout(HostPid thread, RemoteAddr at) {
   return InNanos(*value);
 }
 
-bool Sleeper::Begin(int number, const CallArgs& args, Finish finish) {
-  bool simple = number == SYS_nanosleep;
-  if (!simple && (number != SYS_clock_nanosleep || !IsCommonClock(args[0]))) {
+bool Sleeper::Begin(int nr, const CallArgs& args, Finish finish) {
+  bool simple = nr == SYS_nanosleep;
+  if (!simple && (nr != SYS_clock_nanosleep || !IsCommonClock(args[0]))) {
     return false;
   }
   if (!simple && (args[1] & kAbsolute) != 0) {
@@ -51,7 +51,7 @@ bool Sleeper::Begin(int number, const CallArgs& args, Finish finish) {
   if (!time) {
     return false;
   }
-  call_ = PendingCall{static_cast<std::uint64_t>(number), args, {}};
+  call_ = PendingCall{static_cast<std::uint64_t>(nr), args, {}};
   Start(*time, std::move(finish));
   return true;
 }

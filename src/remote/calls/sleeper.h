@@ -32,7 +32,7 @@ class Sleeper {
 
   // Starts the sleep. Returns false if the kernel must handle the syscall: a
   // bad argument, an absolute time, or a per-process clock.
-  bool Begin(int number, const CallArgs& args, Finish finish);
+  bool Begin(int nr, const CallArgs& args, Finish finish);
   // Resumes a sleep that a migration interrupted.
   void GoOn(const PendingCall& pending, Finish finish);
 

@@ -344,17 +344,17 @@ void Guest::Destroy() {
   }
   tasks_.clear();
   calls_.reset();
-  std::vector<HomePid> number;
+  std::vector<HomePid> tids;
   if (body_) {
-    number = {body_->number()};
+    tids = {body_->home_pid()};
     places_.sandbox.End(*std::exchange(body_, std::nullopt));
     if (wake_vfork_parent_) {
-      places_.sandbox.WhenFree(number,
+      places_.sandbox.WhenFree(tids,
                                std::exchange(wake_vfork_parent_, nullptr));
     }
   }
   if (shared_areas_.Any()) {
-    places_.sandbox.WhenFree(std::move(number), places_.memory.Part(*this));
+    places_.sandbox.WhenFree(std::move(tids), places_.memory.Part(*this));
   }
   pins_.clear();
   places_.files.Trim();

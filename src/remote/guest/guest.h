@@ -190,7 +190,7 @@ class Guest final : private GuestProcessInterface, private SharedMemoryUser {
   void HoldThreads(HostPid spared) override;
   [[nodiscard]] bool IsStill() const override;
   void ReleaseThreads() override;
-  Result<std::int64_t> Inject(HostPid thread, std::uint64_t number,
+  Result<std::int64_t> Inject(HostPid thread, std::uint64_t nr,
                               const CallArgs& args) override;
   [[nodiscard]] const MappedFile* FileOf(const Vma& vma) const override;
   [[nodiscard]] std::span<const MappedFile> mapped_files() const override {
@@ -218,7 +218,7 @@ class Guest final : private GuestProcessInterface, private SharedMemoryUser {
   void OnSeccompStop(GuestTask& task);
   void OnComeHomeCall(GuestTask& task, const Registers& registers,
                       bool unknown);
-  void ComeHome(GuestTask& task, int number, std::string_view reason);
+  void ComeHome(GuestTask& task, int nr, std::string_view reason);
   void OnDeath(const Stop& stop);
   void EndWith(wire::Exit exit);
   void Fatal(const std::string& reason);
@@ -248,7 +248,7 @@ class Guest final : private GuestProcessInterface, private SharedMemoryUser {
   void BeginExecution(GuestTask& task, const Registers& registers);
   void BeginEndThread(GuestTask& task, std::uint64_t code);
   void MakeThread(GuestTask& task, HomePid tid);
-  static void FinishLifecycleCall(GuestTask& task, std::uint64_t number,
+  static void FinishLifecycleCall(GuestTask& task, std::uint64_t nr,
                           std::int64_t result);
   std::function<void()> AwaitChild(GuestTask& task);
   void UndoChild(GuestTask& task, const LifecycleCall& life, HomePid pid,

@@ -15,23 +15,23 @@
 namespace ssi {
 
 supervisor::Decision Guest::DecideHere(const Registers& registers) const {
-  const auto number = static_cast<int>(registers.call_number());
-  auto plain = IsPlain() ? supervisor::DecidePlain(number, registers.args())
+  const auto nr = static_cast<int>(registers.call_number());
+  auto plain = IsPlain() ? supervisor::DecidePlain(nr, registers.args())
                          : std::nullopt;
   return plain ? *plain
-               : supervisor::Decide(number, registers.args(), tracked_image_.pid);
+               : supervisor::Decide(nr, registers.args(), tracked_image_.pid);
 }
 
 // Called in the seccomp stop. Afterwards the thread is handled as if it had
 // been interrupted during the syscall.
 void Guest::OnAdaptedCall(GuestTask& task, const Registers& registers) {
-  const auto number = static_cast<int>(registers.call_number());
+  const auto nr = static_cast<int>(registers.call_number());
   const auto args = Adapt(registers);
   if (!args) {
-    ComeHome(task, number, "it has changed the runtime's page");
+    ComeHome(task, nr, "it has changed the runtime's page");
     return;
   }
-  task.calls.CountStop(supervisor::CallClass::kAdapted, number);
+  task.calls.CountStop(supervisor::CallClass::kAdapted, nr);
   const Tracee& tracee = task.thread.tracee();
   Registers adapted = registers;
   adapted.SetArgs(*args);

@@ -33,11 +33,11 @@ Result<Registers> Guest::RunToStop(GuestTask& task) {
 Status Guest::LeaveSeccompStop(GuestTask& task) {
   const Tracee& tracee = task.thread.tracee();
   SSI_ASSIGN(auto registers, tracee.GetRegisters());
-  std::uint64_t number = registers.call_number();
+  std::uint64_t nr = registers.call_number();
   registers.SkipCall(0);
   SSI_TRY(tracee.SetRegisters(registers));
   SSI_ASSIGN(registers, RunToStop(task));
-  registers.RewindCall(number);
+  registers.RewindCall(nr);
   return tracee.SetRegisters(registers);
 }
 

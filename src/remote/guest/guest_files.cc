@@ -36,9 +36,9 @@ void Guest::TellHome(const Change& change) {
   Tell(tasks_.begin()->second->tid, change);
 }
 
-Result<std::int64_t> Guest::Inject(HostPid thread, std::uint64_t number,
+Result<std::int64_t> Guest::Inject(HostPid thread, std::uint64_t nr,
                                    const CallArgs& args) {
-  return body_->Inject(Tracee(thread), number, args);
+  return body_->Inject(Tracee(thread), nr, args);
 }
 
 const MappedFile* Guest::FileOf(const Vma& vma) const {
@@ -81,11 +81,11 @@ void Guest::ReleaseThreads() {
 
 // Tightens the filter before the stopped thread resumes.
 Status Guest::StopFileCalls(GuestTask& task) {
-  const auto numbers = files_.table().TakeStopped();
-  if (numbers.empty()) {
+  const auto fds = files_.table().TakeStopped();
+  if (fds.empty()) {
     return {};
   }
-  const auto filter = supervisor::StopAt(numbers, body_->fast_path());
+  const auto filter = supervisor::StopAt(fds, body_->fast_path());
   const auto code = std::as_bytes(std::span(filter));
   sock_fprog program{};
   std::vector<std::byte> placed(sizeof program + code.size());
@@ -108,9 +108,9 @@ Status Guest::StopFileCalls(GuestTask& task) {
 
 // The thread must be stopped.
 void Guest::CloseLeftFiles(const GuestTask& task) {
-  for (int number : files_.table().TakeToClose()) {
+  for (int fd : files_.table().TakeToClose()) {
     (void)body_->Inject(task.thread.tracee(), SYS_close,
-                        {static_cast<std::uint64_t>(number)});
+                        {static_cast<std::uint64_t>(fd)});
   }
 }
 
@@ -118,8 +118,8 @@ void Guest::CloseLeftFiles(const GuestTask& task) {
 void Guest::OnFileCall(GuestTask& task, const Registers& registers) {
   NoteStop(task);
   task.away_signals.OnCallTaken();
-  const auto number = static_cast<int>(registers.args()[0]);
-  if (files_.table().IsHere(number) || files_.deferred().IsFile(number)) {
+  const auto fd = static_cast<int>(registers.args()[0]);
+  if (files_.table().IsHere(fd) || files_.deferred().IsFile(fd)) {
     task.thread.LeaveStop();
   } else {
     task.thread.NotifyInstead();

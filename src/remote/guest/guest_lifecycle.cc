@@ -151,7 +151,7 @@ void Guest::AskHome(GuestTask& task, LifecycleCall::Kind kind,
 
 void Guest::BeginNewTask(GuestTask& task, const Registers& registers) {
   using supervisor::NewTask;
-  const auto number = static_cast<int>(registers.call_number());
+  const auto nr = static_cast<int>(registers.call_number());
   auto args = ArgsOf(task.here(), registers);
   const NewTask kind = KindOf(args);
   const auto in_the_way = kind == NewTask::kAtHome
@@ -178,14 +178,14 @@ void Guest::BeginNewTask(GuestTask& task, const Registers& registers) {
     return;
   }
   if (kind == NewTask::kAtHome || made_at_home_.contains(kind)) {
-    ComeHome(task, number, supervisor::kCloneAtHomeReason);
+    ComeHome(task, nr, supervisor::kCloneAtHomeReason);
     return;
   }
   if (kind == NewTask::kProcess && !CheckDescriptorHeadroom()) {
-    ComeHome(task, number, "the node is near its limit of open files");
+    ComeHome(task, nr, "the node is near its limit of open files");
     return;
   }
-  task.calls.CountStop(supervisor::CallClass::kLife, number);
+  task.calls.CountStop(supervisor::CallClass::kLife, nr);
   files_.BeforeClone(args->flags);
   wire::LifeRequest request;
   request.set_thread(Raw(task.tid));
@@ -266,11 +266,11 @@ Status Guest::OnLifecycleReply(const wire::LifeReply& reply) {
 
 // Completes the syscall in its seccomp stop. kRestartNoIntr restarts it: a
 // pending stop aborts a clone before it starts (copy_process, kernel/fork.c).
-void Guest::FinishLifecycleCall(GuestTask& task, std::uint64_t number,
+void Guest::FinishLifecycleCall(GuestTask& task, std::uint64_t nr,
                         std::int64_t result) {
   if (auto registers = task.thread.tracee().GetRegisters()) {
     if (result == kRestartNoIntr) {
-      registers->RewindCall(number);
+      registers->RewindCall(nr);
     } else {
       registers->SkipCall(result);
     }
@@ -368,8 +368,8 @@ Result<Guest::Child> Guest::MakeChild(const wire::Born& born) {
   }
   (void)body->tracee().SetSignalMask(mask);
   if ((args->flags & CLONE_PIDFD) != 0) {
-    const int number = born.pid_fd();
-    (void)WriteObject(task.here(), RemoteAddr{args->pidfd}, number);
+    const int fd = born.pid_fd();
+    (void)WriteObject(task.here(), RemoteAddr{args->pidfd}, fd);
   }
   Child child{*std::move(body),
               ImageOfChild(tracked_image_, signal_state_.actions(), pid,

@@ -60,10 +60,10 @@ void EndFutexWait(const Tracee& tracee, const SharedMappings& areas) {
   if (registers->AboutToRestart(SYS_restart_syscall)) {
     registers->UndoRestart(kRestartBlock);
   }
-  const std::uint64_t number = registers->call_number();
+  const std::uint64_t nr = registers->call_number();
   const int command = static_cast<int>(registers->args()[1]) & FUTEX_CMD_MASK;
   if (!registers->InCall() || registers->result() != kRestartBlock ||
-      (number != SYS_futex && number != SYS_restart_syscall)) {
+      (nr != SYS_futex && nr != SYS_restart_syscall)) {
     return;
   }
   if (command == FUTEX_WAIT_BITSET) {

@@ -176,11 +176,11 @@ void Guest::NoteStop(GuestTask& task) {
       registers->result() != kRestartSys) {
     return;
   }
-  auto number = static_cast<int>(registers->call_number());
+  auto nr = static_cast<int>(registers->call_number());
   auto decision = DecideHere(*registers);
   bool notified = decision.call_class != supervisor::CallClass::kLocal ||
-                  supervisor::FindHomeClockCall(number, registers->args()) ||
-                  (supervisor::MayUseSharedMemory(number) &&
+                  supervisor::FindHomeClockCall(nr, registers->args()) ||
+                  (supervisor::MayUseSharedMemory(nr) &&
                    shared_areas_.Had(registers->args()[0]));
   // A local blocking syscall can return ERESTARTSYS legitimately.
   if (notified) {
@@ -262,14 +262,14 @@ void Guest::OnSeccompStop(GuestTask& task) {
 
 void Guest::OnComeHomeCall(GuestTask& task, const Registers& registers,
                            bool unknown) {
-  auto number = static_cast<int>(registers.call_number());
-  if (unknown && supervisor::FindCall(number) != nullptr) {
+  auto nr = static_cast<int>(registers.call_number());
+  if (unknown && supervisor::FindCall(nr) != nullptr) {
     // A 32-bit call: its number means something else in the table.
     constexpr int kForeign = 1 << 30;
-    number |= kForeign;
+    nr |= kForeign;
   }
   auto decision = unknown ? supervisor::Decision{} : DecideHere(registers);
-  ComeHome(task, number,
+  ComeHome(task, nr,
            decision.row == nullptr
                ? "unknown system call"
                : supervisor::ReasonOf(
@@ -278,12 +278,12 @@ void Guest::OnComeHomeCall(GuestTask& task, const Registers& registers,
 }
 
 // Called in the seccomp stop of a syscall that requires a return home.
-void Guest::ComeHome(GuestTask& task, int number, std::string_view reason) {
+void Guest::ComeHome(GuestTask& task, int nr, std::string_view reason) {
   task.in_seccomp_stop = true;
   task.thread.AddHold(GuestThread::kHoldHome);
-  task.calls.CountStop(supervisor::CallClass::kComeHome, number);
+  task.calls.CountStop(supervisor::CallClass::kComeHome, nr);
   wire::ComeHome come;
-  come.set_number(number);
+  come.set_number(nr);
   come.set_thread(Raw(task.tid));
   come.set_reason(std::string(reason));
   hooks_.come_home(come);

@@ -15,9 +15,9 @@ AwayCalls::Hooks Guest::CallHooks(HomePid tid, HostPid here) {
   hooks.tell = [this, tid](const Change& change) {
     Tell(tid, change);
   };
-  hooks.come_home = [this, tid](int number, std::string_view reason) {
+  hooks.come_home = [this, tid](int nr, std::string_view reason) {
     wire::ComeHome come;
-    come.set_number(number);
+    come.set_number(nr);
     come.set_reason(std::string(reason));
     come.set_thread(Raw(tid));
     hooks_.come_home(come);
@@ -44,8 +44,8 @@ AwayCalls::Hooks Guest::CallHooks(HomePid tid, HostPid here) {
     const auto* task = FindTask(other);
     return task == nullptr ? std::nullopt : std::optional(task->here());
   };
-  hooks.inject = [this, here](int number, const CallArgs& args) {
-    return body_->Inject(Tracee(here), static_cast<std::uint64_t>(number),
+  hooks.inject = [this, here](int nr, const CallArgs& args) {
+    return body_->Inject(Tracee(here), static_cast<std::uint64_t>(nr),
                          args);
   };
   return hooks;

@@ -113,10 +113,10 @@ void GuestThread::ClearMark() {
   }
 }
 
-GuestThread::Interrupted GuestThread::InterruptedIn(std::uint64_t number,
+GuestThread::Interrupted GuestThread::InterruptedIn(std::uint64_t nr,
                                                     const CallArgs& args,
                                                     std::int64_t code) {
-  return {code == kRestartBlock ? SYS_restart_syscall : number, args, {}, code};
+  return {code == kRestartBlock ? SYS_restart_syscall : nr, args, {}, code};
 }
 
 // Returns whether the thread is still in the interrupted syscall, or is

@@ -126,7 +126,7 @@ class GuestThread {
   };
   void StopIfMarked();
   void ClearMark();
-  static Interrupted InterruptedIn(std::uint64_t number, const CallArgs& args,
+  static Interrupted InterruptedIn(std::uint64_t nr, const CallArgs& args,
                                    std::int64_t code);
   bool StaysInterrupted();
   void PutResult(std::int64_t result);

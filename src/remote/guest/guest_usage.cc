@@ -70,16 +70,16 @@ wire::Usage Guest::Counted() const {
     }
   }
   files_.fast_path().ReportCallCounts(
-      [&counts](int number, GuestThreadInterface::Made made, std::uint64_t count) {
-        const auto* row = supervisor::FindCall(number);
+      [&counts](int nr, GuestThreadInterface::Made made, std::uint64_t count) {
+        const auto* row = supervisor::FindCall(nr);
         const bool is_known =
-            supervisor::IsResultCached(number) || number == SYS_getpid;
+            supervisor::IsResultCached(nr) || nr == SYS_getpid;
         using supervisor::CallClass;
         counts[{is_known ? CallClass::kHomeKnown
                 : made == GuestThreadInterface::Made::kHere || row == nullptr
                     ? CallClass::kSharedFile
                     : row->call_class,
-                number}] += {count, count};
+                nr}] += {count, count};
       });
   for (const auto& [key, counted] : counts) {
     auto& call = *usage.add_calls();

@@ -35,7 +35,7 @@ using ssi::InitReply;
 using ssi::InitRequest;
 
 // NOLINTNEXTLINE(readability-function-size): a call has six arguments
-long Call(long number, uint64_t a = 0, uint64_t b = 0, uint64_t c = 0,
+long Call(long nr, uint64_t a = 0, uint64_t b = 0, uint64_t c = 0,
           uint64_t d = 0, uint64_t e = 0, uint64_t f = 0) {
   long result = 0;
   register uint64_t r10 __asm__("r10") = d;
@@ -43,7 +43,7 @@ long Call(long number, uint64_t a = 0, uint64_t b = 0, uint64_t c = 0,
   register uint64_t r9 __asm__("r9") = f;
   __asm__ volatile("syscall"
                    : "=a"(result)
-                   : "a"(number), "D"(a), "S"(b), "d"(c), "r"(r10), "r"(r8),
+                   : "a"(nr), "D"(a), "S"(b), "d"(c), "r"(r10), "r"(r8),
                      "r"(r9)
                    : "rcx", "r11", "memory");
   return result;

@@ -57,20 +57,20 @@ void SharedSandbox::End(Body body) {
   Poll();
 }
 
-bool SharedSandbox::Free(const std::vector<HomePid>& numbers) const {
+bool SharedSandbox::Free(const std::vector<HomePid>& tids) const {
   return std::ranges::none_of(ending_, [&](const Body& body) {
     return std::ranges::any_of(
-        numbers, [&](HomePid number) { return body.HasTid(number); });
+        tids, [&](HomePid tid) { return body.HasTid(tid); });
   });
 }
 
-void SharedSandbox::WhenFree(std::vector<HomePid> numbers,
+void SharedSandbox::WhenFree(std::vector<HomePid> tids,
                              std::function<void()> then) {
   Poll();
-  if (Free(numbers)) {
+  if (Free(tids)) {
     then();
   } else {
-    waiting_.push_back({std::move(numbers), std::move(then)});
+    waiting_.push_back({std::move(tids), std::move(then)});
   }
 }
 
@@ -97,7 +97,7 @@ void SharedSandbox::Poll() {
   }
   std::erase_if(dead_, [](Sandbox& sandbox) { return sandbox.TryReap(); });
   for (auto waiting = waiting_.begin(); waiting != waiting_.end();) {
-    if (Free(waiting->numbers)) {
+    if (Free(waiting->tids)) {
       auto then = std::move(waiting->then);
       waiting_.erase(waiting);
       then();

@@ -49,7 +49,7 @@ class SharedSandbox final : public SandboxInterface {
   void End(Body body);
   // Calls `then`, now or from Poll(), once no killed Body occupies any of these
   // pids.
-  void WhenFree(std::vector<HomePid> numbers, std::function<void()> then);
+  void WhenFree(std::vector<HomePid> tids, std::function<void()> then);
   // Must be called after each SIGCHLD.
   void Poll();
   // Sets the CPU share of the whole sandbox (cpu_share.h).
@@ -57,11 +57,11 @@ class SharedSandbox final : public SandboxInterface {
 
  private:
   struct Waiting {
-    std::vector<HomePid> numbers;
+    std::vector<HomePid> tids;
     std::function<void()> then;
   };
 
-  [[nodiscard]] bool Free(const std::vector<HomePid>& numbers) const;
+  [[nodiscard]] bool Free(const std::vector<HomePid>& tids) const;
 
   void ServeFiles();
   void GiveUpIfDead();

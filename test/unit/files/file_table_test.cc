@@ -15,9 +15,9 @@ using Write = FileTable::Write;
 
 FileTable WithThree() {
   FileTable table;
-  table.Add({.numbers = {3, 7}, .path = "/one"}, nullptr);
-  table.Add({.numbers = {5}, .path = "/other", .lease = 1}, nullptr);
-  table.Add({.numbers = {1, 2}, .path = "/dev/null", .device = Device::kNull},
+  table.Add({.fds = {3, 7}, .path = "/one"}, nullptr);
+  table.Add({.fds = {5}, .path = "/other", .lease = 1}, nullptr);
+  table.Add({.fds = {1, 2}, .path = "/dev/null", .device = Device::kNull},
             nullptr);
   return table;
 }

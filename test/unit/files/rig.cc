@@ -156,7 +156,7 @@ void FilesRig::Arrive(std::vector<SharedFile> files, std::size_t lost) {
   NewGuest();
   std::set<int> placed;
   for (std::size_t i = 0; i < files.size(); ++i) {
-    for (int number : opened[i] ? files[i].numbers : std::vector<int>()) {
+    for (int number : opened[i] ? files[i].fds : std::vector<int>()) {
       guest_[number] = Duplicate(opened[i]->get()).value();
       placed.insert(number);
     }
@@ -171,7 +171,7 @@ void FilesRig::Arrive(std::vector<SharedFile> files, std::size_t lost) {
 
 void FilesRig::Leave(std::size_t lost) {
   auto files = home_->FilesToMigrate(kNode);
-  std::erase_if(files, [](const auto& one) { return one.numbers[0] < kFirst; });
+  std::erase_if(files, [](const auto& one) { return one.fds[0] < kFirst; });
   Arrive(std::move(files), lost);
 }
 
@@ -182,7 +182,7 @@ void FilesRig::GoOnward(std::size_t lost) {
 void FilesRig::ComeBack() {
   AwaitWrites();
   for (const SharedFile& file : away_->Describe()) {
-    ::lseek(file.numbers[0], file.position, SEEK_SET);
+    ::lseek(file.fds[0], file.position, SEEK_SET);
   }
   calls_.reset();
   away_.reset();

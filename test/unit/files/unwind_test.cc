@@ -158,7 +158,7 @@ TEST_CASE("a thread leaves the fast path with its open recorded") {
   auto injector = fast_path.child().Inject();
   REQUIRE(injector.Call(SYS_close, {0}));
   REQUIRE(injector.End());
-  FdSlot& first = fast_path.page().numbers[0];
+  FdSlot& first = fast_path.page().fd_slots[0];
   first = FdSlot::kFreed;
   fast_path.page().opens_below = 1;
   fast_path.CheckEachStop(
