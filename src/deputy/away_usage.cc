@@ -21,7 +21,7 @@ void AwayUsage::OnReport(const wire::Usage& report) {
   if (!process_.Away()) {
     return;  // late report
   }
-  reported_ = places_.clock.Monotonic();
+  reported_ = context_.clock.Monotonic();
   if (report.cpu_only()) {
     usage_.set_cpu_user_ns(report.cpu_user_ns());
     usage_.set_cpu_system_ns(report.cpu_system_ns());
@@ -48,7 +48,7 @@ void AwayUsage::WatchLimit() {
     return used.user + used.system;
   };
   hooks.ask = ask_;
-  cpu_limit_.emplace(places_.loop, places_.clock, process_.pid,
+  cpu_limit_.emplace(context_.loop, context_.clock, process_.pid,
                      std::move(hooks));
 }
 
@@ -81,7 +81,7 @@ void AwayUsage::WatchTimers() {
   hooks.ask = [this] {
     (void)ask_();
   };
-  process_.cpu_timers.emplace(places_.loop, places_.clock, process_.pid,
+  process_.cpu_timers.emplace(context_.loop, context_.clock, process_.pid,
                               process_.stand_in->TakeCpuTimers(),
                               std::move(hooks));
 }
@@ -108,7 +108,7 @@ CpuTime AwayUsage::Cpu() const {
 
 Nanos AwayUsage::CpuAge() const {
   return process_.Away()
-             ? places_.clock.Monotonic() - std::max(arrived_, reported_)
+             ? context_.clock.Monotonic() - std::max(arrived_, reported_)
              : Nanos(0);
 }
 

@@ -23,13 +23,13 @@ class AwayUsage {
  public:
   // `ask` requests a CPU time report from the node, and returns false if the
   // request cannot be sent.
-  AwayUsage(HomeContext& places, HomeProcess& process, std::function<bool()> ask)
-      : places_(places), process_(process), ask_(std::move(ask)) {}
+  AwayUsage(HomeContext& context, HomeProcess& process, std::function<bool()> ask)
+      : context_(context), process_(process), ask_(std::move(ask)) {}
 
   // Records that the process has just arrived on a node.
-  void Arrive() { arrived_ = places_.clock.Monotonic(); }
+  void Arrive() { arrived_ = context_.clock.Monotonic(); }
   [[nodiscard]] Nanos SinceArrival() const {
-    return places_.clock.Monotonic() - arrived_;
+    return context_.clock.Monotonic() - arrived_;
   }
   // Called when the process has left home, before the first report.
   void Begin();
@@ -56,7 +56,7 @@ class AwayUsage {
   // Returns the value of the timer's CPU clock: home plus remote time.
   [[nodiscard]] Nanos UsedOn(const CpuTimer& timer) const;
 
-  HomeContext& places_;
+  HomeContext& context_;
   HomeProcess& process_;
   std::function<bool()> ask_;
   Nanos arrived_{};

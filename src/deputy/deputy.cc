@@ -6,27 +6,27 @@
 
 namespace ssi {
 
-Deputy::Deputy(HomeContext& places, HostPid pid, std::string command,
+Deputy::Deputy(HomeContext& context, HostPid pid, std::string command,
                Hooks hooks)
-    : places_(places),
+    : context_(context),
       hooks_(std::move(hooks)),
-      placement_(places.node),
-      placement_timer_(places.loop),
-      leader_timer_(places.loop),
-      end_timer_(places.loop),
-      wait_timer_(places.loop),
-      later_(places.loop),
-      usage_(places, process_, [this] { return AskForCpu(); }) {
-  places.remote_jobs->users().insert(this);
+      placement_(context.node),
+      placement_timer_(context.loop),
+      leader_timer_(context.loop),
+      end_timer_(context.loop),
+      wait_timer_(context.loop),
+      later_(context.loop),
+      usage_(context, process_, [this] { return AskForCpu(); }) {
+  context.remote_jobs->users().insert(this);
   process_.pid = pid;
-  process_.files = MappedFiles(places.changes->versions());
+  process_.files = MappedFiles(context.changes->versions());
   process_.command = std::move(command);
   process_.open_files = std::make_unique<HomeFiles>(HomeFiles::Parts{
-      places.loop, pid,
-      fmt::format("process {} ({})", Raw(pid), process_.command), places.front,
-      places.directories->directories(),
-      places.leases_files ? &places.changes->watch() : nullptr,
-      places.write_behind_enabled, process_.files, places.hashes,
+      context.loop, pid,
+      fmt::format("process {} ({})", Raw(pid), process_.command), context.front,
+      context.directories->directories(),
+      context.leases_files ? &context.changes->watch() : nullptr,
+      context.write_behind_enabled, process_.files, context.hashes,
       [this](auto type, auto id, auto parts) { SendToRemote(type, id, parts); },
       [this](int call) {
         process_.history.CountHomeCalls({{call, 1}});
@@ -40,13 +40,13 @@ Deputy::Deputy(HomeContext& places, HostPid pid, std::string command,
 }
 
 Deputy::~Deputy() {
-  places_.remote_jobs->users().erase(this);
+  context_.remote_jobs->users().erase(this);
   run_.reset();
   move_.reset();
 }
 
 void Deputy::MonitorFiles() {
-  places_.changes->Start(places_.directories->directories());
+  context_.changes->Start(context_.directories->directories());
   auto check_kept = [this] {
     const bool is_emptied = Away() && process_.stand_in &&
                             !process_.stand_in->threads().empty() &&
@@ -55,7 +55,7 @@ void Deputy::MonitorFiles() {
                       : std::vector<std::uint32_t>();
   };
   kept_probe_ = process_.files.HasKeptData()
-                    ? places_.changes->AddProbe(check_kept)
+                    ? context_.changes->AddProbe(check_kept)
                     : nullptr;
 }
 
@@ -68,13 +68,13 @@ void Deputy::ReportDeferred(const std::string& what) const {
 void Deputy::Note(std::string text) {
   spdlog::info("process {} ({}): {}", Raw(process_.pid), process_.command,
                text);
-  process_.history.Note(places_.clock.Real(), std::move(text));
+  process_.history.Note(context_.clock.Real(), std::move(text));
   hooks_.changed();
 }
 
 std::string Deputy::Where() const {
   return process_.Away() && process_.session ? process_.session->node()
-                                             : places_.node;
+                                             : context_.node;
 }
 
 bool Deputy::InTransit() const {
@@ -89,7 +89,7 @@ std::optional<std::string> Deputy::WhyNotMovable() const {
   if (process_.Away()) {
     return std::nullopt;
   }
-  return ssi::WhyNotMovable(process_.pid, places_.baseline, Traced());
+  return ssi::WhyNotMovable(process_.pid, context_.baseline, Traced());
 }
 
 std::map<int, std::uint64_t> Deputy::HomeCalls() const {
@@ -112,7 +112,7 @@ bool Deputy::RegisterRequest(OnMoved moved) {
            .refusal = wire::REFUSAL_OF_PROCESS});
     return false;
   }
-  asked_ = places_.clock.Monotonic();
+  asked_ = context_.clock.Monotonic();
   moved_ = std::move(moved);
   return true;
 }
@@ -138,14 +138,14 @@ void Deputy::Move(const std::string& node, const std::string& reason,
 
 // Only a departure from home looks up the mapped files again.
 bool Deputy::NeedsDetour(const std::string& node) const {
-  return placement_.state() == State::kAway && node != places_.node &&
+  return placement_.state() == State::kAway && node != context_.node &&
          node != Where() && process_.open_files->HasRenamedMapping();
 }
 
 void Deputy::MoveViaHome(const std::string& node, const std::string& reason,
                          OnMoved moved) {
   MoveDirectly(
-      places_.node,
+      context_.node,
       fmt::format("on its way to {}: a mapped file was renamed or removed",
                   node),
       [this, node, reason, moved = std::move(moved)](const MoveResult& result) {

@@ -65,7 +65,7 @@ class Deputy final : private MemoryUser {
   };
   using OnMoved = std::function<void(const MoveResult&)>;
 
-  Deputy(HomeContext& places, HostPid pid, std::string command, Hooks hooks);
+  Deputy(HomeContext& context, HostPid pid, std::string command, Hooks hooks);
   ~Deputy();
   Deputy(const Deputy&) = delete;
   Deputy& operator=(const Deputy&) = delete;
@@ -299,7 +299,7 @@ class Deputy final : private MemoryUser {
   // calls `then`, unless the process has exited or changed state meanwhile.
   void WithMemoryHome(std::function<void()> then);
 
-  HomeContext& places_;
+  HomeContext& context_;
   Hooks hooks_;
   HomeProcess process_;
   placement::Machine placement_;
@@ -322,7 +322,7 @@ class Deputy final : private MemoryUser {
   Timer placement_timer_;
   Timer leader_timer_;
   Timer end_timer_;
-  Later poll_agents_{places_.loop};
+  Later poll_agents_{context_.loop};
   Timer wait_timer_;
   Later later_;
   int exit_polls_left_ = 0;  // remaining polls

@@ -46,7 +46,7 @@ void Deputy::ReportLoss(const std::string& why) {
   std::string reason = fmt::format(
       "node {}: {}; process {} ({}) was running there and is lost with its work",
       Where(), why, Raw(process_.pid), process_.command);
-  process_.history.Note(places_.clock.Real(), reason);
+  process_.history.Note(context_.clock.Real(), reason);
   hooks_.lost(reason);
 }
 
@@ -75,7 +75,7 @@ void Deputy::OnEnded() {
   usage_.End();
   EndRemote();
   SettleUsage();
-  places_.children.OnEnded(process_.pid, process_.history.CpuAway());
+  context_.children.OnEnded(process_.pid, process_.history.CpuAway());
   process_.history.CountHomeCalls(process_.threads.Counts());
   // A short program can exit before its failed migration has been reported.
   if (const auto over = move_ ? move_->outcome() : std::nullopt;

@@ -145,11 +145,11 @@ Status Deputy::HandleFrame(const proto::FrameHeader& header,
       process_.threads.Find(HostPid{session::ThreadOfCall(header.id)});
   if (thread != nullptr) {
     if (header.type == session::kCall) {
-      places_.loop.EventArrived();
+      context_.loop.EventArrived();
       return OnCall(*thread, header, payload);
     }
     if (header.type == session::kRemoteAccess) {
-      places_.loop.EventArrived();
+      context_.loop.EventArrived();
       return thread->calls.OnRemoteAccess(header.id, payload);
     }
     if (header.type == session::kChange) {

@@ -182,10 +182,10 @@ Status Deputy::InitAsChild(const Deputy& parent, const ForkInfo& birth) {
   }
   const std::string node = parent.Where();
   process_.session = std::make_unique<RemoteLink>(
-      *places_.remote_jobs, *parent.process_.session, HooksOf(node, [](Status) {}));
+      *context_.remote_jobs, *parent.process_.session, HooksOf(node, [](Status) {}));
   wire::Enter enter;
   enter.set_pid(Raw(process_.pid));
-  places_.remote_jobs->DescribeTo(enter);
+  context_.remote_jobs->DescribeTo(enter);
   wire::Born born;
   born.set_parent(parent.process_.session->channel().stream());
   born.set_request(birth.request);

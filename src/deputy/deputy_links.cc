@@ -15,16 +15,16 @@ void Deputy::OpenSession(std::unique_ptr<RemoteLink>& session,
   session.reset();
   wire::OpenSession request;
   request.set_node(next_.node);
-  request.set_home(places_.node);
+  request.set_home(context_.node);
   request.set_pid(Raw(process_.pid));
   request.set_command(process_.command);
   request.set_grace_seconds(static_cast<std::uint32_t>(
-      std::chrono::duration_cast<std::chrono::seconds>(places_.grace).count()));
-  session = std::make_unique<RemoteLink>(*places_.remote_jobs, request, first,
+      std::chrono::duration_cast<std::chrono::seconds>(context_.grace).count()));
+  session = std::make_unique<RemoteLink>(*context_.remote_jobs, request, first,
                                       HooksOf(next_.node, std::move(then)));
   // Overlap this with the setup of the remote job.
   if (!session->KnowsDirectories()) {
-    directories_asked_ = places_.directories->Ask(
+    directories_asked_ = context_.directories->Ask(
         [this](auto question) { next_.directories = std::move(question); });
   }
   proto::PrepareTls();
@@ -40,7 +40,7 @@ void Deputy::AskForDirectories(const RemoteLink& session, std::function<void()> 
     then();
     return;
   }
-  directories_asked_ = places_.directories->Ask(
+  directories_asked_ = context_.directories->Ask(
       [this, then = std::move(then)](JobDirectories::Question question) {
         next_.directories = std::move(question);
         then();

@@ -133,7 +133,7 @@ void Deputy::BeginMove() {
     OnMoveFinished(finished);
   };
   move_ =
-      std::make_unique<HomeMove>(places_, process_, next_, std::move(hooks));
+      std::make_unique<HomeMove>(context_, process_, next_, std::move(hooks));
   next_.directories.reset();
   move_->Begin();
   hooks_.changed();

@@ -221,7 +221,7 @@ void Deputy::Do(const placement::TraceCall& trace) {
   bool held =
       process_.stand_in->LeaveTraced(thread, process_.found) ||
       process_.found.HoldFromStart(process_.pid, Tracee(thread),
-                                   *trace.need.call, places_.clock.Monotonic());
+                                   *trace.need.call, context_.clock.Monotonic());
   process_.stand_in.reset();
   WatchWaits();
   CreateTracedRun(thread, TracedRun::Until::kCallOver);
@@ -281,7 +281,7 @@ void Deputy::Do(const placement::Answer& answer) {
            .reason = answer.reason,
            .refusal = RefusalOf(answer),
            .milliseconds = std::chrono::duration<double, std::milli>(
-                               places_.clock.Monotonic() - asked_)
+                               context_.clock.Monotonic() - asked_)
                                .count(),
            .bytes = sent});
   }

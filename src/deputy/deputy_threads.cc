@@ -44,7 +44,7 @@ bool IsOurChild(HostPid process) {
 CallServer::Hooks Deputy::CallHooks() {
   CallServer::Hooks hooks;
   hooks.reply = [this](std::uint64_t id, const supervisor::CallReply& reply) {
-    places_.changes->Check();
+    context_.changes->Check();
     if (const auto result =
             process_.open_files->writes().Amend(id, reply.head.result);
         result != reply.head.result) {
@@ -67,14 +67,14 @@ void Deputy::SendReply(std::uint64_t id, const supervisor::CallReply& reply) {
   if (SendToRemote(session::kReply, id,
                    {reply.head.Wire(), part(0), part(1), part(2), part(3),
                     part(4), part(5), part(6), part(7)})) {
-    places_.loop.Expect();  // the next call
+    context_.loop.Expect();  // the next call
   }
 }
 
 HomeSignals::Hooks Deputy::SignalHooks() {
   HomeSignals::Hooks hooks;
   hooks.offer = [this](const wire::SignalOffer& offer) {
-    places_.changes->Check();
+    context_.changes->Check();
     Transmit(session::kSignal, offer);
   };
   hooks.taken = [this] {
@@ -88,7 +88,7 @@ HomeSignals::Hooks Deputy::SignalHooks() {
     hooks_.stopped(signal);
   };
   hooks.continued = [this] {
-    places_.changes->Check();
+    context_.changes->Check();
     if (process_.session) {
       process_.session->channel().Send(session::kContinue, 0, 0,
                                        std::span<const std::byte>());
@@ -170,10 +170,10 @@ void Deputy::AddThread(const StandInThread& thread) {
     process_.threads.origins().Note({process_.pid, thread.tid()}, info);
   }
   process_.threads.Add(std::make_unique<HomeThread>(
-      HomeThread::Parts{process_.pid, places_.clock, places_.waiter,
+      HomeThread::Parts{process_.pid, context_.clock, context_.waiter,
                         process_.signals, process_.group_stop,
                         *process_.stand_in, process_.threads.origins(),
-                        process_.threads.own_files(), places_.children},
+                        process_.threads.own_files(), context_.children},
       thread, std::move(call_hooks), SignalHooks()));
 }
 

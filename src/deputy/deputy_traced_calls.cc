@@ -16,14 +16,14 @@ void Deputy::WatchWaits() {
     }
   }
   if (first) {
-    wait_timer_.Start(std::max(Nanos(0), *first - places_.clock.Monotonic()),
+    wait_timer_.Start(std::max(Nanos(0), *first - context_.clock.Monotonic()),
                       [this] { EndWaits(); });
   }
 }
 
 void Deputy::EndWaits() {
   for (auto& [thread, wait] : process_.found.waits) {
-    if (!wait.interrupted() && wait.left().end <= places_.clock.Monotonic()) {
+    if (!wait.interrupted() && wait.left().end <= context_.clock.Monotonic()) {
       wait.Interrupt(Tracee(thread));
     }
   }
@@ -42,7 +42,7 @@ void Deputy::OnHeldStop(const Tracee& tracee, const Stop& stop) {
   TracedAtHome& found = process_.found;
   auto wait = found.waits.find(tracee.pid());
   auto over = wait != found.waits.end()
-                  ? wait->second.OnStop(tracee, stop, places_.clock.Monotonic())
+                  ? wait->second.OnStop(tracee, stop, context_.clock.Monotonic())
                   : found.transfers.at(tracee.pid()).OnStop(tracee, stop);
   if (!over) {
     return;

@@ -70,19 +70,19 @@ void DescribeMappedFiles(HomeProcess& process, HashCache& hashes,
 
 }  // namespace
 
-HomeMove::HomeMove(HomeContext& places, HomeProcess& process, Plan plan,
+HomeMove::HomeMove(HomeContext& context, HomeProcess& process, Plan plan,
                    Hooks hooks)
-    : places_(places),
+    : context_(context),
       process_(process),
       plan_(std::move(plan)),
       hooks_(std::move(hooks)),
       id_(MoveId{RandomId()}),
-      progress_(places.clock.Monotonic()),
-      mover_(places.loop, *this),
-      go_timer_(places.loop),
-      later_(places.loop) {
+      progress_(context.clock.Monotonic()),
+      mover_(context.loop, *this),
+      go_timer_(context.loop),
+      later_(context.loop) {
   mover_.AddRole(
-      migration::HomeMachine(MoveOf(id_, plan_, places.node, places.grace)),
+      migration::HomeMachine(MoveOf(id_, plan_, context.node, context.grace)),
       *this);
   auto tell = [this](Role role) {
     return [this, role](migration::Event event) {
@@ -91,11 +91,11 @@ HomeMove::HomeMove(HomeContext& places, HomeProcess& process, Plan plan,
   };
   if (plan_.direction == Direction::kDeparture) {
     source_.emplace(
-        places_, process_, figures_,
+        context_, process_, figures_,
         StandInSource::Hooks{tell(Role::kSource), hooks_.away, hooks_.resumed});
     mover_.AddRole(migration::SourceMachine(id_, HomeIs::kHere), *source_);
   } else if (plan_.direction == Direction::kReturn) {
-    target_.emplace(places_, process_, figures_, plan_.node,
+    target_.emplace(context_, process_, figures_, plan_.node,
                     StandInTarget::Hooks{tell(Role::kTarget), hooks_.home});
     mover_.AddRole(migration::TargetMachine(id_), *target_);
   }
@@ -113,16 +113,16 @@ HomeMove::~HomeMove() {
 
 void HomeMove::Begin() {
   (void)fault::Hit("home.asking");
-  figures_.began = places_.clock.Monotonic();
+  figures_.began = context_.clock.Monotonic();
   if (!IsOnward()) {
     process_.session->BeginMove();
     passed_before_ = process_.session->BulkBytes();
   }
-  migration::Move move = MoveOf(id_, plan_, places_.node, places_.grace);
+  migration::Move move = MoveOf(id_, plan_, context_.node, context_.grace);
   hop_.from = move.source;
   hop_.to = move.target;
   hop_.reason = plan_.reason;
-  hop_.at = places_.clock.Real();
+  hop_.at = context_.clock.Real();
   migration::Ask ask;
   ask.move = id_;
   ask.version = migration::CaptureVersion(supervisor::kPayloadVersion);
@@ -154,7 +154,7 @@ Status HomeMove::OnFrame(Link link, std::span<const std::byte> payload) {
     return Fail(ErrorCode::kProtocol, "message from the {} on the wrong link",
                 migration::NameOf(received.from));
   }
-  progress_.Step(places_.clock.Monotonic());
+  progress_.Step(context_.clock.Monotonic());
   if (wire_move.has_held() && IsOnward()) {
     figures_.bytes = wire_move.held().bytes();
   }
@@ -229,7 +229,7 @@ void HomeMove::OnPreCopied(const Result<std::string>& note) {
     return;
   }
   rounds_ = Rounds::kOver;
-  progress_.Step(places_.clock.Monotonic());
+  progress_.Step(context_.clock.Monotonic());
   if (!note || (IsOnward() && process_.group_stop.stopped)) {
     mover_.Feed(
         Role::kHome,
@@ -283,7 +283,7 @@ void HomeMove::Transmit(Role from, Role to, const migration::Message& message) {
   if (std::holds_alternative<migration::Freeze>(message)) {
     (void)fault::Hit("home.freezing");
     // Approximate: the remote node freezes the process slightly later.
-    figures_.froze = places_.clock.Monotonic();
+    figures_.froze = context_.clock.Monotonic();
   }
   if (std::holds_alternative<migration::Go>(message) && IsOnward() &&
       decision_ != Decision::kGoSent) {
@@ -324,12 +324,12 @@ void HomeMove::SendGo() {
 }
 
 void HomeMove::DescribeAsk(wire::AskDetails& details) {
-  details.set_home(places_.node);
+  details.set_home(context_.node);
   details.set_command(process_.command);
   details.set_possible_cpus(
       static_cast<std::uint32_t>(::sysconf(_SC_NPROCESSORS_CONF)));
-  details.set_home_clock(places_.home_clock);
-  details.set_in_place(places_.in_place);
+  details.set_home_clock(context_.home_clock);
+  details.set_in_place(context_.in_place);
   details.set_highest_pid(HighestTid(process_.pid));
   details.set_locked(LockedMemoryOf(LivingThread(process_.pid)));
   if (plan_.directories) {
@@ -343,15 +343,15 @@ void HomeMove::DescribeAsk(wire::AskDetails& details) {
     }
     // The target's remote job may be newer than these invalidations.
     for (const std::uint32_t version : process_.files.StaleVersions()) {
-      places_.remote_jobs->Invalidate(version);
+      context_.remote_jobs->Invalidate(version);
     }
   } else {
-    DescribeMappedFiles(process_, places_.hashes, details);
+    DescribeMappedFiles(process_, context_.hashes, details);
   }
   // Read the clocks last, so that they are as fresh as possible on arrival.
-  details.set_realtime_ns(places_.clock.Real().count());
-  details.set_monotonic_ns(places_.clock.Monotonic().count());
-  details.set_boot_ns(places_.clock.Boot().count());
+  details.set_realtime_ns(context_.clock.Real().count());
+  details.set_monotonic_ns(context_.clock.Monotonic().count());
+  details.set_boot_ns(context_.clock.Boot().count());
 }
 
 // ---- actions of the state machines ------------------------------------------
@@ -399,14 +399,14 @@ std::string HomeMove::DescribeProgress() const {
 
 Nanos HomeMove::TimeLeft(migration::TimerKind kind, Nanos limit, Nanos waited) {
   if (kind == migration::TimerKind::kCommit) {
-    progress_.Look(BytesTransferred(), places_.clock.Monotonic());
+    progress_.Look(BytesTransferred(), context_.clock.Monotonic());
     return progress_.Left(limit);
   }
   // A busy node is awaited while its heartbeats keep the connection up. The
   // process runs meanwhile.
   const auto& target = IsOnward() ? process_.other_session : process_.session;
   if (kind == migration::TimerKind::kAsk && waited >= limit &&
-      waited < places_.grace && target && target->Connected()) {
+      waited < context_.grace && target && target->Connected()) {
     return migration::Progress::kLook;
   }
   // A link counts as lost only when the grace period has already expired or the
@@ -445,7 +445,7 @@ void HomeMove::RecordHop(const migration::Finished& finished) {
   if (!hop_.moved) {
     hop_.reason = finished.reason;
   }
-  Nanos now = places_.clock.Monotonic();
+  Nanos now = context_.clock.Monotonic();
   hop_.whole = now - figures_.began;
   hop_.frozen = figures_.froze == Nanos(0) ? Nanos(0) : now - figures_.froze;
   // With large memory, some pages are sent twice (pre-copy) and some not at all

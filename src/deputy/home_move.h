@@ -51,7 +51,7 @@ class HomeMove : private migration::HomeEnd, private migration::MigrationDriver:
     std::function<void(const migration::Finished&)> finished;
   };
 
-  HomeMove(HomeContext& places, HomeProcess& process, Plan plan, Hooks hooks);
+  HomeMove(HomeContext& context, HomeProcess& process, Plan plan, Hooks hooks);
   ~HomeMove() override;
   HomeMove(const HomeMove&) = delete;
   HomeMove& operator=(const HomeMove&) = delete;
@@ -122,7 +122,7 @@ class HomeMove : private migration::HomeEnd, private migration::MigrationDriver:
   void DescribeAsk(wire::AskDetails& details);
   void RecordHop(const migration::Finished& finished);
 
-  HomeContext& places_;
+  HomeContext& context_;
   HomeProcess& process_;
   Plan plan_;
   Hooks hooks_;

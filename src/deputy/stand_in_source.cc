@@ -33,7 +33,7 @@ Status StandInSource::Track() {
   process_.stand_in.emplace(std::move(frozen));
   // The process may have installed a seccomp filter by now, which would kill it
   // for our syscalls.
-  if (!WhyNotMovable(process_.pid, places_.baseline, true) &&
+  if (!WhyNotMovable(process_.pid, context_.baseline, true) &&
       !process_.stand_in->FindTracedObstacle()) {
     if (auto tracker = process_.stand_in->Track()) {
       pre_copy_ = std::make_shared<migration::PreCopySender>(
@@ -72,7 +72,7 @@ void StandInSource::StartPreCopy(
 }
 
 void StandInSource::Freeze() {
-  figures_.froze = places_.clock.Monotonic();
+  figures_.froze = context_.clock.Monotonic();
   if (tracked_.valid() &&
       ::syscall(SYS_pidfd_send_signal, tracked_.get(), 0, nullptr, 0) != 0) {
     Fail("it has ended");
@@ -89,7 +89,7 @@ void StandInSource::Freeze() {
     // kernel/ptrace.c).
     auto why = frozen.error().code == ErrorCode::kRetry
                    ? std::nullopt
-                   : WhyNotMovable(process_.pid, places_.baseline, true);
+                   : WhyNotMovable(process_.pid, context_.baseline, true);
     Fail(why.value_or(frozen.error().message));
     return;
   }
@@ -104,7 +104,7 @@ void StandInSource::Freeze() {
 // Checks again, because the process may have created a thread or acquired an
 // obstacle before it stopped.
 Status StandInSource::Prepare() {
-  auto why = WhyNotMovable(process_.pid, places_.baseline, true);
+  auto why = WhyNotMovable(process_.pid, context_.baseline, true);
   if (!why) {
     why = WhySharedAddressSpaceForbids(process_.pid);
   }
@@ -135,7 +135,7 @@ void StandInSource::Settle() {
 void StandInSource::Complete(CapturedProcess& captured) {
   ProcessImage& image = captured.image;
   for (auto& file : image.files) {
-    process_.files.LearnHash(file.id, places_.hashes, MappedFiles::kMostHashed);
+    process_.files.LearnHash(file.id, context_.hashes, MappedFiles::kMostHashed);
     file = *process_.files.Get(file.id);
   }
   HomeFiles::Node node = process_.NodeForFiles();
@@ -160,7 +160,7 @@ void StandInSource::Complete(CapturedProcess& captured) {
       thread.cpu_elsewhere = used->second;
     }
   }
-  image.clock_floor = {places_.clock.Monotonic(), places_.clock.Boot()};
+  image.clock_floor = {context_.clock.Monotonic(), context_.clock.Boot()};
   image.coarse_floor = MonotonicCoarse();
 }
 
@@ -222,8 +222,8 @@ void StandInSource::BecomeStandIn() {
   // them takes less than this.
   constexpr Nanos kMinTimeToRetain = std::chrono::seconds(1);
   const bool leaves =
-      places_.has_room && figures_.bytes >= migration::kMinPreCopyBytes &&
-      places_.clock.Monotonic() - figures_.began >= kMinTimeToRetain;
+      context_.has_room && figures_.bytes >= migration::kMinPreCopyBytes &&
+      context_.clock.Monotonic() - figures_.began >= kMinTimeToRetain;
   // A failure is harmless: leftover mappings are unused, and Refill() rescans.
   auto emptied = process_.stand_in->Empty(leaves ? StandIn::Pages::kLeft
                                                  : StandIn::Pages::kFreed);

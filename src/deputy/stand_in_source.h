@@ -24,9 +24,9 @@ class StandInSource : public migration::SourceEndpoint {
     std::function<void()> resumed;
   };
 
-  StandInSource(HomeContext& places, HomeProcess& process, MoveStats& figures,
+  StandInSource(HomeContext& context, HomeProcess& process, MoveStats& figures,
                 Hooks hooks)
-      : places_(places),
+      : context_(context),
         process_(process),
         figures_(figures),
         hooks_(std::move(hooks)) {}
@@ -49,7 +49,7 @@ class StandInSource : public migration::SourceEndpoint {
   Status Prepare();
   void Complete(CapturedProcess& captured);
 
-  HomeContext& places_;
+  HomeContext& context_;
   HomeProcess& process_;
   MoveStats& figures_;
   Hooks hooks_;

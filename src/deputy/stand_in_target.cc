@@ -289,7 +289,7 @@ void StandInTarget::FinishRebuild() {
   if (status) {
     status = process_.stand_in->FinishRefill(
         process_.signals.actions(), timers,
-        places_.in_place ? StandIn::Libc::kPatch : StandIn::Libc::kLeaveAlone);
+        context_.in_place ? StandIn::Libc::kPatch : StandIn::Libc::kLeaveAlone);
   }
   if (!status) {
     Fail(status.error());
@@ -314,19 +314,19 @@ void StandInTarget::StartProcess() {
   ClockWait::Hooks hooks;
   hooks.behind = [this, &stand_in] {
     bool far = fault::Hit("home.clocks") == fault::Action::kFail;
-    return far ? 2 * kMaxClockWait : stand_in.ClocksBehind(places_.clock);
+    return far ? 2 * kMaxClockWait : stand_in.ClocksBehind(context_.clock);
   };
   hooks.is_terminating = [&stand_in] {
     return stand_in.HasTerminatingSignal();
   };
-  hooks.over = [this, since = places_.clock.Monotonic()](Nanos back) {
+  hooks.over = [this, since = context_.clock.Monotonic()](Nanos back) {
     ResumeProcess(since, back);
   };
   ClockWait::Begin(timer_, std::move(hooks));
 }
 
 void StandInTarget::ResumeProcess(Nanos since, Nanos back) {
-  ReportClockWait(process_, node_, places_.clock, since, back);
+  ReportClockWait(process_, node_, context_.clock, since, back);
   if (auto status = process_.stand_in->Resume(); !status) {
     Fail(status.error());
     return;

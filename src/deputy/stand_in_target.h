@@ -34,14 +34,14 @@ class StandInTarget : public migration::TargetEndpoint {
   };
 
   // `node` is the source node.
-  StandInTarget(HomeContext& places, HomeProcess& process, MoveStats& figures,
+  StandInTarget(HomeContext& context, HomeProcess& process, MoveStats& figures,
                 std::string node, Hooks hooks)
-      : places_(places),
+      : context_(context),
         process_(process),
         figures_(figures),
         node_(std::move(node)),
         hooks_(std::move(hooks)),
-        timer_(places.loop) {}
+        timer_(context.loop) {}
 
   // The source has forwarded all outstanding requests.
   void OnSettled();
@@ -69,7 +69,7 @@ class StandInTarget : public migration::TargetEndpoint {
   void FinishRebuild();
   void ResumeProcess(Nanos since, Nanos back);
 
-  HomeContext& places_;
+  HomeContext& context_;
   HomeProcess& process_;
   MoveStats& figures_;
   std::string node_;

@@ -113,7 +113,7 @@ std::unique_ptr<JobDirectories> HomeSupervisor::MakeDirectories() {
 
 void HomeSupervisor::OnDaemon(const wire::Registered& registered) const {
   spdlog::info("ssid is running on this node again, and has registered the job");
-  job_.places->grace = GraceOf(registered);
+  job_.context->grace = GraceOf(registered);
 }
 
 void HomeSupervisor::AskForRemoteJob(const wire::OpenSession& open,
@@ -187,9 +187,9 @@ std::optional<int> HomeSupervisor::Start(Launch launch) {
   };
   auto changes =
       std::make_unique<ChangeMonitor>(job_.loop, [this](std::uint32_t version) {
-        job_.places->remote_jobs->Invalidate(version);
+        job_.context->remote_jobs->Invalidate(version);
       });
-  job_.places = std::make_unique<HomeContext>(HomeContext{
+  job_.context = std::make_unique<HomeContext>(HomeContext{
       job_.loop, job_.clock, *waiter_, *hashes_, BaselineOfThisProcess(),
       registered_.node().empty() ? "home" : registered_.node(), grace,
       job_.options.home_clock,

@@ -25,7 +25,7 @@ struct Job {
   static constexpr std::uint64_t kFromHome = std::uint64_t{1} << 63;
 
   Job(Loop& its_loop, JobOptions its_options);
-  [[nodiscard]] const std::string& node() const { return places->node; }
+  [[nodiscard]] const std::string& node() const { return context->node; }
   void Respond(const wire::Request& request, wire::Response response) const;
 
   Loop& loop;
@@ -37,7 +37,7 @@ struct Job {
   Nanos started_real = clock.Real();
   std::unique_ptr<FrontLink> front;
   std::unique_ptr<JobLink> link;       // null: not registered
-  std::unique_ptr<HomeContext> places;  // set before CMD starts
+  std::unique_ptr<HomeContext> context;  // set before CMD starts
   pid_t main = -1;                     // CMD
   std::optional<int> main_status;      // CMD's wait status
 };

@@ -72,7 +72,7 @@ Deputy& JobMembers::DeputyOf(pid_t pid) {
     hooks.signalled = [this](HostPid sender, Task receiver) {
       OfferSentSignal(sender, receiver);
     };
-    deputy = std::make_unique<Deputy>(*job_.places, HostPid{pid},
+    deputy = std::make_unique<Deputy>(*job_.context, HostPid{pid},
                                       CommandOf(pid), std::move(hooks));
     if (job_.options.stats_fd >= 0) {
       home_usage_[pid] = std::make_unique<HomeUsage>(
@@ -123,7 +123,7 @@ void JobMembers::DescribeTo(wire::Enter& enter) {
     enter.mutable_load()->set_need(job_.options.memory);
   }
   enter.set_pid(job_.pids.ToNode(enter.pid()));
-  enter.set_gives_pages(job_.places->leases_files);
+  enter.set_gives_pages(job_.context->leases_files);
 }
 
 // ---- exits ------------------------------------------------------------------

@@ -221,7 +221,7 @@ void JobRequests::OnMoveRequest(const wire::Request& request, int tries) {
   }
   if (request.move().has_load()) {
     members_.AskedOf(pid).load = request.move().load();
-    job_.places->has_room = request.move().home_has_room();
+    job_.context->has_room = request.move().home_has_room();
   }
   const bool is_wish = request.move().asker() != wire::MoveRequest::ITS_NODE &&
                        !deputy.Unsettled() && cancellable_.insert(pid).second;

@@ -374,14 +374,14 @@ Result<CapturedProcess> ReadImage(proto::BulkStream& stream) {
 Result<Checksum> ReadContents(proto::BulkStream& stream,
                               const std::vector<MemoryRun>& contents,
                               const Destination& destination) {
-  StagingArea places;
+  StagingArea targets;
   if (!destination.left.parts.empty()) {
     for (const MemoryRun& run : IntersectRuns(UniteRuns(contents, {}),
                                        UniteRuns(destination.left.Runs(), {}))) {
-      places.parts.push_back({run, run.address});
+      targets.parts.push_back({run, run.address});
     }
   }
-  SSI_TRY(MatchPageHashes(stream, destination.process, destination.left, places));
+  SSI_TRY(MatchPageHashes(stream, destination.process, destination.left, targets));
   RecordHead head{RecordType::kWanted,
                   static_cast<std::uint32_t>(destination.wanted.size() * 4)};
   SSI_TRY(stream.Write(

@@ -71,8 +71,8 @@ Status ReadAnswer(proto::BulkStream& stream, const std::vector<PageHash>& offers
 
 class HashMatcher {
  public:
-  HashMatcher(HostPid in, const StagingArea& left, const StagingArea& places)
-      : in_(in), left_(left), places_(places), writer_(in), buffer_(kPiece) {}
+  HashMatcher(HostPid in, const StagingArea& left, const StagingArea& targets)
+      : in_(in), left_(left), targets_(targets), writer_(in), buffer_(kPiece) {}
   [[nodiscard]] std::uint64_t seed() const { return seed_; }
 
   Result<std::vector<std::byte>> Answer(std::span<const PageHash> offers) {
@@ -93,7 +93,7 @@ class HashMatcher {
   Status Take(std::span<const PageHash> offers, std::span<std::byte> answers) {
     const MemoryRun run{offers.front().address, offers.size() * kPageSize};
     const StagingPart* from = left_.PartContaining(run);
-    const StagingPart* to = places_.PartContaining(run);
+    const StagingPart* to = targets_.PartContaining(run);
     const auto pages = std::span(buffer_).first(run.size);
     if (from == nullptr || to == nullptr ||
         !ReadMemory(in_, RemoteAddr{from->StagedAddressOf(run.address)}, pages)) {
@@ -115,7 +115,7 @@ class HashMatcher {
 
   HostPid in_;
   const StagingArea& left_;
-  const StagingArea& places_;
+  const StagingArea& targets_;
   PageWriter writer_;
   std::uint64_t seed_ = RandomId();
   std::vector<std::byte> buffer_;
@@ -152,11 +152,11 @@ Result<std::vector<MemoryRun>> SendPageHashes(proto::BulkStream& stream,
 }
 
 Status MatchPageHashes(proto::BulkStream& stream, HostPid in, const StagingArea& left,
-                  const StagingArea& places) {
+                  const StagingArea& targets) {
   if (left.parts.empty()) {
     return {};
   }
-  HashMatcher taker(in, left, places);
+  HashMatcher taker(in, left, targets);
   const std::vector<MemoryRun> runs = left.Runs();
   SSI_TRY(WriteRecord(stream, RecordType::kRetained,
                       {BytesOf(taker.seed()), std::as_bytes(std::span(runs))}));

@@ -32,9 +32,9 @@ Result<std::vector<MemoryRun>> SendPageHashes(proto::BulkStream& stream,
                                           const std::atomic<bool>& enough);
 
 // Receiver side; a no-op without retained pages. `left` locates them in process
-// `in`, and `places` gives each page's destination in that process. Blocks.
+// `in`, and `targets` gives each page's destination in that process. Blocks.
 Status MatchPageHashes(proto::BulkStream& stream, HostPid in, const StagingArea& left,
-                  const StagingArea& places);
+                  const StagingArea& targets);
 
 }  // namespace ssi::migration
 

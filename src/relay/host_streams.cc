@@ -129,26 +129,26 @@ Result<std::string> HostStreams::Unread() const {
 }
 
 std::map<int, std::int64_t> HostStreams::FileOffsets() const {
-  std::map<int, std::int64_t> places;
+  std::map<int, std::int64_t> offsets;
   for (int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
     const int file = jobs_.at(At(stream)).get();
     if (files_.at(At(stream))) {
       if (stream != STDIN_FILENO) {
         ::fsync(file);  // flush to the file server
       }
-      places[stream] = ::lseek(file, 0, SEEK_CUR);
+      offsets[stream] = ::lseek(file, 0, SEEK_CUR);
     }
   }
-  return places;
+  return offsets;
 }
 
 void HostStreams::Correct(checkpoint::SettledStreams& settled) const {
   settled.keys = keys_;
-  const auto places = FileOffsets();
+  const auto offsets = FileOffsets();
   for (auto& file : settled.files) {
     struct stat info {};
-    if (auto place = places.find(file.stream);
-        place != places.end() &&
+    if (auto place = offsets.find(file.stream);
+        place != offsets.end() &&
         ::fstat(jobs_.at(At(file.stream)).get(), &info) == 0) {
       file.at = static_cast<std::uint64_t>(place->second);
       file.size = static_cast<std::uint64_t>(info.st_size);

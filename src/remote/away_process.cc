@@ -7,13 +7,13 @@
 
 namespace ssi {
 
-AwayProcess::AwayProcess(RemoteContext its_places, std::string its_name,
+AwayProcess::AwayProcess(RemoteContext its_context, std::string its_name,
                          proto::SharedChannel& shared, std::uint64_t stream,
                          proto::StreamChannel::Callbacks callbacks)
-    : places(its_places),
+    : context(its_context),
       name(std::move(its_name)),
       channel(shared, stream, std::move(callbacks)),
-      memory(std::make_shared<migration::BulkLink>(places.loop)) {}
+      memory(std::make_shared<migration::BulkLink>(context.loop)) {}
 
 void AwayProcess::Transmit(proto::FrameType type,
                            const google::protobuf::MessageLite& message) {

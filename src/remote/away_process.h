@@ -34,7 +34,7 @@ struct RemoteContext {
 
 // This node's state for one process from another home node.
 struct AwayProcess {
-  AwayProcess(RemoteContext its_places, std::string its_name,
+  AwayProcess(RemoteContext its_context, std::string its_name,
               proto::SharedChannel& shared, std::uint64_t stream,
               proto::StreamChannel::Callbacks callbacks);
 
@@ -44,7 +44,7 @@ struct AwayProcess {
   // or returns an error.
   Status Pass(const char* point);
 
-  RemoteContext places;
+  RemoteContext context;
   std::string name;  // for the log
   proto::StreamChannel channel;
   // The bulk connection for the process's image. Never null.

@@ -24,7 +24,7 @@ void GuestSource::Connect(const wire::SessionOpened& where,
     return;
   }
   outbound_ = std::make_unique<migration::BulkClient>(
-      process_.places.loop, where, proto::Purpose::kImage, std::move(ready));
+      process_.context.loop, where, proto::Purpose::kImage, std::move(ready));
 }
 
 bool GuestSource::WithLink(std::function<void(migration::BulkLink&)> then) {
@@ -150,7 +150,7 @@ void GuestSource::Stream(migration::BulkLink& link) {
   if (route_ == Route::kOnward) {
     sources =
         migration::FileSourcesOf(*captured, [this](const MappedFile& file) {
-          const UniqueFd* here = process_.places.files.Find(file);
+          const UniqueFd* here = process_.context.files.Find(file);
           return here == nullptr ? -1 : here->get();
         });
   }

@@ -28,7 +28,7 @@ class GuestSource : public migration::SourceEndpoint {
   GuestSource(AwayProcess& process, Hooks hooks)
       : process_(process),
         hooks_(std::move(hooks)),
-        timer_(process.places.loop) {}
+        timer_(process.context.loop) {}
 
   // Connects to the target of an onward migration while the guest still runs.
   void Connect(const wire::SessionOpened& where,

@@ -37,7 +37,7 @@ std::vector<HomePid> FdsOf(const migration::FirstRecord& first) {
 
 // Fails the migration of a process that was already admitted.
 void GuestTarget::Fail(const Error& error) {
-  const std::string& node = process_.places.policy.node;
+  const std::string& node = process_.context.policy.node;
   hooks_.tell(migration::StepFailed{
       error.sys_errno == ENOMEM
           ? fmt::format("{} is out of memory: {}", node, error.message)
@@ -47,7 +47,7 @@ void GuestTarget::Fail(const Error& error) {
 // ---- admission --------------------------------------------------------------
 
 void GuestTarget::Begin(const wire::AskDetails& details) {
-  const Clock& clock = process_.places.clock;
+  const Clock& clock = process_.context.clock;
   details_ = details;
   shift_ = {nanoseconds(details.monotonic_ns()) - clock.Monotonic(),
             nanoseconds(details.boot_ns()) - clock.Boot()};
@@ -60,9 +60,9 @@ void GuestTarget::End() {
 }
 
 void GuestTarget::Check(const migration::Ask& ask) {
-  const RemoteContext& places = process_.places;
+  const RemoteContext& context = process_.context;
   auto passed = process_.Pass("guest.asked");
-  auto refused = passed ? ReasonToRefuse(ask, *details_, places.policy)
+  auto refused = passed ? ReasonToRefuse(ask, *details_, context.policy)
                         : std::optional(passed.error().message);
   if (refused) {
     spdlog::info("{}: refused: {}", process_.name, *refused);
@@ -75,23 +75,23 @@ void GuestTarget::Check(const migration::Ask& ask) {
     Admit();
     return;
   }
-  directory_probe_.emplace(process_.places.loop);
+  directory_probe_.emplace(process_.context.loop);
   directory_probe_->Run<SharedDirectories>(
       [question = std::move(question)] {
         return FindDirectories(question, kDirectoriesLimit);
       },
       [this](const SharedDirectories& found) {
-        process_.places.directories = found;
+        process_.context.directories = found;
         Admit();
       });
 }
 
 void GuestTarget::Admit() {
-  const RemoteContext& places = process_.places;
+  const RemoteContext& context = process_.context;
   // Check the local copies of the files while the process still runs at home.
   for (const auto& file : details_->files()) {
     if (!file.sha256().empty()) {
-      (void)places.files.Prepare(migration::FileFromWire(file), {});
+      (void)context.files.Prepare(migration::FileFromWire(file), {});
     }
   }
   (void)process_.Pass("guest.accepting");
@@ -103,7 +103,7 @@ void GuestTarget::Admit() {
 // and the error reported when the sandbox is needed.
 void GuestTarget::PrepareSandbox() {
   if (details_ && !process_.guest) {
-    (void)process_.places.sandbox.Get();
+    (void)process_.context.sandbox.Get();
   }
 }
 
@@ -142,7 +142,7 @@ void GuestTarget::ReadImage(const std::optional<StagingArea>& pre_copy) {
   };
   process_.memory->Run(
       [arrived, read,
-       directories = process_.places.directories](proto::BulkStream& bulk) {
+       directories = process_.context.directories](proto::BulkStream& bulk) {
         arrived->first = read(bulk);
         if (arrived->first &&
             std::holds_alternative<CapturedProcess>(*arrived->first)) {
@@ -169,15 +169,15 @@ Status GuestTarget::PrepareFiles(const CapturedProcess& image,
              std::min(area.vma.size(), file.size - area.vma.offset)});
       }
     }
-    SSI_ASSIGN(bool there, process_.places.files.Prepare(file, needed));
+    SSI_ASSIGN(bool there, process_.context.files.Prepare(file, needed));
     // The event loop would wait in mlock until all its pages have come.
-    if (is_locked && process_.places.files.IsServed(file)) {
+    if (is_locked && process_.context.files.IsServed(file)) {
       return ssi::Fail(ErrorCode::kUnsupported,
                        "it has locked its mapping of {}, which this node lacks",
                        file.path);
     }
-    if (!process_.places.files.home().Connected() &&
-        process_.places.files.IsServed(file)) {
+    if (!process_.context.files.home().Connected() &&
+        process_.context.files.IsServed(file)) {
       served_code_ = std::make_shared<const std::uint32_t>(file.version);
     }
     if (!there) {
@@ -191,7 +191,7 @@ Status GuestTarget::PrepareFiles(const CapturedProcess& image,
 // The source's clocks at the freeze give a second lower bound for the offset.
 // The larger bound had less latency and is more accurate.
 void GuestTarget::RefineClockOffsets(const ClockFloor& frozen) {
-  const Clock& clock = process_.places.clock;
+  const Clock& clock = process_.context.clock;
   shift_.monotonic =
       std::max(shift_.monotonic, frozen.monotonic - clock.Monotonic());
   shift_.boot = std::max(shift_.boot, frozen.boot - clock.Boot());
@@ -216,7 +216,7 @@ void GuestTarget::OnImage(Arrived arrived) {
   first_ =
       std::make_shared<const migration::FirstRecord>(*std::move(arrived.first));
   // The pids may still be in use if the process left this node a moment ago.
-  process_.places.sandbox.WhenFree(
+  process_.context.sandbox.WhenFree(
       FdsOf(*first_), [this, weak = std::weak_ptr(first_)] {
         if (const auto first = weak.lock()) {
           first_.reset();
@@ -240,7 +240,7 @@ void GuestTarget::MakeGuest(const CapturedProcess& image) {
   destination.process = process_.guest->pid();
   std::map<std::uint32_t, int> descriptors;
   for (const auto& [file, needed] : filling_) {
-    descriptors[file.id] = process_.places.files.Find(file)->get();
+    descriptors[file.id] = process_.context.files.Find(file)->get();
   }
   destination.write_file = [descriptors](std::uint32_t id, std::uint64_t offset,
                                          std::span<const std::byte> data) {
@@ -261,7 +261,7 @@ void GuestTarget::OnContents(const Result<migration::Checksum>& checksum) {
     return;
   }
   for (const auto& [file, needed] : filling_) {
-    process_.places.files.Filled(file, needed);
+    process_.context.files.Filled(file, needed);
   }
   filling_.clear();
   checksum_ = *checksum;
@@ -269,7 +269,7 @@ void GuestTarget::OnContents(const Result<migration::Checksum>& checksum) {
     hooks_.tell(migration::ImageArrived{});
     return;
   }
-  process_.places.files.home().WhenReachable(
+  process_.context.files.home().WhenReachable(
       *served_code_, [this, wanted = std::weak_ptr(served_code_)] {
         if (!wanted.expired()) {
           hooks_.tell(migration::ImageArrived{});

@@ -32,7 +32,7 @@ class GuestTarget : public migration::TargetEndpoint {
   GuestTarget(AwayProcess& process, Hooks hooks)
       : process_(process),
         hooks_(std::move(hooks)),
-        later_(process.places.loop) {}
+        later_(process.context.loop) {}
 
   // Starts an arrival with the details from home's ASK.
   void Begin(const wire::AskDetails& details);

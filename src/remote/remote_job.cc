@@ -23,34 +23,34 @@ using namespace std::chrono_literals;
 constexpr Nanos kHomeCheckInterval = 200ms;
 }  // namespace
 
-RemoteJob::RemoteJob(RemoteContext places, std::string job, proto::Key key, Hooks hooks)
-    : places_(places),
+RemoteJob::RemoteJob(RemoteContext context, std::string job, proto::Key key, Hooks hooks)
+    : context_(context),
       job_(std::move(job)),
       key_(std::move(key)),
       hooks_(std::move(hooks)),
-      channel_(places.loop, ChannelCallbacks(),
-               migration::IdleTimeoutFor(places.policy.grace)),
-      bulk_links_(places.loop),
-      bytes_(places.loop, places.sandbox,
+      channel_(context.loop, ChannelCallbacks(),
+               migration::IdleTimeoutFor(context.policy.grace)),
+      bulk_links_(context.loop),
+      bytes_(context.loop, context.sandbox,
              [this](std::uint32_t file) {
                channel_.Send(proto::session::kNeedBytes, file);
              }),
-      shared_(places.clock, places.directories,
+      shared_(context.clock, context.directories,
               [this](auto ownership, const auto& word, auto bytes) {
                 channel_.Send(proto::session::kOwnership, ownership,
                               std::as_bytes(std::span(&word, 1)), bytes);
               }),
-      heard_at_(places.clock.Boot()),
+      heard_at_(context.clock.Boot()),
       last_check_(heard_at_),
       previous_check_(heard_at_),
-      home_timer_(places.loop),
-      later_(places.loop) {
-  places_.files.UseHome(&bytes_);
+      home_timer_(context.loop),
+      later_(context.loop) {
+  context_.files.UseHome(&bytes_);
   WatchHome();
 }
 
 RemoteJob::~RemoteJob() {
-  places_.files.UseHome(nullptr);
+  context_.files.UseHome(nullptr);
 }
 
 void RemoteJob::Tell(const std::function<void(RemoteProcess&)>& what) {
@@ -152,7 +152,7 @@ Status RemoteJob::OnPages(std::uint64_t number) {
 
 void RemoteJob::OnInvalidate(std::uint32_t version) {
   if (version != proto::session::kMountsChanged) {
-    places_.files.MarkStale(version);
+    context_.files.MarkStale(version);
   }
   Tell([version](RemoteProcess& remote_process) { remote_process.OnInvalidate(version); });
 }
@@ -171,7 +171,7 @@ Status RemoteJob::OnEnter(std::uint64_t stream, std::span<const std::byte> paylo
     }
   }
   if (enter.gives_pages()) {
-    places_.files.ServeLarge();
+    context_.files.ServeLarge();
   }
   AddProcess(stream, enter.pid(),
           enter.image_from_other() ? RemoteProcess::FirstImage::kOfOther
@@ -190,7 +190,7 @@ RemoteProcess& RemoteJob::AddProcess(std::uint64_t stream, std::int32_t pid,
   Member& member = processes_[stream];
   member.pid = pid;
   member.remote_process = std::make_unique<RemoteProcess>(
-      places_, fmt::format("job {} process {}", job_, pid),
+      context_, fmt::format("job {} process {}", job_, pid),
       RemoteProcess::Callbacks{channel_, stream, bulk_links_, shared_, first},
       RemoteProcess::Hooks{hooks_.arrived, [this, stream] {
                     OnProcessEnded(stream);
@@ -255,23 +255,23 @@ void RemoteJob::OnProcessEnded(std::uint64_t stream) {
 // connection since.
 void RemoteJob::OnReceived() {
   heard_at_ = std::max(heard_at_, previous_check_);
-  if (SinceHeard() > migration::GuestTimeoutFor(places_.policy.grace)) {
+  if (SinceHeard() > migration::GuestTimeoutFor(context_.policy.grace)) {
     WatchHome();
     return;
   }
-  places_.watchdog.Heard(heard_at_);
+  context_.watchdog.Heard(heard_at_);
 }
 
 Nanos RemoteJob::SinceHeard() const {
-  return places_.clock.Boot() - heard_at_;
+  return context_.clock.Boot() - heard_at_;
 }
 
 void RemoteJob::WatchHome() {
   if (over_) {
     return;
   }
-  previous_check_ = std::exchange(last_check_, places_.clock.Boot());
-  const Nanos limit = migration::GuestTimeoutFor(places_.policy.grace);
+  previous_check_ = std::exchange(last_check_, context_.clock.Boot());
+  const Nanos limit = migration::GuestTimeoutFor(context_.policy.grace);
   if (SinceHeard() > limit) {
     End(Error{ErrorCode::kGone,
               fmt::format("no contact with the home node for {:.1f} s",

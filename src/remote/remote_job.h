@@ -51,7 +51,7 @@ class RemoteJob {
     bool known = false;
   };
 
-  RemoteJob(RemoteContext places, std::string job, proto::Key key, Hooks hooks);
+  RemoteJob(RemoteContext context, std::string job, proto::Key key, Hooks hooks);
   ~RemoteJob();
   RemoteJob(const RemoteJob&) = delete;
   RemoteJob& operator=(const RemoteJob&) = delete;
@@ -82,7 +82,7 @@ class RemoteJob {
   void End(const Error& error);
   void Tell(const std::function<void(RemoteProcess&)>& what);
 
-  RemoteContext places_;
+  RemoteContext context_;
   std::string job_;
   proto::Key key_;
   Hooks hooks_;

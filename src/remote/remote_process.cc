@@ -23,9 +23,9 @@ constexpr Nanos kFirstUsage = 100ms;
 constexpr Nanos kUsagePeriod = 1s;
 }  // namespace
 
-RemoteProcess::RemoteProcess(RemoteContext places, std::string name, const Callbacks& callbacks, Hooks hooks)
+RemoteProcess::RemoteProcess(RemoteContext context, std::string name, const Callbacks& callbacks, Hooks hooks)
     : hooks_(std::move(hooks)),
-      process_(places, std::move(name), callbacks.channel, callbacks.stream,
+      process_(context, std::move(name), callbacks.channel, callbacks.stream,
                {[this](const proto::FrameHeader& header,
                        std::span<const std::byte> payload) {
                   OnFrame(header, payload);
@@ -52,12 +52,12 @@ RemoteProcess::RemoteProcess(RemoteContext places, std::string name, const Callb
                [this] {
                  SendUsage();
                }}),
-      mover_(places.loop, *this),
+      mover_(context.loop, *this),
       bulk_links_(callbacks.memories),
       shared_(callbacks.shared),
       image_expected_(callbacks.first == FirstImage::kOfOther),
-      usage_timer_(places.loop),
-      later_(places.loop) {}
+      usage_timer_(context.loop),
+      later_(context.loop) {}
 
 RemoteProcess::~RemoteProcess() {
   DropGuest();
@@ -69,7 +69,7 @@ void RemoteProcess::Enter(const wire::GuestAdmission& admission) {
   wire::Entered entered;
   entered.set_error(admission.error());
   entered.set_refusal(admission.refusal());
-  entered.set_borrows(process_.places.sandbox.files() != nullptr);
+  entered.set_borrows(process_.context.sandbox.files() != nullptr);
   process_.Transmit(proto::session::kEntered, entered);
 }
 
@@ -245,7 +245,7 @@ Status RemoteProcess::OnOnward(std::span<const std::byte> payload) {
   source_.Connect(where, [this](const Status& status) {
     wire::OnwardReady ready;
     if (!status) {
-      ready.set_error(fmt::format("{}: {}", process_.places.policy.node,
+      ready.set_error(fmt::format("{}: {}", process_.context.policy.node,
                                   status.error().message));
     }
     process_.Transmit(proto::session::kOnwardReady, ready);
@@ -337,10 +337,10 @@ void RemoteProcess::MakeGuest(GuestOptions terms) {
   hooks.settled = [this] {
     mover_.Feed(Role::kSource, migration::HomeCallsSettled{});
   };
-  const RemoteContext& places = process_.places;
+  const RemoteContext& context = process_.context;
   process_.guest = std::make_unique<Guest>(
-      Guest::Places{places.loop, places.clock, process_.channel, places.files,
-                    places.sandbox, shared_, places.directories,
+      Guest::Places{context.loop, context.clock, process_.channel, context.files,
+                    context.sandbox, shared_, context.directories,
                     GuestRealtime::For(terms.home_clock), terms.in_place},
       std::move(hooks));
 }

@@ -44,7 +44,7 @@ class RemoteProcess : private migration::MigrationDriver::Site {
     // Called once, from the event loop. Must destroy this object.
     std::function<void()> ended;
   };
-  RemoteProcess(RemoteContext places, std::string name, const Callbacks& callbacks, Hooks hooks);
+  RemoteProcess(RemoteContext context, std::string name, const Callbacks& callbacks, Hooks hooks);
   ~RemoteProcess() override;
   RemoteProcess(const RemoteProcess&) = delete;
   RemoteProcess& operator=(const RemoteProcess&) = delete;

@@ -40,7 +40,7 @@ class SandboxInterface {
   // Known fast path call sites in a C library: file offset -> syscall number.
   using Library = std::pair<std::string, std::uint64_t>;  // path, local inode
   using CallSites = std::map<std::uint64_t, int>;
-  CallSites& CallSitesIn(const Library& library) { return places_[library]; }
+  CallSites& CallSitesIn(const Library& library) { return call_sites_[library]; }
 
  protected:
   SandboxInterface() = default;
@@ -48,7 +48,7 @@ class SandboxInterface {
 
  private:
   std::shared_ptr<const ConfinedTree> confined_tree_;
-  std::map<Library, CallSites> places_;
+  std::map<Library, CallSites> call_sites_;
 };
 
 // The guest process.

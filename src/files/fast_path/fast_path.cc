@@ -49,7 +49,7 @@ void FastPath::PlaceAt(RemoteAddr code) {
 }
 
 std::vector<MemoryRun> FastPath::RuntimeRanges() const {
-  auto runs = places_.Pages();
+  auto runs = patcher_.Pages();
   if (mapped_ != 0) {
     runs.push_back({Raw(code_), mapped_});
   }
@@ -139,7 +139,7 @@ void FastPath::OnStopped(HostPid thread) {
     }
   }
   for (const auto& [call, nr] : waiting_) {
-    if (!places_.HasPageFor(call) && state_ == State::kOpen) {
+    if (!patcher_.HasPageFor(call) && state_ == State::kOpen) {
       MapTrampolines(thread, call);
     }
   }
@@ -161,7 +161,7 @@ void FastPath::MapTrampolines(HostPid thread, std::uint64_t call) {
       guest_.Inject(thread, SYS_mmap,
                     {*page, kPageSize, PROT_READ | PROT_EXEC, kNewMemory,
                      kNoFile}) == static_cast<std::int64_t>(*page)) {
-    places_.AddPage(*page);
+    patcher_.AddPage(*page);
   }
 }
 
@@ -212,7 +212,7 @@ FastPath::Next FastPath::ConsiderCallSite(const Notification& call) {
   if (!QueueCallSite(at, call.number)) {
     return Next::kNothing;
   }
-  if (!places_.HasPageFor(at)) {
+  if (!patcher_.HasPageFor(at)) {
     return Next::kStops;
   }
   if (alone) {
@@ -230,7 +230,7 @@ void FastPath::PatchWaiting() {
   std::memcpy(&head, fast_path::Code().data(), sizeof head);
   if (const auto memory = MemoryFile::Open(guest_.pid())) {
     for (const auto& [call, nr] : waiting) {
-      places_.Patch(*memory, call, nr, Raw(code_) + head.entry);
+      patcher_.Patch(*memory, call, nr, Raw(code_) + head.entry);
     }
   }
 }
@@ -247,7 +247,7 @@ bool FastPath::Leave(const Tracee& thread) {
     const auto out = fast_path::Unwind(thread.pid(), *registers, code_, page());
     return out && thread.SetRegisters(*out);
   }
-  const auto own = places_.OriginalIpOf(registers->ip());
+  const auto own = patcher_.OriginalIpOf(registers->ip());
   if (!own || *own == registers->ip()) {
     return false;
   }
@@ -262,7 +262,7 @@ void FastPath::Undo() {
     return;
   }
   if (const auto memory = MemoryFile::Open(guest_.pid())) {
-    places_.Undo(*memory);
+    patcher_.Undo(*memory);
   }
 }
 
@@ -310,14 +310,14 @@ FastPath::Inherited FastPath::ForChild(bool shares_memory) {
     state_ = State::kVforked;
   }
   return {state_ == State::kNone && mapped_ == 0 ? RemoteAddr{} : code_,
-          mapped_, places_, shares_memory ? vfork_token_ : nullptr};
+          mapped_, patcher_, shares_memory ? vfork_token_ : nullptr};
 }
 
 // Disables the child's handler, because the page that it maps is its parent's.
 void FastPath::Inherit(Inherited inherited) {
   code_ = inherited.code;
   mapped_ = inherited.mapped;
-  places_ = std::move(inherited.places);
+  patcher_ = std::move(inherited.patcher);
   vfork_token_ = std::move(inherited.vfork_token);
   state_ = vfork_token_ || code_ == RemoteAddr{} ? State::kNone : State::kUnwanted;
   if (mapped_ != 0) {

@@ -79,7 +79,7 @@ class FastPath {
   struct Inherited {
     RemoteAddr code{};
     std::uint64_t mapped = 0;
-    fast_path::SyscallPatcher places;
+    fast_path::SyscallPatcher patcher;
     std::shared_ptr<const int> vfork_token;  // held while vfork shares the memory
   };
   Inherited ForChild(bool shares_memory);
@@ -104,7 +104,7 @@ class FastPath {
   std::shared_ptr<fast_path::Page> new_page_;  // only in kToMap
   std::shared_ptr<const int> vfork_token_;
   int missed_ = 0;
-  fast_path::SyscallPatcher places_;
+  fast_path::SyscallPatcher patcher_;
   std::map<std::uint64_t, int> seen_;     // call site -> notification count
   std::map<std::uint64_t, int> waiting_;  // sites to patch -> syscall number
 };

@@ -282,16 +282,16 @@ Result<std::vector<VdsoFunction>> FindVdsoFunctions(Bytes code) {
 }
 
 Result<VdsoDetours> MakeDetours(Bytes carried, Bytes local,
-                                const VdsoAddresses& places) {
+                                const VdsoAddresses& addresses) {
   SSI_ASSIGN(auto functions, FindVdsoFunctions(carried));
   SSI_ASSIGN(auto there, FindVdsoFunctions(local));
   VdsoDetours detours;
   detours.code.assign(carried.begin(), carried.end());
   detours.trampolines.resize(kPageSize);
   static_assert(kDetours.size() * kTrampolineSize <= kTableAt);
-  Copy(TableOf(places.clocks.ahead).bytes(), detours.trampolines, kTableAt);
+  Copy(TableOf(addresses.clocks.ahead).bytes(), detours.trampolines, kTableAt);
   const std::uint64_t table =
-      places.clocks.ahead == ClockOffsets{} ? 0 : Raw(places.trampolines) + kTableAt;
+      addresses.clocks.ahead == ClockOffsets{} ? 0 : Raw(addresses.trampolines) + kTableAt;
   std::uint64_t next = 0;
   for (const auto& detour : kDetours) {
     const auto* function = Find(functions, detour.name);
@@ -304,15 +304,15 @@ Result<VdsoDetours> MakeDetours(Bytes carried, Bytes local,
                   "no room for a jump in {} of the home node's vdso", detour.name);
     }
     const auto* target = Find(there, detour.name);
-    bool by_call = places.clocks.realtime_by_call;
+    bool by_call = addresses.clocks.realtime_by_call;
     bool calls = target == nullptr || (by_call && detour.method == Method::kRealtime);
-    Trampoline trampoline = MakeTrampoline(detour, calls ? 0 : Raw(places.local + target->offset),
+    Trampoline trampoline = MakeTrampoline(detour, calls ? 0 : Raw(addresses.local + target->offset),
                          by_call ? kClocks & ~kRealtimeClocks : kClocks, table);
     Copy(trampoline.code.bytes(), detours.trampolines, next);
-    Copy(Code().JumpTo(Raw(places.trampolines + next)).bytes(), detours.code,
+    Copy(Code().JumpTo(Raw(addresses.trampolines + next)).bytes(), detours.code,
          function->offset);
     detours.entries.push_back(
-        {places.carried + function->offset, places.trampolines + next + trampoline.call});
+        {addresses.carried + function->offset, addresses.trampolines + next + trampoline.call});
     next += kTrampolineSize;
   }
   return detours;

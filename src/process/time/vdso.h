@@ -65,7 +65,7 @@ struct VdsoAddresses {
 };
 Result<VdsoDetours> MakeDetours(std::span<const std::byte> carried,
                                 std::span<const std::byte> local,
-                                const VdsoAddresses& places);
+                                const VdsoAddresses& addresses);
 
 }  // namespace ssi
 

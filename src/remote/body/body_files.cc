@@ -105,18 +105,18 @@ Status Body::PlaceSharedFiles(CallRunner& runner) {
   }
   calls.push_back({SYS_close_range, {0, base - 1, 0}, 0});
   SSI_TRY(runner.Run(calls));
-  std::vector<AgentCall> places;
+  std::vector<AgentCall> dup_calls;
   for (std::size_t i = 0; i < taken_files_.size(); ++i) {
     for (std::int32_t fd : taken_files_[i].second) {
-      places.push_back({SYS_dup2,
+      dup_calls.push_back({SYS_dup2,
                         {static_cast<std::uint64_t>(calls[i].result),
                          static_cast<std::uint64_t>(fd)},
                         0});
     }
   }
-  places.push_back({SYS_close_range, {base, ~0U, 0}, 0});
-  SSI_TRY(runner.Run(places));
-  for (const auto& call : places) {
+  dup_calls.push_back({SYS_close_range, {base, ~0U, 0}, 0});
+  SSI_TRY(runner.Run(dup_calls));
+  for (const auto& call : dup_calls) {
     if (call.number == SYS_dup2 && call.result >= 0) {
       placed_files_.insert(static_cast<int>(call.result));
     }

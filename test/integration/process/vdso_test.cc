@@ -259,15 +259,15 @@ TEST_CASE("a thread inside the patched bytes is detected") {
 // The bytes may come from another node: whatever they are, an answer.
 TEST_CASE("an invalid vdso is refused", "[sample]") {
   auto code = OwnVdso().code;
-  VdsoAddresses places;
+  VdsoAddresses addresses;
   CHECK_FALSE(FindVdsoFunctions({}));
-  CHECK_FALSE(MakeDetours(std::vector<std::byte>(100), code, places));
+  CHECK_FALSE(MakeDetours(std::vector<std::byte>(100), code, addresses));
   for (std::size_t at = 0; at < 0x800; ++at) {
     auto changed = code;
     changed[at] ^= std::byte{0xff};
-    (void)MakeDetours(changed, code, places);
+    (void)MakeDetours(changed, code, addresses);
     changed.resize(at);
-    (void)MakeDetours(changed, code, places);
+    (void)MakeDetours(changed, code, addresses);
   }
 }
 
