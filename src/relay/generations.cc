@@ -161,12 +161,12 @@ Status Generations::Run(JobOptions options, const UniqueFd& front,
   if (generations.restarted_) {
     SSI_TRY(Go(first));
   }
-  std::optional<Generation> life(std::move(first));
-  while (life) {
-    Generation now = *std::exchange(life, std::nullopt);
+  std::optional<Generation> generation(std::move(first));
+  while (generation) {
+    Generation now = *std::exchange(generation, std::nullopt);
     SSI_ASSIGN(auto next, generations.RunOne(std::move(now)));
     if (next) {
-      life.emplace(*std::move(next));
+      generation.emplace(*std::move(next));
     }
   }
   return {};
@@ -229,19 +229,19 @@ Result<checkpoint::Streams> Generations::MakeStreams() {
   return streams;
 }
 
-Status Generations::Fork(Generation& life, const std::function<int(UniqueFd)>& main) {
+Status Generations::Fork(Generation& generation, const std::function<int(UniqueFd)>& main) {
   SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_SEQPACKET));
   const pid_t first_pid = checkpoint::RandomFirstPid();
   auto begin = [&] {
-    if (life.space && !restarted_) {
+    if (generation.space && !restarted_) {
       (void)checkpoint::ContinuePidsAfter(first_pid);
     }
-    life.streams.Enter();
+    generation.streams.Enter();
     return main(std::move(sockets.second));
   };
-  HostPid& pid = life.child_pid;
-  if (life.space) {
-    SSI_ASSIGN(pid, life.space->Fork(checkpoint::Numbers::kNext, begin));
+  HostPid& pid = generation.child_pid;
+  if (generation.space) {
+    SSI_ASSIGN(pid, generation.space->Fork(checkpoint::Numbers::kNext, begin));
   } else {
     pid = HostPid{::fork()};
     if (Raw(pid) < 0) {
@@ -251,9 +251,9 @@ Status Generations::Fork(Generation& life, const std::function<int(UniqueFd)>& m
       ::_exit(begin());
     }
   }
-  SSI_ASSIGN(life.process, PidFdOpen(Raw(pid)));
-  life.socket = std::move(sockets.first);
-  life.streams.LetGo();
+  SSI_ASSIGN(generation.process, PidFdOpen(Raw(pid)));
+  generation.socket = std::move(sockets.first);
+  generation.streams.LetGo();
   return {};
 }
 
@@ -268,21 +268,21 @@ Result<Generations::Generation> Generations::StartLocal() {
                "ssirun: the job sees only its own processes; other users' files appear owned by nobody; set-uid has no effect\n");
   }
   SendToFront(front_, FrontMessage::Kind::kApart, 0);
-  Generation life{std::move(space), {}, {}, {}, std::move(streams)};
+  Generation generation{std::move(space), {}, {}, {}, std::move(streams)};
   JobOptions options = options_;
   if (restarted_) {
     options.restore = [this] {
       return restarted_->Restore(criu_);
     };
   }
-  SSI_TRY(Fork(life, [&](UniqueFd socket) {
+  SSI_TRY(Fork(generation, [&](UniqueFd socket) {
     ::setenv("TMPDIR", temporary_->path().c_str(), 1);
     return RunHomeSupervisor(std::move(options), std::move(socket), mask_);
   }));
   if (restarted_) {
-    SSI_TRY(AwaitRestored(life.socket, front_, kRestoreTimeout));
+    SSI_TRY(AwaitRestored(generation.socket, front_, kRestoreTimeout));
   }
-  return life;
+  return generation;
 }
 
 Result<Generations::Generation> Generations::StartRemote(const wire::JobMoved& moved) {
@@ -294,7 +294,7 @@ Result<Generations::Generation> Generations::StartRemote(const wire::JobMoved& m
         moved.files().end();
   }
   SSI_ASSIGN(auto streams, checkpoint::Streams::Make(files));
-  Generation life{std::nullopt, {}, {}, {}, std::move(streams)};
+  Generation generation{std::nullopt, {}, {}, {}, std::move(streams)};
   MigratedJob away;
   away.where = moved;
   away.front = options_.front;
@@ -303,12 +303,12 @@ Result<Generations::Generation> Generations::StartRemote(const wire::JobMoved& m
   away.goes_back = options_.saving.goes_back();
   away.verbose = options_.verbose;
   away.debug = options_.debug;
-  SSI_TRY(Fork(life, [&](UniqueFd socket) {
+  SSI_TRY(Fork(generation, [&](UniqueFd socket) {
     return RunHomeEnd(std::move(away), std::move(socket));
   }));
-  SSI_TRY(AwaitRestored(life.socket, front_, kConnectLimit));
+  SSI_TRY(AwaitRestored(generation.socket, front_, kConnectLimit));
   restarted_.reset();
-  return life;
+  return generation;
 }
 
 Result<Generations::Generation> Generations::Follow(const wire::JobMoved& moved) {
@@ -326,41 +326,41 @@ Result<Generations::Generation> Generations::Follow(const wire::JobMoved& moved)
   options_.checkpoints.job_started_at = back.started_at();
   auto before = std::exchange(restarted_, std::move(back));
   auto_restarted_ = false;
-  auto life = StartLocal();
-  auto given = life ? RequestMemory(moved.directory(), life->child_pid)
-                    : std::unexpected(life.error());
+  auto generation = StartLocal();
+  auto given = generation ? RequestMemory(moved.directory(), generation->child_pid)
+                    : std::unexpected(generation.error());
   if (!given) {
     restarted_ = std::move(before);
     return std::unexpected(given.error());
   }
-  return life;
+  return generation;
 }
 
-Status Generations::Go(const Generation& life) {
+Status Generations::Go(const Generation& generation) {
   const FrontMessage go{FrontMessage::Kind::kGo, 0};
-  return SendWithFds(life.socket.get(), std::as_bytes(std::span(&go, 1)), {});
+  return SendWithFds(generation.socket.get(), std::as_bytes(std::span(&go, 1)), {});
 }
 
 // The supervisor or home end connects to the daemon before its first message.
-void Generations::AwaitRegistered(const Generation& life) {
-  pollfd speaks{life.socket.get(), POLLIN, 0};
+void Generations::AwaitRegistered(const Generation& generation) {
+  pollfd speaks{generation.socket.get(), POLLIN, 0};
   ::poll(&speaks, 1, Milliseconds(kRegisterTimeout));
 }
 
-void Generations::End(Generation& life, Relay& relay) {
+void Generations::End(Generation& generation, Relay& relay) {
   relay.CloseSupervisorSocket();
-  if (life.space) {
-    life.space->End();
+  if (generation.space) {
+    generation.space->End();
     return;
   }
   if (relay.moved()) {
     // Kill the home end if it still runs; the stopped remote job exits by
     // itself.
-    (void)::syscall(SYS_pidfd_send_signal, life.process.get(), SIGKILL, nullptr,
+    (void)::syscall(SYS_pidfd_send_signal, generation.process.get(), SIGKILL, nullptr,
                     0);
   }
   siginfo_t unused{};
-  while (::waitid(P_PIDFD, static_cast<id_t>(life.process.get()), &unused,
+  while (::waitid(P_PIDFD, static_cast<id_t>(generation.process.get()), &unused,
                   WEXITED) != 0 &&
          errno == EINTR) {
   }
@@ -380,19 +380,19 @@ void Generations::ReportStats(wire::JobStats stats) const {
   }
 }
 
-Result<std::optional<Generations::Generation>> Generations::RunOne(Generation life) {
+Result<std::optional<Generations::Generation>> Generations::RunOne(Generation generation) {
   SSI_ASSIGN(UniqueFd to_front, Duplicate(front_.get()));
-  Relay relay(std::move(to_front), std::move(life.socket), life.process.get(),
-              std::move(life.streams),
+  Relay relay(std::move(to_front), std::move(generation.socket), generation.process.get(),
+              std::move(generation.streams),
               options_.saving.goes_back() ? &logs_ : nullptr);
   relay.input_digest = input_digest_ ? &*input_digest_ : nullptr;
   relay.on_stats = [this](wire::JobStats stats) {
     ReportStats(std::move(stats));
   };
-  relay.on_saved = [this, &life] {
+  relay.on_saved = [this, &generation] {
     if (options_.saving.goes_back()) {
       others_.Look(temporary_->path(),
-                   life.space ? life.space->init() : HostPid{});
+                   generation.space ? generation.space->init() : HostPid{});
     }
   };
   relay.Run();
@@ -419,7 +419,7 @@ Result<std::optional<Generations::Generation>> Generations::RunOne(Generation li
       relay.Leave(kLeaveLimit);
     }
   }
-  End(life, relay);
+  End(generation, relay);
   // Clean up after an interrupted migration or checkpoint.
   checkpoint::ScratchDirectory::RemoveStale();
   relay.Finish();

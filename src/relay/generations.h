@@ -67,21 +67,21 @@ class Generations {
   // Returns the streams that the job may access directly if they are files.
   [[nodiscard]] checkpoint::Streams::FdFlags OwnFiles() const;
   // Forks a child that gets the job's streams and one end of a socket pair.
-  Status Fork(Generation& life, const std::function<int(UniqueFd socket)>& main);
+  Status Fork(Generation& generation, const std::function<int(UniqueFd socket)>& main);
   Result<Generation> StartLocal();
   Result<Generation> StartRemote(const wire::JobMoved& moved);
   // Sets up the generation that has migrated as `moved` describes; it is
   // stopped.
   Result<Generation> Follow(const wire::JobMoved& moved);
   // Resumes the generation.
-  static Status Go(const Generation& life);
+  static Status Go(const Generation& generation);
   // Waits until the generation has replaced its predecessor in the daemon.
-  static void AwaitRegistered(const Generation& life);
+  static void AwaitRegistered(const Generation& generation);
   // Terminates the generation and waits for its processes.
-  static void End(Generation& life, Relay& relay);
+  static void End(Generation& generation, Relay& relay);
   void ReportStats(wire::JobStats stats) const;
   // Runs a generation and returns its successor, if any.
-  Result<std::optional<Generation>> RunOne(Generation life);
+  Result<std::optional<Generation>> RunOne(Generation generation);
   // Starts a generation from the newest checkpoint after `last` was lost.
   Result<Generation> AutoRestart(const Relay& last);
   // `cut` marks the outputs that were truncated to their checkpointed size.
