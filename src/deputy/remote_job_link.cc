@@ -174,7 +174,7 @@ std::optional<RemoteJobLink::Memory> RemoteJobLink::TakeIdleBulk() {
   while (!idle_.empty()) {
     Memory memory = std::move(idle_.back());
     idle_.pop_back();
-    if (memory.way->link().StillGood()) {
+    if (memory.client->link().StillGood()) {
       return memory;
     }
     DropBulk(std::move(memory));
@@ -231,7 +231,7 @@ void RemoteJobLink::ConnectPages() {
 }
 
 Status RemoteJobLink::ServePages() {
-  SSI_TRY(page_connection_->way->link().RunInThread(
+  SSI_TRY(page_connection_->client->link().RunInThread(
       [pages = pages_](proto::BulkStream& stream) { pages->Serve(stream); },
       [this] { OnPagesLost(); }));
   channel_.Send(proto::session::kPages, page_connection_->number);

@@ -77,7 +77,7 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   // A bulk connection and the id that both ends know it by.
   struct Memory {
     std::uint64_t number = 0;
-    std::unique_ptr<migration::BulkClient> way;
+    std::unique_ptr<migration::BulkClient> client;
   };
 
   // `empty` is called when the link has been idle for too long or has failed.
@@ -110,7 +110,7 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   // through the node's daemon, and a guest's page fault must not depend on
   // that.
   [[nodiscard]] bool ServesPages() const {
-    return page_connection_ && page_connection_->way->link().Good();
+    return page_connection_ && page_connection_->client->link().Good();
   }
 
   // Whether the node has been asked which of home's directories it shares.

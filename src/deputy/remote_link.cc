@@ -151,7 +151,7 @@ void RemoteLink::ReleaseBulk() {
     return;
   }
   auto memory = *std::exchange(memory_, std::nullopt);
-  if (clean_ && memory.way->link().StillGood()) {
+  if (clean_ && memory.client->link().StillGood()) {
     remote_job_->PoolBulk(std::move(memory));
   } else {
     remote_job_->DropBulk(std::move(memory));
@@ -172,7 +172,7 @@ void RemoteLink::OnBulkConnected(const Status& status) {
 }
 
 void RemoteLink::RenewBulk() {
-  const bool busy = memory_ && memory_->way->link().Busy();
+  const bool busy = memory_ && memory_->client->link().Busy();
   if (Connected() && !HasBulk() && !renewing_ && !busy) {
     renewing_ = true;
     clean_ = true;
@@ -196,11 +196,11 @@ void RemoteLink::EndRenewal() {
 
 void RemoteLink::RunBulk(std::function<void(proto::BulkStream&)> work,
                       std::function<void()> done) {
-  memory_->way->link().Run(std::move(work), std::move(done));
+  memory_->client->link().Run(std::move(work), std::move(done));
 }
 
 void RemoteLink::StopBulk() {
-  if (memory_ && memory_->way->link().Stop()) {
+  if (memory_ && memory_->client->link().Stop()) {
     EndRenewal();  // in case a renewal was cancelled
   }
 }
@@ -208,7 +208,7 @@ void RemoteLink::StopBulk() {
 void RemoteLink::InvalidateBulk() {
   StopBulk();
   if (memory_) {
-    memory_->way->link().MarkBroken();
+    memory_->client->link().MarkBroken();
   }
 }
 
@@ -221,7 +221,7 @@ void RemoteLink::OnLost(const Error& error) {
   }
   if (memory_) {
     // Whatever broke the syscall channel may have broken this one too.
-    memory_->way->link().MarkBroken();
+    memory_->client->link().MarkBroken();
   }
   auto lost = hooks_.lost;
   lost(error);

@@ -96,7 +96,7 @@ class RemoteLink : private RemoteJobLink::Member {
   void StopBulk();
   // Returns the bytes transferred on the bulk connection, in both directions.
   [[nodiscard]] std::uint64_t BulkBytes() const {
-    return memory_ ? memory_->way->link().BytesTransferred() : 0;
+    return memory_ ? memory_->client->link().BytesTransferred() : 0;
   }
   // Like StopBulk(), but also invalidates an idle connection, which has unread
   // data.
@@ -122,7 +122,7 @@ class RemoteLink : private RemoteJobLink::Member {
   }
 
   [[nodiscard]] bool HasBulk() const {
-    return memory_ && memory_->way->link().Good();
+    return memory_ && memory_->client->link().Good();
   }
   proto::StreamChannel::Callbacks ChannelCallbacks();
   void OnFrame(const proto::FrameHeader& header,

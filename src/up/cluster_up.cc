@@ -123,12 +123,12 @@ class ClusterStartup {
   // The remote ssid runs but does not see this node. Connections may work in
   // only one direction, so join from here.
   void JoinThere(const NodeLine& hello, const NodeLine& seen) {
-    const LoginEndpoints way = EndpointsOf(hello);
-    if (seen.rest.size() < 2 || way.to.empty()) {
+    const LoginEndpoints endpoints = EndpointsOf(hello);
+    if (seen.rest.size() < 2 || endpoints.to.empty()) {
       return;
     }
     wire::Request request;
-    request.mutable_join()->set_address(Reachable(seen.rest[1], way.to));
+    request.mutable_join()->set_address(Reachable(seen.rest[1], endpoints.to));
     link_.Ask(std::move(request), [](const auto&) {});  // the node reports back
   }
 

@@ -43,7 +43,7 @@ std::string ChooseNodeName(const NodeLine& hello, const Host& host,
 std::vector<std::string> OptionsFor(const SavedCluster& cluster,
                                     const SavedCluster::Node& node,
                                     const NodeLine& hello, const Home& home) {
-  const LoginEndpoints way = EndpointsOf(hello);
+  const LoginEndpoints endpoints = EndpointsOf(hello);
   std::vector<std::string> options = {
       "--home",
       home.name,
@@ -53,11 +53,11 @@ std::vector<std::string> OptionsFor(const SavedCluster& cluster,
       "--name",
       node.name,
       "--listen",
-      fmt::format("{}:{}", way.to.starts_with('[') ? "[::]" : "0.0.0.0",
+      fmt::format("{}:{}", endpoints.to.starts_with('[') ? "[::]" : "0.0.0.0",
                   cluster.port)};
-  if (!way.from.empty()) {
+  if (!endpoints.from.empty()) {
     options.insert(options.end(),
-                   {"--join", Reachable(home.address, way.from)});
+                   {"--join", Reachable(home.address, endpoints.from)});
   }
   if (node.host.slots != 0) {
     options.insert(options.end(),

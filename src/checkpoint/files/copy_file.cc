@@ -86,14 +86,14 @@ Result<CopyMethod> CopyAll(const std::string& from, int to, CopyMethod at_most) 
   if (!S_ISREG(info.st_mode)) {
     return Fail(ErrorCode::kInvalid, "not a regular file");
   }
-  SSI_ASSIGN(CopyMethod way,
+  SSI_ASSIGN(CopyMethod method,
              CopyContents(source.get(), to, info.st_size, at_most));
   const std::array times = {info.st_atim, info.st_mtim};
   if (::fchmod(to, info.st_mode & 07777) != 0 ||
       ::futimens(to, times.data()) != 0) {
     return FailErrno(errno, "set mode and times");
   }
-  return way;
+  return method;
 }
 
 Error InContext(const Error& error, const std::string& from,
@@ -106,18 +106,18 @@ Error InContext(const Error& error, const std::string& from,
 Result<CopyMethod> CopyFile(const std::string& from, const std::string& to,
                          CopyMethod at_most) {
   SSI_ASSIGN(UniqueFd copy, Open(to, O_WRONLY | O_CREAT | O_EXCL, 0600));
-  auto way = CopyAll(from, copy.get(), at_most);
-  if (!way) {
+  auto method = CopyAll(from, copy.get(), at_most);
+  if (!method) {
     ::unlink(to.c_str());
-    return std::unexpected(InContext(way.error(), from, to));
+    return std::unexpected(InContext(method.error(), from, to));
   }
-  return way;
+  return method;
 }
 
 Status CopyOver(const std::string& from, const std::string& to) {
   SSI_ASSIGN(UniqueFd file, Open(to, O_WRONLY | O_TRUNC));
-  auto way = CopyAll(from, file.get(), CopyMethod::kCopied);
-  return way ? Status() : std::unexpected(InContext(way.error(), from, to));
+  auto method = CopyAll(from, file.get(), CopyMethod::kCopied);
+  return method ? Status() : std::unexpected(InContext(method.error(), from, to));
 }
 
 }  // namespace ssi::checkpoint

@@ -450,7 +450,7 @@ void Balancing::Describe(wire::OpenSession& open) const {
   if (auto moving = moving_.find(open.pid()); moving != moving_.end()) {
     open.set_memory(moving->second.process.Needs());
     open.set_work(moving->second.process.work);
-    open.set_seconds(InSeconds(moving->second.way));
+    open.set_seconds(InSeconds(moving->second.transfer_time));
   }
   if (const auto* job = hooks_.job(open.job())) {
     auto known = known_.find(open.pid());

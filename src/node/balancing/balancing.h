@@ -138,7 +138,7 @@ class Balancing {
   std::map<std::int32_t, Known> known_;
   struct Moving {
     balancer::ProcessView process;
-    Nanos way{};  // transfer time that must pay off
+    Nanos transfer_time{};  // transfer time that must pay off
   };
   std::map<std::int32_t, Moving> moving_;
   balancer::Departures departures_;
