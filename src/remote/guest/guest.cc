@@ -90,13 +90,13 @@ Result<Sandbox*> Guest::EnterSandbox() {
   return sandbox;
 }
 
-Status Guest::MakeStagingArea(const migration::PreCopy& ahead,
+Status Guest::MakeStagingArea(const migration::PreCopy& pre_copy,
                         const ClockOffsets& shift) {
   shift_ = shift;
   SSI_ASSIGN(Sandbox * sandbox, EnterSandbox());
-  SSI_ASSIGN(auto body, Body::Spawn(*sandbox, ahead.number, ahead.site));
+  SSI_ASSIGN(auto body, Body::Spawn(*sandbox, pre_copy.number, pre_copy.site));
   body_.emplace(std::move(body));
-  return body_->MakeStagingArea(ahead.staging);
+  return body_->MakeStagingArea(pre_copy.staging);
 }
 
 Status Guest::Build(const CapturedProcess& incoming, const ClockOffsets& shift,

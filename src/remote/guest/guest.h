@@ -78,7 +78,7 @@ class Guest final : private GuestProcessInterface, private SharedMemoryUser {
                std::vector<FileTable::Opened> opened,
                const Staged& staged = {});
   // For pre-copy, call before Build(). Pages can then be written to pid().
-  Status MakeStagingArea(const migration::PreCopy& ahead, const ClockOffsets& shift);
+  Status MakeStagingArea(const migration::PreCopy& pre_copy, const ClockOffsets& shift);
   Status Finish();
   // Lets the program run. Called after GO; cannot fail.
   void Start();
