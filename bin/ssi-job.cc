@@ -146,7 +146,7 @@ void AddOptions(CLI::App& app, CommandLine& line) {
       ->excludes(static_ones);
   app.add_flag("!--no-readahead", line.job.lease_files,
                "Do not cache the home node's files on other nodes");
-  app.add_flag("!--no-writebehind", line.job.post_writes,
+  app.add_flag("!--no-writebehind", line.job.write_behind,
                "Wait for each write to reach the home node");
   app.add_flag(
       "!--no-in-place", line.job.in_place,
@@ -374,7 +374,7 @@ bool NeedsNoOwnJob(const CommandLine& line) {
   return !line.is_batch && !line.explain && line.stats_file.empty() &&
          !job.moves_whole && job.checkpoints.directory.empty() &&
          !job.home_clock && job.shared.empty() && job.static_directories.empty() &&
-         job.in_place && job.share_files && job.lease_files && job.post_writes &&
+         job.in_place && job.share_files && job.lease_files && job.write_behind &&
          !job.best && job.near.empty() && job.memory == 0 &&
          job.bound.empty() && !job.verbose && !job.debug;
 }

@@ -198,7 +198,7 @@ std::optional<int> HomeSupervisor::Start(Launch launch) {
                                   describe),
       MakeDirectories(), HostPid{job_.options.front}, std::move(changes),
       job_.options.lease_files && !job_.options.InOwnNamespaces(),
-      job_.options.post_writes && !job_.options.InOwnNamespaces(),
+      job_.options.write_behind && !job_.options.InOwnNamespaces(),
       job_.options.in_place});
   if (auto failed = Execute(launch)) {
     return failed;

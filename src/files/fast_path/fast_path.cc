@@ -287,15 +287,15 @@ void FastPath::ReportCallCounts(
                              std::uint64_t count)>& count) const {
   for (int nr = 0; page_ && nr < int{fast_path::kCalls}; ++nr) {
     const std::uint64_t all = page_->made[nr];
-    const std::uint64_t posted =
-        std::min(all, nr == SYS_write      ? page_->posted[0]
-                      : nr == SYS_pwrite64 ? page_->posted[1]
+    const std::uint64_t written_behind =
+        std::min(all, nr == SYS_write      ? page_->written_behind[0]
+                      : nr == SYS_pwrite64 ? page_->written_behind[1]
                                                : 0);
-    if (posted != 0) {
-      count(nr, GuestThreadInterface::Made::kWriteBehind, posted);
+    if (written_behind != 0) {
+      count(nr, GuestThreadInterface::Made::kWriteBehind, written_behind);
     }
-    if (all != posted) {
-      count(nr, GuestThreadInterface::Made::kHere, all - posted);
+    if (all != written_behind) {
+      count(nr, GuestThreadInterface::Made::kHere, all - written_behind);
     }
   }
 }

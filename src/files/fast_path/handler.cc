@@ -200,7 +200,7 @@ int64_t Call::QueueWrite() {
     uint64_t from = Arg(1);
     uint64_t left = size;
     __asm__ volatile("rep movsb" : "+D"(to), "+S"(from), "+c"(left)::"memory");
-    page_.posted[positioned ? 1 : 0] = page_.posted[positioned ? 1 : 0] + 1;
+    page_.written_behind[positioned ? 1 : 0] = page_.written_behind[positioned ? 1 : 0] + 1;
     result = FastPathStore(&ring.end, end, size, &frame_.made);
   }
   __atomic_store_n(&ring.holder, Ring::kIdle, __ATOMIC_RELEASE);

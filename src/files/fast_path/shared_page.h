@@ -136,7 +136,7 @@ struct Page {
   Root roots[kMaxRoots];
   uint64_t answers[112];  // results of calls without arguments, plus 1
   uint64_t made[kCalls];  // calls handled, by syscall number
-  uint64_t posted[2];     // buffered write and pwrite64 calls
+  uint64_t written_behind[2];     // buffered write and pwrite64 calls
   Owner owners[kOwners];
   Ring ring;
 };
