@@ -117,8 +117,8 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   [[nodiscard]] bool knows_directories() const { return knows_directories_; }
   void NoteDirectories() { knows_directories_ = true; }
   // Whether the node supports leased files.
-  [[nodiscard]] bool borrows() const { return supports_leases_; }
-  void SetSupportsLeases(bool borrows) { supports_leases_ = borrows; }
+  [[nodiscard]] bool supports_leases() const { return supports_leases_; }
+  void SetSupportsLeases(bool supports_leases) { supports_leases_ = supports_leases; }
 
   // Returns an address and a derived key that let a third node send one image
   // to `stream`, and nothing else.

@@ -69,7 +69,7 @@ class RemoteLink : private RemoteJobLink::Member {
   [[nodiscard]] SharedMemoryOwners& ownerships() { return remote_job_->ownerships(); }
   [[nodiscard]] bool KnowsDirectories() const { return remote_job_->knows_directories(); }
   void NoteDirectories() { remote_job_->NoteDirectories(); }
-  [[nodiscard]] bool SupportsLeases() const { return remote_job_->borrows(); }
+  [[nodiscard]] bool SupportsLeases() const { return remote_job_->supports_leases(); }
   // True while connected or reconnecting.
   [[nodiscard]] bool Open() const { return state_ == State::kOpen; }
   [[nodiscard]] bool Connected() const { return Open() && remote_job_->Connected(); }

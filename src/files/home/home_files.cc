@@ -96,7 +96,7 @@ bool HomeFiles::HasRenamedMapping() const {
 // A lease revocation could be overtaken too; see CanOvertakeInvalidation.
 HomeFiles::Node HomeFiles::Restrict(Node node) const {
   return {.knows_directories = node.knows_directories && why_no_dfsa_.empty(),
-          .borrows = node.borrows && CoherentDirectories(parts_.directories).empty()};
+          .supports_leases = node.supports_leases && CoherentDirectories(parts_.directories).empty()};
 }
 
 std::vector<SharedFile> HomeFiles::FilesToMigrate(Node node) {
@@ -108,7 +108,7 @@ std::vector<SharedFile> HomeFiles::FilesToMigrate(Node node) {
     auto file = node.knows_directories
                     ? InspectSharedFile(pid, fd, parts_.directories)
                     : std::nullopt;
-    if (!file && leases_ && node.borrows) {
+    if (!file && leases_ && node.supports_leases) {
       file = FileLeases::Find(pid, fd);
       to_lease.insert(fd);
     }
@@ -203,7 +203,7 @@ std::optional<SharedFile> HomeFiles::Offer(int fd, Node node) {
     return shared;
   }
   auto file =
-      leases_ && node.borrows ? FileLeases::Find(pid, fd) : std::nullopt;
+      leases_ && node.supports_leases ? FileLeases::Find(pid, fd) : std::nullopt;
   if (file && leases_->Grant(pid, *file)) {
     leases_->SendFirstBytes(*file);
     return file;

@@ -58,7 +58,7 @@ class HomeFiles {
   // The capabilities that a remote node has reported.
   struct Node {
     bool knows_directories = false;
-    bool borrows = false;
+    bool supports_leases = false;
   };
 
   explicit HomeFiles(Parts parts);
