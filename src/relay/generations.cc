@@ -406,7 +406,7 @@ Result<std::optional<Generations::Generation>> Generations::RunOne(Generation ge
     }
     if (auto gone = there ? Go(*there) : std::unexpected(there.error());
         !gone && !yields) {
-      relay.Stay(gone.error().message);
+      relay.AbortMigration(gone.error().message);
       relay.Run();
     } else {
       next.emplace(*std::move(there));

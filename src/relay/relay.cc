@@ -183,7 +183,7 @@ bool Relay::OnGenerationMessage(FrontKind kind, std::string text) {
   } else if (kind == FrontKind::kMoved) {
     moved_.emplace();
     if (!moved_->ParseFromString(text)) {
-      Stay("its supervisor did not report its location");
+      AbortMigration("its supervisor did not report its location");
     }
   } else if (kind == FrontKind::kStats) {
     wire::JobStats stats;
@@ -348,7 +348,7 @@ void Relay::LendStreams() {
   streams_.RestoreUserStreams();
 }
 
-void Relay::Stay(const std::string& reason) {
+void Relay::AbortMigration(const std::string& reason) {
   streams_.LetGo();
   moved_.reset();
   Say(supervisor_, std::string(BytesOf({FrontKind::kStays, 0})) + reason);

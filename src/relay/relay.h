@@ -61,7 +61,7 @@ class Relay {
   // Until then, reinstalls the user's streams as this process's fds 0, 1 and 2.
   void LendStreams();
   // Aborts the migration; call Run() again.
-  void Stay(const std::string& reason);
+  void AbortMigration(const std::string& reason);
   // Before Leave(): kills the source copy and waits for that, at most `limit`.
   void Yield(Nanos limit);
   // Commits the migration. Waits at most `limit` for the supervisor to answer
