@@ -34,7 +34,7 @@ PageHash HashPage(std::uint64_t address, std::span<const std::byte> page,
 // that have just been unmapped.
 std::vector<PageHash> HashPages(HostPid from, const std::vector<MemoryRun>& runs,
                             std::uint64_t seed) {
-  std::vector<PageHash> offers;
+  std::vector<PageHash> hashes;
   std::vector<std::byte> buffer(kPiece);
   for (const MemoryRun& run : runs) {
     for (std::uint64_t done = 0; done < run.size; done += kPiece) {
@@ -44,26 +44,26 @@ std::vector<PageHash> HashPages(HostPid from, const std::vector<MemoryRun>& runs
       for (std::size_t at = 0; at + kPageSize <= size; at += kPageSize) {
         const auto page = std::span(buffer).subspan(at, kPageSize);
         if (!IsZero(page)) {
-          offers.push_back(HashPage(run.address + done + at, page, seed));
+          hashes.push_back(HashPage(run.address + done + at, page, seed));
         }
       }
     }
   }
-  return offers;
+  return hashes;
 }
 
 // Appends the pages that need not be sent.
-Status ReadAnswer(proto::BulkStream& stream, const std::vector<PageHash>& offers,
+Status ReadAnswer(proto::BulkStream& stream, const std::vector<PageHash>& hashes,
                   std::vector<MemoryRun>& there) {
   std::vector<std::byte> buffer;
   SSI_ASSIGN(const Record answer, ReadRecord(stream, buffer));
   if (answer.type != RecordType::kAck ||
-      answer.payload.size() != offers.size()) {
+      answer.payload.size() != hashes.size()) {
     return Fail(ErrorCode::kProtocol, "bulk: no reply to page hashes");
   }
-  for (std::size_t i = 0; i < offers.size(); ++i) {
+  for (std::size_t i = 0; i < hashes.size(); ++i) {
     if (answer.payload[i] != std::byte{0}) {
-      there.push_back({offers[i].address, kPageSize});
+      there.push_back({hashes[i].address, kPageSize});
     }
   }
   return {};
@@ -75,14 +75,14 @@ class HashMatcher {
       : in_(in), left_(left), targets_(targets), writer_(in), buffer_(kPiece) {}
   [[nodiscard]] std::uint64_t seed() const { return seed_; }
 
-  Result<std::vector<std::byte>> Answer(std::span<const PageHash> offers) {
-    std::vector<std::byte> answers(offers.size());
-    for (std::size_t begin = 0, end = 0; begin < offers.size(); begin = end) {
+  Result<std::vector<std::byte>> Answer(std::span<const PageHash> hashes) {
+    std::vector<std::byte> answers(hashes.size());
+    for (std::size_t begin = 0, end = 0; begin < hashes.size(); begin = end) {
       do {
         ++end;
-      } while (end < offers.size() && (end - begin) * kPageSize < kPiece &&
-               offers[end].address == offers[end - 1].address + kPageSize);
-      SSI_TRY(Take(offers.subspan(begin, end - begin),
+      } while (end < hashes.size() && (end - begin) * kPageSize < kPiece &&
+               hashes[end].address == hashes[end - 1].address + kPageSize);
+      SSI_TRY(Take(hashes.subspan(begin, end - begin),
                    std::span(answers).subspan(begin, end - begin)));
     }
     return answers;
@@ -90,8 +90,8 @@ class HashMatcher {
 
  private:
   // Compares consecutive pages and copies the matching ones in a single write.
-  Status Take(std::span<const PageHash> offers, std::span<std::byte> answers) {
-    const MemoryRun run{offers.front().address, offers.size() * kPageSize};
+  Status Take(std::span<const PageHash> hashes, std::span<std::byte> answers) {
+    const MemoryRun run{hashes.front().address, hashes.size() * kPageSize};
     const StagingPart* from = left_.PartContaining(run);
     const StagingPart* to = targets_.PartContaining(run);
     const auto pages = std::span(buffer_).first(run.size);
@@ -100,9 +100,9 @@ class HashMatcher {
       return {};
     }
     bool is_any = false;
-    for (std::size_t i = 0; i < offers.size(); ++i) {
+    for (std::size_t i = 0; i < hashes.size(); ++i) {
       const auto page = pages.subspan(i * kPageSize, kPageSize);
-      if (HashPage(offers[i].address, page, seed_) == offers[i]) {
+      if (HashPage(hashes[i].address, page, seed_) == hashes[i]) {
         answers[i] = std::byte{1};
         is_any = true;
       } else {
@@ -139,12 +139,12 @@ Result<std::vector<MemoryRun>> SendPageHashes(proto::BulkStream& stream,
   std::vector<PageHash> last;
   std::size_t next = 0;
   do {
-    std::vector<PageHash> offers;
-    while (offers.empty() && next < runs.size() && !enough) {
-      offers = HashPages(from, PopRuns(runs, next, kBytesPerHashBatch), seed);
+    std::vector<PageHash> hashes;
+    while (hashes.empty() && next < runs.size() && !enough) {
+      hashes = HashPages(from, PopRuns(runs, next, kBytesPerHashBatch), seed);
     }
     SSI_TRY(last.empty() ? Status() : ReadAnswer(stream, last, there));
-    last = std::move(offers);
+    last = std::move(hashes);
     SSI_TRY(WriteRecord(stream, RecordType::kPageHashes,
                         {std::as_bytes(std::span(last))}));
   } while (!last.empty());
