@@ -139,9 +139,9 @@ void StandInTarget::MatchPageHashes() {
   }
   auto taken = std::make_shared<Status>();
   process_.session->RunBulk(
-      [taken, pid = process_.pid, left = process_.stand_in->left(),
+      [taken, pid = process_.pid, retained = process_.stand_in->retained(),
        staging = pre_copy_->staging](proto::BulkStream& bulk) {
-        *taken = migration::MatchPageHashes(bulk, pid, left, staging);
+        *taken = migration::MatchPageHashes(bulk, pid, retained, staging);
       },
       [this, taken] {
         if (!*taken) {
@@ -245,7 +245,7 @@ void StandInTarget::ReadContents(CapturedProcess image,
   destination.process = process_.stand_in->living();
   destination.discard_pages = !refilled;
   destination.maybe_truncated = RangesPastEof(image.image, process_.files);
-  destination.left = refilled ? process_.stand_in->left() : StagingArea();
+  destination.retained = refilled ? process_.stand_in->retained() : StagingArea();
   auto checksum = std::make_shared<Result<migration::Checksum>>();
   figures_.bytes = migration::SizeOfPages(image);
   process_.session->RunBulk(

@@ -375,13 +375,13 @@ Result<Checksum> ReadContents(proto::BulkStream& stream,
                               const std::vector<MemoryRun>& contents,
                               const Destination& destination) {
   StagingArea targets;
-  if (!destination.left.parts.empty()) {
+  if (!destination.retained.parts.empty()) {
     for (const MemoryRun& run : IntersectRuns(UniteRuns(contents, {}),
-                                       UniteRuns(destination.left.Runs(), {}))) {
+                                       UniteRuns(destination.retained.Runs(), {}))) {
       targets.parts.push_back({run, run.address});
     }
   }
-  SSI_TRY(MatchPageHashes(stream, destination.process, destination.left, targets));
+  SSI_TRY(MatchPageHashes(stream, destination.process, destination.retained, targets));
   RecordHead head{RecordType::kWanted,
                   static_cast<std::uint32_t>(destination.wanted.size() * 4)};
   SSI_TRY(stream.Write(

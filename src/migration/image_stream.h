@@ -73,7 +73,7 @@ struct Destination {
   // such pages, even private copies, so failing to write them is not an error.
   std::vector<MemoryRun> maybe_truncated;
   std::vector<std::uint32_t> wanted;  // file ids
-  StagingArea left{};                       // retained pages (page_hashes.h)
+  StagingArea retained{};                       // retained pages (page_hashes.h)
   // Writes bytes of a wanted file.
   std::function<Status(std::uint32_t id, std::uint64_t offset,
                        std::span<const std::byte>)>

@@ -71,8 +71,8 @@ Status ReadAnswer(proto::BulkStream& stream, const std::vector<PageHash>& hashes
 
 class HashMatcher {
  public:
-  HashMatcher(HostPid in, const StagingArea& left, const StagingArea& targets)
-      : in_(in), left_(left), targets_(targets), writer_(in), buffer_(kPiece) {}
+  HashMatcher(HostPid in, const StagingArea& retained, const StagingArea& targets)
+      : in_(in), retained_(retained), targets_(targets), writer_(in), buffer_(kPiece) {}
   [[nodiscard]] std::uint64_t seed() const { return seed_; }
 
   Result<std::vector<std::byte>> Answer(std::span<const PageHash> hashes) {
@@ -92,7 +92,7 @@ class HashMatcher {
   // Compares consecutive pages and copies the matching ones in a single write.
   Status Take(std::span<const PageHash> hashes, std::span<std::byte> answers) {
     const MemoryRun run{hashes.front().address, hashes.size() * kPageSize};
-    const StagingPart* from = left_.PartContaining(run);
+    const StagingPart* from = retained_.PartContaining(run);
     const StagingPart* to = targets_.PartContaining(run);
     const auto pages = std::span(buffer_).first(run.size);
     if (from == nullptr || to == nullptr ||
@@ -114,7 +114,7 @@ class HashMatcher {
   }
 
   HostPid in_;
-  const StagingArea& left_;
+  const StagingArea& retained_;
   const StagingArea& targets_;
   PageWriter writer_;
   std::uint64_t seed_ = RandomId();
@@ -151,13 +151,13 @@ Result<std::vector<MemoryRun>> SendPageHashes(proto::BulkStream& stream,
   return UniteRuns(there, {});
 }
 
-Status MatchPageHashes(proto::BulkStream& stream, HostPid in, const StagingArea& left,
+Status MatchPageHashes(proto::BulkStream& stream, HostPid in, const StagingArea& retained,
                   const StagingArea& targets) {
-  if (left.parts.empty()) {
+  if (retained.parts.empty()) {
     return {};
   }
-  HashMatcher taker(in, left, targets);
-  const std::vector<MemoryRun> runs = left.Runs();
+  HashMatcher taker(in, retained, targets);
+  const std::vector<MemoryRun> runs = retained.Runs();
   SSI_TRY(WriteRecord(stream, RecordType::kRetained,
                       {BytesOf(taker.seed()), std::as_bytes(std::span(runs))}));
   std::vector<std::byte> buffer;

@@ -31,9 +31,9 @@ Result<std::vector<MemoryRun>> SendPageHashes(proto::BulkStream& stream,
                                           const std::vector<MemoryRun>& pages,
                                           const std::atomic<bool>& enough);
 
-// Receiver side; a no-op without retained pages. `left` locates them in process
+// Receiver side; a no-op without retained pages. `retained` locates them in process
 // `in`, and `targets` gives each page's destination in that process. Blocks.
-Status MatchPageHashes(proto::BulkStream& stream, HostPid in, const StagingArea& left,
+Status MatchPageHashes(proto::BulkStream& stream, HostPid in, const StagingArea& retained,
                   const StagingArea& targets);
 
 }  // namespace ssi::migration

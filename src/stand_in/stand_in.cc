@@ -422,7 +422,7 @@ Status StandIn::Empty(Pages pages) {
   }
   if (pages == Pages::kLeft && all && HasUnlimitedAddressSpace(pid_)) {
     AgentRunner runner = RunnerOf(first());
-    left_ = RetainPages(runner, vmas_, UniteRuns(RangesToKeep(), {}));
+    retained_ = RetainPages(runner, vmas_, UniteRuns(RangesToKeep(), {}));
     stop_pending_ |= runner.stop_pending();
   }
   note(UnmapRest(vmas_));

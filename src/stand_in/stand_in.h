@@ -91,7 +91,7 @@ class StandIn {
   // (process/memory/retained_pages.h).
   enum class Pages : std::uint8_t { kFreed, kLeft };
   Status Empty(Pages pages = Pages::kFreed);
-  [[nodiscard]] const StagingArea& left() const { return left_; }
+  [[nodiscard]] const StagingArea& retained() const { return retained_; }
   // Gives up the retained pages, and returns the ranges for the caller to
   // unmap.
   [[nodiscard]] std::vector<MemoryRun> ReleaseRetainedPages();
@@ -226,7 +226,7 @@ class StandIn {
   // Their contents are saved for AbortRefill().
   std::vector<MemoryRun> preserved_;
   std::vector<std::vector<std::byte>> preserved_bytes_;
-  StagingArea left_;
+  StagingArea retained_;
   std::vector<CpuTimer> cpu_timers_;
   std::vector<MemoryRun> sealed_;  // cannot be unmapped (mseal(2))
   struct Lifted {

@@ -120,10 +120,10 @@ Status StandIn::EmptySealed() {
 // ---- retained pages ---------------------------------------------------------
 
 std::vector<MemoryRun> StandIn::ReleaseRetainedPages() {
-  if (left_.parts.empty()) {
+  if (retained_.parts.empty()) {
     return {};
   }
-  return SubtractRuns({std::exchange(left_, {}).Whole()},
+  return SubtractRuns({std::exchange(retained_, {}).Whole()},
                  UniteRuns(RangesToKeep(), {}));
 }
 

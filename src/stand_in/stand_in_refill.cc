@@ -120,11 +120,11 @@ Status StandIn::Refill(const CapturedProcess& incoming,
                        const MappedFiles& files) {
   SSI_TRY(CheckThreads(incoming.image));
   incoming_ = incoming;
-  const MemoryRun left = left_.Whole();
-  auto is_in_the_way = [&left](const ImageArea& area) {
-    return Overlaps(area.vma, left.address, left.address + left.size);
+  const MemoryRun retained = retained_.Whole();
+  auto is_in_the_way = [&retained](const ImageArea& area) {
+    return Overlaps(area.vma, retained.address, retained.address + retained.size);
   };
-  if (left.size != 0 &&
+  if (retained.size != 0 &&
       (!unmapped_ || !HasUnlimitedAddressSpace(pid_) ||
        std::ranges::any_of(incoming.image.areas, is_in_the_way))) {
     SSI_TRY(UnmapRetainedPages());
