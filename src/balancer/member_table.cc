@@ -61,10 +61,10 @@ void MemberTable::Add(std::vector<Member> members) {
 const Member* MemberTable::NextProbeTarget(const Random& random) {
   // At most the rest of one round and all of another.
   for (std::size_t tries = 2 * members_.size(); tries > 0; --tries) {
-    if (turn_.left == 0 || turn_.size != members_.size()) {
-      turn_.Begin(members_.size(), random);
+    if (walk_.left == 0 || walk_.size != members_.size()) {
+      walk_.Begin(members_.size(), random);
     }
-    const Member& member = members_[turn_.Next()];
+    const Member& member = members_[walk_.Next()];
     if (member.state != State::kDown) {
       return &member;
     }

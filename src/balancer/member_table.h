@@ -65,7 +65,7 @@ class MemberTable {
 
   std::vector<Member> members_;  // by id
   std::uint64_t digest_ = 0;
-  Walk turn_;
+  Walk walk_;
 };
 
 }  // namespace ssi::balancer

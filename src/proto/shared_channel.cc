@@ -32,7 +32,7 @@ ResumableChannel::Callbacks SharedChannel::WrapCallbacks(Callbacks callbacks) {
     SendWaiting();
   };
   callbacks.on_acknowledged = [this] {
-    for (std::uint64_t stream : turns_.Acknowledged(resumable_.acknowledged())) {
+    for (std::uint64_t stream : scheduler_.Acknowledged(resumable_.acknowledged())) {
       NotifyRoom(stream);
     }
   };
@@ -52,11 +52,11 @@ void SharedChannel::SendOrQueue(
   if (resumable_.ended()) {
     return;
   }
-  if (!turns_.Waiting() && turns_.FitsOneFragment(size) && resumable_.Ready()) {
+  if (!scheduler_.Waiting() && scheduler_.FitsOneFragment(size) && resumable_.Ready()) {
     SendPart(frame, parts);
     return;
   }
-  turns_.Add(frame, parts);
+  scheduler_.Add(frame, parts);
   SendWaiting();
 }
 
@@ -68,12 +68,12 @@ void SharedChannel::SendPart(
     size += bytes.size();
   }
   resumable_.Send(part.type, part.flags, part.id, parts, part.stream);
-  turns_.Sent(part.stream, resumable_.sent(), size);
+  scheduler_.Sent(part.stream, resumable_.sent(), size);
 }
 
 void SharedChannel::SendWaiting() {
-  while (turns_.Waiting() && resumable_.Ready()) {
-    auto part = turns_.Next();
+  while (scheduler_.Waiting() && resumable_.Ready()) {
+    auto part = scheduler_.Next();
     SendPart(*part, {part->payload});
   }
 }

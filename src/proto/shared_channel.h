@@ -53,7 +53,7 @@ class SharedChannel {
     SendOrQueue({type, 0, id, 0, {}}, {payload, more});
   }
   // Discards the unsent frames of a finished stream.
-  void Drop(std::uint64_t stream) { turns_.Drop(stream); }
+  void Drop(std::uint64_t stream) { scheduler_.Drop(stream); }
 
  private:
   friend class StreamChannel;
@@ -69,7 +69,7 @@ class SharedChannel {
 
   Callbacks callbacks_;
   ResumableChannel resumable_;
-  StreamScheduler turns_;
+  StreamScheduler scheduler_;
   FrameReassembler joiner_;  // for stream 0
   std::map<std::uint64_t, StreamChannel*> streams_;
   Later later_;
@@ -108,10 +108,10 @@ class StreamChannel {
     Send(type, flags, id, {payload});
   }
   // True if the stream's backlog is so large that senders should pause.
-  [[nodiscard]] bool Full() const { return shared_.turns_.Full(stream_); }
+  [[nodiscard]] bool Full() const { return shared_.scheduler_.Full(stream_); }
   // True if the peer has acknowledged all frames of this stream.
   [[nodiscard]] bool AllAcknowledged() const {
-    return shared_.turns_.AllAcknowledged(stream_);
+    return shared_.scheduler_.AllAcknowledged(stream_);
   }
   // Drops the shared connection, as a network failure would.
   void Break(const Error& why) { shared_.Break(why); }

@@ -13,17 +13,17 @@ void StreamScheduler::Add(const Part& frame,
   }
   Stream& stream = streams_[frame.stream];
   if (stream.frames.empty()) {
-    frame.stream == 0 ? turns_.push_front(0) : turns_.push_back(frame.stream);
+    frame.stream == 0 ? ready_streams_.push_front(0) : ready_streams_.push_back(frame.stream);
   }
   stream.waiting += added.payload.size();
   stream.frames.push_back(std::move(added));
 }
 
 std::optional<StreamScheduler::Part> StreamScheduler::Next() {
-  if (turns_.empty()) {
+  if (ready_streams_.empty()) {
     return std::nullopt;
   }
-  const std::uint64_t stream_id = turns_.front();
+  const std::uint64_t stream_id = ready_streams_.front();
   Stream& stream = streams_.at(stream_id);
   Frame& frame = stream.frames.front();
   const std::size_t begin = stream.done;
@@ -43,9 +43,9 @@ std::optional<StreamScheduler::Part> StreamScheduler::Next() {
   // Move the stream to the back of the queue. Stream 0 stays in front until
   // empty.
   if (stream_id != 0 || stream.frames.empty()) {
-    turns_.pop_front();
+    ready_streams_.pop_front();
     if (!stream.frames.empty()) {
-      turns_.push_back(stream_id);
+      ready_streams_.push_back(stream_id);
     }
   }
   return part;
@@ -83,7 +83,7 @@ void StreamScheduler::Drop(std::uint64_t stream) {
   if (found == streams_.end()) {
     return;
   }
-  std::erase(turns_, stream);
+  std::erase(ready_streams_, stream);
   found->second.frames.clear();
   found->second.waiting = found->second.done = 0;
   if (found->second.frames_in_flight == 0) {

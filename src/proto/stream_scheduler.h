@@ -45,7 +45,7 @@ class StreamScheduler {
   explicit StreamScheduler(SchedulerLimits limits = {}) : limits_(limits) {}
 
   // True if any frame is queued.
-  [[nodiscard]] bool Waiting() const { return !turns_.empty(); }
+  [[nodiscard]] bool Waiting() const { return !ready_streams_.empty(); }
   // True if `size` needs no fragmentation. Such a frame may bypass an empty
   // queue.
   [[nodiscard]] bool FitsOneFragment(std::size_t size) const {
@@ -97,7 +97,7 @@ class StreamScheduler {
 
   SchedulerLimits limits_;
   std::map<std::uint64_t, Stream> streams_;  // streams with a backlog
-  std::deque<std::uint64_t> turns_;      // streams with queued frames
+  std::deque<std::uint64_t> ready_streams_;      // streams with queued frames
   std::deque<InFlightFrame> under_way_;
   Frame last_;  // backs the final fragment returned by Next()
 };

@@ -55,14 +55,14 @@ void FileDataClient::Use(std::shared_ptr<migration::BulkLink> link,
   Stop();
   link_ = std::move(link);
   link_->WhenGood([this, failed] {
-    std::uint64_t turn = 0;
+    std::uint64_t generation = 0;
     {
       const std::scoped_lock lock(mutex_);
-      turn = generation_;
+      generation = generation_;
       connected_ = true;
     }
     const Status started = link_->RunInThread(
-        [this, turn](proto::BulkStream& stream) { Fetch(stream, turn); },
+        [this, generation](proto::BulkStream& stream) { Fetch(stream, generation); },
         [] {});
     if (!started) {
       Stop();
@@ -86,20 +86,20 @@ void FileDataClient::Stop() {
 
 // Limits the requests in flight so that they fit in the socket buffer while
 // home is blocked writing replies.
-bool FileDataClient::TakeRequests(std::uint64_t turn, std::deque<Asked>& out) {
+bool FileDataClient::TakeRequests(std::uint64_t generation, std::deque<Asked>& out) {
   constexpr std::size_t kMaxInFlight = 64;
   std::unique_lock lock(mutex_);
   changed_.wait(
-      lock, [&] { return turn != generation_ || !asked_.empty() || !out.empty(); });
+      lock, [&] { return generation != generation_ || !asked_.empty() || !out.empty(); });
   for (; !asked_.empty() && out.size() < kMaxInFlight; asked_.pop_front()) {
     out.push_back(std::move(asked_.front()));
   }
-  return turn == generation_;
+  return generation == generation_;
 }
 
-void FileDataClient::Fetch(proto::BulkStream& stream, std::uint64_t turn) {
+void FileDataClient::Fetch(proto::BulkStream& stream, std::uint64_t generation) {
   std::deque<Asked> out;
-  for (std::size_t sent = 0; TakeRequests(turn, out); sent = out.size()) {
+  for (std::size_t sent = 0; TakeRequests(generation, out); sent = out.size()) {
     std::vector<FileDataRequest> more;
     for (; sent < out.size(); ++sent) {
       more.push_back(out[sent].wanted);
@@ -119,7 +119,7 @@ void FileDataClient::Fetch(proto::BulkStream& stream, std::uint64_t turn) {
     const std::scoped_lock lock(mutex_);
     asked_.insert(asked_.begin(), std::make_move_iterator(out.begin()),
                   std::make_move_iterator(out.end()));
-    connected_ = connected_ && turn != generation_;
+    connected_ = connected_ && generation != generation_;
   }
   broken_();
 }

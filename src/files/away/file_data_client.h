@@ -48,9 +48,9 @@ class FileDataClient {
     FileDataRequest wanted;
     Take take;
   };
-  void Fetch(proto::BulkStream& stream, std::uint64_t turn);
+  void Fetch(proto::BulkStream& stream, std::uint64_t generation);
   // Returns false if another connection has taken over.
-  bool TakeRequests(std::uint64_t turn, std::deque<Asked>& out);
+  bool TakeRequests(std::uint64_t generation, std::deque<Asked>& out);
   void Stop();
 
   std::function<void()> broken_;
