@@ -10,7 +10,7 @@ namespace {
 Nanos Credited(Nanos credit, Nanos busy, Nanos passed) {
   busy = std::clamp(busy, Nanos(0), std::max(Nanos(0), passed));
   return std::clamp(credit + busy - (passed - busy), Nanos(0),
-                    CpuCredit::kMost);
+                    CpuCredit::kMaxCredit);
 }
 
 }  // namespace

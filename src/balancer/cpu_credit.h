@@ -20,7 +20,7 @@ class CpuCredit {
  public:
   static constexpr Nanos kAdoptionThreshold = std::chrono::seconds(10);
   // Cap on the credit, and thus the longest idle period that it outlasts.
-  static constexpr Nanos kMost = std::chrono::seconds(60);
+  static constexpr Nanos kMaxCredit = std::chrono::seconds(60);
 
   struct Sample {
     std::int32_t pid = 0;

@@ -38,7 +38,7 @@ void History::Erase(std::vector<Event>::const_iterator event) {
 }
 
 bool History::Add(const Event& event) {
-  if (events_.size() == kMost && SortKey(event) < SortKey(events_.front())) {
+  if (events_.size() == kMaxEvents && SortKey(event) < SortKey(events_.front())) {
     return false;  // it would be evicted at once
   }
   if (const Event* known = Find(event.node, event.version, event.state)) {
@@ -50,7 +50,7 @@ bool History::Add(const Event& event) {
   auto place = std::ranges::upper_bound(events_, SortKey(event), {}, SortKey);
   events_.insert(place, event);
   digest_ += DigestOf(event);
-  if (events_.size() > kMost) {
+  if (events_.size() > kMaxEvents) {
     Erase(events_.begin());
   }
   return true;

@@ -18,7 +18,7 @@ namespace ssi::balancer {
 // knew. Among several reports of one event, the lowest timestamp wins.
 class History {
  public:
-  static constexpr std::size_t kMost = 1000;
+  static constexpr std::size_t kMaxEvents = 1000;
 
   // Returns true if the event is new or supersedes a known report of it.
   bool Add(const Event& event);

@@ -76,10 +76,10 @@ void Membership::OnAck(const Datagram& ack, Nanos now, Actions& actions) {
 
 void Membership::RelayPing(const Datagram& ping_for, Moment now,
                         Actions& actions) {
-  constexpr std::size_t kMost = 64;
+  constexpr std::size_t kMaxRelays = 64;
   std::erase_if(relays_,
                 [&](const Relay& relay) { return relay.end <= now.boot; });
-  if (relays_.size() == kMost || table_.Find(ping_for.about) == nullptr) {
+  if (relays_.size() == kMaxRelays || table_.Find(ping_for.about) == nullptr) {
     return;
   }
   relays_.push_back(

@@ -25,9 +25,9 @@ void ProgramStats::Add(const std::string& program, const Run& run) {
 }
 
 void ProgramStats::AddAttempt(const std::string& program, bool left) {
-  constexpr unsigned kMost = 6;  // doublings
+  constexpr unsigned kMaxRefusals = 6;  // doublings
   Program& known = At(program);
-  known.refusals = left ? 0 : std::min(known.refusals + 1, kMost);
+  known.refusals = left ? 0 : std::min(known.refusals + 1, kMaxRefusals);
   known.pause = left ? 0 : 1U << known.refusals;
 }
 

@@ -22,10 +22,10 @@ double LoadWithout(const ProcessView& process, const NodeView& node) {
 
 // Time now spent waiting for home would be CPU load on another node.
 double WorkOn(const ProcessView& process, const NodeView& node) {
-  constexpr double kMost = 0.9;
+  constexpr double kMaxWaitingShare = 0.9;
   return process.where == node.name
              ? process.work
-             : process.work / (1 - std::min(kMost, process.waiting));
+             : process.work / (1 - std::min(kMaxWaitingShare, process.waiting));
 }
 
 }  // namespace

@@ -62,7 +62,7 @@ void DescribeMappedFiles(HomeProcess& process, HashCache& hashes,
     }
     auto id = process.files.Find(vma);
     if (id && !std::exchange(seen[*id], true)) {
-      process.files.LearnHash(*id, hashes, MappedFiles::kMostHashed);
+      process.files.LearnHash(*id, hashes, MappedFiles::kMaxHashedBytes);
       migration::FileToWire(*process.files.Get(*id), *details.add_files());
     }
   }
@@ -309,8 +309,8 @@ void HomeMove::Transmit(Role from, Role to, const migration::Message& message) {
 // A signal raised by a syscall whose result is in the image must be delivered
 // before the next instruction, so offer pending signals before sending GO.
 void HomeMove::OfferSignalsThenGo() {
-  constexpr Nanos kMost = 2s;
-  go_timer_.Start(kMost, [this] { SendGo(); });
+  constexpr Nanos kMaxGoDelay = 2s;
+  go_timer_.Start(kMaxGoDelay, [this] { SendGo(); });
   process_.threads.ReleaseAndOffer([this] {
     // Deferred, so as not to run in the last thread's stop handler.
     go_timer_.Start(Nanos(0), [this] { SendGo(); });

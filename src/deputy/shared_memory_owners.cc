@@ -183,7 +183,7 @@ void SharedMemoryOwners::SendMore(std::uint64_t number, std::uint64_t offset) {
   Ownership& ownership = ownerships_.at(number);
   const std::uint64_t end = ownership.part.address + ownership.part.size;
   std::vector<std::byte> bytes(
-      std::min(OwnershipMessage::kMost, end - std::min(end, offset)));
+      std::min(OwnershipMessage::kMaxBatchBytes, end - std::min(end, offset)));
   if (std::ranges::none_of(PlacesOf(ownership), [&](const Place& place) {
         return ReadMemory(place.thread,
                           place.begin + (offset - ownership.part.address), bytes)

@@ -135,7 +135,7 @@ void StandInSource::Settle() {
 void StandInSource::Complete(CapturedProcess& captured) {
   ProcessImage& image = captured.image;
   for (auto& file : image.files) {
-    process_.files.LearnHash(file.id, context_.hashes, MappedFiles::kMostHashed);
+    process_.files.LearnHash(file.id, context_.hashes, MappedFiles::kMaxHashedBytes);
     file = *process_.files.Get(file.id);
   }
   HomeFiles::Node node = process_.NodeForFiles();

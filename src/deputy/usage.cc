@@ -12,11 +12,11 @@ namespace ssi {
 AwayCallCounts CallsOf(const wire::Usage& usage) {
   using supervisor::CallClass;
   // Bound on the rows of the syscall table times the number of classes.
-  constexpr std::size_t kMost = 4000;
+  constexpr std::size_t kMaxCallKinds = 4000;
   AwayCallCounts calls;
   for (const auto& call : usage.calls()) {
     if (call.class_() > static_cast<std::uint32_t>(CallClass::kAdapted) ||
-        calls.size() >= kMost) {
+        calls.size() >= kMaxCallKinds) {
       continue;
     }
     calls[{static_cast<CallClass>(call.class_()), call.number()}] = {

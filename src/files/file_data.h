@@ -10,7 +10,7 @@
 namespace ssi {
 
 struct FileDataRequest {
-  static constexpr std::uint32_t kMost = 1 << 20;
+  static constexpr std::uint32_t kMaxSize = 1 << 20;
   std::uint32_t file = 0;  // MappedFile::version or SharedFile::lease
   std::uint32_t size = 0;
   std::uint64_t offset = 0;

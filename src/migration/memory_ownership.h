@@ -67,7 +67,7 @@ struct OwnershipMessage {
     kAll,    // like kUpTo, and `offset` is the end
   };
   // Maximum number of bytes per kMore.
-  static constexpr std::uint64_t kMost = 1 << 20;
+  static constexpr std::uint64_t kMaxBatchBytes = 1 << 20;
 
   Kind kind{};
   std::uint64_t offset = 0;

@@ -17,7 +17,7 @@ class LogDeduplicator {
       return false;
     }
     last_.push_back(text);
-    if (last_.size() > kMost) {
+    if (last_.size() > kMaxEntries) {
       last_.pop_front();
     }
     return true;
@@ -25,7 +25,7 @@ class LogDeduplicator {
   void Forget() { last_.clear(); }
 
  private:
-  static constexpr std::size_t kMost = 16;
+  static constexpr std::size_t kMaxEntries = 16;
   std::deque<std::string> last_;
 };
 

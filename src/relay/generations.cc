@@ -106,8 +106,8 @@ Status AwaitRestored(const UniqueFd& socket, const UniqueFd& front,
     if (wait[1].revents != 0) {
       return Fail(ErrorCode::kGone, "ssirun was killed");
     }
-    constexpr std::size_t kMost = std::size_t{64} << 10;
-    auto message = ReceiveWithFds(socket.get(), kMost);
+    constexpr std::size_t kMaxRestoredMessageBytes = std::size_t{64} << 10;
+    auto message = ReceiveWithFds(socket.get(), kMaxRestoredMessageBytes);
     FrontMessage head;
     if (!message || message->data.size() < sizeof head) {
       return Fail(

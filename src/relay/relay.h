@@ -28,9 +28,9 @@ namespace ssi {
 // Logs of the forwarded streams, for an automatic restart. `outputs` holds
 // stdout, then stderr.
 struct StreamLogs {
-  static constexpr std::size_t kMost = std::size_t{64} << 20;
-  StreamLog input{kMost};
-  std::array<StreamLog, 2> outputs{StreamLog(kMost), StreamLog(kMost)};
+  static constexpr std::size_t kMaxLogBytes = std::size_t{64} << 20;
+  StreamLog input{kMaxLogBytes};
+  std::array<StreamLog, 2> outputs{StreamLog(kMaxLogBytes), StreamLog(kMaxLogBytes)};
   // Output that the user has already received and that the job will repeat.
   std::array<std::string, 2> repeated_output;
 };

@@ -9,8 +9,8 @@ namespace ssi {
 Result<std::shared_ptr<migration::BulkLink>> BulkLinkTable::Get(
     std::uint64_t number) {
   // One per process on this node, plus some idle ones.
-  constexpr std::size_t kMost = 65536;
-  if (links_.size() >= kMost && !links_.contains(number)) {
+  constexpr std::size_t kMaxBulkLinks = 65536;
+  if (links_.size() >= kMaxBulkLinks && !links_.contains(number)) {
     return Fail(ErrorCode::kProtocol, "too many bulk connections ({})",
                 links_.size());
   }

@@ -49,7 +49,7 @@ class MappedFiles {
 
   // The largest file that a migration compares by hash. For a larger one, the
   // mapped part is sent.
-  static constexpr std::uint64_t kMostHashed = std::uint64_t{256} << 20;
+  static constexpr std::uint64_t kMaxHashedBytes = std::uint64_t{256} << 20;
   // Fills in the file's SHA-256, if available and the size is within `limit`.
   // Skips shared mappings, for which an identical file is no substitute.
   void LearnHash(std::uint32_t id, HashCache& hashes, std::uint64_t limit);

@@ -30,7 +30,7 @@ Result<std::string> Access::Make(Entries& entries, Nanos lives) {
   std::array<std::byte, kSecretBytes> bytes{};
   SSI_TRY(RandomBytes(bytes));
   std::string secret = SecretText(bytes);
-  if (entries.size() >= kMost) {
+  if (entries.size() >= kMaxEntries) {
     entries.pop_front();
   }
   entries.push_back({secret, clock_.Boot() + lives});

@@ -24,7 +24,7 @@ class Access {
   // Counted from the session's last request.
   static constexpr Nanos kSessionLifetime = std::chrono::hours(24);
   // Limit on links, and on sessions. The oldest is evicted.
-  static constexpr std::size_t kMost = 64;
+  static constexpr std::size_t kMaxEntries = 64;
 
   explicit Access(const Clock& clock) : clock_(clock) {}
 

@@ -193,7 +193,7 @@ Connections::~Connections() {
 }
 
 void Connections::Add(UniqueFd socket) {
-  if (state_->silent.size() + state_->busy.size() >= kMost) {
+  if (state_->silent.size() + state_->busy.size() >= kMaxConnections) {
     if (state_->silent.empty()) {
       return;  // all are being answered
     }

@@ -19,7 +19,7 @@ namespace ssi::web {
 // Threads: event loop thread only.
 class Connections {
  public:
-  static constexpr std::size_t kMost = 64;
+  static constexpr std::size_t kMaxConnections = 64;
   static constexpr std::size_t kMaxHeaderBytes = 8192;
   static constexpr std::size_t kMaxBodyBytes = 16384;
   // Timeout for a complete request, counted from the end of the previous one.

@@ -28,9 +28,9 @@ void HomeFileFetcher::Fill(std::uint32_t file, const MemoryRun& part,
   ask_(file);
   const auto status = std::make_shared<Status>();
   const std::uint64_t end = part.address + part.size;
-  for (std::uint64_t at = part.address; at < end; at += FileDataRequest::kMost) {
+  for (std::uint64_t at = part.address; at < end; at += FileDataRequest::kMaxSize) {
     const auto size = static_cast<std::uint32_t>(
-        std::min<std::uint64_t>(FileDataRequest::kMost, end - at));
+        std::min<std::uint64_t>(FileDataRequest::kMaxSize, end - at));
     pages_.Ask({file, size, at}, [=, this](const auto& answer, bool) {
       if (*status) {
         *status =

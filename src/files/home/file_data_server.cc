@@ -87,7 +87,7 @@ void FileDataServer::Serve(proto::BulkStream& stream) {
   FileDataRequest wanted;
   std::vector<std::byte> room;
   while (stream.Read(std::as_writable_bytes(std::span(&wanted, 1)))) {
-    const std::size_t most = std::min(wanted.size, FileDataRequest::kMost);
+    const std::size_t most = std::min(wanted.size, FileDataRequest::kMaxSize);
     room.resize(std::max(room.size(), most));
     const FileDataReply given = Read(wanted, std::span(room).first(most));
     const std::size_t size = given.result < 0 || wanted.whence != 0

@@ -105,8 +105,8 @@ wire::MapFileReply DescribeToMap(HostPid pid,
     reply.set_come_home(id.error().message);
     return reply;
   }
-  constexpr std::uint64_t kMostHashed = std::uint64_t{64} << 20;
-  files.LearnHash(*id, hashes, kMostHashed);
+  constexpr std::uint64_t kMaxHashedBytes = std::uint64_t{64} << 20;
+  files.LearnHash(*id, hashes, kMaxHashedBytes);
   migration::FileToWire(*files.Get(*id), *reply.mutable_file());
   return reply;
 }

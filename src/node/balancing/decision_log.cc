@@ -14,7 +14,7 @@ void DecisionLog::Push(Entry entry) {
     entries_.pop_back();
   }
   entries_.push_back(std::move(entry));
-  if (entries_.size() > kMost) {
+  if (entries_.size() > kMaxEntries) {
     entries_.pop_front();
   }
 }

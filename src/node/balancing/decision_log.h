@@ -15,7 +15,7 @@ namespace ssi {
 // Repeated findings are merged into one entry with the latest figures.
 class DecisionLog {
  public:
-  static constexpr std::size_t kMost = 8;
+  static constexpr std::size_t kMaxEntries = 8;
   static constexpr std::size_t kMaxNodes = 8;  // per entry, the cheapest
 
   void Add(const balancer::Finding& finding,

@@ -93,14 +93,14 @@ std::string MostFrequent(
   std::stable_sort(
       sorted.begin(), sorted.end(),
       [](const auto& a, const auto& b) { return a.count() > b.count(); });
-  constexpr std::size_t kMost = 12;
+  constexpr std::size_t kMaxListed = 12;
   std::string text;
-  for (std::size_t i = 0; i < std::min(sorted.size(), kMost); ++i) {
+  for (std::size_t i = 0; i < std::min(sorted.size(), kMaxListed); ++i) {
     text += fmt::format("{}{} {}", i == 0 ? "" : ", ", sorted[i].name(),
                         sorted[i].count());
   }
-  return sorted.size() > kMost
-             ? text + fmt::format(", {} others", sorted.size() - kMost)
+  return sorted.size() > kMaxListed
+             ? text + fmt::format(", {} others", sorted.size() - kMaxListed)
              : text;
 }
 

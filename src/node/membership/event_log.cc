@@ -43,7 +43,7 @@ wire::EventsResponse EventLog::News(const std::vector<balancer::Event>& events,
       Put(event, news);
     }
   }
-  if (told_.size() > 2 * balancer::History::kMost) {
+  if (told_.size() > 2 * balancer::History::kMaxEvents) {
     told_.clear();
     for (const auto& event : history.events()) {
       told_.insert(KeyOf(event));

@@ -25,8 +25,8 @@ std::uint16_t Short(std::uint32_t value) {
 
 // Returns whether `value` is safe to use in calculations.
 bool IsSane(float value) {
-  constexpr float kMost = 1e6F;
-  return std::isfinite(value) && value >= 0 && value <= kMost;
+  constexpr float kMaxValue = 1e6F;
+  return std::isfinite(value) && value >= 0 && value <= kMaxValue;
 }
 
 bool IsGoodInfo(const wire::NodeInfo& info) {

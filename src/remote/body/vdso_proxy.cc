@@ -75,9 +75,9 @@ Result<std::uint64_t> PlaceForBlock(const std::vector<Vma>& image,
 
 // Returns the size of the range that spans home's vdso and vvar pages.
 Result<std::uint64_t> SpanOf(const std::vector<ImageArea>& areas) {
-  constexpr std::uint64_t kMost = 1 << 20;
+  constexpr std::uint64_t kMaxVdsoSize = 1 << 20;
   std::uint64_t size = areas.back().vma.end - areas.front().vma.start;
-  if (size > kMost) {
+  if (size > kMaxVdsoSize) {
     return Fail(ErrorCode::kProtocol, "image: time pages {} bytes apart", size);
   }
   return size;

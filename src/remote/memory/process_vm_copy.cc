@@ -14,7 +14,7 @@ namespace ssi {
 namespace {
 
 // Bounded, because the copy blocks the supervisor's event loop.
-constexpr std::uint64_t kMostBytes = 1 << 30;
+constexpr std::uint64_t kMaxVmCopyBytes = 1 << 30;
 constexpr std::uint64_t kPiece = 256 << 10;
 
 struct Side {
@@ -24,15 +24,15 @@ struct Side {
 
 std::optional<Side> SideOf(const Notification& call, std::size_t at,
                            HostPid thread) {
-  constexpr std::uint64_t kMostVectors = 1024;  // UIO_MAXIOV
-  if (call.args.at(at + 1) > kMostVectors) {
+  constexpr std::uint64_t kMaxVmCopyVectors = 1024;  // UIO_MAXIOV
+  if (call.args.at(at + 1) > kMaxVmCopyVectors) {
     return std::nullopt;
   }
   Side side{thread, std::vector<MemoryRun>(call.args.at(at + 1))};
   if (!ReadMemory(call.thread, RemoteAddr{call.args.at(at)},
                   std::as_writable_bytes(std::span(side.parts))) ||
       std::ranges::any_of(side.parts,
-                          [](auto& part) { return part.size > kMostBytes; })) {
+                          [](auto& part) { return part.size > kMaxVmCopyBytes; })) {
     return std::nullopt;
   }
   std::ranges::reverse(side.parts);
@@ -57,7 +57,7 @@ std::optional<std::int64_t> EmulateProcessVmCopy(const Notification& call,
     piece.resize(
         std::min({kPiece, to->parts.back().size, from->parts.back().size}));
     done += piece.size();
-    if (done > kMostBytes ||
+    if (done > kMaxVmCopyBytes ||
         !ReadMemory(from->thread, RemoteAddr{from->parts.back().address},
                     piece) ||
         !WriteMemory(to->thread, RemoteAddr{to->parts.back().address}, piece)) {

@@ -244,7 +244,7 @@ void RemoteJobMemory::GiveUp(Ownership& ownership) {
 void RemoteJobMemory::SendMore(Ownership& ownership, std::uint64_t offset) {
   const int file = ownership.file.get();
   std::vector<std::byte> bytes;
-  for (std::uint64_t sent = 0; sent < OwnershipMessage::kMost; sent += bytes.size()) {
+  for (std::uint64_t sent = 0; sent < OwnershipMessage::kMaxBatchBytes; sent += bytes.size()) {
     const off_t data = ::lseek(file, static_cast<off_t>(offset), SEEK_DATA);
     if (data < 0) {
       send_message_(ownership.number, {OwnershipMessage::Kind::kAll, ownership.size}, {});
@@ -253,7 +253,7 @@ void RemoteJobMemory::SendMore(Ownership& ownership, std::uint64_t offset) {
     offset = static_cast<std::uint64_t>(data);
     const auto hole =
         static_cast<std::uint64_t>(::lseek(file, data, SEEK_HOLE));
-    bytes.resize(std::min(hole - offset, OwnershipMessage::kMost));
+    bytes.resize(std::min(hole - offset, OwnershipMessage::kMaxBatchBytes));
     SSI_CHECK(
         ::pread(file, bytes.data(), bytes.size(), data) == std::ssize(bytes),
         "read shared memory");

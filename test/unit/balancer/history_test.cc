@@ -40,7 +40,7 @@ TEST_CASE("two observers of one change produce one event") {
 TEST_CASE("the order in which events come makes no difference") {
   std::mt19937 random(1);
   std::vector<Event> events;
-  for (unsigned i = 0; i < History::kMost + 300; ++i) {
+  for (unsigned i = 0; i < History::kMaxEvents + 300; ++i) {
     events.push_back(Down(i, 1 + i / 3, i % 7));
   }
   History straight;
@@ -53,10 +53,10 @@ TEST_CASE("the order in which events come makes no difference") {
     shuffled.Add(event);
     shuffled.Add(events.front());
   }
-  CHECK(straight.events().size() == History::kMost);
+  CHECK(straight.events().size() == History::kMaxEvents);
   CHECK(straight.events() == shuffled.events());
   CHECK(straight.digest() == shuffled.digest());
-  CHECK(straight.NextOrder() == 1 + (History::kMost + 299) / 3 + 1);
+  CHECK(straight.NextOrder() == 1 + (History::kMaxEvents + 299) / 3 + 1);
 }
 
 TEST_CASE("news is gossiped a limited number of times, newest first") {

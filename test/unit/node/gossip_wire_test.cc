@@ -220,7 +220,7 @@ TEST_CASE("a large state goes in parts that fit a frame", "[node]") {
   for (unsigned i = 0; i < 3500; ++i) {
     state.members.push_back({nodes.Add(30, 700), i, i, State::kUp, i % 7 == 0});
   }
-  for (unsigned i = 0; i < balancer::History::kMost; ++i) {
+  for (unsigned i = 0; i < balancer::History::kMaxEvents; ++i) {
     state.history.push_back(
         EventOf(state.members[i].node, State::kUp, Reason::kReady, i));
   }

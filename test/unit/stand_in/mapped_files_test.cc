@@ -38,7 +38,7 @@ TEST_CASE("a mapped file that has writers gets no hash") {
   MappedFiles files;
   const auto id = files.Add(*std::move(fd), "/data", false);
   REQUIRE(id);
-  files.LearnHash(*id, hashes, MappedFiles::kMostHashed);
+  files.LearnHash(*id, hashes, MappedFiles::kMaxHashedBytes);
   CHECK(files.Get(*id)->check == FileCheck::kContents);
   CHECK(files.Get(*id)->sha256.empty());
 }

@@ -54,13 +54,13 @@ TEST_CASE("many links and sessions: the newest stay") {
   Access access(clock);
   std::set<std::string> secrets;
   auto used = *access.Enter(*access.MakeLink());
-  for (std::size_t i = 0; i < 3 * Access::kMost; ++i) {
+  for (std::size_t i = 0; i < 3 * Access::kMaxEntries; ++i) {
     auto link = *access.MakeLink();
     secrets.insert(link);
     secrets.insert(*access.Enter(link));
     CHECK(access.IsOpen(used));  // by its use
   }
-  CHECK(secrets.size() == 6 * Access::kMost);
+  CHECK(secrets.size() == 6 * Access::kMaxEntries);
 }
 
 TEST_CASE("hosts are those of this machine, with any port") {
