@@ -21,11 +21,11 @@ inline std::vector<std::string> CanonicalPaths(std::vector<std::string> director
     std::error_code unused;
     directory = std::filesystem::absolute(directory, unused).native();
     auto found = GetWithTimeout<std::string>(
-        kLimit, [name = directory](CurrentPath& at) -> Result<std::string> {
-          at.Set(name);
+        kLimit, [given_path = directory](CurrentPath& at) -> Result<std::string> {
+          at.Set(given_path);
           std::error_code error;
-          auto real = std::filesystem::canonical(name, error);
-          return error ? name : real.native();
+          auto real = std::filesystem::canonical(given_path, error);
+          return error ? given_path : real.native();
         });
     directory = std::move(found).value_or(directory);
   }

@@ -36,11 +36,11 @@ bool IsOld(const FileStat& file) {
 }
 
 // Uses the canonical path, which is how /proc shows the files inside.
-Result<SharedDirectory> InspectDirectory(const std::string& name,
+Result<SharedDirectory> InspectDirectory(const std::string& given_path,
                                   const Mounts& mounts) {
   std::error_code unused;
-  const std::string path = std::filesystem::canonical(name, unused).native();
-  SSI_ASSIGN(FileStat look, StatFile(path.empty() ? name : path));
+  const std::string path = std::filesystem::canonical(given_path, unused).native();
+  SSI_ASSIGN(FileStat look, StatFile(path.empty() ? given_path : path));
   if (!S_ISDIR(look.mode)) {
     return Fail(ErrorCode::kInvalid, "{} is not a directory", path);
   }

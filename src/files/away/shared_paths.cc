@@ -75,9 +75,9 @@ std::optional<SharedPaths::Place> SharedPaths::Find(int directory,
   if (!HasDotDot(path)) {
     return FindFrom(from->second, std::move(path));
   }
-  const std::string name = NameOf(*from->second.opened);
-  auto place = name.ends_with(" (deleted)") ? std::nullopt
-                                            : FindFromRoot(name + "/" + path);
+  const std::string base_path = NameOf(*from->second.opened);
+  auto place = base_path.ends_with(" (deleted)") ? std::nullopt
+                                            : FindFromRoot(base_path + "/" + path);
   if (place) {
     place->at.may_be_stale = true;
   }

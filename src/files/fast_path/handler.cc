@@ -110,8 +110,8 @@ class Call {
   int64_t QueueWrite();
   int64_t Close();
   [[nodiscard]] int64_t NextFd() const;
-  int64_t Open(PathArg name, uint64_t flags);
-  [[nodiscard]] int64_t StatBeforeOpen(PathArg name, uint64_t flags) const;
+  int64_t Open(PathArg path_arg, uint64_t flags);
+  [[nodiscard]] int64_t StatBeforeOpen(PathArg path_arg, uint64_t flags) const;
 
   [[nodiscard]] PathArg Find(uint64_t directory, uint64_t path) const;
   [[nodiscard]] PathArg FindFromRoot(const char* path) const;
@@ -128,27 +128,27 @@ class Call {
   void SetUmask() const;
 
   int64_t OnLookup();
-  [[nodiscard]] int64_t Stat(PathArg name, uint64_t to, uint64_t flags) const;
+  [[nodiscard]] int64_t Stat(PathArg path_arg, uint64_t to, uint64_t flags) const;
   [[nodiscard]] int64_t Statx() const;
-  static int64_t Access(PathArg name, uint64_t mode, uint64_t flags);
-  static int64_t ReadLink(PathArg name, uint64_t to, uint64_t size);
+  static int64_t Access(PathArg path_arg, uint64_t mode, uint64_t flags);
+  static int64_t ReadLink(PathArg path_arg, uint64_t to, uint64_t size);
   int64_t OnChange();
   int64_t OnRemoval();
-  int64_t Change(uint64_t nr, PathArg name, uint64_t c = 0, uint64_t d = 0,
+  int64_t Change(uint64_t nr, PathArg path_arg, uint64_t c = 0, uint64_t d = 0,
                  uint64_t e = 0) {
-    return name.path == 0
+    return path_arg.path == 0
                ? kFallBack
-               : IfConclusive(Effect(nr, name.directory, name.path, c, d, e));
+               : IfConclusive(Effect(nr, path_arg.directory, path_arg.path, c, d, e));
   }
   int64_t Rename(PathArg from, PathArg to, uint64_t flags) {
     return to.path == 0
                ? kFallBack
                : Change(SYS_renameat2, from, to.directory, to.path, flags);
   }
-  int64_t Link(PathArg name) {
-    return name.path == 0
+  int64_t Link(PathArg path_arg) {
+    return path_arg.path == 0
                ? kFallBack
-               : IfConclusive(Effect(SYS_symlinkat, Arg(0), name.directory, name.path));
+               : IfConclusive(Effect(SYS_symlinkat, Arg(0), path_arg.directory, path_arg.path));
   }
 
   Frame& frame_;
@@ -243,10 +243,10 @@ int64_t Call::NextFd() const {
 }
 
 // Returns the file type. Opening a FIFO or a device would have side effects.
-int64_t Call::StatBeforeOpen(PathArg name, uint64_t flags) const {
+int64_t Call::StatBeforeOpen(PathArg path_arg, uint64_t flags) const {
   struct stat info;  // NOLINT: the kernel fills it
   const int64_t result =
-      Query(SYS_newfstatat, name.directory, name.path, AddressOf(&info),
+      Query(SYS_newfstatat, path_arg.directory, path_arg.path, AddressOf(&info),
            (flags & O_NOFOLLOW) != 0 ? AT_SYMLINK_NOFOLLOW : 0);
   if (result < 0) {
     return IfConclusive(result);
@@ -258,20 +258,20 @@ int64_t Call::StatBeforeOpen(PathArg name, uint64_t flags) const {
 
 // Home replays the open later, when the path may refer to another file or to
 // none. So outside static directories only a failing open is answered here.
-int64_t Call::Open(PathArg name, uint64_t flags) {
+int64_t Call::Open(PathArg path_arg, uint64_t flags) {
   constexpr uint32_t kLargeFile = 0100000;
   constexpr uint32_t kKnown =
       O_NOCTTY | O_NONBLOCK | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC | kLargeFile;
   const auto how = static_cast<uint32_t>(flags);
-  if (name.path == 0 || (how & ~kKnown) != 0) {
+  if (path_arg.path == 0 || (how & ~kKnown) != 0) {
     return kFallBack;
   }
   const int64_t fd = NextFd();
-  const int64_t kind = fd < 0 ? kFallBack : StatBeforeOpen(name, how);
+  const int64_t kind = fd < 0 ? kFallBack : StatBeforeOpen(path_arg, how);
   if (kind < 0) {
     return kind;
   }
-  if (!name.is_static) {
+  if (!path_arg.is_static) {
     return kFallBack;
   }
   const FdSlot deferred =
@@ -279,7 +279,7 @@ int64_t Call::Open(PathArg name, uint64_t flags) {
   frame_.marked = static_cast<uint64_t>(fd);
   frame_.mark = static_cast<uint64_t>(deferred);
   page_.opened = page_.opened + 1;
-  const int64_t result = Effect(SYS_openat, name.directory, name.path, how);
+  const int64_t result = Effect(SYS_openat, path_arg.directory, path_arg.path, how);
   if (result == fd) {
     page_.fd_slots[fd] = deferred;
   } else if (result >= 0) {
@@ -386,10 +386,10 @@ bool Call::FindOwner(uint64_t key, uint32_t& user, uint32_t& group) const {
   return was && owner.key == key;
 }
 
-int64_t Call::Stat(PathArg name, uint64_t to, uint64_t flags) const {
+int64_t Call::Stat(PathArg path_arg, uint64_t to, uint64_t flags) const {
   const int64_t result =
-      name.path == 0 ? kFallBack
-                     : Query(SYS_newfstatat, name.directory, name.path, to, flags);
+      path_arg.path == 0 ? kFallBack
+                     : Query(SYS_newfstatat, path_arg.directory, path_arg.path, to, flags);
   if (result != 0) {
     return IfConclusive(result);
   }
@@ -408,11 +408,11 @@ int64_t Call::Stat(PathArg name, uint64_t to, uint64_t flags) const {
 
 int64_t Call::Statx() const {
   constexpr uint32_t kKnown = STATX_BASIC_STATS | STATX_BTIME | STATX_MNT_ID;
-  const PathArg name = PathOrFd(Arg(2));
+  const PathArg path_arg = PathOrFd(Arg(2));
   const int64_t result =
-      name.path == 0 || (static_cast<uint32_t>(Arg(3)) & ~kKnown) != 0
+      path_arg.path == 0 || (static_cast<uint32_t>(Arg(3)) & ~kKnown) != 0
           ? kFallBack
-          : Query(SYS_statx, name.directory, name.path, Arg(2), Arg(3), Arg(4));
+          : Query(SYS_statx, path_arg.directory, path_arg.path, Arg(2), Arg(3), Arg(4));
   if (result != 0) {
     return IfConclusive(result);
   }
@@ -436,16 +436,16 @@ int64_t Call::Statx() const {
              : kFallBack;
 }
 
-int64_t Call::Access(PathArg name, uint64_t mode, uint64_t flags) {
-  return name.path == 0 ? kFallBack
-                        : IfConclusive(Query(SYS_faccessat2, name.directory, name.path,
+int64_t Call::Access(PathArg path_arg, uint64_t mode, uint64_t flags) {
+  return path_arg.path == 0 ? kFallBack
+                        : IfConclusive(Query(SYS_faccessat2, path_arg.directory, path_arg.path,
                                       mode, flags));
 }
 
-int64_t Call::ReadLink(PathArg name, uint64_t to, uint64_t size) {
+int64_t Call::ReadLink(PathArg path_arg, uint64_t to, uint64_t size) {
   const int64_t result =
-      name.path == 0 ? kFallBack
-                     : Query(SYS_readlinkat, name.directory, name.path, to, size);
+      path_arg.path == 0 ? kFallBack
+                     : Query(SYS_readlinkat, path_arg.directory, path_arg.path, to, size);
   return result == -EINVAL ? result : IfConclusive(result);
 }
 
