@@ -54,7 +54,7 @@ class Relay {
   // until the job is to continue in a new generation.
   void Run();
   // Set once the job has arrived on the target and is still stopped here. The
-  // caller must answer with Stay() or Leave().
+  // caller must answer with AbortMigration() or Leave().
   [[nodiscard]] const std::optional<wire::JobMoved>& moved() const {
     return moved_;
   }
