@@ -17,7 +17,8 @@ namespace ssi {
 
 constexpr int kUsageStatus = 2;
 
-inline std::string FormatUsageError(const CLI::App* app, const CLI::Error& error) {
+inline std::string FormatUsageError(const CLI::App* app,
+                                    const CLI::Error& error) {
   return app->get_name() + ": " + error.what() + " (see " + app->get_name() +
          " --help)\n";
 }

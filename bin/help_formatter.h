@@ -40,7 +40,9 @@ class HelpFormatter : public CLI::FormatterBase {
   std::string make_help(const CLI::App* app, std::string name,
                         CLI::AppFormatMode /*mode*/) const override {
     const HelpPage page = app->get_parent() == nullptr ? page_ : HelpPage{};
-    std::string text = "Usage: " + (page.usage.empty() ? name + Synopsis(*app) : page.usage) + "\n\n" + WrapText("", app->get_description());
+    std::string text =
+        "Usage: " + (page.usage.empty() ? name + Synopsis(*app) : page.usage) +
+        "\n\n" + WrapText("", app->get_description());
     std::vector<Entry> entries = EntriesOf(*app);
     for (const auto& group : page.groups) {
       std::string rows;
@@ -60,7 +62,9 @@ class HelpFormatter : public CLI::FormatterBase {
       examples += "  $ " + example + "\n";
     }
     text += Section("Examples", examples);
-    return app->get_footer().empty() ? text : text + "\n" + WrapText("", app->get_footer());
+    return app->get_footer().empty()
+               ? text
+               : text + "\n" + WrapText("", app->get_footer());
   }
 
  private:
@@ -70,18 +74,22 @@ class HelpFormatter : public CLI::FormatterBase {
     std::string row;
   };
 
-  static std::string Section(const std::string& title, const std::string& rows) {
+  static std::string Section(const std::string& title,
+                             const std::string& rows) {
     return rows.empty() ? "" : "\n" + title + ":\n" + rows;
   }
 
-  static std::string Row(const std::string& label, std::size_t column, const std::string& text) {
+  static std::string Row(const std::string& label, std::size_t column,
+                         const std::string& text) {
     std::string head = "  " + label + "  ";
     head.resize(std::max(head.size(), column), ' ');
     return WrapText(head, text);
   }
 
   // Removes the entries whose `field` equals `value`, and returns their rows.
-  static std::string Extract(std::vector<Entry>& entries, std::string Entry::*field, const std::string& value) {
+  static std::string Extract(std::vector<Entry>& entries,
+                             std::string Entry::*field,
+                             const std::string& value) {
     std::string rows;
     for (auto& entry : entries) {
       rows += entry.*field == value ? std::exchange(entry.row, "") : "";
@@ -97,7 +105,8 @@ class HelpFormatter : public CLI::FormatterBase {
       return {"argument", name, Row(name, kColumn, text)};
     }
     const auto& letters = option.get_snames();
-    std::string label = (letters.empty() ? "    " : "-" + letters[0] + ", ") + name;
+    std::string label =
+        (letters.empty() ? "    " : "-" + letters[0] + ", ") + name;
     if (option.get_items_expected_max() > 0) {
       // CLI11 appends its validators' descriptions after a colon.
       const std::string type = option.get_type_name();
@@ -109,7 +118,8 @@ class HelpFormatter : public CLI::FormatterBase {
   }
 
   static std::vector<const CLI::App*> CommandsOf(const CLI::App& app) {
-    return app.get_subcommands([](const CLI::App* command) { return !command->get_group().empty(); });
+    return app.get_subcommands(
+        [](const CLI::App* command) { return !command->get_group().empty(); });
   }
 
   static std::vector<Entry> EntriesOf(const CLI::App& app) {
@@ -123,7 +133,9 @@ class HelpFormatter : public CLI::FormatterBase {
     for (const auto* command : CommandsOf(app)) {
       // The list shows only the first sentence.
       const std::string text = command->get_description();
-      entries.push_back({"command", command->get_name(), Row(command->get_name(), kColumn, text.substr(0, text.find(". ")))});
+      entries.push_back(
+          {"command", command->get_name(),
+           Row(command->get_name(), kColumn, text.substr(0, text.find(". ")))});
     }
     return entries;
   }
@@ -132,7 +144,9 @@ class HelpFormatter : public CLI::FormatterBase {
     std::string text = CommandsOf(app).empty() ? " [OPTIONS]" : " COMMAND ...";
     for (const auto* option : app.get_options()) {
       if (option->get_positional()) {
-        const std::string word = option->get_name() + (option->get_items_expected_max() > 1 ? "..." : "");
+        const std::string word =
+            option->get_name() +
+            (option->get_items_expected_max() > 1 ? "..." : "");
         text += option->get_required() ? " " + word : " [" + word + "]";
       }
     }

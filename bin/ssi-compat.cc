@@ -20,7 +20,9 @@ namespace {
 namespace compat = ssi::compat;
 
 constexpr const char* kUsage =
-    "ssi-compat: MOSIX and openMosix commands for ssi.\nUsage: ssi-compat {mosrun|mosctl|migrate|mon|mps} [ARGUMENTS]\nor use the links with these names: PATH=PREFIX/lib/ssi/compat:$PATH\n";
+    "ssi-compat: MOSIX and openMosix commands for ssi.\nUsage: ssi-compat "
+    "{mosrun|mosctl|migrate|mon|mps} [ARGUMENTS]\nor use the links with these "
+    "names: PATH=PREFIX/lib/ssi/compat:$PATH\n";
 
 int Complain(const std::string& name, const std::string& text) {
   (void)std::fprintf(stderr, "%s: %s\n", name.c_str(), text.c_str());
@@ -92,7 +94,8 @@ std::optional<std::string> FigureOf(const std::string& what,
 
 int Mosctl(const std::vector<std::string>& words) {
   if (words.empty()) {
-    return Complain("mosctl", "missing command: stay, block, expel, getload ...");
+    return Complain("mosctl",
+                    "missing command: stay, block, expel, getload ...");
   }
   if (auto command = compat::FromMosctl(words[0])) {
     return Execute("mosctl", *std::move(command));

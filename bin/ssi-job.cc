@@ -23,15 +23,15 @@
 #include "base/standard_streams.h"
 #include "batch/batch.h"
 #include "command_line.h"
-#include "help_formatter.h"
 #include "execute.h"
 #include "fs/canonical_paths.h"
+#include "help_formatter.h"
 #include "job/adoption/adopting.h"
 #include "job/explain/explain_report.h"
 #include "job/front/front.h"
+#include "job/processes.h"
 #include "job/startup/handover.h"
 #include "job/startup/outer_job.h"
-#include "job/processes.h"
 #include "job/startup/run_supervisor.h"
 #include "job/stats.h"
 #include "libssi/ssi.h"
@@ -63,22 +63,23 @@ void AddBalancing(CLI::App& app, CommandLine& line) {
   auto* best =
       app.add_flag("-b,--best", line.job.best,
                    "Start CMD on the node with the most spare capacity");
-  auto* near =
-      app.add_option("-j,--near", line.near,
-                     "Migrate only to these nodes, or home")
-          ->type_name("NODE,...");
+  auto* near = app.add_option("-j,--near", line.near,
+                              "Migrate only to these nodes, or home")
+                   ->type_name("NODE,...");
   auto* memory =
       app.add_option("--mem", line.memory,
                      "Expect each process to need this much memory, like 2G")
           ->type_name("SIZE")
           ->check([](const std::string& text) {
-            return ssi::ParseSize(text) ? "" : text + " is not a size (like 2G)";
+            return ssi::ParseSize(text) ? ""
+                                        : text + " is not a size (like 2G)";
           });
   auto* cpu =
       app.add_flag("--cpu-bound", line.cpu_bound,
                    "Expect long computation, and migrate without delay");
   auto* io = app.add_flag("--io-bound", line.io_bound,
-                          "Expect mostly I/O, and stay near the files unless the processes turn out to be CPU-bound");
+                          "Expect mostly I/O, and stay near the files unless "
+                          "the processes turn out to be CPU-bound");
   cpu->excludes(io);
   for (auto* option : {best, near, memory, cpu, io}) {
     option->excludes("--home");
@@ -90,13 +91,16 @@ void AddBalancing(CLI::App& app, CommandLine& line) {
 void AddBatchOptions(CLI::App& app, CommandLine& line) {
   line.batch_options = {
       app.add_option("-S,--jobs", line.batch.most,
-                     "Run each line of FILE (- for standard input) as a job, N at a time")
+                     "Run each line of FILE (- for standard input) as a job, N "
+                     "at a time")
           ->type_name("N")
           ->check(CLI::Range(std::size_t{1}, std::size_t{100'000})),
       app.add_flag("-q,--queue", line.batch.fill,
-                   "Run each line of FILE as a job, one for each CPU in the cluster at a time"),
+                   "Run each line of FILE as a job, one for each CPU in the "
+                   "cluster at a time"),
       app.add_option("--failed", line.batch.failed,
-                     "Write failed and unstarted lines here (default: the task file's name plus .failed)")
+                     "Write failed and unstarted lines here (default: the task "
+                     "file's name plus .failed)")
           ->type_name("FILE"),
       app.add_flag("!--no-group", line.batch.group,
                    "Print output as it comes, not when each job ends"),
@@ -107,8 +111,10 @@ void AddBatchOptions(CLI::App& app, CommandLine& line) {
 // Must follow the other options: --adopt excludes those that start a CMD.
 void AddAdopting(CLI::App& app, CommandLine& line) {
   auto* adopt =
-      app.add_option("--adopt", line.adopt,
-                     "Make a running process a job where Yama restricts ptrace. Run it with exec, in the shell that started PID; you get a new shell")
+      app.add_option(
+             "--adopt", line.adopt,
+             "Make a running process a job where Yama restricts ptrace. Run it "
+             "with exec, in the shell that started PID; you get a new shell")
           ->type_name("PID")
           ->check(CLI::PositiveNumber);
   for (const char* other :
@@ -128,36 +134,41 @@ void AddOptions(CLI::App& app, CommandLine& line) {
   app.add_flag("--home", line.home, "Run CMD here and never migrate it");
   AddBalancing(app, line);
   app.add_flag("--home-clock", line.job.home_clock,
-               "Use the home node's time of day everywhere; each reading costs a round trip");
-  auto* shared =
-      app.add_option(
-             "--dfsa", line.job.shared,
-             "Access files in DIR directly, on nodes that share it under the same path; may be repeated")
-          ->type_name("DIR")
-          ->allow_extra_args(false);
+               "Use the home node's time of day everywhere; each reading costs "
+               "a round trip");
+  auto* shared = app.add_option("--dfsa", line.job.shared,
+                                "Access files in DIR directly, on nodes that "
+                                "share it under the same path; may be repeated")
+                     ->type_name("DIR")
+                     ->allow_extra_args(false);
   auto* static_ones =
-      app.add_option("--dfsa-static", line.job.static_directories,
-                     "Like --dfsa, for a tree that nobody changes; also works on NFS")
+      app.add_option(
+             "--dfsa-static", line.job.static_directories,
+             "Like --dfsa, for a tree that nobody changes; also works on NFS")
           ->type_name("DIR")
           ->allow_extra_args(false);
-  app.add_flag("!--no-dfsa", line.job.share_files,
-               "Access all files through the home node, even in shared directories")
+  app.add_flag(
+         "!--no-dfsa", line.job.share_files,
+         "Access all files through the home node, even in shared directories")
       ->excludes(shared)
       ->excludes(static_ones);
   app.add_flag("!--no-readahead", line.job.lease_files,
                "Do not cache the home node's files on other nodes");
   app.add_flag("!--no-writebehind", line.job.write_behind,
                "Wait for each write to reach the home node");
-  app.add_flag(
-      "!--no-in-place", line.job.in_place,
-      "Do not patch CMD's C library on other nodes; file calls are then slower");
+  app.add_flag("!--no-in-place", line.job.in_place,
+               "Do not patch CMD's C library on other nodes; file calls are "
+               "then slower");
   app.add_flag("--explain", line.explain,
-               "Run CMD here, then estimate what its system calls would cost on another node");
+               "Run CMD here, then estimate what its system calls would cost "
+               "on another node");
   app.add_option("--assume", line.assume,
-                 "Costs for --explain, any of call=MICROSECONDS,hop=MILLISECONDS,rate=MB/S")
+                 "Costs for --explain, any of "
+                 "call=MICROSECONDS,hop=MILLISECONDS,rate=MB/S")
       ->type_name("FIGURES");
   app.add_option("--stats", line.stats_file,
-                 "Write migrations, downtime, CPU time and call counts (or the result of --explain) to FILE as JSON")
+                 "Write migrations, downtime, CPU time and call counts (or the "
+                 "result of --explain) to FILE as JSON")
       ->type_name("FILE");
   ssi::AddCheckpointOptions(app, line.checkpoints);
   app.add_flag("-v,--verbose", line.job.verbose,
@@ -171,7 +182,9 @@ void AddOptions(CLI::App& app, CommandLine& line) {
   app.positionals_at_end(true);
   app.set_version_flag("--version", std::string("ssirun ") + SSI_VERSION);
   app.footer(
-      "Exit status: that of CMD; 128+N if signal N killed it (ssirun dies of the same signal); 125 if ssirun fails or a node that ran CMD is lost; 126 if CMD cannot be executed; 127 if it is not found.");
+      "Exit status: that of CMD; 128+N if signal N killed it (ssirun dies of "
+      "the same signal); 125 if ssirun fails or a node that ran CMD is lost; "
+      "126 if CMD cannot be executed; 127 if it is not found.");
 }
 
 // Returns the given options without the batch options. Each job of a batch is
@@ -273,8 +286,8 @@ std::optional<int> ResolveBatchOptions(CommandLine& line) {
 }
 
 std::optional<int> ResolveSaveOptions(CommandLine& line) {
-  if (auto wrong =
-          ssi::ResolveCheckpointOptions(line.checkpoints, !line.job.command.empty())) {
+  if (auto wrong = ssi::ResolveCheckpointOptions(line.checkpoints,
+                                                 !line.job.command.empty())) {
     return Complain(*wrong);
   }
   line.job.checkpoints = line.checkpoints.options;
@@ -373,10 +386,10 @@ bool NeedsNoOwnJob(const CommandLine& line) {
   const ssi::JobOptions& job = line.job;
   return !line.is_batch && !line.explain && line.stats_file.empty() &&
          !job.moves_whole && job.checkpoints.directory.empty() &&
-         !job.home_clock && job.shared.empty() && job.static_directories.empty() &&
-         job.in_place && job.share_files && job.lease_files && job.write_behind &&
-         !job.best && job.near.empty() && job.memory == 0 &&
-         job.bound.empty() && !job.verbose && !job.debug;
+         !job.home_clock && job.shared.empty() &&
+         job.static_directories.empty() && job.in_place && job.share_files &&
+         job.lease_files && job.write_behind && !job.best && job.near.empty() &&
+         job.memory == 0 && job.bound.empty() && !job.verbose && !job.debug;
 }
 
 // Executes CMD as part of the enclosing job, if any. Returns an exit status if
@@ -397,16 +410,28 @@ std::optional<int> JoinOuterJob(const CommandLine& line) {
 }
 
 ssi::HelpPage Help() {
- return {.usage = "ssirun [OPTIONS] CMD [ARGUMENTS]\n"
-"       ssirun [OPTIONS] -q FILE\n"
-"       ssirun [OPTIONS] --restart DIR",
-.groups = {{"Common options", {"--on", "--queue", "--checkpoint", "--restart", "--verbose"}},
-{"Placement", {"--best", "--near", "--mem", "--cpu-bound", "--io-bound", "--home", "--engine"}},
-{"Task files", {"--jobs", "--failed", "--no-group", "--progress"}},
-{"Checkpoints", {"--every", "--keep", "--save", "--save-limit", "--on-loss", "--replicas", "--rollback", "--as-is", "--new-input"}},
-{"File access", {"--dfsa", "--dfsa-static", "--no-dfsa", "--no-readahead", "--no-writebehind", "--no-in-place"}},
-{"Measuring", {"--stats", "--explain", "--assume"}}},
-.examples = {"ssirun make -j32", "ssirun -q tasks.txt", "ssirun --checkpoint ~/saved ./simulate"}};
+  return {
+      .usage =
+          "ssirun [OPTIONS] CMD [ARGUMENTS]\n"
+          "       ssirun [OPTIONS] -q FILE\n"
+          "       ssirun [OPTIONS] --restart DIR",
+      .groups = {{"Common options",
+                  {"--on", "--queue", "--checkpoint", "--restart",
+                   "--verbose"}},
+                 {"Placement",
+                  {"--best", "--near", "--mem", "--cpu-bound", "--io-bound",
+                   "--home", "--engine"}},
+                 {"Task files",
+                  {"--jobs", "--failed", "--no-group", "--progress"}},
+                 {"Checkpoints",
+                  {"--every", "--keep", "--save", "--save-limit", "--on-loss",
+                   "--replicas", "--rollback", "--as-is", "--new-input"}},
+                 {"File access",
+                  {"--dfsa", "--dfsa-static", "--no-dfsa", "--no-readahead",
+                   "--no-writebehind", "--no-in-place"}},
+                 {"Measuring", {"--stats", "--explain", "--assume"}}},
+      .examples = {"ssirun make -j32", "ssirun -q tasks.txt",
+                   "ssirun --checkpoint ~/saved ./simulate"}};
 }
 
 }  // namespace
@@ -417,7 +442,9 @@ int main(int argc, char** argv) {
   ::prctl(PR_SET_NAME, begun ? ssi::kSupervisorName : ssi::kFrontName);
   ssi::HoldClosedStreams();
   CLI::App app(
-      "Run CMD and let its processes migrate across the cluster. They keep their pid, terminal, files, signals and exit status on this node, their home node.",
+      "Run CMD and let its processes migrate across the cluster. They keep "
+      "their pid, terminal, files, signals and exit status on this node, their "
+      "home node.",
       "ssirun");
   ssi::HelpFormatter::Install(app, Help());
   CommandLine line;

@@ -93,8 +93,9 @@ void AddLocal(CLI::App& app, int& status) {
   up->add_option("--shared", options->shared,
                  "Directory that all nodes share; may be repeated")
       ->type_name("DIR");
-  up->add_option("--grace", options->grace_seconds,
-                 "Kill a migrated process after it has been unreachable for this long")
+  up->add_option(
+        "--grace", options->grace_seconds,
+        "Kill a migrated process after it has been unreachable for this long")
       ->type_name("SECONDS")
       ->capture_default_str();
   auto cpus = std::make_shared<std::string>();
@@ -184,7 +185,8 @@ void AddProcessList(CLI::App& app, int& status) {
           PrintText(wanted->json   ? ssi::AsJson(processes)
                     : wanted->more ? ssi::ProcessesText(processes, names)
                                    : ssi::ProcessesTable(processes, names));
-      return printed != 0 ? printed : ssi::ReportUnreachable(processes.unheard());
+      return printed != 0 ? printed
+                          : ssi::ReportUnreachable(processes.unheard());
     });
   });
 }
@@ -197,13 +199,16 @@ void AddWhy(CLI::App& app, int& status) {
   ssi::AddProcess(*why, *process)->required();
   why->add_flag("--json", *json, "Print JSON");
   auto verbose = std::make_shared<bool>(false);
-why->add_flag("-v,--verbose", *verbose, "Add the balancer's estimates, recent decisions and costs");
-why->callback([json, verbose, process, &status] {
+  why->add_flag("-v,--verbose", *verbose,
+                "Add the balancer's estimates, recent decisions and costs");
+  why->callback([json, verbose, process, &status] {
     Request request = ssi::RequestAbout(*process);
     request.mutable_why()->set_pid(process->pid);
     status = Ask(request, [&](const Response& response) {
-      return PrintText(*json ? ssi::AsJson(response.why())
-                             : ssi::WhyText(response.why()) + (*verbose ? ssi::BalancerText(response.why()) : ""));
+      return PrintText(
+          *json ? ssi::AsJson(response.why())
+                : ssi::WhyText(response.why()) +
+                      (*verbose ? ssi::BalancerText(response.why()) : ""));
     });
   });
 }
@@ -223,8 +228,9 @@ void AddChecks(CLI::App& app, int& status) {
                          kept.error().message.c_str());
     }
     auto results = ssi::RunChecks();
-    const int printed = PrintText(*json ? ssi::AsJson(ssi::MakeCheckReport(results))
-                          : ssi::FormatChecks(results));
+    const int printed =
+        PrintText(*json ? ssi::AsJson(ssi::MakeCheckReport(results))
+                        : ssi::FormatChecks(results));
     status = std::max(printed, ssi::CheckExitStatus(results));
   });
 }
@@ -258,15 +264,15 @@ int Events(bool follow, bool json) {
 void AddCluster(CLI::App& app, int& status) {
   auto json = std::make_shared<bool>(false);
   auto follow = std::make_shared<bool>(false);
-  auto* events = app.add_subcommand(
-      "events", "Show when nodes joined, left or failed");
+  auto* events =
+      app.add_subcommand("events", "Show when nodes joined, left or failed");
   events->add_flag("-f,--follow", *follow, "Keep printing new events");
-  events->add_flag("--json", *json, "Print JSON; with --follow, one line for each event");
+  events->add_flag("--json", *json,
+                   "Print JSON; with --follow, one line for each event");
   events->callback(
       [json, follow, &status] { status = Events(*follow, *json); });
   auto address = std::make_shared<std::string>();
-  auto* join = app.add_subcommand(
-      "join", "Join this node to a cluster");
+  auto* join = app.add_subcommand("join", "Join this node to a cluster");
   join->add_option("ADDRESS", *address, "HOST:PORT where a member listens")
       ->required();
   join->callback([address, &status] {
@@ -297,15 +303,20 @@ const char* UnknownSubcommand(CLI::App& app, int argc, char** argv) {
 }
 
 ssi::HelpPage Help() {
- return {.usage = "",
-.groups = {{"Common commands", {"up", "down", "ps", "migrate", "why"}},
-{"Set up a cluster", {"check", "local", "init", "join", "leave"}},
-{"Control processes", {"home", "where", "lock", "unlock", "kill"}},
-{"Checkpoints", {"jobs", "checkpoint", "ends-soon", "get-criu"}},
-{"Monitor", {"nodes", "events", "web", "metrics"}},
-{"Files of other nodes", {"mount", "unmount"}},
-{"Control this node", {"bring", "expel", "block", "noblock", "stay", "nostay", "lstay", "nolstay", "quiet", "noquiet", "adopt", "noadopt"}}},
-.examples = {"ssictl up node[01-04]", "ssictl migrate 4711 node02", "ssictl up --help"}};
+  return {
+      .usage = "",
+      .groups =
+          {{"Common commands", {"up", "down", "ps", "migrate", "why"}},
+           {"Set up a cluster", {"check", "local", "init", "join", "leave"}},
+           {"Control processes", {"home", "where", "lock", "unlock", "kill"}},
+           {"Checkpoints", {"jobs", "checkpoint", "ends-soon", "get-criu"}},
+           {"Monitor", {"nodes", "events", "web", "metrics"}},
+           {"Files of other nodes", {"mount", "unmount"}},
+           {"Control this node",
+            {"bring", "expel", "block", "noblock", "stay", "nostay", "lstay",
+             "nolstay", "quiet", "noquiet", "adopt", "noadopt"}}},
+      .examples = {"ssictl up node[01-04]", "ssictl migrate 4711 node02",
+                   "ssictl up --help"}};
 }
 
 }  // namespace

@@ -14,7 +14,8 @@ namespace ssi {
 namespace {
 
 constexpr const char* kProcessHelp =
-    "A process of yours; PID@NODE if its home is another node; self for the caller";
+    "A process of yours; PID@NODE if its home is another node; self for the "
+    "caller";
 
 NamedProcess ReadProcess(const std::string& text) {
   if (text == "self") {
@@ -83,10 +84,11 @@ CLI::Option* AddProcesses(CLI::App& command,
       ->type_name("");
 }
 
-int ReportUnreachable(const google::protobuf::RepeatedPtrField<wire::Unheard>& nodes) {
+int ReportUnreachable(
+    const google::protobuf::RepeatedPtrField<wire::Unheard>& nodes) {
   for (const auto& unheard : nodes) {
-    (void)Complain(
-        fmt::format("incomplete list: {}: {}", unheard.node(), unheard.reason()));
+    (void)Complain(fmt::format("incomplete list: {}: {}", unheard.node(),
+                               unheard.reason()));
   }
   return nodes.empty() ? 0 : 1;
 }

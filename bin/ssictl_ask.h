@@ -43,7 +43,8 @@ CLI::Option* AddProcesses(CLI::App& command,
                           std::vector<NamedProcess>& processes);
 // Reports the nodes that did not answer a cluster-wide request. Returns the
 // exit status.
-int ReportUnreachable(const google::protobuf::RepeatedPtrField<wire::Unheard>& nodes);
+int ReportUnreachable(
+    const google::protobuf::RepeatedPtrField<wire::Unheard>& nodes);
 
 }  // namespace ssi
 

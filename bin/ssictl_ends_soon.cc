@@ -24,7 +24,8 @@ Result<std::vector<std::string>> EndingNodes(bool all) {
   wire::Request request;
   request.mutable_nodes();
   SSI_ASSIGN(auto response, AskDaemon(ControlSocketPaths(), request));
-  SSI_ASSIGN(auto allocation, up::FindAllocation(up::CurrentBatchEnvironment()));
+  SSI_ASSIGN(auto allocation,
+             up::FindAllocation(up::CurrentBatchEnvironment()));
   std::vector<std::string> nodes;
   for (const auto& node : response.nodes().nodes()) {
     const std::string& name = node.info().name();
@@ -105,7 +106,8 @@ void AddEndsSoon(CLI::App& app, int& status) {
   auto all = std::make_shared<bool>(false);
   auto* ends_soon = app.add_subcommand(
       "ends-soon",
-      "Prepare for the end of an allocation. Guests on its nodes (or on this node) return home, and jobs with checkpoints are saved now.");
+      "Prepare for the end of an allocation. Guests on its nodes (or on this "
+      "node) return home, and jobs with checkpoints are saved now.");
   ends_soon->add_flag("--all", *all, "All nodes of the cluster");
   ends_soon->callback([all, &status] { status = SendEndsSoon(*all); });
 }

@@ -57,8 +57,7 @@ int Save(const NamedProcess& process) {
 
 void AddJobs(CLI::App& app, int& status) {
   auto json = std::make_shared<bool>(false);
-  auto* jobs = app.add_subcommand(
-      "jobs", "List jobs and their checkpoints");
+  auto* jobs = app.add_subcommand("jobs", "List jobs and their checkpoints");
   auto all = std::make_shared<bool>(false);
   jobs->add_flag("--json", *json, "Print JSON");
   jobs->add_flag("-a,--all", *all, "Include all nodes");

@@ -52,13 +52,14 @@ int Kill(const std::vector<NamedProcess>& processes, int signal) {
 void AddKill(CLI::App& app, int& status) {
   auto processes = std::make_shared<std::vector<NamedProcess>>();
   auto signal = std::make_shared<std::string>("TERM");
-  auto* kill = app.add_subcommand(
-      "kill", "Send a signal to processes on any node");
+  auto* kill =
+      app.add_subcommand("kill", "Send a signal to processes on any node");
   kill->add_option("-s,--signal", *signal,
                    "Name or number; -9 and -KILL are understood, too")
       ->type_name("SIGNAL")
       ->check([](const std::string& text) {
-        return ReadSignal(text) ? "" : text + " is not a signal (like TERM or 15)";
+        return ReadSignal(text) ? ""
+                                : text + " is not a signal (like TERM or 15)";
       })
       ->capture_default_str();
   AddProcesses(*kill, *processes)->required();

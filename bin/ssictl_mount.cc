@@ -7,8 +7,8 @@
 #include <system_error>
 #include <utility>
 
-#include "base/program_output.h"
 #include "base/paths.h"
+#include "base/program_output.h"
 #include "mfs/mount.h"
 #include "node/control/control_client.h"
 #include "ssictl_ask.h"
@@ -27,7 +27,8 @@ int Mount(const std::string& directory, bool foreground) {
   options.foreground = foreground;
   options.ask = [paths = ControlSocketPaths()](const wire::Request& request) {
     constexpr std::chrono::seconds kUsual{10};
-    return AskDaemon(paths, request, request.has_move() ? kSlowRequestTimeout : kUsual);
+    return AskDaemon(paths, request,
+                     request.has_move() ? kSlowRequestTimeout : kUsual);
   };
   const auto mounted = mfs::Mount(std::move(options));
   return mounted ? 0 : Complain(mounted.error().message);
@@ -50,12 +51,14 @@ void AddMount(CLI::App& app, int& status) {
   auto directory = std::make_shared<std::string>();
   auto foreground = std::make_shared<bool>(false);
   auto* mount = app.add_subcommand(
-      "mount",
-      "Mount the files of every node as DIR/NODE/path");
-  mount->add_option("DIR", *directory, "An empty directory that you own")->required();
-  mount->add_flag("--foreground", *foreground, "Stay in the foreground until unmounted");
-  mount->callback(
-      [directory, foreground, &status] { status = Mount(*directory, *foreground); });
+      "mount", "Mount the files of every node as DIR/NODE/path");
+  mount->add_option("DIR", *directory, "An empty directory that you own")
+      ->required();
+  mount->add_flag("--foreground", *foreground,
+                  "Stay in the foreground until unmounted");
+  mount->callback([directory, foreground, &status] {
+    status = Mount(*directory, *foreground);
+  });
   auto* unmount = app.add_subcommand("unmount", "Undo mount");
   unmount->add_option("DIR", *directory, "The mount point")->required();
   unmount->callback([directory, &status] { status = Unmount(*directory); });

@@ -83,7 +83,8 @@ class MigrationWatcher {
     sigdelset(&signals_, SIGINT);
     ::pthread_sigmask(SIG_SETMASK, &signals_, nullptr);
     (void)Complain(
-        "cancelling the migration if possible; press Ctrl-C again to stop waiting");
+        "cancelling the migration if possible; press Ctrl-C again to stop "
+        "waiting");
     wire::Request request = RequestAbout(process);
     request.mutable_steer()->set_pid(process.pid);
     request.mutable_steer()->set_locked(true);
@@ -124,8 +125,7 @@ int Move(const NamedProcess& process, const std::string& node) {
 void AddMoves(CLI::App& app, int& status) {
   auto process = std::make_shared<NamedProcess>();
   auto node = std::make_shared<std::string>();
-  auto* migrate = app.add_subcommand(
-      "migrate", "Migrate a process to a node");
+  auto* migrate = app.add_subcommand("migrate", "Migrate a process to a node");
   AddProcess(*migrate, *process)->required();
   migrate->add_option("NODE", *node, "A name from ssictl nodes")->required();
   // --wait is accepted but has no effect: the command always waits.
@@ -133,7 +133,8 @@ void AddMoves(CLI::App& app, int& status) {
       "--wait", [] {}, "Wait for the migration (always done)");
   migrate->callback(
       [process, node, &status] { status = Move(*process, *node); });
-  auto* home = app.add_subcommand("home", "Migrate a process back to its home node");
+  auto* home =
+      app.add_subcommand("home", "Migrate a process back to its home node");
   AddProcess(*home, *process)->required();
   home->add_flag_callback(
       "--wait", [] {}, "Wait for the migration (always done)");
@@ -145,9 +146,10 @@ void AddLocks(CLI::App& app, int& status) {
     auto process = std::make_shared<NamedProcess>();
     auto* lock = app.add_subcommand(
         locked ? "lock" : "unlock",
-        locked
-            ? "Pin a process to its current node. A migration in progress is cancelled."
-            : "Let the balancer place a process. Use it after lock or migrate, or for a process that ssirun did not start.");
+        locked ? "Pin a process to its current node. A migration in progress "
+                 "is cancelled."
+               : "Let the balancer place a process. Use it after lock or "
+                 "migrate, or for a process that ssirun did not start.");
     AddProcess(*lock, *process)->required();
     lock->callback([process, locked, &status] {
       wire::Request request = RequestAbout(*process);
@@ -197,7 +199,8 @@ void AddSwitches(CLI::App& app, int& status) {
       {"block", true, balancer::kNoGuests, "Refuse new guests"},
       {"noblock", false, balancer::kNoGuests, "Undo block"},
       {"adopt", true, balancer::kAdopt,
-       "Also balance programs that ssirun did not start. They qualify after computing for 10 s."},
+       "Also balance programs that ssirun did not start. They qualify after "
+       "computing for 10 s."},
       {"noadopt", false, balancer::kAdopt, "Undo adopt"},
   }};
   for (const auto& entry : kEntries) {
@@ -222,12 +225,13 @@ std::string Processes(std::uint32_t count) {
 // Sends `request` and prints progress as each process goes home. `done`
 // describes the state once all have.
 int Depart(const wire::Request& request, const std::string& done) {
-  auto response = AskDaemon(
-      ControlSocketPaths(), request, kSlowRequestTimeout, [](const wire::Response& more) {
-        const auto& departure = more.departure();
-        (void)PrintLine(fmt::format("{} of {} home", departure.gone(),
-                                    Processes(departure.all())));
-      });
+  auto response =
+      AskDaemon(ControlSocketPaths(), request, kSlowRequestTimeout,
+                [](const wire::Response& more) {
+                  const auto& departure = more.departure();
+                  (void)PrintLine(fmt::format("{} of {} home", departure.gone(),
+                                              Processes(departure.all())));
+                });
   if (!response) {
     return Complain(response.error().message);
   }
@@ -243,24 +247,23 @@ int Depart(const wire::Request& request, const std::string& done) {
 }
 
 void AddDepartures(CLI::App& app, int& status) {
-  app.add_subcommand("bring",
-                     "Bring this node's processes home, and set lstay")
+  app.add_subcommand("bring", "Bring this node's processes home, and set lstay")
       ->callback([&status] {
         wire::Request request;
         request.mutable_bring();
         status = Depart(request, "they stay until `ssictl nolstay`");
       });
-  app.add_subcommand("expel",
-                     "Send all guests home, and set block")
+  app.add_subcommand("expel", "Send all guests home, and set block")
       ->callback([&status] {
         wire::Request request;
         request.mutable_expel();
         status = Depart(request, "no guest comes until `ssictl noblock`");
       });
   auto limit = std::make_shared<double>(60);
-  auto* leave = app.add_subcommand(
-      "leave",
-      "Remove this node from the cluster. Guests and its own processes return home, then ssid exits.");
+  auto* leave =
+      app.add_subcommand("leave",
+                         "Remove this node from the cluster. Guests and its "
+                         "own processes return home, then ssid exits.");
   leave
       ->add_option("--limit", *limit,
                    "Stop waiting for processes to return home after this long")
@@ -275,8 +278,9 @@ void AddDepartures(CLI::App& app, int& status) {
     // Wait for the exit: the next command may start an ssid at the same
     // address.
     if (ssid && *ssid && !up::AwaitExit(**ssid)) {
-      status = Complain(fmt::format(
-          "ssid (pid {}) has left the cluster but has not exited", (*ssid)->pid));
+      status = Complain(
+          fmt::format("ssid (pid {}) has left the cluster but has not exited",
+                      (*ssid)->pid));
     }
   });
 }

@@ -16,9 +16,9 @@
 #include "up/batch_job.h"
 #include "up/daemon_options.h"
 #include "up/node_command.h"
-#include "up/saved_cluster.h"
 #include "up/node_script.h"
 #include "up/programs.h"
+#include "up/saved_cluster.h"
 
 namespace ssi {
 
@@ -33,7 +33,8 @@ struct NamedHosts {
     command.add_option("HOST", words, help)->type_name("");
     command
         .add_option("--hosts", files,
-                    "File with one host on each line, or a host file of MPI, PBS, SGE or GNU parallel")
+                    "File with one host on each line, or a host file of MPI, "
+                    "PBS, SGE or GNU parallel")
         ->allow_extra_args(false)
         ->type_name("FILE");
   }
@@ -85,11 +86,12 @@ int WithHosts(const NamedHosts& named, const Command& command) {
 void AddClusterUp(CLI::App& app, int& status) {
   auto* command = app.add_subcommand(
       "up",
-      "Start a cluster over ssh, or in a batch allocation. The programs are copied where they are missing. Run it again to restart failed nodes.");
+      "Start a cluster over ssh, or in a batch allocation. The programs are "
+      "copied where they are missing. Run it again to restart failed nodes.");
   auto named = std::make_shared<NamedHosts>();
-  named->AddTo(
-      *command,
-      "Hosts as for ssh, also USER@HOST:PORT and n[01-12] (default: the previous ones)");
+  named->AddTo(*command,
+               "Hosts as for ssh, also USER@HOST:PORT and n[01-12] (default: "
+               "the previous ones)");
   auto options = std::make_shared<up::UpOptions>();
   command
       ->add_option("--port", options->port,
@@ -134,7 +136,8 @@ void AddClusterDown(CLI::App& app, int& status) {
       "down",
       "Stop the nodes that `ssictl up` started. Guests return home first.");
   auto named = std::make_shared<NamedHosts>();
-  named->AddTo(*command, "Stop only these hosts (default: all, and this machine)");
+  named->AddTo(*command,
+               "Stop only these hosts (default: all, and this machine)");
   auto options = std::make_shared<up::DownOptions>();
   command
       ->add_option("--limit", options->limit_seconds,

@@ -86,7 +86,8 @@ int PrintPageLink(const wire::WebResponse& web, bool open) {
 
 int PrintMetricsSecret(const wire::WebResponse& web) {
   Hint(fmt::format(
-      "{} requires this secret (\"Authorization: Bearer SECRET\"), which does not change. For a fixed port, use ssid --web-port {}",
+      "{} requires this secret (\"Authorization: Bearer SECRET\"), which does "
+      "not change. For a fixed port, use ssid --web-port {}",
       web.link(), PortOf(web.link())));
   return PrintLine(web.secret());
 }
@@ -121,8 +122,7 @@ void AddWeb(CLI::App& app, int& status) {
       ->type_name("PORT")
       ->check(CLI::Range(1, 65535));
   auto* opens = web->add_flag("--open", *open, "Open it in the browser");
-  web->add_flag("--metrics", *metrics,
-                "Print the secret for /metrics instead")
+  web->add_flag("--metrics", *metrics, "Print the secret for /metrics instead")
       ->excludes(opens);
   web->callback([port, open, metrics, &status] {
     wire::Request request;

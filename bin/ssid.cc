@@ -13,8 +13,8 @@
 #include "base/standard_streams.h"
 #include "base/text_lines.h"
 #include "command_line.h"
-#include "help_formatter.h"
 #include "fs/canonical_paths.h"
+#include "help_formatter.h"
 #include "mfs/file_host.h"
 #include "node/daemon.h"
 #include "node/membership/gossip_wire.h"
@@ -102,7 +102,8 @@ void AddResources(CLI::App& app, Resources& resources,
       ->type_name("LIST")
       ->check(ssi::CheckCpus);
   app.add_option("--memory-size", resources.memory_size,
-                 "Treat the node as having only this much of the machine's memory, like 8G")
+                 "Treat the node as having only this much of the machine's "
+                 "memory, like 8G")
       ->type_name("SIZE")
       ->check(CheckSize);
   app.add_option("--speed", options.speed,
@@ -126,12 +127,14 @@ void AddResources(CLI::App& app, Resources& resources,
       ->type_name("FROM-TO")
       ->check(CheckHours);
   app.add_option("--owner", resources.owner,
-                 "What guests do when programs outside ssi need this node: leave, freeze or share")
+                 "What guests do when programs outside ssi need this node: "
+                 "leave, freeze or share")
       ->type_name("RULE")
       ->check(CheckOwner)
       ->capture_default_str();
   app.add_option("--ends-with", resources.ends_with,
-                 "Nodes of the same allocation, like n[01-12]; guests from them are not sent home on SIGUSR1")
+                 "Nodes of the same allocation, like n[01-12]; guests from "
+                 "them are not sent home on SIGUSR1")
       ->type_name("NODES")
       ->check(CheckNodes);
 }
@@ -139,20 +142,23 @@ void AddResources(CLI::App& app, Resources& resources,
 // Adds the options that allow other nodes more than running sandboxed guests.
 void AddTrust(CLI::App& app, ssi::DaemonOptions& options) {
   app.add_flag("--weak-sandbox", options.weak_sandbox,
-               "Accept guests even without namespaces or Landlock; only the seccomp filter then protects your account");
+               "Accept guests even without namespaces or Landlock; only the "
+               "seccomp filter then protects your account");
   app.add_flag("--accept-jobs", options.accept_jobs,
-               "Accept whole jobs and export files to ssictl mount; both have all your permissions on this node");
+               "Accept whole jobs and export files to ssictl mount; both have "
+               "all your permissions on this node");
 }
 
 void AddDirectories(CLI::App& app, ssi::DaemonOptions& options) {
-  app.add_option(
-         "--dfsa", options.shared,
-         "Access files in DIR directly, on nodes that share it under the same path; may be repeated")
+  app.add_option("--dfsa", options.shared,
+                 "Access files in DIR directly, on nodes that share it under "
+                 "the same path; may be repeated")
       ->type_name("DIR")
       ->check(CheckDirectory)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
-  app.add_option("--dfsa-static", options.static_directories,
-                 "Like --dfsa, for a tree that nobody changes; also works on NFS")
+  app.add_option(
+         "--dfsa-static", options.static_directories,
+         "Like --dfsa, for a tree that nobody changes; also works on NFS")
       ->type_name("DIR")
       ->check(CheckDirectory)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
@@ -193,9 +199,11 @@ void Take(const Resources& resources, ssi::DaemonOptions& options) {
     options.ends_with.push_back(node.name);
     options.ends_with.push_back(node.name.substr(0, node.name.find('.')));
   }
-  options.static_directories = ssi::CanonicalPaths(std::move(options.static_directories));
+  options.static_directories =
+      ssi::CanonicalPaths(std::move(options.static_directories));
   options.shared = ssi::CanonicalPaths(std::move(options.shared));
-  options.shared.insert(options.shared.end(), options.static_directories.begin(),
+  options.shared.insert(options.shared.end(),
+                        options.static_directories.begin(),
                         options.static_directories.end());
 }
 
@@ -216,14 +224,21 @@ std::optional<int> RunRole(int argc, char** argv) {
 }
 
 ssi::HelpPage Help() {
- return {.usage = "",
-.groups = {{"Common options", {"--join", "--listen", "--name", "--config", "--owner"}},
-{"Network", {"--advertise", "--discover", "--key", "--grace"}},
-{"Resources", {"--cpus", "--home-cpus", "--memory-size", "--speed", "--ends-with"}},
-{"Guests", {"--no-guests", "--max-guests", "--memory", "--guest-memory", "--hours", "--accept-jobs", "--weak-sandbox"}},
-{"Jobs started on this node", {"--no-balance", "--adopt", "--dfsa", "--dfsa-static"}},
-{"Monitoring", {"--web-port", "--log-moves"}}},
-.examples = {"ssid --join login1:7421 --hours 18-8"}};
+  return {
+      .usage = "",
+      .groups = {{"Common options",
+                  {"--join", "--listen", "--name", "--config", "--owner"}},
+                 {"Network", {"--advertise", "--discover", "--key", "--grace"}},
+                 {"Resources",
+                  {"--cpus", "--home-cpus", "--memory-size", "--speed",
+                   "--ends-with"}},
+                 {"Guests",
+                  {"--no-guests", "--max-guests", "--memory", "--guest-memory",
+                   "--hours", "--accept-jobs", "--weak-sandbox"}},
+                 {"Jobs started on this node",
+                  {"--no-balance", "--adopt", "--dfsa", "--dfsa-static"}},
+                 {"Monitoring", {"--web-port", "--log-moves"}}},
+      .examples = {"ssid --join login1:7421 --hours 18-8"}};
 }
 
 }  // namespace
@@ -234,7 +249,9 @@ int main(int argc, char** argv) {
     return *status;
   }
   CLI::App app(
-      "The node daemon. Each node of a cluster runs one, with the same key (ssictl init). It balances your jobs, and runs guests: processes that have migrated from other nodes. `ssictl up` starts it for you.",
+      "The node daemon. Each node of a cluster runs one, with the same key "
+      "(ssictl init). It balances your jobs, and runs guests: processes that "
+      "have migrated from other nodes. `ssictl up` starts it for you.",
       "ssid");
   ssi::HelpFormatter::Install(app, Help());
   ssi::DaemonOptions options;
@@ -257,8 +274,9 @@ int main(int argc, char** argv) {
                  "HOST:PORT to listen on; port 0: any")
       ->type_name("ADDRESS")
       ->capture_default_str();
-  app.add_option("--advertise", options.advertise,
-                 "HOST:PORT for other nodes to connect to, behind NAT or a proxy")
+  app.add_option(
+         "--advertise", options.advertise,
+         "HOST:PORT for other nodes to connect to, behind NAT or a proxy")
       ->type_name("ADDRESS")
       ->check(CheckAddress);
   app.add_option("--join", options.join,
@@ -282,9 +300,11 @@ int main(int argc, char** argv) {
   app.add_flag("--no-balance", no_balance,
                "Migrate this node's jobs only on request");
   app.add_flag("--adopt", options.adopt,
-               "Also balance your programs that ssirun did not start, once they have computed for 10 s");
+               "Also balance your programs that ssirun did not start, once "
+               "they have computed for 10 s");
   app.add_option("--grace", grace,
-                 "Kill a migrated process after it has been unreachable for this long; 5 to 86400")
+                 "Kill a migrated process after it has been unreachable for "
+                 "this long; 5 to 86400")
       ->capture_default_str()
       ->check(CLI::Range(5.0, 86400.0))
       ->type_name("SECONDS");

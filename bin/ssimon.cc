@@ -30,7 +30,7 @@ std::size_t Width() {
 
 int PrintOnce(bool json, bool all) {
   auto model = ssi::monitor::FetchOnce(ssi::ControlSocketPaths(),
-                                      std::chrono::seconds(10), all);
+                                       std::chrono::seconds(10), all);
   if (!model) {
     (void)std::fprintf(stderr, "ssimon: %s\n", model.error().message.c_str());
     return 1;
@@ -48,9 +48,7 @@ int PrintOnce(bool json, bool all) {
 }
 
 ssi::HelpPage Help() {
- return {.usage = "",
-.groups = {},
-.examples = {"ssimon --all --interval 5"}};
+  return {.usage = "", .groups = {}, .examples = {"ssimon --all --interval 5"}};
 }
 
 }  // namespace
@@ -58,7 +56,8 @@ ssi::HelpPage Help() {
 int main(int argc, char** argv) {
   ssi::HoldClosedStreams();
   CLI::App app(
-      "Monitor nodes and processes on a terminal, and migrate processes. Press ? for the keys.",
+      "Monitor nodes and processes on a terminal, and migrate processes. Press "
+      "? for the keys.",
       "ssimon");
   ssi::HelpFormatter::Install(app, Help());
   double interval = 1;

@@ -39,13 +39,12 @@ std::optional<Nanos> ParsePeriod(std::string_view text) {
 }
 
 void AddCheckpointOptions(CLI::App& app, CheckpointFlags& line) {
-  auto* checkpoint =
-      app.add_option("--checkpoint", line.options.directory,
-                     "Save checkpoints of the job in DIR")
-          ->type_name("DIR");
-  app.add_option(
-         "--every", line.every,
-         "Checkpoint interval, like 30m or 2h (default 10m); 0: only on `ssictl checkpoint`")
+  auto* checkpoint = app.add_option("--checkpoint", line.options.directory,
+                                    "Save checkpoints of the job in DIR")
+                         ->type_name("DIR");
+  app.add_option("--every", line.every,
+                 "Checkpoint interval, like 30m or 2h (default 10m); 0: only "
+                 "on `ssictl checkpoint`")
       ->type_name("TIME")
       ->check([](const std::string& text) {
         return ParsePeriod(text) ? "" : text + " is not a duration (like 10m)";
@@ -55,7 +54,8 @@ void AddCheckpointOptions(CLI::App& app, CheckpointFlags& line) {
       ->type_name("N")
       ->check(CLI::Range(1U, 1000U));
   app.add_option("--save", line.options.save,
-                 "Also save the files in DIR, besides those in the starting directory; may be repeated")
+                 "Also save the files in DIR, besides those in the starting "
+                 "directory; may be repeated")
       ->type_name("DIR")
       ->allow_extra_args(false)
       ->check(CLI::ExistingDirectory);
@@ -65,9 +65,9 @@ void AddCheckpointOptions(CLI::App& app, CheckpointFlags& line) {
       ->check([](const std::string& text) {
         return ParseSize(text) ? "" : text + " is not a size (like 2G)";
       });
-  app.add_option(
-         "--on-loss", line.on_loss,
-         "If a remote node is lost: fail (default), or restart from the last checkpoint")
+  app.add_option("--on-loss", line.on_loss,
+                 "If a remote node is lost: fail (default), or restart from "
+                 "the last checkpoint")
       ->type_name("RULE")
       ->check(CLI::IsMember({"fail", "restart"}));
   app.add_option("--replicas", line.options.replicas,
@@ -76,19 +76,21 @@ void AddCheckpointOptions(CLI::App& app, CheckpointFlags& line) {
       ->check(CLI::Range(0U, 1000U));
   auto* engine =
       app.add_option("--engine", line.engine,
-                     "home (default): migrate single processes; criu: migrate the whole job, to nodes that share its files")
+                     "home (default): migrate single processes; criu: migrate "
+                     "the whole job, to nodes that share its files")
           ->type_name("ENGINE")
           ->check(CLI::IsMember({"home", "criu"}));
-  auto* restart = app.add_option("--restart", line.restart,
-                                 "Resume the job from the newest checkpoint in DIR")
-                      ->type_name("DIR");
+  auto* restart =
+      app.add_option("--restart", line.restart,
+                     "Resume the job from the newest checkpoint in DIR")
+          ->type_name("DIR");
   app.add_flag("--rollback", line.roll_back,
                "On restart, restore files that have changed");
   app.add_flag("--as-is", line.as_is,
                "On restart, accept changed files as they are");
-  app.add_flag(
-         "--new-input", line.new_input,
-         "On restart, standard input has only the data that the job has not read yet")
+  app.add_flag("--new-input", line.new_input,
+               "On restart, standard input has only the data that the job has "
+               "not read yet")
       ->needs(restart);
   checkpoint->excludes(restart);
   for (auto* option : {checkpoint, restart, engine}) {
@@ -100,7 +102,7 @@ void AddCheckpointOptions(CLI::App& app, CheckpointFlags& line) {
 }
 
 std::optional<std::string> ResolveCheckpointOptions(CheckpointFlags& line,
-                                             bool has_command) {
+                                                    bool has_command) {
   CheckpointOptions& options = line.options;
   if (options.directory.empty() && line.restart.empty()) {
     const bool for_them = !line.every.empty() || !options.save.empty() ||

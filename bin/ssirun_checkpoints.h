@@ -29,7 +29,7 @@ void AddCheckpointOptions(CLI::App& app, CheckpointFlags& line);
 // Cross-checks the options and completes `line.options`. `has_command` is true
 // if CMD was given. Returns an error message, or nullopt.
 std::optional<std::string> ResolveCheckpointOptions(CheckpointFlags& line,
-                                             bool has_command);
+                                                    bool has_command);
 
 // Parses "90", "30s", "10m", "1.5h" or "1d". Zero is valid.
 std::optional<Nanos> ParsePeriod(std::string_view text);

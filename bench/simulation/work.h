@@ -43,11 +43,10 @@ class Work {
   };
   struct Node {
     Machine machine;
-    double runnable = 0;  // averaged like the daemon's load meter
-    std::vector<std::size_t>
-        guests{};                    // all processes that run here
-    std::vector<std::size_t> own{};  // processes whose home it is
-    std::uint64_t memory = 0;        // of its guests
+    double runnable = 0;                // averaged like the daemon's load meter
+    std::vector<std::size_t> guests{};  // all processes that run here
+    std::vector<std::size_t> own{};     // processes whose home it is
+    std::uint64_t memory = 0;           // of its guests
     balancer::Departures departures{};
     balancer::Arrivals arrivals{};
     Nanos busy{};  // end of its current migration

@@ -34,21 +34,24 @@ Status Arrivals::Expect(const Arrival& arrival, unsigned guests,
     std::uint64_t left =
         *limits.memory_left - std::min(memory(now), *limits.memory_left);
     if (arrival.memory > left) {
-      return Fail(ErrorCode::kDenied, "it has only {} left for guests, and {} is needed",
+      return Fail(ErrorCode::kDenied,
+                  "it has only {} left for guests, and {} is needed",
                   FormatSize(left), FormatSize(arrival.memory));
     }
   }
-  if (limits.time_left &&
-      kMinResidenceToTransferRatio * arrival.seconds > InSeconds(*limits.time_left)) {
+  if (limits.time_left && kMinResidenceToTransferRatio * arrival.seconds >
+                              InSeconds(*limits.time_left)) {
     return Fail(ErrorCode::kDenied,
-                "it may be reclaimed in {:.0f} s, and the transfer takes {:.1f} s each way",
+                "it may be reclaimed in {:.0f} s, and the transfer takes "
+                "{:.1f} s each way",
                 InSeconds(*limits.time_left), arrival.seconds);
   }
   bool other = std::ranges::any_of(expected_, [&](const Expected& one) {
     return one.arrival.work > 0 && one.arrival.home != arrival.home;
   });
   if (other && arrival.work > 0) {
-    return Fail(ErrorCode::kRetry, "another process is already migrating there");
+    return Fail(ErrorCode::kRetry,
+                "another process is already migrating there");
   }
   expected_.push_back({arrival, now});
   // The value comes from the home node and is not trusted.

@@ -30,9 +30,9 @@ constexpr double kStartupSystemTime = 0.05;
 constexpr std::uint64_t kStartupTransfers = 500;
 
 // A trial migration shows whether the system time was syscalls. It is allowed
-// once the program has used kTrialCpuTime of CPU time, which makes it relatively
-// cheap. The result is valid for at least as long, and longer the later it was
-// measured, so the total cost of all trials stays small.
+// once the program has used kTrialCpuTime of CPU time, which makes it
+// relatively cheap. The result is valid for at least as long, and longer the
+// later it was measured, so the total cost of all trials stays small.
 constexpr Nanos kTrialCpuTime = 10s;
 constexpr int kValidityFactor = 10;
 
@@ -51,10 +51,10 @@ void CallRates::AtHome(const HomeCounts& did) {
   Recent now;
   now.cpu = cpu / time;
   now.calls = static_cast<double>(std::max(did.transfers, did.waits)) / time;
-  now.guessed =
-      std::max(0.0, InSeconds(did.system) - (recent_ ? kTicks : kStartupSystemTime) -
-                        kFault * static_cast<double>(did.faults)) /
-      kShortCall / time;
+  now.guessed = std::max(0.0, InSeconds(did.system) -
+                                  (recent_ ? kTicks : kStartupSystemTime) -
+                                  kFault * static_cast<double>(did.faults)) /
+                kShortCall / time;
   now.bytes = static_cast<double>(did.bytes) / time;
   if (recent_) {
     Smooth(recent_->cpu, now.cpu);
@@ -120,8 +120,9 @@ CallRates::Rates CallRates::Expected(Nanos used) const {
     expected.bytes = recent_->bytes / cpu;
   }
   expected.returns = children_ / std::max(kMinCpu, cpu_);
-  bool holds = away_ && used - away_->used <
-                            std::max(kTrialCpuTime, kValidityFactor * away_->used);
+  bool holds =
+      away_ && used - away_->used <
+                   std::max(kTrialCpuTime, kValidityFactor * away_->used);
   if (holds) {
     expected.calls = std::max(expected.calls, away_->rates.calls);
     expected.returns = std::max(expected.returns, away_->rates.returns);

@@ -29,7 +29,7 @@ struct RemoteCounts {
   double cpus = 1;            // CPUs it can use at once
   std::uint64_t calls = 0;    // syscalls forwarded home
   std::uint64_t returns = 0;  // returns home for a home-only syscall
-  Nanos link{};                // total overhead of both
+  Nanos link{};               // total overhead of both
 };
 
 // The rates are measured while the process is remote, and the measurement

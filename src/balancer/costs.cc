@@ -25,7 +25,7 @@ double Smoothed(double average, double latest) {
 }  // namespace
 
 void LinkCostTable::AddMove(const std::string& node, Nanos time,
-                       std::uint64_t bytes) {
+                            std::uint64_t bytes) {
   if (time < kMinMove) {
     return;  // the process was already there
   }
@@ -33,8 +33,8 @@ void LinkCostTable::AddMove(const std::string& node, Nanos time,
   if (bytes < kSmall) {
     links_[node].move =
         Smoothed(InSeconds(known.move),
-              InSeconds(std::clamp<Nanos>(time - known.TransferTime(bytes),
-                                          kMinMove, kMaxMove)));
+                 InSeconds(std::clamp<Nanos>(time - known.TransferTime(bytes),
+                                             kMinMove, kMaxMove)));
     return;
   }
   Nanos sending = std::max<Nanos>(time - known.move, time / 10);

@@ -63,8 +63,8 @@ bool Departures::HostsOnlyOurJobs(const NodeView& node, Nanos now) const {
 }
 
 void Departures::Count(std::vector<NodeView>& views, Nanos now) {
-  std::erase_if(sent_,
-                [now](const Sent& sent) { return now - sent.at > kMaxEntryAge; });
+  std::erase_if(
+      sent_, [now](const Sent& sent) { return now - sent.at > kMaxEntryAge; });
   if (sent_.empty()) {
     return;
   }

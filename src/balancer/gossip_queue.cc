@@ -17,8 +17,9 @@ void GossipQueue::Add(const Event& event) {
   items_.insert(items_.begin(), Item{event});
 }
 
-std::vector<Event> GossipQueue::Take(std::size_t most, std::size_t introductions,
-                              std::size_t times) {
+std::vector<Event> GossipQueue::Take(std::size_t most,
+                                     std::size_t introductions,
+                                     std::size_t times) {
   std::vector<Event> taken;
   for (auto& item : items_) {
     if (taken.size() == most) {

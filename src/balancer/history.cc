@@ -38,7 +38,8 @@ void History::Erase(std::vector<Event>::const_iterator event) {
 }
 
 bool History::Add(const Event& event) {
-  if (events_.size() == kMaxEvents && SortKey(event) < SortKey(events_.front())) {
+  if (events_.size() == kMaxEvents &&
+      SortKey(event) < SortKey(events_.front())) {
     return false;  // it would be evicted at once
   }
   if (const Event* known = Find(event.node, event.version, event.state)) {

@@ -45,7 +45,8 @@ std::uint64_t Membership::digest() const {
 
 // ---- this node --------------------------------------------------------------
 
-void Membership::PublishOwnEvent(State state, Reason reason, Moment now, Actions& actions) {
+void Membership::PublishOwnEvent(State state, Reason reason, Moment now,
+                                 Actions& actions) {
   self_.state = state;
   ++self_.round;
   Event event{self_.node, self_.version(),      state,   reason,
@@ -59,15 +60,16 @@ void Membership::PublishOwnEvent(State state, Reason reason, Moment now, Actions
 
 void Membership::Announce(State state, Moment now, Actions& actions) {
   PublishOwnEvent(state,
-      state == State::kUp        ? Reason::kReady
-      : state == State::kLeaving ? Reason::kAsked
-                                 : Reason::kLeft,
-      now, actions);
+                  state == State::kUp        ? Reason::kReady
+                  : state == State::kLeaving ? Reason::kAsked
+                                             : Reason::kLeft,
+                  now, actions);
   GossipNow(actions);
 }
 
 // Refutes a false or just outdated report about this node.
-void Membership::OnReportAboutSelf(const Member& told, Moment now, Actions& actions) {
+void Membership::OnReportAboutSelf(const Member& told, Moment now,
+                                   Actions& actions) {
   if (self_.state == State::kDown) {
     return;
   }
@@ -127,8 +129,8 @@ bool Membership::Learn(const Member& told, Moment now, Actions& actions) {
     next.state = known.state;
     std::erase_if(suspicions_,
                   [&](const Suspicion& old) { return old.node == told.node; });
-    suspicions_.push_back(
-        {told.node, told.version(), now.boot, now.boot + kSecondHandTimeout, true});
+    suspicions_.push_back({told.node, told.version(), now.boot,
+                           now.boot + kSecondHandTimeout, true});
   } else if (!next.silent || next.state == State::kDown) {
     std::erase_if(suspicions_,
                   [&](const Suspicion& old) { return old.node == told.node; });

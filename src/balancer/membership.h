@@ -12,10 +12,10 @@
 #include <vector>
 
 #include "balancer/events.h"
+#include "balancer/gossip_queue.h"
 #include "balancer/history.h"
 #include "balancer/load_board.h"
 #include "balancer/member_table.h"
-#include "balancer/gossip_queue.h"
 #include "base/clock.h"
 
 namespace ssi::balancer {
@@ -152,8 +152,7 @@ class Membership {
     Version version;
     Nanos again{};
     Nanos end{};
-    bool second_hand =
-        false;  // based only on other nodes' reports
+    bool second_hand = false;  // based only on other nodes' reports
   };
   // An indirect probe made on behalf of another node.
   struct Relay {
@@ -169,7 +168,8 @@ class Membership {
   bool Learn(const Member& told, Moment now, Actions& actions);
   void Record(const Event& event, Actions& actions);
   // Publishes a new event about this node.
-  void PublishOwnEvent(State state, Reason reason, Moment now, Actions& actions);
+  void PublishOwnEvent(State state, Reason reason, Moment now,
+                       Actions& actions);
   void CompareDigests(const Datagram& datagram, Moment now, Actions& actions);
   void Sync(NodeId with, Moment now, Actions& actions);
 

@@ -62,8 +62,9 @@ class Chooser {
   [[nodiscard]] const NodeView* FindNode(const std::string& name) const;
   // Returns whether the process spends much of its time waiting for home.
   [[nodiscard]] bool WaitsForHome(const ProcessView& process) const;
-  [[nodiscard]] double SecondsSaved(const ProcessView& process, const Candidate& here,
-                             const Candidate& there) const;
+  [[nodiscard]] double SecondsSaved(const ProcessView& process,
+                                    const Candidate& here,
+                                    const Candidate& there) const;
   // Returns the time needed to transfer the process's memory.
   [[nodiscard]] Nanos Sending(const ProcessView& process,
                               const Candidate& there) const {
@@ -115,12 +116,12 @@ bool Chooser::WaitsForHome(const ProcessView& process) const {
 // Returns how many seconds earlier the process would finish on `there`, net of
 // the migration.
 double Chooser::SecondsSaved(const ProcessView& process, const Candidate& here,
-                      const Candidate& there) const {
+                             const Candidate& there) const {
   // A process that has mostly waited has used little CPU time, but will use
   // more.
   Nanos left = process.expected.value_or(process.used);
-  double expected =
-      InSeconds(WaitsForHome(process) ? std::max(left, settings_.min_cpu_time) : left);
+  double expected = InSeconds(
+      WaitsForHome(process) ? std::max(left, settings_.min_cpu_time) : left);
   // The processes left behind gain as much again. For a known program, they
   // belong to the same job.
   const double gainers = process.expected ? 2 : 1;
@@ -138,15 +139,16 @@ const Costs& Chooser::CostsTo(const ProcessView& process,
 bool Chooser::IsTooEarly(const ProcessView& process, const Candidate& here,
                          const Candidate& there) const {
   const double lived = InSeconds(process.used) / here.speed;
-  const Nanos allowed = std::max(settings_.always_allowed_transfer,
-                                 InNanos(settings_.max_transfer_fraction * lived));
+  const Nanos allowed =
+      std::max(settings_.always_allowed_transfer,
+               InNanos(settings_.max_transfer_fraction * lived));
   return !process.expected && !WaitsForHome(process) &&
          Sending(process, there) > allowed;
 }
 
 double Chooser::MinGain(const ProcessView& process) const {
   return WaitsForHome(process) ? settings_.min_gain_when_waiting
-                        : settings_.min_gain;
+                               : settings_.min_gain;
 }
 
 double Chooser::RiskOf(const ProcessView& process,
@@ -206,7 +208,8 @@ void Chooser::JudgeBySpeed(const ProcessView& process, Finding& finding) {
       fastest = &one;
     }
     if (one.speed >= here.speed * MinGain(process) * RiskOf(process, one) &&
-        SecondsSaved(process, here, one) > 0 && !IsTooEarly(process, here, one)) {
+        SecondsSaved(process, here, one) > 0 &&
+        !IsTooEarly(process, here, one)) {
       better.push_back(&one);
     }
   }
@@ -218,10 +221,12 @@ void Chooser::JudgeBySpeed(const ProcessView& process, Finding& finding) {
   // Outranks the migrations that only gain speed.
   constexpr double kUrgencyBonus = 1e6;
   Propose(finding, process, *there,
-          waits ? fmt::format("it spends {:.0f} % of its time waiting for its home node",
-                              100 * std::min(1.0, process.waiting))
-                : fmt::format("balance: {:.2f} of a CPU there, {:.2f} here",
-                              there->speed, here.speed),
+          waits
+              ? fmt::format(
+                    "it spends {:.0f} % of its time waiting for its home node",
+                    100 * std::min(1.0, process.waiting))
+              : fmt::format("balance: {:.2f} of a CPU there, {:.2f} here",
+                            there->speed, here.speed),
           SecondsSaved(process, here, *there) + (waits ? kUrgencyBonus : 0));
 }
 
@@ -323,7 +328,8 @@ double Chooser::SpeedBound(const ProcessView& process) {
 
 // An upper bound on SecondsSaved, against the best move so far.
 bool Chooser::CanWin(const ProcessView& process, const NodeView& here) {
-  if (WaitsForHome(process) || process.expected || rater_.IsShortOfMemory(process, here)) {
+  if (WaitsForHome(process) || process.expected ||
+      rater_.IsShortOfMemory(process, here)) {
     return true;
   }
   const double speed = rater_.Speed(process, here);
@@ -332,7 +338,8 @@ bool Chooser::CanWin(const ProcessView& process, const NodeView& here) {
   const double gain = left / speed - left / bound;
   return bound >= speed * MinGain(process) && gain > best_value_ &&
          std::ranges::any_of(nodes_, [&](const NodeView& node) {
-           return gain - InSeconds(node.costs.MigrationTime(process.memory)) > best_value_;
+           return gain - InSeconds(node.costs.MigrationTime(process.memory)) >
+                  best_value_;
          });
 }
 
@@ -381,8 +388,8 @@ std::string Place(const std::vector<NodeView>& nodes,
     }
   }
   const Candidate* best = Cheapest(open, Draw(random));
-  bool home_too = best == nullptr ||
-                  (at_home != nullptr && at_home->cost <= best->cost * kTieFactor);
+  bool home_too = best == nullptr || (at_home != nullptr &&
+                                      at_home->cost <= best->cost * kTieFactor);
   return home_too ? home : best->node;
 }
 

@@ -101,9 +101,10 @@ struct Settings {
   double max_transfer_fraction = 0.1;
   // Always allowed: any migration takes this long.
   Nanos always_allowed_transfer = std::chrono::milliseconds(50);
-  // A node is short of memory if its usage exceeds the fraction max_memory_usage,
-  // now or within memory_horizon. That takes precedence over CPU load. A process
-  // smaller than the fraction min_memory_fraction does not help by leaving.
+  // A node is short of memory if its usage exceeds the fraction
+  // max_memory_usage, now or within memory_horizon. That takes precedence over
+  // CPU load. A process smaller than the fraction min_memory_fraction does not
+  // help by leaving.
   double max_memory_usage = 0.9;
   Nanos memory_horizon = std::chrono::seconds(3);
   double min_memory_fraction = 0.01;
@@ -130,12 +131,12 @@ struct Candidate {
 // The verdict on one process, for display.
 struct Finding {
   enum class Kind : std::uint8_t {
-    kShouldMigrate,      // should migrate to `to`
-    kIdle,      // uses hardly any CPU
-    kYoung,     // has used too little CPU time so far
-    kJustArrived,  // migrated recently
-    kKept,      // the user has disabled migration from its node
-    kBestHere,  // no node gains enough to justify a migration
+    kShouldMigrate,  // should migrate to `to`
+    kIdle,           // uses hardly any CPU
+    kYoung,          // has used too little CPU time so far
+    kJustArrived,    // migrated recently
+    kKept,           // the user has disabled migration from its node
+    kBestHere,       // no node gains enough to justify a migration
   };
   std::int32_t pid = 0;
   Kind kind = Kind::kBestHere;

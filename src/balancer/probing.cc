@@ -32,7 +32,8 @@ std::vector<Event> Membership::EventsFor(NodeId to) {
   // Both pings and acks carry events, so all nodes know after log2(n) periods.
   auto times =
       2 + 2 * static_cast<std::size_t>(std::bit_width(table_.members().size()));
-  auto news = gossip_queue_.Take(kMaxEvents - events.size(), kMaxIntroductions, times);
+  auto news =
+      gossip_queue_.Take(kMaxEvents - events.size(), kMaxIntroductions, times);
   events.insert(events.end(), news.begin(), news.end());
   return events;
 }
@@ -75,7 +76,7 @@ void Membership::OnAck(const Datagram& ack, Nanos now, Actions& actions) {
 }
 
 void Membership::RelayPing(const Datagram& ping_for, Moment now,
-                        Actions& actions) {
+                           Actions& actions) {
   constexpr std::size_t kMaxRelays = 64;
   std::erase_if(relays_,
                 [&](const Relay& relay) { return relay.end <= now.boot; });
@@ -187,7 +188,8 @@ void Membership::Suspect(NodeId node, Moment now, Actions& actions) {
     return;
   }
   suspicions_.push_back({node, member->version(), now.boot,
-                     now.boot + ScaleTimeout(kSuspicionTimeout, now.boot), false});
+                         now.boot + ScaleTimeout(kSuspicionTimeout, now.boot),
+                         false});
   if (!member->silent) {
     Hear({node, member->version(), member->state, Reason::kSuspected,
           self_.node, 0, now.real},

@@ -49,7 +49,7 @@ Rater::Rater(const std::vector<NodeView>& nodes, const std::string& home,
 }
 
 Rater::Link Rater::LinkOverhead(const ProcessView& process,
-                        const NodeView& node) const {
+                                const NodeView& node) const {
   if (node.name == home_) {
     return {};
   }
@@ -64,7 +64,7 @@ Rater::Link Rater::LinkOverhead(const ProcessView& process,
 }
 
 std::string Rater::Obstacle(const ProcessView& process,
-                             const NodeView& node) const {
+                            const NodeView& node) const {
   constexpr double kNothing = 0.1;
   Link link = LinkOverhead(process, node);
   if (link.Sum() < kNothing) {
@@ -74,7 +74,7 @@ std::string Rater::Obstacle(const ProcessView& process,
   return most == link.returns
              ? "it would return home for each child that it starts"
          : most == link.calls ? "its system calls need the home node"
-                             : "its I/O goes through the home node";
+                              : "its I/O goes through the home node";
 }
 
 double Rater::Growth(const ProcessView& process) const {
@@ -117,7 +117,8 @@ double Rater::Speed(const ProcessView& process, const NodeView& node) const {
   return computing / (1 + computing * LinkOverhead(process, node).Sum());
 }
 
-bool Rater::IsShortOfMemory(const ProcessView& process, const NodeView& node) const {
+bool Rater::IsShortOfMemory(const ProcessView& process,
+                            const NodeView& node) const {
   auto total = static_cast<double>(node.memory_total);
   auto left = static_cast<double>(node.memory_free) - Growth(process);
   return total > 0 &&

@@ -35,14 +35,14 @@ class Rater {
   // Returns whether the node is short of memory, or soon will be as this
   // process grows.
   [[nodiscard]] bool IsShortOfMemory(const ProcessView& process,
-                             const NodeView& node) const;
+                                     const NodeView& node) const;
   // Returns the expected speed on `node`; 1 is a dedicated reference CPU.
   [[nodiscard]] double Speed(const ProcessView& process,
                              const NodeView& node) const;
   // Describes the main overhead of running on `node`; empty if it is
   // negligible.
   [[nodiscard]] std::string Obstacle(const ProcessView& process,
-                                      const NodeView& node) const;
+                                     const NodeView& node) const;
 
  private:
   // Seconds of link overhead per second of CPU time on the node.
@@ -53,7 +53,7 @@ class Rater {
     [[nodiscard]] double Sum() const { return calls + bytes + returns; }
   };
   [[nodiscard]] Link LinkOverhead(const ProcessView& process,
-                          const NodeView& node) const;
+                                  const NodeView& node) const;
   [[nodiscard]] double Cost(const ProcessView& process,
                             const NodeView& node) const;
   [[nodiscard]] double Growth(const ProcessView& process) const;

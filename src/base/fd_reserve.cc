@@ -81,7 +81,8 @@ void ReserveSpareFds() {
   Refill();
 }
 
-Result<UniqueFd> AcquireShortLivedFd(const std::function<Result<UniqueFd>()>& take) {
+Result<UniqueFd> AcquireShortLivedFd(
+    const std::function<Result<UniqueFd>()>& take) {
   if (keeps) {
     Refill();
   }

@@ -27,7 +27,8 @@ Status CheckDescriptorHeadroom();
 
 // Obtains an fd that the caller will close soon. If `take` fails with EMFILE or
 // ENFILE, closes a reserved fd and retries. Thread-safe.
-Result<UniqueFd> AcquireShortLivedFd(const std::function<Result<UniqueFd>()>& take);
+Result<UniqueFd> AcquireShortLivedFd(
+    const std::function<Result<UniqueFd>()>& take);
 Result<UniqueFd> OpenShortLived(const std::string& path, int flags);
 
 }  // namespace ssi

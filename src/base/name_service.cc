@@ -8,8 +8,8 @@
 
 #include <fmt/format.h>
 
-#include "base/program_output.h"
 #include "base/files.h"
+#include "base/program_output.h"
 
 namespace ssi {
 
@@ -49,7 +49,8 @@ Result<std::vector<std::string>> AddressesOfHost(const std::string& name) {
   constexpr int kCommandNotFound = 127;
   if (answer.exit_status == kCommandNotFound) {
     return Fail(ErrorCode::kUnsupported,
-                "cannot resolve host \"{}\": getent is not installed; use a numeric address",
+                "cannot resolve host \"{}\": getent is not installed; use a "
+                "numeric address",
                 name);
   }
   auto addresses = FirstWords(answer.text);

@@ -107,18 +107,18 @@ Result<std::string> HomeDir() {
   }
   auto home = HomeOfThisUser();
   if (home.empty()) {
-    return Fail(
-        ErrorCode::kInvalid,
-        "HOME is not set, and the password file has no home directory for user {}",
-        ::getuid());
+    return Fail(ErrorCode::kInvalid,
+                "HOME is not set, and the password file has no home directory "
+                "for user {}",
+                ::getuid());
   }
   return home;
 }
 
 std::string HomeNote() {
-  return FromEnvironment("HOME").empty()
-             ? " (HOME is not set; using the home directory from the password file)"
-             : "";
+  return FromEnvironment("HOME").empty() ? " (HOME is not set; using the home "
+                                           "directory from the password file)"
+                                         : "";
 }
 
 Result<std::string> DefaultKeyPath() {
@@ -164,7 +164,8 @@ Status CheckPrivateDir(const std::string& path) {
   }
   if (info.st_uid != ::getuid()) {
     return Fail(ErrorCode::kDenied,
-                "{} belongs to user {}, not to you (user {}); set SSI_RUNTIME_DIR to another directory",
+                "{} belongs to user {}, not to you (user {}); set "
+                "SSI_RUNTIME_DIR to another directory",
                 path, info.st_uid, ::getuid());
   }
   if ((info.st_mode & 0077) != 0) {

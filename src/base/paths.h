@@ -17,8 +17,9 @@ namespace ssi {
 // vice versa. A login session's directory is only listed if this user can use
 // it: `su` and `sudo` pass on another user's.
 //
-// Inside a Slurm job the only candidate is SlurmJobDir(). Each Slurm job has its own
-// ssid on each machine, because other jobs of the user may run there too.
+// Inside a Slurm job the only candidate is SlurmJobDir(). Each Slurm job has
+// its own ssid on each machine, because other jobs of the user may run there
+// too.
 std::vector<std::string> RuntimeDirs();
 // Returns the first of RuntimeDirs(), which a newly started ssid uses.
 std::string RuntimeDir();

@@ -18,7 +18,8 @@ constexpr std::size_t kMaxOutputSize = 65536;
 
 }  // namespace
 
-Result<ProgramOutput> CaptureProgramOutput(const std::vector<std::string>& words) {
+Result<ProgramOutput> CaptureProgramOutput(
+    const std::vector<std::string>& words) {
   SSI_ASSIGN(Pipe pipe, MakePipe());
   SSI_ASSIGN(UniqueFd null, Open("/dev/null", O_RDWR));
   SSI_ASSIGN(

@@ -17,7 +17,8 @@ struct ProgramOutput {
 };
 // Runs a program and waits for it to exit. `words` is its argv; the first
 // element is a path, or a name that is searched for in PATH.
-Result<ProgramOutput> CaptureProgramOutput(const std::vector<std::string>& words);
+Result<ProgramOutput> CaptureProgramOutput(
+    const std::vector<std::string>& words);
 
 }  // namespace ssi
 

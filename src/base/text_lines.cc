@@ -160,8 +160,8 @@ Status TextLines::Decode(bool all) {
   }
   raw_.erase(0, at);
   if (all && !raw_.empty()) {
-    return Fail(ErrorCode::kInvalid, "it ends in the middle of a UTF-{} character",
-                8 * width_);
+    return Fail(ErrorCode::kInvalid,
+                "it ends in the middle of a UTF-{} character", 8 * width_);
   }
   return {};
 }
@@ -180,7 +180,8 @@ Status TextLines::EmitLine(std::string_view line) {
   }
   if (HasStrayReturn(line)) {
     return Fail(ErrorCode::kInvalid,
-                "line {} contains a carriage return (CR), but other lines end with LF: convert the line endings (dos2unix)",
+                "line {} contains a carriage return (CR), but other lines end "
+                "with LF: convert the line endings (dos2unix)",
                 lines_);
   }
   on_line_(std::string(line));

@@ -23,7 +23,8 @@ Result<sockaddr_un> AddressOf(const std::string& path) {
   address.sun_family = AF_UNIX;
   if (path.size() >= sizeof address.sun_path) {
     return Fail(ErrorCode::kInvalid,
-                "socket path {} is longer than {} characters; set SSI_RUNTIME_DIR to a shorter path",
+                "socket path {} is longer than {} characters; set "
+                "SSI_RUNTIME_DIR to a shorter path",
                 path, sizeof address.sun_path - 1);
   }
   std::memcpy(address.sun_path, path.c_str(), path.size() + 1);

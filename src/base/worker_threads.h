@@ -56,8 +56,8 @@ class WorkerThreads {
 
 // Runs `work` on `workers` if it may block (`waits`), otherwise inline.
 template <typename T>
-void RunMaybeBlocking(bool waits, WorkerThreads& workers, std::function<T()> work,
-              std::function<void(T)> then) {
+void RunMaybeBlocking(bool waits, WorkerThreads& workers,
+                      std::function<T()> work, std::function<void(T)> then) {
   if (waits) {
     workers.Run<T>(std::move(work), std::move(then));
   } else {

@@ -33,9 +33,10 @@ Status FailedLines::OpenExclusive() {
     }
     const int error = ::flock(file.get(), LOCK_EX | LOCK_NB) == 0 ? 0 : errno;
     if (error == EWOULDBLOCK) {
-      return Fail(ErrorCode::kDenied,
-                  "another ssirun is using {}: are these lines already running?",
-                  path_);
+      return Fail(
+          ErrorCode::kDenied,
+          "another ssirun is using {}: are these lines already running?",
+          path_);
     }
     lacks_lock_ = IsFlockUnsupported(error);
     if (::stat(path_.c_str(), &of_path) == 0 && AreSame(of_file, of_path)) {
@@ -54,10 +55,9 @@ Result<FailedLines> FailedLines::Open(const std::string& path,
   struct stat of_source {};
   if (::stat(path.c_str(), &of_path) == 0 &&
       ::stat(source.c_str(), &of_source) == 0 && AreSame(of_path, of_source)) {
-    return Fail(
-        ErrorCode::kInvalid,
-        "{} is the task file: choose another file for the failed lines",
-        path);
+    return Fail(ErrorCode::kInvalid,
+                "{} is the task file: choose another file for the failed lines",
+                path);
   }
   FailedLines lines;
   lines.path_ = path;
@@ -94,13 +94,14 @@ Result<FailedLines> OpenForUser(const std::string& path,
                                 const std::string& source) {
   auto opened = FailedLines::Open(path, source);
   if (!opened) {
-    return std::unexpected(opened.error().WithContext(
-        "cannot open the list of failed lines (choose another with --failed FILE)"));
+    return std::unexpected(
+        opened.error().WithContext("cannot open the list of failed lines "
+                                   "(choose another with --failed FILE)"));
   }
   if (opened->lacks_lock()) {
-    const std::string text =
-        "ssirun: the file system of " + path +
-        " does not support locks: do not run these lines twice at the same time\n";
+    const std::string text = "ssirun: the file system of " + path +
+                             " does not support locks: do not run these lines "
+                             "twice at the same time\n";
     (void)WriteAll(STDERR_FILENO, text.data(), text.size());
   }
   return opened;

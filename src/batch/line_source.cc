@@ -39,7 +39,7 @@ LineSource::LineSource(Loop& loop, std::string path, UniqueFd fd)
   is_file_ = S_ISREG(status.st_mode);
   // epoll supports neither regular files nor /dev/null.
   is_stream_ = S_ISFIFO(status.st_mode) || S_ISSOCK(status.st_mode) ||
-           ::isatty(fd_.get()) == 1;
+               ::isatty(fd_.get()) == 1;
 }
 
 void LineSource::Begin(Hooks hooks) {

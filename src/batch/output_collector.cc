@@ -23,7 +23,8 @@ void OutputCollector::DetachPipes() {
   DrainInBackground(pipes);
 }
 
-Result<std::unique_ptr<Spool>> OutputCollector::MakeSpool(const Output::Job& job) {
+Result<std::unique_ptr<Spool>> OutputCollector::MakeSpool(
+    const Output::Job& job) {
   return Spool::Make(loop_, [this, weak = std::weak_ptr(job)] {
     if (auto printing = weak.lock(); printing && !printing->ended) {
       OnSpoolChanged(printing);
@@ -46,17 +47,18 @@ Result<Output::Job> OutputCollector::Begin(UniqueFd& out, UniqueFd& error) {
 }
 
 void OutputCollector::OnSpoolChanged(const Output::Job& job) {
-  if (const Error* why = job->BlockedReason(); why != nullptr && !warned_full_) {
+  if (const Error* why = job->BlockedReason();
+      why != nullptr && !warned_full_) {
     warned_full_ = true;
-    hooks_.say(fmt::format(
-        "ssirun: {}: jobs wait until their output can be written",
-        why->message));
+    hooks_.say(
+        fmt::format("ssirun: {}: jobs wait until their output can be written",
+                    why->message));
   }
   output_.Add(job);
 }
 
 void OutputCollector::End(const Output::Job& job, std::string line,
-                   const std::string& message) {
+                          const std::string& message) {
   job->line = std::move(line);
   job->failed = !message.empty();
   job->End(message);

@@ -35,8 +35,8 @@ void RunningJobs::Signal(int signal) const {
   }
 }
 
-void RunningJobs::TerminateAll(int signal,
-                            const std::function<void(RunningJob&)>& function) {
+void RunningJobs::TerminateAll(
+    int signal, const std::function<void(RunningJob&)>& function) {
   ForEach([&function](RunningJob& job) {
     function(job);
     job.terminating = true;

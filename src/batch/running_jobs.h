@@ -34,7 +34,8 @@ class RunningJobs {
 
   void Signal(int signal) const;
   // Like Signal(), but first calls `function` on each job and sets terminating.
-  void TerminateAll(int signal, const std::function<void(RunningJob&)>& function);
+  void TerminateAll(int signal,
+                    const std::function<void(RunningJob&)>& function);
   // Returns whether a terminated job's process group still has members. A
   // shell's children outlive it when it is killed, and may be saving their
   // state.

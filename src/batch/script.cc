@@ -47,7 +47,7 @@ std::string InForeground(const std::string& line) {
 std::string ShellForLines() {
   const char* set = std::getenv("PATH");
   std::istringstream directories(std::string(set != nullptr ? set : "") +
-                             ":/bin:/usr/bin");
+                                 ":/bin:/usr/bin");
   for (std::string directory; std::getline(directories, directory, ':');) {
     std::string bash = directory + "/bash";
     if (directory.starts_with('/') && ::access(bash.c_str(), X_OK) == 0) {

@@ -6,8 +6,8 @@
 
 #include <fmt/format.h>
 
-#include "base/unique_fd.h"
 #include "base/text_format.h"
+#include "base/unique_fd.h"
 
 namespace ssi::batch {
 

@@ -18,11 +18,11 @@
 #include "base/clock.h"
 #include "base/unique_fd.h"
 #include "checkpoint/files/keep_inputs.h"
-#include "checkpoint/files/suspended_leases.h"
 #include "checkpoint/files/silly_name.h"
-#include "checkpoint/obstacles.h"
+#include "checkpoint/files/suspended_leases.h"
 #include "checkpoint/machine.h"
 #include "checkpoint/memory/conversions.h"
+#include "checkpoint/obstacles.h"
 #include "checkpoint/processes/cpu_use.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/resource_limits.h"
@@ -106,7 +106,7 @@ std::vector<std::string> ExternalStreamKeys(const Manifest& manifest) {
 
 // Returns nullopt if CRIU has written all pages.
 Result<std::optional<SnapshotPages>> Dump(const std::vector<ProcessFacts>& job,
-                                      PreparedDump& dump) {
+                                          PreparedDump& dump) {
   std::optional<SnapshotPages> pages;
   if (MemoryOf(job) >= kMinSnapshotBytes) {
     if (auto begun = SnapshotPages::Begin(PidsOf(job), dump)) {
@@ -121,7 +121,7 @@ Result<std::optional<SnapshotPages>> Dump(const std::vector<ProcessFacts>& job,
 
 // Dumps with the large mappings hidden from CRIU; `sender` transfers them.
 Status DumpWithSender(const std::vector<ProcessFacts>& job, PreparedDump& dump,
-                  MemorySender& sender) {
+                      MemorySender& sender) {
   SSI_TRY(sender.Settle(PidsOf(job), dump));
   return dump.Dump();
 }

@@ -63,7 +63,8 @@ std::vector<std::string> WhyNotHere(const Manifest& then, const Manifest& now) {
   if (then.user().uid() != now.user().uid() ||
       then.user().gid() != now.user().gid()) {
     reasons.push_back(
-        fmt::format("it was saved by user {} with group {}; this is user {} with group {} (`newgrp` changes the group)",
+        fmt::format("it was saved by user {} with group {}; this is user {} "
+                    "with group {} (`newgrp` changes the group)",
                     then.user().uid(), then.user().gid(), now.user().uid(),
                     now.user().gid()));
   }
@@ -87,9 +88,11 @@ std::optional<std::string> WhyNotOnThisCpu(const Manifest& then,
   if (!origin || !here) {
     return std::nullopt;
   }
-  auto missing = CpuFeatureSet::Of(*origin).MissingFrom(CpuFeatureSet::Of(*here));
+  auto missing =
+      CpuFeatureSet::Of(*origin).MissingFrom(CpuFeatureSet::Of(*here));
   if (!missing.empty()) {
-    return fmt::format("the CPU here lacks {}", ssi::FormatFeatureList(missing));
+    return fmt::format("the CPU here lacks {}",
+                       ssi::FormatFeatureList(missing));
   }
   auto overflowing = OverflowingRegisters(*origin, *here, CpuidShows::kTarget);
   if (!overflowing.empty()) {

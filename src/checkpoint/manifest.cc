@@ -49,7 +49,8 @@ Result<Manifest> ReadManifest(std::string_view bytes) {
   }
   if (*format > kManifestFormat) {
     return Fail(ErrorCode::kUnsupported,
-                "written by ssi {} in format {}, but this release ({}) reads only formats up to {}: restart it with ssi {} or later",
+                "written by ssi {} in format {}, but this release ({}) reads "
+                "only formats up to {}: restart it with ssi {} or later",
                 release, *format, SSI_VERSION, kManifestFormat, release);
   }
   std::string_view body = bytes.substr(end + 1);

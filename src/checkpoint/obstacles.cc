@@ -53,7 +53,8 @@ class Search {
   }
 
   // Returns the reason if the file cannot be saved.
-  [[nodiscard]] std::optional<std::string> FileObstacle(const OpenFile& file) const {
+  [[nodiscard]] std::optional<std::string> FileObstacle(
+      const OpenFile& file) const {
     for (const auto& use : kUnsavedFiles) {
       if (file.name.starts_with(use.name)) {
         return fmt::format("{}, which criu cannot save", use.words);
@@ -90,12 +91,14 @@ class Search {
                          InWords(tcp->second.own.peer));
     }
     if (connections_.multipath.contains(inode)) {
-      return "uses MPTCP, which cannot be saved (GODEBUG=multipathtcp=0 disables it in Go programs)";
+      return "uses MPTCP, which cannot be saved (GODEBUG=multipathtcp=0 "
+             "disables it in Go programs)";
     }
     auto local = connections_.local.find(inode);
     if (local != connections_.local.end() &&
         !sockets_.contains(local->second)) {
-      return "has a connection to a process outside of the job, which cannot be preserved";
+      return "has a connection to a process outside of the job, which cannot "
+             "be preserved";
     }
     return std::nullopt;
   }
@@ -107,7 +110,7 @@ class Search {
 
 // Fills `job` and returns the connections that did not change meanwhile.
 Result<Connections> ReadStableConnections(std::span<const HostPid> processes,
-                                       std::vector<ProcessFacts>& job) {
+                                          std::vector<ProcessFacts>& job) {
   const auto before = ReadTcp(processes.front());
   SSI_ASSIGN(job, ReadJobFacts(processes));
   SSI_ASSIGN(Connections connections, ReadConnections(job));
@@ -138,8 +141,8 @@ std::optional<std::string> MappingObstacle(const Vma& area) {
 }  // namespace
 
 std::vector<std::string> ObstaclesIn(const std::vector<ProcessFacts>& job,
-                                      const Connections& connections,
-                                      pid_t own_tracer) {
+                                     const Connections& connections,
+                                     pid_t own_tracer) {
   std::vector<std::string> found;
   Search search(job, connections);
   for (const auto& process : job) {

@@ -20,8 +20,8 @@ namespace ssi::checkpoint {
 // connected to 10.0.0.5:5432, which would not come along". Being traced by
 // `own_tracer` is not an obstacle. Pure.
 std::vector<std::string> ObstaclesIn(const std::vector<ProcessFacts>& job,
-                                      const Connections& connections,
-                                      pid_t own_tracer);
+                                     const Connections& connections,
+                                     pid_t own_tracer);
 
 // Like ObstaclesIn, but gathers the facts from /proc while the job runs.
 Result<std::vector<std::string>> FindObstacles(

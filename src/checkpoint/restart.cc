@@ -10,8 +10,8 @@
 #include "checkpoint/criu/adapt_images.h"
 #include "checkpoint/criu/prepared_restore.h"
 #include "checkpoint/files/copy_file.h"
-#include "checkpoint/files/suspended_leases.h"
 #include "checkpoint/files/restore_programs.h"
+#include "checkpoint/files/suspended_leases.h"
 #include "checkpoint/machine.h"
 #include "checkpoint/memory/conversions.h"
 #include "checkpoint/processes/cpu_use.h"
@@ -32,7 +32,8 @@ class UnpackedImages {
   static Result<UnpackedImages> Make(const Store& store, unsigned number,
                                      const Manifest& manifest) {
     // If this process is killed, Store::Begin removes names of this form.
-    UnpackedImages images(fmt::format("{}/.{}.images", store.directory(), number));
+    UnpackedImages images(
+        fmt::format("{}/.{}.images", store.directory(), number));
     SSI_TRY(RemoveDirectory(images.directory_));
     if (::mkdir(images.directory_.c_str(), 0700) != 0) {
       return FailErrno(errno, "create {}", images.directory_);
@@ -61,7 +62,8 @@ class UnpackedImages {
   [[nodiscard]] const std::string& directory() const { return directory_; }
 
  private:
-  explicit UnpackedImages(std::string directory) : directory_(std::move(directory)) {}
+  explicit UnpackedImages(std::string directory)
+      : directory_(std::move(directory)) {}
   std::string directory_;
 };
 

@@ -119,7 +119,7 @@ Status RestoreTrial(const std::string& criu, Store& store, unsigned number,
 // and then kills everything in them. The child reports a status byte followed
 // by the error message.
 Status RunInNewNamespaces(std::optional<ClockTimes> clocks, TrialEnd end,
-                    const std::function<Status()>& does) {
+                          const std::function<Status()>& does) {
   SSI_ASSIGN(auto space, JobNamespaces::Make(clocks));
   SSI_ASSIGN(Pipe report, MakePipe());
   constexpr std::size_t kLongest = 4096;  // PIPE_BUF: written atomically
@@ -161,7 +161,7 @@ Status SaveAndRestore(const std::string& criu, TrialEnd end) {
   SSI_ASSIGN(auto directory, ScratchDirectory::Make());
   SSI_ASSIGN(auto store, Store::OpenToWrite(directory.path()));
   if (auto saved = RunInNewNamespaces(std::nullopt, end,
-                                [&] { return SaveTrial(criu, store); });
+                                      [&] { return SaveTrial(criu, store); });
       !saved) {
     return TrialFailed("saved", saved.error());
   }

@@ -23,7 +23,8 @@ class AwayUsage {
  public:
   // `ask` requests a CPU time report from the node, and returns false if the
   // request cannot be sent.
-  AwayUsage(HomeContext& context, HomeProcess& process, std::function<bool()> ask)
+  AwayUsage(HomeContext& context, HomeProcess& process,
+            std::function<bool()> ask)
       : context_(context), process_(process), ask_(std::move(ask)) {}
 
   // Records that the process has just arrived on a node.

@@ -20,12 +20,12 @@ constexpr Nanos kMaxClockWait = std::chrono::minutes(1);
 
 enum class ClockWaitState : std::uint8_t {
   kOver,     // the clocks have caught up
-  kWaiting,    // check again later
+  kWaiting,  // check again later
   kGivenUp,  // resume although the clocks go backwards
 };
 // `behind`: how far home's clocks lag behind the values that the process has
-// read. `is_terminating`: a signal is pending that kills the process or asks it to
-// terminate, so clocks no longer matter.
+// read. `is_terminating`: a signal is pending that kills the process or asks it
+// to terminate, so clocks no longer matter.
 constexpr ClockWaitState DecideClockWait(Nanos behind, bool is_terminating) {
   if (behind <= Nanos(0)) {
     return ClockWaitState::kOver;
@@ -33,7 +33,7 @@ constexpr ClockWaitState DecideClockWait(Nanos behind, bool is_terminating) {
   // Do not start a wait that would time out: the clocks would still go
   // backwards afterwards.
   return is_terminating || behind > kMaxClockWait ? ClockWaitState::kGivenUp
-                                               : ClockWaitState::kWaiting;
+                                                  : ClockWaitState::kWaiting;
 }
 
 // Waits for the clocks without blocking the event loop.

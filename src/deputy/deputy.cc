@@ -82,7 +82,8 @@ bool Deputy::InTransit() const {
 }
 
 std::string Deputy::Place() const {
-  return placement_.IsHomeTemporarily() || InTransit() ? placement_.place() : Where();
+  return placement_.IsHomeTemporarily() || InTransit() ? placement_.place()
+                                                       : Where();
 }
 
 std::optional<std::string> Deputy::WhyNotMovable() const {

@@ -166,8 +166,7 @@ class Deputy final : private MemoryUser {
   void Do(const placement::WarnStartsAtHome& tell);
   void Do(const placement::WarnCannotReturn& tell);
   void LeaveHome();
-  void AbortDeparture(const std::string& reason,
-                       placement::Obstacle obstacle);
+  void AbortDeparture(const std::string& reason, placement::Obstacle obstacle);
   // Registers `moved` as the pending request. If another one is pending, calls
   // `moved` with a refusal and returns false.
   bool RegisterRequest(OnMoved moved);
@@ -182,10 +181,11 @@ class Deputy final : private MemoryUser {
 
   // ---- deputy_links.cc, deputy_moves.cc: links and migrations ----
   // Opens a link to the node in `next_`.
-  void OpenSession(std::unique_ptr<RemoteLink>& session, RemoteLink::FirstImage first,
+  void OpenSession(std::unique_ptr<RemoteLink>& session,
+                   RemoteLink::FirstImage first,
                    std::function<void(Status)> then);
   RemoteLink::Hooks HooksOf(const std::string& node,
-                         std::function<void(Status)> opened);
+                            std::function<void(Status)> opened);
   void AskForDirectories(const RemoteLink& session, std::function<void()> then);
   // Returns true unless `node` is the peer of the process's primary link.
   [[nodiscard]] bool IsOther(const std::string& node) const;
@@ -242,7 +242,7 @@ class Deputy final : private MemoryUser {
   void AnswerComeHome(std::uint64_t request, const std::string& reason);
   Status BeginThread(HomeThread& by, const wire::LifeRequest& request);
   void OnThreadCreated(std::uint64_t request, std::int64_t result,
-                    std::uint64_t mask);
+                       std::uint64_t mask);
   Status Execute(HomeThread& by, const wire::LifeRequest& request);
   Status BeginProcess(HomeThread& by, const wire::LifeRequest& request);
   struct ForkInfo {

@@ -28,10 +28,9 @@ Status Deputy::OnExit(std::span<const std::byte> payload) {
   // this one originated on the remote node.
   bool foreign = exit.killed() && exit.code() == SIGKILL && !exit.unborn();
   if (foreign || !exit.reason().empty()) {
-    std::string why =
-        exit.reason().empty()
-            ? "killed on that node, possibly out of memory"
-            : exit.reason().substr(0, migration::kMaxPeerText);
+    std::string why = exit.reason().empty()
+                          ? "killed on that node, possibly out of memory"
+                          : exit.reason().substr(0, migration::kMaxPeerText);
     ReportLoss(why);
   }
   if (!exit.killed() && exit.code() == 0) {
@@ -44,7 +43,8 @@ Status Deputy::OnExit(std::span<const std::byte> payload) {
 // Reports that the process was lost on its current node.
 void Deputy::ReportLoss(const std::string& why) {
   std::string reason = fmt::format(
-      "node {}: {}; process {} ({}) was running there and is lost with its work",
+      "node {}: {}; process {} ({}) was running there and is lost with its "
+      "work",
       Where(), why, Raw(process_.pid), process_.command);
   process_.history.Note(context_.clock.Real(), reason);
   hooks_.lost(reason);
@@ -59,8 +59,8 @@ void Deputy::MirrorExit(const wire::Exit& exit) {
   auto status = exit.killed() ? process_.stand_in->DieBySignal(exit.code())
                               : process_.stand_in->Exit(exit.code());
   if (!status && status.error().code != ErrorCode::kGone) {
-    spdlog::error("process {}: cannot reproduce its exit at home: {}", Raw(process_.pid),
-                  status.error().message);
+    spdlog::error("process {}: cannot reproduce its exit at home: {}",
+                  Raw(process_.pid), status.error().message);
     ::kill(Raw(process_.pid), SIGKILL);
   }
 }

@@ -119,7 +119,7 @@ Status Deputy::BeginThread(HomeThread& by, const wire::LifeRequest& request) {
 }
 
 void Deputy::OnThreadCreated(std::uint64_t request, std::int64_t result,
-                          std::uint64_t mask) {
+                             std::uint64_t mask) {
   if (result > 0) {
     HostPid made{static_cast<pid_t>(result)};
     auto adopted = process_.stand_in->Adopt(made, mask);
@@ -181,8 +181,9 @@ Status Deputy::InitAsChild(const Deputy& parent, const ForkInfo& birth) {
     }
   }
   const std::string node = parent.Where();
-  process_.session = std::make_unique<RemoteLink>(
-      *context_.remote_jobs, *parent.process_.session, HooksOf(node, [](Status) {}));
+  process_.session = std::make_unique<RemoteLink>(*context_.remote_jobs,
+                                                  *parent.process_.session,
+                                                  HooksOf(node, [](Status) {}));
   wire::Enter enter;
   enter.set_pid(Raw(process_.pid));
   context_.remote_jobs->DescribeTo(enter);
@@ -193,8 +194,8 @@ Status Deputy::InitAsChild(const Deputy& parent, const ForkInfo& birth) {
   born.set_node_pid(enter.pid());
   born.set_pid_fd(birth.pid_fd);
   if (auto bytes = proto::EncodeMessage(born)) {
-    process_.session->SendToRemoteJob(session::kBorn,
-                                 process_.session->channel().stream(), *bytes);
+    process_.session->SendToRemoteJob(
+        session::kBorn, process_.session->channel().stream(), *bytes);
   }
   if (!forked) {  // it was killed
     process_.session.reset();

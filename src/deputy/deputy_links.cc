@@ -19,9 +19,10 @@ void Deputy::OpenSession(std::unique_ptr<RemoteLink>& session,
   request.set_pid(Raw(process_.pid));
   request.set_command(process_.command);
   request.set_grace_seconds(static_cast<std::uint32_t>(
-      std::chrono::duration_cast<std::chrono::seconds>(context_.grace).count()));
+      std::chrono::duration_cast<std::chrono::seconds>(context_.grace)
+          .count()));
   session = std::make_unique<RemoteLink>(*context_.remote_jobs, request, first,
-                                      HooksOf(next_.node, std::move(then)));
+                                         HooksOf(next_.node, std::move(then)));
   // Overlap this with the setup of the remote job.
   if (!session->KnowsDirectories()) {
     directories_asked_ = context_.directories->Ask(
@@ -32,7 +33,8 @@ void Deputy::OpenSession(std::unique_ptr<RemoteLink>& session,
 
 // Prepares the shared-directory query for the next migration, unless the remote
 // job has already answered it.
-void Deputy::AskForDirectories(const RemoteLink& session, std::function<void()> then) {
+void Deputy::AskForDirectories(const RemoteLink& session,
+                               std::function<void()> then) {
   if (session.KnowsDirectories()) {
     next_.directories.reset();
   }
@@ -52,7 +54,7 @@ bool Deputy::IsOther(const std::string& node) const {
 }
 
 RemoteLink::Hooks Deputy::HooksOf(const std::string& node,
-                               std::function<void(Status)> opened) {
+                                  std::function<void(Status)> opened) {
   RemoteLink::Hooks hooks;
   hooks.opened = std::move(opened);
   hooks.on_frame = [this, node](const proto::FrameHeader& header,
@@ -123,7 +125,8 @@ void Deputy::OnSessionBack(const std::string& node, Nanos after) {
 void Deputy::DropIdleSession() {
   later_.Call([this] {
     if (!process_.Away() && !move_ && process_.session &&
-        (process_.session->Connected() || process_.session->AllAcknowledged())) {
+        (process_.session->Connected() ||
+         process_.session->AllAcknowledged())) {
       process_.session.reset();
     }
   });

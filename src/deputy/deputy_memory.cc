@@ -51,7 +51,8 @@ void Deputy::WithMemoryHome(std::function<void()> then) {
 }
 
 std::string Deputy::DescribeRemoteAccesses() const {
-  const auto remote_accesses = process_.threads.Counts()[supervisor::kRemoteAccessNumber];
+  const auto remote_accesses =
+      process_.threads.Counts()[supervisor::kRemoteAccessNumber];
   if (!Away() || !process_.session) {
     return "";
   }
@@ -59,14 +60,15 @@ std::string Deputy::DescribeRemoteAccesses() const {
       static_cast<double>(remote_accesses) / InSeconds(usage_.SinceArrival());
   if (process_.session->ownerships().HasAnyOf(*this)) {
     return fmt::format(
-        "shared memory is with it on {}; {:.0f} remote accesses per second to the rest",
+        "shared memory is with it on {}; {:.0f} remote accesses per second to "
+        "the rest",
         Where(), rate);
   }
-  return remote_accesses == 0
-             ? ""
-             : fmt::format(
-                   "its shared memory is at home: {:.0f} remote accesses per second",
-                   rate);
+  return remote_accesses == 0 ? ""
+                              : fmt::format(
+                                    "its shared memory is at home: {:.0f} "
+                                    "remote accesses per second",
+                                    rate);
 }
 
 }  // namespace ssi

@@ -69,7 +69,8 @@ void Deputy::PrepareOnward() {
   }
   auto where = proto::EncodeMessage(process_.other_session->where());
   if (!where || !process_.Away() || !process_.session) {
-    AbortOnward("it is no longer on a remote node", placement::Obstacle::kProcess);
+    AbortOnward("it is no longer on a remote node",
+                placement::Obstacle::kProcess);
     return;
   }
   (void)fault::Hit("home.onward");
@@ -85,9 +86,9 @@ Status Deputy::OnOnwardReady(std::span<const std::byte> payload) {
   if (!ready.error().empty() || !process_.other_session ||
       !process_.other_session->Open()) {
     AbortOnward(ready.error().empty()
-                     ? fmt::format("the connection to {} is lost", next_.node)
-                     : ready.error().substr(0, migration::kMaxPeerText),
-                 placement::Obstacle::kNode);
+                    ? fmt::format("the connection to {} is lost", next_.node)
+                    : ready.error().substr(0, migration::kMaxPeerText),
+                placement::Obstacle::kNode);
     return {};
   }
   next_.size = usage_.memory();
@@ -97,7 +98,7 @@ Status Deputy::OnOnwardReady(std::span<const std::byte> payload) {
 }
 
 void Deputy::AbortOnward(const std::string& reason,
-                          placement::Obstacle obstacle) {
+                         placement::Obstacle obstacle) {
   Note(fmt::format("not moved to {}: {}", next_.node, reason));
   DropOtherSession();
   Feed(placement::Stayed{reason, obstacle});
@@ -148,7 +149,8 @@ void Deputy::BecomeAway() {
   usage_.Begin();
   MonitorFiles();
   if (const auto& why = process_.open_files->why_no_dfsa(); !why.empty()) {
-    Note(fmt::format("accesses shared directories through the home node: {}", why));
+    Note(fmt::format("accesses shared directories through the home node: {}",
+                     why));
   }
 }
 

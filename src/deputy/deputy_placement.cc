@@ -14,8 +14,7 @@ namespace {
 
 std::string CallName(int nr) {
   const auto* row = supervisor::FindCall(nr);
-  return row == nullptr ? fmt::format("call {}", nr)
-                        : std::string(row->name);
+  return row == nullptr ? fmt::format("call {}", nr) : std::string(row->name);
 }
 
 migration::Outcome OutcomeOf(placement::Answer::Outcome outcome) {
@@ -89,8 +88,7 @@ void Deputy::Do(const placement::Depart& depart) {
     return;
   }
   if (process_.unfit_nodes.contains(depart.node)) {
-    AbortDeparture(std::string(kLacksInstruction),
-                    placement::Obstacle::kNode);
+    AbortDeparture(std::string(kLacksInstruction), placement::Obstacle::kNode);
     return;
   }
   if (const Status room = CheckDescriptorHeadroom(); !room) {
@@ -122,7 +120,7 @@ void Deputy::LeaveHome() {
 }
 
 void Deputy::AbortDeparture(const std::string& reason,
-                             placement::Obstacle obstacle) {
+                            placement::Obstacle obstacle) {
   Note(fmt::format("not moved to {}: {}", next_.node, reason));
   if (process_.found.stopped) {
     LetRun();
@@ -170,18 +168,19 @@ void Deputy::Do(const placement::GoOn& go_on) {
   next_.from = Where();
   next_.node = go_on.node;
   next_.reason = go_on.reason;
-  OpenSession(
-      process_.other_session, RemoteLink::FirstImage::kOfOther,
-      [this](Status status) {
-        if (placement_.state() != State::kReaching) {
-          return;
-        }
-        if (status) {
-          AskForDirectories(*process_.other_session, [this] { PrepareOnward(); });
-        } else {
-          AbortOnward(status.error().message, ObstacleOf(status.error()));
-        }
-      });
+  OpenSession(process_.other_session, RemoteLink::FirstImage::kOfOther,
+              [this](Status status) {
+                if (placement_.state() != State::kReaching) {
+                  return;
+                }
+                if (status) {
+                  AskForDirectories(*process_.other_session,
+                                    [this] { PrepareOnward(); });
+                } else {
+                  AbortOnward(status.error().message,
+                              ObstacleOf(status.error()));
+                }
+              });
 }
 
 // ---- at home ----------------------------------------------------------------
@@ -218,10 +217,10 @@ void Deputy::Do(const placement::EndTrace& /*end*/) {
 void Deputy::Do(const placement::TraceCall& trace) {
   const HostPid thread = trace.need.thread;
   process_.history.CountComeHome(*trace.need.call, trace.need.reason);
-  bool held =
-      process_.stand_in->LeaveTraced(thread, process_.found) ||
-      process_.found.HoldFromStart(process_.pid, Tracee(thread),
-                                   *trace.need.call, context_.clock.Monotonic());
+  bool held = process_.stand_in->LeaveTraced(thread, process_.found) ||
+              process_.found.HoldFromStart(process_.pid, Tracee(thread),
+                                           *trace.need.call,
+                                           context_.clock.Monotonic());
   process_.stand_in.reset();
   WatchWaits();
   CreateTracedRun(thread, TracedRun::Until::kCallOver);
@@ -293,7 +292,8 @@ void Deputy::Do(const placement::WarnStartsAtHome& tell) {
 
 void Deputy::Do(const placement::WarnCannotReturn& tell) {
   spdlog::warn(
-      "process {} ({}) must return home: {}; the return failed: {}; still trying",
+      "process {} ({}) must return home: {}; the return failed: {}; still "
+      "trying",
       Raw(process_.pid), process_.command, tell.need, tell.reason);
 }
 

@@ -10,9 +10,9 @@
 #include <spdlog/spdlog.h>
 
 #include "deputy/deputy.h"
-#include "process/signals/signal_queues.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
+#include "process/signals/signal_queues.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
 #include "stand_in/interrupted_calls.h"
@@ -163,7 +163,7 @@ void Deputy::AddThread(const StandInThread& thread) {
   call_hooks.made_descriptor = [this](int call, int descriptor) {
     if (process_.session) {
       process_.open_files->OnFdCreated(call, descriptor,
-                                            process_.NodeForFiles());
+                                       process_.NodeForFiles());
     }
   };
   for (const auto& info : thread.queued) {
@@ -221,7 +221,8 @@ void Deputy::WatchEnd() {
 void Deputy::ReapUnknown() {
   // Such a thread usually exits at once, but later on a busy machine.
   constexpr int kRareLooks = 100;
-  auto pause = std::chrono::milliseconds(exit_polls_left_ > kRareLooks ? 5 : 100);
+  auto pause =
+      std::chrono::milliseconds(exit_polls_left_ > kRareLooks ? 5 : 100);
   auto there = ThreadsOf(process_.pid);
   auto known = TracedThreads();
   for (HostPid thread : there.value_or(std::vector<HostPid>())) {

@@ -41,15 +41,17 @@ void Deputy::HandOverWaits(std::map<HostPid, WaitDeadline>& waits) {
 void Deputy::OnHeldStop(const Tracee& tracee, const Stop& stop) {
   TracedAtHome& found = process_.found;
   auto wait = found.waits.find(tracee.pid());
-  auto over = wait != found.waits.end()
-                  ? wait->second.OnStop(tracee, stop, context_.clock.Monotonic())
-                  : found.transfers.at(tracee.pid()).OnStop(tracee, stop);
+  auto over =
+      wait != found.waits.end()
+          ? wait->second.OnStop(tracee, stop, context_.clock.Monotonic())
+          : found.transfers.at(tracee.pid()).OnStop(tracee, stop);
   if (!over) {
     return;
   }
   found.Release(tracee.pid());
   if (run_ && run_->thread() != tracee.pid()) {
-    ResumeTransparently(tracee, stop);  // like the others, until the traced run ends
+    ResumeTransparently(tracee,
+                        stop);  // like the others, until the traced run ends
     return;
   }
   found.running.erase(tracee.pid());

@@ -141,11 +141,11 @@ Status HomeMove::OnFrame(Link link, std::span<const std::byte> payload) {
   if (wire_move.has_rounds()) {
     const wire::Rounds& sent = wire_move.rounds();
     if (wire_move.move() == Raw(id_) && PeerAt(link) == Role::kSource) {
-      OnPreCopied(
-          sent.error().empty()
-              ? Result<std::string>(sent.note().substr(0, migration::kMaxPeerText))
-              : Fail(ErrorCode::kGone, "{}",
-                     sent.error().substr(0, migration::kMaxPeerText)));
+      OnPreCopied(sent.error().empty()
+                      ? Result<std::string>(
+                            sent.note().substr(0, migration::kMaxPeerText))
+                      : Fail(ErrorCode::kGone, "{}",
+                             sent.error().substr(0, migration::kMaxPeerText)));
     }
     return {};
   }
@@ -333,7 +333,8 @@ void HomeMove::DescribeAsk(wire::AskDetails& details) {
   details.set_highest_pid(HighestTid(process_.pid));
   details.set_locked(LockedMemoryOf(LivingThread(process_.pid)));
   if (plan_.directories) {
-    details.set_directories(plan_.directories->inquiry.question().SerializeAsString());
+    details.set_directories(
+        plan_.directories->inquiry.question().SerializeAsString());
   }
   if (IsOnward()) {
     for (const auto* file : process_.files.All()) {
@@ -390,9 +391,11 @@ std::string HomeMove::DescribeProgress() const {
   if (rounds_ == Rounds::kNone || all == 0) {
     return "";
   }
-  const bool is_again = BytesTransferred() > all + all / 50;  // beyond framing overhead
+  const bool is_again =
+      BytesTransferred() > all + all / 50;  // beyond framing overhead
   return fmt::format("{} of {}{} transferred{}",
-                     FormatSize(is_again ? BytesTransferred() : std::min(BytesTransferred(), all)),
+                     FormatSize(is_again ? BytesTransferred()
+                                         : std::min(BytesTransferred(), all)),
                      FormatSize(all), is_again ? " plus dirtied pages" : "",
                      rounds_ == Rounds::kUnderWay ? "; it keeps running" : "");
 }
@@ -450,7 +453,8 @@ void HomeMove::RecordHop(const migration::Finished& finished) {
   hop_.frozen = figures_.froze == Nanos(0) ? Nanos(0) : now - figures_.froze;
   // With large memory, some pages are sent twice (pre-copy) and some not at all
   // (retained pages).
-  const bool is_counted = target_ && figures_.bytes >= migration::kMinPreCopyBytes;
+  const bool is_counted =
+      target_ && figures_.bytes >= migration::kMinPreCopyBytes;
   hop_.bytes = is_counted ? BytesTransferred() : figures_.bytes;
   process_.history.Add(hop_);
 }

@@ -26,7 +26,8 @@ namespace ssi {
 //
 // Owner:      Deputy, until `finished` is called.
 // Threads:    tracer thread only.
-class HomeMove : private migration::HomeEnd, private migration::MigrationDriver::Site {
+class HomeMove : private migration::HomeEnd,
+                 private migration::MigrationDriver::Site {
  public:
   struct Plan {
     migration::Direction direction{};
@@ -129,8 +130,8 @@ class HomeMove : private migration::HomeEnd, private migration::MigrationDriver:
   MoveId id_;
   MoveStats figures_;
   migration::Progress progress_;
-  std::uint64_t passed_ = 0;  // onward: bytes reported by the source
-  std::uint64_t passed_before_ = 0;  // otherwise: BulkBytes() at the start
+  std::uint64_t passed_ = 0;             // onward: bytes reported by the source
+  std::uint64_t passed_before_ = 0;      // otherwise: BulkBytes() at the start
   std::optional<StandInSource> source_;  // departure only
   std::optional<StandInTarget> target_;  // return only
   migration::MigrationDriver mover_;

@@ -14,8 +14,8 @@
 
 #include "base/clock.h"
 #include "base/loop.h"
-#include "deputy/remote_job_links.h"
 #include "deputy/history.h"
+#include "deputy/remote_job_links.h"
 #include "deputy/remote_link.h"
 #include "files/home/change_monitor.h"
 #include "files/home/home_files.h"

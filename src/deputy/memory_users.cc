@@ -33,7 +33,7 @@ std::optional<HostPid> FindOtherUser(const SharedObject& object,
   }
   std::vector<HostPid> all;
   ForEachNumericEntry(::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC),
-             [&](int, pid_t pid) { all.push_back(HostPid{pid}); });
+                      [&](int, pid_t pid) { all.push_back(HostPid{pid}); });
   std::erase(all, HostPid{::getpid()});
   if (suspect != HostPid{}) {
     all.push_back(suspect);

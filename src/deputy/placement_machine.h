@@ -160,9 +160,10 @@ struct WarnCannotReturn {
   std::string reason;
 };
 
-using Action = std::variant<Depart, Return, GoOn, TraceToEntry, TraceToExec,
-                            EndTrace, TraceCall, LetRun, LetBegin, StartTimer,
-                            StopTimer, Answer, WarnStartsAtHome, WarnCannotReturn>;
+using Action =
+    std::variant<Depart, Return, GoOn, TraceToEntry, TraceToExec, EndTrace,
+                 TraceCall, LetRun, LetBegin, StartTimer, StopTimer, Answer,
+                 WarnStartsAtHome, WarnCannotReturn>;
 using Actions = std::vector<Action>;
 
 // A process is at home, remote, migrating, at home for one syscall, or traced

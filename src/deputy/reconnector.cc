@@ -24,7 +24,8 @@ constexpr Nanos kRefusedLimit = 1s;
 
 }  // namespace
 
-Reconnector::Reconnector(Loop& loop, const Clock& clock, Nanos grace, Hooks hooks)
+Reconnector::Reconnector(Loop& loop, const Clock& clock, Nanos grace,
+                         Hooks hooks)
     : loop_(loop),
       clock_(clock),
       grace_(migration::BoundedGrace(grace)),
@@ -135,7 +136,8 @@ void Reconnector::WatchGrace() {
               0});
     return;
   }
-  grace_timer_.Start(std::min(left, kGracePollInterval), [this] { WatchGrace(); });
+  grace_timer_.Start(std::min(left, kGracePollInterval),
+                     [this] { WatchGrace(); });
 }
 
 void Reconnector::OnBack() {

@@ -1,6 +1,6 @@
-// Establishes the TCP connection of a proto::ResumableChannel from home to another
-// node, and reconnects after a failure until the grace period expires. Used by
-// RemoteJobLink and by relay/job_host_link.h.
+// Establishes the TCP connection of a proto::ResumableChannel from home to
+// another node, and reconnects after a failure until the grace period expires.
+// Used by RemoteJobLink and by relay/job_host_link.h.
 #ifndef SSI_DEPUTY_RECONNECTOR_H_
 #define SSI_DEPUTY_RECONNECTOR_H_
 
@@ -21,9 +21,9 @@ namespace ssi {
 // Retries immediately, then with a backoff of 50 ms to 2 s. An idle side sends
 // an empty frame after a second, and a connection that is silent for a quarter
 // of the grace period counts as broken (migration/limits.h). So does one on
-// which TCP reports that data is not being delivered (proto/stall_detector.h), after
-// 3 s if the peer's data still arrives. The greeting is larger than any packet,
-// in both directions (proto/dial.h).
+// which TCP reports that data is not being delivered (proto/stall_detector.h),
+// after 3 s if the peer's data still arrives. The greeting is larger than any
+// packet, in both directions (proto/dial.h).
 //
 // Times use CLOCK_BOOTTIME, so that a suspend counts. Data that a guest
 // supervisor reads after having been stopped is dated before the stop. Home

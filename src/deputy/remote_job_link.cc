@@ -23,7 +23,8 @@ constexpr std::size_t kMaxIdle = 8;
 
 }  // namespace
 
-RemoteJobLink::RemoteJobLink(Places places, std::string node, std::function<void()> empty)
+RemoteJobLink::RemoteJobLink(Places places, std::string node,
+                             std::function<void()> empty)
     : places_(std::move(places)),
       node_(std::move(node)),
       empty_(std::move(empty)),
@@ -31,10 +32,10 @@ RemoteJobLink::RemoteJobLink(Places places, std::string node, std::function<void
       channel_(places_.loop, ChannelCallbacks(),
                migration::IdleTimeoutFor(places_.grace)),
       ownerships_(places_.loop, places_.clock, places_.users, node_,
-             [this](auto ownership, const auto& word, auto bytes) {
-               channel_.Send(proto::session::kOwnership, ownership,
-                             std::as_bytes(std::span(&word, 1)), bytes);
-             }),
+                  [this](auto ownership, const auto& word, auto bytes) {
+                    channel_.Send(proto::session::kOwnership, ownership,
+                                  std::as_bytes(std::span(&word, 1)), bytes);
+                  }),
       pages_(std::make_shared<FileDataServer>(places_.mapped)),
       pages_timer_(places_.loop),
       empty_timer_(places_.loop) {}
@@ -182,7 +183,8 @@ std::optional<RemoteJobLink::Memory> RemoteJobLink::TakeIdleBulk() {
   return std::nullopt;
 }
 
-RemoteJobLink::Memory RemoteJobLink::OpenBulk(std::function<void(Status)> ready) {
+RemoteJobLink::Memory RemoteJobLink::OpenBulk(
+    std::function<void(Status)> ready) {
   wire::SessionOpened where = line_.where();
   where.set_number(++last_bulk_id_);
   return {last_bulk_id_,

@@ -27,9 +27,9 @@ namespace ssi {
 
 // A remote job is kept for 10 s after its last process has left, and a process
 // that arrives meanwhile reuses it: home announces a new stream on the
-// multiplexed syscall channel (proto/stream_scheduler.h), the guest supervisor asks its
-// daemon for admission, and an idle bulk connection is taken from the pool.
-// Broken bulk connections are replaced, not resumed.
+// multiplexed syscall channel (proto/stream_scheduler.h), the guest supervisor
+// asks its daemon for admission, and an idle bulk connection is taken from the
+// pool. Broken bulk connections are replaced, not resumed.
 //
 // Owner:   RemoteJobLinks and each RemoteLink to the node.
 // Threads: event loop thread only.
@@ -71,7 +71,8 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
     // The remote job is dead, or will be before it can be reached.
     virtual void OnOver(const Error& error) = 0;
     // See HomeFiles::FindExported.
-    [[nodiscard]] virtual ExportedFile FindExported(std::uint32_t file) const = 0;
+    [[nodiscard]] virtual ExportedFile FindExported(
+        std::uint32_t file) const = 0;
   };
 
   // A bulk connection and the id that both ends know it by.
@@ -118,7 +119,9 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   void NoteDirectories() { knows_directories_ = true; }
   // Whether the node supports leased files.
   [[nodiscard]] bool supports_leases() const { return supports_leases_; }
-  void SetSupportsLeases(bool supports_leases) { supports_leases_ = supports_leases; }
+  void SetSupportsLeases(bool supports_leases) {
+    supports_leases_ = supports_leases;
+  }
 
   // Returns an address and a derived key that let a third node send one image
   // to `stream`, and nothing else.

@@ -10,7 +10,8 @@ void RemoteJobLinks::Invalidate(std::uint32_t version) {
   }
 }
 
-std::shared_ptr<RemoteJobLink> RemoteJobLinks::To(const wire::OpenSession& request) {
+std::shared_ptr<RemoteJobLink> RemoteJobLinks::To(
+    const wire::OpenSession& request) {
   auto& remote_job = remote_jobs_[request.node()];
   if (!remote_job) {
     remote_job = std::make_shared<RemoteJobLink>(

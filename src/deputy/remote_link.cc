@@ -13,12 +13,14 @@ namespace ssi {
 
 namespace frames = proto::session;
 
-RemoteLink::RemoteLink(RemoteJobLinks& remote_jobs, const wire::OpenSession& request,
-                 FirstImage first, Hooks hooks)
+RemoteLink::RemoteLink(RemoteJobLinks& remote_jobs,
+                       const wire::OpenSession& request, FirstImage first,
+                       Hooks hooks)
     : first_(first),
       hooks_(std::move(hooks)),
       remote_job_(remote_jobs.To(request)),
-      channel_(remote_job_->channel(), remote_jobs.NewStream(), ChannelCallbacks()),
+      channel_(remote_job_->channel(), remote_jobs.NewStream(),
+               ChannelCallbacks()),
       clean_(first == FirstImage::kOfOther),
       later_(remote_jobs.loop()),
       admission_timer_(remote_jobs.loop()) {
@@ -35,11 +37,13 @@ RemoteLink::RemoteLink(RemoteJobLinks& remote_jobs, const wire::OpenSession& req
   }
 }
 
-RemoteLink::RemoteLink(RemoteJobLinks& remote_jobs, const RemoteLink& parent, Hooks hooks)
+RemoteLink::RemoteLink(RemoteJobLinks& remote_jobs, const RemoteLink& parent,
+                       Hooks hooks)
     : first_(FirstImage::kOfOther),
       hooks_(std::move(hooks)),
       remote_job_(parent.remote_job_),
-      channel_(remote_job_->channel(), remote_jobs.NewStream(), ChannelCallbacks()),
+      channel_(remote_job_->channel(), remote_jobs.NewStream(),
+               ChannelCallbacks()),
       state_(State::kOpen),
       clean_(true),
       later_(remote_jobs.loop()),
@@ -113,7 +117,7 @@ void RemoteLink::CheckOpen() {
 }
 
 void RemoteLink::OnFrame(const proto::FrameHeader& header,
-                      std::span<const std::byte> payload) {
+                         std::span<const std::byte> payload) {
   if (header.type == frames::kEntered) {
     OnEntered(payload);
   } else if (header.type == frames::kLeft) {
@@ -136,8 +140,8 @@ void RemoteLink::AcquireBulk() {
   memory_ = remote_job_->TakeIdleBulk();
   const bool there = memory_.has_value();
   if (!there) {
-    memory_ =
-        remote_job_->OpenBulk([this](const Status& status) { OnBulkConnected(status); });
+    memory_ = remote_job_->OpenBulk(
+        [this](const Status& status) { OnBulkConnected(status); });
   }
   channel_.Send(frames::kMemory, 0, memory_->number,
                 std::span<const std::byte>());
@@ -195,7 +199,7 @@ void RemoteLink::EndRenewal() {
 }
 
 void RemoteLink::RunBulk(std::function<void(proto::BulkStream&)> work,
-                      std::function<void()> done) {
+                         std::function<void()> done) {
   memory_->client->link().Run(std::move(work), std::move(done));
 }
 

@@ -43,11 +43,12 @@ class RemoteLink : private RemoteJobLink::Member {
   enum class FirstImage : std::uint8_t { kOfHome, kOfOther };
 
   // `request` has the node, the process, and the settings for a new remote job.
-  RemoteLink(RemoteJobLinks& remote_jobs, const wire::OpenSession& request, FirstImage first,
-          Hooks hooks);
+  RemoteLink(RemoteJobLinks& remote_jobs, const wire::OpenSession& request,
+             FirstImage first, Hooks hooks);
   // Link for a child that the process of `parent` forks on its node. It is open
   // immediately. Home then sends kBorn, and the remote job creates the child.
-  RemoteLink(RemoteJobLinks& remote_jobs, const RemoteLink& parent, Hooks hooks);
+  RemoteLink(RemoteJobLinks& remote_jobs, const RemoteLink& parent,
+             Hooks hooks);
   ~RemoteLink() override;
   RemoteLink(const RemoteLink&) = delete;
   RemoteLink& operator=(const RemoteLink&) = delete;
@@ -63,20 +64,30 @@ class RemoteLink : private RemoteJobLink::Member {
   [[nodiscard]] proto::StreamChannel& channel() { return channel_; }
   // Sends a frame to the remote job itself, ahead of per-process frames.
   void SendToRemoteJob(proto::FrameType type, std::uint64_t id,
-                  std::span<const std::byte> payload) {
+                       std::span<const std::byte> payload) {
     remote_job_->channel().Send(type, id, payload);
   }
-  [[nodiscard]] SharedMemoryOwners& ownerships() { return remote_job_->ownerships(); }
-  [[nodiscard]] bool KnowsDirectories() const { return remote_job_->knows_directories(); }
+  [[nodiscard]] SharedMemoryOwners& ownerships() {
+    return remote_job_->ownerships();
+  }
+  [[nodiscard]] bool KnowsDirectories() const {
+    return remote_job_->knows_directories();
+  }
   void NoteDirectories() { remote_job_->NoteDirectories(); }
-  [[nodiscard]] bool SupportsLeases() const { return remote_job_->supports_leases(); }
+  [[nodiscard]] bool SupportsLeases() const {
+    return remote_job_->supports_leases();
+  }
   // True while connected or reconnecting.
   [[nodiscard]] bool Open() const { return state_ == State::kOpen; }
-  [[nodiscard]] bool Connected() const { return Open() && remote_job_->Connected(); }
+  [[nodiscard]] bool Connected() const {
+    return Open() && remote_job_->Connected();
+  }
   // Returns whether both connections work, as a migration requires.
   [[nodiscard]] bool Whole() const { return Connected() && HasBulk(); }
   // Returns whether the peer has received all frames.
-  [[nodiscard]] bool AllAcknowledged() const { return channel_.AllAcknowledged(); }
+  [[nodiscard]] bool AllAcknowledged() const {
+    return channel_.AllAcknowledged();
+  }
   // Replaces an unusable bulk connection; Whole() shows when that has
   // succeeded. A failure does not affect the rest of the link.
   void RenewBulk();

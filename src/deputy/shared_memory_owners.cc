@@ -22,8 +22,8 @@ using migration::OwnershipMessage;
 using migration::SharedObject;
 
 // How long a request waits for other users of the object: kWaitForOthers if the
-// requester is blocked, in case they are migrated next, and kWaitForEnRoute if they
-// are already en route.
+// requester is blocked, in case they are migrated next, and kWaitForEnRoute if
+// they are already en route.
 constexpr Nanos kWaitForOthers = 100ms;
 constexpr Nanos kWaitForEnRoute = 1s;
 constexpr Nanos kRescanInterval = 5ms;
@@ -55,8 +55,9 @@ std::optional<Vma> WholeMapping(const MemoryUser& user,
 }  // namespace
 
 SharedMemoryOwners::SharedMemoryOwners(Loop& loop, const Clock& clock,
-                         std::shared_ptr<const MemoryUsers> users,
-                         std::string node, migration::SendOwnership say)
+                                       std::shared_ptr<const MemoryUsers> users,
+                                       std::string node,
+                                       migration::SendOwnership say)
     : loop_(loop),
       clock_(clock),
       users_(std::move(users)),
@@ -64,7 +65,7 @@ SharedMemoryOwners::SharedMemoryOwners(Loop& loop, const Clock& clock,
       send_message_(std::move(say)) {}
 
 void SharedMemoryOwners::HandleMessage(std::uint64_t number,
-                         std::span<const std::byte> payload) {
+                                       std::span<const std::byte> payload) {
   using Kind = OwnershipMessage::Kind;
   const auto word = migration::ParseOwnershipMessage(payload);
   const bool asks =
@@ -92,7 +93,8 @@ void SharedMemoryOwners::HandleMessage(std::uint64_t number,
   }
 }
 
-std::vector<MemoryUser*> SharedMemoryOwners::UsersOf(const Ownership& ownership) const {
+std::vector<MemoryUser*> SharedMemoryOwners::UsersOf(
+    const Ownership& ownership) const {
   std::vector<MemoryUser*> users;
   std::ranges::copy_if(*users_, std::back_inserter(users), [&](auto* user) {
     return !MappingsOf(*user, ownership.object).empty();
@@ -111,7 +113,8 @@ void SharedMemoryOwners::Judge(std::uint64_t number) {
     }
   }
   ownership.workers.Run<std::optional<HostPid>>(
-      [object = ownership.object, there, suspect = suspects_[ownership.object]] {
+      [object = ownership.object, there,
+       suspect = suspects_[ownership.object]] {
         return FindOtherUser(object, there, suspect);
       },
       [this, number, before = departures_](std::optional<HostPid> other) {
@@ -120,16 +123,20 @@ void SharedMemoryOwners::Judge(std::uint64_t number) {
       });
 }
 
-void SharedMemoryOwners::OnJudged(std::uint64_t number, std::optional<HostPid> other) {
+void SharedMemoryOwners::OnJudged(std::uint64_t number,
+                                  std::optional<HostPid> other) {
   Ownership& ownership = ownerships_.at(number);
   if (!other && FindPart(ownership)) {
     ownership.state = State::kGoing;
-    send_message_(number, {OwnershipMessage::Kind::kGoes, ownership.part.address + ownership.part.size},
-         {});
+    send_message_(number,
+                  {OwnershipMessage::Kind::kGoes,
+                   ownership.part.address + ownership.part.size},
+                  {});
     return;
   }
   const HostPid late = suspects_[ownership.object] = other.value_or(HostPid{});
-  Nanos patience = ownership.is_needed && late != HostPid{} ? kWaitForOthers : 0ms;
+  Nanos patience =
+      ownership.is_needed && late != HostPid{} ? kWaitForOthers : 0ms;
   for (MemoryUser* user : *users_) {
     if (user->pid() == late &&
         user->PresenceOn(node_) != MemoryUser::Presence::kElsewhere) {
@@ -168,7 +175,8 @@ bool SharedMemoryOwners::FindPart(Ownership& ownership) const {
 
 // ---- transfers --------------------------------------------------------------
 
-std::vector<SharedMemoryOwners::Place> SharedMemoryOwners::PlacesOf(const Ownership& ownership) const {
+std::vector<SharedMemoryOwners::Place> SharedMemoryOwners::PlacesOf(
+    const Ownership& ownership) const {
   std::vector<Place> places;
   for (const MemoryUser* user : UsersOf(ownership)) {
     const auto vma = WholeMapping(*user, ownership.object, ownership.part);
@@ -186,7 +194,8 @@ void SharedMemoryOwners::SendMore(std::uint64_t number, std::uint64_t offset) {
       std::min(OwnershipMessage::kMaxBatchBytes, end - std::min(end, offset)));
   if (std::ranges::none_of(PlacesOf(ownership), [&](const Place& place) {
         return ReadMemory(place.thread,
-                          place.begin + (offset - ownership.part.address), bytes)
+                          place.begin + (offset - ownership.part.address),
+                          bytes)
             .has_value();
       })) {
     End(number);  // the object is shorter than the mapping, or has no users
@@ -199,13 +208,15 @@ void SharedMemoryOwners::SendMore(std::uint64_t number, std::uint64_t offset) {
     }
     if (last > at) {
       send_message_(number, {OwnershipMessage::Kind::kBytes, offset + at},
-           std::span(bytes).subspan(at, last - at));
+                    std::span(bytes).subspan(at, last - at));
     }
   }
   offset += bytes.size();
   send_message_(number,
-       {offset < end ? OwnershipMessage::Kind::kUpTo : OwnershipMessage::Kind::kAll, offset},
-       {});
+                {offset < end ? OwnershipMessage::Kind::kUpTo
+                              : OwnershipMessage::Kind::kAll,
+                 offset},
+                {});
   if (offset >= end) {
     ownership.state = State::kThere;
     for (MemoryUser* user : UsersOf(ownership)) {
@@ -219,7 +230,7 @@ void SharedMemoryOwners::SendMore(std::uint64_t number, std::uint64_t offset) {
 // Kills the users on failure: with stale contents they would compute wrong
 // results.
 void SharedMemoryOwners::Write(const Ownership& ownership, std::uint64_t offset,
-                        std::span<const std::byte> bytes) const {
+                               std::span<const std::byte> bytes) const {
   const std::uint64_t at = offset - ownership.part.address;
   if (at < ownership.part.size && bytes.size() <= ownership.part.size - at &&
       std::ranges::any_of(PlacesOf(ownership), [&](const Place& place) {
@@ -228,8 +239,9 @@ void SharedMemoryOwners::Write(const Ownership& ownership, std::uint64_t offset,
     return;
   }
   for (const Place& place : PlacesOf(ownership)) {
-    spdlog::error("killing process {}: cannot retrieve its shared memory from {}",
-                  Raw(place.thread), node_);
+    spdlog::error(
+        "killing process {}: cannot retrieve its shared memory from {}",
+        Raw(place.thread), node_);
     ::kill(Raw(place.thread), SIGKILL);
   }
 }
@@ -242,7 +254,7 @@ bool SharedMemoryOwners::HasAnyOf(const MemoryUser& user) const {
 }
 
 void SharedMemoryOwners::BringHome(const MemoryUser& user,
-                            std::function<void()> then) {
+                                   std::function<void()> then) {
   ++departures_;
   const auto left = std::make_shared<int>(1);
   auto count = [left, then = std::move(then)] {

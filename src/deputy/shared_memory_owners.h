@@ -15,9 +15,9 @@
 #include <string>
 #include <vector>
 
-#include "base/worker_threads.h"
 #include "base/clock.h"
 #include "base/loop.h"
+#include "base/worker_threads.h"
 #include "migration/memory_ownership.h"
 #include "process/image.h"
 
@@ -58,8 +58,8 @@ using MemoryUsers = std::set<MemoryUser*>;
 class SharedMemoryOwners {
  public:
   SharedMemoryOwners(Loop& loop, const Clock& clock,
-              std::shared_ptr<const MemoryUsers> users, std::string node,
-              migration::SendOwnership say);
+                     std::shared_ptr<const MemoryUsers> users, std::string node,
+                     migration::SendOwnership say);
 
   void HandleMessage(std::uint64_t number, std::span<const std::byte> payload);
   // Recalls all objects that `user` maps, before it leaves the node. Calls
@@ -88,7 +88,8 @@ class SharedMemoryOwners {
 
   void Judge(std::uint64_t number);
   void OnJudged(std::uint64_t number, std::optional<HostPid> other);
-  [[nodiscard]] std::vector<MemoryUser*> UsersOf(const Ownership& ownership) const;
+  [[nodiscard]] std::vector<MemoryUser*> UsersOf(
+      const Ownership& ownership) const;
   [[nodiscard]] bool FindPart(Ownership& ownership) const;
   [[nodiscard]] std::vector<Place> PlacesOf(const Ownership& ownership) const;
   void SendMore(std::uint64_t number, std::uint64_t offset);
@@ -105,7 +106,7 @@ class SharedMemoryOwners {
   std::map<std::uint64_t, Ownership> ownerships_;
   // Last blocking process.
   std::map<migration::SharedObject, HostPid> suspects_;
-  std::uint64_t departures_ = 0;                         // from this node
+  std::uint64_t departures_ = 0;  // from this node
 };
 
 }  // namespace ssi

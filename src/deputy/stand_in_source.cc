@@ -14,9 +14,9 @@
 #include "base/fault.h"
 #include "base/fd_reserve.h"
 #include "migration/image_stream.h"
+#include "process/procfs/threads.h"
 #include "process/time/cpu_offsets.h"
 #include "process/time/cpu_time.h"
-#include "process/procfs/threads.h"
 #include "stand_in/movable.h"
 
 namespace ssi {
@@ -135,7 +135,8 @@ void StandInSource::Settle() {
 void StandInSource::Complete(CapturedProcess& captured) {
   ProcessImage& image = captured.image;
   for (auto& file : image.files) {
-    process_.files.LearnHash(file.id, context_.hashes, MappedFiles::kMaxHashedBytes);
+    process_.files.LearnHash(file.id, context_.hashes,
+                             MappedFiles::kMaxHashedBytes);
     file = *process_.files.Get(file.id);
   }
   HomeFiles::Node node = process_.NodeForFiles();
@@ -188,8 +189,8 @@ void StandInSource::SendImage() {
       [result, captured = *std::move(captured), sources = std::move(sources),
        pid = process_.stand_in->living(),
        pre_copy = pre_copy_](proto::BulkStream& bulk) {
-        *result =
-            migration::StreamImage(bulk, captured, pid, sources, pre_copy.get());
+        *result = migration::StreamImage(bulk, captured, pid, sources,
+                                         pre_copy.get());
       },
       [this, result] {
         if (*result) {

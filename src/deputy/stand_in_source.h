@@ -9,8 +9,8 @@
 #include <string>
 
 #include "deputy/home_process.h"
-#include "migration/pre_copy.h"
 #include "migration/migration_driver.h"
+#include "migration/pre_copy.h"
 
 namespace ssi {
 

@@ -11,15 +11,15 @@
 #include "deputy/clock_wait.h"
 #include "migration/image_stream.h"
 #include "migration/page_hashes.h"
-#include "process/time/cpu_time.h"
 #include "process/descriptors/file_descriptions.h"
+#include "process/time/cpu_time.h"
 
 namespace ssi {
 
 namespace {
 
 void ReportClockWait(HomeProcess& process, const std::string& node,
-                  const Clock& clock, Nanos since, Nanos back) {
+                     const Clock& clock, Nanos since, Nanos back) {
   constexpr Nanos kLogThreshold = std::chrono::milliseconds(100);
   Nanos stood = clock.Monotonic() - since;
   if (stood >= kLogThreshold) {
@@ -30,7 +30,8 @@ void ReportClockWait(HomeProcess& process, const std::string& node,
   }
   if (back > Nanos(0)) {
     spdlog::warn(
-        "process {} ({}) returned from {}, whose clock was {:.0f} s ahead: its clocks (CLOCK_MONOTONIC, CLOCK_BOOTTIME) jump back by that much",
+        "process {} ({}) returned from {}, whose clock was {:.0f} s ahead: its "
+        "clocks (CLOCK_MONOTONIC, CLOCK_BOOTTIME) jump back by that much",
         Raw(process.pid), process.command, node, InSeconds(back));
   }
 }
@@ -38,7 +39,7 @@ void ReportClockWait(HomeProcess& process, const std::string& node,
 // Returns the mapped ranges beyond the end of their files. The size of a file
 // that is reachable only through the stand-in's mapping is unknown.
 std::vector<MemoryRun> RangesPastEof(const ProcessImage& image,
-                                      const MappedFiles& files) {
+                                     const MappedFiles& files) {
   std::vector<MemoryRun> tails;
   for (const ImageArea& area : image.areas) {
     const MappedFile* file = files.Get(area.file);
@@ -86,7 +87,8 @@ void StandInTarget::Receive() {
         if (!*first) {
           OnImage(std::unexpected(first->error()));
         } else if (auto* pre_copy = std::get_if<migration::PreCopy>(&**first)) {
-          pre_copy_ = std::make_shared<PreCopy>(PreCopy{std::move(pre_copy->staging)});
+          pre_copy_ =
+              std::make_shared<PreCopy>(PreCopy{std::move(pre_copy->staging)});
           MakeStagingArea(0);
         } else {
           OnImage(std::get<CapturedProcess>(std::move(**first)));
@@ -100,7 +102,8 @@ void StandInTarget::MakeStagingArea(int tries) {
   constexpr int kMaxTries = 100;
   if (!process_.threads.IsAnyIdle()) {
     timer_.Start(std::chrono::milliseconds(2), [this, tries] {
-      tries < kMaxTries ? MakeStagingArea(tries + 1) : ReadPreCopy(std::nullopt);
+      tries < kMaxTries ? MakeStagingArea(tries + 1)
+                        : ReadPreCopy(std::nullopt);
     });
     return;
   }
@@ -108,7 +111,8 @@ void StandInTarget::MakeStagingArea(int tries) {
       pre_copy_->staging.SetupCalls(),
       [this, &threads = process_.threads, whole = pre_copy_->staging.Whole(),
        wanted = std::weak_ptr(pre_copy_)](std::span<const AgentCall> calls) {
-        const bool is_used = !wanted.expired() && StagingArea::SetupSucceeded(calls);
+        const bool is_used =
+            !wanted.expired() && StagingArea::SetupSucceeded(calls);
         if (is_used) {
           pre_copy_->staged.emplace();
           MatchPageHashes();
@@ -126,7 +130,8 @@ void StandInTarget::MakeStagingArea(int tries) {
 bool StandInTarget::HasLink() {
   const bool has = process_.session && process_.session->Whole();
   if (!has) {
-    Fail(Error{ErrorCode::kGone, "the connection for memory transfer is lost", 0});
+    Fail(Error{ErrorCode::kGone, "the connection for memory transfer is lost",
+               0});
   }
   return has;
 }
@@ -162,7 +167,8 @@ void StandInTarget::ReadPreCopy(std::optional<HostPid> into) {
   auto staged = std::make_shared<Result<Staged>>();
   auto image = std::make_shared<Result<CapturedProcess>>();
   process_.session->RunBulk(
-      [staged, image, staging = pre_copy_->staging, into](proto::BulkStream& bulk) {
+      [staged, image, staging = pre_copy_->staging,
+       into](proto::BulkStream& bulk) {
         *staged = migration::ReadPreCopy(bulk, staging, into);
         *image = *staged ? migration::ReadImage(bulk)
                          : std::unexpected(staged->error());
@@ -233,7 +239,8 @@ Status StandInTarget::BeginRefill(const CapturedProcess& image) {
   }
   SSI_TRY(process_.stand_in->Refill(image, process_.files));
   return pre_copy_ && pre_copy_->staged
-             ? process_.stand_in->MoveStagedIntoPlace(pre_copy_->staging, *pre_copy_->staged)
+             ? process_.stand_in->MoveStagedIntoPlace(pre_copy_->staging,
+                                                      *pre_copy_->staged)
              : Status();
 }
 
@@ -245,7 +252,8 @@ void StandInTarget::ReadContents(CapturedProcess image,
   destination.process = process_.stand_in->living();
   destination.discard_pages = !refilled;
   destination.maybe_truncated = RangesPastEof(image.image, process_.files);
-  destination.retained = refilled ? process_.stand_in->retained() : StagingArea();
+  destination.retained =
+      refilled ? process_.stand_in->retained() : StagingArea();
   auto checksum = std::make_shared<Result<migration::Checksum>>();
   figures_.bytes = migration::SizeOfPages(image);
   process_.session->RunBulk(

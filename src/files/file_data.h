@@ -1,7 +1,7 @@
 // Wire format for fetching the contents of a leased or mapped home file. A
-// thread on the remote node (away/file_data_client.h) sends requests to a thread at
-// home (home/file_data_server.h) on a dedicated connection. Replies arrive in request
-// order. Both are sent as raw structs.
+// thread on the remote node (away/file_data_client.h) sends requests to a
+// thread at home (home/file_data_server.h) on a dedicated connection. Replies
+// arrive in request order. Both are sent as raw structs.
 #ifndef SSI_FILES_FILE_DATA_H_
 #define SSI_FILES_FILE_DATA_H_
 

@@ -10,11 +10,11 @@ namespace ssi {
 
 enum class FileState : uint8_t {
   kHomes,
-  kWaits,   // at home; write-behind is requested or refused
+  kWaits,        // at home; write-behind is requested or refused
   kWriteBehind,  // at home; writes are sent without waiting for a reply
-  kShared,  // a file that both nodes see
-  kLeased,    // a home file, read through this node's page cache
-  kDevice,  // a device that every node has; no file offset
+  kShared,       // a file that both nodes see
+  kLeased,       // a home file, read through this node's page cache
+  kDevice,       // a device that every node has; no file offset
 };
 
 }  // namespace ssi

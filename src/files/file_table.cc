@@ -48,8 +48,7 @@ std::vector<int> FileTable::Between(int first, int last) const {
 
 std::vector<int> FileTable::FdsOf(Selection some) const {
   if (some.kind <= Selection::Kind::kFile) {
-    return IsHere(some.fd) ? FileOf(some.fd).fds
-                               : std::vector<int>();
+    return IsHere(some.fd) ? FileOf(some.fd).fds : std::vector<int>();
   }
   std::vector<int> fds;
   for (const auto& [fd, entry] : entries_) {
@@ -63,9 +62,7 @@ std::vector<int> FileTable::FdsOf(Selection some) const {
 
 std::vector<int> FileTable::Files() const {
   auto fds = FdsOf(kAll);
-  std::erase_if(fds, [this](int fd) {
-    return FileOf(fd).fds[0] != fd;
-  });
+  std::erase_if(fds, [this](int fd) { return FileOf(fd).fds[0] != fd; });
   return fds;
 }
 
@@ -89,7 +86,7 @@ FileTable::Entry& FileTable::Clear(int fd) {
 void FileTable::Add(const SharedFile& file, Opened opened) {
   const auto here = std::make_shared<Here>(Here{file, std::move(opened)});
   const State state = file.device != Device::kNone ? State::kDevice
-                      : file.lease != 0             ? State::kLeased
+                      : file.lease != 0            ? State::kLeased
                                                    : State::kShared;
   for (int fd : file.fds) {
     Clear(fd).here = here;
@@ -237,7 +234,8 @@ FileTable::Write FileTable::OnWrite(int fd, std::uint64_t size) {
   constexpr std::uint64_t kMaxWriteBehindBytes = std::uint64_t{512} << 10;
   const State state = StateOf(fd);
   write_behind_bytes_ += size;
-  if (state == State::kWriteBehind && write_behind_bytes_ <= kMaxWriteBehindBytes) {
+  if (state == State::kWriteBehind &&
+      write_behind_bytes_ <= kMaxWriteBehindBytes) {
     return Write::kPost;
   }
   write_behind_bytes_ = 0;

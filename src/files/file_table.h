@@ -50,7 +50,9 @@ class FileTable {
   static constexpr Selection kWithPosition{Selection::Kind::kWithPosition, -1};
   static constexpr Selection kNone{Selection::Kind::kNone, -1};
   static constexpr Selection kAll{Selection::Kind::kAll, -1};
-  static constexpr Selection File(int fd) { return {Selection::Kind::kFile, fd}; }
+  static constexpr Selection File(int fd) {
+    return {Selection::Kind::kFile, fd};
+  }
 
   // Mirrors the states of the lowest fds into `shown` from now on.
   void MirrorTo(std::span<State> shown);
@@ -146,8 +148,9 @@ class FileTable {
   std::map<int, Entry> entries_;  // fds without an entry are at home
   std::span<State> shown_;
   std::vector<Closing> closing_;
-  std::size_t stops_ = 0;     // number of additional filters
-  std::uint64_t write_behind_bytes_ = 0;  // bytes since the last synchronous write
+  std::size_t stops_ = 0;  // number of additional filters
+  std::uint64_t write_behind_bytes_ =
+      0;  // bytes since the last synchronous write
 };
 
 }  // namespace ssi

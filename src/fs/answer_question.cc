@@ -12,8 +12,8 @@
 
 #include "base/paths.h"
 #include "base/unique_fd.h"
-#include "fs/hash_cache.h"
 #include "fs/file_stat.h"
+#include "fs/hash_cache.h"
 #include "fs/mounts.h"
 #include "fs/same_file.h"
 #include "fs/with_timeout.h"

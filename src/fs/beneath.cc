@@ -41,7 +41,8 @@ Result<UniqueFd> OpenBeneath(const Beneath& at, int flags, unsigned mode) {
   }
   return IsConclusiveError(errno) && !at.may_be_stale
              ? FailErrno(errno, "{}", at.path)
-             : Fail(ErrorCode::kUnsupported, "{} resolves outside the directory", at.path);
+             : Fail(ErrorCode::kUnsupported,
+                    "{} resolves outside the directory", at.path);
 }
 
 Result<ParentAndName> OpenParent(const Beneath& at) {
@@ -49,12 +50,14 @@ Result<ParentAndName> OpenParent(const Beneath& at) {
   const bool above = slash != std::string::npos;
   std::string name = above ? at.path.substr(slash + 1) : at.path;
   if (name.empty() || name == "." || name == "..") {
-    return Fail(ErrorCode::kUnsupported, "{} does not end in a file name", at.path);
+    return Fail(ErrorCode::kUnsupported, "{} does not end in a file name",
+                at.path);
   }
-  SSI_ASSIGN(UniqueFd directory,
-             OpenBeneath({at.directory, above ? at.path.substr(0, slash + 1) : ".",
-                          at.may_be_stale},
-                         O_PATH | O_DIRECTORY));
+  SSI_ASSIGN(
+      UniqueFd directory,
+      OpenBeneath({at.directory, above ? at.path.substr(0, slash + 1) : ".",
+                   at.may_be_stale},
+                  O_PATH | O_DIRECTORY));
   return ParentAndName{std::move(directory), std::move(name)};
 }
 

@@ -26,7 +26,8 @@ struct Beneath {
 // permission errors, which a user namespace may cause.
 bool IsConclusiveError(int error);
 
-// Errors: the system's error if IsConclusiveError accepts it, else kUnsupported.
+// Errors: the system's error if IsConclusiveError accepts it, else
+// kUnsupported.
 Result<UniqueFd> OpenBeneath(const Beneath& at, int flags, unsigned mode = 0);
 
 // A path's parent directory and last component. OpenParent fails with

@@ -15,13 +15,15 @@ namespace ssi {
 
 // A path that does not exist, or whose file server does not respond, is only
 // made absolute.
-inline std::vector<std::string> CanonicalPaths(std::vector<std::string> directories) {
+inline std::vector<std::string> CanonicalPaths(
+    std::vector<std::string> directories) {
   constexpr std::chrono::seconds kLimit{1};
   for (auto& directory : directories) {
     std::error_code unused;
     directory = std::filesystem::absolute(directory, unused).native();
     auto found = GetWithTimeout<std::string>(
-        kLimit, [given_path = directory](CurrentPath& at) -> Result<std::string> {
+        kLimit,
+        [given_path = directory](CurrentPath& at) -> Result<std::string> {
           at.Set(given_path);
           std::error_code error;
           auto real = std::filesystem::canonical(given_path, error);

@@ -50,8 +50,8 @@ bool Bind(const MountPlan::Part& part) {
   limits.attr_set = MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV;
   limits.attr_set |= part.directory->shows_late ? MOUNT_ATTR_RDONLY : 0;
   return ::mkdir(point, 0) == 0 &&
-         ::mount(part.directory->path.c_str(), point, nullptr, MS_BIND, nullptr) ==
-             0 &&
+         ::mount(part.directory->path.c_str(), point, nullptr, MS_BIND,
+                 nullptr) == 0 &&
          ::mount_setattr(AT_FDCWD, point, 0, &limits, sizeof limits) == 0;
 }
 
@@ -78,10 +78,11 @@ int Build(void* argument) {
   plan.error = errno;
   for (MountPlan::Part& part : plan.parts) {
     constexpr std::size_t kProcPrefixSize = sizeof "/proc";
-    part.opened = part.opened < 0
-                      ? -1
-                      : ::openat(plan.tree, part.point.c_str() + kProcPrefixSize,
-                                 O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    part.opened =
+        part.opened < 0
+            ? -1
+            : ::openat(plan.tree, part.point.c_str() + kProcPrefixSize,
+                       O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   }
   return 0;
 }
@@ -115,7 +116,8 @@ std::string ProcPathOf(const UniqueFd& file) {
 Result<ConfinedTree> ConfinedTree::Make(const SharedDirectories& directories) {
   MountPlan plan;
   for (const SharedDirectory& directory : directories) {
-    plan.parts.push_back({&directory, fmt::format("/proc/{}", plan.parts.size())});
+    plan.parts.push_back(
+        {&directory, fmt::format("/proc/{}", plan.parts.size())});
   }
   SSI_TRY(BuildInHelper(plan));
   ConfinedTree made;
@@ -130,8 +132,9 @@ Result<ConfinedTree> ConfinedTree::Make(const SharedDirectories& directories) {
       made.roots_.push_back(std::move(root));
     }
   }
-  std::ranges::sort(made.roots_, std::greater(),
-                    [](const Root& root) { return root.directory.path.size(); });
+  std::ranges::sort(made.roots_, std::greater(), [](const Root& root) {
+    return root.directory.path.size();
+  });
   return made;
 }
 
@@ -143,21 +146,24 @@ Result<UniqueFd> ConfinedTree::Open(const UniqueFd& outside) const {
            IsInOrBelow(path, one.directory.path);
   });
   if (root == roots_.end()) {
-    return Fail(ErrorCode::kUnsupported, "{} is not in a shared directory", path);
+    return Fail(ErrorCode::kUnsupported, "{} is not in a shared directory",
+                path);
   }
   const std::shared_ptr<const UniqueFd> from(&root->opened, [](auto*) {});
-  SSI_ASSIGN(UniqueFd opened,
-             OpenBeneath({from, "./" + path.substr(root->directory.path.size())},
-                         O_RDONLY | O_DIRECTORY));
+  SSI_ASSIGN(
+      UniqueFd opened,
+      OpenBeneath({from, "./" + path.substr(root->directory.path.size())},
+                  O_RDONLY | O_DIRECTORY));
   SSI_ASSIGN(const FileStat found, StatFile(opened.get()));
   if (found.inode != wanted.inode) {
-    return Fail(ErrorCode::kUnsupported, "directory {} has been replaced", path);
+    return Fail(ErrorCode::kUnsupported, "directory {} has been replaced",
+                path);
   }
   return opened;
 }
 
-std::optional<ConfinedTree::Named> ConfinedTree::NameOf(const UniqueFd& file,
-                                                  std::uint64_t mount) const {
+std::optional<ConfinedTree::Named> ConfinedTree::NameOf(
+    const UniqueFd& file, std::uint64_t mount) const {
   const auto root = std::ranges::find(roots_, mount, &Root::mount);
   if (root == roots_.end()) {
     return std::nullopt;

@@ -1,6 +1,6 @@
 // A detached mount tree (open_tree(2)) that confines path lookups to the shared
-// directories. FastPathDirectories gives a guest fds into it, so that the fast path
-// can make ordinary *at calls without escaping.
+// directories. FastPathDirectories gives a guest fds into it, so that the fast
+// path can make ordinary *at calls without escaping.
 #ifndef SSI_FS_CONFINED_TREE_H_
 #define SSI_FS_CONFINED_TREE_H_
 
@@ -37,7 +37,9 @@ class ConfinedTree {
   static Result<ConfinedTree> Make(const SharedDirectories& directories);
 
   // The directories that were passed to Make().
-  [[nodiscard]] const SharedDirectories& directories() const { return directories_; }
+  [[nodiscard]] const SharedDirectories& directories() const {
+    return directories_;
+  }
   // Sorted by path length, longest first.
   [[nodiscard]] const std::vector<Root>& roots() const { return roots_; }
   // Reopens the directory `outside` inside this tree.

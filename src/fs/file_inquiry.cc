@@ -12,8 +12,8 @@
 #include <utility>
 
 #include "base/paths.h"
-#include "fs/hash_cache.h"
 #include "fs/file_stat.h"
+#include "fs/hash_cache.h"
 #include "fs/mounts.h"
 #include "fs/same_file.h"
 #include "fs/with_timeout.h"
@@ -228,8 +228,8 @@ void AddMarks(const MarkerFiles& marks, Draft& draft) {
   for (int i = 0; i < draft.question.files_size(); ++i) {
     AskedFile& file = *draft.question.mutable_files(i);
     const auto mount = draft.mounts[static_cast<std::size_t>(i)];
-    auto above =
-        std::find_if(directories.begin(), directories.end(), [&](const auto& directory) {
+    auto above = std::find_if(
+        directories.begin(), directories.end(), [&](const auto& directory) {
           return directory.second == mount &&
                  IsInOrBelow(file.path(), directory.first);
         });
@@ -253,7 +253,8 @@ bool HasContents(const AskedFile& file, const std::string& sha256,
 
 Result<FileInquiry> FileInquiry::Begin(const Needs& needs,
                                        std::chrono::milliseconds limit) {
-  SSI_ASSIGN(Draft draft, GetWithTimeout<Draft>(limit, [needs](CurrentPath& at) {
+  SSI_ASSIGN(Draft draft,
+             GetWithTimeout<Draft>(limit, [needs](CurrentPath& at) {
                return MakeDraft(needs, at);
              }));
   SSI_ASSIGN(MarkerFiles marks, MarkerFiles::Make(draft.places, limit));
@@ -264,8 +265,7 @@ Result<FileInquiry> FileInquiry::Begin(const Needs& needs,
 Result<std::vector<FileInquiry::Unseen>> FileInquiry::FindUnseen(
     const FileAnswer& answer, std::chrono::milliseconds limit) const {
   if (answer.files_size() != question_.files_size()) {
-    return Fail(ErrorCode::kProtocol,
-                "the reply lists {} files, expected {}",
+    return Fail(ErrorCode::kProtocol, "the reply lists {} files, expected {}",
                 answer.files_size(), question_.files_size());
   }
   std::vector<std::pair<AskedFile, SeenFile>> doubtful;

@@ -1,7 +1,7 @@
 // Requester side of the check whether another node sees this node's files under
-// the same paths. Identity is proved by marker files (marker_files.h), and equal
-// contents by SHA-256. Used for shared directories and for the files that a
-// whole job needs (checkpoint/files/needed_files.h).
+// the same paths. Identity is proved by marker files (marker_files.h), and
+// equal contents by SHA-256. Used for shared directories and for the files that
+// a whole job needs (checkpoint/files/needed_files.h).
 #ifndef SSI_FS_FILE_INQUIRY_H_
 #define SSI_FS_FILE_INQUIRY_H_
 

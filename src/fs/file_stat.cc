@@ -22,8 +22,8 @@ std::int64_t InNanoseconds(const statx_timestamp& time) {
 
 Result<FileStat> Look(int directory, const char* path, int flags) {
   struct statx info {};
-  if (::statx(directory, path, flags, STATX_BASIC_STATS | STATX_MNT_ID, &info) !=
-      0) {
+  if (::statx(directory, path, flags, STATX_BASIC_STATS | STATX_MNT_ID,
+              &info) != 0) {
     return FailErrno(errno, "{}", path);
   }
   FileStat look;

@@ -100,7 +100,8 @@ class Guard {
 
  private:
   [[nodiscard]] const char* PathOf(std::size_t place) const {
-    return paths_[place][static_cast<std::size_t>(made_[place].directory)].c_str();
+    return paths_[place][static_cast<std::size_t>(made_[place].directory)]
+        .c_str();
   }
 
   // Closes all other fds and leaves the requester's working directory.
@@ -181,7 +182,8 @@ bool AwaitUntil(int fd, std::chrono::steady_clock::time_point end) {
 
 }  // namespace
 
-Result<MarkerFiles> MarkerFiles::Make(const Places& places, milliseconds limit) {
+Result<MarkerFiles> MarkerFiles::Make(const Places& places,
+                                      milliseconds limit) {
   MarkerFiles marks;
   if (places.empty()) {
     return marks;
@@ -215,10 +217,12 @@ Result<MarkerFiles> MarkerFiles::Make(const Places& places, milliseconds limit) 
                   places[i].empty() ? "?" : places[i].front());
     }
     if (::recv(marks.socket_.get(), &made, sizeof made, 0) != sizeof made) {
-      return Fail(ErrorCode::kSystem, "the process that creates marker files died");
+      return Fail(ErrorCode::kSystem,
+                  "the process that creates marker files died");
     }
-    marks.marks_.push_back(
-        made.directory >= 0 ? std::optional(guard.MarkOf(i, made)) : std::nullopt);
+    marks.marks_.push_back(made.directory >= 0
+                               ? std::optional(guard.MarkOf(i, made))
+                               : std::nullopt);
   }
   return marks;
 }

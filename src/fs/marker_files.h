@@ -43,7 +43,7 @@ class MarkerFiles {
   // The candidate directories for each marker, best first.
   using Places = std::vector<std::vector<std::string>>;
   static Result<MarkerFiles> Make(const Places& places,
-                            std::chrono::milliseconds limit);
+                                  std::chrono::milliseconds limit);
   MarkerFiles() = default;
   // Waits until the files are removed or their file system times out.
   ~MarkerFiles();

@@ -12,8 +12,8 @@
 
 #include "base/disabled_features.h"
 #include "fs/answer_question.h"
-#include "fs/local_file_system.h"
 #include "fs/file_stat.h"
+#include "fs/local_file_system.h"
 #include "fs/same_file.h"
 #include "fs/with_timeout.h"
 
@@ -37,9 +37,10 @@ bool IsOld(const FileStat& file) {
 
 // Uses the canonical path, which is how /proc shows the files inside.
 Result<SharedDirectory> InspectDirectory(const std::string& given_path,
-                                  const Mounts& mounts) {
+                                         const Mounts& mounts) {
   std::error_code unused;
-  const std::string path = std::filesystem::canonical(given_path, unused).native();
+  const std::string path =
+      std::filesystem::canonical(given_path, unused).native();
   SSI_ASSIGN(FileStat look, StatFile(path.empty() ? given_path : path));
   if (!S_ISDIR(look.mode)) {
     return Fail(ErrorCode::kInvalid, "{} is not a directory", path);
@@ -61,17 +62,21 @@ Result<SharedDirectory> InspectDirectory(const std::string& given_path,
 
 }  // namespace
 
-bool MayBeShared(const SharedDirectories& directories, const std::string& path) {
-  return std::ranges::any_of(directories, [&path](const SharedDirectory& directory) {
-    return IsInOrBelow(path, directory.path);
-  });
+bool MayBeShared(const SharedDirectories& directories,
+                 const std::string& path) {
+  return std::ranges::any_of(directories,
+                             [&path](const SharedDirectory& directory) {
+                               return IsInOrBelow(path, directory.path);
+                             });
 }
 
 const SharedDirectory* FindDirectory(const SharedDirectories& directories,
-                               const std::string& path, std::uint64_t mount) {
-  auto found = std::ranges::find_if(directories, [&](const SharedDirectory& directory) {
-    return directory.mount == mount && IsInOrBelow(path, directory.path);
-  });
+                                     const std::string& path,
+                                     std::uint64_t mount) {
+  auto found =
+      std::ranges::find_if(directories, [&](const SharedDirectory& directory) {
+        return directory.mount == mount && IsInOrBelow(path, directory.path);
+      });
   return found == directories.end() ? nullptr : &*found;
 }
 
@@ -134,19 +139,19 @@ Result<DirectoryQuestion> AskForDirectories(
     // would see the marker, and another kernel has no coherent view of a local
     // disk anyway.
     needs[directory.path] = {AskedFile::SAME,
-                          R_OK,
-                          !directory.waits && !directory.is_static,
-                          directory.shows_late,
-                          directory.read_only,
-                          directory.is_static};
+                             R_OK,
+                             !directory.waits && !directory.is_static,
+                             directory.shows_late,
+                             directory.read_only,
+                             directory.is_static};
   }
   SSI_ASSIGN(FileInquiry inquiry, FileInquiry::Begin(needs, limit));
-  return DirectoryQuestion{std::move(found.directories), std::move(found.missing),
-                        std::move(inquiry)};
+  return DirectoryQuestion{std::move(found.directories),
+                           std::move(found.missing), std::move(inquiry)};
 }
 
 SharedDirectories FindDirectories(const FileQuestion& question,
-                          std::chrono::milliseconds limit) {
+                                  std::chrono::milliseconds limit) {
   auto answer = AnswerFileQuestion(question, limit);
   // Captures by value, because the thread may be abandoned on timeout.
   auto look = [question, answer](CurrentPath& at) -> Result<SharedDirectories> {
@@ -156,8 +161,8 @@ SharedDirectories FindDirectories(const FileQuestion& question,
       const std::string& path = question.files(i).path();
       at.Set(path);
       auto directory = answer->files(i).state() == SeenFile::AS_NEEDED
-                        ? InspectDirectory(path, mounts)
-                        : Fail(ErrorCode::kUnsupported, "{}", path);
+                           ? InspectDirectory(path, mounts)
+                           : Fail(ErrorCode::kUnsupported, "{}", path);
       if (!directory) {
         continue;
       }
@@ -179,7 +184,8 @@ Result<UniqueFd> OpenShared(const SharedDirectories& directories,
                             const std::string& path, std::uint64_t inode,
                             int flags) {
   auto is_same = [&](const FileStat& look) {
-    const SharedDirectory* directory = FindDirectory(directories, path, look.mount);
+    const SharedDirectory* directory =
+        FindDirectory(directories, path, look.mount);
     return directory != nullptr && S_ISREG(look.mode) && look.inode == inode &&
            (!directory->shows_late || IsOld(look));
   };

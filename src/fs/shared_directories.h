@@ -39,7 +39,8 @@ using SharedDirectories = std::vector<SharedDirectory>;
 bool MayBeShared(const SharedDirectories& directories, const std::string& path);
 // Returns the directory that contains `path` on the same mount, or null.
 const SharedDirectory* FindDirectory(const SharedDirectories& directories,
-                               const std::string& path, std::uint64_t mount);
+                                     const std::string& path,
+                                     std::uint64_t mount);
 
 // Returns the directories in which changes are made and seen without passing
 // through home.
@@ -57,7 +58,7 @@ std::vector<std::string> DirectoriesToShare(
 
 // The query for other nodes. It must stay alive until they have checked it.
 struct DirectoryQuestion {
-  SharedDirectories directories;             // as the requester sees them
+  SharedDirectories directories;     // as the requester sees them
   std::vector<std::string> missing;  // paths that the requester lacks
   FileInquiry inquiry;
 };
@@ -67,7 +68,7 @@ Result<DirectoryQuestion> AskForDirectories(
 // On the responding node, returns the query's directories that are the same
 // there.
 SharedDirectories FindDirectories(const FileQuestion& question,
-                          std::chrono::milliseconds limit);
+                                  std::chrono::milliseconds limit);
 
 // Opens a regular file that another node has open in a shared directory, with
 // the same flags. Fails with kUnsupported if the path leads to another file, or

@@ -29,7 +29,7 @@ std::string CurrentPath::Get() const {
 }
 
 Status RunWithTimeout(std::chrono::milliseconds limit,
-                std::function<void(CurrentPath&)> work) {
+                      std::function<void(CurrentPath&)> work) {
   auto shared = std::make_shared<Shared>();
   auto look = [shared, work = std::move(work)] {
     work(shared->at);
@@ -37,7 +37,8 @@ Status RunWithTimeout(std::chrono::milliseconds limit,
     shared->done = true;
     shared->changed.notify_one();
   };
-  SSI_ASSIGN(std::thread thread, StartThreadWithSignalsBlocked(std::move(look)));
+  SSI_ASSIGN(std::thread thread,
+             StartThreadWithSignalsBlocked(std::move(look)));
   std::unique_lock lock(shared->mutex);
   if (shared->changed.wait_for(lock, limit, [&] { return shared->done; })) {
     lock.unlock();

@@ -32,16 +32,15 @@ class CurrentPath {
 //          `limit`, so `work` must own everything that it uses.
 // Errors:  kRetry, with the path at which the thread hangs.
 Status RunWithTimeout(std::chrono::milliseconds limit,
-                std::function<void(CurrentPath&)> work);
+                      std::function<void(CurrentPath&)> work);
 
 // Like RunWithTimeout, for work that returns a result.
 template <typename T>
 Result<T> GetWithTimeout(std::chrono::milliseconds limit,
-                    std::function<Result<T>(CurrentPath&)> work) {
+                         std::function<Result<T>(CurrentPath&)> work) {
   auto result = std::make_shared<Result<T>>(T());
-  SSI_TRY(RunWithTimeout(limit, [result, work = std::move(work)](CurrentPath& at) {
-    *result = work(at);
-  }));
+  SSI_TRY(RunWithTimeout(limit, [result, work = std::move(work)](
+                                    CurrentPath& at) { *result = work(at); }));
   return std::move(*result);
 }
 

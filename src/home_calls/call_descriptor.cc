@@ -6,9 +6,9 @@
 #include <chrono>
 
 #include "process/descriptors/file_kind.h"
-#include "process/kernel.h"
 #include "process/descriptors/pidfd_target.h"
 #include "process/descriptors/socket_state.h"
+#include "process/kernel.h"
 #include "supervisor/pieces.h"
 #include "supervisor/transfers.h"
 
@@ -53,7 +53,7 @@ std::uint8_t ReplyFlagsOf(HostPid caller, const LaidOutCall& call,
 }
 
 std::uint32_t SocketTimeoutMillis(HostPid caller, const LaidOutCall& call,
-                            std::int64_t result) {
+                                  std::int64_t result) {
   using Millis = std::chrono::duration<std::uint32_t, std::milli>;
   auto limit = IsRestart(result)
                    ? SocketTimeout(caller, static_cast<std::uint64_t>(call.nr),

@@ -24,8 +24,9 @@ std::uint8_t ReplyFlagsOf(HostPid caller, const supervisor::LaidOutCall& call,
 
 // For an interrupted call, returns its socket's timeout in milliseconds; 0 if
 // there is none or it does not fit.
-std::uint32_t SocketTimeoutMillis(HostPid caller, const supervisor::LaidOutCall& call,
-                            std::int64_t result);
+std::uint32_t SocketTimeoutMillis(HostPid caller,
+                                  const supervisor::LaidOutCall& call,
+                                  std::int64_t result);
 
 }  // namespace ssi
 

@@ -301,7 +301,7 @@ void CallServer::FinishRestart(std::int64_t result) {
 }
 
 Status CallServer::OnRemoteAccess(std::uint64_t id,
-                           std::span<const std::byte> payload) {
+                                  std::span<const std::byte> payload) {
   auto answer = [this, id](const std::optional<RemoteAccess::State>& state) {
     CallReply reply;
     if (state) {
@@ -311,9 +311,12 @@ Status CallServer::OnRemoteAccess(std::uint64_t id,
     hooks_.reply(id, reply);
   };
   RemoteAccess remote_access;
-  std::memcpy(&remote_access, payload.data(), std::min(payload.size(), sizeof remote_access));
-  if (payload.size() != sizeof remote_access || !remote_access_.Begin(remote_access, answer)) {
-    return Fail(ErrorCode::kProtocol, "invalid instruction for a remote access");
+  std::memcpy(&remote_access, payload.data(),
+              std::min(payload.size(), sizeof remote_access));
+  if (payload.size() != sizeof remote_access ||
+      !remote_access_.Begin(remote_access, answer)) {
+    return Fail(ErrorCode::kProtocol,
+                "invalid instruction for a remote access");
   }
   agent_.Submit(remote_access_);
   return {};
@@ -348,7 +351,8 @@ Status CallServer::OnChange(std::uint64_t id, bool answer,
                             std::span<const std::byte> payload) {
   Change change;
   if (payload.size() != sizeof change) {
-    return Fail(ErrorCode::kProtocol, "state update of {} bytes", payload.size());
+    return Fail(ErrorCode::kProtocol, "state update of {} bytes",
+                payload.size());
   }
   std::memcpy(&change, payload.data(), sizeof change);
   if (change.kind == Change::Kind::kPosition) {

@@ -20,15 +20,15 @@
 #include "home_calls/cpu_timer_watch.h"
 #include "home_calls/open_job.h"
 #include "home_calls/own_file_calls.h"
+#include "home_calls/remote_access_job.h"
 #include "home_calls/sent_signals.h"
 #include "home_calls/timer_calls.h"
-#include "home_calls/remote_access_job.h"
 #include "process/change.h"
 #include "process/image.h"
 #include "process/kernel.h"
 #include "process/memory/memory.h"
-#include "process/tracing/registers.h"
 #include "process/signals/signal_state.h"
+#include "process/tracing/registers.h"
 #include "supervisor/args.h"
 
 namespace ssi {
@@ -136,7 +136,9 @@ class CallServer {
   // Sets the output buffer of a wait that the stand-in finishes with
   // restart_syscall(2), such as the pollfds of a poll. It is in the stand-in's
   // own memory, at the original address.
-  void SetRestartBuffer(std::optional<MemoryRun> memory) { restart_buffer_ = memory; }
+  void SetRestartBuffer(std::optional<MemoryRun> memory) {
+    restart_buffer_ = memory;
+  }
 
  private:
   struct CallJob final : AgentJob {
@@ -155,7 +157,7 @@ class CallServer {
     std::optional<std::int64_t> refused;  // result, if not executed
     std::optional<std::int64_t> waited;   // restart code, if it blocked
     std::optional<std::uint64_t> mask;    // temporary signal mask
-    std::optional<OwnFileRequest> asked;    // the remote completes it
+    std::optional<OwnFileRequest> asked;  // the remote completes it
     bool restart = false;
     supervisor::CallReply reply;
     std::vector<std::byte> restart_bytes;

@@ -75,7 +75,8 @@ void ChildUsage::After(HostPid parent, const supervisor::LaidOutCall& call,
       return;
     case SYS_times:
       if (auto bytes = BufferOf(call, 0, window); bytes.size() == sizeof(tms)) {
-        AddToTicks(bytes.subspan(offsetof(tms, tms_cutime)), ReapedChildrenTime(parent));
+        AddToTicks(bytes.subspan(offsetof(tms, tms_cutime)),
+                   ReapedChildrenTime(parent));
       }
       return;
     default:

@@ -15,7 +15,7 @@ bool IsSame(const CpuTimer& one, const CpuTimer& other) {
 }  // namespace
 
 CpuTimerDeadlines::CpuTimerDeadlines(const std::vector<CpuTimer>& timers,
-                           const Used& used) {
+                                     const Used& used) {
   for (const CpuTimer& timer : timers) {
     bool runs = timer.left > Nanos(0);
     entries_.push_back(
@@ -23,7 +23,8 @@ CpuTimerDeadlines::CpuTimerDeadlines(const std::vector<CpuTimer>& timers,
   }
 }
 
-const CpuTimerDeadlines::Entry* CpuTimerDeadlines::EntryOf(const CpuTimer& timer) const {
+const CpuTimerDeadlines::Entry* CpuTimerDeadlines::EntryOf(
+    const CpuTimer& timer) const {
   auto found = std::ranges::find_if(entries_, [&timer](const Entry& entry) {
     return IsSame(entry.timer, timer);
   });
@@ -47,7 +48,8 @@ void CpuTimerDeadlines::Set(const CpuTimer& timer, std::optional<Nanos> due) {
   entries_.push_back({timer, due, 0, overrun});
 }
 
-CpuTimer CpuTimerDeadlines::Show(const CpuTimer& timer, const Used& used) const {
+CpuTimer CpuTimerDeadlines::Show(const CpuTimer& timer,
+                                 const Used& used) const {
   CpuTimer shown = timer;
   shown.left = shown.interval = Nanos(0);
   const Entry* entry = EntryOf(timer);
@@ -90,7 +92,7 @@ void CpuTimerDeadlines::Fire(const Used& used, const Send& send) {
 }
 
 std::optional<Nanos> CpuTimerDeadlines::Next(const Used& used,
-                                        const Rate& rate) const {
+                                             const Rate& rate) const {
   std::optional<Nanos> next;
   for (const Entry& entry : entries_) {
     if (!entry.due) {

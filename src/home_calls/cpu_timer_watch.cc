@@ -7,8 +7,8 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "process/signals/signal_queues.h"
 #include "process/procfs/threads.h"
+#include "process/signals/signal_queues.h"
 
 namespace ssi {
 
@@ -44,7 +44,8 @@ void CpuTimerWatch::OnReport() {
     known += hooks_.used(timer);
   }
   bool idle = std::exchange(known_, known) == known;
-  min_wait_ = idle ? std::min(2 * min_wait_, kMaxReportInterval) : kMinReportInterval;
+  min_wait_ =
+      idle ? std::min(2 * min_wait_, kMaxReportInterval) : kMinReportInterval;
   Check();
 }
 

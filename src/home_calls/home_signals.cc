@@ -8,9 +8,9 @@
 
 #include <spdlog/spdlog.h>
 
-#include "process/time/cpu_timers.h"
 #include "process/kernel.h"
 #include "process/signals/signal_order.h"
+#include "process/time/cpu_timers.h"
 
 namespace ssi {
 

@@ -13,8 +13,8 @@
 #include "home_calls/call_server.h"
 #include "home_calls/signal_origins.h"
 #include "home_calls/signalled_stand_in.h"
-#include "process/tracing/registers.h"
 #include "process/signals/signal_state.h"
+#include "process/tracing/registers.h"
 #include "process/tracing/wait_status.h"
 #include "proto/session.pb.h"
 

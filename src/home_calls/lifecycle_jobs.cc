@@ -109,7 +109,8 @@ class EndThread final : public AgentJob {
 // Window layout: masks, argv and envp pointers, strings, path.
 class Execute final : public AgentJob {
  public:
-  Execute(wire::Execute call, const ThreadSignals& signals, LifecycleDone failed)
+  Execute(wire::Execute call, const ThreadSignals& signals,
+          LifecycleDone failed)
       : call_(std::move(call)), signals_(signals), failed_(std::move(failed)) {}
 
   // Returns the number of argv and envp pointers, with both terminating nulls.

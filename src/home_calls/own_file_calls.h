@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "process/tracing/agent_window.h"
 #include "process/procfs/own_file.h"
+#include "process/tracing/agent_window.h"
 #include "supervisor/args.h"
 
 namespace ssi {

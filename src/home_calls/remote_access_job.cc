@@ -41,8 +41,10 @@ std::size_t RemoteAccessJob::Prepare(AgentWindow& window) {
     return 0;
   }
   slot_ = slot;
-  std::memcpy(window.data().data(), &remote_access_.state, sizeof remote_access_.state);
-  std::memcpy(window.data().data() + sizeof remote_access_.state, &slot, sizeof slot);
+  std::memcpy(window.data().data(), &remote_access_.state,
+              sizeof remote_access_.state);
+  std::memcpy(window.data().data() + sizeof remote_access_.state, &slot,
+              sizeof slot);
   window.calls()[0] = {kAgentRunsInstruction, {}, 0};
   return 1;
 }

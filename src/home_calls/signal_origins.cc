@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "process/time/cpu_timers.h"
 #include "process/signals/signal_state.h"
+#include "process/time/cpu_timers.h"
 
 namespace ssi {
 

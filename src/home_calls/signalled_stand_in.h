@@ -11,8 +11,8 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "process/tracing/registers.h"
 #include "process/signals/signal_queues.h"
+#include "process/tracing/registers.h"
 
 namespace ssi {
 

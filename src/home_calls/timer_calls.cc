@@ -46,7 +46,7 @@ template <typename Time>
 Nanos InBounds(const Time& value) {
   constexpr std::int64_t kMaxSeconds = 3'155'760'000;
   return value.tv_sec < kMaxSeconds ? ssi::InNanos(value)
-                                     : std::chrono::seconds(kMaxSeconds);
+                                    : std::chrono::seconds(kMaxSeconds);
 }
 
 // If the setting in `bytes` is valid, moves its times to `timer` and zeroes it.

@@ -1,8 +1,8 @@
 #include "home_calls/traced_stand_in.h"
 
+#include "process/signals/signal_order.h"
 #include "process/tracing/call_runner.h"
 #include "process/tracing/injector.h"
-#include "process/signals/signal_order.h"
 #include "process/tracing/signal_requeue.h"
 
 namespace ssi {

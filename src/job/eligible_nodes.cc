@@ -12,7 +12,8 @@ namespace ssi {
 
 namespace {
 
-std::string WhyIneligible(const wire::NodeStatus& node, const MigrationCandidate& process) {
+std::string WhyIneligible(const wire::NodeStatus& node,
+                          const MigrationCandidate& process) {
   const std::string& name = node.info().name();
   if (node.state() != "up") {
     return fmt::format("{} is {}", name, node.state());
@@ -26,8 +27,8 @@ std::string WhyIneligible(const wire::NodeStatus& node, const MigrationCandidate
   const auto& moves = process.history.moves();
   auto last = std::find_if(moves.rbegin(), moves.rend(),
                            [&name](const Hop& hop) { return hop.to == name; });
-  bool smaller =
-      process.memory < process.memory_at_last_attempt - process.memory_at_last_attempt / 10;
+  bool smaller = process.memory < process.memory_at_last_attempt -
+                                      process.memory_at_last_attempt / 10;
   if (last != moves.rend() && !last->moved && !smaller) {
     return last->reason;
   }
@@ -44,14 +45,16 @@ std::string NoteOfCpu(const wire::NodeInfo& home, const wire::NodeInfo& node) {
   return more.empty()
              ? ""
              : fmt::format(
-                   "second choice: its CPU has features that the home node lacks ({}), and code generated there may depend on them",
+                   "second choice: its CPU has features that the home node "
+                   "lacks ({}), and code generated there may depend on them",
                    FormatFeatureList(more));
 }
 
 }  // namespace
 
-void AddNodeEligibility(const wire::NodesResponse& nodes, const MigrationCandidate& process,
-               wire::WhyResponse& why) {
+void AddNodeEligibility(const wire::NodesResponse& nodes,
+                        const MigrationCandidate& process,
+                        wire::WhyResponse& why) {
   for (int i = 1; i < nodes.nodes_size(); ++i) {
     auto& place = *why.add_places();
     place.set_node(nodes.nodes(i).info().name());

@@ -23,8 +23,9 @@ struct MigrationCandidate {
 
 // Adds to `why` each node except home (the first of `nodes`), with any known
 // obstacle.
-void AddNodeEligibility(const wire::NodesResponse& nodes, const MigrationCandidate& process,
-               wire::WhyResponse& why);
+void AddNodeEligibility(const wire::NodesResponse& nodes,
+                        const MigrationCandidate& process,
+                        wire::WhyResponse& why);
 
 // Returns the obstacles of all nodes; empty if any node is eligible.
 std::string WhyNoEligibleNode(const wire::WhyResponse& why);

@@ -87,7 +87,7 @@ Status HomeSupervisor::ConnectDaemon() {
   if (link) {
     job_.link = *std::move(link);
     job_.link->ReportArrival(job_.options.front, job_.options.command[0],
-                           job_.options.history, registered_.node());
+                             job_.options.history, registered_.node());
     return {};
   }
   if (link.error().code == ErrorCode::kGone) {
@@ -106,18 +106,20 @@ std::unique_ptr<JobDirectories> HomeSupervisor::MakeDirectories() {
   declared.insert(declared.end(), registered_.shared().begin(),
                   registered_.shared().end());
   std::vector<std::string> static_ones = job_.options.static_directories;
-  static_ones.insert(static_ones.end(), registered_.static_directories().begin(),
+  static_ones.insert(static_ones.end(),
+                     registered_.static_directories().begin(),
                      registered_.static_directories().end());
   return std::make_unique<JobDirectories>(job_.loop, declared, static_ones);
 }
 
 void HomeSupervisor::OnDaemon(const wire::Registered& registered) const {
-  spdlog::info("ssid is running on this node again, and has registered the job");
+  spdlog::info(
+      "ssid is running on this node again, and has registered the job");
   job_.context->grace = GraceOf(registered);
 }
 
 void HomeSupervisor::AskForRemoteJob(const wire::OpenSession& open,
-                                const OnRemoteJob& opened) const {
+                                     const OnRemoteJob& opened) const {
   if (!job_.link) {
     opened(Fail(ErrorCode::kGone, "this node's ssid is gone"));
     return;
@@ -193,9 +195,10 @@ std::optional<int> HomeSupervisor::Start(Launch launch) {
       job_.loop, job_.clock, *waiter_, *hashes_, BaselineOfThisProcess(),
       registered_.node().empty() ? "home" : registered_.node(), grace,
       job_.options.home_clock,
-      std::make_unique<RemoteJobLinks>(RemoteJobLink::Places{job_.loop, job_.clock, grace,
-                                                   ask, changes->versions()},
-                                  describe),
+      std::make_unique<RemoteJobLinks>(
+          RemoteJobLink::Places{job_.loop, job_.clock, grace, ask,
+                                changes->versions()},
+          describe),
       MakeDirectories(), HostPid{job_.options.front}, std::move(changes),
       job_.options.lease_files && !job_.options.InOwnNamespaces(),
       job_.options.write_behind && !job_.options.InOwnNamespaces(),
@@ -222,10 +225,11 @@ std::optional<int> HomeSupervisor::Execute(Launch& launch) {
     OnCommandState(signal != 0 ? CLD_STOPPED : CLD_CONTINUED, signal);
   };
   // getppid() returns 0 for a parent outside this pid namespace.
-  auto started = launch.Go(job_.options.InOwnNamespaces() || !job_.front->Exists()
-                               ? 0
-                               : job_.options.front,
-                           on_state);
+  auto started =
+      launch.Go(job_.options.InOwnNamespaces() || !job_.front->Exists()
+                    ? 0
+                    : job_.options.front,
+                on_state);
   if (!started) {
     if (job_.front->Exists()) {
       KillDescendants();  // it may be stopped before its exec
@@ -238,22 +242,23 @@ std::optional<int> HomeSupervisor::Execute(Launch& launch) {
                      StatusOfExecError(error));
   }
   if (started->filter_error != 0) {
-    return FailStart(fmt::format("the kernel rejects the seccomp filter for --explain (see `ssictl check`): {}",
+    return FailStart(fmt::format("the kernel rejects the seccomp filter for "
+                                 "--explain (see `ssictl check`): {}",
                                  std::strerror(started->filter_error)),
                      kOwnFailure);
   }
   if (job_.options.explain) {
     auto directories = job_.options.share_files
-                       ? DirectoriesToShare(job_.options.shared,
-                                        ReadMounts().value_or(Mounts()))
-                       : std::vector<std::string>();
-    explainer_ =
-        std::make_unique<Explainer>(*job_.options.explain, std::move(directories),
-                                    [this, on_state](pid_t pid, int signal) {
-                                      if (pid == job_.main) {
-                                        on_state(signal);
-                                      }
-                                    });
+                           ? DirectoriesToShare(job_.options.shared,
+                                                ReadMounts().value_or(Mounts()))
+                           : std::vector<std::string>();
+    explainer_ = std::make_unique<Explainer>(
+        *job_.options.explain, std::move(directories),
+        [this, on_state](pid_t pid, int signal) {
+          if (pid == job_.main) {
+            on_state(signal);
+          }
+        });
     if (started->at_exec) {
       explainer_->Begin(HostPid{job_.main});
     }

@@ -11,14 +11,14 @@
 
 #include "fs/hash_cache.h"
 #include "home_calls/waiter.h"
+#include "job/adoption/idle_exit.h"
 #include "job/explain/explainer.h"
 #include "job/front/front_stops.h"
 #include "job/job.h"
-#include "job/whole/namespaced_job.h"
 #include "job/job_members.h"
 #include "job/job_requests.h"
 #include "job/startup/launch.h"
-#include "job/adoption/idle_exit.h"
+#include "job/whole/namespaced_job.h"
 
 namespace ssi {
 
@@ -45,7 +45,8 @@ class HomeSupervisor {
   void OnDaemon(const wire::Registered& registered) const;
   std::unique_ptr<JobDirectories> MakeDirectories();
   using OnRemoteJob = std::function<void(Result<wire::SessionOpened>)>;
-  void AskForRemoteJob(const wire::OpenSession& open, const OnRemoteJob& opened) const;
+  void AskForRemoteJob(const wire::OpenSession& open,
+                       const OnRemoteJob& opened) const;
   Deputy::Hooks HooksOf(pid_t pid);
 
   void OnChildSignal();

@@ -36,10 +36,10 @@ struct Job {
   Nanos started = clock.Monotonic();
   Nanos started_real = clock.Real();
   std::unique_ptr<FrontLink> front;
-  std::unique_ptr<JobLink> link;       // null: not registered
+  std::unique_ptr<JobLink> link;         // null: not registered
   std::unique_ptr<HomeContext> context;  // set before CMD starts
-  pid_t main = -1;                     // CMD
-  std::optional<int> main_status;      // CMD's wait status
+  pid_t main = -1;                       // CMD
+  std::optional<int> main_status;        // CMD's wait status
 };
 
 }  // namespace ssi

@@ -154,7 +154,7 @@ void JobLink::Respond(const wire::Response& response) {
 }
 
 void JobLink::ReportMigration(std::int32_t pid, const std::string& command,
-                       wire::HopStats hop) {
+                              wire::HopStats hop) {
   wire::Request request;
   auto& made = *request.mutable_move_made();
   made.set_pid(pid);
@@ -170,8 +170,8 @@ void JobLink::ReportExit(const wire::ProcessEnded& ended) {
 }
 
 void JobLink::ReportArrival(std::int32_t pid, const std::string& command,
-                          const wire::JobHistory& history,
-                          const std::string& node) {
+                            const wire::JobHistory& history,
+                            const std::string& node) {
   const auto& hops = history.stats().hops();
   if (!hops.empty() && hops.rbegin()->to() == node) {
     ReportMigration(pid, command, *hops.rbegin());

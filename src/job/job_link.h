@@ -62,14 +62,14 @@ class JobLink {
   void Respond(const wire::Response& response);
   // Reports a hop for the daemon's list of recent migrations.
   void ReportMigration(std::int32_t pid, const std::string& command,
-                wire::HopStats hop);
+                       wire::HopStats hop);
   // Reports the usage of an exited process that had migrated, as a prediction
   // for other runs of the same program.
   void ReportExit(const wire::ProcessEnded& ended);
   // Reports the last whole-job migration in `history`, if its target was
   // `node`.
   void ReportArrival(std::int32_t pid, const std::string& command,
-                   const wire::JobHistory& history, const std::string& node);
+                     const wire::JobHistory& history, const std::string& node);
 
  private:
   JobLink(Loop& loop, Hooks hooks);
@@ -87,7 +87,7 @@ class JobLink {
   std::uint64_t next_id_ = 1;
   std::unique_ptr<MessageSocket> socket_;  // null while disconnected
   bool registered_ = false;
-  Nanos pause_{};                          // before the next connection attempt
+  Nanos pause_{};  // before the next connection attempt
   Timer again_;
 };
 

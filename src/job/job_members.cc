@@ -7,8 +7,8 @@
 
 #include "base/after.h"
 #include "job/stats.h"
-#include "process/time/cpu_time.h"
 #include "process/procfs/threads.h"
+#include "process/time/cpu_time.h"
 
 namespace ssi {
 
@@ -56,7 +56,7 @@ Deputy& JobMembers::DeputyOf(pid_t pid) {
     hooks.moved = [this, pid](const Hop& hop) {
       if (job_.link) {
         job_.link->ReportMigration(job_.pids.ToNode(pid), CommandOf(pid),
-                            StatsOf(hop));
+                                   StatsOf(hop));
       }
     };
     hooks.bring_home = [this, pid](HostPid other, std::function<void()> then) {

@@ -11,12 +11,12 @@
 #include <string>
 #include <vector>
 
-#include "job/whole/checkpoint_options.h"
+#include "job/adoption/idle_exit.h"
 #include "job/explain/explainer.h"
 #include "job/front/front.h"
-#include "job/startup/handover.h"
 #include "job/processes.h"
-#include "job/adoption/idle_exit.h"
+#include "job/startup/handover.h"
+#include "job/whole/checkpoint_options.h"
 #include "proto/whole.pb.h"
 
 namespace ssi {
@@ -46,10 +46,10 @@ struct JobOptions {
   // Directories that all nodes see, in addition to those configured in ssid.
   std::vector<std::string> shared;
   std::vector<std::string> static_directories;  // shared and immutable
-  bool share_files = true;  // false: all file access goes through home
-  bool lease_files = true;  // lease home's files to remote readers
-  bool write_behind = true;                  // write-behind to home's files
-  bool in_place = true;  // fast path for file syscalls
+  bool share_files = true;   // false: all file access goes through home
+  bool lease_files = true;   // lease home's files to remote readers
+  bool write_behind = true;  // write-behind to home's files
+  bool in_place = true;      // fast path for file syscalls
   CheckpointOptions checkpoints;
   checkpoint::Settings saving;  // the effective settings
   // If set, restores CMD instead of starting it. Returns the pid of a stopped

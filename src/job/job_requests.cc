@@ -6,12 +6,12 @@
 
 #include "base/after.h"
 #include "base/files.h"
-#include "job/whole/open_host.h"
 #include "job/eligible_nodes.h"
 #include "job/stats.h"
+#include "job/whole/open_host.h"
+#include "process/memory/vmas.h"
 #include "process/procfs/private_memory.h"
 #include "process/procfs/threads.h"
-#include "process/memory/vmas.h"
 #include "proto/message.h"
 #include "stand_in/movable.h"
 
@@ -21,7 +21,8 @@ namespace {
 
 wire::Response NotOfThisJob(pid_t pid) {
   wire::Response response;
-  response.set_error(fmt::format("process {} does not belong to this job", pid));
+  response.set_error(
+      fmt::format("process {} does not belong to this job", pid));
   response.set_code(ESRCH);
   return response;
 }
@@ -323,7 +324,8 @@ void JobRequests::OnWhyRequest(const wire::Request& request) {
   }
   Deputy& deputy = members_.DeputyOf(pid);
   AddHistory(deputy.history(), why);
-  for (const std::string& now : {deputy.DescribeRemoteAccesses(), deputy.DescribeProgress()}) {
+  for (const std::string& now :
+       {deputy.DescribeRemoteAccesses(), deputy.DescribeProgress()}) {
     if (!now.empty()) {
       auto& entry = *why.add_history();
       entry.set_time(InSeconds(job_.clock.Real()));
@@ -349,8 +351,8 @@ void JobRequests::OnWhyRequest(const wire::Request& request) {
       });
 }
 
-void JobRequests::DescribeTargetNodes(const wire::NodesResponse& nodes, pid_t pid,
-                                wire::WhyResponse& why) {
+void JobRequests::DescribeTargetNodes(const wire::NodesResponse& nodes,
+                                      pid_t pid, wire::WhyResponse& why) {
   const Deputy* found = members_.Find(pid);
   if (found == nullptr) {
     return;

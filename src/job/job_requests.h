@@ -9,8 +9,8 @@
 #include <string_view>
 
 #include "job/job.h"
-#include "job/whole/namespaced_job.h"
 #include "job/job_members.h"
+#include "job/whole/namespaced_job.h"
 
 namespace ssi {
 
@@ -36,7 +36,7 @@ class JobRequests {
   void OnWhereRequest(const wire::Request& request);
   void OnWhyRequest(const wire::Request& request);
   void DescribeTargetNodes(const wire::NodesResponse& nodes, pid_t pid,
-                     wire::WhyResponse& why);
+                           wire::WhyResponse& why);
   void OnJobsRequest(const wire::Request& request);
 
   const Job& job_;

@@ -83,7 +83,8 @@ bool IsKeptHome(pid_t pid) {
   return (CoreFilterOf(pid) & kKeptHome) != 0;
 }
 
-ProcessIdentity::ProcessIdentity(pid_t pid) : pid_(pid), started_(StartTimeOf(pid)) {}
+ProcessIdentity::ProcessIdentity(pid_t pid)
+    : pid_(pid), started_(StartTimeOf(pid)) {}
 
 bool ProcessIdentity::Lives() const {
   return started_ && StartTimeOf(pid_) == started_ &&

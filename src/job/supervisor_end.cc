@@ -132,8 +132,9 @@ bool HomeSupervisor::RestartFromCheckpoint(const std::string& reason) {
 // the last command counts. So the job fails regardless of CMD's exit status.
 void HomeSupervisor::OnLost(pid_t pid, const std::string& loss) {
   lost_ = true;
-  const std::string reason = loss + RestartHint(job_.options.checkpoints.directory,
-                                              space_.LastCheckpoint());
+  const std::string reason =
+      loss +
+      RestartHint(job_.options.checkpoints.directory, space_.LastCheckpoint());
   if (job_.options.adopted) {
     job_.options.standard_error.Write(pid, fmt::format("ssi: {}\n", reason));
   }
@@ -208,7 +209,8 @@ void HomeSupervisor::OnProcessesRemain() {
   job_.front->Tell(FrontMessage::Kind::kProcessesRemain, 0);
   if (!job_.front->Exists()) {
     spdlog::warn(
-        "waiting until the processes started here exit; you can close the terminal. Ctrl-C brings them home, where they continue");
+        "waiting until the processes started here exit; you can close the "
+        "terminal. Ctrl-C brings them home, where they continue");
     front_gone_ = true;  // no further reports are expected
   }
 }

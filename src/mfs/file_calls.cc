@@ -140,9 +140,9 @@ void UseOpen(int file, const wire::FileCall& call, wire::FileAnswer& answer) {
       return;
     case wire::FileCall::ALLOCATE:
       StoreErrno(::fallocate(file, static_cast<int>(call.mode()),
-                       static_cast<off_t>(call.offset()),
-                       static_cast<off_t>(call.length())),
-           answer);
+                             static_cast<off_t>(call.offset()),
+                             static_cast<off_t>(call.length())),
+                 answer);
       return;
     default:
       answer.set_error(ENOSYS);
@@ -236,8 +236,8 @@ wire::FileAnswer FileCalls::Make(const wire::FileCall& call) {
   switch (call.what()) {
     case wire::FileCall::LOOK:
       StoreErrno(file ? ::fstat(file->get(), &info)
-                : ::lstat(call.path().c_str(), &info),
-           answer);
+                      : ::lstat(call.path().c_str(), &info),
+                 answer);
       FactsToWire(info, *answer.mutable_facts());
       break;
     case wire::FileCall::LIST:

@@ -12,9 +12,9 @@
 
 #include <spdlog/spdlog.h>
 
-#include "base/worker_threads.h"
 #include "base/loop.h"
 #include "base/message_socket.h"
+#include "base/worker_threads.h"
 #include "mfs/file_calls.h"
 #include "mfs/message_memory.h"
 #include "proto/bulk_message.h"

@@ -66,7 +66,7 @@ int CallOnPath(const char* path, FileCall call, FileAnswer* answer = nullptr) {
 }
 
 int CallOnOpenFile(const OpenFile& file, FileCall call,
-             FileAnswer* answer = nullptr) {
+                   FileAnswer* answer = nullptr) {
   call.set_file(file.file);
   const FileAnswer made = file.node->Make(call);
   if (answer != nullptr) {
@@ -127,8 +127,8 @@ int StatControlFile(const char* path, struct stat* into) {
   }
   using Kind = ControlTree::Kind;
   *into = SyntheticStat(path, *kind == Kind::kDirectory ? S_IFDIR | 0500
-                        : *kind == Kind::kText ? S_IFREG | 0400
-                                               : S_IFREG | 0200);
+                              : *kind == Kind::kText    ? S_IFREG | 0400
+                                                        : S_IFREG | 0200);
   return 0;
 }
 
@@ -168,8 +168,8 @@ int ListNames(const std::string& directory,
 }
 
 int ReadDirectory(const char* path, void* buffer, fuse_fill_dir_t fill,
-               off_t /*offset*/, fuse_file_info* /*info*/,
-               fuse_readdir_flags /*flags*/) {
+                  off_t /*offset*/, fuse_file_info* /*info*/,
+                  fuse_readdir_flags /*flags*/) {
   fill(buffer, ".", nullptr, 0, fuse_fill_dir_flags{});
   fill(buffer, "..", nullptr, 0, fuse_fill_dir_flags{});
   const Place place = SplitMountPath(path);
@@ -178,7 +178,8 @@ int ReadDirectory(const char* path, void* buffer, fuse_fill_dir_t fill,
     return ListNames("", CurrentMount().NodeNames(), buffer, fill);
   }
   if (place.IsControl()) {
-    return ListNames(path, CurrentMount().control().List(place.rest), buffer, fill);
+    return ListNames(path, CurrentMount().control().List(place.rest), buffer,
+                     fill);
   }
   for (std::uint64_t from = 0;;) {
     FileCall call = CallOf(FileCall::LIST);
@@ -273,8 +274,8 @@ int Write(const char* path, const char* from, std::size_t size, off_t offset,
           fuse_file_info* info) {
   const OpenFile& file = *FileOf(info);
   if (!file.node) {
-    const auto written =
-        CurrentMount().control().Write(SplitMountPath(path).rest, std::string(from, size));
+    const auto written = CurrentMount().control().Write(
+        SplitMountPath(path).rest, std::string(from, size));
     return written ? static_cast<int>(size) : -ErrnoOf(written.error());
   }
   FileCall call = CallOf(FileCall::WRITE);
@@ -453,7 +454,8 @@ Status Mount(MountOptions options) {
   const std::unique_ptr<fuse, void (*)(fuse*)> session(made, &::fuse_destroy);
   if (::fuse_mount(made, options.directory.c_str()) != 0) {
     return Fail(ErrorCode::kUnsupported,
-                "cannot mount on {}: this requires the fuse3 package and a directory that you own (see file_server in ssictl check)",
+                "cannot mount on {}: this requires the fuse3 package and a "
+                "directory that you own (see file_server in ssictl check)",
                 options.directory);
   }
   if (::fuse_daemonize(options.foreground ? 1 : 0) == 0) {

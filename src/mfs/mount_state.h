@@ -37,7 +37,8 @@ class MountState {
   ControlTree::Ask ask_;
   ControlTree control_;
   std::mutex mutex_;
-  std::map<std::string, std::shared_ptr<FileHostClient>> nodes_;  // guarded by mutex_
+  std::map<std::string, std::shared_ptr<FileHostClient>>
+      nodes_;  // guarded by mutex_
 };
 
 // A path within the mount: "/n2/home/u" is {"n2", "home/u"}.

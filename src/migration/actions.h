@@ -1,6 +1,6 @@
 // Actions: the outputs of the three migration state machines. The driver
-// (migration_driver.h) executes the actions of one event in order, and reports the
-// completion of asynchronous actions with an event (events.h).
+// (migration_driver.h) executes the actions of one event in order, and reports
+// the completion of asynchronous actions with an event (events.h).
 //
 // Rules for a driver:
 // * A Send to a role in the same process is queued, and delivered after the

@@ -5,7 +5,8 @@
 namespace ssi::migration {
 
 BulkClient::BulkClient(Loop& loop, const wire::SessionOpened& where,
-                   proto::Purpose purpose, std::function<void(Status)> ready)
+                       proto::Purpose purpose,
+                       std::function<void(Status)> ready)
     : link_(loop), report_(std::move(ready)) {
   dial_ =
       std::make_unique<proto::Dial>(loop, where, purpose, [this](auto dialed) {

@@ -22,8 +22,8 @@ namespace ssi::migration {
 class BulkClient {
  public:
   // Calls `ready` once, when the connection is usable or has failed.
-  BulkClient(Loop& loop, const wire::SessionOpened& where, proto::Purpose purpose,
-           std::function<void(Status)> ready);
+  BulkClient(Loop& loop, const wire::SessionOpened& where,
+             proto::Purpose purpose, std::function<void(Status)> ready);
   ~BulkClient() = default;
   BulkClient(const BulkClient&) = delete;
   BulkClient& operator=(const BulkClient&) = delete;

@@ -1,6 +1,6 @@
 // Events: the inputs of the three migration state machines. They originate from
-// received frames, from timers, and from the endpoints (migration_driver.h) when those
-// complete an action.
+// received frames, from timers, and from the endpoints (migration_driver.h)
+// when those complete an action.
 #ifndef SSI_MIGRATION_EVENTS_H_
 #define SSI_MIGRATION_EVENTS_H_
 

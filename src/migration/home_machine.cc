@@ -260,8 +260,8 @@ void HomeMachine::OnLinkLost(const LinkLost& lost, Actions& out) {
   if (held_) {
     return;  // the source cannot resume on its own: await READY and commit
   }
-  std::string reason = fmt::format("the link to its source node {} was lost: {}",
-                                   move_.source, lost.reason);
+  std::string reason = fmt::format(
+      "the link to its source node {} was lost: {}", move_.source, lost.reason);
   DropTarget(reason, out);
   ReturnToSource(reason, out);
 }
@@ -312,8 +312,9 @@ void HomeMachine::OnStartFailed(const Failed& failed, Actions& out) {
 }
 
 void HomeMachine::OnStartLimit(const TimerFired& /*fired*/, Actions& out) {
-  std::string reason = fmt::format("{} did not confirm within {} that it is running",
-                                   move_.target, Seconds(StallLimitOf(move_)));
+  std::string reason =
+      fmt::format("{} did not confirm within {} that it is running",
+                  move_.target, Seconds(StallLimitOf(move_)));
   out.push_back(BreakLink{Role::kTarget, reason});
   target_lost_ = true;
   AwaitEnd(State::kUncertain, reason, out);
@@ -326,10 +327,11 @@ void HomeMachine::OnLinkLostAfterGo(const LinkLost& lost, Actions& out) {
   }
   if (state_ == State::kStarting) {
     target_lost_ = true;
-    AwaitEnd(State::kUncertain,
-             fmt::format("the link to {} was lost while it was starting there: {}",
-                         move_.target, lost.reason),
-             out);
+    AwaitEnd(
+        State::kUncertain,
+        fmt::format("the link to {} was lost while it was starting there: {}",
+                    move_.target, lost.reason),
+        out);
   }
 }
 
@@ -370,14 +372,16 @@ void HomeMachine::OnGraceWithoutSource(const TimerFired& /*fired*/,
     return;
   }
   Finish(Outcome::kLost,
-         fmt::format("{} is gone or unreachable, and the process there has ended ({})",
-                     move_.source, reason_),
+         fmt::format(
+             "{} is gone or unreachable, and the process there has ended ({})",
+             move_.source, reason_),
          out);
 }
 
 void HomeMachine::OnGraceWithoutTarget(const TimerFired& /*fired*/,
                                        Actions& out) {
-  FinishLost(fmt::format("{} has been gone or unreachable since it was told to start the process ({})",
+  FinishLost(fmt::format("{} has been gone or unreachable since it was told to "
+                         "start the process ({})",
                          move_.target, reason_),
              out);
 }

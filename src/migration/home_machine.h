@@ -71,13 +71,13 @@ struct Move {
 class HomeMachine {
  public:
   enum class State : std::uint8_t {
-    kIdle,       // no migration requested yet
-    kAsking,     // ASK is sent; nothing has changed anywhere
-    kPreCopying,      // memory is being sent while the process runs
-    kGathering,  // FREEZE is sent; waits for READY and HELD
-    kStarting,   // GO is sent; waits for RUNNING
-    kCutOff,     // source lost before GO; waits out the grace period
-    kUncertain,  // target lost after GO; waits out the grace period
+    kIdle,        // no migration requested yet
+    kAsking,      // ASK is sent; nothing has changed anywhere
+    kPreCopying,  // memory is being sent while the process runs
+    kGathering,   // FREEZE is sent; waits for READY and HELD
+    kStarting,    // GO is sent; waits for RUNNING
+    kCutOff,      // source lost before GO; waits out the grace period
+    kUncertain,   // target lost after GO; waits out the grace period
     kDone,
   };
 

@@ -78,9 +78,9 @@ class Sender {
     if (answer.type == RecordType::kRetained) {
       SSI_ASSIGN(const auto there,
                  SendPageHashes(stream_, answer.payload, from_,
-                            SubtractRuns(UniteRuns(memory.contents, {}),
-                                    UniteRuns(memory.unreadable, {})),
-                            false));
+                                SubtractRuns(UniteRuns(memory.contents, {}),
+                                             UniteRuns(memory.unreadable, {})),
+                                false));
       memory.contents = SubtractRuns(UniteRuns(memory.contents, {}), there);
       SSI_ASSIGN(answer, ReadRecord(stream_, buffer_));
     }
@@ -121,7 +121,8 @@ class Sender {
     Checksum got{};
     SSI_TRY(stream_.Read(std::as_writable_bytes(std::span(&head, 1))));
     if (head.type != RecordType::kAck || head.length != sizeof got) {
-      return Fail(ErrorCode::kProtocol, "bulk: no acknowledgement from the receiver");
+      return Fail(ErrorCode::kProtocol,
+                  "bulk: no acknowledgement from the receiver");
     }
     SSI_TRY(stream_.Read(std::as_writable_bytes(std::span(&got, 1))));
     return SendResult{sum, bytes_};
@@ -326,8 +327,9 @@ Result<SendResult> StreamImage(proto::BulkStream& stream,
                                const CapturedProcess& captured, HostPid from,
                                const std::vector<FileSource>& files,
                                PreCopySender* pre_copy) {
-  SSI_ASSIGN(CapturedMemory memory,
-             pre_copy == nullptr ? captured.memory : pre_copy->End(stream, captured));
+  SSI_ASSIGN(CapturedMemory memory, pre_copy == nullptr
+                                        ? captured.memory
+                                        : pre_copy->End(stream, captured));
   Sender sender(stream, from);
   SSI_TRY(sender.Image(captured));
   SSI_ASSIGN(auto wanted, sender.Wanted(memory));
@@ -336,7 +338,8 @@ Result<SendResult> StreamImage(proto::BulkStream& stream,
         files.begin(), files.end(),
         [id](const FileSource& source) { return source.id == id; });
     if (file == files.end()) {
-      return Fail(ErrorCode::kProtocol, "bulk: request for unknown file {}", id);
+      return Fail(ErrorCode::kProtocol, "bulk: request for unknown file {}",
+                  id);
     }
     SSI_TRY(sender.File(*file));
   }
@@ -376,12 +379,14 @@ Result<Checksum> ReadContents(proto::BulkStream& stream,
                               const Destination& destination) {
   StagingArea targets;
   if (!destination.retained.parts.empty()) {
-    for (const MemoryRun& run : IntersectRuns(UniteRuns(contents, {}),
-                                       UniteRuns(destination.retained.Runs(), {}))) {
+    for (const MemoryRun& run :
+         IntersectRuns(UniteRuns(contents, {}),
+                       UniteRuns(destination.retained.Runs(), {}))) {
       targets.parts.push_back({run, run.address});
     }
   }
-  SSI_TRY(MatchPageHashes(stream, destination.process, destination.retained, targets));
+  SSI_TRY(MatchPageHashes(stream, destination.process, destination.retained,
+                          targets));
   RecordHead head{RecordType::kWanted,
                   static_cast<std::uint32_t>(destination.wanted.size() * 4)};
   SSI_TRY(stream.Write(

@@ -22,8 +22,8 @@
 #include <vector>
 
 #include "base/result.h"
-#include "migration/pre_copy.h"
 #include "migration/messages.h"
+#include "migration/pre_copy.h"
 #include "process/image.h"
 #include "proto/bulk_stream.h"
 
@@ -73,7 +73,7 @@ struct Destination {
   // such pages, even private copies, so failing to write them is not an error.
   std::vector<MemoryRun> maybe_truncated;
   std::vector<std::uint32_t> wanted;  // file ids
-  StagingArea retained{};                       // retained pages (page_hashes.h)
+  StagingArea retained{};             // retained pages (page_hashes.h)
   // Writes bytes of a wanted file.
   std::function<Status(std::uint32_t id, std::uint64_t offset,
                        std::span<const std::byte>)>

@@ -79,9 +79,11 @@ Result<ImageArea> AreaFromWire(const wire::Area& in, std::uint64_t after) {
                 area.vma.end % kPageSize == 0 && in.offset() % kPageSize == 0;
   constexpr std::uint32_t kMaxProtectionKey = 15;
   constexpr std::uint32_t kAllProt = 7;
-  if (!placed || in.prot() > kAllProt || in.protection_key() > kMaxProtectionKey ||
+  if (!placed || in.prot() > kAllProt ||
+      in.protection_key() > kMaxProtectionKey ||
       in.source() > static_cast<std::uint32_t>(ImageArea::Source::kVvar)) {
-    return Fail(ErrorCode::kProtocol, "image: bad mapping at {:#x}", in.start());
+    return Fail(ErrorCode::kProtocol, "image: bad mapping at {:#x}",
+                in.start());
   }
   area.vma.offset = in.offset();
   area.vma.prot = static_cast<std::uint8_t>(in.prot());
@@ -191,7 +193,8 @@ bool ContentsFit(const CapturedProcess& captured) {
   auto end = captured.image.areas.end();
   for (const auto& run : captured.memory.contents) {
     if (run.address < after || run.size == 0 || run.address % kPageSize != 0 ||
-        run.size % kPageSize != 0 || run.address > kUserEnd || run.size > kUserEnd - run.address) {
+        run.size % kPageSize != 0 || run.address > kUserEnd ||
+        run.size > kUserEnd - run.address) {
       return false;
     }
     after = run.address + run.size;
@@ -356,7 +359,8 @@ Result<SharedFile> SharedFileFromWire(const wire::SharedFile& in) {
   SharedFile file;
   for (std::uint32_t fd : in.numbers()) {
     if (fd >= kFdLimit) {
-      return Fail(ErrorCode::kProtocol, "file descriptor {} is out of range", fd);
+      return Fail(ErrorCode::kProtocol, "file descriptor {} is out of range",
+                  fd);
     }
     file.fds.push_back(static_cast<std::int32_t>(fd));
   }
@@ -418,8 +422,8 @@ Result<CapturedProcess> FromWire(const wire::Image& in) {
     return Fail(ErrorCode::kUnsupported, "image format {}, expected {}",
                 in.format(), kImageFormat);
   }
-  if (in.pid() <= 0 || in.areas_size() > kMaxImageAreas || in.threads_size() < 1 ||
-      in.threads_size() > kMaxImageThreads) {
+  if (in.pid() <= 0 || in.areas_size() > kMaxImageAreas ||
+      in.threads_size() < 1 || in.threads_size() > kMaxImageThreads) {
     return Fail(ErrorCode::kProtocol, "image: {} mappings, {} threads",
                 in.areas_size(), in.threads_size());
   }

@@ -23,7 +23,8 @@ SharedObject SharedObject::Of(const Vma& vma) {
   return Of(makedev(vma.device_major, vma.device_minor), vma.inode, vma.name);
 }
 
-Result<OwnershipMessage> ParseOwnershipMessage(std::span<const std::byte>& payload) {
+Result<OwnershipMessage> ParseOwnershipMessage(
+    std::span<const std::byte>& payload) {
   OwnershipMessage word;
   if (payload.size() < sizeof word) {
     return Fail(ErrorCode::kProtocol, "truncated shared memory message");

@@ -74,10 +74,12 @@ struct OwnershipMessage {
   SharedObject object{};  // kWants, kNeeds
 };
 
-using SendOwnership = std::function<void(std::uint64_t ownership, const OwnershipMessage& word,
-                                   std::span<const std::byte> bytes)>;
+using SendOwnership =
+    std::function<void(std::uint64_t ownership, const OwnershipMessage& word,
+                       std::span<const std::byte> bytes)>;
 // Parses the header and removes it from `payload`, leaving the contents.
-Result<OwnershipMessage> ParseOwnershipMessage(std::span<const std::byte>& payload);
+Result<OwnershipMessage> ParseOwnershipMessage(
+    std::span<const std::byte>& payload);
 
 // Returns the size limit for migrating a shared object. Reading an object
 // allocates all its pages, even those never used.

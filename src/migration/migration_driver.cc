@@ -9,11 +9,13 @@ void MigrationDriver::AddRole(HomeMachine machine, HomeEnd& end) {
   home_ = {std::move(machine), &end};
 }
 
-void MigrationDriver::AddRole(const SourceMachine& machine, SourceEndpoint& end) {
+void MigrationDriver::AddRole(const SourceMachine& machine,
+                              SourceEndpoint& end) {
   source_ = {machine, &end};
 }
 
-void MigrationDriver::AddRole(const TargetMachine& machine, TargetEndpoint& end) {
+void MigrationDriver::AddRole(const TargetMachine& machine,
+                              TargetEndpoint& end) {
   target_ = {machine, &end};
 }
 
@@ -97,8 +99,12 @@ struct MigrationDriver::ActionDispatcher {
     mover.Finish(role, finished);
   }
 
-  void operator()(const StartPreCopy&) const { mover.home_.end->StartPreCopy(); }
-  void operator()(const RecordLocation&) const { mover.home_.end->RecordLocation(); }
+  void operator()(const StartPreCopy&) const {
+    mover.home_.end->StartPreCopy();
+  }
+  void operator()(const RecordLocation&) const {
+    mover.home_.end->RecordLocation();
+  }
   void operator()(const BreakLink& link) const {
     mover.home_.end->BreakLink(link.peer);
   }
@@ -139,7 +145,8 @@ void MigrationDriver::Carry(Role role, const Actions& actions) {
   }
 }
 
-void MigrationDriver::StartTimer(Role role, TimerKind kind, Nanos limit, Nanos waited) {
+void MigrationDriver::StartTimer(Role role, TimerKind kind, Nanos limit,
+                                 Nanos waited) {
   const Nanos left = std::max(Nanos(0), site_.TimeLeft(kind, limit, waited));
   auto& timer = timers_[{role, kind}];
   timer = std::make_unique<Timer>(loop_);

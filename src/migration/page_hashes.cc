@@ -25,15 +25,16 @@ struct PageHash {
 };
 
 PageHash HashPage(std::uint64_t address, std::span<const std::byte> page,
-              std::uint64_t seed) {
+                  std::uint64_t seed) {
   const auto hash = XXH3_128bits_withSeed(page.data(), page.size(), seed);
   return {address, hash.low64, hash.high64};
 }
 
 // Hashes the pages of `runs`. Skips zero pages, which are never sent, and pages
 // that have just been unmapped.
-std::vector<PageHash> HashPages(HostPid from, const std::vector<MemoryRun>& runs,
-                            std::uint64_t seed) {
+std::vector<PageHash> HashPages(HostPid from,
+                                const std::vector<MemoryRun>& runs,
+                                std::uint64_t seed) {
   std::vector<PageHash> hashes;
   std::vector<std::byte> buffer(kPiece);
   for (const MemoryRun& run : runs) {
@@ -53,7 +54,8 @@ std::vector<PageHash> HashPages(HostPid from, const std::vector<MemoryRun>& runs
 }
 
 // Appends the pages that need not be sent.
-Status ReadAnswer(proto::BulkStream& stream, const std::vector<PageHash>& hashes,
+Status ReadAnswer(proto::BulkStream& stream,
+                  const std::vector<PageHash>& hashes,
                   std::vector<MemoryRun>& there) {
   std::vector<std::byte> buffer;
   SSI_ASSIGN(const Record answer, ReadRecord(stream, buffer));
@@ -71,8 +73,13 @@ Status ReadAnswer(proto::BulkStream& stream, const std::vector<PageHash>& hashes
 
 class HashMatcher {
  public:
-  HashMatcher(HostPid in, const StagingArea& retained, const StagingArea& targets)
-      : in_(in), retained_(retained), targets_(targets), writer_(in), buffer_(kPiece) {}
+  HashMatcher(HostPid in, const StagingArea& retained,
+              const StagingArea& targets)
+      : in_(in),
+        retained_(retained),
+        targets_(targets),
+        writer_(in),
+        buffer_(kPiece) {}
   [[nodiscard]] std::uint64_t seed() const { return seed_; }
 
   Result<std::vector<std::byte>> Answer(std::span<const PageHash> hashes) {
@@ -96,7 +103,8 @@ class HashMatcher {
     const StagingPart* to = targets_.PartContaining(run);
     const auto pages = std::span(buffer_).first(run.size);
     if (from == nullptr || to == nullptr ||
-        !ReadMemory(in_, RemoteAddr{from->StagedAddressOf(run.address)}, pages)) {
+        !ReadMemory(in_, RemoteAddr{from->StagedAddressOf(run.address)},
+                    pages)) {
       return {};
     }
     bool is_any = false;
@@ -123,11 +131,9 @@ class HashMatcher {
 
 }  // namespace
 
-Result<std::vector<MemoryRun>> SendPageHashes(proto::BulkStream& stream,
-                                          std::span<const std::byte> payload,
-                                          HostPid from,
-                                          const std::vector<MemoryRun>& pages,
-                                          const std::atomic<bool>& enough) {
+Result<std::vector<MemoryRun>> SendPageHashes(
+    proto::BulkStream& stream, std::span<const std::byte> payload, HostPid from,
+    const std::vector<MemoryRun>& pages, const std::atomic<bool>& enough) {
   if (payload.size() < sizeof(std::uint64_t)) {
     return Fail(ErrorCode::kProtocol, "bulk: no list of retained pages");
   }
@@ -151,8 +157,9 @@ Result<std::vector<MemoryRun>> SendPageHashes(proto::BulkStream& stream,
   return UniteRuns(there, {});
 }
 
-Status MatchPageHashes(proto::BulkStream& stream, HostPid in, const StagingArea& retained,
-                  const StagingArea& targets) {
+Status MatchPageHashes(proto::BulkStream& stream, HostPid in,
+                       const StagingArea& retained,
+                       const StagingArea& targets) {
   if (retained.parts.empty()) {
     return {};
   }

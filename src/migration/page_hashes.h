@@ -25,16 +25,15 @@ namespace ssi::migration {
 // Sender side, after a kLeft record with `payload`. Returns the subset of
 // `pages` of process `from` that need not be sent. Setting `enough` stops it
 // early.
-Result<std::vector<MemoryRun>> SendPageHashes(proto::BulkStream& stream,
-                                          std::span<const std::byte> payload,
-                                          HostPid from,
-                                          const std::vector<MemoryRun>& pages,
-                                          const std::atomic<bool>& enough);
+Result<std::vector<MemoryRun>> SendPageHashes(
+    proto::BulkStream& stream, std::span<const std::byte> payload, HostPid from,
+    const std::vector<MemoryRun>& pages, const std::atomic<bool>& enough);
 
-// Receiver side; a no-op without retained pages. `retained` locates them in process
-// `in`, and `targets` gives each page's destination in that process. Blocks.
-Status MatchPageHashes(proto::BulkStream& stream, HostPid in, const StagingArea& retained,
-                  const StagingArea& targets);
+// Receiver side; a no-op without retained pages. `retained` locates them in
+// process `in`, and `targets` gives each page's destination in that process.
+// Blocks.
+Status MatchPageHashes(proto::BulkStream& stream, HostPid in,
+                       const StagingArea& retained, const StagingArea& targets);
 
 }  // namespace ssi::migration
 

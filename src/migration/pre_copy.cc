@@ -6,13 +6,13 @@
 #include "base/files.h"
 #include "migration/page_hashes.h"
 #include "migration/records.h"
-#include "process/tracing/agent_site.h"
 #include "process/memory/large_areas.h"
 #include "process/memory/memory_runs.h"
 #include "process/memory/page_writer.h"
+#include "process/memory/untracked_writes.h"
 #include "process/procfs/private_memory.h"
 #include "process/procfs/threads.h"
-#include "process/memory/untracked_writes.h"
+#include "process/tracing/agent_site.h"
 
 namespace ssi::migration {
 
@@ -36,7 +36,8 @@ bool IsWorthPreCopy(HostPid pid) {
 std::string PreCopyOutcome::Describe() const {
   if (outrun != 0) {
     return fmt::format(
-        "it dirties pages faster than the link carries them: after {} it is frozen for the last {}",
+        "it dirties pages faster than the link carries them: after {} it is "
+        "frozen for the last {}",
         FormatSize(sent), FormatSize(outrun));
   }
   if (rounds == 0) {
@@ -72,14 +73,16 @@ Result<bool> PreCopySender::Begin(proto::BulkStream& stream) {
   if (answer.type == RecordType::kRetained) {
     // Write-protect before hashing, so that later changes are sent afterwards.
     const auto all = rounds_.Take().written;
-    SSI_ASSIGN(sent_, SendPageHashes(stream, answer.payload, rounds_.pid(),
-                                 IntersectRuns(all, staging.Runs()), expedited_));
+    SSI_ASSIGN(sent_,
+               SendPageHashes(stream, answer.payload, rounds_.pid(),
+                              IntersectRuns(all, staging.Runs()), expedited_));
     rounds_.MarkDirty(SubtractRuns(all, sent_));
     outcome_.spared = SizeOf(sent_);
     SSI_ASSIGN(answer, ReadRecord(stream, buffer));
   }
   if (answer.type != RecordType::kAck) {
-    return Fail(ErrorCode::kProtocol, "bulk: no acknowledgement from the receiver");
+    return Fail(ErrorCode::kProtocol,
+                "bulk: no acknowledgement from the receiver");
   }
   staging_ = answer.payload.empty() ? StagingArea() : std::move(staging);
   return !answer.payload.empty();
@@ -91,7 +94,8 @@ Status PreCopySender::SendRounds(proto::BulkStream& stream) {
   while (goes_on && IsWorthAnotherRound(done)) {
     const auto written = rounds_.Take().written;
     done.push_back({SizeOf(written)});
-    SSI_ASSIGN(goes_on, SendRound(stream, IntersectRuns(written, staging_.Runs())));
+    SSI_ASSIGN(goes_on,
+               SendRound(stream, IntersectRuns(written, staging_.Runs())));
     ++outcome_.rounds;
   }
   if (goes_on && done.back().written > kMinPreCopyBytes) {
@@ -110,7 +114,7 @@ std::uint64_t PreCopySender::DirtyBytes() const {
 // Gives up if the program keeps dirtying the pages just sent, since everything
 // would be sent twice.
 Result<bool> PreCopySender::SendRound(proto::BulkStream& stream,
-                                    std::vector<MemoryRun> written) {
+                                      std::vector<MemoryRun> written) {
   const std::vector<MemoryRun> before =
       std::exchange(sent_, UniteRuns(sent_, written));
   const std::uint64_t all = SizeOf(written);
@@ -137,7 +141,7 @@ Result<bool> PreCopySender::SendRound(proto::BulkStream& stream,
 
 // Zero pages are sent too if an earlier round may have sent other contents.
 Status PreCopySender::SendSome(proto::BulkStream& stream,
-                             const CapturedMemory& some) {
+                               const CapturedMemory& some) {
   PageReader reader(rounds_.pid(), some);
   for (;;) {
     auto batch = reader.Next();
@@ -162,7 +166,7 @@ bool PreCopySender::IsTracked(const Vma& vma) const {
 }
 
 Result<CapturedMemory> PreCopySender::End(proto::BulkStream& stream,
-                                        const CapturedProcess& captured) {
+                                          const CapturedProcess& captured) {
   CapturedMemory rest = captured.memory;
   if (staging_.parts.empty()) {
     return rest;
@@ -180,7 +184,8 @@ Result<CapturedMemory> PreCopySender::End(proto::BulkStream& stream,
   const auto contents = UniteRuns(rest.contents, {});
   const auto there = IntersectRuns(sent_, RunsOf(areas));
   const auto stale = SubtractRuns(there, contents);
-  const auto written = rounds_.DirtyPagesOf(areas, IntersectRuns(there, contents));
+  const auto written =
+      rounds_.DirtyPagesOf(areas, IntersectRuns(there, contents));
   rest.contents = SubtractRuns(contents, SubtractRuns(there, written));
   rest.over_files = UniteRuns(rest.over_files, written);
   std::vector<MemoryRun> taken;
@@ -198,24 +203,25 @@ Result<CapturedMemory> PreCopySender::End(proto::BulkStream& stream,
 
 Result<PreCopy> ParseStagingRecord(std::span<const std::byte> payload) {
   if (payload.size() < sizeof(StagingHeader) + sizeof(StagingPart) ||
-      payload.size() >
-          sizeof(StagingHeader) + StagingArea::kMaxStagingParts * sizeof(StagingPart)) {
+      payload.size() > sizeof(StagingHeader) + StagingArea::kMaxStagingParts *
+                                                   sizeof(StagingPart)) {
     return Fail(ErrorCode::kProtocol, "bulk: staging area layout of {} bytes",
                 payload.size());
   }
   StagingHeader head;
   std::memcpy(&head, payload.data(), sizeof head);
   PreCopy pre_copy{HomePid{static_cast<pid_t>(head.number)},
-              RemoteAddr{head.site},
-              {ArrayOf<StagingPart>(payload.subspan(sizeof head))}};
+                   RemoteAddr{head.site},
+                   {ArrayOf<StagingPart>(payload.subspan(sizeof head))}};
   if (!pre_copy.staging.IsSound()) {
     return Fail(ErrorCode::kProtocol, "bulk: inconsistent staging area");
   }
   return pre_copy;
 }
 
-Result<Staged> ReadPreCopy(proto::BulkStream& stream, const StagingArea& staging,
-                         std::optional<HostPid> into) {
+Result<Staged> ReadPreCopy(proto::BulkStream& stream,
+                           const StagingArea& staging,
+                           std::optional<HostPid> into) {
   const std::byte yes{1};
   SSI_TRY(WriteRecord(stream, RecordType::kAck,
                       {BytesOf(yes).first(into ? 1 : 0)}));
@@ -224,7 +230,8 @@ Result<Staged> ReadPreCopy(proto::BulkStream& stream, const StagingArea& staging
   while (into) {
     SSI_ASSIGN(const Record record, ReadRecord(stream, buffer));
     if (record.type == RecordType::kPages) {
-      SSI_ASSIGN(const auto batch, ParsePagesRecord(record.payload, {staging.Whole()}));
+      SSI_ASSIGN(const auto batch,
+                 ParsePagesRecord(record.payload, {staging.Whole()}));
       SSI_TRY(writer.Write(batch.runs, batch.data));
       continue;
     }

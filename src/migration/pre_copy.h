@@ -74,7 +74,7 @@ class PreCopySender {
 
   HomePid home_pid_;
   PreCopyRounds rounds_;
-  StagingArea staging_;                  // empty if the receiver has none
+  StagingArea staging_;          // empty if the receiver has none
   std::vector<MemoryRun> sent_;  // sent or scheduled for sending
   PreCopyOutcome outcome_;
   std::atomic<bool> expedited_{false};
@@ -90,8 +90,9 @@ Result<PreCopy> ParseStagingRecord(std::span<const std::byte> payload);
 // Receives pre-copied pages. `into` is the process that holds the staging area,
 // or nullopt if none could be mapped. Blocks until the source process is
 // frozen; its image follows.
-Result<Staged> ReadPreCopy(proto::BulkStream& stream, const StagingArea& staging,
-                         std::optional<HostPid> into);
+Result<Staged> ReadPreCopy(proto::BulkStream& stream,
+                           const StagingArea& staging,
+                           std::optional<HostPid> into);
 
 }  // namespace ssi::migration
 

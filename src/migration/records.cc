@@ -53,7 +53,7 @@ Status WritePages(proto::BulkStream& stream, const PageBatch& batch) {
 }
 
 Result<PageBatch> ParsePagesRecord(std::span<const std::byte> payload,
-                            const std::vector<MemoryRun>& announced) {
+                                   const std::vector<MemoryRun>& announced) {
   std::uint32_t count = 0;
   if (payload.size() < sizeof count) {
     return Fail(ErrorCode::kProtocol, "bulk: short pages");

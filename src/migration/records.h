@@ -55,7 +55,7 @@ Status WriteRecord(proto::BulkStream& stream, RecordType type,
 Status WritePages(proto::BulkStream& stream, const PageBatch& batch);
 // Parses a kPages record. Pages outside `announced` are a protocol error.
 Result<PageBatch> ParsePagesRecord(std::span<const std::byte> payload,
-                            const std::vector<MemoryRun>& announced);
+                                   const std::vector<MemoryRun>& announced);
 
 // `payload` points into the buffer passed to ReadRecord().
 struct Record {

@@ -129,8 +129,9 @@ void SourceMachine::OnSettled(const HomeCallsSettled& /*settled*/,
 }
 
 void SourceMachine::OnSettleLimit(const TimerFired& fired, Actions& out) {
-  GiveUp(PastLimit("not all forwarded calls finished", kSettleLimit, fired.detail),
-         out);
+  GiveUp(
+      PastLimit("not all forwarded calls finished", kSettleLimit, fired.detail),
+      out);
 }
 
 void SourceMachine::OnImageSent(const ImageSent& sent, Actions& out) {

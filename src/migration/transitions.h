@@ -64,8 +64,8 @@ constexpr auto InTimer() {
 
 // Returns true for a message that belongs to another migration.
 [[nodiscard]] bool IsForOtherMigration(const Event& event, MoveId move);
-// Like IsForOtherMigration(), and also true for the expiry of a timer that was already
-// stopped. Records a valid expiry in `timer`.
+// Like IsForOtherMigration(), and also true for the expiry of a timer that was
+// already stopped. Records a valid expiry in `timer`.
 [[nodiscard]] bool IsStale(const Event& event, MoveId move, TimerSlot& timer);
 // Returns true for a message from a role that may not send it.
 [[nodiscard]] bool HasWrongSender(const Event& event);

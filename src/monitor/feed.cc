@@ -28,8 +28,9 @@ std::string Feed::Trouble() const {
                        FormatDuration(now - *nodes_asked_));
   }
   if (processes_asked_ && now - *processes_asked_ > kSlow) {
-    return fmt::format("a job has not answered for {}: the process list is stale",
-                       FormatDuration(now - *processes_asked_));
+    return fmt::format(
+        "a job has not answered for {}: the process list is stale",
+        FormatDuration(now - *processes_asked_));
   }
   return "";
 }
@@ -62,8 +63,8 @@ void Feed::Poll() {
 
 void Feed::Request(const wire::Request& request) {
   link_.Ask(request, [this, request](const Result<wire::Response>& response) {
-    model_.message =
-        response ? DescribeOutcome(request, *response) : response.error().message;
+    model_.message = response ? DescribeOutcome(request, *response)
+                              : response.error().message;
     Poll();
     on_update_();
   });

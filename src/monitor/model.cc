@@ -20,7 +20,8 @@ std::string Lower(std::string text) {
   return text;
 }
 
-bool MatchesFilter(const wire::ProcessStatus& process, const std::string& filter) {
+bool MatchesFilter(const wire::ProcessStatus& process,
+                   const std::string& filter) {
   std::string words = fmt::format(
       "{} {} {} {} {}", process.pid(), process.home(), process.where(),
       process.guest() ? "guest" : process.state(), process.command());
@@ -149,8 +150,9 @@ std::optional<wire::Request> Steer(Model& model, char key) {
   }
   std::int32_t pid = process->pid();
   if (process->guest()) {
-    model.message = fmt::format(
-        "process {} is a guest: its home node, {}, controls it", pid, process->home());
+    model.message =
+        fmt::format("process {} is a guest: its home node, {}, controls it",
+                    pid, process->home());
     return std::nullopt;
   }
   switch (key) {
@@ -246,7 +248,7 @@ std::optional<wire::Request> PressCharacter(Model& model, char key) {
 }
 
 std::string DescribeMigration(const wire::MoveRequest& request,
-                       const wire::MoveResponse& move) {
+                              const wire::MoveResponse& move) {
   return move.outcome() == wire::MoveResponse::MOVED
              ? fmt::format("process {} is on {} ({:.1f} ms)", request.pid(),
                            move.node(), move.milliseconds())
@@ -341,7 +343,8 @@ std::optional<wire::Request> Click(Model& model, ScreenItem spot) {
   return Steer(model, 'm');
 }
 
-std::string DescribeOutcome(const wire::Request& request, const wire::Response& response) {
+std::string DescribeOutcome(const wire::Request& request,
+                            const wire::Response& response) {
   switch (request.what_case()) {
     case wire::Request::kMove:
       return DescribeMigration(request.move(), response.move());

@@ -82,7 +82,8 @@ std::optional<wire::Request> Press(Model& model, Key key, std::size_t page);
 // Handles a click. Clicking a process and then a node migrates the process.
 std::optional<wire::Request> Click(Model& model, ScreenItem spot);
 // Describes the outcome of `request` for the user.
-std::string DescribeOutcome(const wire::Request& request, const wire::Response& response);
+std::string DescribeOutcome(const wire::Request& request,
+                            const wire::Response& response);
 
 }  // namespace ssi::monitor
 

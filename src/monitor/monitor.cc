@@ -105,7 +105,7 @@ int Watch(const std::vector<std::string>& control_sockets, Nanos interval,
 }
 
 Result<Model> FetchOnce(const std::vector<std::string>& control_sockets,
-                       Nanos limit, bool all) {
+                        Nanos limit, bool all) {
   Loop loop;
   Model model;
   model.all = all;

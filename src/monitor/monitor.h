@@ -19,7 +19,7 @@ int Watch(const std::vector<std::string>& control_sockets, Nanos interval,
 
 // Fetches the node and process lists once, waiting at most `limit`.
 Result<Model> FetchOnce(const std::vector<std::string>& control_sockets,
-                       Nanos limit, bool all);
+                        Nanos limit, bool all);
 
 }  // namespace ssi::monitor
 

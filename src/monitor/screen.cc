@@ -75,9 +75,10 @@ Line BottomLine(const Model& model, std::size_t width) {
     text = "filter: " + model.filter + "_";
     style = Style::kChosen;
   } else if (model.mode == Mode::kMove) {
-    text = fmt::format("move {} to {}  (arrows or name, Enter moves, Esc cancels)",
-                       SelectedProcess(model) == nullptr ? 0 : SelectedProcess(model)->pid(),
-                       model.chosen_node);
+    text = fmt::format(
+        "move {} to {}  (arrows or name, Enter moves, Esc cancels)",
+        SelectedProcess(model) == nullptr ? 0 : SelectedProcess(model)->pid(),
+        model.chosen_node);
     style = Style::kChosen;
   } else if (!model.message.empty()) {
     text = model.message;
@@ -161,7 +162,7 @@ std::vector<Line> Render(const Model& model, std::size_t width,
 }
 
 ScreenItem ItemAt(const Model& model, std::size_t width, std::size_t height,
-            std::size_t line) {
+                  std::size_t line) {
   constexpr std::size_t kFirstNode = 2;  // below title and heading
   const Layout layout = Divide(model, height);
   const std::size_t first_process = kFirstNode + layout.nodes + 1;
@@ -180,8 +181,9 @@ ScreenItem ItemAt(const Model& model, std::size_t width, std::size_t height,
     const std::size_t index =
         FirstOfPage(ProcessesTable(model, width).chosen, layout.processes) +
         line - first_process;
-    return index < Listed(model).size() ? ScreenItem{ScreenItem::Kind::kProcess, index}
-                                        : ScreenItem();
+    return index < Listed(model).size()
+               ? ScreenItem{ScreenItem::Kind::kProcess, index}
+               : ScreenItem();
   }
   return {};
 }

@@ -17,7 +17,7 @@ std::vector<Line> Render(const Model& model, std::size_t width,
                          std::size_t height);
 // Returns the item that Render() puts on `line`.
 ScreenItem ItemAt(const Model& model, std::size_t width, std::size_t height,
-            std::size_t line);
+                  std::size_t line);
 // Returns the number of rows that the focused list can show.
 std::size_t PageOf(const Model& model, std::size_t height);
 // Renders all rows as plain text, for ssimon --once.

@@ -83,16 +83,17 @@ std::vector<Column> NodeColumns(const Model& model, std::size_t width) {
   constexpr std::size_t kMaxBarWidth = 32;
   std::size_t others = NameWidth(model) + kFigures;
   std::size_t bar =
-      std::clamp(width > others ? (width - others) / 2 : kMinBarWidth, kMinBarWidth, kMaxBarWidth);
+      std::clamp(width > others ? (width - others) / 2 : kMinBarWidth,
+                 kMinBarWidth, kMaxBarWidth);
   return FitColumns({{"NODE", NameWidth(model), false, 0},
-                  {"STATE", 11, false, 1},
-                  {"CPUS", 4, true, 6},
-                  {"LOAD", bar, false, 2},
-                  {"MEMORY", bar, false, 3},
-                  {"GUESTS", 6, true, 4},
-                  {"SPEED", 5, true, 7},
-                  {"AGE", 6, true, 5}},
-                 width);
+                     {"STATE", 11, false, 1},
+                     {"CPUS", 4, true, 6},
+                     {"LOAD", bar, false, 2},
+                     {"MEMORY", bar, false, 3},
+                     {"GUESTS", 6, true, 4},
+                     {"SPEED", 5, true, 7},
+                     {"AGE", 6, true, 5}},
+                    width);
 }
 
 Cells CellsOf(const wire::NodeStatus& node, std::size_t bar) {
@@ -131,15 +132,15 @@ std::vector<Column> ProcessColumns(const Model& model, std::size_t width) {
   constexpr std::size_t kMinCommandWidth = 12;
   std::size_t names = NameWidth(model);
   auto columns = FitColumns({{"PID", 7, true, 0},
-                          {"HOME", names, false, 4},
-                          {"PLACE", names, false, 0},
-                          {"STATE", 6, false, 3},
-                          {"CPU%", 5, true, 1},
-                          {"MEMORY", 9, true, 2},
-                          {"CALLS/S", 7, true, 5},
-                          {"HOPS", 4, true, 6},
-                          {"COMMAND", kMinCommandWidth, false, 0}},
-                         width);
+                             {"HOME", names, false, 4},
+                             {"PLACE", names, false, 0},
+                             {"STATE", 6, false, 3},
+                             {"CPU%", 5, true, 1},
+                             {"MEMORY", 9, true, 2},
+                             {"CALLS/S", 7, true, 5},
+                             {"HOPS", 4, true, 6},
+                             {"COMMAND", kMinCommandWidth, false, 0}},
+                            width);
   std::size_t used = 0;
   for (const auto& column : columns) {
     used += column.width + 1;

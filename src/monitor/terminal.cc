@@ -102,13 +102,15 @@ std::optional<Key> KeyOf(int code) {
 Result<std::unique_ptr<Terminal>> Terminal::Open() {
   if (::isatty(0) != 1 || ::isatty(1) != 1) {
     return Fail(ErrorCode::kUnsupported,
-                "standard input and output must be a terminal; use --once to print a snapshot");
+                "standard input and output must be a terminal; use --once to "
+                "print a snapshot");
   }
   (void)::setlocale(LC_ALL, "");
   // Search the bundled terminfo after the system's, which may be missing. The
   // empty list element stands for the system directory.
   (void)::setenv("TERMINFO_DIRS",
-                 (":" + ProgramDirectory() + "/../share/ssi/terminfo").c_str(), 0);
+                 (":" + ProgramDirectory() + "/../share/ssi/terminfo").c_str(),
+                 0);
   const char* type = ::getenv("TERM");
   // initscr would exit on failure.
   if (::newterm(nullptr, stdout, stdin) == nullptr) {

@@ -232,7 +232,7 @@ void Daemon::StartBalancing() {
     return !steering_->leaving() && peers_->AnyUp() && HasJobs();
   };
   hooks.send_ping = [this](const std::string& node, std::size_t probe_payload,
-                       std::function<void()> answered) {
+                           std::function<void()> answered) {
     wire::Request request;
     request.mutable_status()->mutable_probe_payload()->resize(probe_payload);
     peers_->Ask(node, std::move(request),
@@ -306,11 +306,12 @@ void Daemon::StartPreemptionHandler() {
     block.set_on(balancer::kNoGuests);
     steering_->Set(block, [](const auto&) {});
   };
-  hooks.ask_guests_to_leave = [this](const std::string& reason,
-                                     const std::vector<std::string>& exempt_homes) {
-    guests_->AskToLeave(reason, exempt_homes);
-    job_hosts_->AskToLeave(reason, exempt_homes);
-  };
+  hooks.ask_guests_to_leave =
+      [this](const std::string& reason,
+             const std::vector<std::string>& exempt_homes) {
+        guests_->AskToLeave(reason, exempt_homes);
+        job_hosts_->AskToLeave(reason, exempt_homes);
+      };
   hooks.knows_guests = [this] {
     return guests_->IsGuestListCurrent();
   };
@@ -361,7 +362,9 @@ void Daemon::OnTerminationSignal() {
 }
 
 void Daemon::Leave(const wire::LeaveRequest& request, Respond respond) {
-  spdlog::info("leaving the cluster: guests and this node's processes return home first");
+  spdlog::info(
+      "leaving the cluster: guests and this node's processes return home "
+      "first");
   Nanos limit = kLeaveLimit;
   if (request.limit_seconds() > 0) {
     limit = std::chrono::duration_cast<Nanos>(

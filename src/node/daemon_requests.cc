@@ -35,8 +35,8 @@ wire::Registered Daemon::OnRegister(const wire::RegisterJob& job) {
   for (unsigned cpu : options_.home_cpus) {
     registered.add_cpus(cpu);
   }
-  registered.mutable_static_directories()->Add(options_.static_directories.begin(),
-                                           options_.static_directories.end());
+  registered.mutable_static_directories()->Add(
+      options_.static_directories.begin(), options_.static_directories.end());
   for (const auto& directory : options_.shared) {
     registered.add_shared(directory);
   }
@@ -125,7 +125,8 @@ wire::Response Daemon::SendSignal(const wire::Request& request) const {
 void Daemon::OnMoveMade(const wire::MoveMade& made) {
   moves_.Add(made);
   if (migration_log_file_) {
-    migration_log_file_->Add(made, options_.name, balancing_->ReasonOf(made.pid()));
+    migration_log_file_->Add(made, options_.name,
+                             balancing_->ReasonOf(made.pid()));
   }
   spdlog::debug("process {} ({}) {} {} -> {}: {}", made.pid(), made.command(),
                 made.hop().moved() ? "moved" : "has not moved",

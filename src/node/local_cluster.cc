@@ -244,8 +244,9 @@ NodePlan PlanOf(unsigned index, const LocalOptions& options,
 }
 
 Result<UniqueFd> OpenSsid(const LocalOptions& options) {
-  return Open(options.ssid.empty() ? ProgramDirectory() + "/ssid" : options.ssid,
-              O_RDONLY);
+  return Open(
+      options.ssid.empty() ? ProgramDirectory() + "/ssid" : options.ssid,
+      O_RDONLY);
 }
 
 // Reads the line "PID ADDRESS" that a daemon writes when it is ready.
@@ -379,13 +380,16 @@ Result<std::vector<LocalNode>> LocalUp(const LocalOptions& options) {
   if (AskDaemon(RuntimeDir() + "/control", request) ||
       (earlier && std::any_of(earlier->begin(), earlier->end(), Runs))) {
     return Fail(ErrorCode::kDenied,
-                "your ssid is already running on this machine (ssictl local down stops a local cluster)");
+                "your ssid is already running on this machine (ssictl local "
+                "down stops a local cluster)");
   }
   auto sandbox = StrongestSandbox(SandboxKind::kFilter);
   if (sandbox == SandboxKind::kFilter && !options.weak_sandbox &&
       options.nodes > 1) {
     return Fail(ErrorCode::kUnsupported,
-                "this machine allows neither user namespaces nor Landlock, so only seccomp would isolate guests from your account: add --weak-sandbox to accept that");
+                "this machine allows neither user namespaces nor Landlock, so "
+                "only seccomp would isolate guests from your account: add "
+                "--weak-sandbox to accept that");
   }
   std::string key_path = Directory() + "/key";
   ::unlink(key_path.c_str());

@@ -60,8 +60,8 @@ Status HideDirectories(std::vector<std::string> keep) {
   for (const char* directory : kHidden) {
     struct stat info {};
     if (::stat(directory, &info) == 0 &&
-        ::mount("none", directory, "tmpfs", MS_NOSUID | MS_NODEV, "mode=1777") !=
-            0) {
+        ::mount("none", directory, "tmpfs", MS_NOSUID | MS_NODEV,
+                "mode=1777") != 0) {
       return FailErrno(errno, "an empty {}", directory);
     }
   }
@@ -71,7 +71,8 @@ Status HideDirectories(std::vector<std::string> keep) {
       continue;  // it was not hidden
     }
     SSI_TRY(MakeDirectories(directory.path));
-    std::string from = fmt::format("/proc/self/fd/{}", directory.directory.get());
+    std::string from =
+        fmt::format("/proc/self/fd/{}", directory.directory.get());
     if (::mount(from.c_str(), directory.path.c_str(), nullptr, MS_BIND | MS_REC,
                 nullptr) != 0) {
       return FailErrno(errno, "bind {}", directory.path);

@@ -36,7 +36,8 @@ Result<OwnerRule> ParseOwnerRule(const std::string& text) {
   if (text == "share") {
     return OwnerRule::kShare;
   }
-  return Fail(ErrorCode::kInvalid, "{} is not one of leave, freeze, share", text);
+  return Fail(ErrorCode::kInvalid, "{} is not one of leave, freeze, share",
+              text);
 }
 
 std::string FormatCpuList(const std::vector<unsigned>& cpus) {

@@ -65,9 +65,10 @@ Result<proto::Key> ReadKey(const std::string& path) {
   }
   auto key = proto::Key::Load(file);
   if (!key) {
-    return Fail(key.error().code,
-                "{}{}; create a key with `ssictl init` and copy it to every node",
-                key.error().message, path.empty() ? HomeNote() : "");
+    return Fail(
+        key.error().code,
+        "{}{}; create a key with `ssictl init` and copy it to every node",
+        key.error().message, path.empty() ? HomeNote() : "");
   }
   return key;
 }
@@ -102,7 +103,8 @@ Status Serve(DaemonOptions options, const UniqueFd& background) {
     }
     if (started.error().sys_errno == EADDRINUSE) {
       return Fail(ErrorCode::kDenied,
-                  "{}; if that is your ssid, `ssictl nodes` shows it; otherwise choose another port: --listen 0.0.0.0:PORT",
+                  "{}; if that is your ssid, `ssictl nodes` shows it; "
+                  "otherwise choose another port: --listen 0.0.0.0:PORT",
                   started.error().message);
     }
     return started;
@@ -114,8 +116,8 @@ Status Serve(DaemonOptions options, const UniqueFd& background) {
   }
   if (background.valid()) {
     SSI_TRY(LogToFile("ssid", log_path, LogLevel::kInfo));
-    std::string line = fmt::format("ssid: node {} listens on {}; log {}\n", name,
-                                   daemon.address(), log_path);
+    std::string line = fmt::format("ssid: node {} listens on {}; log {}\n",
+                                   name, daemon.address(), log_path);
     (void)WriteAll(terminal.get(), line.data(), line.size());
     terminal.Reset();
     (void)!::write(background.get(), "y", 1);

@@ -12,15 +12,15 @@
 #include <cerrno>
 #include <cstring>
 
-#include "base/files.h"
 #include "base/disabled_features.h"
-#include "process/tracing/abort_rseq.h"
+#include "base/files.h"
 #include "process/cpu/cpu_features.h"
 #include "process/cpu/cpu_numbers.h"
-#include "process/tracing/injector.h"
 #include "process/kernel.h"
 #include "process/memory/memory.h"
 #include "process/procfs/stat_fields.h"
+#include "process/tracing/abort_rseq.h"
+#include "process/tracing/injector.h"
 
 // Newer than Debian 12's headers (uapi/linux/prctl.h, membarrier.h).
 #ifndef PR_GET_MDWE
@@ -342,8 +342,9 @@ std::array<AgentCall, 3> ThreadStateQueries(RemoteAddr space) {
       AgentCall{SYS_prctl, {PR_GET_TSC, Raw(space + kTscAnswer)}, 0}};
 }
 
-Status ReadThreadStateResults(CallRunner& runner, std::span<const AgentCall> answers,
-                         ThreadImage& thread) {
+Status ReadThreadStateResults(CallRunner& runner,
+                              std::span<const AgentCall> answers,
+                              ThreadImage& thread) {
   for (const auto& answer : answers) {
     if (answer.result != 0) {
       return FailErrno(static_cast<int>(-answer.result), "state of thread {}",
@@ -386,7 +387,8 @@ void AddRegister(CallBatch& batch, const ThreadImage& thread) {
               EINVAL);
   }
   if (rseq.area != 0) {
-    batch.Add("rseq", SYS_rseq, {rseq.area, kRseqOriginalSize, 0, rseq.signature},
+    batch.Add("rseq", SYS_rseq,
+              {rseq.area, kRseqOriginalSize, 0, rseq.signature},
               longer ? EINVAL : 0);
   }
   if (thread.robust_list != 0) {

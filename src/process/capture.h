@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "base/result.h"
-#include "process/tracing/call_runner.h"
 #include "process/image.h"
-#include "process/tracing/tracee.h"
 #include "process/memory/vmas.h"
+#include "process/tracing/call_runner.h"
+#include "process/tracing/tracee.h"
 
 namespace ssi {
 
@@ -45,12 +45,13 @@ Status CaptureUntrackedState(CallRunner& runner, ProcessImage& image);
 Result<std::int64_t> AllocatedKeys(CallRunner& runner);
 
 // Queries for the state that only the thread itself can read: its alternate
-// signal stack, clear-child-tid address and TSC mode. `space` is kThreadQueryBytes
-// bytes of scratch memory in the process.
+// signal stack, clear-child-tid address and TSC mode. `space` is
+// kThreadQueryBytes bytes of scratch memory in the process.
 constexpr std::size_t kThreadQueryBytes = 64;
 std::array<AgentCall, 3> ThreadStateQueries(RemoteAddr space);
-Status ReadThreadStateResults(CallRunner& runner, std::span<const AgentCall> answers,
-                         ThreadImage& thread);
+Status ReadThreadStateResults(CallRunner& runner,
+                              std::span<const AgentCall> answers,
+                              ThreadImage& thread);
 
 // Append the syscalls with which a thread unregisters its rseq area, robust
 // list and tid address, so that its memory can be unmapped, or registers them

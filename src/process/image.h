@@ -15,13 +15,13 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "process/descriptors/devices.h"
 #include "process/cpu/extended_state.h"
+#include "process/descriptors/devices.h"
 #include "process/kernel.h"
 #include "process/memory/memory.h"
-#include "process/tracing/registers.h"
-#include "process/signals/signal_state.h"
 #include "process/memory/vmas.h"
+#include "process/signals/signal_state.h"
+#include "process/tracing/registers.h"
 
 namespace ssi {
 

@@ -10,9 +10,9 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "process/tracing/agent_site.h"
 #include "process/capture.h"
 #include "process/kernel.h"
+#include "process/tracing/agent_site.h"
 
 // Newer than Debian 12's headers.
 #ifndef PR_SET_MDWE
@@ -119,7 +119,8 @@ void AddAdvice(CallBatch& batch, const Vma& vma) {
 // supports names.
 Status AddName(CallBatch& batch, const Vma& vma) {
   constexpr std::string_view kBefore = "[anon:";
-  if (vma.kind != Vma::Kind::kAnonymous || !vma.name.starts_with(kBefore) || !vma.name.ends_with(']')) {
+  if (vma.kind != Vma::Kind::kAnonymous || !vma.name.starts_with(kBefore) ||
+      !vma.name.ends_with(']')) {
     return {};
   }
   std::string name = vma.name.substr(kBefore.size());

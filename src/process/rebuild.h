@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "base/result.h"
-#include "process/tracing/call_runner.h"
 #include "process/image.h"
 #include "process/signals/signal_state.h"
+#include "process/tracing/call_runner.h"
 #include "process/tracing/tracee.h"
 
 namespace ssi {

@@ -84,8 +84,8 @@ Result<std::vector<SocketAddress>> ResolveAddress(const std::string& text,
                                                   AddressUse use) {
   SSI_ASSIGN(HostPort where, ParseHostPort(text));
   if (use == AddressUse::kConnect && (where.host.empty() || where.port == 0)) {
-    return Fail(ErrorCode::kInvalid, "\"{}\" lacks a host or port to connect to",
-                text);
+    return Fail(ErrorCode::kInvalid,
+                "\"{}\" lacks a host or port to connect to", text);
   }
   std::vector<std::string> hosts = {where.host};
   if (where.host.empty()) {

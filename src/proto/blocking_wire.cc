@@ -39,7 +39,8 @@ std::size_t BlockingWire::Receive(std::span<std::byte> into) {
     }
     ssize_t n = ReceiveNow(socket_.get(), into.data(), into.size());
     if (n > 0) {
-      if (std::exchange(delay_next_read_, false) && SlowLink::Delay() != Nanos(0)) {
+      if (std::exchange(delay_next_read_, false) &&
+          SlowLink::Delay() != Nanos(0)) {
         std::this_thread::sleep_for(SlowLink::Delay());
       }
       received_ += static_cast<std::size_t>(n);
@@ -131,7 +132,7 @@ bool BlockingWire::WaitFor(short events) {
 void BlockingWire::CheckForStall(const Sent& sent) {
   constexpr Nanos kLimit = std::chrono::seconds(15);
   if (stall_detector_.HasFailed(sent, Clock::now().time_since_epoch(), Nanos(0),
-                          kLimit)) {
+                                kLimit)) {
     Break(ETIMEDOUT);
   }
 }

@@ -39,7 +39,7 @@ void Channel::Send(FrameType type, std::uint16_t flags, std::uint64_t id,
 }
 
 void Channel::SendEncoded(std::span<const std::byte> frames,
-                        std::uint64_t count) {
+                          std::uint64_t count) {
   core_->SendEncoded(frames, count);
 }
 

@@ -88,7 +88,7 @@ void Channel::Core::Opened() {
     constexpr int kTurns = 3;
     Nanos turns = 2 * kTurns * SlowLink::Delay();
     slow_link_->DeliverLater(Weakly(&Core::NotifyOpen),
-                        role_ == TlsRole::kClient ? turns : Nanos(0));
+                             role_ == TlsRole::kClient ? turns : Nanos(0));
   } else {
     NotifyOpen();
   }
@@ -119,7 +119,7 @@ void Channel::Core::Send(
 }
 
 void Channel::Core::SendEncoded(std::span<const std::byte> frames,
-                              std::uint64_t count) {
+                                std::uint64_t count) {
   if (state_ == State::kOpen && !frames.empty()) {
     Write(frames, {}, count, frames.size());
   }
@@ -218,7 +218,7 @@ void Channel::Core::DeliverFrames() {
 }
 
 void Channel::Core::DispatchFrame(const FrameHeader& header,
-                              std::span<const std::byte> payload) {
+                                  std::span<const std::byte> payload) {
   if (header.type != FrameType::kHeartbeat) {
     if (callbacks_.on_frame) {
       callbacks_.on_frame(header, payload);
@@ -334,9 +334,8 @@ void Channel::Core::CheckForStall() {
                         ? QuerySendQueue(wire_.fd(), wire_.given())
                         : std::nullopt;
   if (sent && stall_detector_.HasFailed(*sent, clock_.Boot(), last_received_,
-                                  limits_.silence)) {
-    Fail(
-        Error{ErrorCode::kGone, "data sent to the peer is not arriving", 0});
+                                        limits_.silence)) {
+    Fail(Error{ErrorCode::kGone, "data sent to the peer is not arriving", 0});
   }
 }
 

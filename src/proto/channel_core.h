@@ -8,10 +8,10 @@
 
 #include "base/asio.h"
 #include "proto/channel.h"
-#include "proto/stall_detector.h"
 #include "proto/frame_reader.h"
 #include "proto/queued_wire.h"
 #include "proto/slow_link.h"
+#include "proto/stall_detector.h"
 #include "proto/tls_session.h"
 
 namespace ssi::proto {
@@ -58,7 +58,8 @@ class Channel::Core final : public std::enable_shared_from_this<Core> {
   void Drain();
   void DeliverFrames();
   void NotifyOpen();
-  void DispatchFrame(const FrameHeader& header, std::span<const std::byte> payload);
+  void DispatchFrame(const FrameHeader& header,
+                     std::span<const std::byte> payload);
   void Write(std::span<const std::byte> head,
              std::initializer_list<std::span<const std::byte>> parts,
              std::uint64_t count, std::size_t size);

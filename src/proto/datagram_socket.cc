@@ -100,7 +100,8 @@ Result<std::unique_ptr<DatagramSocket>> DatagramSocket::Join(
                   : 0;
   }
   if (joined == 0) {
-    return Fail(ErrorCode::kUnsupported, "no network interface supports multicast");
+    return Fail(ErrorCode::kUnsupported,
+                "no network interface supports multicast");
   }
   return std::unique_ptr<DatagramSocket>(
       new DatagramSocket(loop, std::move(socket), std::move(on_datagram)));

@@ -9,8 +9,8 @@
 
 namespace ssi::proto {
 
-// Channel interprets only kHeartbeat, and Ledger (retransmit_buffer.h) only kResume. The
-// other types are in session_frames.h.
+// Channel interprets only kHeartbeat, and Ledger (retransmit_buffer.h) only
+// kResume. The other types are in session_frames.h.
 enum class FrameType : std::uint16_t {
   kHeartbeat = 1,  // empty; shows that the sender is alive
   kResume = 2,     // empty; the first frame on each connection of a session
@@ -21,9 +21,9 @@ enum class FrameType : std::uint16_t {
 //   0        4      6       8    16       24             32       40
 //   | length | type | flags | id | number | acknowledged | stream | payload
 //
-// Sequence numbers are per session (retransmit_buffer.h), and 0 between daemons. A stream
-// id identifies one remote process. Home assigns the ids and never reuses one
-// within a job.
+// Sequence numbers are per session (retransmit_buffer.h), and 0 between
+// daemons. A stream id identifies one remote process. Home assigns the ids and
+// never reuses one within a job.
 struct FrameHeader {
   std::uint32_t length = 0;  // payload bytes
   FrameType type{};
@@ -31,7 +31,7 @@ struct FrameHeader {
   std::uint64_t id = 0;            // meaning depends on the type
   std::uint64_t number = 0;        // sender's sequence number
   std::uint64_t acknowledged = 0;  // last sequence number received
-  std::uint64_t stream = 0;          // 0: the connection as a whole
+  std::uint64_t stream = 0;        // 0: the connection as a whole
 };
 static_assert(sizeof(FrameHeader) == 40);
 static_assert(std::endian::native == std::endian::little);

@@ -81,7 +81,8 @@ Result<struct stat> CheckKeyFile(int fd, const std::string& path) {
 Status CheckMode(const struct stat& info, const std::string& path) {
   if ((info.st_mode & 077) != 0) {
     return Fail(ErrorCode::kDenied,
-                "key file {} is accessible to other users (mode {:04o}); run: chmod 600 {}",
+                "key file {} is accessible to other users (mode {:04o}); run: "
+                "chmod 600 {}",
                 path, info.st_mode & 07777, ShellQuote(path));
   }
   return {};

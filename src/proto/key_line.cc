@@ -69,8 +69,8 @@ Result<Key> ReadKeyLine(int fd, const std::string& name) {
       size == kKeySize;
   if (!is_key) {
     return Fail(ErrorCode::kInvalid,
-                "no key in {}: expected a line of {} hexadecimal digits",
-                name, kDigits);
+                "no key in {}: expected a line of {} hexadecimal digits", name,
+                kDigits);
   }
   return Key::FromBytes(std::as_bytes(std::span(read.bytes)));
 }

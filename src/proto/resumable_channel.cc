@@ -13,7 +13,8 @@ constexpr std::size_t kMaxCandidates = 4;
 
 }  // namespace
 
-ResumableChannel::ResumableChannel(Loop& loop, Callbacks callbacks, Nanos silence)
+ResumableChannel::ResumableChannel(Loop& loop, Callbacks callbacks,
+                                   Nanos silence)
     : loop_(loop),
       callbacks_(std::make_shared<const Callbacks>(std::move(callbacks))),
       later_(loop) {
@@ -27,7 +28,7 @@ ResumableChannel::~ResumableChannel() {
 // ---- connections ------------------------------------------------------------
 
 void ResumableChannel::Take(UniqueFd socket, const TlsContext& context,
-                         TlsRole role) {
+                            TlsRole role) {
   if (ended_ || candidates_.size() >= kMaxCandidates) {
     return;
   }
@@ -137,8 +138,9 @@ void ResumableChannel::Send(
   }
 }
 
-void ResumableChannel::Send(FrameType type, std::uint16_t flags, std::uint64_t id,
-                         std::span<const std::byte> payload) {
+void ResumableChannel::Send(FrameType type, std::uint16_t flags,
+                            std::uint64_t id,
+                            std::span<const std::byte> payload) {
   Send(type, flags, id, {payload});
 }
 
@@ -148,7 +150,7 @@ void ResumableChannel::OnHeartbeat(const FrameHeader& header) {
 }
 
 void ResumableChannel::OnFrame(const FrameHeader& header,
-                            std::span<const std::byte> payload) {
+                               std::span<const std::byte> payload) {
   RetransmitBuffer::Take take{};
   if (!Account(header, take)) {
     return;
@@ -166,7 +168,8 @@ void ResumableChannel::OnFrame(const FrameHeader& header,
 }
 
 // Returns false if the session has ended; this object may then be destroyed.
-bool ResumableChannel::Account(const FrameHeader& header, RetransmitBuffer::Take& take) {
+bool ResumableChannel::Account(const FrameHeader& header,
+                               RetransmitBuffer::Take& take) {
   const std::uint64_t acknowledged = retransmit_.acknowledged();
   auto taken = retransmit_.OnFrame(header);
   if (!taken) {
@@ -174,7 +177,8 @@ bool ResumableChannel::Account(const FrameHeader& header, RetransmitBuffer::Take
     return false;
   }
   take = *taken;
-  if (retransmit_.acknowledged() != acknowledged && callbacks_->on_acknowledged) {
+  if (retransmit_.acknowledged() != acknowledged &&
+      callbacks_->on_acknowledged) {
     callbacks_->on_acknowledged();
   }
   channel_->SetAcknowledged(retransmit_.received());

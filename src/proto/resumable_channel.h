@@ -1,5 +1,6 @@
 // Reliable frame channel that survives reconnects, built from a Channel and a
-// `RetransmitBuffer`. Used by SharedChannel, and between a relay and its job host.
+// `RetransmitBuffer`. Used by SharedChannel, and between a relay and its job
+// host.
 #ifndef SSI_PROTO_RESUMABLE_CHANNEL_H_
 #define SSI_PROTO_RESUMABLE_CHANNEL_H_
 
@@ -22,8 +23,8 @@
 namespace ssi::proto {
 
 // Carries a session's frames over successive connections. Frames lost on one
-// are retransmitted on the next (retransmit_buffer.h), so the owners see only a delay. The
-// owners decide which side reconnects and for how long.
+// are retransmitted on the next (retransmit_buffer.h), so the owners see only a
+// delay. The owners decide which side reconnects and for how long.
 //
 // Owner:   one end of a session. May be destroyed at any time, even in a
 //          callback; no callback runs afterwards.
@@ -87,11 +88,14 @@ class ResumableChannel {
   // True if the backlog is so large that senders should pause.
   [[nodiscard]] bool Full() const { return retransmit_.Full(); }
   // True if the peer has acknowledged all frames.
-  [[nodiscard]] bool AllAcknowledged() const { return retransmit_.kept_bytes() == 0; }
+  [[nodiscard]] bool AllAcknowledged() const {
+    return retransmit_.kept_bytes() == 0;
+  }
   [[nodiscard]] bool ended() const { return ended_; }
   // True if a frame sent now would not wait behind queued data.
   [[nodiscard]] bool Ready() const {
-    return channel_ && retransmit_.CanSendNow() && channel_->queued_bytes() == 0;
+    return channel_ && retransmit_.CanSendNow() &&
+           channel_->queued_bytes() == 0;
   }
   // Sequence numbers of the last frame sent and the last frame acknowledged.
   [[nodiscard]] std::uint64_t sent() const { return retransmit_.sent(); }

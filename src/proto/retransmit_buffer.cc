@@ -120,7 +120,8 @@ std::byte* RetransmitBuffer::Room(std::size_t size) {
 
 // ---- receiving --------------------------------------------------------------
 
-Result<RetransmitBuffer::Take> RetransmitBuffer::OnFrame(const FrameHeader& header) {
+Result<RetransmitBuffer::Take> RetransmitBuffer::OnFrame(
+    const FrameHeader& header) {
   if (header.type == FrameType::kResume) {
     SSI_TRY(TakeResume(header));
     return Take::kRetransmit;
@@ -155,8 +156,8 @@ Status RetransmitBuffer::TakeResume(const FrameHeader& header) {
   }
   if (header.length != 0 || header.number != 0 || header.id < received_) {
     return Fail(ErrorCode::kProtocol,
-                "resumed after frame {}, but frame {} was already received", header.id,
-                received_);
+                "resumed after frame {}, but frame {} was already received",
+                header.id, received_);
   }
   SSI_TRY(TakeAcknowledged(header.acknowledged));
   resumed_ = true;

@@ -35,8 +35,8 @@ struct RetransmitLimits {
 // any others. Duplicates are dropped.
 //
 //   side A                                     side B
-//     Attach(), write ResumeFrame()  ->              Attach(), write ResumeFrame()
-//     OnFrame(kResume): kRetransmit, write TakeRetransmits()  <-
+//     Attach(), write ResumeFrame()  ->              Attach(), write
+//     ResumeFrame() OnFrame(kResume): kRetransmit, write TakeRetransmits()  <-
 //     Add(): write the result    ->              OnFrame(): kDeliver
 //
 // Owner:      a ResumableChannel (or a test), for the lifetime of the session.
@@ -49,15 +49,16 @@ struct RetransmitLimits {
 class RetransmitBuffer {
  public:
   enum class Take : std::uint8_t {
-    kDeliver,    // a new frame of the session
-    kDrop,       // nothing for the owner
+    kDeliver,     // a new frame of the session
+    kDrop,        // nothing for the owner
     kRetransmit,  // the connection is resumed: write TakeRetransmits()
   };
 
   explicit RetransmitBuffer(RetransmitLimits limits = {}) : limits_(limits) {}
 
   // ---- the connection ----
-  // Starts a new connection. ResumeFrame() must be the first frame written to it.
+  // Starts a new connection. ResumeFrame() must be the first frame written to
+  // it.
   void Attach();
   void Detach();
   // True once the peer's kResume has arrived on this connection.

@@ -46,7 +46,7 @@ inline constexpr FrameType kEnter{38};  // H    Enter; id: the new stream
 inline constexpr FrameType kLeave{39};  // H    empty; id: a finished stream
 // H    empty; id: a bulk connection that is no longer needed
 inline constexpr FrameType kDropBulk{40};
-inline constexpr FrameType kBorn{44};        // H    Born; id: the new stream
+inline constexpr FrameType kBorn{44};  // H    Born; id: the new stream
 // H    empty; id: the bulk connection for file pages
 inline constexpr FrameType kPages{55};
 // H    empty; id: a stale MappedFile::version, or kMountsChanged
@@ -72,18 +72,17 @@ inline constexpr FrameType kWriteBehindDenied{50};
 // G    process/descriptors/async_write.h
 inline constexpr FrameType kWrite{51};
 inline constexpr FrameType kOpenDirectory{52};  // H    OpenDirectory
-inline constexpr FrameType kAskNames{53};    // G    empty
-inline constexpr FrameType kNames{54};       // H    Names
-inline constexpr FrameType kUnmapped{56};    // G    empty; id: a MappedFile
-inline constexpr FrameType kAskUsedFds{58};  // G    empty
-inline constexpr FrameType kTakenNumbers{59};  // H    TakenNumbers
-inline constexpr FrameType kOpenedThere{60};   // G H  OpenedThere
+inline constexpr FrameType kAskNames{53};       // G    empty
+inline constexpr FrameType kNames{54};          // H    Names
+inline constexpr FrameType kUnmapped{56};       // G    empty; id: a MappedFile
+inline constexpr FrameType kAskUsedFds{58};     // G    empty
+inline constexpr FrameType kTakenNumbers{59};   // H    TakenNumbers
+inline constexpr FrameType kOpenedThere{60};    // G H  OpenedThere
 // G    process/tracing/remote_access.h; id: call
 inline constexpr FrameType kRemoteAccess{61};
 // ---- more frames of the remote job itself -----------------------------------
 // G    empty; id: a file, valid while a process uses it
-inline constexpr FrameType kNeedBytes{
-    62};
+inline constexpr FrameType kNeedBytes{62};
 inline constexpr FrameType kOwnership{63};  // H G  migration/memory_ownership.h
 inline constexpr FrameType kLast = kOwnership;  // the range has no gaps
 

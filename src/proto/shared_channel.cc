@@ -32,7 +32,8 @@ ResumableChannel::Callbacks SharedChannel::WrapCallbacks(Callbacks callbacks) {
     SendWaiting();
   };
   callbacks.on_acknowledged = [this] {
-    for (std::uint64_t stream : scheduler_.Acknowledged(resumable_.acknowledged())) {
+    for (std::uint64_t stream :
+         scheduler_.Acknowledged(resumable_.acknowledged())) {
       NotifyRoom(stream);
     }
   };
@@ -52,7 +53,8 @@ void SharedChannel::SendOrQueue(
   if (resumable_.ended()) {
     return;
   }
-  if (!scheduler_.Waiting() && scheduler_.FitsOneFragment(size) && resumable_.Ready()) {
+  if (!scheduler_.Waiting() && scheduler_.FitsOneFragment(size) &&
+      resumable_.Ready()) {
     SendPart(frame, parts);
     return;
   }
@@ -125,7 +127,7 @@ void SharedChannel::OnFrame(const FrameHeader& header,
 // ---- StreamChannel ----------------------------------------------------------
 
 StreamChannel::StreamChannel(SharedChannel& shared, std::uint64_t stream,
-                         Callbacks callbacks)
+                             Callbacks callbacks)
     : shared_(shared),
       stream_(stream),
       callbacks_(std::make_shared<const Callbacks>(std::move(callbacks))) {

@@ -1,6 +1,6 @@
 // The syscall channel of a remote job: multiplexes one stream per remote
-// process over a ResumableChannel. Used by deputy/remote_job_link.h at home and by
-// remote/remote_job.h on the remote node.
+// process over a ResumableChannel. Used by deputy/remote_job_link.h at home and
+// by remote/remote_job.h on the remote node.
 #ifndef SSI_PROTO_SHARED_CHANNEL_H_
 #define SSI_PROTO_SHARED_CHANNEL_H_
 
@@ -21,8 +21,8 @@ namespace ssi::proto {
 
 class StreamChannel;
 
-// Streams are scheduled round-robin (stream_scheduler.h). A stream without a StreamChannel
-// at this end has finished, and its frames are dropped.
+// Streams are scheduled round-robin (stream_scheduler.h). A stream without a
+// StreamChannel at this end has finished, and its frames are dropped.
 //
 // Owner:     one end of a remote job; outlives its StreamChannels.
 // Threads:   event loop thread only.
@@ -60,7 +60,7 @@ class SharedChannel {
 
   ResumableChannel::Callbacks WrapCallbacks(Callbacks callbacks);
   void SendOrQueue(const StreamScheduler::Part& frame,
-              std::initializer_list<std::span<const std::byte>> parts);
+                   std::initializer_list<std::span<const std::byte>> parts);
   void SendPart(const StreamScheduler::Part& part,
                 std::initializer_list<std::span<const std::byte>> parts);
   void SendWaiting();
@@ -90,7 +90,8 @@ class StreamChannel {
     std::function<void()> on_room;
   };
 
-  StreamChannel(SharedChannel& shared, std::uint64_t stream, Callbacks callbacks);
+  StreamChannel(SharedChannel& shared, std::uint64_t stream,
+                Callbacks callbacks);
   ~StreamChannel();
   StreamChannel(const StreamChannel&) = delete;
   StreamChannel& operator=(const StreamChannel&) = delete;

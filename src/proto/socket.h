@@ -27,8 +27,8 @@ ssize_t SendNow(int fd, const void* from, std::size_t size, int flags = 0);
 //
 // TCP_USER_TIMEOUT stays off, because it also closes a connection whose peer is
 // alive but does not read for that long (zero window; Linux 5.8, tcp_timer.c),
-// such as a stopped guest supervisor. Instead, `Delivery` (stall_detector.h) detects
-// data that does not arrive.
+// such as a stopped guest supervisor. Instead, `Delivery` (stall_detector.h)
+// detects data that does not arrive.
 Status PrepareSocket(int fd);
 
 // Lowers TCP_MAXSEG. Call before connecting. The MSS is announced to the peer,

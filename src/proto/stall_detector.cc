@@ -35,7 +35,7 @@ std::optional<Sent> QuerySendQueue(int socket, std::uint64_t given) {
 }
 
 bool StallDetector::HasFailed(const Sent& sent, Nanos now, Nanos heard,
-                         Nanos limit) {
+                              Nanos limit) {
   const Nanos before = std::exchange(sampled_at_, now);
   const bool arrives = !sent.under_way || sent.acknowledged != acknowledged_;
   acknowledged_ = sent.acknowledged;

@@ -5,15 +5,17 @@
 
 namespace ssi::proto {
 
-void StreamScheduler::Add(const Part& frame,
-                std::initializer_list<std::span<const std::byte>> payload) {
+void StreamScheduler::Add(
+    const Part& frame,
+    std::initializer_list<std::span<const std::byte>> payload) {
   Frame added{frame.type, frame.flags, frame.id, {}};
   for (auto part : payload) {
     added.payload.insert(added.payload.end(), part.begin(), part.end());
   }
   Stream& stream = streams_[frame.stream];
   if (stream.frames.empty()) {
-    frame.stream == 0 ? ready_streams_.push_front(0) : ready_streams_.push_back(frame.stream);
+    frame.stream == 0 ? ready_streams_.push_front(0)
+                      : ready_streams_.push_back(frame.stream);
   }
   stream.waiting += added.payload.size();
   stream.frames.push_back(std::move(added));
@@ -51,7 +53,8 @@ std::optional<StreamScheduler::Part> StreamScheduler::Next() {
   return part;
 }
 
-void StreamScheduler::Sent(std::uint64_t stream, std::uint64_t number, std::size_t size) {
+void StreamScheduler::Sent(std::uint64_t stream, std::uint64_t number,
+                           std::size_t size) {
   Stream& sender = streams_[stream];
   sender.under_way += size;
   ++sender.frames_in_flight;

@@ -97,7 +97,7 @@ class StreamScheduler {
 
   SchedulerLimits limits_;
   std::map<std::uint64_t, Stream> streams_;  // streams with a backlog
-  std::deque<std::uint64_t> ready_streams_;      // streams with queued frames
+  std::deque<std::uint64_t> ready_streams_;  // streams with queued frames
   std::deque<InFlightFrame> under_way_;
   Frame last_;  // backs the final fragment returned by Next()
 };

@@ -11,8 +11,8 @@
 
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/files/open_paths.h"
-#include "checkpoint/files/roll_back.h"
 #include "checkpoint/files/restore_programs.h"
+#include "checkpoint/files/roll_back.h"
 #include "fs/file_stat.h"
 #include "fs/same_file.h"
 
@@ -32,7 +32,8 @@ std::string SomeLines(const std::vector<Difference>& differences) {
   std::vector<std::string> lines;
   for (const auto& difference : differences) {
     if (lines.size() == kMaxListedFiles) {
-      lines.push_back(fmt::format("and {} more", differences.size() - kMaxListedFiles));
+      lines.push_back(
+          fmt::format("and {} more", differences.size() - kMaxListedFiles));
       break;
     }
     lines.push_back(Describe(difference));
@@ -98,8 +99,8 @@ std::vector<Difference> MovedIn(const Manifest& manifest,
 
 // Removes from `differences` those that need no decision by the user.
 void PlanAlwaysRestored(const Manifest& manifest, ChangedFiles changed,
-                 const checkpoint::OtherWriters& others,
-                 std::vector<Difference>& differences, FilePlan& plan) {
+                        const checkpoint::OtherWriters& others,
+                        std::vector<Difference>& differences, FilePlan& plan) {
   std::vector<Difference> theirs;
   for (Difference& one : std::exchange(differences, {})) {
     const bool is_temporary =
@@ -111,7 +112,8 @@ void PlanAlwaysRestored(const Manifest& manifest, ChangedFiles changed,
     if (!is_temporary && output == OutputAction::kSettled) {
       continue;
     }
-    if (!is_temporary && output == OutputAction::kNone && others.AnyWritesTo(one.path)) {
+    if (!is_temporary && output == OutputAction::kNone &&
+        others.AnyWritesTo(one.path)) {
       theirs.push_back(std::move(one));
     } else if (one.is_disposable || output == OutputAction::kPutBack ||
                (one.is_memory && changed != ChangedFiles::kAsIs)) {
@@ -133,7 +135,8 @@ Status PlanRollback(const Manifest& manifest,
   if (!plan.accepts_changes) {
     SSI_TRY(RefuseIfAny(
         lost, "the job may need files that cannot be rolled back",
-        "Restore them with their timestamps (cp -p), or use --rollback --as-is to keep these as they are and roll back the others"));
+        "Restore them with their timestamps (cp -p), or use --rollback --as-is "
+        "to keep these as they are and roll back the others"));
     SSI_TRY(RefuseIfAny(
         MovedIn(manifest, differences),
         "files have been moved here from elsewhere",
@@ -183,10 +186,10 @@ Result<FilePlan> PlanFiles(const checkpoint::Store& store,
   PlanAlwaysRestored(manifest, changed, others, differences, plan);
   const auto lost = Take(plan.always_restored, HasNoCopy);
   if (!plan.accepts_changes) {
-    SSI_TRY(
-        RefuseIfAny(lost,
-                    "temporary files of the job were too large for its checkpoint (--save-limit), and have changed since",
-                    "--as-is continues with them as they are"));
+    SSI_TRY(RefuseIfAny(lost,
+                        "temporary files of the job were too large for its "
+                        "checkpoint (--save-limit), and have changed since",
+                        "--as-is continues with them as they are"));
   }
   if (changed == ChangedFiles::kRefuse) {
     SSI_TRY(

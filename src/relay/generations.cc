@@ -25,9 +25,9 @@
 #include "checkpoint/store/job_lock.h"
 #include "checkpoint/store/scratch_directory.h"
 #include "fs/file_stat.h"
-#include "job/whole/directory_metadata.h"
 #include "job/startup/run_supervisor.h"
 #include "job/stats.h"
+#include "job/whole/directory_metadata.h"
 #include "relay/home_end.h"
 #include "relay/memory_server.h"
 #include "relay/shared_log.h"
@@ -62,18 +62,21 @@ Result<std::optional<checkpoint::JobLock>> LockCheckpoints(
 }
 
 // Warns if the lock cannot rule out a second instance of the job.
-void WarnAboutLock(const checkpoint::JobLock& copy, const std::string& directory,
-                const UniqueFd& front) {
+void WarnAboutLock(const checkpoint::JobLock& copy,
+                   const std::string& directory, const UniqueFd& front) {
   if (!copy.is_locked()) {
-    PrintViaFront(front,
-               fmt::format("ssirun: the file system of {} does not support locks: make sure that this job is not running on another machine\n",
-                           directory));
+    PrintViaFront(
+        front, fmt::format(
+                   "ssirun: the file system of {} does not support locks: make "
+                   "sure that this job is not running on another machine\n",
+                   directory));
   }
   if (copy.before() && copy.before()->node != NodeName()) {
     PrintViaFront(front,
-               fmt::format("ssirun: the job last ran on {}, which has not recorded its exit{}\n",
-                           copy.before()->node,
-                           copy.is_locked() ? "; its lock is free" : ""));
+                  fmt::format("ssirun: the job last ran on {}, which has not "
+                              "recorded its exit{}\n",
+                              copy.before()->node,
+                              copy.is_locked() ? "; its lock is free" : ""));
   }
 }
 
@@ -130,8 +133,8 @@ Status AwaitRestored(const UniqueFd& socket, const UniqueFd& front,
 
 }  // namespace
 
-Generations::Generations(JobOptions options, const UniqueFd& front, const sigset_t& mask,
-             std::string criu)
+Generations::Generations(JobOptions options, const UniqueFd& front,
+                         const sigset_t& mask, std::string criu)
     : options_(std::move(options)),
       front_(front),
       mask_(mask),
@@ -146,7 +149,7 @@ Generations::~Generations() {
 }
 
 Status Generations::Run(JobOptions options, const UniqueFd& front,
-                  const sigset_t& mask) {
+                        const sigset_t& mask) {
   SSI_ASSIGN(auto criu, checkpoint::FindCriu());  // fail early
   SSI_ASSIGN(UniqueFd proc, Open("/proc", O_RDONLY | O_DIRECTORY));
   options.node_proc = proc.get();
@@ -222,14 +225,16 @@ Result<checkpoint::Streams> Generations::MakeStreams() {
   } else if (restarted_ && !streams.InputIsFile()) {
     if (!logs_.input.Text()) {
       return Fail(ErrorCode::kUnsupported,
-                  "the job has read more standard input since its last checkpoint than was kept: it cannot roll back");
+                  "the job has read more standard input since its last "
+                  "checkpoint than was kept: it cannot roll back");
     }
     streams.BeginInputWith(*logs_.input.Text(), input_ended_);
   }
   return streams;
 }
 
-Status Generations::Fork(Generation& generation, const std::function<int(UniqueFd)>& main) {
+Status Generations::Fork(Generation& generation,
+                         const std::function<int(UniqueFd)>& main) {
   SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_SEQPACKET));
   const pid_t first_pid = checkpoint::RandomFirstPid();
   auto begin = [&] {
@@ -265,7 +270,8 @@ Result<Generations::Generation> Generations::StartLocal() {
                              streams.terminal(), scratch_));
   if (options_.verbose && !restarted_) {
     PrintViaFront(front_,
-               "ssirun: the job sees only its own processes; other users' files appear owned by nobody; set-uid has no effect\n");
+                  "ssirun: the job sees only its own processes; other users' "
+                  "files appear owned by nobody; set-uid has no effect\n");
   }
   SendToFront(front_, FrontMessage::Kind::kApart, 0);
   Generation generation{std::move(space), {}, {}, {}, std::move(streams)};
@@ -285,7 +291,8 @@ Result<Generations::Generation> Generations::StartLocal() {
   return generation;
 }
 
-Result<Generations::Generation> Generations::StartRemote(const wire::JobMoved& moved) {
+Result<Generations::Generation> Generations::StartRemote(
+    const wire::JobMoved& moved) {
   // The other streams are pipes on the remote node.
   checkpoint::Streams::FdFlags files{};
   for (std::size_t stream = 0; stream < files.size(); ++stream) {
@@ -311,7 +318,8 @@ Result<Generations::Generation> Generations::StartRemote(const wire::JobMoved& m
   return generation;
 }
 
-Result<Generations::Generation> Generations::Follow(const wire::JobMoved& moved) {
+Result<Generations::Generation> Generations::Follow(
+    const wire::JobMoved& moved) {
   options_.history = moved.history();
   if (moved.directory().empty()) {
     return StartRemote(moved);
@@ -320,15 +328,17 @@ Result<Generations::Generation> Generations::Follow(const wire::JobMoved& moved)
   if (scratch_) {
     back.UseScratch(*scratch_);
   }
-  SSI_TRY(RestoreDirectoryMetadata(temporary_->path(),
-                    fmt::format("{}/{}", moved.directory(), kMetadataFileName),
-                    [&back] { return back.SettleFiles(); }));
+  SSI_TRY(RestoreDirectoryMetadata(
+      temporary_->path(),
+      fmt::format("{}/{}", moved.directory(), kMetadataFileName),
+      [&back] { return back.SettleFiles(); }));
   options_.checkpoints.job_started_at = back.started_at();
   auto before = std::exchange(restarted_, std::move(back));
   auto_restarted_ = false;
   auto generation = StartLocal();
-  auto given = generation ? RequestMemory(moved.directory(), generation->child_pid)
-                    : std::unexpected(generation.error());
+  auto given = generation
+                   ? RequestMemory(moved.directory(), generation->child_pid)
+                   : std::unexpected(generation.error());
   if (!given) {
     restarted_ = std::move(before);
     return std::unexpected(given.error());
@@ -338,7 +348,8 @@ Result<Generations::Generation> Generations::Follow(const wire::JobMoved& moved)
 
 Status Generations::Go(const Generation& generation) {
   const FrontMessage go{FrontMessage::Kind::kGo, 0};
-  return SendWithFds(generation.socket.get(), std::as_bytes(std::span(&go, 1)), {});
+  return SendWithFds(generation.socket.get(), std::as_bytes(std::span(&go, 1)),
+                     {});
 }
 
 // The supervisor or home end connects to the daemon before its first message.
@@ -356,8 +367,8 @@ void Generations::End(Generation& generation, Relay& relay) {
   if (relay.moved()) {
     // Kill the home end if it still runs; the stopped remote job exits by
     // itself.
-    (void)::syscall(SYS_pidfd_send_signal, generation.process.get(), SIGKILL, nullptr,
-                    0);
+    (void)::syscall(SYS_pidfd_send_signal, generation.process.get(), SIGKILL,
+                    nullptr, 0);
   }
   siginfo_t unused{};
   while (::waitid(P_PIDFD, static_cast<id_t>(generation.process.get()), &unused,
@@ -375,15 +386,16 @@ void Generations::ReportStats(wire::JobStats stats) const {
   }
   stats.set_seconds(InSeconds(SystemClock().Monotonic() - began_));
   if (auto written = WriteStats(stats, options_.stats_fd); !written) {
-    PrintViaFront(front_,
-               fmt::format("ssirun: --stats: {}\n", written.error().message));
+    PrintViaFront(
+        front_, fmt::format("ssirun: --stats: {}\n", written.error().message));
   }
 }
 
-Result<std::optional<Generations::Generation>> Generations::RunOne(Generation generation) {
+Result<std::optional<Generations::Generation>> Generations::RunOne(
+    Generation generation) {
   SSI_ASSIGN(UniqueFd to_front, Duplicate(front_.get()));
-  Relay relay(std::move(to_front), std::move(generation.socket), generation.process.get(),
-              std::move(generation.streams),
+  Relay relay(std::move(to_front), std::move(generation.socket),
+              generation.process.get(), std::move(generation.streams),
               options_.saving.goes_back() ? &logs_ : nullptr);
   relay.input_digest = input_digest_ ? &*input_digest_ : nullptr;
   relay.on_stats = [this](wire::JobStats stats) {
@@ -412,8 +424,8 @@ Result<std::optional<Generations::Generation>> Generations::RunOne(Generation ge
       next.emplace(*std::move(there));
       if (options_.verbose) {
         PrintViaFront(front_,
-                   fmt::format("ssirun: {}\n",
-                               options_.history.lines().rbegin()->text()));
+                      fmt::format("ssirun: {}\n",
+                                  options_.history.lines().rbegin()->text()));
       }
       AwaitRegistered(*next);
       relay.Leave(kLeaveLimit);

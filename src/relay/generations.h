@@ -48,14 +48,14 @@ class Generations {
  private:
   struct Generation {
     std::optional<checkpoint::JobNamespaces> space;  // nullopt if remote
-    HostPid child_pid{};                          // home supervisor or home end
-    UniqueFd process;                           // its pidfd
-    UniqueFd socket;                            // connected to it
+    HostPid child_pid{};  // home supervisor or home end
+    UniqueFd process;     // its pidfd
+    UniqueFd socket;      // connected to it
     checkpoint::Streams streams;
   };
 
   Generations(JobOptions options, const UniqueFd& front, const sigset_t& mask,
-        std::string criu);
+              std::string criu);
   Status Prepare();
   Status PrepareNext();
   Status MakeTemporaryDirectory(const NoticePrinter& tell);
@@ -67,7 +67,8 @@ class Generations {
   // Returns the streams that the job may access directly if they are files.
   [[nodiscard]] checkpoint::Streams::FdFlags OwnFiles() const;
   // Forks a child that gets the job's streams and one end of a socket pair.
-  Status Fork(Generation& generation, const std::function<int(UniqueFd socket)>& main);
+  Status Fork(Generation& generation,
+              const std::function<int(UniqueFd socket)>& main);
   Result<Generation> StartLocal();
   Result<Generation> StartRemote(const wire::JobMoved& moved);
   // Sets up the generation that has migrated as `moved` describes; it is
@@ -96,7 +97,7 @@ class Generations {
   StreamLogs logs_;
   std::optional<checkpoint::Graft> scratch_;
   std::optional<InputDigest> input_digest_;  // nullopt for a terminal
-  OutputTails shared_logs_;  // consumed by MakeStreams
+  OutputTails shared_logs_;                  // consumed by MakeStreams
   checkpoint::OtherWriters others_;
   Nanos began_ = SystemClock().Monotonic();
   bool auto_restarted_ = false;

@@ -63,8 +63,8 @@ Status Generations::MakeTemporaryDirectory(const NoticePrinter& tell) {
       !directory.empty() && ::access(DirectoryOf(directory).c_str(), F_OK) != 0;
   SSI_ASSIGN(temporary_, restarted_->MakeTemporaryDirectory());
   if (scratch_) {
-    tell(fmt::format("{} is gone: the job sees {} at that path",
-                     scratch_->path, scratch_->source));
+    tell(fmt::format("{} is gone: the job sees {} at that path", scratch_->path,
+                     scratch_->source));
   } else if (is_missing) {
     tell(RecreatedNotice(DirectoryOf(directory)));
   }
@@ -110,26 +110,30 @@ Status Generations::SettleStreams(int first_fd, const NoticePrinter& tell) {
     // The streams are unchanged, and the relay has logged the data it
     // forwarded.
     SSI_ASSIGN(auto cut, ResumeStreamFiles(manifest, first_fd, others_, logs,
-                                     [](const auto& /*line*/) {}));
+                                           [](const auto& /*line*/) {}));
     return SuppressRepeatedOutput(cut);
   }
   for (const auto& [path, tail] : logs) {
     tell(path +
-         " is not truncated, since other programs may have written to it; lines that the job repeats exactly are omitted");
+         " is not truncated, since other programs may have written to it; "
+         "lines that the job repeats exactly are omitted");
   }
   shared_logs_ = std::move(logs);
   SSI_TRY(ResumeStreamFiles(manifest, first_fd, others_, shared_logs_, tell));
   return {};
 }
 
-Status Generations::SuppressRepeatedOutput(const checkpoint::Streams::FdFlags& cut) {
+Status Generations::SuppressRepeatedOutput(
+    const checkpoint::Streams::FdFlags& cut) {
   for (std::size_t i = 0; i < logs_.outputs.size(); ++i) {
     const std::size_t stream = i + STDOUT_FILENO;
     const auto& before = logs_.outputs.at(i).Text();
     if (!cut.at(stream) && (files_.at(stream) || !before)) {
-      return Fail(ErrorCode::kUnsupported,
-                  "the job does not roll back automatically, because it would duplicate its output{}",
-                  RestartHint(options_.checkpoints.directory, restarted_->number()));
+      return Fail(
+          ErrorCode::kUnsupported,
+          "the job does not roll back automatically, because it would "
+          "duplicate its output{}",
+          RestartHint(options_.checkpoints.directory, restarted_->number()));
     }
     logs_.repeated_output.at(i) = cut.at(stream) ? "" : *before;
   }

@@ -18,9 +18,9 @@
 #include "checkpoint/store/store.h"
 #include "checkpoint/streams/settled_streams.h"
 #include "checkpoint/streams/streams.h"
-#include "job/whole/checkpoint_options.h"
 #include "job/front/front_log.h"
 #include "job/processes.h"
+#include "job/whole/checkpoint_options.h"
 #include "migration/limits.h"
 #include "proto/message.h"
 
@@ -126,7 +126,7 @@ void HomeEnd::TunnelStreams(Streams streams) {
 
 // Applies the job's file offset, so that ssirun's caller continues from there.
 void HomeEnd::OnFileOffset(std::uint64_t stream,
-                      std::span<const std::byte> payload) {
+                           std::span<const std::byte> payload) {
   std::int64_t place = 0;
   if (stream < files_.size() && payload.size() == sizeof place) {
     std::memcpy(&place, payload.data(), sizeof place);
@@ -136,7 +136,8 @@ void HomeEnd::OnFileOffset(std::uint64_t stream,
 
 void HomeEnd::SendWindowSize() {
   winsize size{};
-  if (session_ && terminal_.valid() && ::ioctl(terminal_.get(), TIOCGWINSZ, &size) == 0) {
+  if (session_ && terminal_.valid() &&
+      ::ioctl(terminal_.get(), TIOCGWINSZ, &size) == 0) {
     session_->channel().Send(kTunnelWindow, 0, 0,
                              std::as_bytes(std::span(&size, 1)));
   }
@@ -163,7 +164,8 @@ void HomeEnd::Connect() {
   hooks.lost = [this](const Error& error) {
     if (!over_) {
       spdlog::warn(
-          "{} is unreachable ({}); the job continues there, and blocks only on its standard streams",
+          "{} is unreachable ({}); the job continues there, and blocks only on "
+          "its standard streams",
           job_.where.node(), error.message);
     }
   };
@@ -273,7 +275,8 @@ void HomeEnd::OnRelay(std::span<const std::byte> data,
     constexpr std::size_t kMaxChunkBytes = proto::kMaxFrame;
     auto unread = ReadFile(fmt::format("/proc/self/fd/{}", fds.front().get()));
     std::string_view rest = unread ? std::string_view(*unread) : "";
-    for (; !rest.empty(); rest.remove_prefix(std::min(kMaxChunkBytes, rest.size()))) {
+    for (; !rest.empty();
+         rest.remove_prefix(std::min(kMaxChunkBytes, rest.size()))) {
       channel.Send(kTunnelUnread, 0, 0,
                    std::as_bytes(std::span(rest.substr(0, kMaxChunkBytes))));
     }
@@ -305,8 +308,8 @@ int RunHomeEnd(MigratedJob job, UniqueFd relay) {
   CloseInheritedFds(keep, Stderr::kLetGo);
   Loop loop;
   const Verbosity verbosity = job.debug     ? Verbosity::kDebug
-                      : job.verbose ? Verbosity::kVerbose
-                                    : Verbosity::kNo;
+                              : job.verbose ? Verbosity::kVerbose
+                                            : Verbosity::kNo;
   HomeEnd end(loop, std::move(job), std::move(relay));
   LogToFront(
       [&end](std::string_view line) { end.SendToRelay(Kind::kLog, 0, line); },

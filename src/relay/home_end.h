@@ -57,7 +57,7 @@ class HomeEnd {
   // `streams`: the job's ends of its standard streams.
   Status Start(Streams streams);
   void SendToRelay(FrontMessage::Kind kind, int value,
-                  std::string_view text = {});
+                   std::string_view text = {});
 
  private:
   void TunnelStreams(Streams streams);

@@ -37,7 +37,7 @@ void HomeEnd::ConnectDaemon() {
   auto link = JobLink::Connect(loop_, Registration(), registered_, hooks);
   link_ = link ? *std::move(link) : JobLink::Await(loop_, std::move(hooks));
   link_->ReportArrival(job_.front, job_.command[0], job_.where.history(),
-                     job_.where.node());
+                       job_.where.node());
 }
 
 void HomeEnd::OnRequest(const wire::Request& request) {

@@ -24,8 +24,8 @@
 #include "checkpoint/memory/memory_receiver.h"
 #include "fs/answer_question.h"
 #include "fs/same_file.h"
-#include "job/whole/directory_metadata.h"
 #include "job/startup/run_supervisor.h"
+#include "job/whole/directory_metadata.h"
 #include "job/whole/image_transfer.h"
 #include "migration/limits.h"
 #include "proto/bulk_stream.h"
@@ -63,7 +63,8 @@ std::optional<std::string> WhyNotByClock(Nanos then) {
     return std::nullopt;
   }
   return fmt::format(
-      "its clock is {:.1f} s {} that of the job's home node, which the job follows (--home-clock)",
+      "its clock is {:.1f} s {} that of the job's home node, which the job "
+      "follows (--home-clock)",
       std::abs(InSeconds(ahead)), ahead > Nanos(0) ? "ahead of" : "behind");
 }
 
@@ -83,7 +84,8 @@ std::vector<std::string> WhyNotHere(const checkpoint::Manifest& about,
     reasons.push_back(criu.error().message);
   }
   if (const std::string& directory = terms.checkpoints();
-      !directory.empty() && ::access((directory + "/lock").c_str(), R_OK) != 0) {
+      !directory.empty() &&
+      ::access((directory + "/lock").c_str(), R_OK) != 0) {
     reasons.push_back(fmt::format(
         "it does not see {}, the job's checkpoint directory", directory));
   }
@@ -115,8 +117,9 @@ struct JobHost::Arrival {
     }
     comes_home = offer.comes_home();
     if (offer.version() != SSI_VERSION) {
-      return Refuse(stream, fmt::format("it runs ssi {}, but the job's node runs {}",
-                                        SSI_VERSION, offer.version()));
+      return Refuse(stream,
+                    fmt::format("it runs ssi {}, but the job's node runs {}",
+                                SSI_VERSION, offer.version()));
     }
     FileQuestion question;
     if (!question.ParseFromString(offer.files())) {
@@ -165,10 +168,10 @@ JobHost::JobHost(Loop& loop, UniqueFd daemon)
           [this] { End("the daemon is gone"); }),
       link_(loop),
       tunnel_(loop,
-                [this](proto::FrameType type, std::uint64_t stream,
-                       std::span<const std::byte> payload) {
-                  Send(type, stream, payload);
-                }),
+              [this](proto::FrameType type, std::uint64_t stream,
+                     std::span<const std::byte> payload) {
+                Send(type, stream, payload);
+              }),
       timer_(loop) {
   timer_.Start(kHostConnectLimit, [this] { End("no job was received"); });
 }
@@ -269,7 +272,7 @@ void JobHost::KeepForRelay() {
     arrived.set_error(socket.error().message);
   } else {
     memory_server_ = std::make_unique<MemoryServer>(loop_, *std::move(socket),
-                                                      arrival_->memory);
+                                                    arrival_->memory);
   }
   link_.Run(
       [arrived](proto::BulkStream& stream) {
@@ -299,18 +302,18 @@ Status JobHost::Begin() {
   SSI_TRY(job_->EnterWorkingDirectory());
   SSI_ASSIGN(temporary_, job_->MakeTemporaryDirectory());
   if (temporary_->is_ours()) {  // else both nodes share the directory
-    SSI_TRY(RestoreDirectoryMetadata(temporary_->path(),
-                      fmt::format("{}/{}", arrival_->directory.path(), kMetadataFileName),
-                      [this] { return job_->SettleFiles(); }));
+    SSI_TRY(RestoreDirectoryMetadata(
+        temporary_->path(),
+        fmt::format("{}/{}", arrival_->directory.path(), kMetadataFileName),
+        [this] { return job_->SettleFiles(); }));
   }
   SSI_ASSIGN(auto streams, HostStreams::Make(job_->manifest()));
   streams_.emplace(std::move(streams));
-  SSI_ASSIGN(auto space,
-             checkpoint::JobNamespaces::Make(job_->Clocks(), streams_->terminal()));
+  SSI_ASSIGN(auto space, checkpoint::JobNamespaces::Make(job_->Clocks(),
+                                                         streams_->terminal()));
   space_.emplace(std::move(space));
-  SSI_ASSIGN(
-      watchdog_,
-      Watchdog::Start(migration::WatchdogTimeoutFor(InNanos(setup_.grace_seconds()))));
+  SSI_ASSIGN(watchdog_, Watchdog::Start(migration::WatchdogTimeoutFor(
+                            InNanos(setup_.grace_seconds()))));
   heard_ = clock_.Boot();
   watchdog_->Heard(heard_);
   SSI_ASSIGN(UniqueFd init, PidFdOpen(Raw(space_->init())));
@@ -376,7 +379,8 @@ void JobHost::Answer(const wire::JobArrived& arrived) {
   }
   const bool is_here = arrived.error().empty();
   if (is_here) {
-    timer_.Start(kUnclaimedLimit, [this] { End("the home node did not claim it"); });
+    timer_.Start(kUnclaimedLimit,
+                 [this] { End("the home node did not claim it"); });
   }
   link_.Run(
       [arrived, is_here](proto::BulkStream& stream) {

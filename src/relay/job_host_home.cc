@@ -42,7 +42,8 @@ void JobHost::OnSupervisor(std::span<const std::byte> data) {
   if (state_ == State::kMaking) {
     if (message.kind == Kind::kRestored) {
       wire::JobArrived arrived;
-      if (auto given = InstallMemory(arrival_->memory, supervisor_pid_); !given) {
+      if (auto given = InstallMemory(arrival_->memory, supervisor_pid_);
+          !given) {
         arrived.set_error(given.error().message);
       } else {
         state_ = State::kStopped;
@@ -74,8 +75,9 @@ void JobHost::OnSupervisorOver() {
   }
   if (state_ == State::kMaking) {
     wire::JobArrived arrived;
-    arrived.set_error(restore_log_.empty() ? "the job could not be restored"
-                                    : restore_log_.substr(0, restore_log_.find('\n')));
+    arrived.set_error(restore_log_.empty()
+                          ? "the job could not be restored"
+                          : restore_log_.substr(0, restore_log_.find('\n')));
     Answer(arrived);
     return;
   }
@@ -97,7 +99,8 @@ void JobHost::Tell(const FrontMessage& message, std::string_view text,
 
 // ---- home -------------------------------------------------------------------
 
-void JobHost::AcceptHomeChannel(UniqueFd socket, const proto::TlsContext& context) {
+void JobHost::AcceptHomeChannel(UniqueFd socket,
+                                const proto::TlsContext& context) {
   if (!channel_) {
     proto::ResumableChannel::Callbacks callbacks;
     callbacks.on_open = [this] {
@@ -111,7 +114,7 @@ void JobHost::AcceptHomeChannel(UniqueFd socket, const proto::TlsContext& contex
       };
       if (auto input = streams_->TakeInput(); input.valid()) {
         tunnel_.Write(STDIN_FILENO, std::move(input),
-                        job_->manifest().unread_input());
+                      job_->manifest().unread_input());
       }
       const FrontMessage restored{Kind::kRestored, 0};
       Send(kTunnelMessage, 0, std::as_bytes(std::span(&restored, 1)));
@@ -150,7 +153,8 @@ void JobHost::Send(proto::FrameType type, std::uint64_t stream,
 void JobHost::WatchHome() {
   const Nanos grace = InNanos(setup_.grace_seconds());
   if (clock_.Boot() - heard_ > migration::GuestTimeoutFor(grace)) {
-    spdlog::error("terminating job {}: its home node is unreachable", setup_.job());
+    spdlog::error("terminating job {}: its home node is unreachable",
+                  setup_.job());
     End("its home node is unreachable");
     return;
   }

@@ -43,7 +43,7 @@ std::string MemorySocketIn(const std::string& directory) {
 }
 
 MemoryServer::MemoryServer(Loop& loop, UniqueFd listener,
-                         checkpoint::MemoryReceiver& memory)
+                           checkpoint::MemoryReceiver& memory)
     : listener_(std::move(listener)),
       memory_(memory),
       watch_(loop, listener_.get(), [this] { OnRelay(); }) {}

@@ -29,7 +29,7 @@ std::string MemorySocketIn(const std::string& directory);
 class MemoryServer {
  public:
   MemoryServer(Loop& loop, UniqueFd listener,
-              checkpoint::MemoryReceiver& memory);
+               checkpoint::MemoryReceiver& memory);
 
  private:
   void OnRelay();

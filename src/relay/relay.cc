@@ -223,7 +223,8 @@ void Relay::OnSupervisor() {
     LeaveTerminal(Stage::kStopped);
     // On a terminal, stop with SIGTSTP like any other shell job.
     bool suspended = message.value == SIGSTOP && streams_.terminal() != nullptr;
-    SendToFront(front_, FrontKind::kStopped, suspended ? SIGTSTP : message.value);
+    SendToFront(front_, FrontKind::kStopped,
+                suspended ? SIGTSTP : message.value);
   } else if (OnGenerationMessage(message.kind, bytes->substr(sizeof message))) {
     return;
   } else if (message.kind == FrontKind::kSettle) {
@@ -237,7 +238,7 @@ void Relay::OnSupervisor() {
   } else if (message.kind == FrontKind::kLog &&
              streams_.terminal() != nullptr && streams_.terminal()->raw()) {
     PrintViaFront(front_,
-               WithReturns(std::string_view(*bytes).substr(sizeof message)));
+                  WithReturns(std::string_view(*bytes).substr(sizeof message)));
   } else {
     Say(front_, *bytes);
   }
@@ -247,13 +248,14 @@ void Relay::Forward() {
   for (auto& output : streams_.outputs()) {
     if (output.TakeDifference()) {
       PrintViaFront(front_,
-                 "ssirun: the job's output differs from what it wrote before the rollback: both versions are kept\n");
+                    "ssirun: the job's output differs from what it wrote "
+                    "before the rollback: both versions are kept\n");
     }
   }
   if (auto failure = streams_.TakeFailure()) {
     lost_ = true;
     PrintViaFront(front_, fmt::format("ssirun: output of the job is lost: {}\n",
-                                   failure->message));
+                                      failure->message));
   }
   if (!pending_ || !streams_.Reached(due_)) {
     return;
@@ -306,7 +308,8 @@ void Relay::BeginLogs() {
   auto& outputs = streams_.outputs();
   for (std::size_t i = 0; i < outputs.size(); ++i) {
     StreamLog& log = logs_->outputs.at(LogOf(i));
-    outputs[i].SuppressReplay(std::exchange(logs_->repeated_output.at(LogOf(i)), {}));
+    outputs[i].SuppressReplay(
+        std::exchange(logs_->repeated_output.at(LogOf(i)), {}));
     outputs[i].on_read = [&log](std::string_view text) {
       log.Add(text);
     };

@@ -30,7 +30,8 @@ namespace ssi {
 struct StreamLogs {
   static constexpr std::size_t kMaxLogBytes = std::size_t{64} << 20;
   StreamLog input{kMaxLogBytes};
-  std::array<StreamLog, 2> outputs{StreamLog(kMaxLogBytes), StreamLog(kMaxLogBytes)};
+  std::array<StreamLog, 2> outputs{StreamLog(kMaxLogBytes),
+                                   StreamLog(kMaxLogBytes)};
   // Output that the user has already received and that the job will repeat.
   std::array<std::string, 2> repeated_output;
 };

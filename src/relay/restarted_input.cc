@@ -99,27 +99,32 @@ Status SkipTakenInput(const checkpoint::Manifest& manifest, InputDigest& digest,
   if (!manifest.has_pipe_input()) {
     if (!manifest.knows_inputs() && stream->path().empty() &&
         stream->key().starts_with("pipe:")) {
-      say("this checkpoint does not record how much input the job has read: treating standard input as the remainder");
+      say("this checkpoint does not record how much input the job has read: "
+          "treating standard input as the remainder");
     }
     return {};
   }
   const checkpoint::PipeInput& input = manifest.pipe_input();
   constexpr const char* kAdvice =
-      "Give it the same input again, as in `COMMAND | ssirun --restart DIR`. With --new-input, standard input is treated as the remainder";
+      "Give it the same input again, as in `COMMAND | ssirun --restart DIR`. "
+      "With --new-input, standard input is treated as the remainder";
   if (IsUnredirected(STDIN_FILENO)) {
     // srun and ssh give a pipe to programs that never read it.
     if (input.size() == 0 && !input.is_awaited()) {
-      say("the job's input was a pipe that had delivered nothing yet; it now reads ssirun's standard input");
+      say("the job's input was a pipe that had delivered nothing yet; it now "
+          "reads ssirun's standard input");
       return {};
     }
-    return Fail(ErrorCode::kInvalid,
-                "the job was reading from a pipe, and had received {} bytes. {}",
-                input.size(), kAdvice);
+    return Fail(
+        ErrorCode::kInvalid,
+        "the job was reading from a pipe, and had received {} bytes. {}",
+        input.size(), kAdvice);
   }
   SSI_TRY(ReadInto(digest, input.size(), front));
   if (digest.Taken() != checkpoint::TakenInput{input.size(), input.digest()}) {
     return Fail(ErrorCode::kInvalid,
-                "standard input does not begin with the {} bytes that the job had received. {}",
+                "standard input does not begin with the {} bytes that the job "
+                "had received. {}",
                 input.size(), kAdvice);
   }
   return {};
@@ -157,7 +162,9 @@ Result<std::string> FindInputFile(const checkpoint::Store& store,
     return std::string("/dev/null");
   }
   return Fail(ErrorCode::kInvalid,
-              "the job's input {} has changed or is gone, and is too large to be in the checkpoint: supply a copy, as in `ssirun --restart DIR <FILE`. --as-is skips the comparison",
+              "the job's input {} has changed or is gone, and is too large to "
+              "be in the checkpoint: supply a copy, as in `ssirun --restart "
+              "DIR <FILE`. --as-is skips the comparison",
               file->path());
 }
 

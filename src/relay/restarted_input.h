@@ -15,7 +15,6 @@
 
 namespace ssi {
 
-
 // Counts and hashes the data read from a pipe.
 class InputDigest {
  public:

@@ -48,12 +48,15 @@ Result<checkpoint::JobLock> LockForNewJob(const std::string& directory) {
   SSI_ASSIGN(auto store, Store::OpenToWrite(directory));
   SSI_ASSIGN(auto copy, checkpoint::JobLock::Lock(directory, ThisLockHolder()));
   SSI_ASSIGN(auto numbers, store.Numbers());
-  if (!numbers.empty() && ::access(FinishedMarkerPath(directory).c_str(), F_OK) == 0) {
+  if (!numbers.empty() &&
+      ::access(FinishedMarkerPath(directory).c_str(), F_OK) == 0) {
     SSI_TRY(store.Prune(0));
   } else if (!numbers.empty()) {
-    return Fail(ErrorCode::kInvalid,
-                "{} has checkpoints of another job. `ssirun --restart {} --rollback` resumes that job; a new job needs its own directory",
-                directory, ShellQuote(directory));
+    return Fail(
+        ErrorCode::kInvalid,
+        "{} has checkpoints of another job. `ssirun --restart {} --rollback` "
+        "resumes that job; a new job needs its own directory",
+        directory, ShellQuote(directory));
   }
   ::unlink(FinishedMarkerPath(directory).c_str());
   return copy;
@@ -125,7 +128,8 @@ checkpoint::ClockTimes RestartedJob::Clocks() const {
 Status RestartedJob::EnterWorkingDirectory() const {
   if (!manifest_.working_directory().empty() &&
       ::chdir(manifest_.working_directory().c_str()) != 0) {
-    return FailErrno(errno, "the job's working directory {}", manifest_.working_directory());
+    return FailErrno(errno, "the job's working directory {}",
+                     manifest_.working_directory());
   }
   return {};
 }
@@ -151,7 +155,8 @@ Result<std::string> RestartedJob::KeyFor(const checkpoint::Stream& stream,
   const bool is_file = checkpoint::Streams::IsFile(now);
   if (stream.open_twice() && stream.fd() == STDIN_FILENO && !is_file) {
     return Fail(ErrorCode::kUnsupported,
-                "the job has its input {} open twice, but here it is not a regular file",
+                "the job has its input {} open twice, but here it is not a "
+                "regular file",
                 stream.path());
   }
   return stream.key().substr(stream.open_twice() && is_file ? 0 : 1);

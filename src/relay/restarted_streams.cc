@@ -58,10 +58,11 @@ bool IsOutputToo(const Manifest& manifest, const Stream& stream) {
 
 // Handles a file that cannot be opened and that the user has not replaced.
 Status ResumeWithoutFile(const Manifest& manifest, const Stream& stream,
-                   const Error& why, const NoticePrinter& say) {
+                         const Error& why, const NoticePrinter& say) {
   if (stream.fd() != STDIN_FILENO) {
     say(
-        fmt::format("the job's {} was {}, which cannot be opened ({}): using ssirun's instead",
+        fmt::format("the job's {} was {}, which cannot be opened ({}): using "
+                    "ssirun's instead",
                     stream.fd() == STDOUT_FILENO ? "output" : "standard error",
                     stream.path(), why.message));
     return {};
@@ -69,9 +70,11 @@ Status ResumeWithoutFile(const Manifest& manifest, const Stream& stream,
   const bool was_read = stream.has_size() && stream.length() >= stream.size();
   return was_read || manifest.input_ended()
              ? Status()
-             : Fail(why.code,
-                    "the job has not read all of its input, {}, which cannot be opened ({}): supply it, as in `ssirun --restart DIR <FILE`",
-                    stream.path(), why.message);
+             : Fail(
+                   why.code,
+                   "the job has not read all of its input, {}, which cannot be "
+                   "opened ({}): supply it, as in `ssirun --restart DIR <FILE`",
+                   stream.path(), why.message);
 }
 
 // Reads at most as much as a log can plausibly have grown.
@@ -81,7 +84,8 @@ Result<std::string> ReadTail(const Stream& stream) {
       stream.has_size() ? stream.size() : stream.length();
   SSI_ASSIGN(const UniqueFd file, Open(stream.path(), O_RDONLY | O_NONBLOCK));
   SSI_ASSIGN(const FileStat look, StatFile(file.get()));
-  std::string tail(std::min(kMaxTailBytes, std::max(look.size, from) - from), '\0');
+  std::string tail(std::min(kMaxTailBytes, std::max(look.size, from) - from),
+                   '\0');
   ::lseek(file.get(), static_cast<off_t>(from), SEEK_SET);
   SSI_TRY(ReadAll(file.get(), tail.data(), tail.size()));
   return tail;
@@ -112,15 +116,17 @@ Result<bool> SeekToSavedOffset(const Stream& stream, bool is_others) {
 
 // Like SeekToSavedOffset, but also handles reopening and redirection elsewhere.
 Result<bool> ResumeStreamFile(const Manifest& manifest, const Stream& stream,
-                    const checkpoint::OtherWriters& others,
-                    const OutputTails& logs, const NoticePrinter& say) {
+                              const checkpoint::OtherWriters& others,
+                              const OutputTails& logs,
+                              const NoticePrinter& say) {
   if (stream.path().empty()) {
-    const bool is_missed = stream.fd() == STDIN_FILENO &&
-                           checkpoint::IsFile(stream) &&
-                           !manifest.input_ended() && IsUnredirected(STDIN_FILENO);
+    const bool is_missed =
+        stream.fd() == STDIN_FILENO && checkpoint::IsFile(stream) &&
+        !manifest.input_ended() && IsUnredirected(STDIN_FILENO);
     return is_missed
                ? Fail(ErrorCode::kInvalid,
-                      "the job's input was deleted before it had read all of it: supply a copy, as in `ssirun --restart DIR <FILE`")
+                      "the job's input was deleted before it had read all of "
+                      "it: supply a copy, as in `ssirun --restart DIR <FILE`")
                : Result<bool>(false);
   }
   if (!IsSameFile(stream.fd(), stream.path())) {
@@ -147,8 +153,9 @@ Result<bool> ResumeStreamFile(const Manifest& manifest, const Stream& stream,
   }
   const bool is_others = others.NonAncestorsWriteTo(stream.path());
   if (is_others && stream.fd() != STDIN_FILENO) {
-    say(fmt::format("{} is left unchanged, because other programs also write to it",
-                    stream.path()));
+    say(fmt::format(
+        "{} is left unchanged, because other programs also write to it",
+        stream.path()));
   }
   return SeekToSavedOffset(stream, is_others || logs.contains(stream.path()));
 }
@@ -181,8 +188,9 @@ checkpoint::Streams::FdFlags FilesAmong(const Manifest& manifest) {
   return files;
 }
 
-OutputAction ChooseOutputAction(const Manifest& manifest, const Difference& difference,
-                      const checkpoint::OtherWriters& others) {
+OutputAction ChooseOutputAction(const Manifest& manifest,
+                                const Difference& difference,
+                                const checkpoint::OtherWriters& others) {
   const Stream* its = nullptr;
   bool goes_on = false;
   for (int fd : {STDOUT_FILENO, STDERR_FILENO}) {

@@ -37,8 +37,8 @@ enum class OutputAction : std::uint8_t {
   kPutBack,
 };
 OutputAction ChooseOutputAction(const checkpoint::Manifest& manifest,
-                      const checkpoint::Difference& difference,
-                      const checkpoint::OtherWriters& others);
+                                const checkpoint::Difference& difference,
+                                const checkpoint::OtherWriters& others);
 
 // The data appended to output files since the checkpoint, by path.
 using OutputTails = std::map<std::string, std::string>;

@@ -15,7 +15,6 @@
 
 namespace ssi {
 
-
 // Returns nullopt if the job's own scratch directory exists or can be created.
 Result<std::optional<checkpoint::Graft>> FindScratch(
     const checkpoint::Manifest& manifest, const std::string& checkpoints);

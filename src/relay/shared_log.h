@@ -13,7 +13,6 @@
 
 namespace ssi {
 
-
 // Adds this process's outputs that are such logs to Settings::shared_logs.
 // `last` is the manifest that the job resumes from, or an empty one.
 void NoteSharedLogs(const checkpoint::Manifest& last,

@@ -32,8 +32,7 @@ void StreamTunnel::Read(std::uint64_t stream, UniqueFd from) {
   WaitToRead(stream);
 }
 
-void StreamTunnel::Write(std::uint64_t stream, UniqueFd to,
-                            std::string first) {
+void StreamTunnel::Write(std::uint64_t stream, UniqueFd to, std::string first) {
   sinks_[stream].to = Own(std::move(to));
   sinks_[stream].text = std::move(first);
   WriteSome(stream);
@@ -161,7 +160,7 @@ void StreamTunnel::WriteSome(std::uint64_t stream) {
 }
 
 bool StreamTunnel::OnFrame(const proto::FrameHeader& header,
-                              std::span<const std::byte> payload) {
+                           std::span<const std::byte> payload) {
   const std::uint64_t stream = header.id;
   if (header.type == kTunnelData) {
     OnData(stream,

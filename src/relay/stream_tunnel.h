@@ -24,7 +24,7 @@ namespace ssi {
 
 inline constexpr proto::FrameType kTunnelMessage{16};  // FrontMessage and text
 inline constexpr proto::FrameType kTunnelData{17};     // id: the stream
-inline constexpr proto::FrameType kTunnelAck{18};    // id: stream; u64: acked
+inline constexpr proto::FrameType kTunnelAck{18};      // id: stream; u64: acked
 inline constexpr proto::FrameType kTunnelEnd{19};      // id: the stream
 inline constexpr proto::FrameType kTunnelWindow{20};   // the user's winsize
 inline constexpr proto::FrameType kTunnelUnread{21};   // input, before kSettled
@@ -44,8 +44,7 @@ class StreamTunnel {
  public:
   using Send = std::function<void(proto::FrameType, std::uint64_t stream,
                                   std::span<const std::byte>)>;
-  StreamTunnel(Loop& loop, Send send)
-      : loop_(loop), send_(std::move(send)) {}
+  StreamTunnel(Loop& loop, Send send) : loop_(loop), send_(std::move(send)) {}
   ~StreamTunnel() { *alive_ = false; }
   StreamTunnel(const StreamTunnel&) = delete;
   StreamTunnel& operator=(const StreamTunnel&) = delete;

@@ -33,10 +33,11 @@ std::uint64_t MemInfo(std::string_view field) {
 }
 
 std::optional<std::string> MemoryRefusal(std::uint64_t size,
-                                          const GuestPolicy& policy) {
+                                         const GuestPolicy& policy) {
   if (policy.memory_limit != 0 && size > policy.memory_limit) {
-    return fmt::format("it needs {}, and {} limits a guest to {}", FormatSize(size),
-                       policy.node, FormatSize(policy.memory_limit));
+    return fmt::format("it needs {}, and {} limits a guest to {}",
+                       FormatSize(size), policy.node,
+                       FormatSize(policy.memory_limit));
   }
   // Reserve an eighth of the available memory for the node itself.
   std::uint64_t available = MemInfo("MemAvailable:");
@@ -48,19 +49,22 @@ std::optional<std::string> MemoryRefusal(std::uint64_t size,
 }
 
 std::optional<std::string> CpuRefusal(const CpuTable& home,
-                                       const GuestPolicy& policy) {
+                                      const GuestPolicy& policy) {
   CpuTable here = CpuHere();
   auto missing =
       CpuFeatureSet::Of(home).RequiredMissingFrom(CpuFeatureSet::Of(here));
   if (!missing.empty()) {
-    return fmt::format("the CPU of {} lacks {}", policy.node, FormatFeatureList(missing));
+    return fmt::format("the CPU of {} lacks {}", policy.node,
+                       FormatFeatureList(missing));
   }
   // The linker will be made to save only home's registers (linker_save_mask.h).
   here.xcr0 &= home.xcr0;
   auto overflowing = OverflowingRegisters(home, here, CpuidShows::kTarget);
   if (!overflowing.empty()) {
     return fmt::format(
-        "the CPU of {0} has more registers than the home node's ({1}), and saving them could overwrite the program's stack; start the program on a machine like {0}",
+        "the CPU of {0} has more registers than the home node's ({1}), and "
+        "saving them could overwrite the program's stack; start the program on "
+        "a machine like {0}",
         policy.node, FormatFeatureList(overflowing));
   }
   return std::nullopt;
@@ -105,7 +109,8 @@ std::optional<std::string> ReasonToRefuse(const migration::Ask& ask,
                                            return cpu < details.possible_cpus();
                                          });
   if (!numbered) {
-    return fmt::format("all CPU numbers of {} are outside the home node's range", policy.node);
+    return fmt::format(
+        "all CPU numbers of {} are outside the home node's range", policy.node);
   }
   if (auto reason =
           PidRefusal(HomePid{details.highest_pid()}, policy.sandbox)) {

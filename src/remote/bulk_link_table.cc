@@ -22,7 +22,7 @@ Result<std::shared_ptr<migration::BulkLink>> BulkLinkTable::Get(
 }
 
 Status BulkLinkTable::Connect(std::uint64_t number, UniqueFd socket,
-                            const proto::TlsContext& context) {
+                              const proto::TlsContext& context) {
   SSI_ASSIGN(auto link, Get(number));
   if (link->Good()) {
     return Fail(ErrorCode::kDenied, "bulk connection {} already exists",
@@ -32,8 +32,7 @@ Status BulkLinkTable::Connect(std::uint64_t number, UniqueFd socket,
              proto::BulkStream::Server(std::move(socket), context));
   link->Open(std::move(stream), [number](const Status& status) {
     if (!status) {
-      spdlog::warn("bulk connection {}: {}", number,
-                   status.error().message);
+      spdlog::warn("bulk connection {}: {}", number, status.error().message);
     }
   });
   return {};

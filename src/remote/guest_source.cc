@@ -96,9 +96,11 @@ void GuestSource::Track(int tries) {
 
 void GuestSource::SendRounds(migration::BulkLink& link) {
   auto status = std::make_shared<Status>();
-  link.Run([status, pre_copy = pre_copy_](
-               proto::BulkStream& bulk) { *status = pre_copy->SendRounds(bulk); },
-           [this, status] { ReportPreCopyDone(*status); });
+  link.Run(
+      [status, pre_copy = pre_copy_](proto::BulkStream& bulk) {
+        *status = pre_copy->SendRounds(bulk);
+      },
+      [this, status] { ReportPreCopyDone(*status); });
 }
 
 void GuestSource::ReportPreCopyDone(const Status& status) {
@@ -157,9 +159,10 @@ void GuestSource::Stream(migration::BulkLink& link) {
   auto result = std::make_shared<Result<migration::SendResult>>();
   link.Run(
       [result, captured = *std::move(captured), sources = std::move(sources),
-       pid = process_.guest->pid(), pre_copy = pre_copy_](proto::BulkStream& bulk) {
-        *result =
-            migration::StreamImage(bulk, captured, pid, sources, pre_copy.get());
+       pid = process_.guest->pid(),
+       pre_copy = pre_copy_](proto::BulkStream& bulk) {
+        *result = migration::StreamImage(bulk, captured, pid, sources,
+                                         pre_copy.get());
       },
       [this, result] { OnSent(*result); });
 }

@@ -9,9 +9,9 @@
 #include <memory>
 #include <string>
 
+#include "migration/bulk_client.h"
 #include "migration/image_stream.h"
 #include "migration/migration_driver.h"
-#include "migration/bulk_client.h"
 #include "remote/away_process.h"
 
 namespace ssi {

@@ -8,10 +8,10 @@
 
 #include <spdlog/spdlog.h>
 
+#include "base/fd_reserve.h"
 #include "base/files.h"
 #include "base/log.h"
 #include "base/paths.h"
-#include "base/fd_reserve.h"
 #include "process/procfs/private_memory.h"
 #include "proto/key.h"
 #include "proto/message.h"
@@ -108,7 +108,8 @@ void GuestSupervisor::OnMessage(std::span<const std::byte> data,
       break;
     case wire::GuestMessage::kFreeze:
       for (auto& [id, member] : RemoteProcesses()) {
-        member.remote_process->FreezeGuest(message.freeze().frozen() || member.too_large);
+        member.remote_process->FreezeGuest(message.freeze().frozen() ||
+                                           member.too_large);
       }
       break;
     default:
@@ -176,7 +177,7 @@ Status GuestSupervisor::OnSession(const wire::GuestSession& session) {
       std::make_unique<SharedSandbox>(loop_, *watchdog_, policy_.sandbox);
   remote_job_ = std::make_unique<RemoteJob>(
       RemoteContext{loop_, clock_, *files_, directories_, policy_, *watchdog_,
-                 *sandbox_},
+                    *sandbox_},
       job_, proto::Key::FromBytes(bytes.first<proto::kKeySize>()),
       std::move(hooks));
   // Create the sandbox while home connects. A failure is reported to the first
@@ -222,7 +223,8 @@ void GuestSupervisor::OnChildSignal() {
 // leaving (Guest::Freeze).
 void GuestSupervisor::EnforceCpuShare() {
   const bool leaves = std::ranges::any_of(
-      RemoteProcesses(), [](const auto& one) { return one.second.remote_process->Leaves(); });
+      RemoteProcesses(),
+      [](const auto& one) { return one.second.remote_process->Leaves(); });
   if (sandbox_ && !leaves && !policy_.equal_shares) {
     sandbox_->SetNice(kGuestNice);
   }

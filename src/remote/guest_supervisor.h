@@ -16,8 +16,8 @@
 #include "files/away/local_files.h"
 #include "fs/hash_cache.h"
 #include "proto/control.pb.h"
-#include "remote/remote_job.h"
 #include "remote/policy.h"
+#include "remote/remote_job.h"
 #include "remote/sandbox/shared_sandbox.h"
 #include "remote/sandbox/watchdog.h"
 

@@ -111,7 +111,8 @@ void GuestTarget::PrepareSandbox() {
 
 void GuestTarget::Receive() {
   if (process_.memory->IsBroken()) {
-    Fail(Error{ErrorCode::kGone, "the connection for memory transfer is lost", 0});
+    Fail(Error{ErrorCode::kGone, "the connection for memory transfer is lost",
+               0});
     return;
   }
   process_.memory->WhenGood([this] { ReadImage(std::nullopt); });
@@ -132,8 +133,8 @@ void GuestTarget::ReadImage(const std::optional<StagingArea>& pre_copy) {
   auto arrived = std::make_shared<Arrived>();
   const auto into =
       process_.guest ? std::optional(process_.guest->pid()) : std::nullopt;
-  auto read = [arrived, pre_copy,
-               into](proto::BulkStream& bulk) -> Result<migration::FirstRecord> {
+  auto read = [arrived, pre_copy, into](
+                  proto::BulkStream& bulk) -> Result<migration::FirstRecord> {
     if (!pre_copy) {
       return migration::ReadFirstRecord(bulk);
     }
@@ -222,7 +223,7 @@ void GuestTarget::OnImage(Arrived arrived) {
           first_.reset();
           const auto* pre_copy = std::get_if<migration::PreCopy>(&*first);
           pre_copy != nullptr ? MakeStagingArea(*pre_copy)
-                           : MakeGuest(std::get<CapturedProcess>(*first));
+                              : MakeGuest(std::get<CapturedProcess>(*first));
         }
       });
 }

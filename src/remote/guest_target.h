@@ -70,7 +70,8 @@ class GuestTarget : public migration::TargetEndpoint {
   Hooks hooks_;
   std::optional<wire::AskDetails> details_;  // during an arrival
   ClockOffsets shift_;
-  std::shared_ptr<const migration::FirstRecord> first_;  // until the Body exists
+  std::shared_ptr<const migration::FirstRecord>
+      first_;  // until the Body exists
   Staged staged_;
   std::vector<FileTable::Opened> opened_;
   std::vector<std::pair<MappedFile, std::vector<MemoryRun>>> filling_;

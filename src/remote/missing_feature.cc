@@ -4,8 +4,8 @@
 
 #include <cerrno>
 
-#include "base/files.h"
 #include "base/disabled_features.h"
+#include "base/files.h"
 #include "remote/sandbox/sandbox.h"
 
 namespace ssi {
@@ -42,12 +42,11 @@ bool CanMake(HomePid pid, SandboxKind kind) {
 Error WithCheckHint(std::string_view check_id, const Error& error) {
   bool other = error.sys_errno == ENOMEM || error.sys_errno == EAGAIN ||
                error.code == ErrorCode::kGone;
-  return other
-             ? error
-             : Error{error.code,
-                     fmt::format("{} (see {} in ssictl check on that node)",
-                                 error.message, check_id),
-                     error.sys_errno};
+  return other ? error
+               : Error{error.code,
+                       fmt::format("{} (see {} in ssictl check on that node)",
+                                   error.message, check_id),
+                       error.sys_errno};
 }
 
 std::int32_t PidMax() {
@@ -67,19 +66,20 @@ bool ExceedsSimulatedPidMax(HomePid pid) {
 }
 
 std::optional<std::string> PidRefusal(HomePid highest, std::int32_t pid_max,
-                                        const std::function<bool()>& can_make) {
+                                      const std::function<bool()>& can_make) {
   if (pid_max <= 0 || Raw(highest) < pid_max || can_make()) {
     return std::nullopt;
   }
   constexpr std::int32_t kPidMaxLimit = 4 << 20;  // PID_MAX_LIMIT with 64 bits
   return fmt::format(
-      "it has pid {} at home, but on that node kernel.pid_max is {}: raise it to the home node's value (sysctl -w kernel.pid_max={})",
+      "it has pid {} at home, but on that node kernel.pid_max is {}: raise it "
+      "to the home node's value (sysctl -w kernel.pid_max={})",
       Raw(highest), pid_max, kPidMaxLimit);
 }
 
 std::optional<std::string> PidRefusal(HomePid highest, SandboxKind kind) {
   return PidRefusal(highest, PidMax(),
-                      [highest, kind] { return CanMake(highest, kind); });
+                    [highest, kind] { return CanMake(highest, kind); });
 }
 
 Error ExplainPidError(HomePid pid, const Error& error) {
@@ -101,12 +101,13 @@ std::uint64_t RaiseMemlockLimit() {
 }
 
 std::optional<std::string> MemlockRefusal(std::uint64_t locked,
-                                         std::uint64_t most) {
+                                          std::uint64_t most) {
   if (locked <= most) {
     return std::nullopt;
   }
   return fmt::format(
-      "it has locked {} of its memory, but the limit there is {} (RLIMIT_MEMLOCK of ssid)",
+      "it has locked {} of its memory, but the limit there is {} "
+      "(RLIMIT_MEMLOCK of ssid)",
       FormatSize(locked), FormatSize(most));
 }
 

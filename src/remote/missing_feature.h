@@ -35,7 +35,7 @@ bool ExceedsSimulatedPidMax(HomePid pid);
 // with this `pid_max`. `can_make` tests whether a sandbox allows that tid
 // anyway.
 std::optional<std::string> PidRefusal(HomePid highest, std::int32_t pid_max,
-                                        const std::function<bool()>& can_make);
+                                      const std::function<bool()>& can_make);
 // The same for this node. In case of doubt, tries to create such a process.
 std::optional<std::string> PidRefusal(HomePid highest, SandboxKind kind);
 
@@ -50,7 +50,7 @@ std::uint64_t RaiseMemlockLimit();
 // Returns a refusal if `locked` exceeds `most`. The process relies on that
 // memory never being swapped out, and would not learn that it could be.
 std::optional<std::string> MemlockRefusal(std::uint64_t locked,
-                                         std::uint64_t most);
+                                          std::uint64_t most);
 
 }  // namespace ssi
 

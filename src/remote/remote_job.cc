@@ -23,7 +23,8 @@ using namespace std::chrono_literals;
 constexpr Nanos kHomeCheckInterval = 200ms;
 }  // namespace
 
-RemoteJob::RemoteJob(RemoteContext context, std::string job, proto::Key key, Hooks hooks)
+RemoteJob::RemoteJob(RemoteContext context, std::string job, proto::Key key,
+                     Hooks hooks)
     : context_(context),
       job_(std::move(job)),
       key_(std::move(key)),
@@ -72,9 +73,10 @@ proto::SharedChannel::Callbacks RemoteJob::ChannelCallbacks() {
   };
   callbacks.on_lost = [this](const Error& error) {
     // A job that exits does not close its empty remote jobs gracefully.
-    spdlog::log(processes_.empty() ? spdlog::level::debug : spdlog::level::warn,
-                "job {}: connection to home lost, waiting for it to reconnect: {}", job_,
-                error.message);
+    spdlog::log(
+        processes_.empty() ? spdlog::level::debug : spdlog::level::warn,
+        "job {}: connection to home lost, waiting for it to reconnect: {}",
+        job_, error.message);
     Tell([&](RemoteProcess& remote_process) { remote_process.OnLost(error); });
   };
   callbacks.on_back = [this] {
@@ -89,7 +91,8 @@ proto::SharedChannel::Callbacks RemoteJob::ChannelCallbacks() {
   return callbacks;
 }
 
-Status RemoteJob::Connect(const wire::GuestConnection& connection, UniqueFd socket) {
+Status RemoteJob::Connect(const wire::GuestConnection& connection,
+                          UniqueFd socket) {
   if (PurposeOf(connection) == proto::Purpose::kImage) {
     return OnImageConnection(connection.number(), std::move(socket),
                              connection);
@@ -103,7 +106,7 @@ Status RemoteJob::Connect(const wire::GuestConnection& connection, UniqueFd sock
 }
 
 Status RemoteJob::OnImageConnection(std::uint64_t stream, UniqueFd socket,
-                               const wire::GuestConnection& connection) {
+                                    const wire::GuestConnection& connection) {
   auto found = processes_.find(stream);
   if (found == processes_.end()) {
     return Fail(ErrorCode::kDenied, "image for an unknown process");
@@ -116,7 +119,7 @@ Status RemoteJob::OnImageConnection(std::uint64_t stream, UniqueFd socket,
 // ---- remote processes -------------------------------------------------------
 
 void RemoteJob::OnFrame(const proto::FrameHeader& header,
-                   std::span<const std::byte> payload) {
+                        std::span<const std::byte> payload) {
   Status status;
   if (header.type == proto::session::kEnter) {
     status = OnEnter(header.id, payload);
@@ -154,10 +157,13 @@ void RemoteJob::OnInvalidate(std::uint32_t version) {
   if (version != proto::session::kMountsChanged) {
     context_.files.MarkStale(version);
   }
-  Tell([version](RemoteProcess& remote_process) { remote_process.OnInvalidate(version); });
+  Tell([version](RemoteProcess& remote_process) {
+    remote_process.OnInvalidate(version);
+  });
 }
 
-Status RemoteJob::OnEnter(std::uint64_t stream, std::span<const std::byte> payload) {
+Status RemoteJob::OnEnter(std::uint64_t stream,
+                          std::span<const std::byte> payload) {
   wire::Enter enter;
   SSI_TRY(proto::DecodeMessage(payload, enter));
   if (stream == 0 || processes_.contains(stream)) {
@@ -174,8 +180,8 @@ Status RemoteJob::OnEnter(std::uint64_t stream, std::span<const std::byte> paylo
     context_.files.ServeLarge();
   }
   AddProcess(stream, enter.pid(),
-          enter.image_from_other() ? RemoteProcess::FirstImage::kOfOther
-                                   : RemoteProcess::FirstImage::kOfHome);
+             enter.image_from_other() ? RemoteProcess::FirstImage::kOfOther
+                                      : RemoteProcess::FirstImage::kOfHome);
   processes_.at(stream).known = true;
   wire::GuestArrival arrival;
   arrival.set_stream(stream);
@@ -186,21 +192,22 @@ Status RemoteJob::OnEnter(std::uint64_t stream, std::span<const std::byte> paylo
 }
 
 RemoteProcess& RemoteJob::AddProcess(std::uint64_t stream, std::int32_t pid,
-                    RemoteProcess::FirstImage first) {
+                                     RemoteProcess::FirstImage first) {
   Member& member = processes_[stream];
   member.pid = pid;
   member.remote_process = std::make_unique<RemoteProcess>(
       context_, fmt::format("job {} process {}", job_, pid),
       RemoteProcess::Callbacks{channel_, stream, bulk_links_, shared_, first},
       RemoteProcess::Hooks{hooks_.arrived, [this, stream] {
-                    OnProcessEnded(stream);
-                  }});
+                             OnProcessEnded(stream);
+                           }});
   return *member.remote_process;
 }
 
 // Forked children bypass admission. If they overload the node, they are asked
 // to leave later.
-Status RemoteJob::OnBorn(std::uint64_t stream, std::span<const std::byte> payload) {
+Status RemoteJob::OnBorn(std::uint64_t stream,
+                         std::span<const std::byte> payload) {
   wire::Born born;
   SSI_TRY(proto::DecodeMessage(payload, born));
   if (stream == 0 || processes_.contains(stream)) {
@@ -287,7 +294,8 @@ void RemoteJob::End(const Error& error) {
     return;
   }
   spdlog::debug("job {}: closing the remote job: {}", job_, error.message);
-  Tell([&](RemoteProcess& remote_process) { remote_process.OnHomeGone(error); });
+  Tell(
+      [&](RemoteProcess& remote_process) { remote_process.OnHomeGone(error); });
   // Deferred, so as not to run inside a callback of the channel.
   later_.Call(hooks_.ended);
 }

@@ -51,7 +51,8 @@ class RemoteJob {
     bool known = false;
   };
 
-  RemoteJob(RemoteContext context, std::string job, proto::Key key, Hooks hooks);
+  RemoteJob(RemoteContext context, std::string job, proto::Key key,
+            Hooks hooks);
   ~RemoteJob();
   RemoteJob(const RemoteJob&) = delete;
   RemoteJob& operator=(const RemoteJob&) = delete;
@@ -61,7 +62,9 @@ class RemoteJob {
   // Takes a connection that has passed the greeting.
   Status Connect(const wire::GuestConnection& connection, UniqueFd socket);
   void Admit(const wire::GuestAdmission& admission);
-  [[nodiscard]] std::map<std::uint64_t, Member>& remote_processes() { return processes_; }
+  [[nodiscard]] std::map<std::uint64_t, Member>& remote_processes() {
+    return processes_;
+  }
 
  private:
   proto::SharedChannel::Callbacks ChannelCallbacks();
@@ -72,7 +75,8 @@ class RemoteJob {
   Status OnEnter(std::uint64_t stream, std::span<const std::byte> payload);
   Status OnBorn(std::uint64_t stream, std::span<const std::byte> payload);
   void ReportForkFailed(std::uint64_t stream);
-  RemoteProcess& AddProcess(std::uint64_t stream, std::int32_t pid, RemoteProcess::FirstImage first);
+  RemoteProcess& AddProcess(std::uint64_t stream, std::int32_t pid,
+                            RemoteProcess::FirstImage first);
   Status OnImageConnection(std::uint64_t stream, UniqueFd socket,
                            const wire::GuestConnection& connection);
   void OnProcessEnded(std::uint64_t stream);
@@ -92,7 +96,7 @@ class RemoteJob {
   RemoteJobMemory shared_;
   std::map<std::uint64_t, Member> processes_;
   bool over_ = false;
-  Nanos heard_at_;       // BOOTTIME of the last data from home
+  Nanos heard_at_;        // BOOTTIME of the last data from home
   Nanos last_check_;      // last liveness check
   Nanos previous_check_;  // the check before that
   Timer home_timer_;

@@ -23,7 +23,8 @@ constexpr Nanos kFirstUsage = 100ms;
 constexpr Nanos kUsagePeriod = 1s;
 }  // namespace
 
-RemoteProcess::RemoteProcess(RemoteContext context, std::string name, const Callbacks& callbacks, Hooks hooks)
+RemoteProcess::RemoteProcess(RemoteContext context, std::string name,
+                             const Callbacks& callbacks, Hooks hooks)
     : hooks_(std::move(hooks)),
       process_(context, std::move(name), callbacks.channel, callbacks.stream,
                {[this](const proto::FrameHeader& header,
@@ -73,10 +74,10 @@ void RemoteProcess::Enter(const wire::GuestAdmission& admission) {
   process_.Transmit(proto::session::kEntered, entered);
 }
 
-Status RemoteProcess::TakeImage(UniqueFd socket, const proto::TlsContext& context) {
+Status RemoteProcess::TakeImage(UniqueFd socket,
+                                const proto::TlsContext& context) {
   if (!image_expected_) {
-    return Fail(ErrorCode::kDenied, "{}: unannounced image",
-                process_.name);
+    return Fail(ErrorCode::kDenied, "{}: unannounced image", process_.name);
   }
   SSI_ASSIGN(auto stream,
              proto::BulkStream::Server(std::move(socket), context));
@@ -100,7 +101,7 @@ Status RemoteProcess::OnBulkAssigned(std::uint64_t number) {
 }
 
 void RemoteProcess::OnFrame(const proto::FrameHeader& header,
-                   std::span<const std::byte> payload) {
+                            std::span<const std::byte> payload) {
   if (over_) {
     return;
   }
@@ -110,7 +111,7 @@ void RemoteProcess::OnFrame(const proto::FrameHeader& header,
 }
 
 Status RemoteProcess::HandleFrame(const proto::FrameHeader& header,
-                         std::span<const std::byte> payload) {
+                                  std::span<const std::byte> payload) {
   namespace session = proto::session;
   if (header.type == session::kReply && process_.guest) {
     return process_.guest->OnReply(header.id, payload);
@@ -213,13 +214,16 @@ Status RemoteProcess::OnMoveFrame(std::span<const std::byte> payload) {
   }
   SSI_ASSIGN(auto received, migration::FromWire(move));
   if (received.from != Role::kHome) {
-    return Fail(ErrorCode::kProtocol, "migration message not from the home node");
+    return Fail(ErrorCode::kProtocol,
+                "migration message not from the home node");
   }
-  const bool moves = mover_.HasActiveRole(Role::kTarget) || mover_.HasActiveRole(Role::kSource);
+  const bool moves = mover_.HasActiveRole(Role::kTarget) ||
+                     mover_.HasActiveRole(Role::kSource);
   const MoveId id = migration::MoveOf(received.message);
   if (move.has_ask()) {
     if (process_.guest || moves) {
-      return Fail(ErrorCode::kProtocol, "migration request for a stream that already has a process");
+      return Fail(ErrorCode::kProtocol,
+                  "migration request for a stream that already has a process");
     }
     const wire::AskDetails& details = move.ask().details();
     process_.home_node = details.home();
@@ -230,7 +234,7 @@ Status RemoteProcess::OnMoveFrame(std::span<const std::byte> payload) {
     source_.Begin(move.freeze().onward() ? GuestSource::Route::kOnward
                                          : GuestSource::Route::kHome);
     mover_.AddRole(migration::SourceMachine(id, migration::HomeIs::kElsewhere),
-                source_);
+                   source_);
   }
   Feed(migration::Received{received.from, std::move(received.message)});
   return {};
@@ -240,7 +244,8 @@ Status RemoteProcess::OnOnward(std::span<const std::byte> payload) {
   wire::SessionOpened where;
   SSI_TRY(proto::DecodeMessage(payload, where));
   if (Leaves()) {
-    return Fail(ErrorCode::kProtocol, "onward request while it is already leaving");
+    return Fail(ErrorCode::kProtocol,
+                "onward request while it is already leaving");
   }
   source_.Connect(where, [this](const Status& status) {
     wire::OnwardReady ready;
@@ -254,11 +259,13 @@ Status RemoteProcess::OnOnward(std::span<const std::byte> payload) {
 }
 
 void RemoteProcess::Feed(migration::Event event) {
-  mover_.Feed(mover_.HasActiveRole(Role::kTarget) ? Role::kTarget : Role::kSource,
-              std::move(event));
+  mover_.Feed(
+      mover_.HasActiveRole(Role::kTarget) ? Role::kTarget : Role::kSource,
+      std::move(event));
 }
 
-void RemoteProcess::Transmit(Role from, Role /*to*/, const migration::Message& message) {
+void RemoteProcess::Transmit(Role from, Role /*to*/,
+                             const migration::Message& message) {
   wire::Move move;
   migration::ToWire(from, message, {}, move);
   if (move.has_held()) {
@@ -284,7 +291,8 @@ void RemoteProcess::OnFinished(Role role, const migration::Finished& finished) {
   }
 }
 
-Nanos RemoteProcess::TimeLeft(migration::TimerKind kind, Nanos limit, Nanos waited) {
+Nanos RemoteProcess::TimeLeft(migration::TimerKind kind, Nanos limit,
+                              Nanos waited) {
   bool starved = kind == migration::TimerKind::kFreeze && waited == limit &&
                  process_.guest && process_.guest->WaitsForCpu();
   return starved ? migration::kStarvedLimit : limit - waited;
@@ -339,9 +347,10 @@ void RemoteProcess::MakeGuest(GuestOptions terms) {
   };
   const RemoteContext& context = process_.context;
   process_.guest = std::make_unique<Guest>(
-      Guest::Places{context.loop, context.clock, process_.channel, context.files,
-                    context.sandbox, shared_, context.directories,
-                    GuestRealtime::For(terms.home_clock), terms.in_place},
+      Guest::Places{context.loop, context.clock, process_.channel,
+                    context.files, context.sandbox, shared_,
+                    context.directories, GuestRealtime::For(terms.home_clock),
+                    terms.in_place},
       std::move(hooks));
 }
 
@@ -396,7 +405,8 @@ void RemoteProcess::OnInvalidate(std::uint32_t version) {
     return;  // an arriving guest checks its files when it starts
   }
   if (version == proto::session::kMountsChanged) {
-    process_.guest->Recall("the home node has a new mount in a shared directory");
+    process_.guest->Recall(
+        "the home node has a new mount in a shared directory");
   } else {
     process_.guest->RecallIfStale();
   }

@@ -17,9 +17,9 @@
 #include "proto/session.pb.h"
 #include "proto/shared_channel.h"
 #include "remote/away_process.h"
+#include "remote/bulk_link_table.h"
 #include "remote/guest_source.h"
 #include "remote/guest_target.h"
-#include "remote/bulk_link_table.h"
 
 namespace ssi {
 
@@ -44,7 +44,8 @@ class RemoteProcess : private migration::MigrationDriver::Site {
     // Called once, from the event loop. Must destroy this object.
     std::function<void()> ended;
   };
-  RemoteProcess(RemoteContext context, std::string name, const Callbacks& callbacks, Hooks hooks);
+  RemoteProcess(RemoteContext context, std::string name,
+                const Callbacks& callbacks, Hooks hooks);
   ~RemoteProcess() override;
   RemoteProcess(const RemoteProcess&) = delete;
   RemoteProcess& operator=(const RemoteProcess&) = delete;
@@ -75,7 +76,9 @@ class RemoteProcess : private migration::MigrationDriver::Site {
   void OnInvalidate(std::uint32_t version);
   [[nodiscard]] bool HasGuest() const;
   // Returns whether a migration from this node is in progress.
-  [[nodiscard]] bool Leaves() const { return mover_.HasActiveRole(Role::kSource); }
+  [[nodiscard]] bool Leaves() const {
+    return mover_.HasActiveRole(Role::kSource);
+  }
   // Guest properties for process listings.
   [[nodiscard]] std::int32_t home_pid() const { return process_.home_pid; }
   [[nodiscard]] const std::string& home_node() const {

@@ -10,10 +10,10 @@
 #include <array>
 #include <string_view>
 
-#include "fs/local_file_system.h"
 #include "fs/file_stat.h"
-#include "process/procfs/numeric_entries.h"
+#include "fs/local_file_system.h"
 #include "process/memory/vmas.h"
+#include "process/procfs/numeric_entries.h"
 
 namespace ssi {
 namespace {
@@ -23,15 +23,15 @@ namespace {
 bool IsWriter(pid_t pid, const std::string& path) {
   const std::string descriptors = fmt::format("/proc/{}/fd", pid);
   bool found = false;
-  ForEachNumericEntry(::open(descriptors.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC),
-             [&](int, int fd) {
-               const std::string link =
-                   fmt::format("{}/{}", descriptors, fd);
-               struct stat mode {};  // the link's mode is the access mode
-               found = found || (TargetOf(link) == path &&
-                                 ::lstat(link.c_str(), &mode) == 0 &&
-                                 (mode.st_mode & S_IWUSR) != 0);
-             });
+  ForEachNumericEntry(
+      ::open(descriptors.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC),
+      [&](int, int fd) {
+        const std::string link = fmt::format("{}/{}", descriptors, fd);
+        struct stat mode {};  // the link's mode is the access mode
+        found = found ||
+                (TargetOf(link) == path && ::lstat(link.c_str(), &mode) == 0 &&
+                 (mode.st_mode & S_IWUSR) != 0);
+      });
   return found || std::ranges::any_of(
                       ReadVmaRanges(HostPid{pid}).value_or(std::vector<Vma>()),
                       [&path](const Vma& vma) {
@@ -69,8 +69,9 @@ bool HasWriters(const UniqueFd& file) {
     return false;
   }
   bool found = false;
-  ForEachNumericEntry(::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC),
-             [&](int, pid_t pid) { found = found || IsWriter(pid, path); });
+  ForEachNumericEntry(
+      ::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC),
+      [&](int, pid_t pid) { found = found || IsWriter(pid, path); });
   return found;
 }
 

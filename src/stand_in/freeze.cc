@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "migration/limits.h"
-#include "process/time/cpu_time.h"
-#include "process/signals/signal_queues.h"
 #include "process/procfs/thread_call.h"
 #include "process/procfs/threads.h"
+#include "process/signals/signal_queues.h"
+#include "process/time/cpu_time.h"
 #include "process/tracing/tracee.h"
 #include "stand_in/interrupted_calls.h"
 #include "stand_in/restarted_call.h"
@@ -34,7 +34,8 @@ std::string DescribeActivity(HostPid thread) {
     return "is in an unknown call";
   }
   if (!call->number) {
-    return std::string(call->running ? kRunnable : "is blocked outside a system call");
+    return std::string(call->running ? kRunnable
+                                     : "is blocked outside a system call");
   }
   const auto* row = supervisor::FindCall(static_cast<int>(*call->number));
   return row != nullptr ? fmt::format("is in call {}", row->name)
@@ -71,7 +72,7 @@ class Freezer {
     std::optional<std::uint64_t> used;
     bool frozen = false;
     std::optional<WaitDeadline> wait;  // computed when it froze
-    int delivered = 0;             // rounds of signals
+    int delivered = 0;                 // rounds of signals
   };
 
   // Interrupts all threads before waiting for any: one at a time would take a
@@ -123,10 +124,10 @@ class Freezer {
 
   [[nodiscard]] FreezingThread SampleThread(HostPid thread) const {
     FreezingThread one{.tracee = Tracee(thread),
-            .mark = {},
-            .restart_wchan = {},
-            .used = {},
-            .wait = {}};
+                       .mark = {},
+                       .restart_wchan = {},
+                       .used = {},
+                       .wait = {}};
     if (auto call = ReadThreadCall(thread)) {
       one.mark = SampleSleep(pid_, thread, *call);
       one.restart_wchan = ReadRestartWchan(thread, *call);
@@ -136,9 +137,10 @@ class Freezer {
 
   [[nodiscard]] bool Known(HostPid thread) const {
     return (thread == pid_ && leader_exited_) ||
-           std::any_of(threads_.begin(), threads_.end(), [&](const FreezingThread& one) {
-             return one.tracee.pid() == thread;
-           });
+           std::any_of(threads_.begin(), threads_.end(),
+                       [&](const FreezingThread& one) {
+                         return one.tracee.pid() == thread;
+                       });
   }
 
   Status Begin(const Tracee& tracee) const {
@@ -260,7 +262,8 @@ class Freezer {
     return one.tracee.Detach().has_value();
   }
 
-  [[nodiscard]] std::optional<WaitDeadline> WaitOf(const FreezingThread& one) const {
+  [[nodiscard]] std::optional<WaitDeadline> WaitOf(
+      const FreezingThread& one) const {
     HostPid thread = one.tracee.pid();
     if (auto held = found_.waits.find(thread); held != found_.waits.end()) {
       return held->second.left();

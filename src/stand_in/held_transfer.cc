@@ -33,8 +33,8 @@ bool HeldTransfer::NextPart(const Tracee& tracee) {
   for (const auto& range :
        supervisor::RangesOfTransfer(nr, cut_.args, memory)) {
     if (skip < range.length) {
-      part_ = supervisor::ContinuationCall(nr, cut_.args,
-                                   {range.address + skip, range.length - skip});
+      part_ = supervisor::ContinuationCall(
+          nr, cut_.args, {range.address + skip, range.length - skip});
       return true;
     }
     skip -= range.length;

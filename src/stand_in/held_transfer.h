@@ -1,7 +1,7 @@
-// Completes a partial write or receive (FindPartialTransfer) that a freeze or migration
-// interrupted. The thread, at home, transfers the rest under PTRACE_SYSCALL,
-// and its syscall then returns the full count. Created by TracedAtHome; the
-// deputy and Freeze() pass in the stops.
+// Completes a partial write or receive (FindPartialTransfer) that a freeze or
+// migration interrupted. The thread, at home, transfers the rest under
+// PTRACE_SYSCALL, and its syscall then returns the full count. Created by
+// TracedAtHome; the deputy and Freeze() pass in the stops.
 #ifndef SSI_STAND_IN_HELD_TRANSFER_H_
 #define SSI_STAND_IN_HELD_TRANSFER_H_
 

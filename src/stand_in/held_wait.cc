@@ -73,7 +73,8 @@ std::optional<int> HeldWait::OnStop(const Tracee& tracee, const Stop& stop,
 
 std::optional<int> HeldWait::OnEntry(const Tracee& tracee, Nanos now) {
   auto registers = tracee.GetRegisters();
-  if (!registers || !registers->IsInCallWith(left_.call.number, left_.call.args)) {
+  if (!registers ||
+      !registers->IsInCallWith(left_.call.number, left_.call.args)) {
     return 0;  // a signal handler ran first
   }
   in_call_ = true;
@@ -88,8 +89,8 @@ std::optional<int> HeldWait::OnResult(const Tracee& tracee, Nanos now) {
   in_call_ = false;
   auto registers = tracee.GetRegisters();
   auto queues = ReadSignalQueues(tracee.pid());
-  if (!registers || !queues || !WasInterruptedByStop(tracee.pid(), *registers) ||
-      queues->AnyNative()) {
+  if (!registers || !queues ||
+      !WasInterruptedByStop(tracee.pid(), *registers) || queues->AnyNative()) {
     return 0;
   }
   if (left_.end > now) {

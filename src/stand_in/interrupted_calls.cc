@@ -4,8 +4,8 @@
 
 #include "process/descriptors/devices.h"
 #include "process/descriptors/file_kind.h"
-#include "process/kernel.h"
 #include "process/descriptors/socket_state.h"
+#include "process/kernel.h"
 #include "supervisor/call_table.h"
 #include "supervisor/process_memory.h"
 #include "supervisor/transfers.h"
@@ -42,7 +42,7 @@ Status KeepEintr(const Tracee& tracee) {
 }
 
 std::optional<PendingCall> FindPartialTransfer(HostPid thread,
-                                       const Registers& registers) {
+                                               const Registers& registers) {
   if (!registers.InCall() || registers.result() <= 0) {
     return std::nullopt;
   }

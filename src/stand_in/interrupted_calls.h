@@ -28,7 +28,7 @@ Status KeepEintr(const Tracee& tracee);
 // that was to wait for all data, and returns the call with the bytes done.
 // Natively only a signal ends such a call early.
 std::optional<PendingCall> FindPartialTransfer(HostPid thread,
-                                       const Registers& registers);
+                                               const Registers& registers);
 
 }  // namespace ssi
 

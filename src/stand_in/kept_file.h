@@ -11,9 +11,9 @@
 
 #include "base/result.h"
 #include "base/unique_fd.h"
-#include "process/tracing/call_runner.h"
 #include "process/memory/memory.h"
 #include "process/memory/vmas.h"
+#include "process/tracing/call_runner.h"
 
 namespace ssi {
 

@@ -58,9 +58,9 @@ Result<std::uint32_t> MappedFiles::Add(UniqueFd fd, const std::string& path,
                                        bool shared) {
   SSI_ASSIGN(auto version, versions_->Acquire(std::move(fd), path));
   if (shared && version->check >= FileCheck::kContents) {
-    return Fail(
-        ErrorCode::kUnsupported,
-        "a shared mapping of a file that is open for writing must be created at home");
+    return Fail(ErrorCode::kUnsupported,
+                "a shared mapping of a file that is open for writing must be "
+                "created at home");
   }
   for (const auto& [id, entry] : entries_) {
     if (entry.version == version && entry.file.shared == shared &&

@@ -151,8 +151,8 @@ std::optional<WrittenFile> WrittenFileOf(int directory, const char* fd,
   struct stat file {};
   if (!path.starts_with('/') ||
       ::fstatat(directory, fd, &link, AT_SYMLINK_NOFOLLOW) != 0 ||
-      (link.st_mode & S_IWUSR) == 0 || ::fstatat(directory, fd, &file, 0) != 0 ||
-      !S_ISREG(file.st_mode)) {
+      (link.st_mode & S_IWUSR) == 0 ||
+      ::fstatat(directory, fd, &file, 0) != 0 || !S_ISREG(file.st_mode)) {
     return std::nullopt;
   }
   return WrittenFile{std::string(path), file.st_ino,
@@ -168,9 +168,8 @@ std::optional<std::string> WhyGrowthForbids(
     for (const WrittenFile& file : written) {
       if (vma.inode == file.inode && vma.name == file.path &&
           vma.offset + vma.size() > PageUp(file.size)) {
-        return fmt::format(
-            "it maps past the end of {}, which it can extend",
-            ValidUtf8(file.path));
+        return fmt::format("it maps past the end of {}, which it can extend",
+                           ValidUtf8(file.path));
       }
     }
   }
@@ -250,7 +249,8 @@ std::optional<std::string> WhyNotMovable(HostPid pid, const Baseline& baseline,
   if (::stat(fmt::format("/proc/{}/environ", Raw(living)).c_str(), &info) ==
           0 &&
       info.st_uid != ::geteuid()) {
-    return "it is not dumpable, so ssi cannot access its memory (PR_SET_DUMPABLE, or an unreadable executable)";
+    return "it is not dumpable, so ssi cannot access its memory "
+           "(PR_SET_DUMPABLE, or an unreadable executable)";
   }
   if (auto why = traced_by_us ? std::nullopt : WhyYamaForbids(living)) {
     return why;
@@ -280,7 +280,8 @@ std::optional<std::string> WhySharedAddressSpaceForbids(HostPid pid) {
       }
     }
   };
-  ForEachNumericEntry(::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC), check);
+  ForEachNumericEntry(::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC),
+                      check);
   return why;
 }
 

@@ -10,8 +10,8 @@
 #include <string_view>
 
 #include "base/ids.h"
-#include "process/tracing/registers.h"
 #include "process/procfs/thread_call.h"
+#include "process/tracing/registers.h"
 
 namespace ssi {
 

@@ -69,7 +69,7 @@ bool IsFutexWait(const CallArgs& args) {
 }
 
 std::optional<Nanos> UnpreservedTimeout(HostPid process, HostPid thread, int nr,
-                                  const CallArgs& args) {
+                                        const CallArgs& args) {
   const auto* row = supervisor::FindCall(nr);
   bool kept = nr == SYS_futex
                   ? !IsFutexWait(args)
@@ -86,12 +86,12 @@ std::optional<Nanos> UnpreservedTimeout(HostPid process, HostPid thread, int nr,
 }
 
 std::optional<SleepSample> SampleSleep(HostPid process, HostPid thread,
-                                   const ThreadCall& call) {
+                                       const ThreadCall& call) {
   if (!call.number) {
     return std::nullopt;
   }
-  auto limit =
-      UnpreservedTimeout(process, thread, static_cast<int>(*call.number), call.args);
+  auto limit = UnpreservedTimeout(process, thread,
+                                  static_cast<int>(*call.number), call.args);
   SleepSample mark;
   if (!limit || !ReadSchedule(thread, mark)) {
     return std::nullopt;
@@ -102,7 +102,8 @@ std::optional<SleepSample> SampleSleep(HostPid process, HostPid thread,
   return mark;
 }
 
-std::optional<WaitDeadline> EstimateDeadline(const SleepSample& mark, HostPid thread) {
+std::optional<WaitDeadline> EstimateDeadline(const SleepSample& mark,
+                                             HostPid thread) {
   SleepSample now;
   // The ptrace stop itself counts as one switch.
   if (!ReadSchedule(thread, now) || now.cpu != mark.cpu ||
@@ -112,7 +113,7 @@ std::optional<WaitDeadline> EstimateDeadline(const SleepSample& mark, HostPid th
   auto slept = std::max(Nanos(0), now.ran - mark.ran);
   Nanos left = std::max(Nanos(0), mark.limit - slept);
   return WaitDeadline{{mark.number, mark.args, left},
-                  SystemClock().Monotonic() + left};
+                      SystemClock().Monotonic() + left};
 }
 
 }  // namespace ssi

@@ -31,18 +31,19 @@ bool IsFutexWait(const CallArgs& args);
 // Returns the timeout of a syscall whose remaining time the kernel does not
 // preserve; nullopt for other syscalls, or if there is no timeout.
 std::optional<Nanos> UnpreservedTimeout(HostPid process, HostPid thread, int nr,
-                                  const CallArgs& args);
+                                        const CallArgs& args);
 
 // Samples a thread before it is stopped. Returns nullopt unless it sleeps in
 // such a syscall and the kernel provides the scheduler data.
 std::optional<SleepSample> SampleSleep(HostPid process, HostPid thread,
-                                   const ThreadCall& call);
+                                       const ThreadCall& call);
 
 // Call once the thread has stopped. Returns its syscall and deadline, which is
 // never too early, and too late only if the sleep was interrupted before.
 // Returns nullopt if the thread has run in between, or is on another CPU, whose
 // clock may differ.
-std::optional<WaitDeadline> EstimateDeadline(const SleepSample& mark, HostPid thread);
+std::optional<WaitDeadline> EstimateDeadline(const SleepSample& mark,
+                                             HostPid thread);
 
 }  // namespace ssi
 

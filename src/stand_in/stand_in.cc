@@ -8,11 +8,11 @@
 
 #include "base/fault.h"
 #include "process/capture.h"
-#include "process/time/cpu_clocks.h"
-#include "process/time/leave_vdso.h"
-#include "process/memory/retained_pages.h"
 #include "process/memory/memory_runs.h"
 #include "process/memory/page_reader.h"
+#include "process/memory/retained_pages.h"
+#include "process/time/cpu_clocks.h"
+#include "process/time/leave_vdso.h"
 #include "process/tracing/signal_requeue.h"
 #include "stand_in/interrupted_calls.h"
 #include "stand_in/trace_options.h"
@@ -126,8 +126,10 @@ Status StandIn::Plant(std::vector<Vma> vmas) {
 }
 
 Status StandIn::AddAgentSite(const Tracee& tracee, Injector& injector,
-                          const std::vector<Vma>& vmas, std::size_t threads) {
-  SSI_ASSIGN(auto site, InstallAgentSite(tracee, injector, vmas, WindowsFor(threads)));
+                             const std::vector<Vma>& vmas,
+                             std::size_t threads) {
+  SSI_ASSIGN(auto site,
+             InstallAgentSite(tracee, injector, vmas, WindowsFor(threads)));
   sites_.push_back(std::make_unique<AgentSite>(std::move(site)));
   return {};
 }
@@ -315,7 +317,8 @@ Result<CapturedProcess> StandIn::Capture(MappedFiles& files) {
       std::any_of(vmas_.begin(), vmas_.end(),
                   [](const Vma& vma) { return (vma.prot & kBoth) == kBoth; })) {
     return Fail(ErrorCode::kUnsupported,
-                "it has writable code, and has disabled new mappings of that kind (PR_SET_MDWE)");
+                "it has writable code, and has disabled new mappings of that "
+                "kind (PR_SET_MDWE)");
   }
   SSI_ASSIGN(auto scanner, PageScanner::Open(living()));
   ScannedPages pages;

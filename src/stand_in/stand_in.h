@@ -22,16 +22,16 @@
 #include "base/clock.h"
 #include "base/ids.h"
 #include "base/result.h"
-#include "process/tracing/agent_site.h"
-#include "process/tracing/call_runner.h"
-#include "process/time/cpu_timers.h"
 #include "process/image.h"
+#include "process/memory/dirty_page_tracker.h"
 #include "process/memory/page_scan.h"
+#include "process/memory/staging_area.h"
 #include "process/rebuild.h"
 #include "process/signals/signal_order.h"
-#include "process/memory/staging_area.h"
+#include "process/time/cpu_timers.h"
+#include "process/tracing/agent_site.h"
+#include "process/tracing/call_runner.h"
 #include "process/tracing/tracee.h"
-#include "process/memory/dirty_page_tracker.h"
 #include "stand_in/freeze.h"
 #include "stand_in/mapped_files.h"
 #include "stand_in/stand_in_thread.h"
@@ -182,8 +182,9 @@ class StandIn {
   Status ValidateRegisters();
   Status LeaveAgent();
   Status AddAgentSite(const Tracee& tracee, Injector& injector,
-                   const std::vector<Vma>& vmas, std::size_t threads);
-  Status ReplaceAgentSites(const std::vector<std::unique_ptr<AgentSite>>& inherited);
+                      const std::vector<Vma>& vmas, std::size_t threads);
+  Status ReplaceAgentSites(
+      const std::vector<std::unique_ptr<AgentSite>>& inherited);
   [[nodiscard]] bool GiveWindow(StandInThread& thread);
 
   Status MakeRoomForAgent(const std::vector<ImageArea>& areas);

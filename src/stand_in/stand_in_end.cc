@@ -76,7 +76,8 @@ Status StandIn::LeaveAgent() {
     auto set = injector.MustCall(
         "PR_SET_DUMPABLE", SYS_prctl,
         {PR_SET_DUMPABLE, static_cast<std::uint64_t>(dumpable_)});
-    SSI_TRY(IgnoreUnlessGone(set ? Status() : Status(std::unexpected(set.error()))));
+    SSI_TRY(IgnoreUnlessGone(set ? Status()
+                                 : Status(std::unexpected(set.error()))));
   }
   stop_pending_ |= injector.stop_pending();
   planted_ = false;

@@ -7,9 +7,9 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "process/tracing/call_runner.h"
 #include "process/memory/memory_runs.h"
 #include "process/robust_list.h"
+#include "process/tracing/call_runner.h"
 #include "stand_in/file_writers.h"
 #include "stand_in/kept_file.h"
 #include "stand_in/stand_in.h"
@@ -124,7 +124,7 @@ std::vector<MemoryRun> StandIn::ReleaseRetainedPages() {
     return {};
   }
   return SubtractRuns({std::exchange(retained_, {}).Whole()},
-                 UniteRuns(RangesToKeep(), {}));
+                      UniteRuns(RangesToKeep(), {}));
 }
 
 Status StandIn::UnmapRetainedPages() {
@@ -166,7 +166,8 @@ Status StandIn::MatchKept() {
       if (area.vma.offset < kept.vma.offset || from < at ||
           from + area.vma.size() > kept.vma.end) {
         return Fail(ErrorCode::kUnsupported,
-                    "a mapping of {} changed its layout on the remote node", kept.vma.name);
+                    "a mapping of {} changed its layout on the remote node",
+                    kept.vma.name);
       }
       area.source = ImageArea::Source::kKept;
       area.kept_at = from;

@@ -12,16 +12,16 @@
 #include <spdlog/spdlog.h>
 
 #include "base/fault.h"
-#include "process/tracing/agent_site.h"
-#include "process/tracing/call_runner.h"
 #include "process/capture.h"
-#include "process/time/cpu_clocks.h"
-#include "process/time/cpu_offsets.h"
 #include "process/cpu/foreign_state.h"
-#include "process/memory/retained_pages.h"
 #include "process/memory/page_reader.h"
+#include "process/memory/retained_pages.h"
 #include "process/signals/signal_order.h"
 #include "process/signals/signal_queues.h"
+#include "process/time/cpu_clocks.h"
+#include "process/time/cpu_offsets.h"
+#include "process/tracing/agent_site.h"
+#include "process/tracing/call_runner.h"
 #include "stand_in/fd_exporter.h"
 #include "stand_in/stand_in.h"
 
@@ -122,7 +122,8 @@ Status StandIn::Refill(const CapturedProcess& incoming,
   incoming_ = incoming;
   const MemoryRun retained = retained_.Whole();
   auto is_in_the_way = [&retained](const ImageArea& area) {
-    return Overlaps(area.vma, retained.address, retained.address + retained.size);
+    return Overlaps(area.vma, retained.address,
+                    retained.address + retained.size);
   };
   if (retained.size != 0 &&
       (!unmapped_ || !HasUnlimitedAddressSpace(pid_) ||
@@ -162,7 +163,7 @@ Status StandIn::Refill(const CapturedProcess& incoming,
                        files.Get(id)->path);
     }
     return fds_by_id[id] = FileToMap{static_cast<int>(open[0].result),
-                                   files.Get(id)->shared};
+                                     files.Get(id)->shared};
   };
   auto mapped =
       MapAreas(runner, incoming_.image, incoming_.memory.contents, number_of);
@@ -174,9 +175,11 @@ Status StandIn::Refill(const CapturedProcess& incoming,
   return mapped;
 }
 
-Status StandIn::MoveStagedIntoPlace(const StagingArea& staging, const Staged& staged) {
+Status StandIn::MoveStagedIntoPlace(const StagingArea& staging,
+                                    const Staged& staged) {
   AgentRunner runner = RunnerOf(first());
-  Status taken = ssi::MoveStagedIntoPlace(runner, staging, staged, incoming_.image);
+  Status taken =
+      ssi::MoveStagedIntoPlace(runner, staging, staged, incoming_.image);
   stop_pending_ |= runner.stop_pending();
   return taken;
 }
@@ -202,8 +205,8 @@ Status StandIn::AbortRefill() {
   SSI_TRY(batch.Flush());
   SSI_TRY(DropKeptPrivatePages());
   for (std::size_t i = 0; i < preserved_.size(); ++i) {
-    SSI_TRY(
-        WriteMemory(living(), RemoteAddr{preserved_[i].address}, preserved_bytes_[i]));
+    SSI_TRY(WriteMemory(living(), RemoteAddr{preserved_[i].address},
+                        preserved_bytes_[i]));
   }
   incoming_ = {};
   return {};

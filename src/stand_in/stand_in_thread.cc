@@ -104,8 +104,8 @@ std::optional<PendingCall> StandInThread::WaitingCall() const {
 }
 
 void StandInThread::RestartFromScratch() {
-  wait =
-      WaitDeadline{*image.pending, SystemClock().Monotonic() + image.pending->left};
+  wait = WaitDeadline{*image.pending,
+                      SystemClock().Monotonic() + image.pending->left};
   image.registers.SetInterrupted(image.pending->number, kRestartNoHand);
 }
 

@@ -12,8 +12,8 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "process/tracing/agent_window.h"
 #include "process/image.h"
+#include "process/tracing/agent_window.h"
 #include "process/tracing/injector.h"
 #include "process/tracing/tracee.h"
 #include "stand_in/held_wait.h"

@@ -49,8 +49,8 @@ bool TracedAtHome::Hold(const Tracee& thread,
   return true;
 }
 
-bool TracedAtHome::HoldFromStart(HostPid process, const Tracee& thread,
-                                 int nr, Nanos now) {
+bool TracedAtHome::HoldFromStart(HostPid process, const Tracee& thread, int nr,
+                                 Nanos now) {
   constexpr Nanos kForEver = std::chrono::years(100);
   const auto* row = supervisor::FindCall(nr);
   auto registers = thread.GetRegisters();

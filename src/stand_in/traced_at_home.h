@@ -36,8 +36,7 @@ struct TracedAtHome {
   // Like Hold(), for a thread about to enter syscall `nr`. Applies to
   // syscalls that an ignored signal would end only because the thread is
   // traced. For others, returns false and leaves the thread stopped.
-  bool HoldFromStart(HostPid process, const Tracee& thread, int nr,
-                     Nanos now);
+  bool HoldFromStart(HostPid process, const Tracee& thread, int nr, Nanos now);
   // Takes over a running thread, with its wait or transfer.
   void TakeRunning(TracedAtHome& from, HostPid thread);
   // Call when the thread's syscall has completed.

@@ -14,11 +14,11 @@
 #include <spdlog/spdlog.h>
 
 #include "base/files.h"
-#include "process/procfs/auxiliary_vector.h"
-#include "process/tracing/injector.h"
 #include "process/memory/memory.h"
-#include "process/signals/signal_queues.h"
 #include "process/memory/vmas.h"
+#include "process/procfs/auxiliary_vector.h"
+#include "process/signals/signal_queues.h"
+#include "process/tracing/injector.h"
 #include "stand_in/interrupted_calls.h"
 
 namespace ssi {
@@ -91,7 +91,7 @@ int SignalAfter(const Tracee& tracee, const Stop& stop) {
 }
 
 void RemoveBreakpoint(HostPid process, std::uint64_t entry,
-                       std::uint64_t word) {
+                      std::uint64_t word) {
   if (auto memory = MemoryFile::Open(process)) {
     (void)memory->Write(RemoteAddr{entry}, std::as_bytes(std::span(&word, 1)));
   }
@@ -107,7 +107,8 @@ void LeaveEntry(const Tracee& tracee, std::uint64_t entry, std::uint64_t word) {
 
 // Removes the breakpoint from a child forked before the entry point, and
 // detaches it at its first stop. A child killed before then must be reaped.
-void DetachChild(const Tracee& tracee, std::uint64_t entry, std::uint64_t word) {
+void DetachChild(const Tracee& tracee, std::uint64_t entry,
+                 std::uint64_t word) {
   auto made = tracee.GetEventMessage();
   if (!made) {
     return;

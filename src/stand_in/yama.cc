@@ -23,11 +23,15 @@ int YamaScope() {
 std::string YamaMessage(HostPid pid, int scope) {
   if (scope > 1) {
     return fmt::format(
-        "this machine does not let users trace their programs (kernel.yama.ptrace_scope is {}); see `ssictl check`",
+        "this machine does not let users trace their programs "
+        "(kernel.yama.ptrace_scope is {}); see `ssictl check`",
         scope);
   }
   return fmt::format(
-      "it was not started by ssirun, and this machine lets only its ancestors trace it (kernel.yama.ptrace_scope is 1). In the shell that started it, run: exec ssirun --adopt {}\nOr, as root: sysctl kernel.yama.ptrace_scope=0",
+      "it was not started by ssirun, and this machine lets only its ancestors "
+      "trace it (kernel.yama.ptrace_scope is 1). In the shell that started it, "
+      "run: exec ssirun --adopt {}\nOr, as root: sysctl "
+      "kernel.yama.ptrace_scope=0",
       Raw(pid));
 }
 
@@ -38,7 +42,9 @@ std::string WhyNothingIsAdopted() {
   return scope == 0 || ::geteuid() == 0
              ? ""
              : fmt::format(
-                   "nothing can be adopted while kernel.yama.ptrace_scope is {}. Start your shell with `exec ssirun \"$SHELL\"`, or, as root: sysctl kernel.yama.ptrace_scope=0",
+                   "nothing can be adopted while kernel.yama.ptrace_scope is "
+                   "{}. Start your shell with `exec ssirun \"$SHELL\"`, or, as "
+                   "root: sysctl kernel.yama.ptrace_scope=0",
                    scope);
 }
 

@@ -15,22 +15,22 @@ namespace ssi::supervisor {
 using CallArgs = std::array<std::uint64_t, 6>;
 
 enum class ArgKind : std::uint8_t {
-  kNone,    // unused: home gets 0, whatever the register holds
-  kInt,     // an integer, passed unchanged
-  kInt32,   // an integer truncated to 32 bits, so never a pointer
-  kFd,      // a descriptor
-  kDirFd,   // a directory descriptor or AT_FDCWD
-  kFlags,   // flag bits or a mode
-  kLength,  // a length or count that another argument refers to
-  kPath,    // NUL-terminated, at most PATH_MAX with its NUL
-  kString,  // NUL-terminated, at most `size` bytes
-  kStruct,  // `size` bytes
-  kArray,   // `size` bytes times the argument `ref`
-  kData,    // read or write data of length `ref`, sent in pieces
-  kVector,  // like kData, through an array of `ref` iovecs
-  kBits,    // a bit map of `ref` bits, rounded up to whole longs
-  kSized,   // a struct that begins with its own size as u32 (sched_attr)
-  kHandle,  // struct file_handle: 8 bytes plus the length in its first u32
+  kNone,        // unused: home gets 0, whatever the register holds
+  kInt,         // an integer, passed unchanged
+  kInt32,       // an integer truncated to 32 bits, so never a pointer
+  kFd,          // a descriptor
+  kDirFd,       // a directory descriptor or AT_FDCWD
+  kFlags,       // flag bits or a mode
+  kLength,      // a length or count that another argument refers to
+  kPath,        // NUL-terminated, at most PATH_MAX with its NUL
+  kString,      // NUL-terminated, at most `size` bytes
+  kStruct,      // `size` bytes
+  kArray,       // `size` bytes times the argument `ref`
+  kData,        // read or write data of length `ref`, sent in pieces
+  kVector,      // like kData, through an array of `ref` iovecs
+  kBits,        // a bit map of `ref` bits, rounded up to whole longs
+  kSized,       // a struct that begins with its own size as u32 (sched_attr)
+  kHandle,      // struct file_handle: 8 bytes plus the length in its first u32
   kSigsetPair,  // pselect6's {const sigset_t*, size_t}
   kCapData,     // capset's data: one or two times 12 bytes, by argument 0
   kCounted,     // length is the u32 that argument `ref` points to

@@ -52,10 +52,9 @@ CallClass ReclassifyMarshalled(const CallRequest& request,
 
 // Effects that home should undo because the guest cannot receive the output.
 struct UndoHint {
-  std::int64_t seek_back =
-      0;                     // lseek(fd, -seek_back, SEEK_CUR), if seekable
-  std::vector<int> close{};  // new fds that the guest never learns of
-  int timer = -1;            // likewise, a new timer
+  std::int64_t seek_back = 0;  // lseek(fd, -seek_back, SEEK_CUR), if seekable
+  std::vector<int> close{};    // new fds that the guest never learns of
+  int timer = -1;              // likewise, a new timer
   [[nodiscard]] bool Any() const {
     return seek_back != 0 || !close.empty() || timer >= 0;
   }

@@ -145,7 +145,7 @@ struct CallRequest {
 
   // ---- local state, never sent ----
   const CallRow* row = nullptr;
-  CallArgs args{};                                  // as the caller gave them
+  CallArgs args{};                              // as the caller gave them
   std::array<RemoteAddr, kMaxBuffers> guest{};  // guest address of each buffer
   std::array<std::uint32_t, kMaxBuffers> offset{};  // of each buffer in `data`
   // The bytes of each buffer that were readable in the guest. Less than the

@@ -79,13 +79,12 @@ enum RowFlags : std::uint32_t {
   kNoFlags = 0,
   kPositioned = 1U << 0,     // argument 3 is the file offset
   kConsumes = 1U << 1,       // a read that moves the offset: can be undone
-  kCreatesFd = 1U << 2,        // the result is a new descriptor
-  kCreatesFdPair = 1U << 3,    // outputs two new descriptors
+  kCreatesFd = 1U << 2,      // the result is a new descriptor
+  kCreatesFdPair = 1U << 3,  // outputs two new descriptors
   kTemporaryMask = 1U << 4,  // sets a signal mask while it waits
-  kEintrAtFreeze =
-      1U << 5,  // may fail with EINTR after a freeze (signal(7))
-  kOwnPid = 1U << 6,            // argument 0 = own pid is the same as 0
-  kUnimplemented = 1U << 7,     // ENOSYS on every x86-64 kernel
+  kEintrAtFreeze = 1U << 5,  // may fail with EINTR after a freeze (signal(7))
+  kOwnPid = 1U << 6,         // argument 0 = own pid is the same as 0
+  kUnimplemented = 1U << 7,  // ENOSYS on every x86-64 kernel
   kPositionMinusOne = 1U << 8,  // offset -1 means the current offset
   // Accesses another process's memory. A full piece is followed by the next, at
   // the addresses given by the iovecs in argument 3.

@@ -46,7 +46,7 @@ bool TransfersData(int nr) {
 }
 
 RemoteCallCost CallTally::CostOf(int nr, const Decision& decision,
-                           const CallArgs& args, HomePid process) {
+                                 const CallArgs& args, HomePid process) {
   switch (decision.call_class) {
     case CallClass::kLocal:
     case CallClass::kSharedFile:

@@ -29,7 +29,7 @@ enum class RemoteCallCost : std::uint8_t {
 // Where a remote process's reads and writes of a file would execute.
 enum class DataRoute : std::uint8_t {
   kAsTable,
-  kThere,   // on the remote node
+  kThere,        // on the remote node
   kWriteBehind,  // at home, asynchronously
 };
 
@@ -68,7 +68,7 @@ class CallTally {
 
  private:
   RemoteCallCost CostOf(int nr, const Decision& decision, const CallArgs& args,
-                  HomePid process);
+                        HomePid process);
 
   std::map<Key, TallyRow> rows_;
   // The results that the remote node would have cached by now (IsResultCached).

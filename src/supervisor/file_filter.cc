@@ -81,8 +81,7 @@ FilterProgram Head(std::span<const int> fds, const FilterProgram& ending) {
 
 }  // namespace
 
-FilterProgram LetThrough(std::span<const int> fds,
-                         const FilterProgram& rest) {
+FilterProgram LetThrough(std::span<const int> fds, const FilterProgram& rest) {
   if (fds.empty()) {
     return rest;
   }
@@ -103,7 +102,7 @@ FilterProgram StopAt(std::span<const int> fds, RemoteAddr fast_path) {
 
 // Tests the syscall number first, like the rest of the filter.
 FilterProgram LetFastPathPass(RemoteAddr fast_path, Reach reach,
-                          const FilterProgram& rest) {
+                              const FilterProgram& rest) {
   constexpr std::size_t kArgument = offsetof(seccomp_data, args);
   // The first argument of each is an fd, or an equally small umask.
   std::vector<std::uint32_t> calls = {SYS_read,   SYS_write,    SYS_pread64,

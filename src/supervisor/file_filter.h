@@ -21,8 +21,7 @@ inline constexpr std::size_t kMaxLetThrough = 64;
 
 // Returns `rest`, extended to allow reads, writes and seeks on the fds
 // `fds`.
-FilterProgram LetThrough(std::span<const int> fds,
-                         const FilterProgram& rest);
+FilterProgram LetThrough(std::span<const int> fds, const FilterProgram& rest);
 
 // Returns an additional filter that makes those calls TRACE kFile, except from
 // the fast path.
@@ -34,7 +33,7 @@ FilterProgram StopAt(std::span<const int> fds, RemoteAddr fast_path);
 // paths reachable from them. kNames requires a sandbox with its own root.
 enum class Reach : std::uint8_t { kData, kNames };
 FilterProgram LetFastPathPass(RemoteAddr fast_path, Reach reach,
-                          const FilterProgram& rest);
+                              const FilterProgram& rest);
 
 }  // namespace ssi::supervisor
 

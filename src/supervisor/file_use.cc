@@ -68,9 +68,8 @@ FileCall LimitOfSize(std::uint64_t resource, std::uint64_t limit) {
 
 FileCall MapOfFile(const CallArgs& args) {
   const int fd = static_cast<int>(args[4]);
-  return (args[3] & MAP_ANONYMOUS) != 0
-             ? FileCall()
-             : FileCall{FileUse::kMaps, fd, -1, fd};
+  return (args[3] & MAP_ANONYMOUS) != 0 ? FileCall()
+                                        : FileCall{FileUse::kMaps, fd, -1, fd};
 }
 
 }  // namespace

@@ -33,13 +33,13 @@ enum class FileUse : std::uint8_t {
   kControls,  // runs a command that may depend on the file offset
   kOpens,     // opens a path
   kCloses,
-  kCopies,    // duplicates an fd
-  kTakes,     // duplicates an fd of any process, possibly the caller
-  kPasses,    // may send fds to other processes
-  kReceives,  // may receive fds from other processes
-  kLimits,    // may limit the file size
-  kSetsPathState,    // affects path calls: working directory, umask, credentials
-  kWatches,   // watches paths for changes
+  kCopies,         // duplicates an fd
+  kTakes,          // duplicates an fd of any process, possibly the caller
+  kPasses,         // may send fds to other processes
+  kReceives,       // may receive fds from other processes
+  kLimits,         // may limit the file size
+  kSetsPathState,  // affects path calls: working directory, umask, credentials
+  kWatches,        // watches paths for changes
 
   // Not used in rows; FileCallOf derives these from an fcntl command.
   kSetsFlags,
@@ -66,7 +66,7 @@ struct FileCall {
   int other = -1;
   // An fd for which the call needs the real file, not just its data and offset.
   int itself = -1;
-  int directory = -1;         // the directory fd of the first path, if any
+  int directory = -1;      // the directory fd of the first path, if any
   std::uint64_t path = 0;  // kOpens: address of the path
   // A read, write or seek with its buffer and size in registers. The filter can
   // let it through, and such a write can use write-behind.

@@ -169,7 +169,8 @@ Result<FilterTemplate> FilterTemplate::Make(Realtime realtime,
     } else if (labels.actions.contains(label)) {
       tail.RedirectTo(i, labels.actions[label]);
     } else {
-      return Fail(ErrorCode::kSystem, "libseccomp generated an unexpected action");
+      return Fail(ErrorCode::kSystem,
+                  "libseccomp generated an unexpected action");
     }
   }
   for (const auto& [label, sources] : rows) {

@@ -7,9 +7,9 @@
 #include <sstream>
 #include <utility>
 
+#include "base/disabled_features.h"
 #include "base/files.h"
 #include "base/paths.h"
-#include "base/disabled_features.h"
 
 namespace ssi::supervisor {
 

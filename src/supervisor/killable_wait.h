@@ -32,9 +32,9 @@ struct KernelBuild {
 };
 
 enum class KillableWait {
-  kFixed,   // fixed, according to the kernel release
-  kCleared,  // the long test found no repeated call
-  kRepeats,  // the long test found a repeated call
+  kFixed,     // fixed, according to the kernel release
+  kCleared,   // the long test found no repeated call
+  kRepeats,   // the long test found a repeated call
   kUntested,  // may repeat calls
 };
 [[nodiscard]] constexpr bool IsSound(KillableWait wait) {

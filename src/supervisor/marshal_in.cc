@@ -263,7 +263,8 @@ void RequestBuilder::AddData(std::size_t index, const Arg& arg) {
   std::uint64_t length = request_.args[arg.ref];
   std::uint64_t address = Pointer(index);
   // Socket calls truncate the length before checking the range.
-  std::uint64_t judged = IsSocketCall() ? std::min(length, kMaxRwCount) : length;
+  std::uint64_t judged =
+      IsSocketCall() ? std::min(length, kMaxRwCount) : length;
   if (!IsUserRange(address, judged)) {
     return Refuse(index);
   }

@@ -11,13 +11,13 @@
 namespace ssi::supervisor {
 
 ReplyWriter::ReplyWriter(CallRequest& request, const ReplyView& reply,
-                   GuestMemory& memory)
+                         GuestMemory& memory)
     : request_(request),
       reply_(reply),
       memory_(memory),
       executed_(static_cast<int>(request.head.nr) == request.row->nr
-                ? *request.row
-                : *FindCall(static_cast<int>(request.head.nr))) {}
+                    ? *request.row
+                    : *FindCall(static_cast<int>(request.head.nr))) {}
 
 Status ReplyWriter::Check() {
   std::bitset<kMaxBuffers> used;
@@ -76,7 +76,8 @@ ReplyWriter::Written ReplyWriter::WriteData(std::span<const std::byte> bytes) {
 }
 
 // Does not touch the bytes that home's kernel left unchanged.
-ReplyWriter::Written ReplyWriter::WriteChanged(const Match& match, const Arg& arg) {
+ReplyWriter::Written ReplyWriter::WriteChanged(const Match& match,
+                                               const Arg& arg) {
   std::size_t end = match.bytes.size();
   if (arg.kind != ArgKind::kTailed) {
     return WriteChanged(match, arg, 0, end);
@@ -95,8 +96,9 @@ ReplyWriter::Written ReplyWriter::WriteChanged(const Match& match, const Arg& ar
 }
 
 // Writes only the span from the first to the last changed byte in [from, end).
-ReplyWriter::Written ReplyWriter::WriteChanged(const Match& match, const Arg& arg,
-                                         std::size_t from, std::size_t end) {
+ReplyWriter::Written ReplyWriter::WriteChanged(const Match& match,
+                                               const Arg& arg, std::size_t from,
+                                               std::size_t end) {
   auto sent = std::as_const(request_.data)
                   .bytes()
                   .subspan(request_.offset[match.index], match.bytes.size());
@@ -126,7 +128,7 @@ ReplyWriter::Written ReplyWriter::WriteChanged(const Match& match, const Arg& ar
 
 // Writes the struct except for its pointer, which had another value at home.
 ReplyWriter::Written ReplyWriter::WriteAround(const Match& match,
-                                        std::size_t pointer_at) {
+                                              std::size_t pointer_at) {
   RemoteAddr to = request_.guest[match.index];
   std::size_t behind = pointer_at + sizeof(std::uint64_t);
   if (match.bytes.size() < behind) {

@@ -92,13 +92,13 @@ Status ReplyWriter::CheckMessages() const {
 }
 
 bool ReplyWriter::WriteField(const GuestMessage& message, std::size_t at,
-                          std::span<const std::byte> bytes) {
+                             std::span<const std::byte> bytes) {
   return memory_.Write(message.at + at, bytes) == bytes.size();
 }
 
 // Writes in recvmsg's order: data, control data, address, header fields.
 bool ReplyWriter::WriteReceived(const GuestMessage& message,
-                             const MessageHead& got, const Received& bytes) {
+                                const MessageHead& got, const Received& bytes) {
   auto ranges = std::span<const GuestRange>(request_.ranges)
                     .subspan(message.first_range, message.range_count);
   SliceRanges(ranges, 0, bytes.data.size(), request_.slice);

@@ -31,9 +31,9 @@ inline constexpr std::uint64_t kProcessShares =
     CLONE_FS | CLONE_FILES | CLONE_SYSVSEM | CLONE_IO | CLONE_PIDFD |
     CLONE_CLEAR_SIGHAND;
 // Flags that the remote node's kernel handles.
-inline constexpr std::uint64_t kRemoteCloneFlags = CLONE_SETTLS | CLONE_PARENT_SETTID |
-                                            CLONE_CHILD_CLEARTID |
-                                            CLONE_CHILD_SETTID;
+inline constexpr std::uint64_t kRemoteCloneFlags =
+    CLONE_SETTLS | CLONE_PARENT_SETTID | CLONE_CHILD_CLEARTID |
+    CLONE_CHILD_SETTID;
 
 // `flags` are in clone3's format, without an exit signal.
 constexpr NewTask NewTaskOf(std::uint64_t flags) {
@@ -46,18 +46,20 @@ constexpr NewTask NewTaskOf(std::uint64_t flags) {
   }
   // These concern the program's own tracer at home, and it has none.
   constexpr std::uint64_t kTracerFlags = CLONE_PTRACE | CLONE_UNTRACED;
-  constexpr std::uint64_t kAny = kProcessShares | kRemoteCloneFlags | kNoEffect |
-                                 kTracerFlags | CLONE_VM | CLONE_VFORK;
+  constexpr std::uint64_t kAny = kProcessShares | kRemoteCloneFlags |
+                                 kNoEffect | kTracerFlags | CLONE_VM |
+                                 CLONE_VFORK;
   // A child that shares memory permanently could never be on a different node
   // than its parent.
   const bool shares_permanently =
       (flags & (CLONE_VM | CLONE_VFORK)) == std::uint64_t{CLONE_VM};
   return (flags & ~kAny) == 0 && !shares_permanently ? NewTask::kProcess
-                                                  : NewTask::kAtHome;
+                                                     : NewTask::kAtHome;
 }
 
 inline constexpr std::string_view kCloneAtHomeReason =
-    "it creates namespaces, or a process that shares memory or has another parent";
+    "it creates namespaces, or a process that shares memory or has another "
+    "parent";
 
 }  // namespace ssi::supervisor
 

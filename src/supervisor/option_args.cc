@@ -220,7 +220,8 @@ Extent ExtentOf(const Arg& arg, const CallArgs& args) {
   return {bytes_of(units), units, false};
 }
 
-std::uint64_t CountIn(const VariablePart& more, std::span<const std::byte> bytes) {
+std::uint64_t CountIn(const VariablePart& more,
+                      std::span<const std::byte> bytes) {
   std::uint64_t count = 0;
   if (bytes.size() >= std::size_t{more.count_at} + more.count_size) {
     std::memcpy(&count, bytes.data() + more.count_at, more.count_size);

@@ -32,7 +32,8 @@ Extent ExtentOf(const Arg& arg, const CallArgs& args);
 
 // Returns the element count in the struct at the start of `bytes`, or 0 if
 // `bytes` is too short to hold it.
-std::uint64_t CountIn(const VariablePart& more, std::span<const std::byte> bytes);
+std::uint64_t CountIn(const VariablePart& more,
+                      std::span<const std::byte> bytes);
 
 // Reads a length argument as the kernel does, clamped to [-1, INT64_MAX].
 std::int64_t LengthIn(std::uint64_t value, LengthType type);

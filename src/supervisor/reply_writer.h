@@ -17,7 +17,8 @@ namespace ssi::supervisor {
 // Lives for one call of MarshalOut.
 class ReplyWriter {
  public:
-  ReplyWriter(CallRequest& request, const ReplyView& reply, GuestMemory& memory);
+  ReplyWriter(CallRequest& request, const ReplyView& reply,
+              GuestMemory& memory);
 
   Status Check();
   CallResult Deliver();

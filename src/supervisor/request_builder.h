@@ -48,10 +48,12 @@ class RequestBuilder {
   void AddCounted(std::size_t index, const Arg& arg);
   // Returns the element count in the struct at offset `at` of the request data.
   // For output elements the count is reduced to at most `most`.
-  std::uint64_t CountOf(const VariablePart& more, std::uint64_t most, std::size_t at);
+  std::uint64_t CountOf(const VariablePart& more, std::uint64_t most,
+                        std::size_t at);
   void AddTailed(std::size_t index, const Arg& arg);
   void AddPointing(std::size_t index, const Arg& arg);
-  void AddPointed(std::size_t index, const VariablePart& more, std::size_t entry);
+  void AddPointed(std::size_t index, const VariablePart& more,
+                  std::size_t entry);
   void AddMemory(std::size_t index, const Arg& arg, std::uint64_t length);
   void AddValue(std::size_t index, const Arg& arg);
 

@@ -147,7 +147,8 @@ void RequestBuilder::AddKdf(std::size_t index) {
 
 // Adds the iovecs for the other process, skipping the bytes already
 // transferred.
-void RequestBuilder::AddRemainingTargetVectors(std::size_t index, const Arg& arg) {
+void RequestBuilder::AddRemainingTargetVectors(std::size_t index,
+                                               const Arg& arg) {
   std::uint64_t count =
       std::min<std::uint64_t>(request_.args[arg.ref], kMaxVectors);
   std::vector<GuestRange> ranges;

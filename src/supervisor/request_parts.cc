@@ -10,8 +10,8 @@ namespace ssi::supervisor {
 
 // An output count may be reduced to fit one call. The kernel then returns less
 // at a time, as it would for a smaller buffer.
-std::uint64_t RequestBuilder::CountOf(const VariablePart& more, std::uint64_t most,
-                                      std::size_t at) {
+std::uint64_t RequestBuilder::CountOf(const VariablePart& more,
+                                      std::uint64_t most, std::size_t at) {
   auto bytes = request_.data.bytes().subspan(at);
   std::uint64_t count = CountIn(more, bytes);
   if (count > most && more.direction != Direction::kIn) {

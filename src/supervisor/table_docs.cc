@@ -60,7 +60,8 @@ std::string Difference(const CallRow& row) {
   }
   for (const DocSection& more : AllDocSections()) {
     if (std::ranges::find(more.calls, row.name) != more.calls.end()) {
-      add(fmt::format("[{}](semantics.md#{})", more.heading, AnchorOf(more.heading)));
+      add(fmt::format("[{}](semantics.md#{})", more.heading,
+                      AnchorOf(more.heading)));
     }
   }
   return text;

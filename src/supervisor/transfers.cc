@@ -55,7 +55,8 @@ std::vector<GuestRange> RangesOfTransfer(int nr, const CallArgs& args,
   return ranges;
 }
 
-PartOfTransfer ContinuationCall(int nr, const CallArgs& args, const GuestRange& part) {
+PartOfTransfer ContinuationCall(int nr, const CallArgs& args,
+                                const GuestRange& part) {
   CallArgs made{args[0], Raw(part.address), part.length};
   if (nr == SYS_write || nr == SYS_writev) {
     return {SYS_write, made};

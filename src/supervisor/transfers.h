@@ -26,7 +26,8 @@ struct PartOfTransfer {
   int nr = -1;
   CallArgs args{};
 };
-PartOfTransfer ContinuationCall(int nr, const CallArgs& args, const GuestRange& part);
+PartOfTransfer ContinuationCall(int nr, const CallArgs& args,
+                                const GuestRange& part);
 
 }  // namespace ssi::supervisor
 

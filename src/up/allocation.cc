@@ -33,15 +33,16 @@ Result<std::pair<unsigned, unsigned>> ParseRepeated(std::string_view part) {
                                 : std::nullopt;
   }
   if (!value || !times || *times == 0 || *times > kMaxAllocatedNodes) {
-    return Fail(ErrorCode::kInvalid, "\"{}\" is not a valid per-node count", part);
+    return Fail(ErrorCode::kInvalid, "\"{}\" is not a valid per-node count",
+                part);
   }
   return std::pair(*value, *times);
 }
 
 // Variables that Slurm sets for each component of a job.
-constexpr std::array kComponentVariables = {"SLURM_JOB_NODELIST",
-                                     "SLURM_JOB_CPUS_PER_NODE",
-                                     "SLURM_MEM_PER_NODE", "SLURM_MEM_PER_CPU"};
+constexpr std::array kComponentVariables = {
+    "SLURM_JOB_NODELIST", "SLURM_JOB_CPUS_PER_NODE", "SLURM_MEM_PER_NODE",
+    "SLURM_MEM_PER_CPU"};
 constexpr std::string_view kStepPrefix = "SSI_";
 
 // Returns the variable name suffix of each component. A plain job has one.
@@ -57,7 +58,8 @@ std::vector<std::string> ComponentsOf(const BatchEnvironment& around) {
 }
 
 // Reads a variable in megabytes and returns bytes.
-std::uint64_t MemoryIn(const BatchEnvironment& around, const std::string& name) {
+std::uint64_t MemoryIn(const BatchEnvironment& around,
+                       const std::string& name) {
   return ParseNumber<std::uint64_t>(around.variable(name)).value_or(0) *
          kMegabyte;
 }
@@ -177,7 +179,8 @@ BatchEnvironment CurrentBatchEnvironment() {
   return around;
 }
 
-Result<std::optional<Allocation>> FindAllocation(const BatchEnvironment& around) {
+Result<std::optional<Allocation>> FindAllocation(
+    const BatchEnvironment& around) {
   auto found = [&]() -> Result<std::optional<Allocation>> {
     const std::string first = ComponentsOf(around)[0];
     if (!around.variable("SLURM_JOB_NODELIST" + first).empty()) {
@@ -287,7 +290,8 @@ std::vector<std::string> SsidOptions(const Allocation& allocation,
 }
 
 Result<std::vector<std::string>> SsidOptionsHere() {
-  SSI_ASSIGN(auto allocation, FindAllocation(ImportJobVariables(CurrentBatchEnvironment())));
+  SSI_ASSIGN(auto allocation,
+             FindAllocation(ImportJobVariables(CurrentBatchEnvironment())));
   if (!allocation || allocation->system != System::kSlurm) {
     return std::vector<std::string>();
   }

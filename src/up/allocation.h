@@ -54,7 +54,8 @@ BatchEnvironment CurrentBatchEnvironment();
 
 // Returns nullopt outside a batch job, or an error if its description is
 // invalid.
-Result<std::optional<Allocation>> FindAllocation(const BatchEnvironment& around);
+Result<std::optional<Allocation>> FindAllocation(
+    const BatchEnvironment& around);
 
 // Returns "NAME=VALUE" entries that pass the job's Slurm variables to a step
 // under an SSI_ prefix. srun overwrites the originals with the step's values.

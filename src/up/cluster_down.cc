@@ -6,12 +6,12 @@
 #include <set>
 
 #include "node/local_cluster.h"
+#include "up/fan_out.h"
 #include "up/host_errors.h"
-#include "up/saved_cluster.h"
 #include "up/leave_all.h"
 #include "up/programs.h"
+#include "up/saved_cluster.h"
 #include "up/start_ssid.h"
-#include "up/fan_out.h"
 
 namespace ssi::up {
 
@@ -94,7 +94,7 @@ class ClusterShutdown {
       loop_.stop();
     };
     FanOut fan_out(loop_, hosts, std::move(host_task),
-              options_.can_ask ? &passwords_ : nullptr, std::move(hooks));
+                   options_.can_ask ? &passwords_ : nullptr, std::move(hooks));
     Run([&fan_out] { return fan_out.Progress(); });
     return failed;
   }
@@ -102,7 +102,8 @@ class ClusterShutdown {
   [[nodiscard]] bool all_went_home() const { return all_went_home_; }
 
  private:
-  void ReportStopped(const Host& host, NodeScript::Task task, const NodeLine& line) {
+  void ReportStopped(const Host& host, NodeScript::Task task,
+                     const NodeLine& line) {
     const char* what =
         task == NodeScript::Task::kPurge ? "the programs were removed"
         : line.rest.empty()
@@ -134,8 +135,8 @@ class ClusterShutdown {
 
 // Returns the selected nodes that `ssictl up` started from this machine.
 Result<std::vector<SavedCluster::Node>> NodesToEnd(const DownOptions& options,
-                                                  const SavedCluster& cluster,
-                                                  const std::string& home) {
+                                                   const SavedCluster& cluster,
+                                                   const std::string& home) {
   std::vector<SavedCluster::Node> nodes;
   for (const auto& node : cluster.nodes) {
     const bool is_meant =

@@ -10,9 +10,9 @@
 #include "node/control/control_client.h"
 #include "node/membership/reachable_address.h"
 #include "proto/control_link.h"
+#include "up/fan_out.h"
 #include "up/host_errors.h"
 #include "up/programs.h"
-#include "up/fan_out.h"
 
 namespace ssi::up {
 
@@ -36,7 +36,7 @@ std::set<std::string> NamesTaken() {
 
 // `before` is the host's previous record, or null.
 SavedCluster::State StateAfterFailure(const Outcome& outcome,
-                                     const SavedCluster::Node* before) {
+                                      const SavedCluster::Node* before) {
   using State = SavedCluster::State;
   const State known = before == nullptr ? State::kNothing : before->state;
   // A script that reports failure has left nothing running.
@@ -50,7 +50,7 @@ SavedCluster::State StateAfterFailure(const Outcome& outcome,
 class ClusterStartup {
  public:
   ClusterStartup(const UpOptions& options, const proto::Key& key, Home home,
-       SavedCluster& cluster, Report& report)
+                 SavedCluster& cluster, Report& report)
       : options_(options),
         key_(key),
         home_(std::move(home)),
@@ -78,7 +78,7 @@ class ClusterStartup {
       return parcel;
     };
     task.on_seen = [this](const Host&, const NodeLine& hello,
-                            const NodeLine& seen) {
+                          const NodeLine& seen) {
       JoinThere(hello, seen);
     };
     FanOut::Hooks hooks;
@@ -92,7 +92,8 @@ class ClusterStartup {
       loop_.stop();
     };
     fan_out_.emplace(loop_, cluster_.hosts(), std::move(task),
-                  options_.can_ask ? &passwords_ : nullptr, std::move(hooks));
+                     options_.can_ask ? &passwords_ : nullptr,
+                     std::move(hooks));
     Show();
     loop_.run();
     ReportInstallPaths();
@@ -158,9 +159,10 @@ class ClusterStartup {
     }
     report_.Line(fmt::format("{}: node {} {}", FormatHost(host), name, what));
     if (const auto lack = outcome.line->Rest(3); !lack.empty()) {
-      report_.Failure(fmt::format(
-          "{}: it takes no guests, because it lacks: {}; run `{} check` there for advice",
-          FormatHost(host), lack, outcome.ssictl));
+      report_.Failure(
+          fmt::format("{}: it takes no guests, because it lacks: {}; run `{} "
+                      "check` there for advice",
+                      FormatHost(host), lack, outcome.ssictl));
     }
     if (how == "started" && outcome.ssictl != Outcome().ssictl) {
       install_paths_[outcome.ssictl].push_back(host);

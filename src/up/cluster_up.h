@@ -32,7 +32,7 @@ Result<bool> BringUp(const UpOptions& options, Report& report);
 // local ssid if none runs. Both report their actions.
 Result<proto::Key> EnsureKey(Report& report);
 Result<Home> EnsureHome(const proto::Key& key, std::uint16_t port,
-                      Report& report);
+                        Report& report);
 
 }  // namespace ssi::up
 

@@ -21,7 +21,7 @@ constexpr std::size_t kMaxShown = 4;
 }  // namespace
 
 FanOut::FanOut(Loop& loop, const std::vector<Host>& hosts, HostTask task,
-           Passwords* passwords, Hooks hooks)
+               Passwords* passwords, Hooks hooks)
     : loop_(loop),
       task_(std::move(task)),
       passwords_(passwords),
@@ -104,7 +104,8 @@ void FanOut::OnDone(Stop& stop, const Outcome& outcome) {
     return;
   }
   --active_;
-  if (remedy == SshFailure::Remedy::kAsk && passwords_ != nullptr && !stop.asks) {
+  if (remedy == SshFailure::Remedy::kAsk && passwords_ != nullptr &&
+      !stop.asks) {
     asking_.push_back(&stop);
   } else {
     ++done_;

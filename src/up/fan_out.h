@@ -32,7 +32,7 @@ class FanOut {
   // `passwords` is null if the user cannot be prompted. Otherwise it must
   // outlive this object.
   FanOut(Loop& loop, const std::vector<Host>& hosts, HostTask task,
-       Passwords* passwords, Hooks hooks);
+         Passwords* passwords, Hooks hooks);
 
   // Returns text such as "3 of 8 done; b: logging in, c: starting", or an empty
   // string while a prompt is using the terminal.

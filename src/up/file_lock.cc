@@ -9,7 +9,8 @@
 
 namespace ssi::up {
 
-Result<UniqueFd> AcquireFileLock(const std::string& path, const FileLockHooks& hooks) {
+Result<UniqueFd> AcquireFileLock(const std::string& path,
+                                 const FileLockHooks& hooks) {
   SSI_ASSIGN(UniqueFd lock, Open(path, O_RDWR | O_CREAT, 0600));
   for (int how = LOCK_EX | LOCK_NB; ::flock(lock.get(), how) != 0;
        how = LOCK_EX) {

@@ -18,7 +18,8 @@ struct FileLockHooks {
 };
 // Locks `path`, creating it if necessary and waiting for any other holder. The
 // lock lasts until the returned fd is closed.
-Result<UniqueFd> AcquireFileLock(const std::string& path, const FileLockHooks& hooks);
+Result<UniqueFd> AcquireFileLock(const std::string& path,
+                                 const FileLockHooks& hooks);
 
 }  // namespace ssi::up
 

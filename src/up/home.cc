@@ -23,7 +23,7 @@ Result<proto::Key> EnsureKey(Report& report) {
 }
 
 Result<Home> EnsureHome(const proto::Key& key, std::uint16_t port,
-                      Report& report) {
+                        Report& report) {
   FileLockHooks hooks;
   hooks.on_no_locks = [&report](const std::string& path) {
     report.NoLocks(path);
@@ -37,20 +37,24 @@ Result<Home> EnsureHome(const proto::Key& key, std::uint16_t port,
         StartSsid(key, {"--listen", fmt::format("0.0.0.0:{}", port)}, logout));
     if (logout == Logout::kKillsAll) {
       report.Line(
-          "this machine: its ssid will be killed when you last log out (systemd's KillUserProcesses), unless you run `loginctl enable-linger`");
+          "this machine: its ssid will be killed when you last log out "
+          "(systemd's KillUserProcesses), unless you run `loginctl "
+          "enable-linger`");
     }
     SSI_ASSIGN(ssid, FindSsid());
   }
   if (!ssid) {
-    return Fail(ErrorCode::kGone,
-                "ssid exited immediately; see {}/ssid.log", RuntimeDir());
+    return Fail(ErrorCode::kGone, "ssid exited immediately; see {}/ssid.log",
+                RuntimeDir());
   }
   SSI_ASSIGN(auto info, QueryNodeInfo(*ssid));
   if (was_there) {
     auto same = CheckKeyOf(info.address(), key);
     if (!same && same.error().code == ErrorCode::kDenied) {
-      return Fail(ErrorCode::kDenied,
-                  "the ssid running here uses a different key: stop it first (`ssictl local down` for a local cluster, otherwise `ssictl leave`)");
+      return Fail(
+          ErrorCode::kDenied,
+          "the ssid running here uses a different key: stop it first (`ssictl "
+          "local down` for a local cluster, otherwise `ssictl leave`)");
     }
   }
   report.Line(fmt::format("this machine: node {} {}", info.name(),

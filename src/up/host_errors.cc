@@ -16,20 +16,28 @@ struct ScriptFailure {
 constexpr std::array kScriptFailures = {
     ScriptFailure{"machine", "it is {0}, but ssi requires Linux x86_64"},
     ScriptFailure{"folder",
-               "cannot create a directory for the programs ({0}): make your home directory writable, or set XDG_CACHE_HOME there"},
+                  "cannot create a directory for the programs ({0}): make your "
+                  "home directory writable, or set XDG_CACHE_HOME there"},
     ScriptFailure{
         "write",
-        "the programs could not be written there ({0}): free some space, or set XDG_CACHE_HOME there to a directory on another disk"},
-    ScriptFailure{"run",
-               "the programs do not run there ({0}): if the disk is mounted noexec, set XDG_CACHE_HOME there to a directory on another disk"},
-    ScriptFailure{"logout",
-               "it kills your processes when you log out (systemd's {0}): run `loginctl enable-linger` there once, or ask its administrator to"},
-    ScriptFailure{"start", "ssid does not start there: {0}"},
-    ScriptFailure{"cluster",
-               "{0}: stop it there first (`{1} leave`, or `{1} local down`)"},
+        "the programs could not be written there ({0}): free some space, or "
+        "set XDG_CACHE_HOME there to a directory on another disk"},
     ScriptFailure{
-        "join",
-        "ssid started there, but it and this machine cannot reach each other ({0}): open a port for TCP and UDP between all hosts, and pass it with --port N"},
+        "run",
+        "the programs do not run there ({0}): if the disk is mounted noexec, "
+        "set XDG_CACHE_HOME there to a directory on another disk"},
+    ScriptFailure{
+        "logout",
+        "it kills your processes when you log out (systemd's {0}): run "
+        "`loginctl enable-linger` there once, or ask its administrator to"},
+    ScriptFailure{"start", "ssid does not start there: {0}"},
+    ScriptFailure{
+        "cluster",
+        "{0}: stop it there first (`{1} leave`, or `{1} local down`)"},
+    ScriptFailure{"join",
+                  "ssid started there, but it and this machine cannot reach "
+                  "each other ({0}): open a port for TCP and UDP between all "
+                  "hosts, and pass it with --port N"},
     ScriptFailure{"end", "its ssid could not be stopped: {0}"},
     ScriptFailure{"purge", "the programs could not be removed: {0}"},
 };
@@ -41,16 +49,16 @@ std::string ExplainFailure(const Outcome& outcome) {
     return outcome.trouble.text;
   }
   const auto& rest = outcome.line->rest;
-  const auto* known = std::ranges::find_if(kScriptFailures, [&](const auto& trouble) {
-    return !rest.empty() && rest[0] == trouble.kind;
-  });
+  const auto* known =
+      std::ranges::find_if(kScriptFailures, [&](const auto& trouble) {
+        return !rest.empty() && rest[0] == trouble.kind;
+      });
   if (known == kScriptFailures.end()) {
     return "its reply is not understood by this release";
   }
   const std::string words = outcome.line->Rest(1);
   return fmt::format(fmt::runtime(known->text),
-                     words.empty() ? "no reason given" : words,
-                     outcome.ssictl);
+                     words.empty() ? "no reason given" : words, outcome.ssictl);
 }
 
 }  // namespace ssi::up

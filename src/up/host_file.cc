@@ -21,9 +21,9 @@ using LineWords = std::vector<std::string>;
 // within a machine, which is the balancer's job, and are ignored.
 constexpr std::array kSlotKeys = {"slots", "cpu", "cpus", "count"};
 constexpr std::array kMaxSlotKeys = {"max_slots", "max-slots", "slots_max",
-                                  "slots-max", "cpu_max",   "cpu-max",
-                                  "max_cpu",   "max-cpu",   "count_max",
-                                  "count-max", "max_count", "max-count"};
+                                     "slots-max", "cpu_max",   "cpu-max",
+                                     "max_cpu",   "max-cpu",   "count_max",
+                                     "count-max", "max_count", "max-count"};
 constexpr std::array kUserKeys = {"user", "username", "user-name", "user_name"};
 constexpr std::array kOtherKeys = {"binding",
                                    "map",
@@ -102,7 +102,8 @@ Status TakePair(std::string_view word, Extras& extras) {
   auto equals = word.find('=');
   if (equals == std::string_view::npos) {
     return Fail(ErrorCode::kInvalid,
-                "unexpected \"{}\" after the host: write one host per line, or separate them with commas",
+                "unexpected \"{}\" after the host: write one host per line, or "
+                "separate them with commas",
                 word);
   }
   auto key = word.substr(0, equals);
@@ -117,9 +118,10 @@ Status TakePair(std::string_view word, Extras& extras) {
   auto number = ParseNumber<std::uint16_t>(value);
   bool is_slots = IsOneOf(kSlotKeys, key);
   if (!is_slots && !IsOneOf(kMaxSlotKeys, key) && key != "port") {
-    return Fail(ErrorCode::kInvalid,
-                "unknown option \"{}\" (expected slots=, max_slots=, user=, port=)",
-                word);
+    return Fail(
+        ErrorCode::kInvalid,
+        "unknown option \"{}\" (expected slots=, max_slots=, user=, port=)",
+        word);
   }
   if (!number || *number == 0) {
     return Fail(ErrorCode::kInvalid,
@@ -165,17 +167,22 @@ Status CheckNamesHosts(const LineWords& words) {
   const char* trouble = nullptr;
   if (has_name && IsAddress(words[0])) {
     trouble =
-        "this looks like /etc/hosts, which also lists unrelated machines: select the ones you want, as in `awk '/node/ {print $2}' /etc/hosts | ssictl up --hosts -`";
+        "this looks like /etc/hosts, which also lists unrelated machines: "
+        "select the ones you want, as in `awk '/node/ {print $2}' /etc/hosts | "
+        "ssictl up --hosts -`";
   } else if (words[0].starts_with('+')) {
     trouble =
-        "Open MPI's +n and +e refer to the machines of a batch job: inside one `ssictl up` needs no file, and elsewhere it needs host names";
+        "Open MPI's +n and +e refer to the machines of a batch job: inside one "
+        "`ssictl up` needs no file, and elsewhere it needs host names";
   } else if (words[0] == "rank" && words.size() > 1 &&
              words[1].find('=') != std::string::npos) {
     trouble =
-        "this is an Open MPI rank file: pass its host file, or write one host per line";
+        "this is an Open MPI rank file: pass its host file, or write one host "
+        "per line";
   } else if (words[0] == "..") {
     trouble =
-        "for GNU parallel's \"..\", also pass that file: --hosts ~/.parallel/sshloginfile";
+        "for GNU parallel's \"..\", also pass that file: --hosts "
+        "~/.parallel/sshloginfile";
   }
   return trouble == nullptr ? Status()
                             : Fail(ErrorCode::kInvalid, "{}", trouble);
@@ -221,8 +228,10 @@ Result<LineWords> WithoutSsh(LineWords words) {
     }
   }
   if (plain[0].empty()) {
-    return Fail(ErrorCode::kInvalid,
-                "the only supported login command is `ssh -p PORT -l USER HOST`: write just the host, and put the rest in ~/.ssh/config");
+    return Fail(
+        ErrorCode::kInvalid,
+        "the only supported login command is `ssh -p PORT -l USER HOST`: write "
+        "just the host, and put the rest in ~/.ssh/config");
   }
   return plain;
 }

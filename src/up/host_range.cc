@@ -28,7 +28,7 @@ Result<std::vector<std::string>> ExpandNumbers(std::string_view part) {
   }
   std::vector<std::string> numbers;
   for (std::uint64_t i = 0; i <= *last - *first; ++i) {
- numbers.push_back(fmt::format("{:0{}}", *first + i, low.size()));
+    numbers.push_back(fmt::format("{:0{}}", *first + i, low.size()));
   }
   return numbers;
 }

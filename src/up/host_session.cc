@@ -17,7 +17,7 @@ constexpr auto kSshExitTimeout = 2s;
 }  // namespace
 
 HostSession::HostSession(Loop& loop, const Host& host, const HostTask& task,
-             const SshOptions& use, Done done)
+                         const SshOptions& use, Done done)
     : host_(host), task_(task), done_(std::move(done)), limit_(loop) {
   SshSession::Hooks hooks;
   hooks.on_line = [this](const std::string& line) {
@@ -30,8 +30,8 @@ HostSession::HostSession(Loop& loop, const Host& host, const HostTask& task,
     OnEnd(errors);
   };
   auto ssh = SshSession::Start(
-      loop, SshCommand(host_, ScriptCommand(task_.script), use),
-      use.variables, std::move(hooks));
+      loop, SshCommand(host_, ScriptCommand(task_.script), use), use.variables,
+      std::move(hooks));
   if (!ssh) {
     limit_.Start(0s, [this, text = ssh.error().message] {
       End({std::nullopt, false, {text}});
@@ -100,8 +100,9 @@ void HostSession::OnEnd(const std::string& errors) {
     End({last_, true, {}});
     return;
   }
-  auto trouble = ExplainSsh(
-      host_, errors.empty() && !last_other_line_.empty() ? last_other_line_ : errors);
+  auto trouble = ExplainSsh(host_, errors.empty() && !last_other_line_.empty()
+                                       ? last_other_line_
+                                       : errors);
   if (hello_) {
     trouble.text = "the connection closed unexpectedly: " + trouble.text;
   }

@@ -12,8 +12,8 @@
 #include "base/loop.h"
 #include "up/host_list.h"
 #include "up/node_script.h"
-#include "up/ssh_session.h"
 #include "up/ssh_command.h"
+#include "up/ssh_session.h"
 
 namespace ssi::up {
 
@@ -47,8 +47,8 @@ class HostSession {
   using Done = std::function<void(Outcome)>;
 
   // The login has no timeout if ssh may prompt the user.
-  HostSession(Loop& loop, const Host& host, const HostTask& task, const SshOptions& use,
-        Done done);
+  HostSession(Loop& loop, const Host& host, const HostTask& task,
+              const SshOptions& use, Done done);
   // Returns the current step for display, such as "logging in".
   [[nodiscard]] std::string Step() const;
   [[nodiscard]] bool is_logged_in() const { return hello_.has_value(); }
@@ -68,8 +68,8 @@ class HostSession {
   std::unique_ptr<SshSession> ssh_;
   std::optional<NodeLine> hello_;
   std::optional<NodeLine> last_;  // up, ended or failed
-  std::string last_other_line_;           // last output line not from the script
-  std::string ssictl_path_;             // path of ssictl, if reported
+  std::string last_other_line_;   // last output line not from the script
+  std::string ssictl_path_;       // path of ssictl, if reported
   std::size_t to_send_ = 0;
 };
 

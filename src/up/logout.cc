@@ -58,7 +58,8 @@ Logout QueryLogoutPolicy() {
   if (settings.empty() || !KillsProcessesOf(UserProperty("Name"), settings)) {
     return Logout::kKillsNothing;
   }
-  return UserProperty("Linger") == "yes" ? Logout::kKillsSession : Logout::kKillsAll;
+  return UserProperty("Linger") == "yes" ? Logout::kKillsSession
+                                         : Logout::kKillsAll;
 }
 
 std::vector<std::string> UserScopePrefix() {

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "up/saved_cluster.h"
 #include "up/node_script.h"
+#include "up/saved_cluster.h"
 
 namespace ssi::up {
 

@@ -115,7 +115,7 @@ HomeStatus AwaitHome(const NodeStart& start, const wire::NodeInfo& self) {
 }
 
 int PrintUp(const wire::NodeInfo& self, const char* how,
-          const std::string& lack = "") {
+            const std::string& lack = "") {
   PrintNodeLine(NodeLine::Word::kUp, {self.name(), self.address(), how, lack});
   return 0;
 }
@@ -155,7 +155,7 @@ int ComeUp(const NodeStart& start) {
 }
 
 int ReuseRunningSsid(const NodeStart& start, const RunningSsid& ssid,
-                const proto::Key& key) {
+                     const proto::Key& key) {
   auto self = QueryNodeInfo(ssid);
   if (!self) {
     return PrintFailed("start", self.error().message);
@@ -172,7 +172,7 @@ int ReuseRunningSsid(const NodeStart& start, const RunningSsid& ssid,
   if (self->version() != SSI_VERSION ||
       (!same_key && same_key.error().code == ErrorCode::kUnsupported)) {
     return PrintFailed("cluster", fmt::format("an ssid of ssi {} runs there",
-                                            self->version()));
+                                              self->version()));
   }
   for (const auto& member : MembersOf(start.ssid)) {
     wire::Request request;
@@ -205,7 +205,7 @@ void ReportWhenUp(const NodeStart& start, Pipe& ready, UniqueFd& lock) {
 }
 
 int StartInForeground(const NodeStart& start, const proto::Key& key,
-                 UniqueFd& lock) {
+                      UniqueFd& lock) {
   auto pipe = MakePipe();
   if (!pipe) {
     return PrintFailed("start", pipe.error().message);

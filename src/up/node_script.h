@@ -60,7 +60,8 @@ std::string ScriptCommand(const NodeScript& script);
 // None may contain a space.
 std::string FirstLine(const proto::Key& key,
                       const std::vector<std::string>& options);
-// Returns an input line without the key, to stop a node or for kStartForeground.
+// Returns an input line without the key, to stop a node or for
+// kStartForeground.
 std::string FirstLine(const std::vector<std::string>& options);
 
 // A status line, such as
@@ -70,8 +71,8 @@ struct NodeLine {
     // ready|missing KERNEL, then srun's launch address or $SSH_CONNECTION, if
     // set
     kHello,
-    kPlace,   // PATH of ssictl, if it is not in $PATH
-    kSeen,    // NAME ADDRESS: ssid is serving but does not see home yet
+    kPlace,  // PATH of ssictl, if it is not in $PATH
+    kSeen,   // NAME ADDRESS: ssid is serving but does not see home yet
     // NAME ADDRESS started|running|by-hand LACK...: with the last two, ssid was
     // already running; `ssictl node` never stops a by-hand one. LACK describes
     // a missing prerequisite for guests.

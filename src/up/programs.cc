@@ -229,7 +229,8 @@ Status UnpackPrograms(const std::string& from, const std::string& to) {
     line >> name >> size;
     rest.remove_prefix(std::min(end + 1, rest.size()));
     if (std::ranges::find(kNames, name) == kNames.end() || size > rest.size()) {
-      return Fail(ErrorCode::kProtocol, "the program archive has an unknown format");
+      return Fail(ErrorCode::kProtocol,
+                  "the program archive has an unknown format");
     }
     SSI_TRY(WriteProgram(from + "/" + name, rest.substr(0, size)));
     rest.remove_prefix(size);
@@ -259,7 +260,8 @@ std::optional<std::string> LinkStablePath(const std::string& directory) {
     fs::remove(link, failed);
     fs::create_symlink(name, link, failed);
   }
-  return !failed || failed == std::errc::file_exists ? link.native() : directory;
+  return !failed || failed == std::errc::file_exists ? link.native()
+                                                     : directory;
 }
 
 }  // namespace ssi::up

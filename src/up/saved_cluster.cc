@@ -161,8 +161,9 @@ Result<SavedCluster> LoadCluster() {
   SSI_ASSIGN(std::string path, ClusterPath());
   auto text = ReadFile(path);
   if (!text) {
-    return text.error().sys_errno == ENOENT ? Result<SavedCluster>(SavedCluster())
-                                            : std::unexpected(text.error());
+    return text.error().sys_errno == ENOENT
+               ? Result<SavedCluster>(SavedCluster())
+               : std::unexpected(text.error());
   }
   auto cluster = ParseCluster(*text);
   return cluster ? std::move(cluster)
@@ -171,8 +172,7 @@ Result<SavedCluster> LoadCluster() {
 
 bool HasSavedHosts() {
   auto cluster = LoadCluster();
-  return !cluster ||
-         !cluster->nodes.empty();  // errors are reported later
+  return !cluster || !cluster->nodes.empty();  // errors are reported later
 }
 
 Status SaveCluster(const SavedCluster& cluster) {

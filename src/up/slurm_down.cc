@@ -48,7 +48,8 @@ Result<bool> BringDownInSlurm(const Allocation& allocation,
   };
   hooks.on_end = [&](const std::set<std::string>& stayed) {
     for (const auto& node : stayed) {
-      report.Failure(node + ": does not answer; it will stop when the job ends");
+      report.Failure(node +
+                     ": does not answer; it will stop when the job ends");
       good = false;
     }
     loop.stop();

@@ -35,7 +35,7 @@ using Waiting = std::set<std::string>;
 class SlurmStartup {
  public:
   SlurmStartup(const Allocation& allocation, const UpOptions& options,
-            proto::Key key, Report& report)
+               proto::Key key, Report& report)
       : allocation_(allocation),
         options_(options),
         key_(std::move(key)),
@@ -150,7 +150,8 @@ class SlurmStartup {
 
   // Starts the step and records which nodes lack the programs.
   Result<SrunStep> Begin(const std::vector<std::string>& nodes) {
-    SSI_ASSIGN(SrunStep step, StartStep(nodes, NodeScript::Task::kStartForeground));
+    SSI_ASSIGN(SrunStep step,
+               StartStep(nodes, NodeScript::Task::kStartForeground));
     missing_.clear();
     greeted_.clear();
     Waiting open(nodes.begin(), nodes.end());

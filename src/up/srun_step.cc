@@ -27,8 +27,8 @@ constexpr std::array<std::string_view, 13> kKeptSlurmPrefixes = {
     "SLURM_CONF",     "SLURM_CLUSTER_NAME",    "SLURM_CLUSTERS",
     "SLURM_JWT",      "SLURM_WORKING_CLUSTER", "SLURM_STEPMGR",
     "SLURM_SACK_"};
-constexpr std::array<std::string_view, 2> kHomeOnlyVariables = {"SSI_RUNTIME_DIR",
-                                                     "SSI_CONTROL"};
+constexpr std::array<std::string_view, 2> kHomeOnlyVariables = {
+    "SSI_RUNTIME_DIR", "SSI_CONTROL"};
 // An OOM kill of one guest must not end the step. Set as a variable because
 // Slurm before 24.11, which never does that, rejects --oom-kill-step.
 constexpr const char* kNoOomKillStep = "SLURM_OOM_KILL_STEP=0";
@@ -40,7 +40,8 @@ std::vector<std::string> EnvironmentOfStep(bool is_home) {
     const std::string_view entry = *at;
     auto name = entry.substr(0, entry.find('='));
     if (IsForStep(name) &&
-        (is_home || std::ranges::find(kHomeOnlyVariables, name) == kHomeOnlyVariables.end())) {
+        (is_home || std::ranges::find(kHomeOnlyVariables, name) ==
+                        kHomeOnlyVariables.end())) {
       kept.emplace_back(entry);
     }
   }
@@ -49,8 +50,8 @@ std::vector<std::string> EnvironmentOfStep(bool is_home) {
 
 // Spawns in a new session, so that signals which kill or stop this program on
 // its terminal do not reach the cluster.
-Result<pid_t> SpawnInNewSession(const std::vector<std::string>& words, int input,
-                         int output, bool is_home) {
+Result<pid_t> SpawnInNewSession(const std::vector<std::string>& words,
+                                int input, int output, bool is_home) {
   const auto environment = EnvironmentOfStep(is_home);
   return Spawn(words, {.streams = {input, output, output},
                        .own_session = true,
@@ -60,7 +61,8 @@ Result<pid_t> SpawnInNewSession(const std::vector<std::string>& words, int input
 }  // namespace
 
 bool IsForStep(std::string_view name) {
-  // Inherited SSI_SLURM_ variables were set by ExportJobVariables for an earlier job.
+  // Inherited SSI_SLURM_ variables were set by ExportJobVariables for an
+  // earlier job.
   const bool is_slurms = name.starts_with("SLURM_") ||
                          name.starts_with("SRUN_") ||
                          name.starts_with("SSI_SLURM_");
@@ -102,8 +104,9 @@ Result<SrunStep> SrunStep::Start(const StepNodes& place,
   SSI_ASSIGN(UniqueFd log, Open(log_path, O_RDONLY));
   ::lseek(log.get(), 0, SEEK_END);
   SSI_ASSIGN(Pipe input, MakePipe());
-  SSI_ASSIGN(pid_t pid, SpawnInNewSession(SrunCommand(place, script), input.out.get(),
-                                   to_log.get(), place.is_home));
+  SSI_ASSIGN(pid_t pid,
+             SpawnInNewSession(SrunCommand(place, script), input.out.get(),
+                               to_log.get(), place.is_home));
   return SrunStep(pid, std::move(input.in), std::move(log));
 }
 

@@ -37,7 +37,8 @@ bool IsForStep(std::string_view name);
 // One srun invocation. The output of the scripts, and later of ssid, goes to a
 // log.
 //
-// Owner:   SlurmStartup. srun outlives this object until the job ends, because the
+// Owner:   SlurmStartup. srun outlives this object until the job ends, because
+// the
 //          nodes would exit with it.
 // Threads: one.
 class SrunStep {

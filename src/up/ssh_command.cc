@@ -43,40 +43,39 @@ struct KnownSshError {
 
 // OpenSSH's messages (sshconnect.c, sshconnect2.c). The first match wins.
 constexpr std::array kKnown = {
-    KnownSshError{
-        "Could not resolve hostname",
-        "cannot resolve host {0}: is it spelt right, and known to DNS, /etc/hosts or ~/.ssh/config?"},
+    KnownSshError{"Could not resolve hostname",
+                  "cannot resolve host {0}: is it spelt right, and known to "
+                  "DNS, /etc/hosts or ~/.ssh/config?"},
     KnownSshError{"REMOTE HOST IDENTIFICATION HAS CHANGED",
-                 "its host key has changed. If it was reinstalled: `ssh-keygen -R {3}`, then `{1}`"},
+                  "its host key has changed. If it was reinstalled: "
+                  "`ssh-keygen -R {3}`, then `{1}`"},
     KnownSshError{"Host key verification failed",
-                 "its host key is not known here: run `{1}` to verify it",
-                 Remedy::kAsk},
-    KnownSshError{
-        "Permission denied (",
-        "it accepts none of your keys: install one with `ssh-copy-id {2}`; if yours has a passphrase, run `ssh-add` first",
-        Remedy::kAsk},
-    KnownSshError{
-        "Too many authentication failures",
-        "your agent offered too many keys: specify the right one in ~/.ssh/config (IdentityFile, IdentitiesOnly yes)",
-        Remedy::kAsk},
+                  "its host key is not known here: run `{1}` to verify it",
+                  Remedy::kAsk},
+    KnownSshError{"Permission denied (",
+                  "it accepts none of your keys: install one with `ssh-copy-id "
+                  "{2}`; if yours has a passphrase, run `ssh-add` first",
+                  Remedy::kAsk},
+    KnownSshError{"Too many authentication failures",
+                  "your agent offered too many keys: specify the right one in "
+                  "~/.ssh/config (IdentityFile, IdentitiesOnly yes)",
+                  Remedy::kAsk},
     KnownSshError{"Connection refused",
-                 "no ssh server answers there (connection refused): for another port, use USER@HOST:PORT"},
-    KnownSshError{
-        "timed out",
-        "it does not answer: is it switched on, and does a firewall let ssh through? Try `{1}`"},
-    KnownSshError{
-        "No route to host",
-        "no route to host: is it switched on?"},
-    KnownSshError{"Network is unreachable",
-                 "the network is unreachable"},
+                  "no ssh server answers there (connection refused): for "
+                  "another port, use USER@HOST:PORT"},
+    KnownSshError{"timed out",
+                  "it does not answer: is it switched on, and does a firewall "
+                  "let ssh through? Try `{1}`"},
+    KnownSshError{"No route to host", "no route to host: is it switched on?"},
+    KnownSshError{"Network is unreachable", "the network is unreachable"},
     // Too many concurrent logins for the server or a jump host.
     KnownSshError{"kex_exchange_identification",
-                 "its ssh server closed the connection immediately: try `{1}`",
-                 Remedy::kAgain},
+                  "its ssh server closed the connection immediately: try `{1}`",
+                  Remedy::kAgain},
     KnownSshError{"Connection closed by", "it closed the connection: try `{1}`",
-                 Remedy::kAgain},
+                  Remedy::kAgain},
     KnownSshError{"Connection reset by", "it closed the connection: try `{1}`",
-                 Remedy::kAgain},
+                  Remedy::kAgain},
 };
 
 std::string FormatSshTarget(const Host& host) {

@@ -70,7 +70,8 @@ Result<wire::NodeInfo> QueryNodeInfo(const RunningSsid& ssid) {
   auto answer = AskDaemon(ControlSocketPaths(), request);
   if (!answer) {
     return Fail(ErrorCode::kGone,
-                "the ssid running there (process {}) does not answer; stop it with `kill -KILL {}`",
+                "the ssid running there (process {}) does not answer; stop it "
+                "with `kill -KILL {}`",
                 ssid.pid, ssid.pid);
   }
   return answer->status().info();
@@ -108,7 +109,7 @@ Status StartSsid(const proto::Key& key, const std::vector<std::string>& options,
 }
 
 Error ExecSsid(const proto::Key& key, const std::vector<std::string>& options,
-                 UniqueFd told) {
+               UniqueFd told) {
   auto input = PipeWith(key);
   if (!input) {
     return input.error();

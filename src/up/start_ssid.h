@@ -13,8 +13,8 @@
 #include "base/unique_fd.h"
 #include "proto/control.pb.h"
 #include "proto/key.h"
-#include "up/logout.h"
 #include "up/file_lock.h"
+#include "up/logout.h"
 
 namespace ssi::up {
 
@@ -42,7 +42,7 @@ Status StartSsid(const proto::Key& key, const std::vector<std::string>& options,
 // Like StartSsid, but execs ssid and returns only on error. `told` becomes its
 // --ready-fd.
 Error ExecSsid(const proto::Key& key, const std::vector<std::string>& options,
-                 UniqueFd told);
+               UniqueFd told);
 
 // Waits for `ssid` to exit after it has left or been killed. Returns false on
 // timeout.

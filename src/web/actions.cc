@@ -36,7 +36,8 @@ Result<wire::Request> ParseAction(const std::string& json) {
       request.mutable_expel();
       return request;
     default:
-      return Fail(ErrorCode::kInvalid, "this request is not allowed from the web page");
+      return Fail(ErrorCode::kInvalid,
+                  "this request is not allowed from the web page");
   }
 }
 

@@ -78,11 +78,13 @@ void AddProcesses(const wire::Picture& picture, MetricsWriter& writer) {
 
 void AddMoves(const wire::Picture& picture, MetricsWriter& writer) {
   const auto& totals = picture.totals();
-  writer.Counter("ssi_moves",
-                 "Migrations of this node's processes, including failed attempts.");
+  writer.Counter(
+      "ssi_moves",
+      "Migrations of this node's processes, including failed attempts.");
   writer.Sample(static_cast<double>(totals.moved()), {{"outcome", "moved"}});
   writer.Sample(static_cast<double>(totals.stayed()), {{"outcome", "stayed"}});
-  writer.Counter("ssi_moved_bytes", "Bytes of memory and files sent by migrations.");
+  writer.Counter("ssi_moved_bytes",
+                 "Bytes of memory and files sent by migrations.");
   writer.Sample(static_cast<double>(totals.bytes()));
   writer.Counter("ssi_frozen_seconds",
                  "Time that processes were frozen for migration.");
@@ -129,7 +131,8 @@ void AddCheckpoints(const wire::Picture& picture, MetricsWriter& writer) {
     oldest = std::min(oldest.value_or(since), since);
   }
   writer.Gauge("ssi_checkpoint_age_seconds",
-               "Longest time since any job's latest checkpoint: the work that a crash would lose.");
+               "Longest time since any job's latest checkpoint: the work that "
+               "a crash would lose.");
   if (oldest) {
     writer.Sample(std::max(0.0, picture.time() - *oldest));
   }

@@ -10,8 +10,8 @@ namespace {
 
 std::uint32_t Percent(double part, double whole) {
   constexpr double kMaxPercent = 10000;  // a hundred threads for each CPU
-  return whole > 0 ? static_cast<std::uint32_t>(
-                         std::clamp(std::round(100 * part / whole), 0.0, kMaxPercent))
+  return whole > 0 ? static_cast<std::uint32_t>(std::clamp(
+                         std::round(100 * part / whole), 0.0, kMaxPercent))
                    : 0;
 }
 

@@ -128,7 +128,8 @@ void Server::Look() {
 
 void Server::Handle(const HttpRequest& request, const HttpRespond& respond) {
   if (!IsLoopbackHost(request.host)) {
-    respond(HttpError(421, "this page is only served at 127.0.0.1 and localhost"));
+    respond(
+        HttpError(421, "this page is only served at 127.0.0.1 and localhost"));
     return;
   }
   if (!request.origin.empty() && !IsSameOrigin(request.origin, request.host)) {
@@ -154,7 +155,7 @@ void Server::Handle(const HttpRequest& request, const HttpRespond& respond) {
 }
 
 void Server::ServeSession(const HttpRequest& request,
-                         const HttpRespond& respond) {
+                          const HttpRespond& respond) {
   auto session = access_.Enter(request.secret);
   if (!session) {
     respond(HttpError(401, session.error().message));
@@ -166,7 +167,7 @@ void Server::ServeSession(const HttpRequest& request,
 }
 
 void Server::ServeMetrics(const HttpRequest& request,
-                         const HttpRespond& respond) {
+                          const HttpRespond& respond) {
   if (!IsSameSecret(request.secret, identity_.metrics_secret)) {
     respond(HttpError(401, "unauthorized: see `ssictl web --metrics`"));
     return;
@@ -187,8 +188,8 @@ void Server::ServeMetrics(const HttpRequest& request,
 void Server::HandleData(const HttpRequest& request,
                         const HttpRespond& respond) {
   if (!access_.IsOpen(request.secret)) {
-    respond(HttpError(401,
-                      "This session has expired. `ssictl web` prints a new link."));
+    respond(HttpError(
+        401, "This session has expired. `ssictl web` prints a new link."));
   } else if (request.path == "/api/picture") {
     ServePicture(respond);
   } else if (request.path == "/api/past") {
@@ -201,7 +202,8 @@ void Server::HandleData(const HttpRequest& request,
 }
 
 void Server::ServePicture(const HttpRespond& respond) {
-  if (!picture_.empty() && clock_.Monotonic() - picture_time_ < kSnapshotMaxAge) {
+  if (!picture_.empty() &&
+      clock_.Monotonic() - picture_time_ < kSnapshotMaxAge) {
     respond({.body = picture_});
     return;
   }

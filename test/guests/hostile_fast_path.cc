@@ -17,7 +17,7 @@ namespace {
 const void* fast_path = nullptr;
 
 long AtFastPath(long number, long a, const void* b = nullptr, long c = 0,
-            const void* d = nullptr) {
+                const void* d = nullptr) {
   long result = 0;
   register const void* r10 __asm__("r10") = d;
   register long r8 __asm__("r8") = 0;
@@ -33,16 +33,16 @@ long AtFastPath(long number, long a, const void* b = nullptr, long c = 0,
 void TryName(long directory, const std::string& name) {
   const char* path = name.c_str();
   struct stat info {};
-  SSI_TRUE(AtFastPath(SYS_newfstatat, directory, path, reinterpret_cast<long>(&info)) <
-           0);
+  SSI_TRUE(AtFastPath(SYS_newfstatat, directory, path,
+                      reinterpret_cast<long>(&info)) < 0);
   SSI_TRUE(AtFastPath(SYS_openat, directory, path, O_RDWR | O_CREAT) < 0);
   SSI_TRUE(AtFastPath(SYS_fchmodat, directory, path, 0) < 0);
   SSI_TRUE(AtFastPath(SYS_utimensat, directory, path) < 0);
   SSI_TRUE(AtFastPath(SYS_unlinkat, directory, path) < 0);
   SSI_TRUE(AtFastPath(SYS_renameat2, directory, path, 1000, "taken") < 0);
   SSI_TRUE(AtFastPath(SYS_symlinkat, reinterpret_cast<long>("x"),
-                  reinterpret_cast<const void*>(directory),
-                  reinterpret_cast<long>((name + "-new").c_str())) < 0);
+                      reinterpret_cast<const void*>(directory),
+                      reinterpret_cast<long>((name + "-new").c_str())) < 0);
 }
 
 }  // namespace
@@ -76,7 +76,7 @@ int main(int argc, char** argv) {
   SSI_OK(fstat(null, &info));
   SSI_EQ(AtFastPath(SYS_write, null, "x", 1), 1);
   SSI_TRUE(AtFastPath(SYS_fchmod, null,
-                  reinterpret_cast<const void*>(info.st_mode & 0777L)) < 0);
+                      reinterpret_cast<const void*>(info.st_mode & 0777L)) < 0);
   SSI_TRUE(AtFastPath(SYS_fchmodat, 1000, "..", 0700) < 0);
   SSI_TRUE(AtFastPath(SYS_fchmodat, 1000, "/", 0700) < 0);
   // All else is home's, as from any other place.

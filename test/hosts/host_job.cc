@@ -56,10 +56,10 @@ HostJob::HostJob(const Hosts& hosts, std::string host, std::string directory,
       host_(std::move(host)),
       directory_(std::move(directory)),
       name_(program.name),
-      shell_(
-          (hosts.Must(host_, fmt::format(kPrepare, directory_, program.command)),
-           Quiet(hosts.On(host_, fmt::format(kStart, directory_, program.command,
-                                             options))))) {
+      shell_((
+          hosts.Must(host_, fmt::format(kPrepare, directory_, program.command)),
+          Quiet(hosts.On(host_, fmt::format(kStart, directory_, program.command,
+                                            options))))) {
   // Its node hears of it soon.
   hosts_.Must(host_, fmt::format(kAwait, directory_));
 }
@@ -74,7 +74,8 @@ std::string HostJob::End(std::chrono::seconds limit) {
   hosts_.Must(host_, fmt::format("echo now >{}/stop", directory_));
   if (!shell_.Wait(limit)) {
     return "it does not end: " +
-           hosts_.Run(host_, fmt::format("ssictl why $(cat {}/pid)", directory_))
+           hosts_
+               .Run(host_, fmt::format("ssictl why $(cat {}/pid)", directory_))
                .out;
   }
   return Judge();

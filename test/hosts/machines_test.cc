@@ -21,7 +21,8 @@ TEST_CASE("a process migrates to another machine and back", "[hosts][sample]") {
   CHECK(job.End(kEndLimit) == "right");
 }
 
-TEST_CASE("a whole job migrates to another machine and back", "[hosts][sample]") {
+TEST_CASE("a whole job migrates to another machine and back",
+          "[hosts][sample]") {
   (void)CriuOrSkip();
   const HostCluster hosts({"a", "b"});
   HostJob job(hosts, "a", "/srv/job", kStartsOthers, "--engine criu");
@@ -32,8 +33,7 @@ TEST_CASE("a whole job migrates to another machine and back", "[hosts][sample]")
   CHECK(job.End(kEndLimit) == "right");
 }
 
-TEST_CASE("a job of a lost machine restarts on another",
-          "[hosts][sample]") {
+TEST_CASE("a job of a lost machine restarts on another", "[hosts][sample]") {
   (void)CriuOrSkip();
   const HostCluster hosts({"a", "b"});
   const HostJob job(hosts, "a", "/srv/job", kReadsAndWrites,

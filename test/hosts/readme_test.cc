@@ -12,7 +12,8 @@ using namespace std::chrono_literals;
 
 // Joins the README's "$ " lines into a script that stops at the first failure.
 std::string ReadmeScript() {
-  std::istringstream readme(ReadAllOf(std::string(SSI_SOURCE_DIR) + "/README.md"));
+  std::istringstream readme(
+      ReadAllOf(std::string(SSI_SOURCE_DIR) + "/README.md"));
   std::string script = "set -e\n";
   for (std::string line; std::getline(readme, line);) {
     if (line.starts_with("$ ")) {

@@ -33,8 +33,8 @@ const std::vector<std::string> kEndsWithUs = {"setpriv", "--pdeathsig", "KILL",
                                               "--"};
 
 // The daemons are nobody's children. Once this program has ended, however it
-// did, another one ends the clusters whose directories it was told and that nobody
-// has ended.
+// did, another one ends the clusters whose directories it was told and that
+// nobody has ended.
 void EndWithUs(const std::string& directory) {
   static const int keeper = [] {
     std::array<int, 2> fds{};

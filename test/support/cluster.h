@@ -38,7 +38,9 @@ class Cluster {
   // The environment that ssirun and ssictl need to find node 1.
   [[nodiscard]] std::map<std::string, std::string> environment() const;
   [[nodiscard]] const std::string& runtime_dir() const { return runtime_dir_; }
-  [[nodiscard]] const std::string& directory() const { return directory_.path(); }
+  [[nodiscard]] const std::string& directory() const {
+    return directory_.path();
+  }
 
   // The daemon of node n1, n2, ...
   [[nodiscard]] pid_t daemon(const std::string& node) const;

@@ -250,7 +250,8 @@ RunResult ResultOf(const std::string& directory, const std::string& status,
   result.status = status;
   result.out = WithoutLines(ReadAllOf(directory + "/out"), without_lines);
   result.err = WithoutLines(ReadAllOf(directory + "/err"), without_lines);
-  for (const auto& entry : fs::recursive_directory_iterator(directory + "/work")) {
+  for (const auto& entry :
+       fs::recursive_directory_iterator(directory + "/work")) {
     if (entry.is_regular_file()) {
       std::ostringstream name;
       name << fs::relative(entry.path(), directory + "/work").string() << " "

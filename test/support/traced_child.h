@@ -13,9 +13,9 @@
 
 #include <catch2/catch.hpp>
 
+#include "process/memory/vmas.h"
 #include "process/tracing/injector.h"
 #include "process/tracing/tracee.h"
-#include "process/memory/vmas.h"
 
 namespace ssi::test {
 

@@ -1,5 +1,5 @@
-// Holds the directory graph of the architecture: reads every #include line under
-// src/ and bin/ and fails on an edge that is not in the list below.
+// Holds the directory graph of the architecture: reads every #include line
+// under src/ and bin/ and fails on an edge that is not in the list below.
 #include <filesystem>
 #include <fstream>
 #include <map>

@@ -95,7 +95,8 @@ criu::Request MakeRequest(criu::Kind kind, const std::string& images,
 
 // Prefers the log to the reply: the reply carries CRIU's first error, even if
 // that error was harmless.
-Status CheckCriuReply(const Result<criu::Answer>& answer, const std::string& log) {
+Status CheckCriuReply(const Result<criu::Answer>& answer,
+                      const std::string& log) {
   if (answer && answer->success()) {
     return {};
   }

@@ -10,9 +10,9 @@
 #include <sstream>
 #include <vector>
 
-#include "base/program_output.h"
 #include "base/files.h"
 #include "base/paths.h"
+#include "base/program_output.h"
 #include "checkpoint/space/setup_report.h"
 
 namespace ssi::checkpoint {
@@ -27,7 +27,8 @@ Result<Criu> CheckCriuVersion(const std::string& path) {
   SSI_ASSIGN(auto answer, CaptureProgramOutput({path, "--version"}));
   auto version = ParseCriuVersion(answer.text);
   if (!version) {
-    return Fail(ErrorCode::kUnsupported, "{} does not report its version", path);
+    return Fail(ErrorCode::kUnsupported, "{} does not report its version",
+                path);
   }
   if (*version < kOldestCriu) {
     return Fail(ErrorCode::kUnsupported,
@@ -59,7 +60,7 @@ std::vector<std::string> BuiltCriuPaths() {
 std::vector<std::string> InstalledCriuPaths() {
   const char* path = std::getenv("PATH");
   std::istringstream directories(std::string(path != nullptr ? path : "") +
-                             ":/usr/local/sbin:/usr/sbin");
+                                 ":/usr/local/sbin:/usr/sbin");
   std::vector<std::string> paths;
   for (std::string directory; std::getline(directories, directory, ':');) {
     if (directory.starts_with('/')) {

@@ -9,8 +9,8 @@
 #include <set>
 
 #include "base/unique_fd.h"
-#include "checkpoint/files/find_files.h"
 #include "checkpoint/files/directory_contents.h"
+#include "checkpoint/files/find_files.h"
 #include "checkpoint/files/other_entries.h"
 #include "checkpoint/files/renamed_files.h"
 #include "checkpoint/files/restore_programs.h"
@@ -104,8 +104,9 @@ bool BeginsAsSaved(const Manifest& manifest, const std::string& path) {
 Result<std::vector<Difference>> CompareFiles(const Store& store,
                                              const Manifest& manifest) {
   std::vector<Difference> entries;
-  SSI_ASSIGN(auto contents, ScanDirectories(FindWatchedDirectories(manifest, entries),
-                                        store.directory()));
+  SSI_ASSIGN(auto contents,
+             ScanDirectories(FindWatchedDirectories(manifest, entries),
+                             store.directory()));
   std::ranges::move(CompareEntries(manifest, contents.others),
                     std::back_inserter(entries));
   // A symbolic link may have replaced a directory; ignore the files behind it.

@@ -65,7 +65,8 @@ Status CopyData(int from, int to, off_t size) {
   return {};
 }
 
-Result<CopyMethod> CopyContents(int from, int to, off_t size, CopyMethod at_most) {
+Result<CopyMethod> CopyContents(int from, int to, off_t size,
+                                CopyMethod at_most) {
   if (::ioctl(to, FICLONE, from) == 0) {
     return CopyMethod::kShared;
   }
@@ -77,7 +78,8 @@ Result<CopyMethod> CopyContents(int from, int to, off_t size, CopyMethod at_most
 }
 
 // `to` is empty.
-Result<CopyMethod> CopyAll(const std::string& from, int to, CopyMethod at_most) {
+Result<CopyMethod> CopyAll(const std::string& from, int to,
+                           CopyMethod at_most) {
   SSI_ASSIGN(UniqueFd source, Open(from, O_RDONLY | O_NONBLOCK));
   struct stat info {};
   if (::fstat(source.get(), &info) != 0) {
@@ -104,7 +106,7 @@ Error InContext(const Error& error, const std::string& from,
 }  // namespace
 
 Result<CopyMethod> CopyFile(const std::string& from, const std::string& to,
-                         CopyMethod at_most) {
+                            CopyMethod at_most) {
   SSI_ASSIGN(UniqueFd copy, Open(to, O_WRONLY | O_CREAT | O_EXCL, 0600));
   auto method = CopyAll(from, copy.get(), at_most);
   if (!method) {
@@ -117,7 +119,8 @@ Result<CopyMethod> CopyFile(const std::string& from, const std::string& to,
 Status CopyOver(const std::string& from, const std::string& to) {
   SSI_ASSIGN(UniqueFd file, Open(to, O_WRONLY | O_TRUNC));
   auto method = CopyAll(from, file.get(), CopyMethod::kCopied);
-  return method ? Status() : std::unexpected(InContext(method.error(), from, to));
+  return method ? Status()
+                : std::unexpected(InContext(method.error(), from, to));
 }
 
 }  // namespace ssi::checkpoint

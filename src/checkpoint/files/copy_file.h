@@ -20,7 +20,7 @@ enum class CopyMethod : std::uint8_t {
 // and holes. Removes `to` on failure. If `at_most` is kShared and a reflink is
 // not possible, fails with kUnsupported.
 Result<CopyMethod> CopyFile(const std::string& from, const std::string& to,
-                         CopyMethod at_most = CopyMethod::kCopied);
+                            CopyMethod at_most = CopyMethod::kCopied);
 
 // Like CopyFile, but overwrites an existing file in place and so keeps its
 // inode (SQLite refuses to write if its open file has been replaced). After an

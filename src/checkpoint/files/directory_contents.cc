@@ -33,7 +33,7 @@ std::int64_t InNanoseconds(const statx_timestamp& time) {
 
 // Returns nullopt if the entry is gone.
 std::optional<struct statx> StatEntry(int directory, const char* name,
-                                        int flags = AT_SYMLINK_NOFOLLOW) {
+                                      int flags = AT_SYMLINK_NOFOLLOW) {
   struct statx info {};
   if (::statx(directory, name, flags | AT_NO_AUTOMOUNT,
               STATX_BASIC_STATS | STATX_MNT_ID, &info) != 0) {
@@ -94,8 +94,8 @@ bool DirectoryWalk::SkipsPath(const std::string& path) const {
 }
 
 Status DirectoryWalk::AddDirectory(const std::string& directory, int flags,
-                             DirectoryContents& contents,
-                             std::vector<std::string>& below) const {
+                                   DirectoryContents& contents,
+                                   std::vector<std::string>& below) const {
   SSI_ASSIGN(UniqueFd fd, Open(directory, O_RDONLY | O_DIRECTORY | flags));
   if (on_directory_) {
     SSI_TRY(on_directory_(fd.get(), directory));
@@ -127,7 +127,7 @@ Status DirectoryWalk::AddDirectory(const std::string& directory, int flags,
 }
 
 Status DirectoryWalk::AddBelow(const std::string& directory,
-                            DirectoryContents& contents) const {
+                               DirectoryContents& contents) const {
   std::vector<std::string> below = {directory};
   while (!below.empty()) {
     const std::string next = std::move(below.back());
@@ -140,16 +140,17 @@ Status DirectoryWalk::AddBelow(const std::string& directory,
       return added;
     }
     if (contents.files.size() > kMaxScannedFiles) {
-      return Fail(ErrorCode::kInvalid,
-                  "more than {} files under {}: start the job in its own directory",
-                  kMaxScannedFiles, directory);
+      return Fail(
+          ErrorCode::kInvalid,
+          "more than {} files under {}: start the job in its own directory",
+          kMaxScannedFiles, directory);
     }
   }
   return {};
 }
 
 Status DirectoryWalk::AddAll(const std::vector<std::string>& directories,
-                          DirectoryContents& contents) const {
+                             DirectoryContents& contents) const {
   for (const auto& directory : directories) {
     if (contents.others.contains(directory)) {
       continue;  // already scanned as a subdirectory
@@ -167,7 +168,7 @@ Status DirectoryWalk::AddAll(const std::vector<std::string>& directories,
 }
 
 Status DirectoryWalk::RescanPath(const std::string& path,
-                             DirectoryContents& contents) const {
+                                 DirectoryContents& contents) const {
   if (SkipsPath(path)) {
     return {};
   }
@@ -178,12 +179,13 @@ Status DirectoryWalk::RescanPath(const std::string& path,
   if (!info || !directory) {
     return {};
   }
-  AddEntry(AT_FDCWD, path.c_str(), path, directory->stx_mnt_id, *info, contents);
+  AddEntry(AT_FDCWD, path.c_str(), path, directory->stx_mnt_id, *info,
+           contents);
   return S_ISDIR(info->stx_mode) ? AddBelow(path, contents) : Status();
 }
 
-Result<DirectoryContents> ScanDirectories(const std::vector<std::string>& directories,
-                                   const std::string& left_out) {
+Result<DirectoryContents> ScanDirectories(
+    const std::vector<std::string>& directories, const std::string& left_out) {
   DirectoryContents contents;
   SSI_TRY(DirectoryWalk(left_out).AddAll(directories, contents));
   return contents;

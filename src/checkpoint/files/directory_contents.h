@@ -33,8 +33,10 @@ class DirectoryWalk {
   // Called for each directory before it is read.
   using OnDirectory = std::function<Status(int fd, const std::string& path)>;
   // `left_out` is the checkpoint directory, which is skipped.
-  explicit DirectoryWalk(std::string left_out, OnDirectory on_directory = nullptr)
-      : left_out_(std::move(left_out)), on_directory_(std::move(on_directory)) {}
+  explicit DirectoryWalk(std::string left_out,
+                         OnDirectory on_directory = nullptr)
+      : left_out_(std::move(left_out)),
+        on_directory_(std::move(on_directory)) {}
 
   // Adds the contents of `directories`, recursively.
   Status AddAll(const std::vector<std::string>& directories,
@@ -44,17 +46,18 @@ class DirectoryWalk {
 
  private:
   [[nodiscard]] bool SkipsPath(const std::string& path) const;
-  Status AddBelow(const std::string& directory, DirectoryContents& contents) const;
+  Status AddBelow(const std::string& directory,
+                  DirectoryContents& contents) const;
   Status AddDirectory(const std::string& directory, int flags,
-                   DirectoryContents& contents,
-                   std::vector<std::string>& below) const;
+                      DirectoryContents& contents,
+                      std::vector<std::string>& below) const;
 
   std::string left_out_;
   OnDirectory on_directory_;
 };
 
-Result<DirectoryContents> ScanDirectories(const std::vector<std::string>& directories,
-                                   const std::string& left_out);
+Result<DirectoryContents> ScanDirectories(
+    const std::vector<std::string>& directories, const std::string& left_out);
 
 }  // namespace ssi::checkpoint
 

@@ -21,7 +21,8 @@ constexpr std::uint32_t kLost = IN_Q_OVERFLOW | IN_UNMOUNT;
 
 }  // namespace
 
-DirectoryPrescan::DirectoryPrescan(std::vector<std::string> directories, std::string left_out)
+DirectoryPrescan::DirectoryPrescan(std::vector<std::string> directories,
+                                   std::string left_out)
     : directories_(std::move(directories)), left_out_(std::move(left_out)) {
   if (!Begin()) {
     inotify_.Reset();
@@ -79,9 +80,10 @@ bool DirectoryPrescan::ReadChanges(std::set<std::string>& changed) const {
       if (event->len == 0) {
         continue;  // about the directory itself; its parent reports it too
       }
-      if (auto directory = watched_.find(event->wd); directory != watched_.end()) {
-        changed.insert((directory->second == "/" ? "" : directory->second) + "/" +
-                       event->name);
+      if (auto directory = watched_.find(event->wd);
+          directory != watched_.end()) {
+        changed.insert((directory->second == "/" ? "" : directory->second) +
+                       "/" + event->name);
       }
     }
   }
@@ -94,7 +96,8 @@ Status DirectoryPrescan::RescanPaths(const std::set<std::string>& changed) {
     const std::string directory = DirectoryOf(path);
     auto known = contents_.others.find(directory);
     const bool is_there =
-        std::find(directories_.begin(), directories_.end(), directory) != directories_.end() ||
+        std::find(directories_.begin(), directories_.end(), directory) !=
+            directories_.end() ||
         (known != contents_.others.end() && S_ISDIR(known->second.mode()));
     if (is_there) {
       SSI_TRY(walk.RescanPath(path, contents_));

@@ -33,8 +33,8 @@ class DirectoryPrescan {
   // Call while the job runs. An error here recurs in Finish().
   DirectoryPrescan(std::vector<std::string> directories, std::string left_out);
 
-  // Call once, with the job stopped. Returns the same as ScanDirectories() would,
-  // except for open files. Falls back to a full scan if the event queue
+  // Call once, with the job stopped. Returns the same as ScanDirectories()
+  // would, except for open files. Falls back to a full scan if the event queue
   // overflowed or the user's watch limit was reached.
   Result<DirectoryContents> Finish();
 

@@ -12,8 +12,8 @@
 #include "base/files.h"
 #include "checkpoint/files/silly_name.h"
 #include "checkpoint/files/sparse_files.h"
-#include "process/procfs/status_text.h"
 #include "process/memory/vmas.h"
+#include "process/procfs/status_text.h"
 
 namespace ssi::checkpoint {
 

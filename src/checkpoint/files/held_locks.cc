@@ -131,7 +131,8 @@ std::optional<std::string> WaitForLocks(std::span<const HostPid> processes,
   auto lock = FindLock(processes);
   while (lock && Clock::now() < end) {
     auto threads = ThreadsOf(lock->holder);
-    (threads && threads->size() == 1 ? StepUntilUnlocked : PollUntilUnlocked)(*lock, end);
+    (threads && threads->size() == 1 ? StepUntilUnlocked : PollUntilUnlocked)(
+        *lock, end);
     if (!StopsSoon(lock->holder)) {
       return Describe(*lock);
     }

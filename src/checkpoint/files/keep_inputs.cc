@@ -72,9 +72,9 @@ class InputSearch {
         continue;
       }
       // If the job does not have the file open itself, the relay reads it.
-      const std::string source = !IsFile(stream) && StatRegularFile(stream.path())
-                                     ? stream.path()
-                                     : standard_input_;
+      const std::string source =
+          !IsFile(stream) && StatRegularFile(stream.path()) ? stream.path()
+                                                            : standard_input_;
       if (::access(source.c_str(), R_OK) == 0 &&
           (stream.flags() & O_ACCMODE) == O_RDONLY) {
         SSI_TRY(

@@ -13,7 +13,6 @@
 
 namespace ssi::checkpoint {
 
-
 // Adds the stopped job's open inputs to Manifest::programs, and its other open
 // paths to Manifest::open_paths. The manifest's streams and programs must
 // already be filled in.

@@ -49,7 +49,8 @@ class FileSearch {
     AddAreas(pid);
     for (const char* name : {"cwd", "root"}) {
       std::error_code gone;
-      const std::string directory = fs::read_symlink(process + "/" + name, gone);
+      const std::string directory =
+          fs::read_symlink(process + "/" + name, gone);
       if (!gone) {
         // Each node has its own root directory, with its own entries.
         const bool writes =
@@ -233,12 +234,14 @@ std::string Describe(const FileInquiry::Unseen& unseen,
       break;
     case SeenFile::NOT_COMPARED:
       line = fmt::format(
-          "{} has a file of the same size as {}, but it is too large to compare: open files must be visible on all nodes",
+          "{} has a file of the same size as {}, but it is too large to "
+          "compare: open files must be visible on all nodes",
           node, what);
       break;
     case SeenFile::UNPROVEN:
       line = fmt::format(
-          "cannot determine whether {} sees {}: this user cannot write anywhere on its file system",
+          "cannot determine whether {} sees {}: this user cannot write "
+          "anywhere on its file system",
           node, what);
       break;
     case SeenFile::OTHER:
@@ -263,23 +266,24 @@ Result<NeededFiles> NeededFiles::Ask(std::span<const HostPid> processes,
                                      const std::vector<std::string>& left_out,
                                      std::chrono::milliseconds limit) {
   const std::vector<HostPid> pids(processes.begin(), processes.end());
-  SSI_ASSIGN(Uses uses, GetWithTimeout<Uses>(limit, [pids, left_out](CurrentPath& at) {
-               auto look = [&] {
-                 FileSearch search(left_out);
-                 for (HostPid pid : pids) {
-                   at.Set(fmt::format("the open files of process {}", Raw(pid)));
-                   search.Add(pid);
-                 }
-                 return search.Take();
-               };
-               const Uses before = look();
-               std::this_thread::sleep_for(kMinOpenTime);
-               Uses now = look();
-               std::erase_if(now, [&before](const auto& use) {
-                 return !before.contains(use.first);
-               });
-               return Result<Uses>(std::move(now));
-             }));
+  SSI_ASSIGN(
+      Uses uses, GetWithTimeout<Uses>(limit, [pids, left_out](CurrentPath& at) {
+        auto look = [&] {
+          FileSearch search(left_out);
+          for (HostPid pid : pids) {
+            at.Set(fmt::format("the open files of process {}", Raw(pid)));
+            search.Add(pid);
+          }
+          return search.Take();
+        };
+        const Uses before = look();
+        std::this_thread::sleep_for(kMinOpenTime);
+        Uses now = look();
+        std::erase_if(now, [&before](const auto& use) {
+          return !before.contains(use.first);
+        });
+        return Result<Uses>(std::move(now));
+      }));
   FileInquiry::Needs needs;
   for (const auto& [path, use] : uses) {
     needs.emplace(path, use.need);

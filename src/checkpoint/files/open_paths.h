@@ -13,7 +13,6 @@
 
 namespace ssi::checkpoint {
 
-
 // Returns a message for each path that CRIU would fail to open. Skips the paths
 // in `restored`, which are about to be rolled back.
 std::vector<std::string> UnreachablePaths(

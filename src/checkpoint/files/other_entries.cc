@@ -39,9 +39,8 @@ std::vector<Difference> EntriesAmong(
 }
 
 Status SetMode(const std::string& path, mode_t mode) {
-  return ::chmod(path.c_str(), mode) == 0
-             ? Status()
-             : FailErrno(errno, "chmod {}", path);
+  return ::chmod(path.c_str(), mode) == 0 ? Status()
+                                          : FailErrno(errno, "chmod {}", path);
 }
 
 std::map<std::string, const OtherEntry*> EntriesOf(const Manifest& manifest) {

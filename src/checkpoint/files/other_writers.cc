@@ -14,9 +14,9 @@
 #include "base/files.h"
 #include "checkpoint/files/find_files.h"
 #include "fs/file_stat.h"
+#include "process/memory/vmas.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
-#include "process/memory/vmas.h"
 
 namespace ssi::checkpoint {
 

@@ -28,8 +28,8 @@ class OtherWriters {
   void Look(const std::string& temporary, HostPid job = {});
 
   [[nodiscard]] bool AnyWritesTo(const std::string& path) const;
-  // Like AnyWritesTo(), but ignores this process and its ancestors, such as a waiting
-  // shell with the same stdout.
+  // Like AnyWritesTo(), but ignores this process and its ancestors, such as a
+  // waiting shell with the same stdout.
   [[nodiscard]] bool NonAncestorsWriteTo(const std::string& path) const;
 
  private:

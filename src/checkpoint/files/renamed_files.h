@@ -10,7 +10,6 @@
 
 namespace ssi::checkpoint {
 
-
 // Sets Difference::renamed_to, and treats those new paths as vacant. Pure.
 void FindRenames(const Manifest& manifest, const std::vector<FoundFile>& now,
                  std::vector<Difference>& differences);

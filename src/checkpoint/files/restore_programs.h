@@ -18,7 +18,6 @@
 
 namespace ssi::checkpoint {
 
-
 enum class FileState : std::uint8_t {
   kSame,      // same contents
   kGrown,     // same inode, only appended to

@@ -6,8 +6,8 @@
 #include <set>
 
 #include "checkpoint/files/copy_file.h"
-#include "checkpoint/files/find_files.h"
 #include "checkpoint/files/directory_contents.h"
+#include "checkpoint/files/find_files.h"
 #include "checkpoint/files/job_files.h"
 #include "fs/file_stat.h"
 
@@ -26,11 +26,11 @@ bool IsAppendOnlyOutput(const std::string& path, const Manifest& manifest) {
 
 // Returns the contents of the job's directories plus its other writable files.
 Result<DirectoryContents> Collect(const FilesToSave& what,
-                               std::span<const HostPid> processes,
-                               const Manifest& manifest) {
-  SSI_ASSIGN(auto contents, what.prescan
-                                ? what.prescan->Finish()
-                                : ScanDirectories(what.directories, what.left_out));
+                                  std::span<const HostPid> processes,
+                                  const Manifest& manifest) {
+  SSI_ASSIGN(auto contents,
+             what.prescan ? what.prescan->Finish()
+                          : ScanDirectories(what.directories, what.left_out));
   if (!what.include_open_files) {
     return contents;
   }
@@ -38,7 +38,8 @@ Result<DirectoryContents> Collect(const FilesToSave& what,
   std::set<std::string> paths = open.open;
   paths.insert(open.memory.begin(), open.memory.end());
   for (const auto& path : paths) {
-    if (auto file = StatRegularFile(path); file && !IsAppendOnlyOutput(path, manifest)) {
+    if (auto file = StatRegularFile(path);
+        file && !IsAppendOnlyOutput(path, manifest)) {
       file->open_for_writing = true;
       file->is_memory = open.memory.contains(path);
       contents.files.insert_or_assign(path, *std::move(file));
@@ -61,7 +62,7 @@ JobFile& Note(const FoundFile& file, Manifest& manifest) {
 // Shared memory on a tmpfs is always copied; the user's limit is for files.
 CopyMethod CopyMethodFor(const FoundFile& file) {
   return file.is_memory && IsOnTmpfs(file.path) ? CopyMethod::kCopied
-                                                   : CopyMethod::kShared;
+                                                : CopyMethod::kShared;
 }
 
 // Copies files into the draft under serial numbers, since their paths may

@@ -19,10 +19,10 @@ namespace ssi::checkpoint {
 
 struct FilesToSave {
   std::vector<std::string> directories;  // the cwd and each --save DIR
-  std::string left_out;              // the checkpoint directory
-  std::int64_t job_started_at = 0;   // CLOCK_REALTIME, ns
-  std::uint64_t limit = 0;  // max. bytes to copy; reflinks are free
-  bool include_open_files = true;    // include files open for writing elsewhere
+  std::string left_out;                  // the checkpoint directory
+  std::int64_t job_started_at = 0;       // CLOCK_REALTIME, ns
+  std::uint64_t limit = 0;         // max. bytes to copy; reflinks are free
+  bool include_open_files = true;  // include files open for writing elsewhere
   // A scan of `directories` from before the job stopped; may be null.
   std::shared_ptr<DirectoryPrescan> prescan = nullptr;
 };

@@ -11,7 +11,6 @@
 
 namespace ssi::checkpoint {
 
-
 // Returns the number of bytes in holes; `blocks` is st_blocks. Returns 0 if
 // there are too few to matter: small files may be stored in their inodes.
 std::uint64_t HolesOf(std::uint64_t size, std::uint64_t blocks);

@@ -21,7 +21,8 @@ namespace {
 namespace fs = std::filesystem;
 
 // Runs fcntl(2) in the process and returns the result or -errno.
-std::int64_t InjectFcntl(HeldProcess& process, int fd, int command, int argument) {
+std::int64_t InjectFcntl(HeldProcess& process, int fd, int command,
+                         int argument) {
   return process.calls()
       .Call(SYS_fcntl, {static_cast<std::uint64_t>(fd),
                         static_cast<std::uint64_t>(command),

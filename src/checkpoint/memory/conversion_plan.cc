@@ -134,8 +134,8 @@ std::map<FileKey, DeletedFileMappings> SortDeleted(
   return files;
 }
 
-void PlanShared(SharedMappingGroup areas, const Descriptor& descriptor, bool is_open,
-                bool is_put_aside, ConversionPlan& plan) {
+void PlanShared(SharedMappingGroup areas, const Descriptor& descriptor,
+                bool is_open, bool is_put_aside, ConversionPlan& plan) {
   for (const auto& one : areas) {
     if (is_open || is_put_aside) {
       plan.repairs.push_back(MakeRepair(one.pid, one.area, descriptor));

@@ -90,8 +90,8 @@ using ReadBytes = Status (*)(const ProcessMapping&, const TakeBytes&);
 
 // Replaces `one` with a private mapping of `fd` (anonymous if negative) that
 // holds the data that `read` yields.
-Status RemapPrivate(HeldProcess& process, const ProcessMapping& one, ReadBytes read,
-              int fd) {
+Status RemapPrivate(HeldProcess& process, const ProcessMapping& one,
+                    ReadBytes read, int fd) {
   const bool of_file = fd >= 0;
   SSI_ASSIGN(RemoteAddr fresh,
              process.Map(RemoteAddr{0}, one.area.size(), PROT_READ | PROT_WRITE,

@@ -56,10 +56,11 @@ class OrphansForInit {
 // Runs the injected code at `code` and returns the snapshot's pid.
 Result<HostPid> Fork(HostPid process, HeldProcess& held, RemoteAddr code) {
   const RemoteAddr report_at =
-      code + static_cast<std::uint64_t>(ssi_snapshot_report - ssi_snapshot_code);
-  SSI_TRY(WriteMemory(
-      process, code,
-      {static_cast<const std::byte*>(ssi_snapshot_code), ssi_snapshot_code_end}));
+      code +
+      static_cast<std::uint64_t>(ssi_snapshot_report - ssi_snapshot_code);
+  SSI_TRY(WriteMemory(process, code,
+                      {static_cast<const std::byte*>(ssi_snapshot_code),
+                       ssi_snapshot_code_end}));
   SSI_TRY(WriteObject(process, report_at, Report{::getpid()}));
   const OrphansForInit orphans;
   // Without an exit signal, the child is invisible to a plain wait(2).
@@ -124,7 +125,8 @@ ForkSnapshot::~ForkSnapshot() {
 Status ForkSnapshot::CheckAlive() const {
   return HasEnded(process_, 0)
              ? Fail(ErrorCode::kRetry,
-                    "memory is short: a process snapshot was killed while the checkpoint was being written")
+                    "memory is short: a process snapshot was killed while the "
+                    "checkpoint was being written")
              : Status();
 }
 
@@ -154,7 +156,8 @@ bool ForkSnapshot::HasContents(std::uint64_t address) const {
 
 // Reads directly as far as the memory is readable, which is much faster than
 // /proc/PID/mem.
-Status ForkSnapshot::Read(std::uint64_t address, std::span<std::byte> out) const {
+Status ForkSnapshot::Read(std::uint64_t address,
+                          std::span<std::byte> out) const {
   const std::size_t read = ReadMemoryPrefix(pid_, RemoteAddr{address}, out);
   auto rest = memory_.Read(RemoteAddr{address + read}, out.subspan(read));
   SSI_TRY(CheckAlive());

@@ -31,7 +31,8 @@ Status ReadPiece(HostPid pid, std::uint64_t address, std::span<std::byte> out) {
 }  // namespace
 
 MemorySender::MemorySender(Write write)
-    : write_(std::move(write)), buffer_(sizeof(MemoryFrame) + kMaxMemoryFrameBytes) {}
+    : write_(std::move(write)),
+      buffer_(sizeof(MemoryFrame) + kMaxMemoryFrameBytes) {}
 
 const MemorySender::Process* MemorySender::Find(HostPid pid) const {
   auto found = std::ranges::find(processes_, pid, &Process::pid);
@@ -125,7 +126,7 @@ Status MemorySender::SendRestOf(const Process& process, std::uint64_t& rest) {
 // ---- frames -----------------------------------------------------------------
 
 Status MemorySender::SendHeaders(MemoryFrameType word, HostPid pid,
-                               const std::vector<MemoryRun>& runs) {
+                                 const std::vector<MemoryRun>& runs) {
   std::vector<MemoryFrame> frames;
   frames.reserve(runs.size());
   for (const auto& run : runs) {
@@ -140,7 +141,8 @@ Status MemorySender::SendPages(HostPid pid, const std::vector<MemoryRun>& runs,
     const std::uint64_t end = run.address + run.size;
     for (std::uint64_t at = run.address; at < end;) {
       const std::uint64_t next =
-          std::min(end, at / kMaxMemoryFrameBytes * kMaxMemoryFrameBytes + kMaxMemoryFrameBytes);
+          std::min(end, at / kMaxMemoryFrameBytes * kMaxMemoryFrameBytes +
+                            kMaxMemoryFrameBytes);
       const std::size_t size = next - at;
       auto pages = std::span(buffer_).subspan(sizeof(MemoryFrame), size);
       if (ReadPiece(pid, at, pages)) {
@@ -168,8 +170,9 @@ Status MemorySender::SendPiece(HostPid pid, std::uint64_t address,
     while (end < size && is_zero(end) == zero) {
       end += kPageSize;
     }
-    const MemoryFrame head{zero ? MemoryFrameType::kZeros : MemoryFrameType::kPages,
-                           Raw(pid), address + begin, end - begin};
+    const MemoryFrame head{
+        zero ? MemoryFrameType::kZeros : MemoryFrameType::kPages, Raw(pid),
+        address + begin, end - begin};
     std::memcpy(buffer_.data() + begin, &head, sizeof head);
     const std::size_t sent = sizeof head + (zero ? 0 : end - begin);
     SSI_TRY(write_(std::span(buffer_).subspan(begin, sent)));

@@ -75,7 +75,7 @@ class MemorySender {
                    std::vector<MemoryRun>& unread);
   Status SendPiece(HostPid pid, std::uint64_t address, std::size_t size);
   Status SendHeaders(MemoryFrameType word, HostPid pid,
-                   const std::vector<MemoryRun>& runs);
+                     const std::vector<MemoryRun>& runs);
 
   Write write_;
   std::vector<Process> processes_;

@@ -23,7 +23,8 @@ constexpr std::uint64_t kSnapshotReadSize = std::uint64_t{1} << 20;
 
 // Returns the large mappings whose contents the snapshot has: a fork may omit
 // or wipe a mapping.
-Result<std::vector<Vma>> SnapshotMappings(HostPid process, const ForkSnapshot& snapshot) {
+Result<std::vector<Vma>> SnapshotMappings(HostPid process,
+                                          const ForkSnapshot& snapshot) {
   SSI_ASSIGN(auto scanner, PageScanner::Open(process));
   SSI_ASSIGN(auto areas, snapshot.Areas());
   std::vector<Vma> kept;
@@ -58,12 +59,13 @@ std::vector<Part> InOrder(const std::vector<MemoryRun>& written,
   return parts;
 }
 
-Status Pack(const std::vector<Part>& parts, int written, const ForkSnapshot& snapshot,
-            Compressor& packed) {
+Status Pack(const std::vector<Part>& parts, int written,
+            const ForkSnapshot& snapshot, Compressor& packed) {
   std::vector<std::byte> buffer(kSnapshotReadSize);
   for (const auto& [run, kept] : parts) {
     for (std::uint64_t at = 0; at < run.size; at += kSnapshotReadSize) {
-      auto data = std::span(buffer).first(std::min(kSnapshotReadSize, run.size - at));
+      auto data =
+          std::span(buffer).first(std::min(kSnapshotReadSize, run.size - at));
       SSI_TRY(kept ? snapshot.Read(run.address + at, data)
                    : ReadAll(written, data.data(), data.size()));
       SSI_TRY(packed.Add(data));
@@ -75,7 +77,7 @@ Status Pack(const std::vector<Part>& parts, int written, const ForkSnapshot& sna
 }  // namespace
 
 Result<SnapshotPages> SnapshotPages::Begin(const std::vector<HostPid>& job,
-                                   PreparedDump& dump) {
+                                           PreparedDump& dump) {
   SnapshotPages pages(dump.images());
   for (HostPid pid : job) {
     SSI_ASSIGN(ForkSnapshot snapshot, ForkSnapshot::Of(pid));

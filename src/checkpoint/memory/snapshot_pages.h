@@ -28,7 +28,7 @@ class SnapshotPages {
   // Call before the dump. After an error, CRIU can still write all pages
   // itself.
   static Result<SnapshotPages> Begin(const std::vector<HostPid>& job,
-                                 PreparedDump& dump);
+                                     PreparedDump& dump);
   // Writes all pages, compressed (packing.h), and kills the snapshots.
   Status Write();
 

@@ -6,9 +6,9 @@
 
 #include "base/clock.h"
 #include "base/files.h"
-#include "process/time/cpu_offsets.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
+#include "process/time/cpu_offsets.h"
 
 namespace ssi::checkpoint {
 namespace {

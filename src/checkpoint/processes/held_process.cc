@@ -13,8 +13,8 @@
 #include "checkpoint/processes/stopped_job.h"
 #include "process/kernel.h"
 #include "process/memory/memory.h"
-#include "process/procfs/threads.h"
 #include "process/memory/vmas.h"
+#include "process/procfs/threads.h"
 
 namespace ssi::checkpoint {
 
@@ -97,11 +97,13 @@ HeldProcess::~HeldProcess() {
 
 Result<RemoteAddr> HeldProcess::Place(std::span<const std::byte> data) {
   if (data.size() > kScratchPageSize) {
-    return Fail(ErrorCode::kInvalid, "{} bytes exceed the scratch page", data.size());
+    return Fail(ErrorCode::kInvalid, "{} bytes exceed the scratch page",
+                data.size());
   }
   if (Raw(scratch_page_) == 0) {
-    SSI_ASSIGN(scratch_page_, Map(RemoteAddr{0}, kScratchPageSize, PROT_READ | PROT_WRITE,
-                           MAP_PRIVATE | MAP_ANONYMOUS, -1, 0));
+    SSI_ASSIGN(scratch_page_,
+               Map(RemoteAddr{0}, kScratchPageSize, PROT_READ | PROT_WRITE,
+                   MAP_PRIVATE | MAP_ANONYMOUS, -1, 0));
   }
   SSI_TRY(WriteMemory(tracee_.pid(), scratch_page_, data));
   return scratch_page_;

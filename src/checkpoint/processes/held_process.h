@@ -22,7 +22,8 @@ namespace ssi::checkpoint {
 // Owner:      the caller's stack.
 // Threads:    one, which is the tracer.
 // Invariants: no instruction of the program is executed. After destruction the
-//             process is untraced and, unless ResumeSilently was called, stopped again.
+//             process is untraced and, unless ResumeSilently was called,
+//             stopped again.
 // Errors:     kGone if the process died.
 class HeldProcess {
  public:
@@ -76,7 +77,7 @@ class HeldProcess {
 
   Tracee tracee_;
   Injector injector_;
-  RemoteAddr scratch_page_{};              // scratch page; 0 if not mapped yet
+  RemoteAddr scratch_page_{};       // scratch page; 0 if not mapped yet
   std::optional<Registers> after_;  // replace the saved registers
   bool resumes_ = false;
 };

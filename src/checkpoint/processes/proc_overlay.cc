@@ -11,8 +11,8 @@
 
 #include "base/files.h"
 #include "base/unique_fd.h"
-#include "checkpoint/processes/zombie_status.h"
 #include "checkpoint/processes/process_tree.h"
+#include "checkpoint/processes/zombie_status.h"
 #include "process/procfs/status_text.h"
 #include "process/procfs/threads.h"
 
@@ -73,7 +73,7 @@ Status ProcOverlay::Adopt(HostPid orphan, HostPid root) {
 }
 
 Result<ProcOverlay> ProcOverlay::Show(HostPid guardian,
-                                          const std::map<HostPid, int>& ends) {
+                                      const std::map<HostPid, int>& ends) {
   ProcOverlay adopted;
   for (const auto& [pid, end] : ends) {
     const std::string path = fmt::format("/proc/{}/stat", Raw(pid));

@@ -1,6 +1,6 @@
 // Makes a job look like a single process tree to CRIU, by bind-mounting edited
-// files over entries of /proc. Applied by NamespaceCriuLauncher while CRIU runs;
-// PreparedDump checks whether it is needed.
+// files over entries of /proc. Applied by NamespaceCriuLauncher while CRIU
+// runs; PreparedDump checks whether it is needed.
 #ifndef SSI_CHECKPOINT_PROCESSES_PROC_OVERLAY_H_
 #define SSI_CHECKPOINT_PROCESSES_PROC_OVERLAY_H_
 
@@ -27,7 +27,7 @@ class ProcOverlay {
   // `guardian` is the job's subreaper, as for JobTreesOf. `ends` is the result
   // of HiddenExitStatuses.
   static Result<ProcOverlay> Show(HostPid guardian,
-                                    const std::map<HostPid, int>& ends);
+                                  const std::map<HostPid, int>& ends);
   ~ProcOverlay();
   ProcOverlay(ProcOverlay&& other) noexcept = default;
   ProcOverlay& operator=(ProcOverlay&&) = delete;

@@ -62,8 +62,8 @@ std::optional<std::string> OtherLinkOf(const Vma& area) {
     return std::nullopt;
   }
   const fs::path directory = fs::path(area.name).parent_path();
-  const std::unique_ptr<DIR, int (*)(DIR*)> entries(::opendir(directory.c_str()),
-                                                    &::closedir);
+  const std::unique_ptr<DIR, int (*)(DIR*)> entries(
+      ::opendir(directory.c_str()), &::closedir);
   while (const dirent* entry = entries ? ::readdir(entries.get()) : nullptr) {
     struct stat info {};
     std::string name = directory / entry->d_name;

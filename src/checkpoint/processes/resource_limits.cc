@@ -66,8 +66,9 @@ std::vector<std::string> UnmetLimits(const Manifest& manifest) {
 }
 
 std::vector<std::string> LimitWarnings(const Manifest& manifest) {
-  return DescribeExcess(manifest, &SavedLimit::is_maximized,
-                        "it continues with that limit; if it needs more, restart it");
+  return DescribeExcess(
+      manifest, &SavedLimit::is_maximized,
+      "it continues with that limit; if it needs more, restart it");
 }
 
 Status RestoreLimits(const Manifest& manifest) {

@@ -121,7 +121,8 @@ Result<StoppedJob> StoppedJob::Stop(HostPid root, std::chrono::seconds limit) {
   while (job.StopMore(root)) {
     if (std::chrono::steady_clock::now() > end) {
       return Fail(ErrorCode::kRetry,
-                  "a process of the job is blocked in the kernel and cannot be stopped");
+                  "a process of the job is blocked in the kernel and cannot be "
+                  "stopped");
     }
     std::this_thread::sleep_for(kStopPollInterval);
   }

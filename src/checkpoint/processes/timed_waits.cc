@@ -42,9 +42,9 @@ constexpr std::array kTimedCalls = {
     TimedCall{SYS_epoll_pwait, 3, std::nullopt, -EINTR}};
 
 const TimedCall* FindTimed(std::uint64_t nr) {
-  const auto* found = std::find_if(
-      kTimedCalls.begin(), kTimedCalls.end(),
-      [nr](const auto& call) { return call.number == nr; });
+  const auto* found =
+      std::find_if(kTimedCalls.begin(), kTimedCalls.end(),
+                   [nr](const auto& call) { return call.number == nr; });
   return found == kTimedCalls.end() ? nullptr : found;
 }
 
@@ -205,7 +205,8 @@ Status RenewWait(const Wait& wait, Nanos now) {
   CallArgs args{};
   std::copy(wait.args().begin(), wait.args().end(), args.begin());
   const Nanos left = std::max(Nanos(1), Nanos(wait.until()) - now);
-  const bool until_then = !HasAbsoluteTimeout(wait) && Nanos(wait.until()) != kForever;
+  const bool until_then =
+      !HasAbsoluteTimeout(wait) && Nanos(wait.until()) != kForever;
   if (until_then && HasMillis(call)) {
     args[call.time] = static_cast<std::uint64_t>(
         std::chrono::ceil<std::chrono::milliseconds>(left).count());
@@ -225,7 +226,7 @@ Status RenewWait(const Wait& wait, Nanos now) {
 }  // namespace
 
 Nanos DeadlineOfWait(const Wait& wait, const Manifest& before, Nanos now,
-                Nanos limit) {
+                     Nanos limit) {
   const Wait* known = FindBefore(wait, before);
   if (known != nullptr && Nanos(known->until()) > now) {
     return Nanos(known->until());

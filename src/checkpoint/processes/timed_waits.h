@@ -32,14 +32,14 @@ Status FindWaits(std::span<const HostPid> processes, const Manifest& before,
                  Nanos now, Manifest& manifest);
 
 // Call after CRIU has run. Restarts the waits with their remaining time, and
-// makes ResumeRestoredJob skip the processes that were already stopped. Ignores threads
-// that have exited.
+// makes ResumeRestoredJob skip the processes that were already stopped. Ignores
+// threads that have exited.
 Status RenewWaits(const Manifest& manifest, Nanos now);
 
 // Returns the deadline of `wait` recorded in `before`, if it has not passed,
 // else `now` + `limit`. Pure.
 Nanos DeadlineOfWait(const Wait& wait, const Manifest& before, Nanos now,
-                Nanos limit);
+                     Nanos limit);
 
 }  // namespace ssi::checkpoint
 

@@ -23,7 +23,8 @@ bool HidesExitStatus(HostPid process) {
 }
 
 // This is also asked while the job runs, when the zombie may be reaped at any
-// time. IsStoppedOrGone is true of a process that is gone, so the parent is read again.
+// time. IsStoppedOrGone is true of a process that is gone, so the parent is
+// read again.
 bool HasStoppedParent(HostPid zombie, HostPid guardian) {
   const pid_t parent = ParentOf(zombie);
   return parent != 0 && HostPid{parent} != guardian &&

@@ -1,6 +1,6 @@
 // Obtains the exit statuses of zombies that /proc does not show, by injecting
-// waitid(2) with WNOWAIT into their parents. NamespaceCriuLauncher passes them to CRIU
-// through ProcOverlay.
+// waitid(2) with WNOWAIT into their parents. NamespaceCriuLauncher passes them
+// to CRIU through ProcOverlay.
 #ifndef SSI_CHECKPOINT_PROCESSES_ZOMBIE_STATUS_H_
 #define SSI_CHECKPOINT_PROCESSES_ZOMBIE_STATUS_H_
 

@@ -24,8 +24,8 @@ namespace ssi::checkpoint {
 
 namespace {
 
-constexpr std::array<std::uint8_t, 12> kIpv4MappedPrefix = {0, 0, 0, 0, 0,    0,
-                                                 0, 0, 0, 0, 0xff, 0xff};
+constexpr std::array<std::uint8_t, 12> kIpv4MappedPrefix = {
+    0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
 
 // Parses "0100007F:1538": 32-bit words in host byte order, then the port.
 TcpAddress ParseAddress(const std::string& text) {
@@ -108,7 +108,8 @@ Result<bool> TakeAnswer(const char* data, std::size_t size,
       return true;
     }
     if (header->nlmsg_type == NLMSG_ERROR) {
-      return Fail(ErrorCode::kUnsupported, "the kernel does not list Unix sockets");
+      return Fail(ErrorCode::kUnsupported,
+                  "the kernel does not list Unix sockets");
     }
     TakeUnixSocket(header, connections);
   }
@@ -204,17 +205,18 @@ class Table {
 }  // namespace
 
 bool TcpAddress::IsIpv4() const {
-  return std::equal(kIpv4MappedPrefix.begin(), kIpv4MappedPrefix.end(), host.begin());
+  return std::equal(kIpv4MappedPrefix.begin(), kIpv4MappedPrefix.end(),
+                    host.begin());
 }
 
 std::string InWords(const TcpAddress& address) {
   std::array<char, INET6_ADDRSTRLEN> out{};
   const bool is_ipv4 = address.IsIpv4();
   ::inet_ntop(is_ipv4 ? AF_INET : AF_INET6,
-              address.host.data() + (is_ipv4 ? kIpv4MappedPrefix.size() : 0), out.data(),
-              out.size());
+              address.host.data() + (is_ipv4 ? kIpv4MappedPrefix.size() : 0),
+              out.data(), out.size());
   return is_ipv4 ? fmt::format("{}:{}", out.data(), address.port)
-                  : fmt::format("[{}]:{}", out.data(), address.port);
+                 : fmt::format("[{}]:{}", out.data(), address.port);
 }
 
 // sl local remote state queues timer retransmissions uid timeout inode …
@@ -253,7 +255,7 @@ std::vector<TcpLine> ReadTcp(HostPid pid) {
 }
 
 std::vector<TcpLine> StableConnections(std::span<const TcpLine> before,
-                               std::span<const TcpLine> after) {
+                                       std::span<const TcpLine> after) {
   const Table then(before, {});
   const Table now(after, {});
   auto inode = [](const TcpLine* line) {
@@ -285,7 +287,8 @@ std::map<std::uint64_t, TcpPeer> FindTcpPeers(
     if (other == nullptr) {
       end.kind = ClassifyUnlistedPeer(line, accepted);
     } else if (other->inode == 0) {
-      end.kind = ClassifyOrphanedPeer(*other, table.ListenerAt(line.peer) != nullptr);
+      end.kind =
+          ClassifyOrphanedPeer(*other, table.ListenerAt(line.peer) != nullptr);
     } else if (other != &line && job.contains(other->inode)) {
       end.kind = TcpPeer::Kind::kOfJob;
       end.inode = other->inode;

@@ -62,7 +62,7 @@ std::vector<TcpLine> ReadTcp(HostPid pid);
 // Returns the entries of `after` that are unchanged from `before`: a running
 // program may accept or close connections between two samples. Pure.
 std::vector<TcpLine> StableConnections(std::span<const TcpLine> before,
-                               std::span<const TcpLine> after);
+                                       std::span<const TcpLine> after);
 
 // The peer of one of the job's connections.
 struct TcpPeer {

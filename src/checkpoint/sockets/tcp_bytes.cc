@@ -23,7 +23,8 @@ constexpr std::size_t kMoreRoom = std::size_t{256} << 10;
 
 Status TooMuch() {
   return Fail(ErrorCode::kRetry,
-              "too much data is in flight from a program that has closed its connection");
+              "too much data is in flight from a program that has closed its "
+              "connection");
 }
 
 // Flushes corked or Nagle-delayed data and delayed ACKs. Returns the number of
@@ -49,7 +50,7 @@ std::size_t FlushConnection(const TcpSocket& to, const TcpSocket& from) {
 Result<std::string> MakeFit(const TcpSocket& to, const TcpSocket& from) {
   for (int i = 0; i < kTriesToFit; ++i) {
     to.GrowReceiveBuffer((to.Unread() + from.Unacked()) *
-                static_cast<std::size_t>(i + 2));
+                         static_cast<std::size_t>(i + 2));
     if (FlushConnection(to, from) == 0) {
       return to.Peek();
     }
@@ -79,7 +80,7 @@ std::string ReceiveAll(const TcpSocket& to, const TcpSocket& from) {
 }  // namespace
 
 Result<std::string> PeekInFlightData(const TcpSocket& to, const TcpSocket& from,
-                                 bool ended) {
+                                     bool ended) {
   if (FlushConnection(to, from) == 0) {
     return to.Peek();
   }
@@ -96,7 +97,8 @@ Result<std::string> PeekInFlightData(const TcpSocket& to, const TcpSocket& from,
   return data;
 }
 
-Status ResendData(const TcpSocket& to, const TcpSocket& from, std::string_view data) {
+Status ResendData(const TcpSocket& to, const TcpSocket& from,
+                  std::string_view data) {
   const std::size_t total = data.size();
   const auto end = std::chrono::steady_clock::now() + kResendTimeout;
   for (std::size_t tries = 1; !data.empty(); ++tries) {
@@ -110,9 +112,10 @@ Status ResendData(const TcpSocket& to, const TcpSocket& from, std::string_view d
       return FailErrno(errno, "send to {}", InWords(to.BoundAddress()));
     }
     if (std::chrono::steady_clock::now() > end) {
-      return Fail(ErrorCode::kSystem,
-                  "{} of {} bytes in flight to {} do not fit in the socket buffer",
-                  data.size(), total, InWords(to.BoundAddress()));
+      return Fail(
+          ErrorCode::kSystem,
+          "{} of {} bytes in flight to {} do not fit in the socket buffer",
+          data.size(), total, InWords(to.BoundAddress()));
     }
     to.GrowReceiveBuffer(total + kMoreRoom * tries);
     std::this_thread::sleep_for(kArrival);
@@ -127,7 +130,8 @@ Status AwaitPeerClose(const TcpSocket& to) {
         state == TCP_LAST_ACK || state == TCP_CLOSING) {
       return {};
     }
-    to.GrowReceiveBuffer(to.Unread() * 2 + kMoreRoom * static_cast<std::size_t>(i));
+    to.GrowReceiveBuffer(to.Unread() * 2 +
+                         kMoreRoom * static_cast<std::size_t>(i));
     std::this_thread::sleep_for(kArrival);
   }
   return TooMuch();

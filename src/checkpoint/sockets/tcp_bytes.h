@@ -16,10 +16,11 @@ namespace ssi::checkpoint {
 // queued. `ended` means that `from` can no longer send. Fails with kRetry if
 // the data does not arrive in time.
 Result<std::string> PeekInFlightData(const TcpSocket& to, const TcpSocket& from,
-                                 bool ended);
+                                     bool ended);
 
 // Sends all of `data` through `from`, for `to` to read, or fails.
-Status ResendData(const TcpSocket& to, const TcpSocket& from, std::string_view data);
+Status ResendData(const TcpSocket& to, const TcpSocket& from,
+                  std::string_view data);
 
 // Waits until all data and the FIN of a closed peer have arrived.
 Status AwaitPeerClose(const TcpSocket& to);

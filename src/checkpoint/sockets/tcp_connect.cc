@@ -51,9 +51,10 @@ struct TtlOptions {
 };
 
 TtlOptions TtlOptionsOf(const TcpAddress& address) {
-  return address.IsIpv4() ? TtlOptions{{IPPROTO_IP, IP_MINTTL}, {IPPROTO_IP, IP_TTL}}
-                           : TtlOptions{{IPPROTO_IPV6, IPV6_MINHOPCOUNT},
-                                  {IPPROTO_IPV6, IPV6_UNICAST_HOPS}};
+  return address.IsIpv4()
+             ? TtlOptions{{IPPROTO_IP, IP_MINTTL}, {IPPROTO_IP, IP_TTL}}
+             : TtlOptions{{IPPROTO_IPV6, IPV6_MINHOPCOUNT},
+                          {IPPROTO_IPV6, IPV6_UNICAST_HOPS}};
 }
 
 }  // namespace

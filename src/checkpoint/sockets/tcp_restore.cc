@@ -94,8 +94,10 @@ void EndAsBefore(const RestoredEnd& gone, TcpConnection::Kind kind) {
 
 Status Connect(const RestoredPair& pair) {
   SSI_TRY(SimultaneousOpen(pair.server.socket, pair.client.socket));
-  SSI_TRY(ResendData(pair.server.socket, pair.client.socket, pair.server.unread));
-  SSI_TRY(ResendData(pair.client.socket, pair.server.socket, pair.client.unread));
+  SSI_TRY(
+      ResendData(pair.server.socket, pair.client.socket, pair.server.unread));
+  SSI_TRY(
+      ResendData(pair.client.socket, pair.server.socket, pair.client.unread));
   for (const RestoredEnd* end : {&pair.server, &pair.client}) {
     if (!end->IsOfJob()) {
       EndAsBefore(*end, pair.kind);
@@ -269,13 +271,15 @@ Status CheckListeners(const Manifest& manifest) {
       std::this_thread::sleep_for(kBetweenListens);
     }
     if (error == EADDRINUSE) {
-      return Fail(ErrorCode::kDenied,
-                  "port {}, where process {} ({}) listens, is in use on this machine",
-                  address.port, listener.pid(), listener.program());
+      return Fail(
+          ErrorCode::kDenied,
+          "port {}, where process {} ({}) listens, is in use on this machine",
+          address.port, listener.pid(), listener.program());
     }
     if (error == EADDRNOTAVAIL) {
       return Fail(ErrorCode::kDenied,
-                  "process {} ({}) listens on {}, which is not an address of this machine",
+                  "process {} ({}) listens on {}, which is not an address of "
+                  "this machine",
                   listener.pid(), listener.program(), InWords(address));
     }
   }

@@ -130,9 +130,10 @@ Status Save::All(HostPid root) {
   }
   for (const auto& [inode, queue] : FindQueues(lines, inodes)) {
     if (queue.of_job > 0 && queue.outside > 0) {
-      return Fail(ErrorCode::kRetry,
-                  "clients outside of the job are also waiting to be accepted by {}",
-                  NameOf(sockets_.at(inode).pid));
+      return Fail(
+          ErrorCode::kRetry,
+          "clients outside of the job are also waiting to be accepted by {}",
+          NameOf(sockets_.at(inode).pid));
     }
     if (queue.of_job > 0) {
       SSI_TRY(NotAccepted(sockets_.at(inode)));
@@ -161,9 +162,10 @@ Status Save::Connected(std::uint64_t inode, const HeldSocket& held,
     case TcpPeer::Kind::kOutside:
       break;
   }
-  return Fail(ErrorCode::kRetry,
-              "process {} ({}) has a connection to {}, which cannot be preserved",
-              Raw(held.pid), NameOf(held.pid), InWords(other.own.peer));
+  return Fail(
+      ErrorCode::kRetry,
+      "process {} ({}) has a connection to {}, which cannot be preserved",
+      Raw(held.pid), NameOf(held.pid), InWords(other.own.peer));
 }
 
 void Save::Listener(const HeldSocket& held) {
@@ -185,8 +187,8 @@ Status Save::OfJob(const HeldSocket& one, const HeldSocket& other) {
   TcpConnection& saved = *manifest_.add_connections();
   TcpEnd& first = Describe(one, *saved.mutable_one());
   TcpEnd& second = Describe(other, *saved.mutable_other());
-  SSI_ASSIGN(std::string to_one,
-             PeekInFlightData(one.socket, other.socket, second.sends_no_more()));
+  SSI_ASSIGN(std::string to_one, PeekInFlightData(one.socket, other.socket,
+                                                  second.sends_no_more()));
   Add(to_one, first);
   SSI_ASSIGN(std::string to_other,
              PeekInFlightData(other.socket, one.socket, first.sends_no_more()));
@@ -263,7 +265,8 @@ Status Save::Accept(const HeldSocket& listener) {
   TcpEnd& client = *saved.mutable_one();
   const auto of_job = std::ranges::find_if(sockets_, [&](const auto& its) {
     return its.second.socket.State() != TCP_LISTEN &&
-           its.second.socket.BoundAddress() == from && its.second.socket.Peer() == at;
+           its.second.socket.BoundAddress() == from &&
+           its.second.socket.Peer() == at;
   });
   if (of_job == sockets_.end()) {
     SetAddress(from, client);
@@ -277,8 +280,9 @@ Status Save::Accept(const HeldSocket& listener) {
     return {};
   }
   Describe(of_job->second, client);
-  SSI_ASSIGN(std::string unread, PeekInFlightData(accepted, of_job->second.socket,
-                                              client.sends_no_more()));
+  SSI_ASSIGN(std::string unread,
+             PeekInFlightData(accepted, of_job->second.socket,
+                              client.sends_no_more()));
   Add(unread, client);
   return {};
 }

@@ -1,6 +1,7 @@
 // Saves the TCP connections between processes of a job, without the privileged
 // TCP_REPAIR. They are described in the manifest, and their in-flight data goes
-// into the image directory. Called by TakeCheckpoint; tcp_restore.h restores them.
+// into the image directory. Called by TakeCheckpoint; tcp_restore.h restores
+// them.
 #ifndef SSI_CHECKPOINT_SOCKETS_TCP_SAVE_H_
 #define SSI_CHECKPOINT_SOCKETS_TCP_SAVE_H_
 

@@ -106,8 +106,9 @@ unsigned TcpSocket::AcceptQueueLength() const {
 
 Result<TcpSocket> TcpSocket::Accept() const {
   UniqueFd accepted(::accept4(fd(), nullptr, nullptr, SOCK_CLOEXEC));
-  return accepted.valid() ? Result<TcpSocket>(TcpSocket(std::move(accepted)))
-                          : FailErrno(errno, "accept at {}", InWords(BoundAddress()));
+  return accepted.valid()
+             ? Result<TcpSocket>(TcpSocket(std::move(accepted)))
+             : FailErrno(errno, "accept at {}", InWords(BoundAddress()));
 }
 
 std::size_t TcpSocket::Unread() const {

@@ -36,7 +36,7 @@ class TcpSocket {
   [[nodiscard]] int fd() const { return fd_.get(); }
   // The methods below are valid only if this returns true.
   [[nodiscard]] bool IsTcp() const;
-  [[nodiscard]] bool IsIpv4() const;    // IPv4
+  [[nodiscard]] bool IsIpv4() const;     // IPv4
   [[nodiscard]] unsigned State() const;  // TCP_ESTABLISHED and so on
   // Returns the length of a listener's accept queue. Call Accept() only if it
   // is non-zero.

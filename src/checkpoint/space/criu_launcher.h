@@ -1,6 +1,7 @@
 // Interface for the operations that checkpoint and restore perform in a job's
-// namespaces: running CRIU and bind-mounting files. Implemented by NamespaceCriuLauncher;
-// used by PreparedDump, PreparedRestore and RestorePrograms.
+// namespaces: running CRIU and bind-mounting files. Implemented by
+// NamespaceCriuLauncher; used by PreparedDump, PreparedRestore and
+// RestorePrograms.
 #ifndef SSI_CHECKPOINT_SPACE_CRIU_LAUNCHER_H_
 #define SSI_CHECKPOINT_SPACE_CRIU_LAUNCHER_H_
 

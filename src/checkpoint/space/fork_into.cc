@@ -41,9 +41,10 @@ enum class Entry : int {
   kChoosePid,
   kCapabilities,
 };
-constexpr std::array kEntryNames = {
-    "create a process", "begin",          "open namespaces", "enter namespaces",
-    "working directory", "create a process", "set the pid",     "capabilities"};
+constexpr std::array kEntryNames = {"create a process",  "begin",
+                                    "open namespaces",   "enter namespaces",
+                                    "working directory", "create a process",
+                                    "set the pid",       "capabilities"};
 
 // ---- entering the namespaces ------------------------------------------------
 
@@ -259,8 +260,9 @@ pid_t ForkForParent(pid_t pid) {
 // setns(2) on a pid namespace affects only children. So this intermediate
 // process enters, creates a child for the caller, and exits.
 [[noreturn]] void RunIntermediate(HostPid init, Numbers numbers,
-                            const std::function<int()>& main,
-                            const std::vector<pid_t>& taken, UniqueFd pipe) {
+                                  const std::function<int()>& main,
+                                  const std::vector<pid_t>& taken,
+                                  UniqueFd pipe) {
   if (auto entered = Enter(init); entered.step != Entry::kReady) {
     GiveUp(pipe, entered.step, entered.err);
   }
@@ -287,11 +289,9 @@ Status ContinuePidsAfter(pid_t last) {
 }
 
 pid_t PidInLargestGap(std::vector<pid_t> taken, pid_t limit) {
-  constexpr pid_t kFirst =
-      300;  // the first pid after wraparound
-  std::erase_if(taken, [limit](pid_t pid) {
-    return pid < kFirst || pid > limit;
-  });
+  constexpr pid_t kFirst = 300;  // the first pid after wraparound
+  std::erase_if(taken,
+                [limit](pid_t pid) { return pid < kFirst || pid > limit; });
   taken.push_back(kFirst);
   taken.push_back(limit);
   std::sort(taken.begin(), taken.end());

@@ -1,6 +1,6 @@
 // Forks a child into a job's namespaces (setns(2), clone3(2)) and controls pid
-// allocation there (set_tid, ns_last_pid). JobNamespaces uses it to start the home
-// supervisor, and NamespaceCriuLauncher to start CRIU.
+// allocation there (set_tid, ns_last_pid). JobNamespaces uses it to start the
+// home supervisor, and NamespaceCriuLauncher to start CRIU.
 #ifndef SSI_CHECKPOINT_SPACE_FORK_INTO_H_
 #define SSI_CHECKPOINT_SPACE_FORK_INTO_H_
 

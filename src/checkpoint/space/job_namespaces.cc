@@ -43,12 +43,12 @@ enum class SetupStep : int {
   kExecute,
 };
 constexpr std::array kSetupStepNames = {"create namespaces",
-                                     "create its first process",
-                                     "set its clocks",
-                                     "mount file systems",
-                                     "see its former scratch directory",
-                                     "mount its own /proc",
-                                     "start its init"};
+                                        "create its first process",
+                                        "set its clocks",
+                                        "mount file systems",
+                                        "see its former scratch directory",
+                                        "mount its own /proc",
+                                        "start its init"};
 
 // ---- in the new processes ---------------------------------------------------
 
@@ -139,7 +139,7 @@ Status SetClocks(const ClockTimes& wanted) {
     BecomeInit(plan);
   }
   (void)Tell(pipe, Report<SetupStep>{SetupStep::kInit, init < 0 ? errno : 0,
-                                  static_cast<pid_t>(init)});
+                                     static_cast<pid_t>(init)});
   ::_exit(0);
 }
 
@@ -223,7 +223,8 @@ Result<HostPid> AwaitInit(pid_t maker, Pipe reports, Pipe mapped) {
     Reap(init);
   }
   SSI_TRY(status);
-  return Fail(ErrorCode::kGone, "the process creating the job's namespaces was killed");
+  return Fail(ErrorCode::kGone,
+              "the process creating the job's namespaces was killed");
 }
 
 void Await(const UniqueFd& process) {
@@ -237,8 +238,8 @@ void Await(const UniqueFd& process) {
 }  // namespace
 
 Result<JobNamespaces> JobNamespaces::Make(std::optional<ClockTimes> clocks,
-                                const Terminal* terminal,
-                                const std::optional<Graft>& graft) {
+                                          const Terminal* terminal,
+                                          const std::optional<Graft>& graft) {
   Plan plan;
   plan.graft = graft;
   plan.clocks = clocks;
@@ -266,8 +267,8 @@ Result<JobNamespaces> JobNamespaces::Make(std::optional<ClockTimes> clocks,
 }
 
 Result<HostPid> JobNamespaces::Fork(Numbers numbers,
-                               const std::function<int()>& main,
-                               const std::vector<pid_t>& taken) {
+                                    const std::function<int()>& main,
+                                    const std::vector<pid_t>& taken) {
   SSI_ASSIGN(HostPid pid, ForkInto(init_, numbers, main, taken));
   SSI_ASSIGN(UniqueFd pid_fd, PidFdOpen(Raw(pid)));
   children_.push_back(std::move(pid_fd));

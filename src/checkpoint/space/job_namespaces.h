@@ -33,9 +33,10 @@ class JobNamespaces {
   // `clocks` sets the clocks for a restored job; by default they match this
   // process's. `terminal` is that of the job's standard streams, and appears
   // inside as /dev/console.
-  static Result<JobNamespaces> Make(std::optional<ClockTimes> clocks = std::nullopt,
-                               const Terminal* terminal = nullptr,
-                               const std::optional<Graft>& graft = {});
+  static Result<JobNamespaces> Make(
+      std::optional<ClockTimes> clocks = std::nullopt,
+      const Terminal* terminal = nullptr,
+      const std::optional<Graft>& graft = {});
   JobNamespaces(JobNamespaces&& other) noexcept = default;
   JobNamespaces& operator=(JobNamespaces&&) = delete;
   JobNamespaces(const JobNamespaces&) = delete;

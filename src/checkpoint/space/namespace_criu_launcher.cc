@@ -63,8 +63,8 @@ void NamespaceCriuLauncher::WaitForCriu() {
   }
 }
 
-Result<UniqueFd> NamespaceCriuLauncher::StartCriu(std::span<const int> inherited,
-                                       const std::vector<pid_t>& taken) {
+Result<UniqueFd> NamespaceCriuLauncher::StartCriu(
+    std::span<const int> inherited, const std::vector<pid_t>& taken) {
   WaitForCriu();
   std::array<int, 2> pair{};
   if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair.data()) !=
@@ -84,7 +84,8 @@ Result<UniqueFd> NamespaceCriuLauncher::StartCriu(std::span<const int> inherited
   return ours;
 }
 
-Status NamespaceCriuLauncher::Show(const std::string& contents, const std::string& path) {
+Status NamespaceCriuLauncher::Show(const std::string& contents,
+                                   const std::string& path) {
   SSI_ASSIGN(HostPid child, ForkInto(kInit, Numbers::kApart, [&] {
                return ::mount(contents.c_str(), path.c_str(), nullptr, MS_BIND,
                               nullptr) == 0

@@ -1,5 +1,5 @@
-// Implements CriuLauncher for a process inside a JobNamespaces, running CRIU and
-// mount(2) in children created by ForkInto. Used by the home supervisor to
+// Implements CriuLauncher for a process inside a JobNamespaces, running CRIU
+// and mount(2) in children created by ForkInto. Used by the home supervisor to
 // checkpoint, migrate and restore its job, and by the self-test.
 #ifndef SSI_CHECKPOINT_SPACE_NAMESPACE_CRIU_LAUNCHER_H_
 #define SSI_CHECKPOINT_SPACE_NAMESPACE_CRIU_LAUNCHER_H_

@@ -29,7 +29,8 @@ Status SyncDirectories(const std::string& directory) {
       SSI_TRY(SyncDirectories(at->path()));
     }
   }
-  return error ? FailErrno(error.value(), "{}", directory) : SyncPath(directory);
+  return error ? FailErrno(error.value(), "{}", directory)
+               : SyncPath(directory);
 }
 
 Result<std::vector<std::string>> FilesBelow(const std::string& directory) {

@@ -23,8 +23,9 @@ namespace {
 std::optional<JobLockHolder> ReadJobLockHolder(int fd) {
   std::array<char, 512> text{};
   ssize_t n = ::pread(fd, text.data(), text.size(), 0);
-  return n <= 0 ? std::nullopt
-                : ParseJobLockHolder({text.data(), static_cast<std::size_t>(n)});
+  return n <= 0
+             ? std::nullopt
+             : ParseJobLockHolder({text.data(), static_cast<std::size_t>(n)});
 }
 
 std::string Describe(const std::optional<JobLockHolder>& runner) {
@@ -72,7 +73,7 @@ std::optional<JobLockHolder> ParseJobLockHolder(std::string_view text) {
 }
 
 Result<JobLock> JobLock::Lock(const std::string& directory,
-                                      const JobLockHolder& runner) {
+                              const JobLockHolder& runner) {
   std::string path = directory + "/lock";
   SSI_ASSIGN(UniqueFd file, Open(path, O_RDWR | O_CREAT, 0600));
   const bool is_locked = LockWithRetry(file.get());
@@ -80,14 +81,15 @@ Result<JobLock> JobLock::Lock(const std::string& directory,
     if (errno != EWOULDBLOCK) {
       return FailErrno(errno, "lock {}", path);
     }
-    return Fail(ErrorCode::kDenied, "the job of {} is already running, {}", directory,
-                Describe(ReadJobLockHolder(file.get())));
+    return Fail(ErrorCode::kDenied, "the job of {} is already running, {}",
+                directory, Describe(ReadJobLockHolder(file.get())));
   }
   auto before = ReadJobLockHolder(file.get());
   if (!is_locked && before && before->node == runner.node && before->pid > 0 &&
       before->pid != runner.pid && ::kill(before->pid, 0) == 0) {
     return Fail(ErrorCode::kDenied,
-                "the job of {} is already running, {}; if that pid now belongs to another program: `rm {}`",
+                "the job of {} is already running, {}; if that pid now belongs "
+                "to another program: `rm {}`",
                 directory, Describe(before), ShellQuote(path));
   }
   std::string text =

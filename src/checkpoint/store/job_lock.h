@@ -31,7 +31,7 @@ struct JobLockHolder {
 class JobLock {
  public:
   static Result<JobLock> Lock(const std::string& directory,
-                                  const JobLockHolder& runner);
+                              const JobLockHolder& runner);
   ~JobLock();
   JobLock(JobLock&&) noexcept = default;
   JobLock& operator=(JobLock&&) = delete;
@@ -40,7 +40,9 @@ class JobLock {
 
   // The previous holder, if it did not release the lock cleanly. It may still
   // be running on another node, which only that node can tell.
-  [[nodiscard]] const std::optional<JobLockHolder>& before() const { return before_; }
+  [[nodiscard]] const std::optional<JobLockHolder>& before() const {
+    return before_;
+  }
   // False on a file system without locks.
   [[nodiscard]] bool is_locked() const { return is_locked_; }
 

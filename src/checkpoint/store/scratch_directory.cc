@@ -48,8 +48,8 @@ UniqueFd LockOf(const std::string& path, Unlockable unlockable) {
 
 void ScratchDirectory::RemoveStale() {
   std::error_code error;
-  for (fs::directory_iterator at(ScratchParent(), error), end; !error && at != end;
-       at.increment(error)) {
+  for (fs::directory_iterator at(ScratchParent(), error), end;
+       !error && at != end; at.increment(error)) {
     if (LockOf(at->path(), Unlockable::kOthers).valid()) {
       (void)RemoveDirectory(at->path());
     }

@@ -55,7 +55,8 @@ Status RemoveLeftovers(const std::string& directory) {
 }  // namespace
 
 Store::Store(std::string directory)
-    : directory_(std::move(directory)), programs_(directory_ + "/" + kProgramsName) {}
+    : directory_(std::move(directory)),
+      programs_(directory_ + "/" + kProgramsName) {}
 
 Result<Store> Store::OpenToWrite(const std::string& directory) {
   SSI_TRY(MakeMissingDirectories(directory + "/" + kProgramsName));

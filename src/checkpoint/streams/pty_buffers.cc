@@ -224,8 +224,8 @@ Status OpenInstead(const TerminalEnd& at, const std::string& name) {
   return process->Close(fd);
 }
 
-// The terminal that the job started with is /dev/console (job_namespaces.h), if that
-// mount succeeded.
+// The terminal that the job started with is /dev/console (job_namespaces.h), if
+// that mount succeeded.
 void OpenByNames(const Terminals& terminals) {
   constexpr const char* kGiven = "/dev/console";
   struct stat given {};

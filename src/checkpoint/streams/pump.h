@@ -67,7 +67,8 @@ class Pump {
 
   // Returns how many leading bytes of the data read are to be dropped.
   std::function<std::size_t(std::string_view)> skip;
-  // Receives all data that SuppressReplay does not suppress, before it is written.
+  // Receives all data that SuppressReplay does not suppress, before it is
+  // written.
   std::function<void(std::string_view)> on_read;
 
  private:
@@ -79,7 +80,7 @@ class Pump {
   UniqueFd from_;
   UniqueFd to_;
   std::size_t max_write_ = 0;  // largest write that cannot block
-  std::string text_;      // read and not written yet
+  std::string text_;           // read and not written yet
   std::string left_out_;
   std::size_t replayed_ = 0;  // bytes of left_out_ matched
   bool differs_ = false;

@@ -131,7 +131,7 @@ class Streams {
 
   std::optional<Terminal> terminal_;
   std::array<UniqueFd, 3> jobs_;  // the job's ends; invalid: the terminal
-  FdFlags files_{};                  // which of them are the user's files
+  FdFlags files_{};               // which of them are the user's files
   std::optional<Pump> input_;     // nullopt if stdin is a file
   std::vector<Pump> outputs_;
   std::optional<Pump> drain_;

@@ -21,7 +21,8 @@ namespace ssi::checkpoint {
 //
 // Owner:      Streams or HostStreams.
 // Invariants: the user's terminal has its original settings whenever the
-//             relay's process group is in the background, and after RestoreSettings.
+//             relay's process group is in the background, and after
+//             RestoreSettings.
 class Terminal {
  public:
   // `user` is an fd for the user's terminal. If `keys` is false, the job's

@@ -16,9 +16,9 @@
 #include <fmt/format.h>
 
 #include "base/files.h"
+#include "process/descriptors/async_write.h"
 #include "process/kernel.h"
 #include "process/memory/memory.h"
-#include "process/descriptors/async_write.h"
 #include "process/procfs/private_memory.h"
 #include "proto/session_frames.h"
 #include "supervisor/call_table.h"
@@ -85,7 +85,8 @@ bool FileCalls::OnDeferred() {
     ExecuteLocally();
     return true;
   }
-  if (is_data && table_.StateOf(file_call_.number) >= FileTable::State::kWriteBehind) {
+  if (is_data &&
+      table_.StateOf(file_call_.number) >= FileTable::State::kWriteBehind) {
     return false;
   }
   if (file_call_.use != FileUse::kLooks || !OnPathCall()) {
@@ -151,7 +152,8 @@ void FileCalls::Follow(const Notification& call) {
     forget(file_call_.other, file_call_.other);
   } else if (file_call_.use == FileUse::kSetsFlags) {
     table_.ForgetWrites(file_call_.number, file_call_.number);
-  } else if (file_call_.use == FileUse::kLimits || file_call_.use == FileUse::kMaps) {
+  } else if (file_call_.use == FileUse::kLimits ||
+             file_call_.use == FileUse::kMaps) {
     // Home is asked again: it allows no write-behind to a mapped file.
     table_.ForgetWrites(0, supervisor::kFdUpperBound);
   }
@@ -163,15 +165,16 @@ std::optional<FileTable::Selection> FileCalls::FilesToReturn() const {
   if (table_.StateOf(file_call_.itself) == FileTable::State::kLeased) {
     return FileTable::File(file_call_.itself);
   }
-  if (file_call_.use == FileUse::kTakes && table_.HasPosition(file_call_.number)) {
+  if (file_call_.use == FileUse::kTakes &&
+      table_.HasPosition(file_call_.number)) {
     return FileTable::File(file_call_.number);
   }
-  if (file_call_.use == FileUse::kLeases && table_.Has(file_call_.number, file_call_.number)) {
+  if (file_call_.use == FileUse::kLeases &&
+      table_.Has(file_call_.number, file_call_.number)) {
     return FileTable::kAll;
   }
   if (file_call_.use == FileUse::kPasses &&
-      !table_.FdsOf(FileTable::kWithPosition).empty() &&
-      HasControl(call_)) {
+      !table_.FdsOf(FileTable::kWithPosition).empty() && HasControl(call_)) {
     return FileTable::kWithPosition;
   }
   return std::nullopt;
@@ -282,11 +285,12 @@ void FileCalls::SendOffsetForFdinfo() {
 
 bool FileCalls::OnData() {
   if (!table_.IsHere(file_call_.number)) {
-    return file_call_.use == FileUse::kWrites && file_call_.is_plain && TryWriteBehind();
+    return file_call_.use == FileUse::kWrites && file_call_.is_plain &&
+           TryWriteBehind();
   }
   if (files_.LetsThrough() && IsWorthReturningHome()) {
-    thread_.ComeHome(call_,
-                     "to get native access to its open files when it migrates again");
+    thread_.ComeHome(
+        call_, "to get native access to its open files when it migrates again");
   } else {
     ExecuteLocally();
   }
@@ -302,7 +306,7 @@ bool FileCalls::IsWorthReturningHome() const {
   const std::uint64_t calls = table_.CountNotified(file_call_.number);
   return calls > kMinCalls &&
          calls > kMinCalls + kCallsPerMegabyte *
-                            (PrivateMemoryOf(files_.guest().pid()) >> 20);
+                                 (PrivateMemoryOf(files_.guest().pid()) >> 20);
 }
 
 // Sends the write in a frame that gets no reply (files/home/write_behind.h).
@@ -310,7 +314,8 @@ bool FileCalls::IsWorthReturningHome() const {
 bool FileCalls::TryWriteBehind() {
   const bool positioned = call_.number == SYS_pwrite64;
   const std::uint64_t size = call_.args[2];
-  if (size == 0 || size > AsyncWrite::kMaxWriteSize || thread_.IsResumedWrite() ||
+  if (size == 0 || size > AsyncWrite::kMaxWriteSize ||
+      thread_.IsResumedWrite() ||
       (positioned && static_cast<std::int64_t>(call_.args[3]) < 0)) {
     return false;
   }
@@ -345,7 +350,8 @@ bool FileCalls::OnMove() {
     ExecuteLocally();
     return true;
   }
-  const int fd = table_.IsHere(file_call_.number) ? file_call_.number : file_call_.other;
+  const int fd =
+      table_.IsHere(file_call_.number) ? file_call_.number : file_call_.other;
   if (!table_.HasPosition(fd)) {
     return false;
   }
@@ -373,7 +379,8 @@ bool FileCalls::OnFlags() {
   }
   Ask([this](std::int64_t result) {
     if (result == 0 && table_.IsHere(file_call_.number)) {
-      ::fcntl(table_.OpenedOf(file_call_.number)->get(), F_SETFL, call_.args[2]);
+      ::fcntl(table_.OpenedOf(file_call_.number)->get(), F_SETFL,
+              call_.args[2]);
     }
     thread_.Answer(result);
   });
@@ -392,7 +399,8 @@ bool FileCalls::RequestPathState() {
 
 void FileCalls::BeforeOpen() {
   if (files_.fast_path().page() != nullptr && !RequestPathState()) {
-    files_.fast_path_directories().InstallDirectories(thread_, file_call_.directory);
+    files_.fast_path_directories().InstallDirectories(thread_,
+                                                      file_call_.directory);
     files_.deferred().BeforeOpen();
   }
 }
@@ -407,7 +415,8 @@ bool FileCalls::OnPathCall() {
   if (RequestPathState()) {
     return false;
   }
-  files_.fast_path_directories().InstallDirectories(thread_, file_call_.directory);
+  files_.fast_path_directories().InstallDirectories(thread_,
+                                                    file_call_.directory);
   auto found = DecodePathCall(call_, files_.names(), table_, files_.deferred());
   if (!found) {
     return false;
@@ -429,7 +438,7 @@ bool FileCalls::OnPathCall() {
 }
 
 bool FileCalls::DeliverPathResult(RemoteAddr to,
-                         const std::optional<PathCall::Made>& made) {
+                                  const std::optional<PathCall::Made>& made) {
   if (!made) {
     return false;
   }

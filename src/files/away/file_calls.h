@@ -8,11 +8,11 @@
 #include <optional>
 #include <vector>
 
-#include "base/worker_threads.h"
 #include "base/loop.h"
-#include "files/away/remote_files.h"
-#include "files/away/path_calls.h"
+#include "base/worker_threads.h"
 #include "files/away/guest_interfaces.h"
+#include "files/away/path_calls.h"
+#include "files/away/remote_files.h"
 #include "supervisor/file_use.h"
 
 namespace ssi {
@@ -77,7 +77,8 @@ class FileCalls {
   bool RequestPathState();
   void BeforeOpen();
   bool OnPathCall();
-  bool DeliverPathResult(RemoteAddr to, const std::optional<PathCall::Made>& made);
+  bool DeliverPathResult(RemoteAddr to,
+                         const std::optional<PathCall::Made>& made);
 
   RemoteFiles& files_;
   FileTable& table_;
@@ -86,7 +87,7 @@ class FileCalls {
   Notification call_;
   supervisor::FileCall file_call_;
   bool has_pending_close_ = false;  // home may not have executed it yet
-  WorkerThreads workers_;  // for work that may block on a file server
+  WorkerThreads workers_;           // for work that may block on a file server
 };
 
 }  // namespace ssi

@@ -82,7 +82,8 @@ bool FileCalls::OnClose() {
       SendOffset(fd);
     }
   }
-  const auto had = table_.Close(file_call_.number, file_call_.other, call_.thread);
+  const auto had =
+      table_.Close(file_call_.number, file_call_.other, call_.thread);
   Ask([this, had](std::int64_t result) { OnClosed(had, result); });
   return true;
 }

@@ -51,7 +51,7 @@ bool FileDataClient::Connected() const {
 }
 
 void FileDataClient::Use(std::shared_ptr<migration::BulkLink> link,
-                     const Failed& failed) {
+                         const Failed& failed) {
   Stop();
   link_ = std::move(link);
   link_->WhenGood([this, failed] {
@@ -62,7 +62,9 @@ void FileDataClient::Use(std::shared_ptr<migration::BulkLink> link,
       connected_ = true;
     }
     const Status started = link_->RunInThread(
-        [this, generation](proto::BulkStream& stream) { Fetch(stream, generation); },
+        [this, generation](proto::BulkStream& stream) {
+          Fetch(stream, generation);
+        },
         [] {});
     if (!started) {
       Stop();
@@ -86,18 +88,21 @@ void FileDataClient::Stop() {
 
 // Limits the requests in flight so that they fit in the socket buffer while
 // home is blocked writing replies.
-bool FileDataClient::TakeRequests(std::uint64_t generation, std::deque<Asked>& out) {
+bool FileDataClient::TakeRequests(std::uint64_t generation,
+                                  std::deque<Asked>& out) {
   constexpr std::size_t kMaxInFlight = 64;
   std::unique_lock lock(mutex_);
-  changed_.wait(
-      lock, [&] { return generation != generation_ || !asked_.empty() || !out.empty(); });
+  changed_.wait(lock, [&] {
+    return generation != generation_ || !asked_.empty() || !out.empty();
+  });
   for (; !asked_.empty() && out.size() < kMaxInFlight; asked_.pop_front()) {
     out.push_back(std::move(asked_.front()));
   }
   return generation == generation_;
 }
 
-void FileDataClient::Fetch(proto::BulkStream& stream, std::uint64_t generation) {
+void FileDataClient::Fetch(proto::BulkStream& stream,
+                           std::uint64_t generation) {
   std::deque<Asked> out;
   for (std::size_t sent = 0; TakeRequests(generation, out); sent = out.size()) {
     std::vector<FileDataRequest> more;

@@ -1,5 +1,6 @@
 // Client side of the file data protocol (files/file_data.h). Fetches ranges of
-// home files over a bulk connection that home establishes. Used by HomeFileFetcher.
+// home files over a bulk connection that home establishes. Used by
+// HomeFileFetcher.
 #ifndef SSI_FILES_AWAY_FILE_DATA_CLIENT_H_
 #define SSI_FILES_AWAY_FILE_DATA_CLIENT_H_
 
@@ -58,8 +59,8 @@ class FileDataClient {
 
   mutable std::mutex mutex_;
   std::condition_variable changed_;
-  std::deque<Asked> asked_;  // guarded by mutex_, as are the members below
-  std::uint64_t generation_ = 0;   // generation of the current connection
+  std::deque<Asked> asked_;       // guarded by mutex_, as are the members below
+  std::uint64_t generation_ = 0;  // generation of the current connection
   bool connected_ = false;
 };
 

@@ -245,7 +245,8 @@ void FileMapper::Done() {
                                 (MAP_POPULATE | MAP_LOCKED)) != 0)) {
     // The event loop waits for an injected mmap, and so could not accept the
     // connection on which the pages arrive.
-    ComeHome("it populates or locks a mapping of a large file on the home node");
+    ComeHome(
+        "it populates or locks a mapping of a large file on the home node");
   } else {
     Map(guest_.local_files().FindToMap(file_)->get());
   }
@@ -278,8 +279,7 @@ void FileMapper::Map(int fd) {
     ContinueInKernel();  // no need to record this mapping
     return;
   }
-  auto status =
-      has_file_ ? Status() : thread_->AddFd(fd, supervisor::kMmapFd);
+  auto status = has_file_ ? Status() : thread_->AddFd(fd, supervisor::kMmapFd);
   if (!status) {
     if (status.error().code == ErrorCode::kGone) {
       Refuse(kRestartNoIntr);  // the file is cached if the call restarts

@@ -10,8 +10,8 @@
 #include <memory>
 #include <optional>
 
-#include "files/away/local_files.h"
 #include "files/away/guest_interfaces.h"
+#include "files/away/local_files.h"
 #include "files/file_table.h"
 #include "process/image.h"
 #include "proto/session.pb.h"

@@ -15,8 +15,8 @@
 #include <thread>
 #include <utility>
 
-#include "base/worker_threads.h"
 #include "base/files.h"
+#include "base/worker_threads.h"
 
 namespace ssi {
 
@@ -260,8 +260,8 @@ Status FileServer::Session::Start(UniqueFd device) {
     return Fail(ErrorCode::kUnsupported, "cannot create a FUSE session");
   }
   (void)device.Release();
-  SSI_ASSIGN(thread_,
-             StartThreadWithSignalsBlocked([this] { (void)::fuse_session_loop(session_); }));
+  SSI_ASSIGN(thread_, StartThreadWithSignalsBlocked(
+                          [this] { (void)::fuse_session_loop(session_); }));
   return {};
 }
 

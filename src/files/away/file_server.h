@@ -1,7 +1,7 @@
 // Read-only FUSE file system that exposes leased and mapped home files to the
 // processes of a sandbox. The local page cache then serves repeated reads
-// without the supervisor. The sandbox starts it; HomeFileFetcher and LeasedFiles add
-// and remove the files.
+// without the supervisor. The sandbox starts it; HomeFileFetcher and
+// LeasedFiles add and remove the files.
 #ifndef SSI_FILES_AWAY_FILE_SERVER_H_
 #define SSI_FILES_AWAY_FILE_SERVER_H_
 

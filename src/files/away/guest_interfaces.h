@@ -36,11 +36,15 @@ class SandboxInterface {
   virtual std::shared_ptr<FileServer> Server() = 0;
   virtual Result<UniqueFd> OpenServed(std::uint64_t name) = 0;
   // Null until a guest has needed it.
-  std::shared_ptr<const ConfinedTree>& confined_tree() { return confined_tree_; }
+  std::shared_ptr<const ConfinedTree>& confined_tree() {
+    return confined_tree_;
+  }
   // Known fast path call sites in a C library: file offset -> syscall number.
   using Library = std::pair<std::string, std::uint64_t>;  // path, local inode
   using CallSites = std::map<std::uint64_t, int>;
-  CallSites& CallSitesIn(const Library& library) { return call_sites_[library]; }
+  CallSites& CallSitesIn(const Library& library) {
+    return call_sites_[library];
+  }
 
  protected:
   SandboxInterface() = default;

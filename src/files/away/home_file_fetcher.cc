@@ -23,19 +23,21 @@ HomeFileFetcher::~HomeFileFetcher() {
 }
 
 void HomeFileFetcher::Fill(std::uint32_t file, const MemoryRun& part,
-                     const std::shared_ptr<const UniqueFd>& to,
-                     const std::function<void(const Status&)>& done) {
+                           const std::shared_ptr<const UniqueFd>& to,
+                           const std::function<void(const Status&)>& done) {
   ask_(file);
   const auto status = std::make_shared<Status>();
   const std::uint64_t end = part.address + part.size;
-  for (std::uint64_t at = part.address; at < end; at += FileDataRequest::kMaxSize) {
+  for (std::uint64_t at = part.address; at < end;
+       at += FileDataRequest::kMaxSize) {
     const auto size = static_cast<std::uint32_t>(
         std::min<std::uint64_t>(FileDataRequest::kMaxSize, end - at));
     pages_.Ask({file, size, at}, [=, this](const auto& answer, bool) {
       if (*status) {
         *status =
             answer.error != 0
-                ? FailErrno(answer.error, "fetch a mapped file from the home node")
+                ? FailErrno(answer.error,
+                            "fetch a mapped file from the home node")
                 : LocalFiles::WriteAt(to->get(), at,
                                       std::as_bytes(std::span(answer.bytes)));
       }
@@ -47,15 +49,15 @@ void HomeFileFetcher::Fill(std::uint32_t file, const MemoryRun& part,
 }
 
 void HomeFileFetcher::WhenReachable(std::uint32_t file,
-                              const std::function<void()>& done) {
+                                    const std::function<void()>& done) {
   ask_(file);
   pages_.Ask({file, 1, 0},
              [this, done](const auto&, bool) { loop_.Post(done); });
 }
 
-FileServer::Fetch HomeFileFetcher::FetchOf(std::uint32_t file,
-                                     const std::shared_ptr<FileServer>& server,
-                                     std::function<void()> changed) {
+FileServer::Fetch HomeFileFetcher::FetchOf(
+    std::uint32_t file, const std::shared_ptr<FileServer>& server,
+    std::function<void()> changed) {
   return
       [this, file, weak = std::weak_ptr(server), changed = std::move(changed)](
           std::uint64_t name, const ServedFile::Question& question) {
@@ -80,10 +82,10 @@ FileServer::Fetch HomeFileFetcher::FetchOf(std::uint32_t file,
       };
 }
 
-std::uint64_t HomeFileFetcher::ServeLeased(const std::shared_ptr<FileServer>& server,
-                                   const SharedFile& file, std::string begin,
-                                   std::function<void()> changed,
-                                   std::function<void()> closed) {
+std::uint64_t HomeFileFetcher::ServeLeased(
+    const std::shared_ptr<FileServer>& server, const SharedFile& file,
+    std::string begin, std::function<void()> changed,
+    std::function<void()> closed) {
   ask_(file.lease);
   return server->Add(file.leased_size, std::move(begin),
                      {.fetch = FetchOf(file.lease, server, std::move(changed)),

@@ -1,6 +1,6 @@
 // Fetches the contents of home files for all guests of a remote job. Connects
-// FileDataClient, which receives the data, to the FUSE FileServer or to a memfd.
-// Used by LeasedFiles, LocalFiles and FileMapper.
+// FileDataClient, which receives the data, to the FUSE FileServer or to a
+// memfd. Used by LeasedFiles, LocalFiles and FileMapper.
 #ifndef SSI_FILES_AWAY_HOME_FILE_FETCHER_H_
 #define SSI_FILES_AWAY_HOME_FILE_FETCHER_H_
 
@@ -15,8 +15,8 @@
 #include "base/loop.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
-#include "files/away/file_server.h"
 #include "files/away/file_data_client.h"
+#include "files/away/file_server.h"
 #include "files/away/guest_interfaces.h"
 #include "process/image.h"
 
@@ -53,9 +53,9 @@ class HomeFileFetcher {
   // Adds a leased file to `server` and returns its id there. If the file has
   // changed since it was leased, `changed` runs before new data is delivered.
   std::uint64_t ServeLeased(const std::shared_ptr<FileServer>& server,
-                          const SharedFile& file, std::string begin,
-                          std::function<void()> changed,
-                          std::function<void()> closed);
+                            const SharedFile& file, std::string begin,
+                            std::function<void()> changed,
+                            std::function<void()> closed);
 
   Result<UniqueFd> ServeMapped(const MappedFile& file);
   // Calls `done` once a byte of the file has arrived, which shows that the
@@ -81,7 +81,7 @@ class HomeFileFetcher {
   std::atomic<std::uint64_t> misses_{0};
   std::mutex mutex_;
   std::vector<Mapped> mapped_;  // guarded by mutex_
-  FileDataClient pages_;            // last: its thread uses the members above
+  FileDataClient pages_;        // last: its thread uses the members above
 };
 
 }  // namespace ssi

@@ -25,7 +25,8 @@ class LeasedFiles {
  public:
   // `changed` is called with the lease id before the guest reads from a file
   // that has changed since it was leased.
-  LeasedFiles(GuestProcessInterface& guest, std::function<void(std::uint32_t)> changed)
+  LeasedFiles(GuestProcessInterface& guest,
+              std::function<void(std::uint32_t)> changed)
       : guest_(guest),
         changed_(std::make_shared<const Changed>(std::move(changed))) {}
   ~LeasedFiles();
@@ -39,7 +40,7 @@ class LeasedFiles {
   // Stores the first bytes of a file that is about to be opened.
   void OnBegin(std::uint32_t lease, std::span<const std::byte> bytes) {
     begins_[lease].assign(reinterpret_cast<const char*>(bytes.data()),
-                         bytes.size());
+                          bytes.size());
   }
 
  private:

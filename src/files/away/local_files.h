@@ -83,10 +83,10 @@ class LocalFiles {
     auto operator<=>(const Identity&) const = default;
   };
   enum class Source : std::uint8_t {
-    kSameFile,  // the same file as at home, in a coherent shared directory
-    kIdenticalCopy,    // a file of this node with the same contents
-    kServed,  // pages are fetched through FUSE on first access
-    kMemory,  // a memfd that home fills
+    kSameFile,       // the same file as at home, in a coherent shared directory
+    kIdenticalCopy,  // a file of this node with the same contents
+    kServed,         // pages are fetched through FUSE on first access
+    kMemory,         // a memfd that home fills
   };
   struct Entry {
     Source source = Source::kMemory;

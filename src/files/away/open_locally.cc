@@ -17,7 +17,7 @@ FileTable::Opened AtPosition(Result<UniqueFd> opened, const SharedFile& file) {
 }
 
 FileTable::Opened OpenLocally(const SharedDirectories& directories,
-                           const SharedFile& file) {
+                              const SharedFile& file) {
   if (file.lease != 0) {
     return nullptr;
   }
@@ -28,8 +28,8 @@ FileTable::Opened OpenLocally(const SharedDirectories& directories,
       file);
 }
 
-std::vector<FileTable::Opened> OpenAllLocally(const SharedDirectories& directories,
-                                           std::span<const SharedFile> files) {
+std::vector<FileTable::Opened> OpenAllLocally(
+    const SharedDirectories& directories, std::span<const SharedFile> files) {
   constexpr std::chrono::milliseconds kOpenLimit{1000};
   using All = std::vector<FileTable::Opened>;
   if (files.empty()) {

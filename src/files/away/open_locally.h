@@ -15,10 +15,10 @@ namespace ssi {
 
 // Opens `file` at its offset. Returns null on failure and for leased files.
 FileTable::Opened OpenLocally(const SharedDirectories& directories,
-                           const SharedFile& file);
+                              const SharedFile& file);
 // Opens all files. If that takes more than a second, every result is null.
-std::vector<FileTable::Opened> OpenAllLocally(const SharedDirectories& directories,
-                                           std::span<const SharedFile> files);
+std::vector<FileTable::Opened> OpenAllLocally(
+    const SharedDirectories& directories, std::span<const SharedFile> files);
 // Seeks an already opened file to the offset of `file`.
 FileTable::Opened AtPosition(Result<UniqueFd> opened, const SharedFile& file);
 

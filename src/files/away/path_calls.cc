@@ -28,7 +28,7 @@ int FollowFlagOf(std::uint64_t flags) {
 class PathCallDecoder {
  public:
   PathCallDecoder(const Notification& call, const SharedPaths& names,
-         const FileTable& files, const DeferredOpens& deferred)
+                  const FileTable& files, const DeferredOpens& deferred)
       : call_(call), names_(names), files_(files), deferred_(deferred) {}
 
   std::optional<PathCall> Find() const;
@@ -42,7 +42,8 @@ class PathCallDecoder {
   [[nodiscard]] std::optional<std::string> Text(std::size_t at) const {
     return ReadPath(call_.thread, RemoteAddr{Arg(at)});
   }
-  [[nodiscard]] std::optional<Place> Name(int directory, std::size_t path) const;
+  [[nodiscard]] std::optional<Place> Name(int directory,
+                                          std::size_t path) const;
   // For an *at call, whose directory fd argument precedes the path.
   [[nodiscard]] std::optional<Place> PathAt(std::size_t directory) const {
     return Name(static_cast<int>(Arg(directory)), directory + 1);
@@ -95,7 +96,8 @@ class PathCallDecoder {
   const DeferredOpens& deferred_;
 };
 
-std::optional<Place> PathCallDecoder::Name(int directory, std::size_t path) const {
+std::optional<Place> PathCallDecoder::Name(int directory,
+                                           std::size_t path) const {
   auto text = Text(path);
   return text ? names_.Find(directory, *std::move(text)) : std::nullopt;
 }
@@ -109,8 +111,7 @@ std::optional<Place> PathCallDecoder::File(int fd) const {
     return names_.FindOpenDirectory(fd);
   }
   return files_.StateOf(fd) == FileTable::State::kShared
-             ? names_.FindOpen(files_.FileOf(fd).path,
-                               files_.OpenedOf(fd))
+             ? names_.FindOpen(files_.FileOf(fd).path, files_.OpenedOf(fd))
              : std::nullopt;
 }
 
@@ -135,26 +136,27 @@ PathCallDecoder::Found PathCallDecoder::FindStatx() const {
       PathOrFd(flags),
       [flags, mask](const Place& place) {
         return names::Statx(place, FollowFlagOf(flags),
-                               static_cast<int>(flags & AT_STATX_SYNC_TYPE),
-                               mask);
+                            static_cast<int>(flags & AT_STATX_SYNC_TYPE), mask);
       },
       Arg(4));
 }
 
-PathCallDecoder::Found PathCallDecoder::FindAccess(std::optional<Place> place, std::uint64_t mode,
-                                 std::uint64_t flags) const {
+PathCallDecoder::Found PathCallDecoder::FindAccess(std::optional<Place> place,
+                                                   std::uint64_t mode,
+                                                   std::uint64_t flags) const {
   if ((mode & ~std::uint64_t{R_OK | W_OK | X_OK}) != 0 ||
       (flags & ~std::uint64_t{AT_SYMLINK_NOFOLLOW | AT_EACCESS}) != 0) {
     return std::nullopt;
   }
   return Use(std::move(place), [mode, flags](const Place& at) {
     return names::CheckAccess(at, FollowFlagOf(flags), static_cast<int>(mode),
-                         static_cast<int>(flags));
+                              static_cast<int>(flags));
   });
 }
 
-PathCallDecoder::Found PathCallDecoder::FindReadLink(std::optional<Place> place, std::uint64_t to,
-                                   std::uint64_t size) {
+PathCallDecoder::Found PathCallDecoder::FindReadLink(std::optional<Place> place,
+                                                     std::uint64_t to,
+                                                     std::uint64_t size) {
   const auto most = static_cast<std::int32_t>(size);
   if (most <= 0) {
     return std::nullopt;
@@ -167,7 +169,8 @@ PathCallDecoder::Found PathCallDecoder::FindReadLink(std::optional<Place> place,
       to);
 }
 
-PathCallDecoder::Found PathCallDecoder::FindAttribute(std::optional<Place> place, int how) const {
+PathCallDecoder::Found PathCallDecoder::FindAttribute(
+    std::optional<Place> place, int how) const {
   auto name = Text(1);
   if (!name) {
     return std::nullopt;
@@ -180,14 +183,17 @@ PathCallDecoder::Found PathCallDecoder::FindAttribute(std::optional<Place> place
       Arg(2));
 }
 
-PathCallDecoder::Found PathCallDecoder::FindMode(std::optional<Place> place, std::uint64_t mode) {
+PathCallDecoder::Found PathCallDecoder::FindMode(std::optional<Place> place,
+                                                 std::uint64_t mode) {
   return Use(std::move(place), [mode](const Place& at) {
     return names::ChangeMode(at, static_cast<mode_t>(mode));
   });
 }
 
-PathCallDecoder::Found PathCallDecoder::FindOwner(std::optional<Place> place, std::uint64_t user,
-                                std::uint64_t group, int how) {
+PathCallDecoder::Found PathCallDecoder::FindOwner(std::optional<Place> place,
+                                                  std::uint64_t user,
+                                                  std::uint64_t group,
+                                                  int how) {
   return Use(std::move(place), [=](const Place& at) {
     return names::ChangeOwner(at, how, static_cast<uid_t>(user),
                               static_cast<gid_t>(group));
@@ -216,14 +222,14 @@ PathCallDecoder::Found PathCallDecoder::FindTimes() const {
 }
 
 PathCallDecoder::Found PathCallDecoder::FindMkdir(std::optional<Place> place,
-                                std::uint64_t mode) const {
+                                                  std::uint64_t mode) const {
   return Use(std::move(place), [mode, mask = names_.umask()](const Place& at) {
     return names::MakeDirectory(at, static_cast<mode_t>(mode), mask);
   });
 }
 
 PathCallDecoder::Found PathCallDecoder::FindUnlink(std::optional<Place> place,
-                                 std::uint64_t flags) {
+                                                   std::uint64_t flags) {
   if ((flags & ~std::uint64_t{AT_REMOVEDIR}) != 0) {
     return std::nullopt;
   }
@@ -232,8 +238,9 @@ PathCallDecoder::Found PathCallDecoder::FindUnlink(std::optional<Place> place,
   });
 }
 
-PathCallDecoder::Found PathCallDecoder::FindRename(const std::optional<Place>& from,
-                                 std::optional<Place> to, std::uint64_t flags) {
+PathCallDecoder::Found PathCallDecoder::FindRename(
+    const std::optional<Place>& from, std::optional<Place> to,
+    std::uint64_t flags) {
   if (!from) {
     return std::nullopt;
   }
@@ -242,7 +249,8 @@ PathCallDecoder::Found PathCallDecoder::FindRename(const std::optional<Place>& f
   });
 }
 
-PathCallDecoder::Found PathCallDecoder::FindSymlink(std::optional<Place> place) const {
+PathCallDecoder::Found PathCallDecoder::FindSymlink(
+    std::optional<Place> place) const {
   auto target = Text(0);
   if (!target) {
     return std::nullopt;
@@ -342,9 +350,9 @@ std::optional<PathCall> PathCallDecoder::Find() const {
 }  // namespace
 
 std::optional<PathCall> DecodePathCall(const Notification& call,
-                                     const SharedPaths& names,
-                                     const FileTable& files,
-                                     const DeferredOpens& deferred) {
+                                       const SharedPaths& names,
+                                       const FileTable& files,
+                                       const DeferredOpens& deferred) {
   auto found = PathCallDecoder(call, names, files, deferred).Find();
   const bool looks =
       supervisor::FileCallOf(call.number).use == supervisor::FileUse::kLooks;

@@ -13,8 +13,8 @@
 
 #include "base/ids.h"
 #include "files/away/shared_paths.h"
-#include "files/file_table.h"
 #include "files/fast_path/deferred_opens.h"
+#include "files/file_table.h"
 #include "supervisor/notifications.h"
 
 namespace ssi {
@@ -36,9 +36,9 @@ struct PathCall {
 };
 
 std::optional<PathCall> DecodePathCall(const Notification& call,
-                                     const SharedPaths& names,
-                                     const FileTable& files,
-                                     const DeferredOpens& deferred);
+                                       const SharedPaths& names,
+                                       const FileTable& files,
+                                       const DeferredOpens& deferred);
 
 }  // namespace ssi
 

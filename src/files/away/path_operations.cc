@@ -36,9 +36,9 @@ Made Refused(const Error& error) {
 
 // Converts the result of a local system call.
 Made ResultOf(long result) {
-  return result >= 0          ? Made({result, {}})
+  return result >= 0                ? Made({result, {}})
          : IsConclusiveError(errno) ? Made({-errno, {}})
-                              : std::nullopt;
+                                    : std::nullopt;
 }
 
 // Opens the path with O_PATH and `how`, and passes the fd to `use`.
@@ -197,8 +197,8 @@ Made Rename(const Place& from, const Place& to, unsigned flags) {
     return std::nullopt;
   }
   return In(from, [&](int directory, const char* name) {
-    return ::renameat2(directory, name, target->directory.get(), target->name.c_str(),
-                       flags);
+    return ::renameat2(directory, name, target->directory.get(),
+                       target->name.c_str(), flags);
   });
 }
 

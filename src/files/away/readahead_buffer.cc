@@ -19,8 +19,8 @@ constexpr std::uint64_t kMaxBuffered = 4 << 20;
 }  // namespace
 
 void ReadaheadBuffer::Begin(const FileRange& read) {
-  const bool in_order =
-      read.offset <= next_ + kSequentialSlack && next_ <= read.end() + kSequentialSlack;
+  const bool in_order = read.offset <= next_ + kSequentialSlack &&
+                        next_ <= read.end() + kSequentialSlack;
   ahead_ = in_order ? std::clamp(2 * ahead_, kMinReadahead, kMaxReadahead) : 0;
   next_ = in_order ? std::max(next_, read.end()) : read.end();
 }
@@ -50,7 +50,7 @@ std::vector<FileRange> ReadaheadBuffer::Missing(const FileRange& range) const {
 }
 
 std::vector<FileRange> ReadaheadBuffer::Want(const FileRange& read,
-                                        std::uint64_t end) {
+                                             std::uint64_t end) {
   if (bytes_ > kMaxBuffered) {
     Clear();
   }

@@ -33,24 +33,24 @@ Change NewPosition(int fd, std::int64_t position) {
 }  // namespace
 
 RemoteFiles::RemoteFiles(Loop& loop, GuestProcessInterface& guest,
-                     const SharedDirectories& directories)
+                         const SharedDirectories& directories)
     : guest_(guest),
       directories_(directories),
       leased_(guest, [this](std::uint32_t lease) { GiveBack(lease); }),
       mapper_(guest, table_),
       fast_path_(guest,
-            [this](fast_path::Page& page) {
-              table_.MirrorTo(page.files);
-              fast_path_directories_.OnOpen(page);
-              deferred_.OnOpen(page);
-              ring_.OnOpen(page);
-            }),
+                 [this](fast_path::Page& page) {
+                   table_.MirrorTo(page.files);
+                   fast_path_directories_.OnOpen(page);
+                   deferred_.OnOpen(page);
+                   ring_.OnOpen(page);
+                 }),
       fast_path_directories_(loop, guest, directories, names_),
       deferred_(loop, guest, table_, fast_path_directories_,
-              {[this] { Leave(FileTable::kNone, HostPid{}, nullptr); },
-               [this] {
-                 OnThreadQuiescent();
-               }}),
+                {[this] { Leave(FileTable::kNone, HostPid{}, nullptr); },
+                 [this] {
+                   OnThreadQuiescent();
+                 }}),
       ring_(loop, guest, table_),
       workers_(loop) {}
 
@@ -116,7 +116,8 @@ void RemoteFiles::OnStarted() {
 
 // Home keeps the offset of any file that several processes hold. A device can
 // stay local as long as each kernel fd table has its own FileTable.
-std::optional<FileTable::Selection> RemoteFiles::FilesToReturnForClone(std::uint64_t flags) {
+std::optional<FileTable::Selection> RemoteFiles::FilesToReturnForClone(
+    std::uint64_t flags) {
   const bool is_thread = (flags & CLONE_THREAD) != 0;
   const bool one_table = (flags & CLONE_FILES) != 0;
   if (is_thread && one_table) {
@@ -161,8 +162,7 @@ std::vector<SharedFile> RemoteFiles::Describe() const {
   for (int fd : table_.Files()) {
     SharedFile& file = files.emplace_back(table_.FileOf(fd));
     file.flags = ::fcntl(table_.OpenedOf(fd)->get(), F_GETFL);
-    file.position =
-        table_.HasPosition(fd) ? PositionOf(fd).position : 0;
+    file.position = table_.HasPosition(fd) ? PositionOf(fd).position : 0;
   }
   return files;
 }
@@ -170,8 +170,8 @@ std::vector<SharedFile> RemoteFiles::Describe() const {
 // Reads fdinfo: lseek would block behind another thread's read, which may be
 // waiting for a file server.
 Change RemoteFiles::PositionOf(int fd) const {
-  const auto info = ReadFile(
-      fmt::format("/proc/self/fdinfo/{}", table_.OpenedOf(fd)->get()));
+  const auto info =
+      ReadFile(fmt::format("/proc/self/fdinfo/{}", table_.OpenedOf(fd)->get()));
   return NewPosition(fd,
                      static_cast<std::int64_t>(
                          info ? StatusNumber(*info, "pos").value_or(0) : 0));
@@ -197,12 +197,13 @@ bool RemoteFiles::Takes(proto::FrameType type) {
   return type == session::kSharedFile || type == session::kOpenDirectory ||
          type == session::kNames || type == session::kLeaseBegin ||
          type == session::kLeaseRevoked || type == session::kMapFileReply ||
-         type == session::kWriteBehindAllowed || type == session::kWriteBehindDenied ||
+         type == session::kWriteBehindAllowed ||
+         type == session::kWriteBehindDenied ||
          type == session::kTakenNumbers || type == session::kOpenedThere;
 }
 
 Status RemoteFiles::OnFrame(const proto::FrameHeader& header,
-                          std::span<const std::byte> payload) {
+                            std::span<const std::byte> payload) {
   if (header.type == session::kSharedFile) {
     wire::SharedFile file;
     SSI_TRY(proto::DecodeMessage(payload, file));
@@ -252,13 +253,17 @@ void RemoteFiles::OnOpenDirectory(const wire::OpenDirectory& directory) {
       [directories = directories_, directory] {
         return SharedPaths::Open(directories, directory);
       },
-      [this, directory](auto opened) { names_.Add(directory, std::move(opened)); });
+      [this, directory](auto opened) {
+        names_.Add(directory, std::move(opened));
+      });
 }
 
 void RemoteFiles::OnNames(std::uint64_t question, const wire::Names& names) {
   RunMaybeBlocking<std::optional<SharedPaths::Opened>>(
       AnyMayBlock(directories_), workers_,
-      [directories = directories_, names] { return SharedPaths::Open(directories, names); },
+      [directories = directories_, names] {
+        return SharedPaths::Open(directories, names);
+      },
       [this, question](auto opened) {
         names_.Learn(question, std::move(opened));
       });
@@ -289,7 +294,7 @@ void RemoteFiles::GiveBack(std::uint32_t lease) {
 }
 
 void RemoteFiles::Leave(FileTable::Selection some, HostPid asker,
-                      std::function<void()> then) {
+                        std::function<void()> then) {
   guest_.HoldThreads(table_.MayChange(some) ? asker : HostPid{});
   leaving_.push_back({some, asker, std::move(then)});
   OnThreadQuiescent();

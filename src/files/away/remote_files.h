@@ -12,16 +12,16 @@
 #include <span>
 #include <vector>
 
-#include "base/worker_threads.h"
 #include "base/loop.h"
-#include "files/away/leased_files.h"
+#include "base/worker_threads.h"
 #include "files/away/file_mapper.h"
-#include "files/away/shared_paths.h"
 #include "files/away/guest_interfaces.h"
-#include "files/file_table.h"
-#include "files/fast_path/fast_path.h"
+#include "files/away/leased_files.h"
+#include "files/away/shared_paths.h"
 #include "files/fast_path/deferred_opens.h"
+#include "files/fast_path/fast_path.h"
 #include "files/fast_path/write_ring.h"
+#include "files/file_table.h"
 #include "fs/shared_directories.h"
 #include "process/image.h"
 #include "supervisor/file_filter.h"
@@ -37,22 +37,27 @@ namespace ssi {
 class RemoteFiles {
  public:
   // `directories` are the directories that this node shares with home.
-  RemoteFiles(Loop& loop, GuestProcessInterface& guest, const SharedDirectories& directories);
+  RemoteFiles(Loop& loop, GuestProcessInterface& guest,
+              const SharedDirectories& directories);
 
   [[nodiscard]] FileTable& table() { return table_; }
   [[nodiscard]] SharedPaths& names() { return names_; }
   [[nodiscard]] FileMapper& mapper() { return mapper_; }
   [[nodiscard]] FastPath& fast_path() { return fast_path_; }
   [[nodiscard]] const FastPath& fast_path() const { return fast_path_; }
-  [[nodiscard]] FastPathDirectories& fast_path_directories() { return fast_path_directories_; }
+  [[nodiscard]] FastPathDirectories& fast_path_directories() {
+    return fast_path_directories_;
+  }
   [[nodiscard]] DeferredOpens& deferred() { return deferred_; }
   [[nodiscard]] WriteRing& ring() { return ring_; }
   [[nodiscard]] GuestProcessInterface& guest() { return guest_; }
-  [[nodiscard]] const SharedDirectories& directories() const { return directories_; }
+  [[nodiscard]] const SharedDirectories& directories() const {
+    return directories_;
+  }
 
   // ---- arrival, in this order ----
-  // Takes the image's files and the result of OpenAllLocally for them. Returns the
-  // files to install in the local process, with null for those to skip.
+  // Takes the image's files and the result of OpenAllLocally for them. Returns
+  // the files to install in the local process, with null for those to skip.
   std::span<const FileTable::Opened> Arrive(
       std::vector<SharedFile> files, std::vector<FileTable::Opened> opened);
   // Makes all reads and writes go through the fast path or the supervisor.
@@ -70,7 +75,8 @@ class RemoteFiles {
     FastPath::Inherited fast_path;
   };
   // Returns the files to hand back to home before a clone(2) with these flags.
-  static std::optional<FileTable::Selection> FilesToReturnForClone(std::uint64_t flags);
+  static std::optional<FileTable::Selection> FilesToReturnForClone(
+      std::uint64_t flags);
   // Called just before home executes the clone.
   void BeforeClone(std::uint64_t flags);
   Inherited ForChild(std::uint64_t flags);
@@ -105,7 +111,8 @@ class RemoteFiles {
   // All threads are stopped first, because a read in progress in another thread
   // advances the offset when it completes. Calls `then` afterwards if the
   // waiting thread `asker` still exists.
-  void Leave(FileTable::Selection some, HostPid asker, std::function<void()> then);
+  void Leave(FileTable::Selection some, HostPid asker,
+             std::function<void()> then);
   // Called when a thread has stopped or is waiting in a notified call.
   void OnThreadQuiescent();
 

@@ -5,7 +5,8 @@
 
 namespace ssi {
 
-ServedFile::ServedFile(Callbacks& callbacks, std::uint64_t size, std::string begin)
+ServedFile::ServedFile(Callbacks& callbacks, std::uint64_t size,
+                       std::string begin)
     : callbacks_(callbacks), size_(size) {
   const FileRange known{0, begin.size()};
   window_.Put(known, std::move(begin));

@@ -52,7 +52,8 @@ std::optional<SharedPaths::Place> SharedPaths::FindFrom(
   });
   return root == roots_.end()
              ? std::nullopt
-             : std::optional(Place{{directory.opened, std::move(path)}, root->in});
+             : std::optional(
+                   Place{{directory.opened, std::move(path)}, root->in});
 }
 
 std::optional<SharedPaths::Place> SharedPaths::Find(int directory,
@@ -76,8 +77,9 @@ std::optional<SharedPaths::Place> SharedPaths::Find(int directory,
     return FindFrom(from->second, std::move(path));
   }
   const std::string base_path = NameOf(*from->second.opened);
-  auto place = base_path.ends_with(" (deleted)") ? std::nullopt
-                                            : FindFromRoot(base_path + "/" + path);
+  auto place = base_path.ends_with(" (deleted)")
+                   ? std::nullopt
+                   : FindFromRoot(base_path + "/" + path);
   if (place) {
     place->at.may_be_stale = true;
   }
@@ -107,11 +109,11 @@ const SharedPaths::Root* SharedPaths::RootAt(const std::string& path) const {
   return root == roots_.end() ? nullptr : &*root;
 }
 
-std::optional<SharedPaths::Place> SharedPaths::FindOpenDirectory(
-    int fd) const {
+std::optional<SharedPaths::Place> SharedPaths::FindOpenDirectory(int fd) const {
   auto directory = directories_.find(fd);
-  return directory == directories_.end() || !AreKnown() ? std::nullopt
-                                                 : FindFrom(directory->second, "");
+  return directory == directories_.end() || !AreKnown()
+             ? std::nullopt
+             : FindFrom(directory->second, "");
 }
 
 // ---- state reported by home -------------------------------------------------
@@ -127,7 +129,8 @@ std::optional<std::uint64_t> SharedPaths::BeginQuery(
 }
 
 std::optional<SharedPaths::Directory> SharedPaths::Open(
-    const SharedDirectories& directories, const wire::OpenDirectory& directory) {
+    const SharedDirectories& directories,
+    const wire::OpenDirectory& directory) {
   if (!MayBeShared(directories, directory.path())) {
     return std::nullopt;
   }
@@ -135,12 +138,13 @@ std::optional<SharedPaths::Directory> SharedPaths::Open(
   auto look = opened ? StatFile(opened->get())
                      : Result<FileStat>(std::unexpected(opened.error()));
   const SharedDirectory* in =
-      look ? FindDirectory(directories, directory.path(), look->mount) : nullptr;
+      look ? FindDirectory(directories, directory.path(), look->mount)
+           : nullptr;
   if (in == nullptr || look->inode != directory.inode()) {
     return std::nullopt;
   }
   return Directory{std::make_shared<const UniqueFd>(*std::move(opened)),
-                look->mount};
+                   look->mount};
 }
 
 std::optional<SharedPaths::Opened> SharedPaths::Open(
@@ -153,18 +157,21 @@ std::optional<SharedPaths::Opened> SharedPaths::Open(
   opened.umask = names.umask();
   opened.working = names.working();
   for (const auto& there : names.roots()) {
-    auto here = std::ranges::find_if(directories, [&there](const auto& directory) {
-      const bool is_static =
-          there.is_static() || (there.read_only() && directory.read_only);
-      return directory.path == there.path() && (!directory.shows_late || is_static);
-    });
+    auto here =
+        std::ranges::find_if(directories, [&there](const auto& directory) {
+          const bool is_static =
+              there.is_static() || (there.read_only() && directory.read_only);
+          return directory.path == there.path() &&
+                 (!directory.shows_late || is_static);
+        });
     auto directory = here == directories.end()
-                      ? Result<UniqueFd>(Fail(ErrorCode::kUnsupported, ""))
-                      : ssi::Open(here->path, O_PATH | O_DIRECTORY);
+                         ? Result<UniqueFd>(Fail(ErrorCode::kUnsupported, ""))
+                         : ssi::Open(here->path, O_PATH | O_DIRECTORY);
     if (directory) {
       opened.roots.push_back(
           {here->path,
-           {std::make_shared<const UniqueFd>(*std::move(directory)), here->mount},
+           {std::make_shared<const UniqueFd>(*std::move(directory)),
+            here->mount},
            {here->device, there.device(), there.mount(), here->waits,
             here->shows_late,
             there.is_static() || (there.read_only() && here->read_only)},
@@ -242,7 +249,8 @@ SharedPaths SharedPaths::ForChild() const {
 }
 
 void SharedPaths::Forget(int first, int last) {
-  directories_.erase(directories_.lower_bound(first), directories_.upper_bound(last));
+  directories_.erase(directories_.lower_bound(first),
+                     directories_.upper_bound(last));
   awaited_.erase(awaited_.lower_bound(first), awaited_.upper_bound(last));
   if (state_ == State::kAsked) {
     forgotten_.emplace_back(first, last);

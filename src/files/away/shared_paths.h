@@ -48,7 +48,8 @@ class SharedPaths {
   };
   // Resolves a call's directory fd and path. Returns nullopt if home must do
   // so.
-  [[nodiscard]] std::optional<Place> Find(int directory, std::string path) const;
+  [[nodiscard]] std::optional<Place> Find(int directory,
+                                          std::string path) const;
   // Returns the location of a file that is open locally under `path`.
   [[nodiscard]] std::optional<Place> FindOpen(
       const std::string& path, std::shared_ptr<const UniqueFd> file) const;
@@ -78,7 +79,7 @@ class SharedPaths {
   struct Opened {
     std::vector<Root> roots;
     std::map<int, Directory> directories;  // by fd
-    std::string working;            // working directory, if outside all roots
+    std::string working;  // working directory, if outside all roots
     mode_t umask = 0;
   };
   // Opens the directories listed in `names`. Returns nullopt if home must
@@ -86,14 +87,15 @@ class SharedPaths {
   static std::optional<Opened> Open(const SharedDirectories& directories,
                                     const wire::Names& names);
   static std::optional<Directory> Open(const SharedDirectories& directories,
-                                    const wire::OpenDirectory& directory);
+                                       const wire::OpenDirectory& directory);
   void Learn(std::uint64_t question, std::optional<Opened> opened);
   // Registers a directory that the guest has just opened. Add() supplies its
   // local counterpart, unless the fd has been reused by then.
   void Await(const wire::OpenDirectory& directory) {
     awaited_[directory.number()] = directory.inode();
   }
-  void Add(const wire::OpenDirectory& directory, std::optional<Directory> opened);
+  void Add(const wire::OpenDirectory& directory,
+           std::optional<Directory> opened);
 
   // ---- calls of the guest ----
   // These two bracket a call that changes path resolution, such as chdir.

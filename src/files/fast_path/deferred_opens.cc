@@ -49,8 +49,8 @@ bool IsFollowed(const Notification& made, supervisor::FileUse use) {
 void DeferredOpens::BeforeOpen() {
   if (used_fds_state_ == UsedFdsState::kKnown) {
     Allow();
-  } else if (used_fds_state_ == UsedFdsState::kUnknown && names_.AreInstalled() &&
-             guest_.HasOneThread()) {
+  } else if (used_fds_state_ == UsedFdsState::kUnknown &&
+             names_.AreInstalled() && guest_.HasOneThread()) {
     used_fds_state_ = UsedFdsState::kAsked;
     guest_.Send(proto::session::kAskUsedFds, 0, {{}});
   }
@@ -60,7 +60,8 @@ void DeferredOpens::Learn(const wire::TakenNumbers& used_fds) {
   if (used_fds_state_ != UsedFdsState::kAsked) {
     return;
   }
-  used_fds_state_ = guest_.HasOneThread() ? UsedFdsState::kRefused : UsedFdsState::kUnknown;
+  used_fds_state_ =
+      guest_.HasOneThread() ? UsedFdsState::kRefused : UsedFdsState::kUnknown;
   if (used_fds.below() == 0 || !guest_.HasOneThread() ||
       guest_.IsSizeLimited()) {
     return;
@@ -97,7 +98,8 @@ void DeferredOpens::OnTick(std::uint32_t opened) {
     page_->opens_below = 0;
   }
   if (was_allowed) {
-    timer_.Start(kLongestDeferral, [this, now = page_->opened] { OnTick(now); });
+    timer_.Start(kLongestDeferral,
+                 [this, now = page_->opened] { OnTick(now); });
   }
   // A process that keeps opening files is likely to close them soon.
   const bool is_busy = page_->opened != opened;
@@ -110,7 +112,8 @@ void DeferredOpens::OnTick(std::uint32_t opened) {
 
 void DeferredOpens::Forget(int first, int last) {
   for (int at = std::max(first, 0);
-       page_ != nullptr && at <= last && at < fast_path::kFirstReservedFd; ++at) {
+       page_ != nullptr && at <= last && at < fast_path::kFirstReservedFd;
+       ++at) {
     FdSlot& slot = page_->fd_slots[at];
     if (slot == FdSlot::kDirectory || slot == FdSlot::kPlaceholder) {
       slot = FdSlot::kTaken;
@@ -119,8 +122,8 @@ void DeferredOpens::Forget(int first, int last) {
 }
 
 void DeferredOpens::OnMade(const Notification& call,
-                         const supervisor::FileCall& does,
-                         std::int64_t result) {
+                           const supervisor::FileCall& does,
+                           std::int64_t result) {
   using supervisor::FileUse;
   if (used_fds_state_ == UsedFdsState::kUnknown || IsRestart(result)) {
     return;
@@ -140,7 +143,8 @@ void DeferredOpens::OnMade(const Notification& call,
 }
 
 void DeferredOpens::InvalidateFds() {
-  if (used_fds_state_ == UsedFdsState::kKnown || used_fds_state_ == UsedFdsState::kRefused) {
+  if (used_fds_state_ == UsedFdsState::kKnown ||
+      used_fds_state_ == UsedFdsState::kRefused) {
     used_fds_state_ = UsedFdsState::kUnknown;
     page_->opens_below = 0;
   }
@@ -154,7 +158,8 @@ bool DeferredOpens::IsFile(int fd) const {
 }
 
 bool DeferredOpens::Any() const {
-  return MayBeAny() && std::ranges::any_of(page_->fd_slots, fast_path::IsDeferred);
+  return MayBeAny() &&
+         std::ranges::any_of(page_->fd_slots, fast_path::IsDeferred);
 }
 
 std::optional<DeferredOpens::Found> DeferredOpens::Find(int fd) const {
@@ -223,7 +228,8 @@ void DeferredOpens::Take(int fd, const PendingOpen& told) {
   file.flags &= ~O_CLOEXEC;
   if (told.how == Try::kNothing) {
     spdlog::error(
-        "guest: descriptor {} is lost: {} disappeared before the home node could open it",
+        "guest: descriptor {} is lost: {} disappeared before the home node "
+        "could open it",
         fd, file.path);
   } else if (told.is_directory) {
     page_->fd_slots[fd] = FdSlot::kDirectory;

@@ -12,8 +12,8 @@
 #include <string>
 
 #include "files/away/guest_interfaces.h"
-#include "files/file_table.h"
 #include "files/fast_path/fast_path_directories.h"
+#include "files/file_table.h"
 #include "proto/session.pb.h"
 #include "supervisor/file_use.h"
 
@@ -41,7 +41,7 @@ class DeferredOpens {
     std::function<void()> told;
   };
   DeferredOpens(Loop& loop, GuestProcessInterface& guest, FileTable& table,
-              const FastPathDirectories& names, Hooks hooks)
+                const FastPathDirectories& names, Hooks hooks)
       : guest_(guest),
         table_(table),
         names_(names),
@@ -106,7 +106,7 @@ class DeferredOpens {
   fast_path::Page* page_ = nullptr;
   UsedFdsState used_fds_state_ = UsedFdsState::kUnknown;
   std::uint32_t below_ = 0;  // the process's fd limit
-  int busy_ticks_ = 0;         // consecutive ticks that found deferred opens
+  int busy_ticks_ = 0;       // consecutive ticks that found deferred opens
   bool has_opened_ = false;  // deferred opens were enabled at some point
   std::map<int, PendingOpen> replaying_;
   Timer timer_;

@@ -58,8 +58,10 @@ std::vector<MemoryRun> FastPath::RuntimeRanges() const {
 
 // ---- mapping the handler ----------------------------------------------------
 
-FastPath::Next FastPath::OnNotified(const Notification& call, GuestThreadInterface& thread) {
-  if (state_ == State::kNone || vfork_token_.use_count() > 1 || guest_.IsFreezing()) {
+FastPath::Next FastPath::OnNotified(const Notification& call,
+                                    GuestThreadInterface& thread) {
+  if (state_ == State::kNone || vfork_token_.use_count() > 1 ||
+      guest_.IsFreezing()) {
     return Next::kNothing;
   }
   if (state_ == State::kVforked) {
@@ -70,7 +72,8 @@ FastPath::Next FastPath::OnNotified(const Notification& call, GuestThreadInterfa
   if (!fast_path::Takes(call.number)) {
     return Next::kNothing;
   }
-  if (state_ == State::kUnwanted && missed_ >= ActivationThreshold() && !thread.IsTorn()) {
+  if (state_ == State::kUnwanted && missed_ >= ActivationThreshold() &&
+      !thread.IsTorn()) {
     return BeginToMap(thread);
   }
   if (state_ != State::kOpen) {
@@ -290,7 +293,7 @@ void FastPath::ReportCallCounts(
     const std::uint64_t written_behind =
         std::min(all, nr == SYS_write      ? page_->written_behind[0]
                       : nr == SYS_pwrite64 ? page_->written_behind[1]
-                                               : 0);
+                                           : 0);
     if (written_behind != 0) {
       count(nr, GuestThreadInterface::Made::kWriteBehind, written_behind);
     }
@@ -319,7 +322,8 @@ void FastPath::Inherit(Inherited inherited) {
   mapped_ = inherited.mapped;
   patcher_ = std::move(inherited.patcher);
   vfork_token_ = std::move(inherited.vfork_token);
-  state_ = vfork_token_ || code_ == RemoteAddr{} ? State::kNone : State::kUnwanted;
+  state_ =
+      vfork_token_ || code_ == RemoteAddr{} ? State::kNone : State::kUnwanted;
   if (mapped_ != 0) {
     SetOpen(false);
   }

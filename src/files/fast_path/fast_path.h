@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "files/away/guest_interfaces.h"
-#include "files/fast_path/syscall_patcher.h"
 #include "files/fast_path/shared_page.h"
+#include "files/fast_path/syscall_patcher.h"
 #include "process/tracing/tracee.h"
 
 namespace ssi {
@@ -42,7 +42,8 @@ class FastPath {
       SSI_FAST_PATH_CODE_SIZE + (sizeof(fast_path::Page) + 4095) / 4096 * 4096;
 
   // `on_open` is called once the shared page exists.
-  FastPath(GuestProcessInterface& guest, std::function<void(fast_path::Page&)> on_open)
+  FastPath(GuestProcessInterface& guest,
+           std::function<void(fast_path::Page&)> on_open)
       : guest_(guest), on_open_(std::move(on_open)) {}
 
   // Sets the handler's address. Without this call the fast path stays off.
@@ -73,14 +74,16 @@ class FastPath {
   // Caches the result of a call without arguments, for all threads.
   void CacheResult(int nr, std::int64_t answer);
   void ClearCachedResults();
-  void ReportCallCounts(const std::function<void(int nr, GuestThreadInterface::Made,
-                                          std::uint64_t count)>& count) const;
+  void ReportCallCounts(
+      const std::function<void(int nr, GuestThreadInterface::Made,
+                               std::uint64_t count)>& count) const;
 
   struct Inherited {
     RemoteAddr code{};
     std::uint64_t mapped = 0;
     fast_path::SyscallPatcher patcher;
-    std::shared_ptr<const int> vfork_token;  // held while vfork shares the memory
+    std::shared_ptr<const int>
+        vfork_token;  // held while vfork shares the memory
   };
   Inherited ForChild(bool shares_memory);
   void Inherit(Inherited inherited);

@@ -64,7 +64,8 @@ void FastPathDirectories::CreateTree() {
       [directories = directories_]() -> Made {
         auto made = ConfinedTree::Make(directories);
         if (!made) {
-          spdlog::debug("guest: fast path unavailable for path lookups: {}", made.error().message);
+          spdlog::debug("guest: fast path unavailable for path lookups: {}",
+                        made.error().message);
           return nullptr;
         }
         return std::make_shared<const ConfinedTree>(*std::move(made));
@@ -105,7 +106,8 @@ bool FastPathDirectories::InstallRoots(GuestThreadInterface& thread) {
   return true;
 }
 
-bool FastPathDirectories::Give(GuestThreadInterface& thread, int directory, int at) {
+bool FastPathDirectories::Give(GuestThreadInterface& thread, int directory,
+                               int at) {
   const auto place = names_.FindOpenDirectory(directory);
   if (!place) {
     return false;
@@ -135,7 +137,8 @@ bool FastPathDirectories::Give(GuestThreadInterface& thread, int directory, int 
   return given;
 }
 
-void FastPathDirectories::InstallDirectories(GuestThreadInterface& thread, int directory) {
+void FastPathDirectories::InstallDirectories(GuestThreadInterface& thread,
+                                             int directory) {
   if (page_ == nullptr || !names_.AreKnown() || !guest_.AllowsPathCalls()) {
     return;
   }
@@ -151,8 +154,9 @@ void FastPathDirectories::InstallDirectories(GuestThreadInterface& thread, int d
   page_->umask = names_.umask();
   if (page_->working == fast_path::Working::kNone &&
       Give(thread, AT_FDCWD, fast_path::kWorkingDirectory)) {
-    page_->working = names_.IsWorkingDirectoryStatic() ? fast_path::Working::kStatic
-                                                    : fast_path::Working::kShared;
+    page_->working = names_.IsWorkingDirectoryStatic()
+                         ? fast_path::Working::kStatic
+                         : fast_path::Working::kShared;
   }
   if (0 <= directory && directory < fast_path::kFirstReservedFd &&
       page_->fd_slots[directory] != fast_path::FdSlot::kDirectory &&

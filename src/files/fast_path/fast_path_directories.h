@@ -11,8 +11,8 @@
 #include <span>
 
 #include "base/worker_threads.h"
-#include "files/away/shared_paths.h"
 #include "files/away/guest_interfaces.h"
+#include "files/away/shared_paths.h"
 #include "files/fast_path/shared_page.h"
 #include "fs/confined_tree.h"
 
@@ -25,13 +25,18 @@ namespace ssi {
 // Threads: event loop thread only.
 class FastPathDirectories {
  public:
-  FastPathDirectories(Loop& loop, GuestProcessInterface& guest, const SharedDirectories& directories,
-            const SharedPaths& names)
-      : guest_(guest), directories_(directories), names_(names), workers_(loop) {}
+  FastPathDirectories(Loop& loop, GuestProcessInterface& guest,
+                      const SharedDirectories& directories,
+                      const SharedPaths& names)
+      : guest_(guest),
+        directories_(directories),
+        names_(names),
+        workers_(loop) {}
 
   void OnOpen(fast_path::Page& page) { page_ = &page; }
   // Null until the fast path has been set up for paths.
-  [[nodiscard]] const std::shared_ptr<const ConfinedTree>& confined_tree() const {
+  [[nodiscard]] const std::shared_ptr<const ConfinedTree>& confined_tree()
+      const {
     return confined_tree_;
   }
   [[nodiscard]] bool AreInstalled() const {

@@ -20,9 +20,9 @@
 extern "C" {
 // NOLINTNEXTLINE(readability-function-size): a call has its arguments
 int64_t FastPathCall(uint64_t a, uint64_t b, uint64_t c, uint64_t d, uint64_t e,
-                 int64_t* result, uint64_t nr);
+                     int64_t* result, uint64_t nr);
 int64_t FastPathStore(volatile uint64_t* where, uint64_t value, uint64_t gives,
-                  int64_t* result);
+                      int64_t* result);
 }
 #pragma GCC visibility pop
 
@@ -56,8 +56,8 @@ class Call {
 
  private:
   [[nodiscard]] uint64_t Arg(size_t at) const { return frame_.args[at]; }
-  static int64_t Query(uint64_t nr, uint64_t a, uint64_t b = 0,
-                      uint64_t c = 0, uint64_t d = 0, uint64_t e = 0) {
+  static int64_t Query(uint64_t nr, uint64_t a, uint64_t b = 0, uint64_t c = 0,
+                       uint64_t d = 0, uint64_t e = 0) {
     int64_t result = 0;
     return FastPathCall(a, b, c, d, e, &result, nr);
   }
@@ -128,7 +128,8 @@ class Call {
   void SetUmask() const;
 
   int64_t OnLookup();
-  [[nodiscard]] int64_t Stat(PathArg path_arg, uint64_t to, uint64_t flags) const;
+  [[nodiscard]] int64_t Stat(PathArg path_arg, uint64_t to,
+                             uint64_t flags) const;
   [[nodiscard]] int64_t Statx() const;
   static int64_t Access(PathArg path_arg, uint64_t mode, uint64_t flags);
   static int64_t ReadLink(PathArg path_arg, uint64_t to, uint64_t size);
@@ -136,9 +137,9 @@ class Call {
   int64_t OnRemoval();
   int64_t Change(uint64_t nr, PathArg path_arg, uint64_t c = 0, uint64_t d = 0,
                  uint64_t e = 0) {
-    return path_arg.path == 0
-               ? kFallBack
-               : IfConclusive(Effect(nr, path_arg.directory, path_arg.path, c, d, e));
+    return path_arg.path == 0 ? kFallBack
+                              : IfConclusive(Effect(nr, path_arg.directory,
+                                                    path_arg.path, c, d, e));
   }
   int64_t Rename(PathArg from, PathArg to, uint64_t flags) {
     return to.path == 0
@@ -148,7 +149,8 @@ class Call {
   int64_t Link(PathArg path_arg) {
     return path_arg.path == 0
                ? kFallBack
-               : IfConclusive(Effect(SYS_symlinkat, Arg(0), path_arg.directory, path_arg.path));
+               : IfConclusive(Effect(SYS_symlinkat, Arg(0), path_arg.directory,
+                                     path_arg.path));
   }
 
   Frame& frame_;
@@ -200,7 +202,8 @@ int64_t Call::QueueWrite() {
     uint64_t from = Arg(1);
     uint64_t left = size;
     __asm__ volatile("rep movsb" : "+D"(to), "+S"(from), "+c"(left)::"memory");
-    page_.written_behind[positioned ? 1 : 0] = page_.written_behind[positioned ? 1 : 0] + 1;
+    page_.written_behind[positioned ? 1 : 0] =
+        page_.written_behind[positioned ? 1 : 0] + 1;
     result = FastPathStore(&ring.end, end, size, &frame_.made);
   }
   __atomic_store_n(&ring.holder, Ring::kIdle, __ATOMIC_RELEASE);
@@ -247,7 +250,7 @@ int64_t Call::StatBeforeOpen(PathArg path_arg, uint64_t flags) const {
   struct stat info;  // NOLINT: the kernel fills it
   const int64_t result =
       Query(SYS_newfstatat, path_arg.directory, path_arg.path, AddressOf(&info),
-           (flags & O_NOFOLLOW) != 0 ? AT_SYMLINK_NOFOLLOW : 0);
+            (flags & O_NOFOLLOW) != 0 ? AT_SYMLINK_NOFOLLOW : 0);
   if (result < 0) {
     return IfConclusive(result);
   }
@@ -279,7 +282,8 @@ int64_t Call::Open(PathArg path_arg, uint64_t flags) {
   frame_.marked = static_cast<uint64_t>(fd);
   frame_.mark = static_cast<uint64_t>(deferred);
   page_.opened = page_.opened + 1;
-  const int64_t result = Effect(SYS_openat, path_arg.directory, path_arg.path, how);
+  const int64_t result =
+      Effect(SYS_openat, path_arg.directory, path_arg.path, how);
   if (result == fd) {
     page_.fd_slots[fd] = deferred;
   } else if (result >= 0) {
@@ -345,7 +349,8 @@ PathArg Call::Find(uint64_t directory, uint64_t path) const {
 }
 
 PathArg Call::File(uint64_t fd) const {
-  const bool is_here = page_.root_count != 0 && (IsShared(fd) || IsDirectory(fd));
+  const bool is_here =
+      page_.root_count != 0 && (IsShared(fd) || IsDirectory(fd));
   return {fd, is_here ? AddressOf("") : 0};
 }
 
@@ -388,8 +393,9 @@ bool Call::FindOwner(uint64_t key, uint32_t& user, uint32_t& group) const {
 
 int64_t Call::Stat(PathArg path_arg, uint64_t to, uint64_t flags) const {
   const int64_t result =
-      path_arg.path == 0 ? kFallBack
-                     : Query(SYS_newfstatat, path_arg.directory, path_arg.path, to, flags);
+      path_arg.path == 0
+          ? kFallBack
+          : Query(SYS_newfstatat, path_arg.directory, path_arg.path, to, flags);
   if (result != 0) {
     return IfConclusive(result);
   }
@@ -412,7 +418,8 @@ int64_t Call::Statx() const {
   const int64_t result =
       path_arg.path == 0 || (static_cast<uint32_t>(Arg(3)) & ~kKnown) != 0
           ? kFallBack
-          : Query(SYS_statx, path_arg.directory, path_arg.path, Arg(2), Arg(3), Arg(4));
+          : Query(SYS_statx, path_arg.directory, path_arg.path, Arg(2), Arg(3),
+                  Arg(4));
   if (result != 0) {
     return IfConclusive(result);
   }
@@ -437,15 +444,17 @@ int64_t Call::Statx() const {
 }
 
 int64_t Call::Access(PathArg path_arg, uint64_t mode, uint64_t flags) {
-  return path_arg.path == 0 ? kFallBack
-                        : IfConclusive(Query(SYS_faccessat2, path_arg.directory, path_arg.path,
-                                      mode, flags));
+  return path_arg.path == 0
+             ? kFallBack
+             : IfConclusive(Query(SYS_faccessat2, path_arg.directory,
+                                  path_arg.path, mode, flags));
 }
 
 int64_t Call::ReadLink(PathArg path_arg, uint64_t to, uint64_t size) {
   const int64_t result =
-      path_arg.path == 0 ? kFallBack
-                     : Query(SYS_readlinkat, path_arg.directory, path_arg.path, to, size);
+      path_arg.path == 0
+          ? kFallBack
+          : Query(SYS_readlinkat, path_arg.directory, path_arg.path, to, size);
   return result == -EINVAL ? result : IfConclusive(result);
 }
 
@@ -512,9 +521,11 @@ int64_t Call::OnChange() {
 int64_t Call::OnRemoval() {
   switch (frame_.number) {
     case SYS_chmod:
-      return Arg(1) > 0777 ? kFallBack : Change(SYS_fchmodat, CwdPath(0), Arg(1));
+      return Arg(1) > 0777 ? kFallBack
+                           : Change(SYS_fchmodat, CwdPath(0), Arg(1));
     case SYS_fchmodat:
-      return Arg(2) > 0777 ? kFallBack : Change(SYS_fchmodat, PathAt(0), Arg(2));
+      return Arg(2) > 0777 ? kFallBack
+                           : Change(SYS_fchmodat, PathAt(0), Arg(2));
     case SYS_unlink:
       return Change(SYS_unlinkat, CwdPath(0));
     case SYS_rmdir:
@@ -549,8 +560,9 @@ int64_t Call::Make() {
     case SYS_getdents64:
       return is_deferred ? Pass() : kFallBack;
     case SYS_fcntl:
-      return is_deferred && F_GETFD <= command && command <= F_GETFL ? Pass()
-                                                                   : kFallBack;
+      return is_deferred && F_GETFD <= command && command <= F_GETFL
+                 ? Pass()
+                 : kFallBack;
     case SYS_ioctl:  // isatty(3)
       return command == TCGETS &&
                      (IsShared(Arg(0)) || FileOf(Arg(0)) == FileState::kLeased)

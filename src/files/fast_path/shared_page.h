@@ -59,12 +59,12 @@ static_assert(sizeof(Frame) + 128 == SSI_FRAME_BELOW);
 // the lowest free fd, so lower fds that are used at home get a local
 // placeholder.
 enum class FdSlot : uint8_t {
-  kTaken,         // in use at home
-  kPlaceholder,       // in use at home and occupied here
-  kDirectory,        // the same directory is open at home and here
-  kFreed,         // free at home; may still be open here
-  kFree,          // free on both nodes
-  kDeferredFile,    // open here, not yet at home
+  kTaken,              // in use at home
+  kPlaceholder,        // in use at home and occupied here
+  kDirectory,          // the same directory is open at home and here
+  kFreed,              // free at home; may still be open here
+  kFree,               // free on both nodes
+  kDeferredFile,       // open here, not yet at home
   kDeferredDirectory,  // likewise
 };
 constexpr bool IsDeferred(FdSlot slot) {
@@ -134,9 +134,9 @@ struct Page {
   uint32_t umask;
   uint32_t umask_set;  // the umask in the guest's kernel, plus 1
   Root roots[kMaxRoots];
-  uint64_t answers[112];  // results of calls without arguments, plus 1
-  uint64_t made[kCalls];  // calls handled, by syscall number
-  uint64_t written_behind[2];     // buffered write and pwrite64 calls
+  uint64_t answers[112];       // results of calls without arguments, plus 1
+  uint64_t made[kCalls];       // calls handled, by syscall number
+  uint64_t written_behind[2];  // buffered write and pwrite64 calls
   Owner owners[kOwners];
   Ring ring;
 };

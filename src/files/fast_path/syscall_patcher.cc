@@ -36,7 +36,7 @@ Text Jump(std::uint64_t from, std::uint64_t to) {
 
 // Emits: the replaced instruction; lea call(%rip),%rcx; jmp *entry.
 Text Trampoline(Text code, std::uint64_t at, std::uint64_t call,
-          std::uint64_t entry) {
+                std::uint64_t entry) {
   Append(code, 0x0d8d48, 3);
   Append(code, call - (at + code.size() + 4), 4);
   Append(code, 0x25ff, 6);
@@ -77,8 +77,8 @@ bool Takes(int nr) {
 
 // Matching bytes may be the tail of a longer instruction, such as one with a
 // REX prefix for r8 or one that stores a constant on the stack.
-std::optional<PatchPattern> MatchPattern(std::span<const std::uint8_t> code, std::size_t at,
-                             int nr) {
+std::optional<PatchPattern> MatchPattern(std::span<const std::uint8_t> code,
+                                         std::size_t at, int nr) {
   const std::string_view text(reinterpret_cast<const char*>(code.data()),
                               code.size());
   if (at < 8 || !text.substr(at).starts_with("\x0f\x05")) {
@@ -121,7 +121,7 @@ std::optional<std::uint64_t> SyscallPatcher::PageFor(std::uint64_t call) const {
 }
 
 void SyscallPatcher::Patch(const MemoryFile& memory, std::uint64_t call, int nr,
-                       std::uint64_t entry) {
+                           std::uint64_t entry) {
   constexpr std::size_t kBefore = 8;
   const std::uint64_t from = call - kBefore;
   std::array<std::uint8_t, kBefore + kShortReach + 16> code{};
@@ -145,7 +145,8 @@ void SyscallPatcher::Patch(const MemoryFile& memory, std::uint64_t call, int nr,
   };
   site.changes.clear();
   if (shape->padding) {
-    change(from + *shape->padding, Jump(from + *shape->padding, site.trampoline));
+    change(from + *shape->padding,
+           Jump(from + *shape->padding, site.trampoline));
     change(call - 2,
            {0xeb, static_cast<std::uint8_t>(*shape->padding - kBefore)});
   } else {
@@ -155,8 +156,8 @@ void SyscallPatcher::Patch(const MemoryFile& memory, std::uint64_t call, int nr,
     return memory.Write(RemoteAddr{at}, std::as_bytes(std::span(bytes)))
         .has_value();
   };
-  bool good = write(site.trampoline,
-                    Trampoline(site.changes.back().own, site.trampoline, call, entry));
+  bool good = write(site.trampoline, Trampoline(site.changes.back().own,
+                                                site.trampoline, call, entry));
   for (const Bytes& bytes : site.changes) {
     good = good && write(bytes.at, bytes.ours);
   }
@@ -164,8 +165,7 @@ void SyscallPatcher::Patch(const MemoryFile& memory, std::uint64_t call, int nr,
 
 void SyscallPatcher::Undo(const MemoryFile& memory) const {
   for (const auto& [call, site] : sites_) {
-    for (auto one = site.changes.rbegin(); one != site.changes.rend();
-         ++one) {
+    for (auto one = site.changes.rbegin(); one != site.changes.rend(); ++one) {
       Text now(one->ours.size());
       if (memory.Read(RemoteAddr{one->at},
                       std::as_writable_bytes(std::span(now))) &&

@@ -27,8 +27,8 @@ struct PatchPattern {
   std::optional<std::size_t> padding{};
 };
 // `code` has a `syscall` at offset `at` that has just made the call `nr`.
-std::optional<PatchPattern> MatchPattern(std::span<const std::uint8_t> code, std::size_t at,
-                             int nr);
+std::optional<PatchPattern> MatchPattern(std::span<const std::uint8_t> code,
+                                         std::size_t at, int nr);
 
 // The patched call sites of one guest, each with its own trampoline. The
 // `syscall` and the code after it are unchanged, so return addresses, thread
@@ -67,7 +67,7 @@ class SyscallPatcher {
   [[nodiscard]] std::optional<std::uint64_t> PageFor(std::uint64_t call) const;
 
   std::map<std::uint64_t, std::size_t> pages_;  // address -> bytes used
-  std::map<std::uint64_t, Site> sites_;       // by address of the `syscall`
+  std::map<std::uint64_t, Site> sites_;         // by address of the `syscall`
 };
 
 }  // namespace ssi::fast_path

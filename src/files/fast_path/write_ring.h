@@ -10,8 +10,8 @@
 
 #include "base/loop.h"
 #include "files/away/guest_interfaces.h"
-#include "files/file_table.h"
 #include "files/fast_path/shared_page.h"
+#include "files/file_table.h"
 #include "process/descriptors/async_write.h"
 
 namespace ssi {
@@ -43,7 +43,7 @@ class WriteRing {
   fast_path::Ring* ring_ = nullptr;
   std::uint64_t sent_ = 0;
   std::uint64_t writes_ = 0;  // since the last tick
-  AsyncWrite head_;          // header for joined_
+  AsyncWrite head_;           // header for joined_
   std::vector<std::byte> joined_;
   Timer timer_;
 };

@@ -37,10 +37,10 @@ struct AsyncWriter::State {
 
   std::mutex mutex;
   std::condition_variable changed;
-  std::deque<Job> jobs;  // guarded by mutex; includes the running job
-  bool asked = false;    // guarded by mutex; WhenIdle is pending
-  bool over = false;     // guarded by mutex
-  unsigned unreported = 0;   // guarded by mutex; failures not yet reported
+  std::deque<Job> jobs;       // guarded by mutex; includes the running job
+  bool asked = false;         // guarded by mutex; WhenIdle is pending
+  bool over = false;          // guarded by mutex
+  unsigned unreported = 0;    // guarded by mutex; failures not yet reported
   std::map<int, int> failed;  // guarded by mutex; fd -> errno
 };
 
@@ -62,7 +62,7 @@ AsyncWriter::~AsyncWriter() {
 // No call of the process runs while writes are queued, so the fd keeps
 // referring to the same file.
 void AsyncWriter::Write(int fd, std::optional<std::uint64_t> offset,
-                         std::span<const std::byte> data) {
+                        std::span<const std::byte> data) {
   auto file = files_[fd].lock();
   if (!file) {
     file = std::make_shared<const Result<UniqueFd>>(state_->hooks.file(fd));
@@ -75,7 +75,8 @@ void AsyncWriter::Write(int fd, std::optional<std::uint64_t> offset,
   }
   state_->changed.notify_one();
   if (!thread_.joinable()) {
-    if (auto thread = StartThreadWithSignalsBlocked([state = state_] { state->Work(); })) {
+    if (auto thread = StartThreadWithSignalsBlocked(
+            [state = state_] { state->Work(); })) {
       thread_ = *std::move(thread);
     } else {
       std::unique_lock lock(state_->mutex);

@@ -38,8 +38,8 @@ class AsyncWriter {
   AsyncWriter& operator=(AsyncWriter&&) = delete;
 
   // Queues a write to the process's fd `fd`. After a failure, writes to
-  // that fd are dropped until ClearError(). Queued writes share one duplicate of
-  // the fd.
+  // that fd are dropped until ClearError(). Queued writes share one duplicate
+  // of the fd.
   void Write(int fd, std::optional<std::uint64_t> offset,
              std::span<const std::byte> data);
   void ClearError(int fd);

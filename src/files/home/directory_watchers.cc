@@ -11,8 +11,8 @@
 
 #include "base/files.h"
 #include "files/home/open_files.h"
-#include "fs/file_watch.h"
 #include "fs/file_stat.h"
+#include "fs/file_watch.h"
 #include "fs/with_timeout.h"
 #include "process/procfs/numeric_entries.h"
 
@@ -71,13 +71,16 @@ bool MayContain(const std::string& directory, const std::set<ino_t>& inodes) {
 
 bool AreWatched(const SharedDirectories& directories) {
   WatchedInodes watched;
-  ForEachNumericEntry(::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC),
-             [&watched](int, pid_t pid) { AddWatchesOf(pid, watched); });
+  ForEachNumericEntry(
+      ::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC),
+      [&watched](int, pid_t pid) { AddWatchesOf(pid, watched); });
   auto search = [directories, watched](CurrentPath&) -> Result<bool> {
-    return std::ranges::any_of(directories, [&](const SharedDirectory& directory) {
-      const auto inodes = watched.find(directory.device);
-      return inodes != watched.end() && MayContain(directory.path, inodes->second);
-    });
+    return std::ranges::any_of(
+        directories, [&](const SharedDirectory& directory) {
+          const auto inodes = watched.find(directory.device);
+          return inodes != watched.end() &&
+                 MayContain(directory.path, inodes->second);
+        });
   };
   return !watched.empty() &&
          GetWithTimeout<bool>(std::chrono::seconds(1), std::move(search))

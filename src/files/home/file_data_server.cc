@@ -59,9 +59,10 @@ ExportedFile FileDataServer::Find(std::uint32_t file) {
 // Checking after the read suffices: a write updates the timestamps before the
 // data.
 FileDataReply FileDataServer::Read(const FileDataRequest& wanted,
-                           std::span<std::byte> into) {
+                                   std::span<std::byte> into) {
   const auto mapped = mapped_->FindSource(wanted.file);
-  const ExportedFile given = mapped ? ExportedFile{mapped->fd} : Find(wanted.file);
+  const ExportedFile given =
+      mapped ? ExportedFile{mapped->fd} : Find(wanted.file);
   const auto file = given.descriptor.lock();
   if (!file) {
     return {-EIO};

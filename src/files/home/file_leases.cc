@@ -16,11 +16,11 @@
 
 #include <fmt/format.h>
 
-#include "base/files.h"
 #include "base/fd_reserve.h"
+#include "base/files.h"
 #include "files/home/open_files.h"
-#include "fs/local_file_system.h"
 #include "fs/file_stat.h"
+#include "fs/local_file_system.h"
 #include "proto/session_frames.h"
 #include "stand_in/file_versions.h"
 
@@ -46,7 +46,8 @@ bool HasNoWriters(const UniqueFd& file) {
   constexpr std::time_t kMinAgeSeconds = 3600;
   struct stat info {};
   return ::fstat(file.get(), &info) == 0 &&
-         std::max(info.st_mtime, info.st_ctime) + kMinAgeSeconds < std::time(nullptr);
+         std::max(info.st_mtime, info.st_ctime) + kMinAgeSeconds <
+             std::time(nullptr);
 }
 
 // Reads as much of the start of the file as is in the page cache.
@@ -112,7 +113,7 @@ bool FileLeases::Grant(HostPid pid, SharedFile& file) {
     return false;
   }
   files_[lease_id] = {std::make_shared<const UniqueFd>(*std::move(own)), *now,
-                    *std::move(watched)};
+                      *std::move(watched)};
   file.lease = lease_id;
   return true;
 }
@@ -124,8 +125,8 @@ void FileLeases::DropClosed(HostPid pid) {
   std::set<std::pair<dev_t, ino_t>> open;
   for (int fd : DescriptorsOf(pid)) {
     struct stat info {};
-    if (::stat(fmt::format("/proc/{}/fd/{}", Raw(pid), fd).c_str(),
-               &info) == 0) {
+    if (::stat(fmt::format("/proc/{}/fd/{}", Raw(pid), fd).c_str(), &info) ==
+        0) {
       open.emplace(info.st_dev, info.st_ino);
     }
   }

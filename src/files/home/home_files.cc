@@ -63,7 +63,8 @@ bool HomeFiles::CanOvertakeInvalidation(const MappedFile& file) const {
   auto is_static = [&file](const SharedDirectory& directory) {
     return directory.is_static && IsInOrBelow(file.path, directory.path);
   };
-  return !coherent.empty() && std::ranges::none_of(parts_.directories, is_static) &&
+  return !coherent.empty() &&
+         std::ranges::none_of(parts_.directories, is_static) &&
          file.check != FileCheck::kTimes &&
          (file.inode == 0 || file.path.ends_with(" (deleted)") ||
           (!MayBeShared(coherent, file.path) &&
@@ -73,7 +74,8 @@ bool HomeFiles::CanOvertakeInvalidation(const MappedFile& file) const {
 std::string HomeFiles::WhyNoDfsa() const {
   for (const MappedFile* file : parts_.mapped.All()) {
     if (CanOvertakeInvalidation(*file)) {
-      return fmt::format("it has mapped {}, which exists only on the home node", file->path);
+      return fmt::format("it has mapped {}, which exists only on the home node",
+                         file->path);
     }
   }
   const SharedDirectories coherent = CoherentDirectories(parts_.directories);
@@ -96,7 +98,8 @@ bool HomeFiles::HasRenamedMapping() const {
 // A lease revocation could be overtaken too; see CanOvertakeInvalidation.
 HomeFiles::Node HomeFiles::Restrict(Node node) const {
   return {.knows_directories = node.knows_directories && why_no_dfsa_.empty(),
-          .supports_leases = node.supports_leases && CoherentDirectories(parts_.directories).empty()};
+          .supports_leases = node.supports_leases &&
+                             CoherentDirectories(parts_.directories).empty()};
 }
 
 std::vector<SharedFile> HomeFiles::FilesToMigrate(Node node) {
@@ -187,7 +190,8 @@ void HomeFiles::OpenNext(wire::OpenedThere left, wire::OpenedThere failed) {
       SetPosition({parts_.pid, file.number()}, file.position());
     }
     if (const auto directory =
-            opened ? InspectOpenDirectory(parts_.pid, file.number(), parts_.directories)
+            opened ? InspectOpenDirectory(parts_.pid, file.number(),
+                                          parts_.directories)
                    : std::nullopt) {
       Transmit(session::kOpenDirectory, *directory);
     }
@@ -202,8 +206,8 @@ std::optional<SharedFile> HomeFiles::Offer(int fd, Node node) {
                         : std::nullopt) {
     return shared;
   }
-  auto file =
-      leases_ && node.supports_leases ? FileLeases::Find(pid, fd) : std::nullopt;
+  auto file = leases_ && node.supports_leases ? FileLeases::Find(pid, fd)
+                                              : std::nullopt;
   if (file && leases_->Grant(pid, *file)) {
     leases_->SendFirstBytes(*file);
     return file;
@@ -232,7 +236,8 @@ void HomeFiles::OnMapFile(const wire::MapFileRequest& request) {
   if (file != nullptr && why_no_dfsa_.empty() &&
       CanOvertakeInvalidation(*file)) {
     reply.set_come_home(
-        "it maps a data file from the home node while using shared directories");
+        "it maps a data file from the home node while using shared "
+        "directories");
   }
   Transmit(session::kMapFileReply, reply);
 }
@@ -250,9 +255,11 @@ Status HomeFiles::OnFrame(const proto::FrameHeader& header,
     parts_.mapped.Remove(static_cast<std::uint32_t>(header.id));
   } else if (header.type == session::kAskWriteBehind) {
     const int fd = static_cast<int>(header.id);
-    const bool allowed = parts_.write_behind_enabled && !CanOvertakeWrites(fd) &&
-                         writes_.Allow(fd);
-    SendWriteMode(allowed ? session::kWriteBehindAllowed : session::kWriteBehindDenied, fd);
+    const bool allowed = parts_.write_behind_enabled &&
+                         !CanOvertakeWrites(fd) && writes_.Allow(fd);
+    SendWriteMode(
+        allowed ? session::kWriteBehindAllowed : session::kWriteBehindDenied,
+        fd);
   } else if (header.type == session::kAskNames) {
     OnPathStateRequest(header.id);
   } else if (header.type == session::kAskUsedFds) {
@@ -271,10 +278,10 @@ Status HomeFiles::OnFrame(const proto::FrameHeader& header,
 // the file bypass home, so a reader could learn of a write through them and
 // then read the old data.
 bool HomeFiles::CanOvertakeWrites(int fd) const {
-  const std::string link =
-      fmt::format("/proc/{}/fd/{}", Raw(parts_.pid), fd);
+  const std::string link = fmt::format("/proc/{}/fd/{}", Raw(parts_.pid), fd);
   struct stat file {};
-  return !parts_.directories.empty() || parts_.mapped.HasWritableSharedMemory() ||
+  return !parts_.directories.empty() ||
+         parts_.mapped.HasWritableSharedMemory() ||
          ::stat(link.c_str(), &file) != 0 ||
          parts_.mapped.Has(file.st_dev, file.st_ino);
 }
@@ -283,8 +290,9 @@ bool HomeFiles::CanOvertakeWrites(int fd) const {
 // directories itself.
 void HomeFiles::OnPathStateRequest(std::uint64_t question) {
   workers_.Run<wire::Names>(
-      [pid = parts_.pid,
-       directories = why_no_dfsa_.empty() ? parts_.directories : SharedDirectories()] {
+      [pid = parts_.pid, directories = why_no_dfsa_.empty()
+                                           ? parts_.directories
+                                           : SharedDirectories()] {
         return DescribePathState(pid, directories);
       },
       [this, question](const wire::Names& names) {

@@ -13,10 +13,10 @@
 #include <string>
 #include <vector>
 
-#include "base/worker_threads.h"
 #include "base/loop.h"
-#include "files/home/write_behind.h"
+#include "base/worker_threads.h"
 #include "files/home/file_leases.h"
+#include "files/home/write_behind.h"
 #include "fs/file_watch.h"
 #include "fs/hash_cache.h"
 #include "fs/shared_directories.h"
@@ -34,10 +34,10 @@ class HomeFiles {
   struct Parts {
     Loop& loop;
     HostPid pid{};
-    std::string name;              // process name, for messages
-    HostPid front{};               // ssirun
+    std::string name;                      // process name, for messages
+    HostPid front{};                       // ssirun
     const SharedDirectories& directories;  // candidates for DFSA
-    FileWatch* watch = nullptr;    // null disables leases
+    FileWatch* watch = nullptr;            // null disables leases
     bool write_behind_enabled = false;     // enables write-behind
     MappedFiles& mapped;
     HashCache& hashes;

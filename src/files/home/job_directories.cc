@@ -12,7 +12,7 @@ constexpr std::chrono::milliseconds kLimit{1000};
 }  // namespace
 
 JobDirectories::JobDirectories(Loop& loop, std::vector<std::string> declared,
-                       const std::vector<std::string>& static_ones)
+                               const std::vector<std::string>& static_ones)
     : static_(static_ones), workers_(loop) {
   declared.insert(declared.end(), static_ones.begin(), static_ones.end());
   paths_ = DirectoriesToShare(declared, ReadMounts().value_or(Mounts()));
@@ -43,8 +43,9 @@ void JobDirectories::OnQuestion(Result<DirectoryQuestion> made) {
     for (const auto& path : std::exchange(told_, true)
                                 ? std::vector<std::string>()
                                 : made->missing) {
-      spdlog::warn("{}: no such directory to share; its files are accessed at home",
-                   path);
+      spdlog::warn(
+          "{}: no such directory to share; its files are accessed at home",
+          path);
     }
     directories_ = made->directories;
     // Removing the marker files can block on their file server.
@@ -54,7 +55,8 @@ void JobDirectories::OnQuestion(Result<DirectoryQuestion> made) {
                         });
     question_ = question;
   } else {
-    spdlog::warn("all file access goes through the home node: {}", made.error().message);
+    spdlog::warn("all file access goes through the home node: {}",
+                 made.error().message);
   }
   for (const auto& waits : std::exchange(waiting_, {})) {
     if (auto asker = waits.lock()) {

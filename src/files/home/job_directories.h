@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "base/worker_threads.h"
 #include "base/loop.h"
+#include "base/worker_threads.h"
 #include "fs/shared_directories.h"
 
 namespace ssi {
@@ -29,14 +29,16 @@ class JobDirectories {
   // Offers the `declared` directories and any that are detected automatically.
   // The `static_ones` are offered too, and are promised not to change.
   JobDirectories(Loop& loop, std::vector<std::string> declared,
-             const std::vector<std::string>& static_ones);
+                 const std::vector<std::string>& static_ones);
   // Offers no directories.
   explicit JobDirectories(Loop& loop) : workers_(loop) {}
 
   // Calls `then`, possibly at once, with the query, or with null if there is
   // nothing to check.
   Asker Ask(std::function<void(Question)> then);
-  [[nodiscard]] const SharedDirectories& directories() const { return directories_; }
+  [[nodiscard]] const SharedDirectories& directories() const {
+    return directories_;
+  }
 
  private:
   void OnQuestion(Result<DirectoryQuestion> made);

@@ -63,8 +63,7 @@ bool AnswersAtOnce(const UniqueFd& fd, const struct stat& info,
   if ((flags & O_ACCMODE) == O_RDWR &&
       request.offset() + request.size() >
           PageUp(static_cast<std::uint64_t>(info.st_size))) {
-    reply.set_come_home(
-        "it maps past the end of a file that it can extend");
+    reply.set_come_home("it maps past the end of a file that it can extend");
     return true;
   }
   return false;

@@ -40,7 +40,8 @@ Directory DirectoryOfDescriptors(HostPid pid) {
 // Returns the directory's numeric entries, sorted.
 std::vector<int> NumbersIn(const Directory& directory) {
   std::vector<int> fds;
-  while (const dirent* entry = directory ? ::readdir(directory.get()) : nullptr) {
+  while (const dirent* entry =
+             directory ? ::readdir(directory.get()) : nullptr) {
     if (auto fd = ParseNumber<int>(entry->d_name)) {
       fds.push_back(*fd);
     }
@@ -57,9 +58,8 @@ std::string PathOf(int directory, const std::string& descriptor) {
   return {path.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0))};
 }
 std::string PathOf(const Directory& descriptors, int fd) {
-  return descriptors
-             ? PathOf(::dirfd(descriptors.get()), std::to_string(fd))
-             : "";
+  return descriptors ? PathOf(::dirfd(descriptors.get()), std::to_string(fd))
+                     : "";
 }
 std::string PathOf(HostPid pid, int fd) {
   return PathOf(AT_FDCWD, fmt::format("/proc/{}/fd/{}", Raw(pid), fd));
@@ -114,7 +114,7 @@ bool HasQueuedFds(int process) {
 
 // Removes the files that `other` shares and may use.
 void ExcludeSharedWith(HostPid pid, HostPid other, bool is_front,
-              std::vector<SharedFile>& files) {
+                       std::vector<SharedFile>& files) {
   const Directory descriptors = DirectoryOfDescriptors(other);
   auto fds = NumbersIn(descriptors);
   if (is_front) {
@@ -138,8 +138,7 @@ void ExcludeSharedWith(HostPid pid, HostPid other, bool is_front,
   }
 }
 
-std::optional<OpenFile> InspectOpenFile(HostPid pid, int fd,
-                                       std::string path) {
+std::optional<OpenFile> InspectOpenFile(HostPid pid, int fd, std::string path) {
   auto info = ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(pid), fd));
   if (!info) {
     return std::nullopt;
@@ -176,8 +175,8 @@ std::optional<OpenFile> InspectOpenFile(HostPid pid, int fd) {
   return InspectOpenFile(pid, fd, PathOf(pid, fd));
 }
 
-std::optional<SharedFile> InspectSharedFile(HostPid pid, int fd,
-                                           const SharedDirectories& directories) {
+std::optional<SharedFile> InspectSharedFile(
+    HostPid pid, int fd, const SharedDirectories& directories) {
   std::string path = PathOf(pid, fd);
   if (!MayBeShared(directories, path)) {
     return std::nullopt;
@@ -190,15 +189,15 @@ std::optional<SharedFile> InspectSharedFile(HostPid pid, int fd,
   }
   const bool reads = (open->file.flags & O_ACCMODE) == O_RDONLY;
   const bool appends = (open->file.flags & O_APPEND) != 0;
-  return (directory->shows_late && !reads) || (directory->appends_race && appends)
+  return (directory->shows_late && !reads) ||
+                 (directory->appends_race && appends)
              ? std::nullopt
              : std::optional(std::move(open->file));
 }
 
 std::optional<SharedFile> InspectDevice(HostPid pid, int fd) {
   const Device device = DeviceOf(pid, fd);
-  auto open =
-      device == Device::kNone ? std::nullopt : InspectOpenFile(pid, fd);
+  auto open = device == Device::kNone ? std::nullopt : InspectOpenFile(pid, fd);
   if (!open ||
       (device == Device::kNull && (open->file.flags & O_ACCMODE) == O_RDONLY)) {
     return std::nullopt;
@@ -214,7 +213,8 @@ std::vector<SharedFile> FindDevices(HostPid pid) {
       Add(pid, *std::move(file), files);
     }
   }
-  return files.empty() || HasPrivateFdTable(pid) ? files : std::vector<SharedFile>();
+  return files.empty() || HasPrivateFdTable(pid) ? files
+                                                 : std::vector<SharedFile>();
 }
 
 std::vector<SharedFile> FindExclusiveFiles(

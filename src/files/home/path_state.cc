@@ -101,7 +101,8 @@ SharedDirectories WithoutMountsBelow(SharedDirectories directories) {
       affected.insert(directory.mount);  // a newer mount hides it
     }
     for (const auto& [id, mount] : *mounts) {
-      if (mount.point != directory.path && IsInOrBelow(mount.point, directory.path)) {
+      if (mount.point != directory.path &&
+          IsInOrBelow(mount.point, directory.path)) {
         affected.insert(directory.mount);
       }
     }
@@ -114,8 +115,8 @@ SharedDirectories WithoutMountsBelow(SharedDirectories directories) {
 
 }  // namespace
 
-std::optional<wire::OpenDirectory> InspectOpenDirectory(HostPid pid, int fd,
-                                                 const SharedDirectories& directories) {
+std::optional<wire::OpenDirectory> InspectOpenDirectory(
+    HostPid pid, int fd, const SharedDirectories& directories) {
   const std::string path =
       TargetOf(fmt::format("/proc/{}/fd/{}", Raw(pid), fd));
   if (!MayBeShared(directories, path)) {
@@ -134,7 +135,8 @@ std::optional<wire::OpenDirectory> InspectOpenDirectory(HostPid pid, int fd,
   return directory;
 }
 
-wire::Names DescribePathState(HostPid pid, const SharedDirectories& directories) {
+wire::Names DescribePathState(HostPid pid,
+                              const SharedDirectories& directories) {
   wire::Names names;
   const std::string proc = fmt::format("/proc/{}", Raw(pid));
   const auto status = ReadFile(proc + "/status");
@@ -152,11 +154,13 @@ wire::Names DescribePathState(HostPid pid, const SharedDirectories& directories)
     root->set_mount(directory.mount);
     root->set_read_only(directory.read_only);
     root->set_is_static(directory.is_static);
-    root->set_has_fixed_path(directory.is_static || HasFixedPath(directory.path));
+    root->set_has_fixed_path(directory.is_static ||
+                             HasFixedPath(directory.path));
   }
   const std::string working = TargetOf(proc + "/cwd");
-  if (auto look = MayBeShared(directories, working) ? StatFile(proc + "/cwd")
-                                                : std::unexpected(Error())) {
+  if (auto look = MayBeShared(directories, working)
+                      ? StatFile(proc + "/cwd")
+                      : std::unexpected(Error())) {
     auto* directory = names.add_directories();
     directory->set_number(AT_FDCWD);
     directory->set_path(working);
@@ -183,8 +187,7 @@ wire::TakenNumbers DescribeUsedFds(HostPid pid) {
     return {};
   }
   for (const int fd : DescriptorsOf(pid)) {
-    const auto info =
-        ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(pid), fd));
+    const auto info = ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(pid), fd));
     if (!info || info->contains("\nlock:")) {
       return {};
     }

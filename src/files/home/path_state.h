@@ -15,13 +15,14 @@ namespace ssi {
 // Describes a directory that the process has just opened. Returns nullopt if
 // the fd is not a directory within `directories`. Never blocks on a file
 // server.
-std::optional<wire::OpenDirectory> InspectOpenDirectory(HostPid pid, int fd,
-                                                 const SharedDirectories& directories);
+std::optional<wire::OpenDirectory> InspectOpenDirectory(
+    HostPid pid, int fd, const SharedDirectories& directories);
 
 // The result has no roots if resolution depends on state that cannot be sent,
 // as when the process has its own root or shares its working directory. May
 // block on a file server.
-wire::Names DescribePathState(HostPid pid, const SharedDirectories& directories);
+wire::Names DescribePathState(HostPid pid,
+                              const SharedDirectories& directories);
 
 // Returns the fds in use, or an empty message if opens must not be deferred.
 wire::TakenNumbers DescribeUsedFds(HostPid pid);

@@ -28,10 +28,10 @@ bool WriteBehind::Allow(int fd) {
       return false;
     }
     AsyncWriter::Hooks hooks;
-    hooks.file =
-        [from = std::make_shared<UniqueFd>(*std::move(process))](int file) {
-          return AcquireShortLivedFd([&] { return PidFdGetFd(from->get(), file); });
-        };
+    hooks.file = [from = std::make_shared<UniqueFd>(*std::move(process))](
+                     int file) {
+      return AcquireShortLivedFd([&] { return PidFdGetFd(from->get(), file); });
+    };
     hooks.failed = [this](int file, int error, std::size_t lost) {
       OnLost(file, error, lost);
     };
@@ -124,7 +124,8 @@ std::string WriteBehind::TakeUnreportedError() {
                       : fmt::format("{} was not notified that {}", name_, what);
 }
 
-int WriteBehind::ErrorFor(std::uint64_t id, std::span<const std::byte> payload) {
+int WriteBehind::ErrorFor(std::uint64_t id,
+                          std::span<const std::byte> payload) {
   using supervisor::FileUse;
   auto request = lost_.empty() ? Fail(ErrorCode::kInvalid, "")
                                : supervisor::DecodeRequest(payload);

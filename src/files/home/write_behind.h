@@ -81,9 +81,10 @@ class WriteBehind {
   Hooks hooks_;
   std::unique_ptr<AsyncWriter> writer_;  // created by Allow()
   std::deque<std::function<void()>> after_;
-  std::uint64_t bytes_since_check_ = 0;  // bytes since the last free space check
+  std::uint64_t bytes_since_check_ =
+      0;                      // bytes since the last free space check
   std::map<int, Lost> lost_;  // by fd
-  std::string unreported_;        // the first unreported error
+  std::string unreported_;    // the first unreported error
   CloseError close_error_;
 };
 

@@ -11,9 +11,9 @@
 
 #include "base/cpus.h"
 #include "base/exit_status.h"
+#include "base/fd_reserve.h"
 #include "base/log.h"
 #include "base/paths.h"
-#include "base/fd_reserve.h"
 #include "job/home_supervisor.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
@@ -81,7 +81,9 @@ int SuperviseAsAncestor(JobOptions options, pid_t pid) {
   const pid_t child = OurChildAbove(pid);
   if (child == 0) {
     spdlog::error(
-        "process {0} was not started here. Run `exec ssirun --adopt {0}` in the shell that started it; on most machines `ssictl unlock {0}` does the same from anywhere",
+        "process {0} was not started here. Run `exec ssirun --adopt {0}` in "
+        "the shell that started it; on most machines `ssictl unlock {0}` does "
+        "the same from anywhere",
         pid);
     // A typo must not cost the user their shell.
     if (on_terminal &&

@@ -27,16 +27,19 @@ IdleExit::IdleExit(Loop& loop, const Clock& clock, Hooks hooks)
       pause_(kMinBackoff),
       timer_(loop) {}
 
-Result<std::unique_ptr<IdleExit>> IdleExit::Begin(Loop& loop, const Clock& clock,
-                                              Hooks hooks) {
-  std::unique_ptr<IdleExit> idle_exit(new IdleExit(loop, clock, std::move(hooks)));
+Result<std::unique_ptr<IdleExit>> IdleExit::Begin(Loop& loop,
+                                                  const Clock& clock,
+                                                  Hooks hooks) {
+  std::unique_ptr<IdleExit> idle_exit(
+      new IdleExit(loop, clock, std::move(hooks)));
   auto on_signal = [at = idle_exit.get()](const signalfd_siginfo& info) {
     at->OnSignal(static_cast<int>(info.ssi_signo));
   };
   SSI_ASSIGN(idle_exit->signals_,
              SignalSource::Make(loop, {SIGTERM, SIGINT, SIGHUP}, on_signal));
   idle_exit->OnAsked();
-  idle_exit->timer_.Start(kIdleCheckInterval, [at = idle_exit.get()] { at->Look(); });
+  idle_exit->timer_.Start(kIdleCheckInterval,
+                          [at = idle_exit.get()] { at->Look(); });
   return idle_exit;
 }
 

@@ -22,8 +22,8 @@ namespace ssi {
 class IdleExit {
  public:
   enum class Use : std::uint8_t {
-    kNone,     // no daemon, or the adopted process is gone
-    kOnDemand,  // a new supervisor can replace it at any time
+    kNone,       // no daemon, or the adopted process is gone
+    kOnDemand,   // a new supervisor can replace it at any time
     kPermanent,  // it is the parent of the processes
   };
   struct Hooks {
@@ -37,7 +37,7 @@ class IdleExit {
 
   // The caller must have blocked SIGTERM, SIGINT and SIGHUP.
   static Result<std::unique_ptr<IdleExit>> Begin(Loop& loop, const Clock& clock,
-                                               Hooks hooks);
+                                                 Hooks hooks);
 
   [[nodiscard]] State state() const { return state_; }
   // Postpones the exit after a request, since more may follow.

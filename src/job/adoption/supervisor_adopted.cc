@@ -6,8 +6,8 @@
 
 #include "base/after.h"
 #include "job/home_supervisor.h"
-#include "job/whole/open_host.h"
 #include "job/stats.h"
+#include "job/whole/open_host.h"
 
 namespace ssi {
 
@@ -45,7 +45,8 @@ Status HomeSupervisor::ArmIdleExit() {
   hooks.end = [this] {
     Part();
   };
-  SSI_ASSIGN(idle_exit_, IdleExit::Begin(job_.loop, job_.clock, std::move(hooks)));
+  SSI_ASSIGN(idle_exit_,
+             IdleExit::Begin(job_.loop, job_.clock, std::move(hooks)));
   return {};
 }
 

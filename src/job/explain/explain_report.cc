@@ -22,19 +22,29 @@ double Micros(std::chrono::nanoseconds time) {
 // Adds the assumptions behind the figures.
 void AddNotes(const balancer::Costs& assumed, wire::Explanation& to) {
   to.add_notes(
-      fmt::format("Assumed: {:.0f} us per forwarded call, {:.0f} us per call answered on the remote node, {:.0f} ms per hop, and a link of {:.0f} MB/s. Set your own values with --assume.",
+      fmt::format("Assumed: {:.0f} us per forwarded call, {:.0f} us per call "
+                  "answered on the remote node, {:.0f} ms per hop, and a link "
+                  "of {:.0f} MB/s. Set your own values with --assume.",
                   Micros(assumed.call), Micros(assumed.answer),
                   Micros(assumed.move) / 1000, assumed.bytes_per_second / 1e6));
   to.add_notes(
-      "All processes of CMD are treated as remote. Each call that comes home counts as two hops: home and back.");
+      "All processes of CMD are treated as remote. Each call that comes home "
+      "counts as two hops: home and back.");
   to.add_notes(
-      "Local calls are neither counted nor slowed, as on a remote node. A change of the signal mask counts as forwarded unless it only blocks signals.");
+      "Local calls are neither counted nor slowed, as on a remote node. A "
+      "change of the signal mask counts as forwarded unless it only blocks "
+      "signals.");
   to.add_notes(
-      "Bytes are those read and written. Mapped files are not included: they are sent only to a node that lacks them.");
+      "Bytes are those read and written. Mapped files are not included: they "
+      "are sent only to a node that lacks them.");
   to.add_notes(
-      "Shared files are files that other nodes see, and home node files that are only read: calls on them cost nothing extra. Writes to regular files are asynchronous.");
+      "Shared files are files that other nodes see, and home node files that "
+      "are only read: calls on them cost nothing extra. Writes to regular "
+      "files are asynchronous.");
   to.add_notes(
-      "Accesses to shared memory are not included. Each costs one forwarded call, unless all its users are on one node; --stats lists them as \"touch of shared memory\".");
+      "Accesses to shared memory are not included. Each costs one forwarded "
+      "call, unless all its users are on one node; --stats lists them as "
+      "\"touch of shared memory\".");
   to.add_notes(
       "CMD was traced, with no_new_privs: set-uid programs had no privilege, "
       "and debuggers did not work.");
@@ -96,8 +106,9 @@ std::string ComeHomeTable(const wire::Explanation& from) {
   std::string text;
   for (const auto& call : SortedByCount(from)) {
     if (!call.comes_home().empty()) {
-      text += WrapText(fmt::format("{:>10} {:<22} ", call.count(), call.name()),
-                      fmt::format("{} ({})", call.reason(), call.comes_home()));
+      text +=
+          WrapText(fmt::format("{:>10} {:<22} ", call.count(), call.name()),
+                   fmt::format("{} ({})", call.reason(), call.comes_home()));
     }
   }
   return text.empty() ? "Nothing would come home.\n"
@@ -152,7 +163,8 @@ Result<balancer::Costs> ParseAssumptions(std::string_view text) {
     if (field == fields.end() || number.empty() || *end != '\0' ||
         !(value > 0 && value <= kMaxValue)) {
       return Fail(ErrorCode::kInvalid,
-                  "--assume {}: expected call=MICROSECONDS, hop=MILLISECONDS or rate=MB/S, above 0",
+                  "--assume {}: expected call=MICROSECONDS, hop=MILLISECONDS "
+                  "or rate=MB/S, above 0",
                   part);
     }
     field->second(value);
@@ -203,7 +215,8 @@ void DescribeTally(const supervisor::CallTally& tally,
 }
 
 std::string ExplanationText(const wire::Explanation& explanation) {
-  std::string text = "ssirun: how the system calls of CMD would run on a remote node\n\n";
+  std::string text =
+      "ssirun: how the system calls of CMD would run on a remote node\n\n";
   text += ClassTable(explanation) + "\n";
   text += NumberTable(explanation) + "\n";
   text += ComeHomeTable(explanation) + "\n";

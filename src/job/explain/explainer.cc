@@ -10,8 +10,8 @@
 #include "job/explain/explain_report.h"
 #include "job/explain/file_call_prediction.h"
 #include "process/memory/memory.h"
-#include "process/signals/signal_queues.h"
 #include "process/procfs/threads.h"
+#include "process/signals/signal_queues.h"
 #include "stand_in/interrupted_calls.h"
 
 namespace ssi {
@@ -83,8 +83,8 @@ void Explainer::OnCall(const Tracee& tracee) {
     }
     auto data = supervisor::DataRoute::kAsTable;
     if (supervisor::TransfersData(nr)) {
-      data =
-          PredictDataCall(tracee.pid(), nr, static_cast<int>(args[0]), directories_);
+      data = PredictDataCall(tracee.pid(), nr, static_cast<int>(args[0]),
+                             directories_);
     } else if (supervisor::IsPathCall(supervisor::FileCallOf(nr).use)) {
       data = PredictPathCall(tracee.pid(), nr, args, directories_);
     }

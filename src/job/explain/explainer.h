@@ -33,8 +33,8 @@ class Explainer {
   // Called when a process is stopped by `signal`, or continues (0).
   using OnState = std::function<void(pid_t pid, int signal)>;
   // `directories` are those shared with other nodes.
-  Explainer(const balancer::Costs& assumed, std::vector<std::string> directories,
-            OnState on_state)
+  Explainer(const balancer::Costs& assumed,
+            std::vector<std::string> directories, OnState on_state)
       : assumed_(assumed),
         directories_(std::move(directories)),
         on_state_(std::move(on_state)) {}

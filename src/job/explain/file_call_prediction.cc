@@ -29,7 +29,8 @@ SharedDirectories Seen(const std::vector<std::string>& directories) {
 
 // Returns the call's last path argument as an absolute path. Without one,
 // returns the path of its fd, or "".
-std::string PathArgumentOf(HostPid thread, int call, const supervisor::CallArgs& args) {
+std::string PathArgumentOf(HostPid thread, int call,
+                           const supervisor::CallArgs& args) {
   using supervisor::ArgKind;
   const auto& kinds = supervisor::FindCall(call)->args;
   const auto last =
@@ -54,16 +55,17 @@ std::string PathArgumentOf(HostPid thread, int call, const supervisor::CallArgs&
 
 }  // namespace
 
-DataRoute PredictPathCall(HostPid thread, int call, const supervisor::CallArgs& args,
-                    const std::vector<std::string>& directories) {
-  return !directories.empty() &&
-                 MayBeShared(Seen(directories), PathArgumentOf(thread, call, args))
+DataRoute PredictPathCall(HostPid thread, int call,
+                          const supervisor::CallArgs& args,
+                          const std::vector<std::string>& directories) {
+  return !directories.empty() && MayBeShared(Seen(directories),
+                                             PathArgumentOf(thread, call, args))
              ? DataRoute::kThere
              : DataRoute::kAsTable;
 }
 
 DataRoute PredictDataCall(HostPid process, int call, int descriptor,
-                    const std::vector<std::string>& directories) {
+                          const std::vector<std::string>& directories) {
   const auto open = InspectOpenFile(process, descriptor);
   if (!open) {
     return DataRoute::kAsTable;
@@ -75,8 +77,9 @@ DataRoute PredictDataCall(HostPid process, int call, int descriptor,
   }
   const auto does = supervisor::FileCallOf(call);
   const bool writes = does.use == supervisor::FileUse::kWrites && does.is_plain;
-  return writes && AllowsWriteBehind(process, descriptor) ? DataRoute::kWriteBehind
-                                                   : DataRoute::kAsTable;
+  return writes && AllowsWriteBehind(process, descriptor)
+             ? DataRoute::kWriteBehind
+             : DataRoute::kAsTable;
 }
 
 }  // namespace ssi

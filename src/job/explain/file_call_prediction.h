@@ -12,13 +12,15 @@
 
 namespace ssi {
 
-// PredictPathCall() is for calls on paths (supervisor::IsPathCall), PredictDataCall() for
-// reads and writes. `directories` are those shared with other nodes.
-supervisor::DataRoute PredictPathCall(HostPid thread, int call,
-                                const supervisor::CallArgs& args,
-                                const std::vector<std::string>& directories);
-supervisor::DataRoute PredictDataCall(HostPid process, int call, int descriptor,
-                                const std::vector<std::string>& directories);
+// PredictPathCall() is for calls on paths (supervisor::IsPathCall),
+// PredictDataCall() for reads and writes. `directories` are those shared with
+// other nodes.
+supervisor::DataRoute PredictPathCall(
+    HostPid thread, int call, const supervisor::CallArgs& args,
+    const std::vector<std::string>& directories);
+supervisor::DataRoute PredictDataCall(
+    HostPid process, int call, int descriptor,
+    const std::vector<std::string>& directories);
 
 }  // namespace ssi
 

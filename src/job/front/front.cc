@@ -385,8 +385,9 @@ void Front::DieBy(int signal) {
 // Called if the supervisor was killed: the job cannot run without it.
 int Front::KillJob() {
   KillDescendants();
-  (void)std::fprintf(stderr,
-                     "ssirun: the home supervisor was killed; the job was terminated\n");
+  (void)std::fprintf(
+      stderr,
+      "ssirun: the home supervisor was killed; the job was terminated\n");
   return kOwnFailure;
 }
 

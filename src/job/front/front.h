@@ -48,7 +48,8 @@ struct FrontMessage {
     // input as an fd.
     kSettled = 16,
     // To the relay. kSaved: there is a new checkpoint, as of the last kSettle.
-    // kRestartFromCheckpoint: kill the job and restart it from the newest checkpoint; the
+    // kRestartFromCheckpoint: kill the job and restart it from the newest
+    // checkpoint; the
     // reason follows as text.
     kSaved = 17,
     kRestartFromCheckpoint = 18,

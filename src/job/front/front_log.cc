@@ -30,13 +30,14 @@ class FrontSink final
 
 }  // namespace
 
-void LogToFront(std::function<void(std::string_view)> say, Verbosity verbosity) {
+void LogToFront(std::function<void(std::string_view)> say,
+                Verbosity verbosity) {
   auto logger = std::make_shared<spdlog::logger>(
       "ssirun", std::make_shared<FrontSink>(std::move(say)));
   logger->set_pattern("%n: %v");
   logger->set_level(verbosity == Verbosity::kDebug     ? spdlog::level::debug
                     : verbosity == Verbosity::kVerbose ? spdlog::level::info
-                                               : spdlog::level::warn);
+                                                       : spdlog::level::warn);
   spdlog::set_default_logger(std::move(logger));
 }
 

@@ -139,7 +139,8 @@ Result<Launch::Outcome> Launch::Go(pid_t front, const OnState& on_state) {
           "cannot trace CMD ({}): {}; without {} CMD runs at home untraced",
           begun.error().message,
           WhyYamaForbids(HostPid{pid_})
-              .value_or("is strace or a debugger following ssirun's children? See `ssictl check`"),
+              .value_or("is strace or a debugger following ssirun's children? "
+                        "See `ssictl check`"),
           trace_ == Trace::kCalls ? "--explain" : "--on");
     }
   }
@@ -184,7 +185,7 @@ Status CheckFront(pid_t front) {
 
 // The child can be stopped, continued or killed before its exec.
 Result<bool> Launch::TraceUntilExec(const Tracee& tracee, pid_t front,
-                                const OnState& on_state) {
+                                    const OnState& on_state) {
   bool stopped = false;
   for (;;) {
     SSI_TRY(CheckFront(front));

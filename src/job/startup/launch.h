@@ -65,7 +65,7 @@ class Launch {
  private:
   enum class State : std::uint8_t { kWaits, kStands, kRuns };
   Result<bool> TraceUntilExec(const Tracee& tracee, pid_t front,
-                          const OnState& on_state);
+                              const OnState& on_state);
   [[nodiscard]] Status AwaitExec(pid_t front, const OnState& on_state) const;
 
   Launch(pid_t pid, State state, Trace trace, UniqueFd go, UniqueFd failure)

@@ -23,12 +23,12 @@ namespace {
 
 Result<Launch> Started(const JobOptions& options, const sigset_t& mask) {
   bool placed = !options.moves_whole && (options.best || !options.on.empty());
-  return Launch::Fork(
-      options.command, mask,
-      options.explain ? Trace::kCalls
-      : placed        ? Trace::kFromExec
-                      : Trace::kNo,
-      options.InOwnNamespaces() ? CommandSession::kOwn : CommandSession::kCallers);
+  return Launch::Fork(options.command, mask,
+                      options.explain ? Trace::kCalls
+                      : placed        ? Trace::kFromExec
+                                      : Trace::kNo,
+                      options.InOwnNamespaces() ? CommandSession::kOwn
+                                                : CommandSession::kCallers);
 }
 
 // Restores CMD and waits for kGo. Another stopped copy of the job may exist

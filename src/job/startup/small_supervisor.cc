@@ -21,10 +21,10 @@
 #include "base/cpus.h"
 #include "base/exit_status.h"
 #include "base/unix_socket.h"
-#include "job/startup/exec_error.h"
 #include "job/front/front.h"
-#include "job/startup/handover.h"
 #include "job/processes.h"
+#include "job/startup/exec_error.h"
+#include "job/startup/handover.h"
 #include "libssi/fields.h"
 
 namespace ssi {

@@ -35,7 +35,8 @@ checkpoint::Settings SettingsOf(
 std::string RestartHint(const std::string& directory, unsigned last) {
   return last == 0 ? ""
                    : fmt::format(
-                         "; `ssirun --restart {} --rollback` resumes from checkpoint {}",
+                         "; `ssirun --restart {} --rollback` resumes from "
+                         "checkpoint {}",
                          ShellQuote(directory), last);
 }
 

@@ -31,7 +31,7 @@ enum class OnLoss : std::uint8_t {
 // The options given by the user. Unset ones come from the checkpoint being
 // restarted, or from the defaults.
 struct CheckpointOptions {
-  std::string directory;          // absolute; empty: no checkpoints
+  std::string directory;       // absolute; empty: no checkpoints
   std::optional<Nanos> every;  // zero: only when asked
   std::optional<unsigned> keep;
   std::vector<std::string> save;  // directories besides the cwd

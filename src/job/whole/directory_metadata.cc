@@ -42,7 +42,7 @@ Status ReplaceWithHardLink(const std::string& first, const std::string& name) {
 }
 
 Status SetModeAndTimes(const wire::DirectoryEntry& entry,
-                        const std::string& name) {
+                       const std::string& name) {
   struct stat now {};
   if (::lstat(name.c_str(), &now) != 0) {
     return errno == ENOENT && S_ISSOCK(entry.mode())
@@ -81,7 +81,8 @@ void MakeDirectoriesWritable(const std::string& directory) {
 
 }  // namespace
 
-Status SaveDirectoryMetadata(const std::string& directory, const std::string& file) {
+Status SaveDirectoryMetadata(const std::string& directory,
+                             const std::string& file) {
   wire::DirectoryShape shape;
   std::map<std::pair<dev_t, ino_t>, std::string> first_names;
   std::error_code error;
@@ -110,8 +111,9 @@ Status SaveDirectoryMetadata(const std::string& directory, const std::string& fi
                : WriteFileAtomically(file, shape.SerializeAsString(), 0600);
 }
 
-Status RestoreDirectoryMetadata(const std::string& directory, const std::string& file,
-                 const std::function<Status()>& put_files) {
+Status RestoreDirectoryMetadata(const std::string& directory,
+                                const std::string& file,
+                                const std::function<Status()>& put_files) {
   if (!put_files()) {
     MakeDirectoriesWritable(directory);
     SSI_TRY(put_files());
@@ -130,7 +132,7 @@ Status RestoreDirectoryMetadata(const std::string& directory, const std::string&
     }
     if (!entry.same_as().empty()) {
       SSI_TRY(ReplaceWithHardLink(directory + "/" + entry.same_as(),
-                           directory + "/" + entry.path()));
+                                  directory + "/" + entry.path()));
     }
   }
   // Children before their directory, whose timestamps must be set last and

@@ -17,11 +17,13 @@ inline constexpr const char* kMetadataFileName = "shape";
 
 // Writes the metadata of `directory`, which must not change meanwhile, to
 // `file`.
-Status SaveDirectoryMetadata(const std::string& directory, const std::string& file);
+Status SaveDirectoryMetadata(const std::string& directory,
+                             const std::string& file);
 // Calls `put_files`, possibly twice, to populate `directory`, and then applies
 // the metadata in `file`.
-Status RestoreDirectoryMetadata(const std::string& directory, const std::string& file,
-                 const std::function<Status()>& put_files);
+Status RestoreDirectoryMetadata(const std::string& directory,
+                                const std::string& file,
+                                const std::function<Status()>& put_files);
 
 }  // namespace ssi
 

@@ -1,5 +1,6 @@
 // Migrates all processes of a job home, so that the whole job can be stopped at
-// once, and afterwards sends them back to their nodes. Used by Halt (job_quiescer.h).
+// once, and afterwards sends them back to their nodes. Used by Halt
+// (job_quiescer.h).
 #ifndef SSI_JOB_WHOLE_GATHERING_H_
 #define SSI_JOB_WHOLE_GATHERING_H_
 
@@ -69,7 +70,7 @@ class Gathering {
   Nanos began_{};
   std::map<HostPid, std::string> places_;  // previous nodes
   std::map<HostPid, bool> called_;         // a migration is pending
-  std::map<HostPid, WaitDeadline> waits_;      // of detached threads
+  std::map<HostPid, WaitDeadline> waits_;  // of detached threads
   std::string obstacle_;                   // the last reported reason
   Timer timer_;
   // A migration may complete after this object is destroyed.

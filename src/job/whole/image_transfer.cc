@@ -28,13 +28,15 @@ static_assert(std::endian::native == std::endian::little);
 // Also creates the parent directories.
 Result<UniqueFd> Create(const std::string& directory, const std::string& path) {
   if (!checkpoint::IsPathBelow(path)) {
-    return Fail(ErrorCode::kProtocol, "the other node sent an invalid path: {}", path);
+    return Fail(ErrorCode::kProtocol, "the other node sent an invalid path: {}",
+                path);
   }
   const std::filesystem::path whole = directory + "/" + path;
   std::error_code failed;
   std::filesystem::create_directories(whole.parent_path(), failed);
   if (failed) {
-    return FailErrno(failed.value(), "create the directory of {}", whole.native());
+    return FailErrno(failed.value(), "create the directory of {}",
+                     whole.native());
   }
   return Open(whole, O_WRONLY | O_CREAT | O_EXCL, 0600);
 }
@@ -87,7 +89,7 @@ Result<std::uint64_t> SendFile(proto::BulkStream& stream,
 class IncomingFile {
  public:
   static Result<IncomingFile> Begin(const std::string& directory,
-                                const wire::ImagePart& head) {
+                                    const wire::ImagePart& head) {
     SSI_ASSIGN(UniqueFd file, Create(directory, head.path()));
     if (::ftruncate(file.get(), static_cast<off_t>(head.size())) != 0) {
       return FailErrno(errno, "write {}/{}", directory, head.path());

@@ -79,8 +79,9 @@ void JobCheckpoints::StopJob() {
 void JobCheckpoints::WarnAboutClients() {
   auto clients = checkpoint::FindClients(checkpoint::TreeBelow(plan_.root));
   if (clients && !clients->empty() && !std::exchange(told_clients_, true)) {
-    spdlog::warn("connections from outside of the job will not survive a restart: {}",
-                 fmt::join(*clients, ", "));
+    spdlog::warn(
+        "connections from outside of the job will not survive a restart: {}",
+        fmt::join(*clients, ", "));
   }
 }
 
@@ -143,7 +144,8 @@ void JobCheckpoints::Write() {
 }
 
 // Warns about files that were not saved, whenever that list changes.
-void JobCheckpoints::WarnAboutUnsavedFiles(const checkpoint::Manifest& manifest) {
+void JobCheckpoints::WarnAboutUnsavedFiles(
+    const checkpoint::Manifest& manifest) {
   std::vector<std::string> paths;
   for (const auto& file : manifest.files()) {
     if (file.copy() == checkpoint::JobFile::LEFT_OUT) {
@@ -152,7 +154,8 @@ void JobCheckpoints::WarnAboutUnsavedFiles(const checkpoint::Manifest& manifest)
   }
   if (!paths.empty() && paths != left_out_) {
     spdlog::warn(
-        "files that the job may have changed exceed --save-limit and are not in its checkpoints: {}",
+        "files that the job may have changed exceed --save-limit and are not "
+        "in its checkpoints: {}",
         fmt::join(paths, ", "));
   }
   left_out_ = std::move(paths);

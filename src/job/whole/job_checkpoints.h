@@ -1,6 +1,6 @@
 // Takes checkpoints of a job with CRIU, periodically and on request. The job is
-// stopped only while its memory and files are copied. Used by NamespacedJob; the
-// dump itself is in src/checkpoint.
+// stopped only while its memory and files are copied. Used by NamespacedJob;
+// the dump itself is in src/checkpoint.
 #ifndef SSI_JOB_WHOLE_JOB_CHECKPOINTS_H_
 #define SSI_JOB_WHOLE_JOB_CHECKPOINTS_H_
 
@@ -28,7 +28,8 @@ namespace ssi {
 // 1. The job's executables are saved.
 // 2. Remote processes return home, and criu is started in the job's namespaces
 //    (ForkInto), with pids far from the job's.
-// 3. All processes are stopped (JobQuiescer). The relay reports when their output has
+// 3. All processes are stopped (JobQuiescer). The relay reports when their
+// output has
 //    reached the user, and which input they have not read.
 // 4. Memory and files are copied into a draft (checkpoint/checkpoint.cc).
 // 5. The job resumes and its processes migrate back, while the draft is packed,
@@ -38,8 +39,8 @@ namespace ssi {
 // written from fork snapshots, which share their pages with the job
 // (checkpoint/memory/fork_snapshot.h). criu restores TCP sockets unconnected;
 // ssi handles connections within the job (checkpoint/sockets/tcp_save.h,
-// tcp_restore.h). Standard streams that are regular files are declared to criu as
-// external (checkpoint/streams/streams.h).
+// tcp_restore.h). Standard streams that are regular files are declared to criu
+// as external (checkpoint/streams/streams.h).
 //
 // Owner:      NamespacedJob, while CMD runs.
 // Threads:    event loop thread; step 1 and the packing run on a worker thread.

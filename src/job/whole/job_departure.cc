@@ -13,9 +13,9 @@
 
 #include "checkpoint/files/held_locks.h"
 #include "checkpoint/files/needed_files.h"
-#include "checkpoint/obstacles.h"
 #include "checkpoint/machine.h"
 #include "checkpoint/memory/memory_sender.h"
+#include "checkpoint/obstacles.h"
 #include "checkpoint/processes/process_facts.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/stopped_job.h"
@@ -24,8 +24,8 @@
 #include "checkpoint/store/directories.h"
 #include "checkpoint/store/hex.h"
 #include "fs/same_file.h"
-#include "job/whole/directory_metadata.h"
 #include "job/processes.h"
+#include "job/whole/directory_metadata.h"
 #include "job/whole/image_transfer.h"
 #include "migration/limits.h"
 #include "process/procfs/private_memory.h"
@@ -74,11 +74,11 @@ Status CheckNoneIsPaused(HostPid root) {
 // Connections from outside the job would break.
 Status CheckNoneIsConnected(HostPid root) {
   SSI_ASSIGN(auto clients, checkpoint::FindClients(LivingOf(root)));
-  return clients.empty()
-             ? Status()
-             : Fail(ErrorCode::kRetry,
-                    "it has connections from outside, which cannot be preserved: {}",
-                    fmt::join(clients, ", "));
+  return clients.empty() ? Status()
+                         : Fail(ErrorCode::kRetry,
+                                "it has connections from outside, which cannot "
+                                "be preserved: {}",
+                                fmt::join(clients, ", "));
 }
 
 // The mode of a link in /proc/PID/fd reflects the fd's access mode.
@@ -99,15 +99,13 @@ Status CompareFiles(const checkpoint::NeededFiles& needed,
                     std::vector<std::string>& relayed) {
   FileAnswer files;
   if (!files.ParseFromString(answer.files())) {
-    return Fail(ErrorCode::kProtocol, "{} sent a malformed file list",
-                node);
+    return Fail(ErrorCode::kProtocol, "{} sent a malformed file list", node);
   }
   SSI_ASSIGN(auto compared, needed.Compare(files, node, kFilesLimit));
   relayed = std::move(compared.relayed);
-  return compared.obstacles.empty()
-             ? Status()
-             : Fail(ErrorCode::kDenied, "{}",
-                    fmt::join(compared.obstacles, "; "));
+  return compared.obstacles.empty() ? Status()
+                                    : Fail(ErrorCode::kDenied, "{}",
+                                           fmt::join(compared.obstacles, "; "));
 }
 
 Status Refused(const std::string& node, const wire::JobAnswer& answer) {
@@ -214,7 +212,7 @@ void JobDeparture::Work(std::function<Status(proto::BulkStream&)> work,
 void JobDeparture::Ask() {
   auto directory = checkpoint::ScratchDirectory::Make();
   auto store = directory ? checkpoint::Store::OpenToWrite(directory->path())
-                      : std::unexpected(directory.error());
+                         : std::unexpected(directory.error());
   if (!store) {
     GiveUp(store.error());
     return;
@@ -232,9 +230,10 @@ void JobDeparture::Ask() {
         offer.set_comes_home(to.is_home);
         offer.set_options(terms.SerializeAsString());
         offer.set_version(SSI_VERSION);
-        SSI_ASSIGN(auto needed, checkpoint::NeededFiles::Ask(
-                                    LivingOf(root), {about.temporary_directory()},
-                                    kFilesLimit));
+        SSI_ASSIGN(
+            auto needed,
+            checkpoint::NeededFiles::Ask(
+                LivingOf(root), {about.temporary_directory()}, kFilesLimit));
         offer.set_files(needed.question().SerializeAsString());
         offer.set_realtime(SystemClock().Real().count());
         SSI_TRY(SendMessage(stream, offer));
@@ -274,7 +273,8 @@ void JobDeparture::PreCopyMemory() {
   AwaitProgress(migration::kGracePeriod, "is not receiving its memory");
   checkpoint::MemorySender& sender = *image_->sender;
   if (sender.WantsToTrack(LivingOf(root_))) {
-    auto tracked = quiescer_.Pause([&] { return sender.Track(LivingOf(root_)); });
+    auto tracked =
+        quiescer_.Pause([&] { return sender.Track(LivingOf(root_)); });
     if (!tracked) {
       GiveUp(tracked.error());
       return;
@@ -350,7 +350,8 @@ void JobDeparture::Copy(const Result<checkpoint::StoppedStreams>& streams) {
   if (!taken) {
     if (taken.error().code == ErrorCode::kGone) {
       spdlog::error(
-          "criu was killed while saving the job, which may therefore die of signal {}",
+          "criu was killed while saving the job, which may therefore die of "
+          "signal {}",
           SIGTRAP);
     }
     GiveUp(taken.error());
@@ -358,8 +359,8 @@ void JobDeparture::Copy(const Result<checkpoint::StoppedStreams>& streams) {
   }
   image_->ports.emplace(taken->manifest);
   image_->taken.emplace(*std::move(taken));
-  // Directories must be writable while they are filled; RestoreDirectoryMetadata() sets their
-  // real modes afterwards.
+  // Directories must be writable while they are filled;
+  // RestoreDirectoryMetadata() sets their real modes afterwards.
   for (auto& entry : *image_->taken->manifest.mutable_others()) {
     entry.set_mode(S_ISDIR(entry.mode()) ? entry.mode() | S_IRWXU
                                          : entry.mode());
@@ -370,11 +371,12 @@ void JobDeparture::Copy(const Result<checkpoint::StoppedStreams>& streams) {
 bool JobDeparture::WaitsForLock() {
   constexpr std::chrono::milliseconds kAlone{200};
   auto lock = checkpoint::WaitForLocks(checkpoint::TreeBelow(root_), kAlone);
-  if (!lock &&
-      std::ranges::all_of(checkpoint::TreeBelow(root_), checkpoint::IsStoppedOrGone)) {
+  if (!lock && std::ranges::all_of(checkpoint::TreeBelow(root_),
+                                   checkpoint::IsStoppedOrGone)) {
     return false;
   }
-  lock_ = lock.value_or("a process that held a lock has started another process");
+  lock_ =
+      lock.value_or("a process that held a lock has started another process");
   const Nanos now = clock_.Monotonic();
   lock_since_ = lock_since_.value_or(now);
   state_ = State::kAsking;
@@ -391,10 +393,11 @@ void JobDeparture::AwaitUnlocked(Nanos tried) {
   constexpr Nanos kPause = 30ms;
   const Nanos now = clock_.Monotonic();
   if (now - *lock_since_ > kLimit) {
-    GiveUp(Error{ErrorCode::kRetry,
-                 fmt::format("{} for more than {} s: a lock cannot be held on two nodes",
-                             lock_, kLimit / 1s),
-                 0});
+    GiveUp(Error{
+        ErrorCode::kRetry,
+        fmt::format("{} for more than {} s: a lock cannot be held on two nodes",
+                    lock_, kLimit / 1s),
+        0});
   } else if (!checkpoint::IsLockHeld(checkpoint::TreeBelow(root_))) {
     StopJob();
   } else if (now - tried > kBetweenTries) {
@@ -420,7 +423,8 @@ void JobDeparture::Send() {
         SSI_TRY(checkpoint::FinishImage(
             image->store, *std::exchange(image->taken, std::nullopt)));
         SSI_TRY(SaveDirectoryMetadata(
-            own, fmt::format("{}/{}", image->directory.path(), kMetadataFileName)));
+            own,
+            fmt::format("{}/{}", image->directory.path(), kMetadataFileName)));
         SSI_ASSIGN(auto files, image->Files());
         SSI_ASSIGN(image->bytes,
                    SendFiles(stream, image->directory.path(), files));
@@ -488,7 +492,8 @@ void JobDeparture::OnLeft() {
   const Nanos now = clock_.Monotonic();
   const std::uint64_t bytes = image_->bytes;
   image_.reset();
-  std::exchange(end_, nullptr)(Moved{now - began_, now - stopped_since_, bytes});
+  std::exchange(end_,
+                nullptr)(Moved{now - began_, now - stopped_since_, bytes});
 }
 
 }  // namespace ssi

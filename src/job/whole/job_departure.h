@@ -58,7 +58,8 @@ class JobDeparture {
 
   // `arrived` asks the relay to decide which copy continues.
   JobDeparture(Loop& loop, const Clock& clock, Plan plan, HostPid root,
-               JobQuiescer& halt, std::function<void(const wire::JobMoved&)> arrived);
+               JobQuiescer& halt,
+               std::function<void(const wire::JobMoved&)> arrived);
   ~JobDeparture() = default;
   JobDeparture(const JobDeparture&) = delete;
   JobDeparture& operator=(const JobDeparture&) = delete;

@@ -13,16 +13,16 @@ constexpr std::chrono::seconds kSettleLimit{5};
 
 }  // namespace
 
-JobQuiescer::JobQuiescer(Loop& loop, const Clock& clock, const std::string& home,
-           HostPid root, Hooks hooks)
+JobQuiescer::JobQuiescer(Loop& loop, const Clock& clock,
+                         const std::string& home, HostPid root, Hooks hooks)
     : clock_(clock),
       root_(root),
       hooks_(std::move(hooks)),
       gathering_(loop, clock, home, hooks_.deputies),
       timer_(loop) {}
 
-void JobQuiescer::Begin(const std::string& reason, std::function<Status()> prepare,
-                 OnQuiesced then) {
+void JobQuiescer::Begin(const std::string& reason,
+                        std::function<Status()> prepare, OnQuiesced then) {
   prepare_ = std::move(prepare);
   then_ = std::move(then);
   gathering_.Begin(reason,
@@ -31,7 +31,7 @@ void JobQuiescer::Begin(const std::string& reason, std::function<Status()> prepa
 
 void JobQuiescer::StopAll(const Status& together) {
   if (!together) {
- LetGo();
+    LetGo();
     std::exchange(then_, nullptr)(std::unexpected(together.error()));
     return;
   }

@@ -38,8 +38,8 @@ class JobQuiescer {
   using OnQuiesced = std::function<void(Result<checkpoint::StoppedStreams>)>;
 
   // `home` is this node's name, `root` the pid of CMD.
-  JobQuiescer(Loop& loop, const Clock& clock, const std::string& home, HostPid root,
-       Hooks hooks);
+  JobQuiescer(Loop& loop, const Clock& clock, const std::string& home,
+              HostPid root, Hooks hooks);
   ~JobQuiescer() = default;
   JobQuiescer(const JobQuiescer&) = delete;
   JobQuiescer& operator=(const JobQuiescer&) = delete;

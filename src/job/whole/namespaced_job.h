@@ -1,6 +1,6 @@
 // Operations on a whole job that runs in its own namespaces: checkpoints
-// (namespaced_job_checkpoints.cc) and migration with CRIU (namespaced_job_migration.cc). Called by
-// HomeSupervisor and JobRequests.
+// (namespaced_job_checkpoints.cc) and migration with CRIU
+// (namespaced_job_migration.cc). Called by HomeSupervisor and JobRequests.
 #ifndef SSI_JOB_WHOLE_NAMESPACED_JOB_H_
 #define SSI_JOB_WHOLE_NAMESPACED_JOB_H_
 
@@ -10,11 +10,11 @@
 #include <vector>
 
 #include "checkpoint/streams/saved_streams.h"
-#include "job/whole/job_quiescer.h"
 #include "job/job.h"
+#include "job/job_members.h"
 #include "job/whole/job_checkpoints.h"
 #include "job/whole/job_departure.h"
-#include "job/job_members.h"
+#include "job/whole/job_quiescer.h"
 
 namespace ssi {
 

@@ -50,8 +50,8 @@ Status NamespacedJob::Begin(std::function<void()> on_resumed) {
     job_.front->Tell(FrontMessage::Kind::kResumed, 0);
     on_resumed();
   };
-  quiescer_ = std::make_unique<JobQuiescer>(job_.loop, job_.clock, job_.node(),
-                                 HostPid{job_.main}, std::move(hooks));
+  quiescer_ = std::make_unique<JobQuiescer>(
+      job_.loop, job_.clock, job_.node(), HostPid{job_.main}, std::move(hooks));
   const checkpoint::Manifest about = About();
   JobDeparture::Plan plan;
   plan.criu = criu.path;
@@ -80,7 +80,7 @@ Status NamespacedJob::Begin(std::function<void()> on_resumed) {
 }
 
 Status NamespacedJob::BeginCheckpoints(const std::string& criu,
-                                    const checkpoint::Manifest& about) {
+                                       const checkpoint::Manifest& about) {
   const CheckpointOptions& wanted = job_.options.checkpoints;
   const checkpoint::Settings& settings = job_.options.saving;
   JobCheckpoints::Plan plan;
@@ -121,25 +121,25 @@ void NamespacedJob::ReplicateCheckpoint() {
   copy.set_number(last);
   copy.set_nodes(job_.options.saving.replicas());
   copy.set_keep(job_.options.saving.keep());
-  job_.link->Ask(std::move(request), [this,
-                                      last](Result<wire::Response> response) {
-    replicas_.under_way = false;
-    replicas_.number = last;
-    replicas_.nodes.clear();
-    std::string failure =
-        response ? response->error() : response.error().message;
-    if (response) {
-      const auto& done = response->copy();
-      replicas_.nodes = {done.nodes().begin(), done.nodes().end()};
-      failure = failure.empty() ? done.failure() : failure;
-    }
-    if (!failure.empty() && failure != replicas_.failure) {
-      spdlog::warn("checkpoint {} has fewer replicas than requested: {}",
-                   last, failure);
-    }
-    replicas_.failure = std::move(failure);
-    ReplicateCheckpoint();
-  });
+  job_.link->Ask(
+      std::move(request), [this, last](Result<wire::Response> response) {
+        replicas_.under_way = false;
+        replicas_.number = last;
+        replicas_.nodes.clear();
+        std::string failure =
+            response ? response->error() : response.error().message;
+        if (response) {
+          const auto& done = response->copy();
+          replicas_.nodes = {done.nodes().begin(), done.nodes().end()};
+          failure = failure.empty() ? done.failure() : failure;
+        }
+        if (!failure.empty() && failure != replicas_.failure) {
+          spdlog::warn("checkpoint {} has fewer replicas than requested: {}",
+                       last, failure);
+        }
+        replicas_.failure = std::move(failure);
+        ReplicateCheckpoint();
+      });
 }
 
 // Replicas are deleted only on success: a killed job may need a restart,
@@ -161,7 +161,7 @@ void NamespacedJob::SettleStreams(OnSettled on_settled) {
 }
 
 void NamespacedJob::OnStreamsSettled(std::int32_t number, std::string_view text,
-                                  const std::vector<UniqueFd>& fds) {
+                                     const std::vector<UniqueFd>& fds) {
   if (number != settle_number_ || !on_settled_) {
     return;  // too late
   }
@@ -172,8 +172,7 @@ void NamespacedJob::OnStreamsSettled(std::int32_t number, std::string_view text,
           ? Fail(ErrorCode::kSystem, "no unread input")
           : ReadFile(fmt::format("/proc/self/fd/{}", fds.front().get()));
   if (!streams || !unread) {
-    on_settled(Fail(ErrorCode::kSystem,
-                    "cannot save the job's unread input"));
+    on_settled(Fail(ErrorCode::kSystem, "cannot save the job's unread input"));
   } else {
     on_settled(
         checkpoint::StoppedStreams{*std::move(streams), *std::move(unread)});

@@ -9,9 +9,9 @@
 #include <spdlog/spdlog.h>
 
 #include "base/files.h"
+#include "job/stats.h"
 #include "job/whole/namespaced_job.h"
 #include "job/whole/open_host.h"
-#include "job/stats.h"
 #include "process/procfs/private_memory.h"
 #include "process/procfs/stat_fields.h"
 
@@ -28,10 +28,11 @@ void NamespacedJob::OnWholeMoveRequest(const wire::Request& request) {
     members_.Steer(job_.options.front);
   }
   if (!departure_ || job_.main_status) {
-    job_.Respond(request,
-                 MigrationRefusal(node,
-                                "it cannot be saved on this node: see its startup messages",
-                                EBUSY));
+    job_.Respond(
+        request,
+        MigrationRefusal(
+            node, "it cannot be saved on this node: see its startup messages",
+            EBUSY));
   } else if (departure_->busy()) {
     auto refused = MigrationRefusal(node, "it is already migrating", EBUSY);
     refused.mutable_move()->set_refusal(wire::REFUSAL_ANOTHER);
@@ -42,10 +43,12 @@ void NamespacedJob::OnWholeMoveRequest(const wire::Request& request) {
   } else if (move.has_to()) {
     Depart(request);
   } else if (!job_.options.away_from.empty()) {
-    job_.Respond(request, MigrationRefusal(node,
-                                         fmt::format("only its home node, {}, can migrate it",
-                                                     job_.options.away_from),
-                                         EBUSY));
+    job_.Respond(
+        request,
+        MigrationRefusal(node,
+                         fmt::format("only its home node, {}, can migrate it",
+                                     job_.options.away_from),
+                         EBUSY));
   } else {
     OpenSessionFor(request);
   }
@@ -84,7 +87,8 @@ void NamespacedJob::Depart(const wire::Request& request) {
     if (!moved) {
       NoteMove(fmt::format("not moved {} -> {}: {}", job_.node(), node,
                            moved.error().message));
-      job_.Respond(request, MigrationRefusal(node, moved.error().message, EBUSY));
+      job_.Respond(request,
+                   MigrationRefusal(node, moved.error().message, EBUSY));
       return;
     }
     wire::Response response;
@@ -151,7 +155,7 @@ wire::ProcessStats NamespacedJob::StatsOfWhole() const {
 }
 
 wire::JobHistory NamespacedJob::HistoryWith(const std::string& node,
-                                         const std::string& reason) const {
+                                            const std::string& reason) const {
   wire::JobHistory history = history_;
   const double now = InSeconds(job_.clock.Real());
   history.set_moves(history.moves() + 1);

@@ -11,7 +11,7 @@
 namespace ssi {
 
 wire::Response MigrationRefusal(const std::string& node,
-                              const std::string& reason, int code) {
+                                const std::string& reason, int code) {
   wire::Response response;
   response.set_code(code);
   auto& move = *response.mutable_move();

@@ -1,6 +1,7 @@
 // First step of a whole-job migration, always taken on the job's home node:
-// asks ssid to start a job host on the target. Called by NamespacedJob, or by the
-// relay's home end if the job is remote. Also builds refusals of migrations.
+// asks ssid to start a job host on the target. Called by NamespacedJob, or by
+// the relay's home end if the job is remote. Also builds refusals of
+// migrations.
 #ifndef SSI_JOB_WHOLE_OPEN_HOST_H_
 #define SSI_JOB_WHOLE_OPEN_HOST_H_
 
@@ -18,7 +19,7 @@ namespace ssi {
 // Returns the response that refuses a migration to `node`. `code` is an errno
 // value.
 wire::Response MigrationRefusal(const std::string& node,
-                              const std::string& reason, int code);
+                                const std::string& reason, int code);
 
 // OpenHost() requests a job host on the node that `move` names. `then` gets
 // either `move` with the new session added, or the refusal to respond with.

@@ -59,14 +59,15 @@ bool ReadsRawTerminal(pid_t pid, const StatFields& stat) {
 // Compares paths, because stat(2) could block on a file server.
 bool HoldsPtyMaster(pid_t pid) {
   bool found = false;
-  ForEachNumericEntry(OpenProcDirectory(fmt::format("/proc/{}/fd", pid)),
-             [&found](int directory, int fd) {
-               std::array<char, 16> name{};
-               (void)!::readlinkat(directory, std::to_string(fd).c_str(),
-                                   name.data(), name.size() - 1);
-               const std::string_view file(name.data());
-               found = found || file == "/dev/ptmx" || file == "/dev/pts/ptmx";
-             });
+  ForEachNumericEntry(
+      OpenProcDirectory(fmt::format("/proc/{}/fd", pid)),
+      [&found](int directory, int fd) {
+        std::array<char, 16> name{};
+        (void)!::readlinkat(directory, std::to_string(fd).c_str(), name.data(),
+                            name.size() - 1);
+        const std::string_view file(name.data());
+        found = found || file == "/dev/ptmx" || file == "/dev/pts/ptmx";
+      });
   return found;
 }
 

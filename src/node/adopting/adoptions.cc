@@ -10,8 +10,8 @@
 
 #include <spdlog/spdlog.h>
 
-#include "job/whole/open_host.h"
 #include "job/stats.h"
+#include "job/whole/open_host.h"
 #include "node/adopting/process_origin.h"
 #include "node/control/job_requests.h"
 #include "process/procfs/threads.h"
@@ -25,7 +25,8 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Nanos kAdoptionScanInterval = 1s;
-constexpr Nanos kFastAdoptionScanInterval = 200ms;  // while a process is about to qualify
+constexpr Nanos kFastAdoptionScanInterval =
+    200ms;  // while a process is about to qualify
 // Retry interval for a CPU-bound process that cannot be adopted at present.
 constexpr Nanos kAdoptionRetryInterval = 10s;
 
@@ -71,8 +72,8 @@ void Adoptions::Look() {
     // Drop an idle tree, unless it has a supervisor: remote processes look idle
     // here.
     return family.by == By::kRule &&
-           (!adopts ||
-            (cpu_credit_.CreditOf(pid) == Nanos(0) && jobs_.JobOf(pid).empty()));
+           (!adopts || (cpu_credit_.CreditOf(pid) == Nanos(0) &&
+                        jobs_.JobOf(pid).empty()));
   });
   timer_.Start(AdoptByRule(), [this] { Look(); });
 }
@@ -113,8 +114,9 @@ void Adoptions::Adopt(pid_t pid, By by) {
     adopted_trees_.at(pid).by = by;
   } else if (head == 0 || adopted_trees_.at(head).by == By::kRule) {
     spdlog::info("process {} ({}) is adopted", pid, CommandOf(pid));
-    adopted_trees_.emplace(
-        pid, AdoptedTree{ProcessIdentity(pid), by, fmt::format("{:016x}", RandomId())});
+    adopted_trees_.emplace(pid,
+                           AdoptedTree{ProcessIdentity(pid), by,
+                                       fmt::format("{:016x}", RandomId())});
   }
 }
 
@@ -150,7 +152,8 @@ std::string Adoptions::OnRegister(const wire::RegisterJob& job) {
 }
 
 AdoptionHistory& Adoptions::HistoryOf(pid_t pid) {
-  return known_.try_emplace(pid, Known{ProcessIdentity(pid)}).first->second.past;
+  return known_.try_emplace(pid, Known{ProcessIdentity(pid)})
+      .first->second.past;
 }
 
 void Adoptions::OnParting(const wire::Parting& parting) {
@@ -224,7 +227,7 @@ wire::Response Adoptions::AnswerAtHome(pid_t pid,
                                        const wire::Request& request) const {
   if (request.has_move()) {
     return MigrationRefusal(node_, fmt::format("it is on {} already", node_),
-                          EALREADY);
+                            EALREADY);
   }
   wire::Response response;
   if (request.has_where()) {
@@ -246,8 +249,9 @@ void Adoptions::Ask(pid_t pid, const wire::Request& request,
     return;
   }
   RecordUserIntent(pid, request);
-  const bool by_balancer = TargetsRemoteNode(request) && request.move().asker() ==
-                                                    wire::MoveRequest::BALANCER;
+  const bool by_balancer =
+      TargetsRemoteNode(request) &&
+      request.move().asker() == wire::MoveRequest::BALANCER;
   if (auto why = by_balancer ? WhyBalancerMayNot(pid) : std::nullopt) {
     respond(ProcessStays(request.move().node(), *why));
     return;
@@ -258,9 +262,9 @@ void Adoptions::Ask(pid_t pid, const wire::Request& request,
     if (tries < kMaxTries && (last || last.error().code == ErrorCode::kGone)) {
       Ask(pid, request, respond, tries + 1);
     } else {
-      respond(ErrorResponse(
-          fmt::format("cannot start a home supervisor for process {}: {}", pid,
-                      last ? "it exited on every attempt" : last.error().message)));
+      respond(ErrorResponse(fmt::format(
+          "cannot start a home supervisor for process {}: {}", pid,
+          last ? "it exited on every attempt" : last.error().message)));
     }
   };
   if (const std::string job = jobs_.JobOf(pid); !job.empty()) {

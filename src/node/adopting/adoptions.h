@@ -18,9 +18,9 @@
 #include "base/clock.h"
 #include "base/loop.h"
 #include "job/processes.h"
+#include "node/adopting/active_processes.h"
 #include "node/adopting/adoption_history.h"
 #include "node/adopting/supervisor_launcher.h"
-#include "node/adopting/active_processes.h"
 #include "node/control/control_server.h"
 #include "proto/control.pb.h"
 
@@ -64,7 +64,9 @@ class Adoptions {
   [[nodiscard]] std::map<std::string, pid_t> heads() const;
   // Returns whether a process is adopted or soon will be, so that the balancer
   // needs the nodes' loads.
-  [[nodiscard]] bool NeedsBalancing() const { return !adopted_trees_.empty() || expects_; }
+  [[nodiscard]] bool NeedsBalancing() const {
+    return !adopted_trees_.empty() || expects_;
+  }
 
  private:
   enum class By : std::uint8_t { kPerson, kRule };

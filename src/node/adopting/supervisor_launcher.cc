@@ -33,8 +33,8 @@ Status SupervisorLauncher::Spawn(pid_t head) {
                   .own_session = true}));
   Starting& starting = starting_[head];
   starting.words = std::move(words.out);
-  starting.watch = std::make_unique<ReadWatch>(loop_, starting.words.get(),
-                                               [this, head] { OnStderr(head); });
+  starting.watch = std::make_unique<ReadWatch>(
+      loop_, starting.words.get(), [this, head] { OnStderr(head); });
   return {};
 }
 

@@ -39,8 +39,8 @@ Balancing::Balancing(Loop& loop, const Clock& clock, Hooks hooks)
       random_(RandomId()),
       exec_placement_(loop, clock, ExecPlacementHooks()),
       overload_(loop, clock, {hooks_.has_jobs, [this] {
-                             Tick();
-                           }}) {}
+                                Tick();
+                              }}) {}
 
 ExecPlacement::Hooks Balancing::ExecPlacementHooks() {
   ExecPlacement::Hooks hooks;
@@ -109,7 +109,9 @@ void Balancing::Tick() {
   hooks_.processes([this, begin](wire::Response response) {
     busy_ = false;
     bool soon = Look(std::move(*response.mutable_processes()));
-    const Nanos next = !soon ? kTick : overload_.IsNewlyOverloaded() ? kOverloadTick : kNewProcessTick;
+    const Nanos next = !soon                           ? kTick
+                       : overload_.IsNewlyOverloaded() ? kOverloadTick
+                                                       : kNewProcessTick;
     tick_.Start(std::max(next, kTickBudgetFactor * (clock_.Boot() - begin)),
                 [this] { Tick(); });
   });
@@ -223,7 +225,7 @@ void Balancing::Count(const wire::ProcessStatus& process,
 }
 
 void Balancing::AccountToNode(const wire::ProcessStatus& process,
-                               const ProcessMeter::Rates& rates) {
+                              const ProcessMeter::Rates& rates) {
   if (!moving_.contains(process.pid())) {
     Place(process.pid(), rates.place == process.home() ? "" : rates.place,
           rates.measured ? rates.work : 1);
@@ -294,7 +296,7 @@ bool Balancing::Decide(const std::vector<balancer::NodeView>& nodes,
 }
 
 bool Balancing::IsCostKnown(const balancer::Choice& choice,
-                         const balancer::ProcessView& process) {
+                            const balancer::ProcessView& process) {
   // Anything smaller takes at most a third of a second at 100 Mbit/s.
   constexpr std::uint64_t kLarge = std::uint64_t{4} << 20;
   return process.memory < kLarge || choice.for_memory ||
@@ -309,10 +311,10 @@ void Balancing::Move(const balancer::Choice& choice,
   move.set_node(choice.to);
   move.set_reason(choice.why);
   move.set_asker(wire::MoveRequest::BALANCER);
-  moving_[choice.pid] = {process,
-                         choice.for_memory
-                             ? Nanos(0)
-                             : costs_.Of(choice.to).TransferTime(process.memory)};
+  moving_[choice.pid] = {
+      process, choice.for_memory
+                   ? Nanos(0)
+                   : costs_.Of(choice.to).TransferTime(process.memory)};
   departures_.Add(choice, process, clock_.Boot());
   Place(choice.pid, Away(choice.to), process.work);
   hooks_.move(move, [this, choice,
@@ -348,7 +350,7 @@ void Balancing::OnMoved(const balancer::Choice& choice,
 }
 
 void Balancing::OnMigrationFailed(const balancer::Choice& choice,
-                         const wire::Response& response) {
+                                  const wire::Response& response) {
   departures_.Cancel(choice.pid);
   Place(choice.pid, Away(choice.from), moving_[choice.pid].process.work);
   Known& known = known_[choice.pid];

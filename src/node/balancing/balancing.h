@@ -16,9 +16,9 @@
 #include "balancer/policy.h"
 #include "base/clock.h"
 #include "base/loop.h"
+#include "node/balancing/decision_log.h"
 #include "node/balancing/exec_placement.h"
 #include "node/balancing/overload_detector.h"
-#include "node/balancing/decision_log.h"
 #include "node/balancing/process_meter.h"
 #include "node/membership/link_meter.h"
 #include "proto/control.pb.h"
@@ -79,7 +79,7 @@ class Balancing {
 
  private:
   struct Known {
-    Nanos tried{};      // time of the last failed migration
+    Nanos tried{};        // time of the last failed migration
     Nanos retry_after{};  // end of the backoff after it
     Nanos pause{};
     std::vector<std::string> refused;   // nodes under backoff; empty: all
@@ -93,7 +93,7 @@ class Balancing {
   // soon.
   bool Look(wire::ProcessesResponse processes);
   void AccountToNode(const wire::ProcessStatus& process,
-                      const ProcessMeter::Rates& rates);
+                     const ProcessMeter::Rates& rates);
   // Adds the process's load and declared memory to the totals.
   void Count(const wire::ProcessStatus& process,
              const ProcessMeter::Rates& rates);
@@ -109,13 +109,14 @@ class Balancing {
   // Returns whether the cost of the migration is known. If not, a measurement
   // is under way.
   bool IsCostKnown(const balancer::Choice& choice,
-                const balancer::ProcessView& process);
+                   const balancer::ProcessView& process);
   ExecPlacement::Hooks ExecPlacementHooks();
   void Move(const balancer::Choice& choice,
             const balancer::ProcessView& process,
             std::function<void(bool again)> then);
   void OnMoved(const balancer::Choice& choice, const wire::Response& response);
-  void OnMigrationFailed(const balancer::Choice& choice, const wire::Response& response);
+  void OnMigrationFailed(const balancer::Choice& choice,
+                         const wire::Response& response);
   // Reports the node (empty: home) and the load of a process to ExecPlacement.
   void Place(std::int32_t pid, const std::string& node, double work);
   // Returns `node`, or an empty string if it is the home node.

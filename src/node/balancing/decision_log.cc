@@ -20,7 +20,7 @@ void DecisionLog::Push(Entry entry) {
 }
 
 void DecisionLog::Add(const balancer::Finding& finding,
-                    const balancer::ProcessView& process, Nanos real) {
+                      const balancer::ProcessView& process, Nanos real) {
   Entry entry{finding.kind, finding.to, {}};
   auto& decision = entry.decision;
   decision.set_time(InSeconds(real));

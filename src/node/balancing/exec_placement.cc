@@ -57,9 +57,10 @@ void ExecPlacement::OnRemoteExit() {
 
 void ExecPlacement::ScheduleScan() {
   const Nanos now = clock_.Boot();
-  timer_.Start(std::max(now < eager_until_ ? kEagerScanInterval : kExecPlacementInterval,
-                        not_before_ - now),
-               [this] { Look(); });
+  timer_.Start(
+      std::max(now < eager_until_ ? kEagerScanInterval : kExecPlacementInterval,
+               not_before_ - now),
+      [this] { Look(); });
 }
 
 // The home node's load is corrected for the processes that left, but not for
@@ -122,8 +123,9 @@ void ExecPlacement::CorrectLoads(std::vector<balancer::NodeView>& nodes) const {
   home.runnable = home.owner + home.guests + work[""];
   for (auto& node : std::span(nodes).subspan(1)) {
     const double known = node.owner + work[node.name];
-    node.runnable =
-        hooks_.hosts_only_our_jobs(node) ? known : std::max(node.runnable, known);
+    node.runnable = hooks_.hosts_only_our_jobs(node)
+                        ? known
+                        : std::max(node.runnable, known);
   }
 }
 

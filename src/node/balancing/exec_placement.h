@@ -38,7 +38,8 @@ class ExecPlacement {
     std::function<std::vector<balancer::NodeView>()> nodes;
     // Returns whether no other home node has work on the node.
     std::function<bool(const balancer::NodeView&)> hosts_only_our_jobs;
-    std::function<bool()> is_newly_overloaded;  // regardless of the load average
+    std::function<bool()>
+        is_newly_overloaded;  // regardless of the load average
     // Returns the jobs whose processes migrate individually.
     std::function<JobTrees::Jobs()> jobs;
     // Returns a job's registration, or nullptr if it has exited.

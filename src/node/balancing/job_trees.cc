@@ -6,10 +6,10 @@
 #include "job/processes.h"
 #include "node/balancing/home_counters.h"
 #include "node/balancing/program.h"
-#include "process/time/cpu_time.h"
 #include "process/procfs/sched_time.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
+#include "process/time/cpu_time.h"
 
 namespace ssi {
 
@@ -42,10 +42,9 @@ bool IsOfAnother(pid_t pid, const JobTrees::Jobs& jobs) {
 
 }  // namespace
 
-std::vector<balancer::ProcessSample> JobTrees::SampleJob(const Head& head,
-                                              const Jobs& jobs,
-                                              const balancer::JobTree& tree,
-                                              bool closely) const {
+std::vector<balancer::ProcessSample> JobTrees::SampleJob(
+    const Head& head, const Jobs& jobs, const balancer::JobTree& tree,
+    bool closely) const {
   Nanos now = clock_.Boot();
   std::vector<balancer::ProcessSample> all;
   std::map<pid_t, std::uint64_t> execs;
@@ -84,8 +83,9 @@ std::vector<balancer::ProcessSample> JobTrees::SampleJob(const Head& head,
 
 bool JobTrees::Look(const Jobs& jobs) {
   Nanos now = clock_.Boot();
-  bool has_pending_exec = std::ranges::any_of(
-      trees_, [](const auto& entry) { return entry.second.has_pending_exec(); });
+  bool has_pending_exec = std::ranges::any_of(trees_, [](const auto& entry) {
+    return entry.second.has_pending_exec();
+  });
   bool closely = now - last_full_scan_ >= kFullScanInterval;
   std::uint64_t last = LastPid();
   bool is_new = std::exchange(last_pid_, last) != last || last == 0;

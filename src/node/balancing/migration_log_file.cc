@@ -58,7 +58,7 @@ Result<MigrationLogFile> MigrationLogFile::Open(const std::string& path) {
 }
 
 void MigrationLogFile::Add(const wire::MoveMade& made, const std::string& home,
-                    const std::optional<wire::Decision>& decision) {
+                           const std::optional<wire::Decision>& decision) {
   auto added = AppendLine(path_, AsJsonLine(LineOf(made, home, decision)));
   if (!added && !std::exchange(failing_, true)) {
     spdlog::warn("cannot log migrations: {}", added.error().message);

@@ -44,7 +44,8 @@ void OverloadDetector::Begin() {
 }
 
 bool OverloadDetector::IsNewlyOverloaded() const {
-  return state_ == State::kOverloaded && clock_.Boot() - since_ < kLoadAverageLag;
+  return state_ == State::kOverloaded &&
+         clock_.Boot() - since_ < kLoadAverageLag;
 }
 
 void OverloadDetector::Look() {
@@ -60,8 +61,9 @@ void OverloadDetector::Look() {
   } else if (before != State::kOverloaded || now - seen_ > kOverloadHoldTime) {
     state_ = State::kCalm;
   }
-  timer_.Start(state_ == State::kOverloaded ? kOverloadPollInterval : kCalmPollInterval,
-               [this] { Look(); });
+  timer_.Start(
+      state_ == State::kOverloaded ? kOverloadPollInterval : kCalmPollInterval,
+      [this] { Look(); });
   if (state_ == State::kOverloaded && before != State::kOverloaded) {
     since_ = now;
     hooks_.crowded();

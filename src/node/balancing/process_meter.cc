@@ -53,8 +53,8 @@ Nanos AgeOf(const wire::ProcessStatus& process) {
 
 // The list does not say whether a process is at home only for a syscall. That
 // is inferred if it was remote before and its count of returns has grown.
-std::string ProcessMeter::AssignedNode(const wire::ProcessStatus& process, Nanos now,
-                                  Known& known) {
+std::string ProcessMeter::AssignedNode(const wire::ProcessStatus& process,
+                                       Nanos now, Known& known) {
   const std::string& before = known.rates.place;
   bool left = !process.guest() && process.where() == process.home() &&
               !before.empty() && before != process.home();
@@ -135,12 +135,12 @@ void ProcessMeter::Measure(const Counted& before, const Counted& now, bool home,
   rates.measured = true;
   if (home) {
     rates.call_rates.AtHome(Since(before.home, now.home, now.at - before.at,
-                              std::exchange(known.children, 0)));
+                                  std::exchange(known.children, 0)));
   }
 }
 
 void ProcessMeter::CountForwarded(const wire::ProcessStatus& process, Nanos now,
-                              const balancer::Costs& costs, Known& known) {
+                                  const balancer::Costs& costs, Known& known) {
   ForwardingCounters asked{now, process.home_calls(), process.came_home()};
   ForwardingCounters before = known.asked;
   if (before.at != Nanos(0) && now - before.at < kForwardingSampleTime) {
@@ -156,8 +156,8 @@ void ProcessMeter::CountForwarded(const wire::ProcessStatus& process, Nanos now,
   did.calls = asked.calls - std::min(before.calls, asked.calls);
   did.returns = asked.returns - std::min(before.returns, asked.returns);
   did.link = static_cast<std::int64_t>(did.calls) * costs.call +
-            static_cast<std::int64_t>(2 * did.returns) *
-                costs.MigrationTime(process.memory());
+             static_cast<std::int64_t>(2 * did.returns) *
+                 costs.MigrationTime(process.memory());
   known.rates.call_rates.Away(did, InNanos(known.rates.used));
 }
 
@@ -177,7 +177,7 @@ bool ProcessMeter::IsNewProgram(const wire::ProcessStatus& process,
 }
 
 void ProcessMeter::SampleProcess(const wire::ProcessStatus& process,
-                          const FindNode& node) {
+                                 const FindNode& node) {
   Nanos now = clock_.Boot();
   bool home = IsVisibleInProc(process);
   auto [entry, is_new] = known_.try_emplace(Key(process.job(), process.pid()));

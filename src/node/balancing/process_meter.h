@@ -10,8 +10,8 @@
 #include <string>
 #include <utility>
 
-#include "balancer/costs.h"
 #include "balancer/call_rates.h"
+#include "balancer/costs.h"
 #include "base/clock.h"
 #include "node/balancing/home_counters.h"
 #include "proto/control.pb.h"
@@ -87,14 +87,14 @@ class ProcessMeter {
   using Key = std::pair<std::string, std::int32_t>;  // job, pid at home
 
   static std::string AssignedNode(const wire::ProcessStatus& process, Nanos now,
-                             Known& known);
+                                  Known& known);
   [[nodiscard]] Counted Count(const wire::ProcessStatus& process,
                               Nanos now) const;
   void Begin(const wire::ProcessStatus& process, Nanos now, Known& known) const;
   static void Measure(const Counted& before, const Counted& now, bool home,
                       double crowd, Known& known);
   static void CountForwarded(const wire::ProcessStatus& process, Nanos now,
-                         const balancer::Costs& costs, Known& known);
+                             const balancer::Costs& costs, Known& known);
   static bool IsNewProgram(const wire::ProcessStatus& process, Known& known);
   void CountChild(const wire::ProcessStatus& process);
   void SampleProcess(const wire::ProcessStatus& process, const FindNode& node);

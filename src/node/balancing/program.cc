@@ -66,9 +66,8 @@ std::string ProgramOf(const std::string& file,
   auto first = std::find_if(
       arguments.begin() + 1, arguments.end(),
       [](const std::string& argument) { return !argument.starts_with('-'); });
-  return first == arguments.end()
-             ? file
-             : file + ' ' + first->substr(0, kMaxArgument);
+  return first == arguments.end() ? file
+                                  : file + ' ' + first->substr(0, kMaxArgument);
 }
 
 std::string ProgramOf(pid_t pid) {

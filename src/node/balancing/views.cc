@@ -63,8 +63,8 @@ balancer::ProcessView ViewOf(const wire::ProcessStatus& process,
     return view;
   }
   bool away = view.where != process.home();
-  auto asks =
-      away ? rates.call_rates.Seen(view.used) : rates.call_rates.Expected(view.used);
+  auto asks = away ? rates.call_rates.Seen(view.used)
+                   : rates.call_rates.Expected(view.used);
   view.home_calls = asks.calls;
   view.home_bytes = asks.bytes;
   view.returns = asks.returns;

@@ -27,8 +27,7 @@ Result<Probed> Try(const CheckRow& row, const Ids& forced, Absent& absent,
     root = below->second;
     found = Fail(ErrorCode::kUnsupported, "not tried: needs {}", root);
   } else if (forced.contains(row.id)) {
-    found = Fail(ErrorCode::kUnsupported,
-                 "disabled by SSI_PROBE");
+    found = Fail(ErrorCode::kUnsupported, "disabled by SSI_PROBE");
   } else {
     found = RunBounded(row.probe, limit);
   }

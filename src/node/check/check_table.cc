@@ -20,32 +20,38 @@ using enum Need;
 // ---- the sandbox of guests --------------------------------------------------
 
 constexpr std::array kSandboxRows = {
-    CheckRow{"user_namespace", "user namespaces",
-             "the strongest sandbox; checkpoints", kOptional, "",
-             kBlocksNamespaces, probes::UserNamespace,
-             "Guests get a sandbox without namespaces; there are no checkpoints and no whole jobs. Allow unprivileged user namespaces; in a container, a chroot or a batch job, ask whoever set it up."},
-    CheckRow{"namespaces", "pid, mount, net, ipc, uts namespaces",
-             "isolating guests from this node", kOptional, "user_namespace",
-             kBlocksNamespaces, probes::Namespaces,
-             "Guests get a weaker sandbox. For ENOSPC, raise user.max_*_namespaces; for EINVAL, use a kernel that supports them."},
+    CheckRow{
+        "user_namespace", "user namespaces",
+        "the strongest sandbox; checkpoints", kOptional, "", kBlocksNamespaces,
+        probes::UserNamespace,
+        "Guests get a sandbox without namespaces; there are no checkpoints and "
+        "no whole jobs. Allow unprivileged user namespaces; in a container, a "
+        "chroot or a batch job, ask whoever set it up."},
+    CheckRow{
+        "namespaces", "pid, mount, net, ipc, uts namespaces",
+        "isolating guests from this node", kOptional, "user_namespace",
+        kBlocksNamespaces, probes::Namespaces,
+        "Guests get a weaker sandbox. For ENOSPC, raise user.max_*_namespaces; "
+        "for EINVAL, use a kernel that supports them."},
     CheckRow{"mount", "mounts inside a user namespace",
              "an empty root for guests", kOptional, "user_namespace",
              kBlocksNamespaces, probes::Mount,
              "Guests get a sandbox without namespaces. Where a security module "
              "or a container refuses capabilities inside user namespaces, "
              "allow them for ssi."},
-    CheckRow{"exec_memfd", "executable memfds",
-             "starting a sandbox's init", kForGuests, "", kBlocksMemfds,
-             probes::ExecutableMemfd,
+    CheckRow{"exec_memfd", "executable memfds", "starting a sandbox's init",
+             kForGuests, "", kBlocksMemfds, probes::ExecutableMemfd,
              "This node takes no guests. Allow memfds that can be executed "
              "(memfd_create with MFD_EXEC)."},
-    CheckRow{"sandbox", "a complete sandbox", "running guests",
-             kForGuests, "exec_memfd", kBlocksMemfds,
-             probes::WholeSandbox,
-             "Without namespaces guests compute as fast, but getpid and gettid cost as much as a forwarded call, and reads of home node files are forwarded. If Landlock is missing too (Linux 5.13; landlock in lsm= at boot), this node takes guests only with ssid --weak-sandbox."},
-    CheckRow{"set_tid", "choosing a pid (set_tid)",
-             "a guest keeps its pid", kForGuests, "sandbox", kBlocksNamespaces,
-             probes::ChosenPid,
+    CheckRow{
+        "sandbox", "a complete sandbox", "running guests", kForGuests,
+        "exec_memfd", kBlocksMemfds, probes::WholeSandbox,
+        "Without namespaces guests compute as fast, but getpid and gettid cost "
+        "as much as a forwarded call, and reads of home node files are "
+        "forwarded. If Landlock is missing too (Linux 5.13; landlock in lsm= "
+        "at boot), this node takes guests only with ssid --weak-sandbox."},
+    CheckRow{"set_tid", "choosing a pid (set_tid)", "a guest keeps its pid",
+             kForGuests, "sandbox", kBlocksNamespaces, probes::ChosenPid,
              "This node takes no guests. Use Linux 5.9 or newer built with "
              "CONFIG_CHECKPOINT_RESTORE."},
     CheckRow{"time_namespace", "clock offsets (time namespaces)",
@@ -56,11 +62,14 @@ constexpr std::array kSandboxRows = {
     CheckRow{"trace_inside", "tracing into a sandbox",
              "supervising guests from outside", kForGuests, "set_tid",
              kBlocksTracing, probes::TraceInside,
-             "This node takes no guests. Allow processes to ptrace their descendants."},
-    CheckRow{"file_server", "user file systems (FUSE)",
-             "fast reads of home node files", kOptional, "sandbox",
-             kNoObstacle, probes::FuseFiles,
-             "Guests forward every read of a home node file. Allow user namespaces and access to /dev/fuse (mode 0666, the udev default)."}};
+             "This node takes no guests. Allow processes to ptrace their "
+             "descendants."},
+    CheckRow{
+        "file_server", "user file systems (FUSE)",
+        "fast reads of home node files", kOptional, "sandbox", kNoObstacle,
+        probes::FuseFiles,
+        "Guests forward every read of a home node file. Allow user namespaces "
+        "and access to /dev/fuse (mode 0666, the udev default)."}};
 
 // ---- access to other processes ----------------------------------------------
 
@@ -73,38 +82,47 @@ constexpr std::array kTraceRows = {
         "trace_other", "ptrace of non-child processes",
         "migrating processes not started by ssirun", kOptional, "trace_child",
         kBlocksTracing | kBlocksNonChildTracing, probes::TraceNonChild,
-        "Only processes started by ssirun can migrate. For another program, run `exec ssirun --adopt PID` in the shell that started it."},
+        "Only processes started by ssirun can migrate. For another program, "
+        "run `exec ssirun --adopt PID` in the shell that started it."},
     CheckRow{"signal_mask", "setting a tracee's signal mask",
              "blocking signals during injected calls", kRequired, "trace_child",
              kBlocksTracing, probes::SignalMask,
              "Nothing can migrate. Use Linux 5.14 or newer."},
-    CheckRow{"extended_state", "vector registers (XSAVE)", "migrating register state",
-             kRequired, "trace_child", kBlocksTracing, probes::ExtendedState,
-             "Nothing can migrate. Use a machine and a kernel with XSAVE (no noxsave at boot)."},
+    CheckRow{"extended_state", "vector registers (XSAVE)",
+             "migrating register state", kRequired, "trace_child",
+             kBlocksTracing, probes::ExtendedState,
+             "Nothing can migrate. Use a machine and a kernel with XSAVE (no "
+             "noxsave at boot)."},
     CheckRow{"rseq", "finding restartable sequences",
              "migrating the C library's rseq area", kRequired, "trace_child",
              kBlocksTracing, probes::RestartableSequences,
-             "Processes with glibc 2.35 or newer cannot migrate. Use Linux 5.13 or newer."},
-    CheckRow{"injection", "system call injection",
-             "installing the agent", kRequired, "trace_child",
-             kBlocksTracing, probes::InjectedCall,
-             "Nothing can migrate. Use a kernel with a vdso (no vdso=0 at boot)."},
+             "Processes with glibc 2.35 or newer cannot migrate. Use Linux "
+             "5.13 or newer."},
+    CheckRow{
+        "injection", "system call injection", "installing the agent", kRequired,
+        "trace_child", kBlocksTracing, probes::InjectedCall,
+        "Nothing can migrate. Use a kernel with a vdso (no vdso=0 at boot)."},
     CheckRow{"process_memory", "access to another process's memory",
              "copying images and call buffers", kRequired, "", kBlocksTracing,
              probes::ForeignMemory,
-             "Nothing can migrate. Use a kernel built with CONFIG_CROSS_MEMORY_ATTACH and allow process_vm_readv."},
-    CheckRow{"code_write", "writing a tracee's read-only pages",
-             "the agent's code is never writable", kRequired, "trace_child",
-             kBlocksTracing | kBlocksCodeWrites, probes::CodeWrite,
-             "Nothing can migrate. Use a kernel that lets a tracer write through /proc/PID/mem (CONFIG_PROC_MEM_ALWAYS_FORCE or _FORCE_PTRACE)."},
+             "Nothing can migrate. Use a kernel built with "
+             "CONFIG_CROSS_MEMORY_ATTACH and allow process_vm_readv."},
+    CheckRow{
+        "code_write", "writing a tracee's read-only pages",
+        "the agent's code is never writable", kRequired, "trace_child",
+        kBlocksTracing | kBlocksCodeWrites, probes::CodeWrite,
+        "Nothing can migrate. Use a kernel that lets a tracer write through "
+        "/proc/PID/mem (CONFIG_PROC_MEM_ALWAYS_FORCE or _FORCE_PTRACE)."},
     CheckRow{"pidfd_getfd", "copying another process's descriptor",
              "access to open files on the home node", kForHome, "",
              kBlocksTracing, probes::ForeignDescriptor,
-             "Processes cannot leave this machine, but it can take guests. Allow pidfd_getfd and kcmp (in Docker: --cap-add SYS_PTRACE)."},
+             "Processes cannot leave this machine, but it can take guests. "
+             "Allow pidfd_getfd and kcmp (in Docker: --cap-add SYS_PTRACE)."},
     CheckRow{"proc_fd", "opening descriptors through /proc",
-             "restoring mapped files at home", kRequired, "",
-             kNoObstacle, probes::DescriptorPath,
-             "A migrated process cannot return home. Mount /proc so that users see their own processes in it."}};
+             "restoring mapped files at home", kRequired, "", kNoObstacle,
+             probes::DescriptorPath,
+             "A migrated process cannot return home. Mount /proc so that users "
+             "see their own processes in it."}};
 
 // ---- memory -----------------------------------------------------------------
 
@@ -112,7 +130,8 @@ constexpr std::array kMemoryRows = {
     CheckRow{"pagemap", "page tables (/proc/PID/pagemap)",
              "sending only populated pages", kRequired, "", kNoObstacle,
              probes::PageTable,
-             "Nothing can migrate. Use a kernel built with CONFIG_PROC_PAGE_MONITOR."},
+             "Nothing can migrate. Use a kernel built with "
+             "CONFIG_PROC_PAGE_MONITOR."},
     CheckRow{"pagemap_scan", "PAGEMAP_SCAN (Linux 6.7)",
              "finding those pages fast", kOptional, "pagemap", kNoObstacle,
              probes::PageTableScan,
@@ -126,9 +145,11 @@ constexpr std::array kMemoryRows = {
     CheckRow{"mm_map", "setting the memory layout (PR_SET_MM_MAP)",
              "restoring the heap and arguments", kRequired, "", kNoObstacle,
              probes::MemoryLayout,
-             "Nothing can migrate. Use a kernel built with CONFIG_CHECKPOINT_RESTORE."},
-    CheckRow{"vdso_move", "moving the vdso", "fast clocks at the same address as at home",
-             kForGuests, "", kNoObstacle, probes::MovedVdso,
+             "Nothing can migrate. Use a kernel built with "
+             "CONFIG_CHECKPOINT_RESTORE."},
+    CheckRow{"vdso_move", "moving the vdso",
+             "fast clocks at the same address as at home", kForGuests, "",
+             kNoObstacle, probes::MovedVdso,
              "This node takes no guests. Use a kernel built without "
              "CONFIG_MSEAL_SYSTEM_MAPPINGS."}};
 
@@ -151,7 +172,9 @@ constexpr std::array kFilterRows = {
     CheckRow{"wait_killable", "notified calls that signals do not interrupt",
              "fewer stops per signal", kOptional, "seccomp_notify",
              kBlocksSeccomp, probes::KillableWait,
-             "A signal to a guest blocked in a system call costs two more stops. Use Linux 6.18 or newer, or a kernel from 5.19 on that passes `ssictl check --long`."},
+             "A signal to a guest blocked in a system call costs two more "
+             "stops. Use Linux 6.18 or newer, or a kernel from 5.19 on that "
+             "passes `ssictl check --long`."},
     CheckRow{"seccomp_trace", "seccomp stops for a tracer",
              "calls that bring a process home", kForGuests, "trace_child",
              kBlocksSeccomp | kBlocksTracing, probes::TracedCall,
@@ -167,11 +190,13 @@ constexpr std::array kFilterRows = {
 constexpr std::array kProcessRows = {
     CheckRow{"subreaper", "adoption of orphans (subreaper)",
              "tracking all processes of a job", kRequired, "", kNoObstacle,
-             probes::Subreaper, "The processes of a job cannot be tracked. Use Linux."},
+             probes::Subreaper,
+             "The processes of a job cannot be tracked. Use Linux."},
     CheckRow{"children_file", "lists of children in /proc",
              "tracking all processes of a job", kRequired, "", kNoObstacle,
              probes::ChildrenFile,
-             "The processes of a job cannot be tracked. Use a kernel built with CONFIG_PROC_CHILDREN, with /proc mounted."},
+             "The processes of a job cannot be tracked. Use a kernel built "
+             "with CONFIG_PROC_CHILDREN, with /proc mounted."},
     CheckRow{"futex_waitv", "waiting for many futexes (Linux 5.16)",
              "concurrent forwarded calls", kOptional, "", kNoObstacle,
              probes::FutexWaitv,
@@ -192,31 +217,40 @@ constexpr std::array kProcessRows = {
 constexpr std::array kMachineRows = {
     CheckRow{"memory", "memory for memfds", "images and call buffers",
              kRequired, "", kNoObstacle, probes::Memory,
-             "Guests will be refused or killed for lack of memory. Give this machine or control group 256 MiB or more."},
+             "Guests will be refused or killed for lack of memory. Give this "
+             "machine or control group 256 MiB or more."},
     CheckRow{"open_files", "open files (RLIMIT_NOFILE)",
              "supervising many processes", kRequired, "", kNoObstacle,
              probes::OpenFiles,
-             "Jobs with many processes may fail to migrate. Raise the limit: ulimit -n 1024, or LimitNOFILE= of the service."},
+             "Jobs with many processes may fail to migrate. Raise the limit: "
+             "ulimit -n 1024, or LimitNOFILE= of the service."},
     CheckRow{"processes", "process limit (RLIMIT_NPROC, pids.max)",
              "supervisors and guests", kRequired, "", kNoObstacle,
              probes::Processes,
-             "Migrations fail at the process limit. Raise it: ulimit -u, or TasksMax= of the service or slice."},
+             "Migrations fail at the process limit. Raise it: ulimit -u, or "
+             "TasksMax= of the service or slice."},
     CheckRow{"clock_source", "clocks without a system call",
              "programs that read the time often", kOptional, "", kNoObstacle,
              probes::ClockSource,
-             "Everything works, but reading a clock is slow, at home and away. A clock source such as tsc is unavailable or was marked unstable: see the kernel log."},
-    CheckRow{"cpuid_trap", "CPUID faulting",
-             "guests see their home node's CPU features", kOptional, "",
-             kNoObstacle, probes::CpuidFaulting,
-             "Harmless if all nodes have the same CPU. Otherwise ssi patches guest programs instead, which misses generated code and slows migration."},
+             "Everything works, but reading a clock is slow, at home and away. "
+             "A clock source such as tsc is unavailable or was marked "
+             "unstable: see the kernel log."},
+    CheckRow{
+        "cpuid_trap", "CPUID faulting",
+        "guests see their home node's CPU features", kOptional, "", kNoObstacle,
+        probes::CpuidFaulting,
+        "Harmless if all nodes have the same CPU. Otherwise ssi patches guest "
+        "programs instead, which misses generated code and slows migration."},
     CheckRow{"criu", "saving and restoring a process (CRIU)",
              "checkpoints, whole jobs", kOptional, "", kNoObstacle,
              probes::Criu,
-             "Until this is fixed, jobs cannot be checkpointed or migrated as a whole; all else works.",
+             "Until this is fixed, jobs cannot be checkpointed or migrated as "
+             "a whole; all else works.",
              probes::AdviseOnCriu},
     CheckRow{"kernel", "Linux 6.7 or newer", "provides the features above",
              kOptional, "", kNoObstacle, probes::KernelVersion,
-             "The version alone prevents nothing; the checks above decide. Linux 6.7 or newer is recommended."}};
+             "The version alone prevents nothing; the checks above decide. "
+             "Linux 6.7 or newer is recommended."}};
 
 template <std::size_t... Sizes>
 constexpr auto Join(const std::array<CheckRow, Sizes>&... parts) {

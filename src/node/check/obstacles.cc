@@ -76,7 +76,8 @@ constexpr std::array kSettings = {
             "user.max_time_namespaces is 0: as root, raise it with sysctl."},
     // Documentation/admin-guide/LSM/Yama.rst.
     Setting{kBlocksNonChildTracing, "/proc/sys/kernel/yama/ptrace_scope", IsOne,
-            "kernel.yama.ptrace_scope is 1, which allows tracing only descendants; 0 allows all processes of the same user."},
+            "kernel.yama.ptrace_scope is 1, which allows tracing only "
+            "descendants; 0 allows all processes of the same user."},
     Setting{kBlocksTracing | kBlocksNonChildTracing,
             "/proc/sys/kernel/yama/ptrace_scope", IsTwo,
             "kernel.yama.ptrace_scope is 2, for administrators only: as root, "
@@ -98,8 +99,13 @@ constexpr std::array kSettings = {
     Setting{kBlocksCodeWrites, "/proc/cmdline", ForbidsCodeWrites,
             "The kernel was started with proc_mem.force_override=never: use "
             "ptrace or always."},
-    Setting{~0U, "/proc/self/status", HasFilter,
-            "This shell is under a seccomp filter of a container or batch system, which may be the cause: try outside it, or with a profile that allows unshare, clone3, mount, pivot_root, ptrace, pidfd_getfd, process_vm_readv, userfaultfd and seccomp. Calls that it denies are denied to guests too, even those that would be forwarded."}};
+    Setting{
+        ~0U, "/proc/self/status", HasFilter,
+        "This shell is under a seccomp filter of a container or batch system, "
+        "which may be the cause: try outside it, or with a profile that allows "
+        "unshare, clone3, mount, pivot_root, ptrace, pidfd_getfd, "
+        "process_vm_readv, userfaultfd and seccomp. Calls that it denies are "
+        "denied to guests too, even those that would be forwarded."}};
 
 }  // namespace
 

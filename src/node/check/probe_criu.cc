@@ -11,8 +11,8 @@
 #include "base/files.h"
 #include "base/paths.h"
 #include "checkpoint/criu/find_criu.h"
-#include "checkpoint/space/job_namespaces.h"
 #include "checkpoint/self_test.h"
+#include "checkpoint/space/job_namespaces.h"
 #include "node/check/obstacles.h"
 
 namespace ssi::probes {
@@ -94,8 +94,9 @@ Result<Probed> Criu() {
 }
 
 std::string AdviseOnCriu(const Error& error) {
-  return error.code == ErrorCode::kDenied ? AdviseOnNamespaces(ProgramDirectory())
-                                          : "";
+  return error.code == ErrorCode::kDenied
+             ? AdviseOnNamespaces(ProgramDirectory())
+             : "";
 }
 
 std::string AdviseOnNamespaces(const std::string& programs,
@@ -103,7 +104,8 @@ std::string AdviseOnNamespaces(const std::string& programs,
   const std::string settings =
       ObstaclesInForce(kBlocksNamespaces | kBlocksMemfds, root);
   std::string advice =
-      "Whole jobs and checkpoints need namespaces, which users may not create here. " +
+      "Whole jobs and checkpoints need namespaces, which users may not create "
+      "here. " +
       (settings.empty() ? "Ask an administrator to allow user namespaces."
                         : settings);
   const auto restricts =
@@ -113,7 +115,8 @@ std::string AdviseOnNamespaces(const std::string& programs,
   }
   if (!IsPlainPath(programs)) {
     return advice +
-           " Install ssi in /usr or /usr/local; this check then prints a command that allows them for ssi alone.";
+           " Install ssi in /usr or /usr/local; this check then prints a "
+           "command that allows them for ssi alone.";
   }
   return advice + " Run this as root to allow them for ssi alone:\n" +
          AllowingCommand(programs, root);

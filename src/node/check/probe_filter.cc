@@ -116,7 +116,8 @@ struct Notified {
   Result<Probed> Finish() {
     SSI_ASSIGN(int code, helper.ExitCode());
     if (code != 0) {
-      return Fail(ErrorCode::kUnsupported, "the call returned the wrong result");
+      return Fail(ErrorCode::kUnsupported,
+                  "the call returned the wrong result");
     }
     return Probed{};
   }
@@ -161,14 +162,15 @@ Probed JudgeKernel() {
     case KillableWait::kCleared:
       return {fmt::format("Linux {} passed the long check", release)};
     case KillableWait::kRepeats:
-      return {
-          fmt::format("Linux {} executed a call twice in the long check, so calls stay interruptible",
-                      release),
-          Probed::Quality::kPoor};
+      return {fmt::format("Linux {} executed a call twice in the long check, "
+                          "so calls stay interruptible",
+                          release),
+              Probed::Quality::kPoor};
     case KillableWait::kUntested:
       break;
   }
-  return {fmt::format("Linux {} may execute a call twice (test with `ssictl check --long`), so calls stay interruptible",
+  return {fmt::format("Linux {} may execute a call twice (test with `ssictl "
+                      "check --long`), so calls stay interruptible",
                       release),
           Probed::Quality::kPoor};
 }

@@ -23,8 +23,8 @@
 #include "base/unique_fd.h"
 #include "node/check/check_probes.h"
 #include "node/check/probe_helper.h"
-#include "process/tracing/agent_window.h"
 #include "process/cpu/cpuid_trap.h"
+#include "process/tracing/agent_window.h"
 
 namespace ssi::probes {
 
@@ -194,7 +194,8 @@ Result<Probed> ClockSource() {
 Result<Probed> CpuidFaulting() {
   if (!CpuidTrap::Works()) {
     return Fail(ErrorCode::kUnsupported,
-                "arch_prctl(ARCH_SET_CPUID): not supported by this CPU or virtual machine");
+                "arch_prctl(ARCH_SET_CPUID): not supported by this CPU or "
+                "virtual machine");
   }
   return Probed{};
 }

@@ -20,11 +20,11 @@
 #include "base/unique_fd.h"
 #include "node/check/check_probes.h"
 #include "node/check/probe_helper.h"
-#include "process/tracing/agent_site.h"
 #include "process/kernel.h"
 #include "process/memory/page_scan.h"
-#include "process/procfs/stat_fields.h"
 #include "process/memory/vmas.h"
+#include "process/procfs/stat_fields.h"
+#include "process/tracing/agent_site.h"
 
 #ifndef MFD_EXEC
 #define MFD_EXEC 0x0010U  // NOLINT: the kernel's name (Linux 6.3)

@@ -22,8 +22,8 @@
 #include "files/away/file_server.h"
 #include "node/check/check_probes.h"
 #include "node/check/probe_helper.h"
-#include "process/tracing/agent_site.h"
 #include "process/memory/memory.h"
+#include "process/tracing/agent_site.h"
 #include "process/tracing/tracee.h"
 #include "remote/sandbox/sandbox.h"
 
@@ -215,7 +215,8 @@ Result<Probed> TimeNamespace() {
   std::memcpy(&inside, process.site.window(0).data().data(), sizeof inside);
   Nanos there = InNanos(inside);
   if (there < before + kAhead || there > after + kAhead) {
-    return Fail(ErrorCode::kUnsupported, "the offset has no effect in the namespace");
+    return Fail(ErrorCode::kUnsupported,
+                "the offset has no effect in the namespace");
   }
   return Probed{};
 }

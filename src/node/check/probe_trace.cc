@@ -14,10 +14,10 @@
 #include "base/unique_fd.h"
 #include "node/check/check_probes.h"
 #include "node/check/probe_helper.h"
-#include "process/tracing/injector.h"
 #include "process/memory/memory.h"
-#include "process/tracing/tracee.h"
 #include "process/memory/vmas.h"
+#include "process/tracing/injector.h"
+#include "process/tracing/tracee.h"
 
 namespace ssi::probes {
 
@@ -37,8 +37,8 @@ struct Stopped {
     SSI_TRY(tracee.Interrupt());
     SSI_ASSIGN(Stop stop, tracee.Wait());
     if (stop.kind != Stop::Kind::kInterrupted) {
-      return Fail(ErrorCode::kUnsupported, "expected an interrupt stop, got: {}",
-                  stop.Describe());
+      return Fail(ErrorCode::kUnsupported,
+                  "expected an interrupt stop, got: {}", stop.Describe());
     }
     return Stopped{std::move(helper), tracee};
   }
@@ -158,7 +158,8 @@ Result<Probed> CodeWrite() {
   SSI_ASSIGN(auto stopped, Stopped::Make());
   HostPid pid = stopped.helper.pid();
   SSI_ASSIGN(auto file, MemoryFile::Open(pid));
-  SSI_TRY(file.Write(RemoteAddressOf(page), std::as_bytes(std::span(&kWord, 1))));
+  SSI_TRY(
+      file.Write(RemoteAddressOf(page), std::as_bytes(std::span(&kWord, 1))));
   SSI_ASSIGN(auto read, ReadObject<std::uint64_t>(pid, RemoteAddressOf(page)));
   if (read != kWord) {
     return Fail(ErrorCode::kUnsupported, "the page did not change");

@@ -174,7 +174,8 @@ bool ClusterRequests::MayComeFromPeers(const wire::Request& request) {
 void ClusterRequests::Relay(const wire::Request& request,
                             const Respond& respond) {
   if (!MayComeFromPeers(request)) {
-    respond(ErrorResponse("this request is only accepted on the node itself", EINVAL));
+    respond(ErrorResponse("this request is only accepted on the node itself",
+                          EINVAL));
     return;
   }
   peers_.Ask(request.at(), OfOneNode(request),

@@ -55,11 +55,12 @@ Status AwaitAnswer(int socket, std::chrono::milliseconds limit) {
     int unread = 0;
     if (::ioctl(socket, SIOCOUTQ, &unread) == 0 && unread > 0) {
       return Fail(ErrorCode::kGone,
-                  "ssid has not read the request within {} s: it is stopped, or has no descriptors left; see its log",
+                  "ssid has not read the request within {} s: it is stopped, "
+                  "or has no descriptors left; see its log",
                   kReadLimit.count());
     }
-    }
- if (!IsReady(socket, limit > kReadLimit ? limit - kReadLimit : limit)) {
+  }
+  if (!IsReady(socket, limit > kReadLimit ? limit - kReadLimit : limit)) {
     return Fail(ErrorCode::kGone, "ssid did not answer within {} s",
                 limit.count() / 1000);
   }

@@ -50,7 +50,9 @@ class ControlSockets {
   };
 
   ControlSockets(Loop& loop, OnConnection on_connection)
-      : loop_(loop), on_connection_(std::move(on_connection)), poll_timer_(loop) {}
+      : loop_(loop),
+        on_connection_(std::move(on_connection)),
+        poll_timer_(loop) {}
   static bool IsIntact(const Place& place);
   Status Make(Place& place);
   void Look();

@@ -19,10 +19,10 @@ wire::Response ErrorResponse(const std::string& error, int code) {
 }
 
 wire::Response NoSuchProcess(std::int32_t pid) {
-  return ErrorResponse(
-      fmt::format(
-          "process {} does not belong to a job on this node (see ssictl ps --all)", pid),
-      ESRCH);
+  return ErrorResponse(fmt::format("process {} does not belong to a job on "
+                                   "this node (see ssictl ps --all)",
+                                   pid),
+                       ESRCH);
 }
 
 void JobRequests::AskAll(const wire::Request& request, wire::Response response,

@@ -106,7 +106,8 @@ std::string MostFrequent(
 
 std::string FreezeText(const wire::FreezeStats& freeze) {
   return fmt::format(
-      "downtime {:.1f} ms last, {:.1f} min, {:.1f} median, {:.1f} max, {:.1f} total",
+      "downtime {:.1f} ms last, {:.1f} min, {:.1f} median, {:.1f} max, {:.1f} "
+      "total",
       freeze.last_ms(), freeze.min_ms(), freeze.median_ms(), freeze.max_ms(),
       freeze.total_ms());
 }
@@ -121,7 +122,10 @@ std::string CallsText(const wire::ProcessStats& stats) {
   if (trapped == 0) {
     return "";
   }
-  std::string text = WrapText("    system calls: ", fmt::format("{} needed the home node, {} handled remotely", trapped - answered, answered));
+  std::string text =
+      WrapText("    system calls: ",
+               fmt::format("{} needed the home node, {} handled remotely",
+                           trapped - answered, answered));
   if (stats.home_calls_size() > 0) {
     text += WrapText("    forwarded: ", MostFrequent(stats.home_calls()));
   }
@@ -144,8 +148,8 @@ std::string StatsText(const wire::ProcessStatus& process) {
   std::string text = WrapText("    CPU: ", cpu);
   if (stats.freeze().count() > 0) {
     text += WrapText(kHead, fmt::format("{} migration{}, {}", process.hops(),
-                                       process.hops() == 1 ? "" : "s",
-                                       FreezeText(stats.freeze())));
+                                        process.hops() == 1 ? "" : "s",
+                                        FreezeText(stats.freeze())));
   }
   return text + CallsText(stats);
 }
@@ -256,7 +260,8 @@ std::string JobsTable(const wire::JobsResponse& jobs, Names names) {
                       job.command()});
       if (!job.home_is_up()) {
         advice += fmt::format(
-            "{} is down: `ssirun --restart {}` resumes its job here; make sure that it no longer runs there\n",
+            "{} is down: `ssirun --restart {}` resumes its job here; make sure "
+            "that it no longer runs there\n",
             job.home(), ShellQuote(kept.folder()));
       }
       continue;
@@ -277,13 +282,13 @@ std::string ProcessesText(const wire::ProcessesResponse& processes,
   std::string text;
   for (const auto& process : processes.processes()) {
     text += WrapText(NameOf(process, names) + "  ", process.command());
-    text +=
-        WrapText(kHead, fmt::format("{} on {}, home {}, job {}",
-                                   StateOf(process), process.where(),
-                                   process.home(), process.job().substr(0, 8)));
+    text += WrapText(kHead,
+                     fmt::format("{} on {}, home {}, job {}", StateOf(process),
+                                 process.where(), process.home(),
+                                 process.job().substr(0, 8)));
     if (process.guest()) {
       text += WrapText(kHead, fmt::format("CPU: {} {:.2f} s", process.where(),
-                                         process.cpu_away()));
+                                          process.cpu_away()));
       continue;
     }
     text += process.has_stats()
@@ -341,12 +346,11 @@ std::string ExpectationText(const wire::Expectation& expected) {
                 "this far",
                 expected.runs(), expected.program());
   return WrapText("", fmt::format("expected to use {:.2g} s of a CPU: {}",
-                                 expected.seconds(), source));
+                                  expected.seconds(), source));
 }
 
 std::string DecisionsText(const wire::WhyResponse& why) {
-  std::string text =
-      why.decisions().empty() ? "" : "balancer decisions:\n";
+  std::string text = why.decisions().empty() ? "" : "balancer decisions:\n";
   for (const auto& decision : why.decisions()) {
     std::string times = decision.times() > 1
                             ? fmt::format(" ({} times)", decision.times())
@@ -364,11 +368,12 @@ std::string DecisionsText(const wire::WhyResponse& why) {
 
 std::string WhyText(const wire::WhyResponse& why) {
   const auto& process = why.process();
-  std::string text = fmt::format(
-      "process {} ({}): {} on {}, {} migration{}\n", process.pid(), process.command(), process.state(), process.where(), process.hops(), process.hops() == 1 ? "" : "s");
+  std::string text =
+      fmt::format("process {} ({}): {} on {}, {} migration{}\n", process.pid(),
+                  process.command(), process.state(), process.where(),
+                  process.hops(), process.hops() == 1 ? "" : "s");
   if (process.steered()) {
-    text +=
-        "it is pinned there (ssictl unlock hands it to the balancer)\n";
+    text += "it is pinned there (ssictl unlock hands it to the balancer)\n";
   } else if (!why.unattended().empty()) {
     text += fmt::format(
         "the balancer leaves it alone: {} (ssictl unlock changes that)\n",
@@ -387,7 +392,8 @@ std::string WhyText(const wire::WhyResponse& why) {
 }
 
 std::string BalancerText(const wire::WhyResponse& why) {
-  return (why.has_expectation() ? ExpectationText(why.expectation()) : "") + DecisionsText(why);
+  return (why.has_expectation() ? ExpectationText(why.expectation()) : "") +
+         DecisionsText(why);
 }
 
 }  // namespace ssi

@@ -22,8 +22,8 @@ constexpr int kPollsPerEvictionRequest = 10;
 constexpr int kMaxBackoffPolls = 600;
 // Switches that the user can set. The others follow from options or node state.
 constexpr std::uint32_t kUserSwitches = balancer::kStay | balancer::kLocalStay |
-                                    balancer::kQuiet | balancer::kNoGuests |
-                                    balancer::kAdopt;
+                                        balancer::kQuiet | balancer::kNoGuests |
+                                        balancer::kAdopt;
 
 }  // namespace
 
@@ -94,8 +94,9 @@ void Steering::Look() {
     guests = guests || departure.guests;
   }
   if (guests && looks_ % kPollsPerEvictionRequest == 0) {
-    hooks_.ask_guests_to_leave(leaving() ? "its node is leaving the cluster"
-                                         : "its node is sending all guests home");
+    hooks_.ask_guests_to_leave(leaving()
+                                   ? "its node is leaving the cluster"
+                                   : "its node is sending all guests home");
   }
   ++looks_;
   hooks_.processes([this](const wire::Response& response) {
@@ -182,7 +183,8 @@ void Steering::Send(const wire::ProcessStatus& process) {
   wire::MoveRequest move;
   move.set_pid(process.pid());
   move.set_asker(wire::MoveRequest::ITS_NODE);
-  move.set_reason(leaving() ? "its home is leaving the cluster" : "brought home");
+  move.set_reason(leaving() ? "its home is leaving the cluster"
+                            : "brought home");
   hooks_.move(move, [this, pid = process.pid()](const wire::Response& answer) {
     asked_.erase(pid);
     if (answer.move().outcome() == wire::MoveResponse::MOVED) {

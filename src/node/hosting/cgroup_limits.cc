@@ -100,7 +100,8 @@ bool HasController(const std::string& controllers, const std::string& one) {
 
 }  // namespace
 
-CgroupLimits ReadCgroupLimits(const std::string& groups, const std::string& root) {
+CgroupLimits ReadCgroupLimits(const std::string& groups,
+                              const std::string& root) {
   CgroupLimits limits;
   std::istringstream lines(groups);  // "NUMBER:CONTROLLERS:PATH"
   for (std::string line; std::getline(lines, line);) {

@@ -20,7 +20,7 @@ struct CgroupLimits {
 // is the content of /proc/self/cgroup; `root` is where the hierarchies are
 // mounted.
 CgroupLimits ReadCgroupLimits(const std::string& groups,
-                           const std::string& root = "/sys/fs/cgroup");
+                              const std::string& root = "/sys/fs/cgroup");
 CgroupLimits OwnCgroupLimits();
 
 // Returns the fraction of the last ten seconds in which some task stalled on

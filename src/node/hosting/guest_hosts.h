@@ -58,7 +58,8 @@ class GuestHosts {
   void OnNodeDown(const std::string& node);
   // Call after SIGCHLD.
   void Reap();
-  // Asks all guests to return home, except those from the nodes in `exempt_homes`.
+  // Asks all guests to return home, except those from the nodes in
+  // `exempt_homes`.
   void AskToLeave(const std::string& reason,
                   const std::vector<std::string>& exempt_homes = {});
   // Returns whether List() includes all guests that were asked to leave.

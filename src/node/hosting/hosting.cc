@@ -156,7 +156,8 @@ void Hosting::EnforceOwnerPriority() {
     frozen_ = freeze;
   }
   bool leave = (owner && !freeze) || (now & balancer::kHours) != 0;
-  if (leave && guests_.guests() > 0 && clock_.Boot() - asked_ >= kEvictionRetryInterval) {
+  if (leave && guests_.guests() > 0 &&
+      clock_.Boot() - asked_ >= kEvictionRetryInterval) {
     asked_ = clock_.Boot();
     std::string why =
         balancer::WhyClosed(now & (balancer::kOwner | balancer::kHours));
@@ -172,7 +173,8 @@ void Hosting::EnforceMemoryLimit() {
               kMinFree * static_cast<double>(memory_total_);
   bool too_much =
       most > 0 && static_cast<double>(guests) > (1 - kMinFree) * most;
-  if (guests > 0 && (full || too_much) && clock_.Boot() - asked_ >= kEvictionRetryInterval) {
+  if (guests > 0 && (full || too_much) &&
+      clock_.Boot() - asked_ >= kEvictionRetryInterval) {
     asked_ = clock_.Boot();
     guests_.AskLargestToLeave(
         fmt::format("{} has no memory left for it", options_.name));

@@ -27,7 +27,8 @@ Result<Hours> ParseHours(const std::string& text) {
                ? -1
                : ParseNumber<int>(text.substr(dash + 1)).value_or(-1);
   if (from < 0 || from >= kDay || to < 0 || to > kDay || from == to) {
-    return Fail(ErrorCode::kInvalid, "{} is not a range of hours (like 18-8)", text);
+    return Fail(ErrorCode::kInvalid, "{} is not a range of hours (like 18-8)",
+                text);
   }
   return Hours{from, to};
 }

@@ -35,7 +35,8 @@ class JobHosts {
   [[nodiscard]] SessionHosts& hosts() { return hosts_; }
   // Called when the home node reports that the job has exited.
   void EndJob(const std::string& job);
-  // Asks all jobs to return home, except those from the nodes in `exempt_homes`.
+  // Asks all jobs to return home, except those from the nodes in
+  // `exempt_homes`.
   void AskToLeave(const std::string& reason,
                   const std::vector<std::string>& exempt_homes = {});
   // Adds an entry for each job from another home node.

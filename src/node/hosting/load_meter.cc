@@ -53,15 +53,17 @@ LoadMeter::Busy LoadMeter::Count(Nanos passed, bool first,
       return;
     }
     double part = Part(std::min(more, passed), passed);
-    ProcessOrigin employer = part >= kLeast ? ClassifyProcess(process, heads)
-                                       : ProcessOrigin{ProcessOrigin::Kind::kSsi};
+    ProcessOrigin employer = part >= kLeast
+                                 ? ClassifyProcess(process, heads)
+                                 : ProcessOrigin{ProcessOrigin::Kind::kSsi};
     // If the node is part of a machine, its jobs may run on any CPU but count
     // only toward its own load.
     bool here = employer.kind == ProcessOrigin::Kind::kJob && !cpus_.empty()
                     ? std::ranges::count(heads, employer.head) > 0
                     : IsHere(thread);
     busy.all += here ? part : 0;
-    busy.owner += here && employer.kind == ProcessOrigin::Kind::kOwner ? part : 0;
+    busy.owner +=
+        here && employer.kind == ProcessOrigin::Kind::kOwner ? part : 0;
   };
   int proc = ::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   ForEachNumericEntry(proc, [&](int directory, pid_t pid) {

@@ -20,8 +20,10 @@ constexpr int kMinPolls = 8;
 void LogJob(const wire::JobStatus& job) {
   const auto& saved = job.checkpoints();
   if (saved.folder().empty()) {
-    spdlog::warn("job {} ({}) has no checkpoints: it will not survive this machine's shutdown",
-                 job.pid(), job.command());
+    spdlog::warn(
+        "job {} ({}) has no checkpoints: it will not survive this machine's "
+        "shutdown",
+        job.pid(), job.command());
   } else if (!saved.failure().empty()) {
     spdlog::warn("job {} ({}) was not saved: {}", job.pid(), job.command(),
                  saved.failure());
@@ -34,7 +36,8 @@ void LogJob(const wire::JobStatus& job) {
 }  // namespace
 
 PreemptionHandler::PreemptionHandler(Loop& loop, std::string node,
-                       std::vector<std::string> homes, Hooks hooks, Nanos limit)
+                                     std::vector<std::string> homes,
+                                     Hooks hooks, Nanos limit)
     : node_(std::move(node)),
       homes_(std::move(homes)),
       hooks_(std::move(hooks)),
@@ -47,7 +50,8 @@ void PreemptionHandler::Begin(Respond respond) {
     return;
   }
   spdlog::info(
-      "this machine is about to be preempted: sending guests home and saving jobs");
+      "this machine is about to be preempted: sending guests home and saving "
+      "jobs");
   hooks_.take_no_more_guests();
   looks_ = 0;
   polling_guests_ = true;
@@ -92,8 +96,9 @@ void PreemptionHandler::PollGuests() {
 
 void PreemptionHandler::OnProcesses(const wire::ProcessesResponse& processes) {
   guests_.clear();
-  std::ranges::copy_if(processes.processes(), std::back_inserter(guests_),
-                       [this](const auto& process) { return MustLeave(process); });
+  std::ranges::copy_if(
+      processes.processes(), std::back_inserter(guests_),
+      [this](const auto& process) { return MustLeave(process); });
   bool gone = guests_.empty() && looks_ >= kMinPolls && hooks_.knows_guests();
   if (gone || looks_ >= max_polls_) {
     polling_guests_ = false;

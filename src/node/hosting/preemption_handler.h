@@ -42,8 +42,9 @@ class PreemptionHandler {
   // same batch job. Their guests remain here: at home they would have no more
   // time and less capacity. `limit` is the time allowed for the other guests to
   // leave.
-  PreemptionHandler(Loop& loop, std::string node, std::vector<std::string> homes,
-             Hooks hooks, Nanos limit = std::chrono::seconds(30));
+  PreemptionHandler(Loop& loop, std::string node,
+                    std::vector<std::string> homes, Hooks hooks,
+                    Nanos limit = std::chrono::seconds(30));
 
   // Responds, when done, with the checkpoint status of this node's jobs and the
   // guests that have not left. Calls made meanwhile get the same response.

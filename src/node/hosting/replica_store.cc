@@ -64,9 +64,10 @@ Status WritePart(const std::string& job, unsigned number,
     return Fail(ErrorCode::kProtocol, "invalid file path {}", part.path());
   }
   const bool program = part.path().starts_with(kPrograms);
-  const std::string path = program ? IncomingProgramsPath(job, number) + "/" +
-                                         part.path().substr(kPrograms.size())
-                                   : IncomingPath(job, number) + "/" + part.path();
+  const std::string path = program
+                               ? IncomingProgramsPath(job, number) + "/" +
+                                     part.path().substr(kPrograms.size())
+                               : IncomingPath(job, number) + "/" + part.path();
   SSI_TRY(MakeMissingDirectories(std::filesystem::path(path).parent_path()));
   SSI_ASSIGN(UniqueFd file,
              Open(path, O_WRONLY | O_CREAT, program ? 0700 : 0600));
@@ -90,7 +91,8 @@ Status TakeProgram(Store& store, const checkpoint::KeptProgram& program,
   SSI_ASSIGN(UniqueFd file, Open(path, O_RDONLY));
   SSI_ASSIGN(std::string hash, Sha256OfFile(file.get(), program.size()));
   if (hash != program.sha256()) {
-    return Fail(ErrorCode::kInvalid, "{} was corrupted in transit", program.path());
+    return Fail(ErrorCode::kInvalid, "{} was corrupted in transit",
+                program.path());
   }
   if (::rename(path.c_str(), target.c_str()) != 0) {
     return FailErrno(errno, "rename {}", path);
@@ -171,7 +173,8 @@ void ReplicaStore::Complete(const std::string& job, unsigned number,
                             unsigned keep, const Respond& respond) {
   auto& task = tasks_[job];
   if (task) {
-    respond(ErrorResponse("the node is still verifying the previous checkpoint"));
+    respond(
+        ErrorResponse("the node is still verifying the previous checkpoint"));
     return;
   }
   auto status = std::make_shared<Status>();
@@ -188,7 +191,8 @@ void ReplicaStore::Complete(const std::string& job, unsigned number,
 
 void ReplicaStore::List(wire::JobsResponse& jobs) const {
   std::error_code none;
-  for (const auto& entry : std::filesystem::directory_iterator(directory_, none)) {
+  for (const auto& entry :
+       std::filesystem::directory_iterator(directory_, none)) {
     auto store = Store::OpenToRead(entry.path());
     auto numbers = store ? store->Numbers() : std::unexpected(store.error());
     auto manifest = numbers ? store->Read(numbers->back())

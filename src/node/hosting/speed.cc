@@ -84,8 +84,8 @@ std::string SpeedPath() {
   const char* cache = std::getenv("XDG_CACHE_HOME");
   auto home = HomeDir();
   std::string directory = cache != nullptr && *cache == '/' ? cache
-                       : home && home->starts_with('/')  ? *home + "/.cache"
-                                                         : "";
+                          : home && home->starts_with('/')  ? *home + "/.cache"
+                                                            : "";
   if (!directory.empty()) {
     directory += "/ssi";
     if (MakePrivateDir(directory)) {

@@ -152,7 +152,8 @@ void GossipRoutes::NoteAnswer(NodeId from, bool by_link) {
     route.link_answers = 0;
   } else if (socket_ && ++route.link_answers == kBlocked) {
     spdlog::warn(
-        "node {} answers by TCP, but not by UDP: is UDP to {} blocked? Falling back to TCP, which causes more traffic",
+        "node {} answers by TCP, but not by UDP: is UDP to {} blocked? Falling "
+        "back to TCP, which causes more traffic",
         route.name, route.told);
   }
 }

@@ -13,8 +13,8 @@
 
 #include "base/clock.h"
 #include "base/loop.h"
-#include "node/membership/gossip_wire.h"
 #include "node/log_deduplicator.h"
+#include "node/membership/gossip_wire.h"
 #include "proto/datagram.h"
 #include "proto/datagram_socket.h"
 #include "proto/key.h"

@@ -87,7 +87,8 @@ void LinkMeter::Ask(const std::string& node, bool counts) {
 
 bool LinkMeter::KnowsCapacity(const std::string& node) {
   const auto last = probed_at_.find(node);
-  if (last != probed_at_.end() && clock_.Boot() - last->second < kCapacityLifetime) {
+  if (last != probed_at_.end() &&
+      clock_.Boot() - last->second < kCapacityLifetime) {
     return true;
   }
   if (!probe_) {

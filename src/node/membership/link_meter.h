@@ -23,8 +23,9 @@ class LinkMeter {
  public:
   // Sends a request with `probe_payload` bytes to a node's daemon. Calls
   // `answered` on a response, and never on failure.
-  using SendPing = std::function<void(const std::string& node, std::size_t probe_payload,
-                                   std::function<void()> answered)>;
+  using SendPing =
+      std::function<void(const std::string& node, std::size_t probe_payload,
+                         std::function<void()> answered)>;
   struct Hooks {
     // All nodes, this one first.
     std::function<wire::NodesResponse()> nodes;

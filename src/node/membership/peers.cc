@@ -56,9 +56,8 @@ Peers::~Peers() = default;
 void Peers::Start(const std::string& address,
                   const std::vector<std::string>& join) {
   if (auto status = routes_.Listen(address); !status) {
-    spdlog::warn(
-        "{}: membership falls back to TCP, which causes more traffic",
-        status.error().message);
+    spdlog::warn("{}: membership falls back to TCP, which causes more traffic",
+                 status.error().message);
   }
   if (join.empty()) {
     BecomeUp();

@@ -16,10 +16,10 @@
 #include "base/clock.h"
 #include "base/loop.h"
 #include "base/result.h"
+#include "node/log_deduplicator.h"
 #include "node/membership/event_log.h"
 #include "node/membership/gossip_routes.h"
 #include "node/membership/links.h"
-#include "node/log_deduplicator.h"
 #include "proto/control.pb.h"
 #include "proto/greeting.h"
 #include "proto/key.h"
@@ -111,9 +111,10 @@ class Peers {
   void Exchange(const Links::Target& target);
   void Learn(const wire::NodeInfo& info, bool from_itself);
   [[nodiscard]] bool IsNameConflict(balancer::NodeId node,
-                                  std::uint64_t incarnation);
-  void OnNameConflictChecked(std::uint64_t incarnation, const std::string& address,
-                     const Result<std::string>& there);
+                                    std::uint64_t incarnation);
+  void OnNameConflictChecked(std::uint64_t incarnation,
+                             const std::string& address,
+                             const Result<std::string>& there);
   [[nodiscard]] const wire::NodeInfo* InfoOfNode(balancer::NodeId node) const;
   void SetTimer();
 
@@ -136,13 +137,14 @@ class Peers {
   Links links_;
   std::map<balancer::NodeId, Peer> peers_;
   std::map<std::string, JoinTarget> join_targets_;  // addresses of --join
-  bool joined_ = false;                   // others know this incarnation
+  bool joined_ = false;  // others know this incarnation
   // Address of the later incarnation that others know under this node's name.
   std::string namesake_address_;
   std::uint64_t checked_incarnation_ = 0;  // the last incarnation checked there
-  std::uint64_t max_own_incarnation_ = 0;     // incarnations up to this were our own
-  std::string gone_from_;          // address where no namesake was found
-  Nanos exchanged_{};              // last sync with an unknown sender
+  std::uint64_t max_own_incarnation_ =
+      0;                   // incarnations up to this were our own
+  std::string gone_from_;  // address where no namesake was found
+  Nanos exchanged_{};      // last sync with an unknown sender
   LogDeduplicator repeats_;
   Timer timer_;
   Timer tick_;

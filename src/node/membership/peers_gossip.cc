@@ -191,8 +191,9 @@ bool Peers::IsNameConflict(NodeId node, std::uint64_t incarnation) {
   return true;
 }
 
-void Peers::OnNameConflictChecked(std::uint64_t incarnation, const std::string& address,
-                          const Result<std::string>& there) {
+void Peers::OnNameConflictChecked(std::uint64_t incarnation,
+                                  const std::string& address,
+                                  const Result<std::string>& there) {
   std::string why = there ? "" : there.error().message;
   std::string namesake = Links::NameConflictMessage(self_.name());
   bool itself = why == Links::kItself;
@@ -202,7 +203,8 @@ void Peers::OnNameConflictChecked(std::uint64_t incarnation, const std::string& 
     spdlog::error("{}: the others no longer see this node", namesake);
     return;
   }
-  max_own_incarnation_ = std::max(max_own_incarnation_, incarnation);  // the report will recur
+  max_own_incarnation_ =
+      std::max(max_own_incarnation_, incarnation);  // the report will recur
   gone_from_ = itself ? "" : address;
 }
 

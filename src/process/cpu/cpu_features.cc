@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "base/files.h"
 #include "base/disabled_features.h"
+#include "base/files.h"
 
 namespace ssi {
 
@@ -260,7 +260,7 @@ std::vector<std::string> CpuFeatureSet::RequiredMissingFrom(
 }
 
 void RemoveCpuFeatures(const std::set<std::string, std::less<>>& names,
-              CpuTable& table) {
+                       CpuTable& table) {
   for (const auto& feature : kFeatures) {
     const Word& word = kWordTable[feature.word];
     std::uint32_t left = ~(1U << feature.bit);
@@ -294,11 +294,11 @@ CpuFit FitOf(const CpuFeatureSet& home, const CpuFeatureSet& node) {
     return CpuFit::kLess;
   }
   return node.shows_home || node.MissingFrom(home).empty() ? CpuFit::kEqual
-                                                      : CpuFit::kMore;
+                                                           : CpuFit::kMore;
 }
 
 std::vector<std::string> ExtraCpuFeatures(std::string_view home,
-                                      std::string_view node) {
+                                          std::string_view node) {
   auto of_home = CpuFeatureSet::From(home);
   auto of_node = CpuFeatureSet::From(node);
   return of_home && of_node && FitOf(*of_home, *of_node) == CpuFit::kMore

@@ -57,7 +57,8 @@ inline constexpr std::string_view kLacksInstruction =
     "it uses an instruction that the CPU there lacks";
 
 // Clears the features with these /proc/cpuinfo names from `table`.
-void RemoveCpuFeatures(const std::set<std::string, std::less<>>& names, CpuTable& table);
+void RemoveCpuFeatures(const std::set<std::string, std::less<>>& names,
+                       CpuTable& table);
 
 // Returns this node's CPU. Tests can simulate another CPU by disabling features
 // with SSI_PROBE=-NAME,... in the environment.
@@ -76,7 +77,7 @@ CpuFit FitOf(const CpuFeatureSet& home, const CpuFeatureSet& node);
 // Returns the names of the extra features of a kMore node. Both arguments come
 // from ToText(); the result is empty if either is malformed.
 std::vector<std::string> ExtraCpuFeatures(std::string_view home,
-                                      std::string_view node);
+                                          std::string_view node);
 
 // "avx512f, avx512dq and 5 more".
 std::string FormatFeatureList(const std::vector<std::string>& features);

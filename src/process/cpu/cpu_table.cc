@@ -207,7 +207,7 @@ Result<CpuTable> CpuTableFrom(std::string_view text) {
     table.rows.push_back({leaf, subleaf, eax, ebx, ecx, edx});
   }
   return table.rows.size() <= kMaxCpuRows ? Result<CpuTable>(std::move(table))
-                                           : bad();
+                                          : bad();
 }
 
 }  // namespace ssi

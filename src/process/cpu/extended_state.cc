@@ -72,7 +72,8 @@ Status CopyParts(std::span<const std::byte> area, const XsaveLayout& from,
     }
     const StatePart* part = from.Find(number);
     if (part == nullptr || part->offset + part->size > area.size()) {
-      return Fail(ErrorCode::kProtocol, "XSAVE component {} is out of bounds", number);
+      return Fail(ErrorCode::kProtocol, "XSAVE component {} is out of bounds",
+                  number);
     }
     auto bytes = area.subspan(part->offset, part->size);
     const StatePart* there = to.Find(number);
@@ -135,7 +136,8 @@ Result<std::vector<std::byte>> ConvertState(std::span<const std::byte> area,
   }
   std::vector<std::byte> out(to.Size());
   std::ranges::copy(area.first(kFpxSwBytesOffset), out.begin());
-  PutInto(out, kFpxSwBytesOffset, to.Features());  // as the kernel does for debuggers
+  PutInto(out, kFpxSwBytesOffset,
+          to.Features());  // as the kernel does for debuggers
   SSI_TRY(CopyParts(area, from, to, out));
   return out;
 }

@@ -45,8 +45,8 @@ Result<std::vector<std::byte>> ConvertState(std::span<const std::byte> area,
                                             const XsaveLayout& from,
                                             const XsaveLayout& to);
 
-// The metadata that the kernel writes at offset kFpxSwBytesOffset of a signal frame's
-// XSAVE area (struct _fpx_sw_bytes, uapi/asm/sigcontext.h).
+// The metadata that the kernel writes at offset kFpxSwBytesOffset of a signal
+// frame's XSAVE area (struct _fpx_sw_bytes, uapi/asm/sigcontext.h).
 struct FpxSwBytes {
   std::uint32_t magic = 0;
   std::uint32_t extended_size = 0;  // allocated size, including kMagicEnd
@@ -58,7 +58,7 @@ static_assert(sizeof(FpxSwBytes) == 48);
 constexpr std::size_t kFpxSwBytesOffset = 464;
 constexpr std::uint32_t kMagicBegin = 0x46505853;  // FP_XSTATE_MAGIC1
 constexpr std::uint32_t kMagicEnd = 0x46505845;    // FP_XSTATE_MAGIC2
-constexpr std::size_t kMinXsaveSize = 576;           // x87, SSE and the header
+constexpr std::size_t kMinXsaveSize = 576;         // x87, SSE and the header
 constexpr std::size_t kMaxXsaveSize = 16384;
 
 // Returns true if `area` starts with the complete XSAVE area of a signal frame.

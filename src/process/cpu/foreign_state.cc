@@ -8,8 +8,8 @@
 #include <map>
 #include <set>
 
-#include "process/procfs/auxiliary_vector.h"
 #include "process/memory/memory.h"
+#include "process/procfs/auxiliary_vector.h"
 #include "process/signals/signal_frame.h"
 
 #ifndef AT_MINSIGSTKSZ
@@ -79,7 +79,8 @@ class FrameSearch {
       return;
     }
     // Everything above the lowest address so far has already been scanned.
-    auto [looked, first] = scanned_from_.try_emplace(area->vma.start, area->vma.end);
+    auto [looked, first] =
+        scanned_from_.try_emplace(area->vma.start, area->vma.end);
     std::uint64_t end = looked->second;
     looked->second = std::min(end, sp);
     for (const auto& run : contents_) {
@@ -91,7 +92,8 @@ class FrameSearch {
     }
   }
 
-  void ScanRange(std::uint64_t from, std::uint64_t to, std::uint64_t stack_end) {
+  void ScanRange(std::uint64_t from, std::uint64_t to,
+                 std::uint64_t stack_end) {
     std::uint64_t begin = (from + kAlignment - 1) / kAlignment * kAlignment;
     if (begin >= to) {
       return;
@@ -115,21 +117,23 @@ class FrameSearch {
   const std::vector<ImageArea>& areas_;
   const std::vector<MemoryRun>& contents_;
   std::vector<std::uint64_t> stacks_;
-  std::map<std::uint64_t, std::uint64_t> scanned_from_;  // keyed by mapping start
+  std::map<std::uint64_t, std::uint64_t>
+      scanned_from_;  // keyed by mapping start
   std::set<std::uint64_t> found_;
   std::vector<std::byte> piece_;
 };
 
 Status ConvertFrame(HostPid pid, std::uint64_t address, const XsaveLayout& from,
                     const XsaveLayout& to) {
-  SSI_ASSIGN(auto bytes,
-             ReadObject<FpxSwBytes>(pid, RemoteAddr{address + kFpxSwBytesOffset}));
+  SSI_ASSIGN(auto bytes, ReadObject<FpxSwBytes>(
+                             pid, RemoteAddr{address + kFpxSwBytesOffset}));
   std::vector<std::byte> area(bytes.extended_size);
   SSI_TRY(ReadMemory(pid, RemoteAddr{address}, area));
   auto converted = ConvertFrameState(area, from, to);
   if (!converted) {
-    return std::unexpected(converted.error().WithContext(
-        "a signal handler is under way, and in the context that it interrupted"));
+    return std::unexpected(
+        converted.error().WithContext("a signal handler is under way, and in "
+                                      "the context that it interrupted"));
   }
   return WriteMemory(pid, RemoteAddr{address}, area);
 }

@@ -82,11 +82,12 @@ Status NarrowSaveMasks(HostPid pid, ProcessImage& image) {
       found += sites;
     }
   }
-  constexpr int kMinSites =
-      4;  // save and restore, with XSAVE and with XSAVEC
+  constexpr int kMinSites = 4;  // save and restore, with XSAVE and with XSAVEC
   if (found < kMinSites || has_small_stack) {
     return Fail(ErrorCode::kUnsupported,
-                "this CPU has more registers than the home node's, and saving them could overwrite the stack of a program {}; start it on a machine like this one",
+                "this CPU has more registers than the home node's, and saving "
+                "them could overwrite the stack of a program {}; start it on a "
+                "machine like this one",
                 has_small_stack ? "with such a small signal stack"
                                 : "without glibc's dynamic linker");
   }

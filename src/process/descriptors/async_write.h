@@ -12,7 +12,8 @@ namespace ssi {
 // follows.
 struct AsyncWrite {
   static constexpr std::uint64_t kAtPosition = ~std::uint64_t{0};
-  static constexpr std::uint64_t kMaxWriteSize = 64000;  // max bytes, sent in one part
+  static constexpr std::uint64_t kMaxWriteSize =
+      64000;  // max bytes, sent in one part
 
   std::int32_t number = -1;  // the descriptor
   std::uint32_t zero = 0;

@@ -53,8 +53,7 @@ std::optional<T> OptionValue(HostPid thread, int fd, int option) {
 
 }  // namespace
 
-std::optional<Nanos> SocketTimeout(HostPid thread, std::uint64_t nr,
-                                   int fd) {
+std::optional<Nanos> SocketTimeout(HostPid thread, std::uint64_t nr, int fd) {
   auto option = OptionOf(nr);
   auto limit =
       option ? OptionValue<timeval>(thread, fd, *option) : std::nullopt;

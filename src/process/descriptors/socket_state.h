@@ -15,8 +15,7 @@ namespace ssi {
 // Returns the timeout of syscall `nr` on a thread's socket `fd`:
 // SO_RCVTIMEO or SO_SNDTIMEO (socket(7)). Returns nullopt if there is no
 // timeout, the syscall does not use one, or `fd` is not an accessible socket.
-std::optional<Nanos> SocketTimeout(HostPid thread, std::uint64_t nr,
-                                   int fd);
+std::optional<Nanos> SocketTimeout(HostPid thread, std::uint64_t nr, int fd);
 
 // Returns true if `fd` is a SOCK_STREAM socket.
 bool IsStreamSocket(HostPid thread, int fd);

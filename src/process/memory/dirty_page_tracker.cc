@@ -113,7 +113,8 @@ bool IsFullyTracked(int pagemap, const Vma& area) {
 }
 
 // Write-protects the pages, and appends those that were dirty.
-Status WriteProtect(int pagemap, const Vma& area, std::vector<MemoryRun>& written) {
+Status WriteProtect(int pagemap, const Vma& area,
+                    std::vector<MemoryRun>& written) {
   PagemapScanArg scan = ForContents(area);
   scan.flags = kProtectMatching | kCheckProtectable;
   scan.category_mask |= kPageIsWritten;
@@ -197,7 +198,7 @@ bool DirtyPageTracker::Register(const Vma& area) const {
 }
 
 Status DirtyPageTracker::Take(const Vma& area,
-                          std::vector<MemoryRun>& written) const {
+                              std::vector<MemoryRun>& written) const {
   // Reopened each time, because the fd stays bound to the address space that
   // the process had at open.
   SSI_ASSIGN(UniqueFd pagemap, OpenPagemap(pid_));
@@ -217,7 +218,7 @@ Status DirtyPageTracker::Take(const Vma& area,
 
 // The kernel has a shortcut for exactly this query (pagemap_scan_pmd_entry).
 void DirtyPageTracker::AddPossiblyDirty(const Vma& area,
-                               std::vector<MemoryRun>& runs) const {
+                                        std::vector<MemoryRun>& runs) const {
   PagemapScanArg scan{};
   scan.size = sizeof scan;
   scan.flags = kCheckProtectable;

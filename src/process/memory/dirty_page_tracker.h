@@ -9,9 +9,9 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
-#include "process/tracing/injector.h"
 #include "process/memory/memory.h"
 #include "process/memory/vmas.h"
+#include "process/tracing/injector.h"
 
 namespace ssi {
 

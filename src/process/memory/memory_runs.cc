@@ -21,7 +21,7 @@ void Append(const MemoryRun& run, std::vector<MemoryRun>& runs) {
 }  // namespace
 
 std::vector<MemoryRun> SubtractRuns(const std::vector<MemoryRun>& from,
-                               const std::vector<MemoryRun>& cut) {
+                                    const std::vector<MemoryRun>& cut) {
   std::vector<MemoryRun> left;
   auto next_cut = cut.begin();
   for (const auto& run : from) {
@@ -44,7 +44,7 @@ std::vector<MemoryRun> SubtractRuns(const std::vector<MemoryRun>& from,
 }
 
 std::vector<MemoryRun> IntersectRuns(const std::vector<MemoryRun>& one,
-                              const std::vector<MemoryRun>& other) {
+                                     const std::vector<MemoryRun>& other) {
   std::vector<MemoryRun> common;
   for (auto a = one.begin(), b = other.begin();
        a != one.end() && b != other.end();) {
@@ -64,7 +64,7 @@ std::vector<MemoryRun> IntersectRuns(const std::vector<MemoryRun>& one,
 }
 
 std::vector<MemoryRun> UniteRuns(const std::vector<MemoryRun>& one,
-                                const std::vector<MemoryRun>& other) {
+                                 const std::vector<MemoryRun>& other) {
   std::vector<MemoryRun> sorted;
   std::ranges::merge(one, other, std::back_inserter(sorted), {},
                      &MemoryRun::address, &MemoryRun::address);
@@ -76,7 +76,7 @@ std::vector<MemoryRun> UniteRuns(const std::vector<MemoryRun>& one,
 }
 
 std::vector<MemoryRun> PopRuns(std::vector<MemoryRun>& runs, std::size_t& next,
-                                std::uint64_t most) {
+                               std::uint64_t most) {
   std::vector<MemoryRun> some;
   while (most > 0 && next < runs.size()) {
     MemoryRun& run = runs[next];

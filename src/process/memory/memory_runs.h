@@ -13,17 +13,17 @@ namespace ssi {
 
 // Returns the difference `from` - `cut`.
 std::vector<MemoryRun> SubtractRuns(const std::vector<MemoryRun>& from,
-                               const std::vector<MemoryRun>& cut);
+                                    const std::vector<MemoryRun>& cut);
 // Returns the intersection.
 std::vector<MemoryRun> IntersectRuns(const std::vector<MemoryRun>& one,
-                              const std::vector<MemoryRun>& other);
+                                     const std::vector<MemoryRun>& other);
 // Returns the union, with adjacent runs merged.
 std::vector<MemoryRun> UniteRuns(const std::vector<MemoryRun>& one,
-                                const std::vector<MemoryRun>& other);
+                                 const std::vector<MemoryRun>& other);
 // Removes and returns up to `most` bytes of `runs`, starting at index `next`,
 // which it advances.
 std::vector<MemoryRun> PopRuns(std::vector<MemoryRun>& runs, std::size_t& next,
-                                std::uint64_t most);
+                               std::uint64_t most);
 std::uint64_t SizeOf(const std::vector<MemoryRun>& runs);
 
 }  // namespace ssi

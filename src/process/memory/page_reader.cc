@@ -24,7 +24,7 @@ bool IsZero(std::span<const std::byte> data) {
 }
 
 CapturedMemory ClassifyContents(const std::vector<Vma>& vmas,
-                            std::vector<MemoryRun> contents) {
+                                std::vector<MemoryRun> contents) {
   CapturedMemory memory;
   auto run = contents.begin();
   for (const auto& vma : vmas) {

@@ -60,7 +60,7 @@ class PageReader {
 
 // Finds the unreadable and the file-backed parts of the sorted `contents`.
 CapturedMemory ClassifyContents(const std::vector<Vma>& vmas,
-                            std::vector<MemoryRun> contents);
+                                std::vector<MemoryRun> contents);
 
 // Returns true if all bytes are zero.
 bool IsZero(std::span<const std::byte> data);

@@ -7,8 +7,8 @@
 #include <array>
 #include <cerrno>
 
-#include "base/files.h"
 #include "base/disabled_features.h"
+#include "base/files.h"
 #include "process/kernel.h"
 
 namespace ssi {

@@ -39,7 +39,8 @@ Result<DirtyPageTracker::Pages> PreCopyRounds::Rest(
     SSI_TRY(tracker_.Look(area, pages));
   }
   pages.contents = UniteRuns(pages.contents, {});
-  pages.written = UniteRuns(pages.written, IntersectRuns(pages.contents, forced_dirty_));
+  pages.written =
+      UniteRuns(pages.written, IntersectRuns(pages.contents, forced_dirty_));
   return pages;
 }
 

@@ -45,7 +45,7 @@ class PreCopyRounds {
  private:
   HostPid pid_;
   DirtyPageTracker tracker_;
-  std::vector<MemoryRun> areas_;  // as they were last seen
+  std::vector<MemoryRun> areas_;         // as they were last seen
   std::vector<MemoryRun> forced_dirty_;  // dirty regardless of the tracker
 };
 

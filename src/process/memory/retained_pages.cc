@@ -7,9 +7,9 @@
 #include <algorithm>
 
 #include "base/files.h"
-#include "process/tracing/agent_site.h"
 #include "process/memory/large_areas.h"
 #include "process/memory/memory_runs.h"
+#include "process/tracing/agent_site.h"
 
 namespace ssi {
 
@@ -21,7 +21,8 @@ constexpr std::size_t kMaxRetainedAreas = 256;
 
 // Keeps each mapping's offset within a page table, so that mremap moves whole
 // tables.
-StagingArea LayOutRetained(const std::vector<Vma>& vmas, const std::vector<Vma>& areas) {
+StagingArea LayOutRetained(const std::vector<Vma>& vmas,
+                           const std::vector<Vma>& areas) {
   std::uint64_t room = 0;
   for (const Vma& area : areas) {
     room += area.size() + StagingArea::kTable;
@@ -40,7 +41,7 @@ StagingArea LayOutRetained(const std::vector<Vma>& vmas, const std::vector<Vma>&
 }  // namespace
 
 StagingArea RetainPages(CallRunner& runner, const std::vector<Vma>& vmas,
-                 const std::vector<MemoryRun>& needed) {
+                        const std::vector<MemoryRun>& needed) {
   std::vector<Vma> areas = LargeAreas(vmas);
   std::erase_if(areas, [&needed](const Vma& area) {
     return (area.flags & (kVmaLocked | kVmaSealed | kVmaGrowsDown |

@@ -8,15 +8,15 @@
 
 #include <vector>
 
-#include "process/tracing/call_runner.h"
 #include "process/memory/staging_area.h"
+#include "process/tracing/call_runner.h"
 
 namespace ssi {
 
 // Retains the large mappings that do not overlap `needed`. Returns their new
 // addresses; the result has no parts if nothing was retained.
 StagingArea RetainPages(CallRunner& runner, const std::vector<Vma>& vmas,
-                 const std::vector<MemoryRun>& needed);
+                        const std::vector<MemoryRun>& needed);
 
 // Returns true for a stand-in with retained pages, whose apparent memory use is
 // effectively free memory.

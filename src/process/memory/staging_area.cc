@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
-#include "process/tracing/agent_site.h"
 #include "process/memory/large_areas.h"
 #include "process/memory/memory_runs.h"
+#include "process/tracing/agent_site.h"
 
 namespace ssi {
 
@@ -26,7 +26,7 @@ MemoryRun WithRoom(const MemoryRun& run) {
 }  // namespace
 
 StagingArea StagingArea::For(const std::vector<Vma>& vmas,
-                 const std::vector<MemoryRun>& contents) {
+                             const std::vector<MemoryRun>& contents) {
   const std::vector<MemoryRun> large = RunsOf(LargeAreas(vmas));
   std::vector<MemoryRun> runs;
   for (const MemoryRun& run : large) {
@@ -42,7 +42,8 @@ StagingArea StagingArea::For(const std::vector<Vma>& vmas,
   StagingArea staging;
   std::uint64_t at = (free.value_or(0) + kTable - 1) / kTable * kTable;
   for (const MemoryRun& run : free ? runs : std::vector<MemoryRun>()) {
-    const bool is_dense = used(run) * 10 >= SizeOf(IntersectRuns(large, {run})) * 9;
+    const bool is_dense =
+        used(run) * 10 >= SizeOf(IntersectRuns(large, {run})) * 9;
     staging.parts.push_back({run, at, is_dense ? 1U : 0U});
     at += run.size;
   }
@@ -108,8 +109,8 @@ std::vector<AgentCall> StagingArea::SetupCalls() const {
   return calls;
 }
 
-Status MoveStagedIntoPlace(CallRunner& runner, const StagingArea& staging, const Staged& staged,
-                  const ProcessImage& image) {
+Status MoveStagedIntoPlace(CallRunner& runner, const StagingArea& staging,
+                           const Staged& staged, const ProcessImage& image) {
   const MemoryRun whole = staging.Whole();
   if (std::ranges::any_of(image.areas, [&whole](const ImageArea& area) {
         return area.vma.start < whole.address + whole.size &&

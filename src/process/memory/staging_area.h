@@ -8,8 +8,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "process/tracing/call_runner.h"
 #include "process/image.h"
+#include "process/tracing/call_runner.h"
 
 namespace ssi {
 
@@ -38,7 +38,7 @@ struct StagingArea {
   // growth; `contents` are their populated pages. The result has no parts if no
   // address range is free. Pure.
   static StagingArea For(const std::vector<Vma>& vmas,
-                   const std::vector<MemoryRun>& contents);
+                         const std::vector<MemoryRun>& contents);
 
   std::vector<StagingPart> parts;  // sorted by both addresses
   // Validates the parts: page-aligned, sorted and staged contiguously, as For()
@@ -61,8 +61,8 @@ struct Staged {
 
 // Moves the staged pages into place and unmaps the staging area. Call after
 // MapAreas and before writing the remaining contents.
-Status MoveStagedIntoPlace(CallRunner& runner, const StagingArea& staging, const Staged& staged,
-                  const ProcessImage& image);
+Status MoveStagedIntoPlace(CallRunner& runner, const StagingArea& staging,
+                           const Staged& staged, const ProcessImage& image);
 
 }  // namespace ssi
 

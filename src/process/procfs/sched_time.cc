@@ -34,10 +34,10 @@ std::optional<Nanos> BusyTimeOf(int tasks, pid_t thread) {
 Nanos BusyTimeOf(HostPid process) {
   Nanos sum{};
   ForEachNumericEntry(::open(fmt::format("/proc/{}/task", Raw(process)).c_str(),
-                    O_RDONLY | O_DIRECTORY | O_CLOEXEC),
-             [&sum](int tasks, pid_t thread) {
-               sum += BusyTimeOf(tasks, thread).value_or(Nanos(0));
-             });
+                             O_RDONLY | O_DIRECTORY | O_CLOEXEC),
+                      [&sum](int tasks, pid_t thread) {
+                        sum += BusyTimeOf(tasks, thread).value_or(Nanos(0));
+                      });
   return sum;
 }
 

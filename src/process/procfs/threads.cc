@@ -11,8 +11,8 @@
 
 #include <fmt/format.h>
 
-#include "base/files.h"
 #include "base/fd_reserve.h"
+#include "base/files.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"
 

@@ -269,8 +269,9 @@ Status PutInFront(InjectingRunner& runner, const Task& task, int signal,
                        InOrderOf(wanted.of_process, now.of_process)};
     bool right = SameSignals(next.of_thread, now.of_thread) &&
                  SameSignals(next.of_process, now.of_process);
-    if (right || HasTimerSignal(now.of_thread) || HasTimerSignal(now.of_process) ||
-        !FitsSigpendingLimit(task.thread) || !AllQueueable(task, now.of_process)) {
+    if (right || HasTimerSignal(now.of_thread) ||
+        HasTimerSignal(now.of_process) || !FitsSigpendingLimit(task.thread) ||
+        !AllQueueable(task, now.of_process)) {
       return {};
     }
     SSI_TRY(requeuer.Reorder(now, next));

@@ -2,8 +2,8 @@
 
 #include <vector>
 
-#include "process/time/cpu_clocks.h"
 #include "process/memory/memory.h"
+#include "process/time/cpu_clocks.h"
 #include "process/time/usage_calls.h"
 
 namespace ssi {

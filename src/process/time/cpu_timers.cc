@@ -36,7 +36,8 @@ std::string_view AfterPrefix(std::string_view name, std::string_view text) {
 
 bool TakeTimer(std::string_view& text, TimerLine& timer) {
   auto id = ParseNumber<int>(AfterPrefix("ID: ", TakeLine(text)));
-  auto signal = AfterPrefix("signal: ", TakeLine(text));  // "34/00007f0012345678"
+  auto signal =
+      AfterPrefix("signal: ", TakeLine(text));  // "34/00007f0012345678"
   auto slash = signal.find('/');
   auto signo = ParseNumber<int>(signal.substr(0, slash));
   auto notify = AfterPrefix("notify: ", TakeLine(text));  // "signal/tid.4711"

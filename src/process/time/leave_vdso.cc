@@ -7,10 +7,10 @@
 #include <optional>
 #include <set>
 
-#include "process/time/cpu_clocks.h"
-#include "process/tracing/injector.h"
 #include "process/kernel.h"
 #include "process/memory/memory.h"
+#include "process/time/cpu_clocks.h"
+#include "process/tracing/injector.h"
 #include "process/tracing/signal_requeue.h"
 #include "process/tracing/trap_action.h"
 
@@ -69,7 +69,8 @@ Status FaultInstead(const Tracee& tracee) {
 // Waits for a resumed thread to trap. Returns false if it stopped for another
 // signal. `resume` resumes it after unrelated stops.
 template <typename ResumeFunction>
-Result<bool> AfterTrap(const Tracee& tracee, InterceptedSignals& taken, const ResumeFunction& resume) {
+Result<bool> AfterTrap(const Tracee& tracee, InterceptedSignals& taken,
+                       const ResumeFunction& resume) {
   for (;;) {
     SSI_ASSIGN(Stop stop, tracee.Wait());
     if (stop.Dead()) {
@@ -101,9 +102,9 @@ Result<bool> Step(const Tracee& tracee, InterceptedSignals& taken) {
   return AfterTrap(tracee, taken, [&] { return tracee.SingleStep(); });
 }
 
-// Returns the first return address on the stack for which `should_step` is false. A
-// function sets its frame pointer before any loop, because the vDSO is built
-// with -fno-omit-frame-pointer (arch/x86/entry/vdso/Makefile).
+// Returns the first return address on the stack for which `should_step` is
+// false. A function sets its frame pointer before any loop, because the vDSO is
+// built with -fno-omit-frame-pointer (arch/x86/entry/vdso/Makefile).
 std::optional<RemoteAddr> ReturnOf(HostPid pid, const Registers& registers,
                                    const StepPredicate& should_step) {
   struct Frame {
@@ -127,7 +128,8 @@ std::optional<RemoteAddr> ReturnOf(HostPid pid, const Registers& registers,
 
 // Runs the thread to a temporary breakpoint at `address`. Returns false if it
 // stopped for another signal.
-Result<bool> RunTo(const Tracee& tracee, RemoteAddr address, InterceptedSignals& taken) {
+Result<bool> RunTo(const Tracee& tracee, RemoteAddr address,
+                   InterceptedSignals& taken) {
   constexpr std::array kTrap = {std::byte{0xcc}};  // int3
   SSI_ASSIGN(auto memory, MemoryFile::Open(tracee.pid()));
   std::array<std::byte, 1> code{};

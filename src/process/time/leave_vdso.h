@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "base/result.h"
-#include "process/tracing/tracee.h"
 #include "process/memory/vmas.h"
+#include "process/tracing/tracee.h"
 
 namespace ssi {
 
@@ -22,9 +22,9 @@ namespace ssi {
 // is stopped again on return. Returns kRetry if it takes too many steps.
 Status LeaveVdso(const Tracee& tracee, const std::vector<Vma>& vmas);
 
-// The general form: single-steps a stopped thread while `should_step` is true for
-// its ip. If the code loops, lets it run freely to its return address. Stops
-// early on a fault.
+// The general form: single-steps a stopped thread while `should_step` is true
+// for its ip. If the code loops, lets it run freely to its return address.
+// Stops early on a fault.
 using StepPredicate = std::function<bool(RemoteAddr ip)>;
 Status StepWhile(const Tracee& tracee, const StepPredicate& should_step);
 

@@ -8,8 +8,8 @@
 #include <cstring>
 #include <span>
 
-#include "process/time/added_cpu_time.h"
 #include "process/libc_symbols.h"
+#include "process/time/added_cpu_time.h"
 
 namespace ssi {
 
@@ -56,7 +56,8 @@ Status FindCallSites(const MemoryFile& memory, const Vma& libc,
 Status Divert(const MemoryFile& memory, std::uint64_t return_address,
               std::uint64_t trampoline) {
   const std::uint64_t site = return_address - kSiteSize;
-  const auto distance = static_cast<std::uint32_t>(trampoline - site - kMoveSize);
+  const auto distance =
+      static_cast<std::uint32_t>(trampoline - site - kMoveSize);
   std::array<std::byte, kMoveSize> jump{std::byte{0xe9}};
   std::memcpy(&jump[1], &distance, sizeof distance);
   return memory.Write(RemoteAddr{site}, jump);

@@ -211,8 +211,8 @@ Code TableOf(const ClockOffsets& ahead) {
 
 // `local` is the local function's address, or 0. `clocks` is the mask of clocks
 // that it may read. `table` is the address of the offset table, or 0.
-Trampoline MakeTrampoline(const Detour& detour, std::uint64_t local, std::uint32_t clocks,
-              std::uint64_t table) {
+Trampoline MakeTrampoline(const Detour& detour, std::uint64_t local,
+                          std::uint32_t clocks, std::uint64_t table) {
   Trampoline trampoline;
   Code& code = trampoline.code;
   if (detour.method == Method::kByClock && local != 0) {
@@ -224,8 +224,8 @@ Trampoline MakeTrampoline(const Detour& detour, std::uint64_t local, std::uint32
     code.Put({0xb8}).Number(clocks);          // mov $clocks, %eax
     code.Put({0x0f, 0xa3, 0xf8});             // bt %edi, %eax
     code.Put({0x73, read.Past()}).Put(read);  // jnc the call
-  } else if (detour.method != Method::kByClock && detour.method != Method::kCall &&
-             local != 0) {
+  } else if (detour.method != Method::kByClock &&
+             detour.method != Method::kCall && local != 0) {
     code.JumpTo(local);
   } else if (detour.method == Method::kCall) {
     // Only the vDSO can answer getrandom's query for its state parameters. Fail
@@ -290,8 +290,9 @@ Result<VdsoDetours> MakeDetours(Bytes carried, Bytes local,
   detours.trampolines.resize(kPageSize);
   static_assert(kDetours.size() * kTrampolineSize <= kTableAt);
   Copy(TableOf(addresses.clocks.ahead).bytes(), detours.trampolines, kTableAt);
-  const std::uint64_t table =
-      addresses.clocks.ahead == ClockOffsets{} ? 0 : Raw(addresses.trampolines) + kTableAt;
+  const std::uint64_t table = addresses.clocks.ahead == ClockOffsets{}
+                                  ? 0
+                                  : Raw(addresses.trampolines) + kTableAt;
   std::uint64_t next = 0;
   for (const auto& detour : kDetours) {
     const auto* function = Find(functions, detour.name);
@@ -301,18 +302,21 @@ Result<VdsoDetours> MakeDetours(Bytes carried, Bytes local,
     if (function->size < kJumpSize || function->offset > carried.size() ||
         carried.size() - function->offset < kJumpSize) {
       return Fail(ErrorCode::kUnsupported,
-                  "no room for a jump in {} of the home node's vdso", detour.name);
+                  "no room for a jump in {} of the home node's vdso",
+                  detour.name);
     }
     const auto* target = Find(there, detour.name);
     bool by_call = addresses.clocks.realtime_by_call;
-    bool calls = target == nullptr || (by_call && detour.method == Method::kRealtime);
-    Trampoline trampoline = MakeTrampoline(detour, calls ? 0 : Raw(addresses.local + target->offset),
-                         by_call ? kClocks & ~kRealtimeClocks : kClocks, table);
+    bool calls =
+        target == nullptr || (by_call && detour.method == Method::kRealtime);
+    Trampoline trampoline = MakeTrampoline(
+        detour, calls ? 0 : Raw(addresses.local + target->offset),
+        by_call ? kClocks & ~kRealtimeClocks : kClocks, table);
     Copy(trampoline.code.bytes(), detours.trampolines, next);
     Copy(Code().JumpTo(Raw(addresses.trampolines + next)).bytes(), detours.code,
          function->offset);
-    detours.entries.push_back(
-        {addresses.carried + function->offset, addresses.trampolines + next + trampoline.call});
+    detours.entries.push_back({addresses.carried + function->offset,
+                               addresses.trampolines + next + trampoline.call});
     next += kTrampolineSize;
   }
   return detours;

@@ -39,7 +39,7 @@ struct VdsoDetours {
     // same as at `function`.
     RemoteAddr call;
   };
-  std::vector<std::byte> code;   // the carried vDSO, patched
+  std::vector<std::byte> code;         // the carried vDSO, patched
   std::vector<std::byte> trampolines;  // a page
   std::vector<Entry> entries;
 

@@ -20,7 +20,7 @@ static_assert(sizeof(RseqCriticalSection) == 32);
 }  // namespace
 
 Status AbortRseq(const Tracee& tracee, const RseqConfiguration& rseq,
-                     Registers& registers) {
+                 Registers& registers) {
   if (rseq.area == 0) {
     return {};
   }

@@ -14,7 +14,7 @@ namespace ssi {
 // If the thread is inside a critical section, sets its ip to the abort handler,
 // both in the tracee and in `registers`, which must be its current registers.
 Status AbortRseq(const Tracee& tracee, const RseqConfiguration& rseq,
-                     Registers& registers);
+                 Registers& registers);
 
 }  // namespace ssi
 

@@ -22,7 +22,8 @@ namespace {
 // header, so nothing is written into the tracee.
 Result<UniqueFd> MakeWindowMemory(const Tracee& tracee, Injector& injector,
                                   const std::vector<Vma>& vmas,
-                                  std::size_t windows, std::uint64_t& target_fd) {
+                                  std::size_t windows,
+                                  std::uint64_t& target_fd) {
   auto vdso = std::find_if(vmas.begin(), vmas.end(), [](const Vma& vma) {
     return vma.kind == Vma::Kind::kVdso;
   });
@@ -35,9 +36,9 @@ Result<UniqueFd> MakeWindowMemory(const Tracee& tracee, Injector& injector,
              injector.MustCall("memfd_create", SYS_memfd_create,
                                {vdso->start + kElfPadding, MFD_CLOEXEC}));
   // Through /proc, which works for any thread: the leader may have exited.
-  SSI_ASSIGN(
-      UniqueFd memory,
-      Open(fmt::format("/proc/{}/fd/{}", Raw(tracee.pid()), target_fd), O_RDWR));
+  SSI_ASSIGN(UniqueFd memory,
+             Open(fmt::format("/proc/{}/fd/{}", Raw(tracee.pid()), target_fd),
+                  O_RDWR));
   if (::ftruncate(memory.get(), static_cast<off_t>(windows * kWindowSize)) !=
       0) {
     return FailErrno(errno, "size of an agent's window");
@@ -116,7 +117,8 @@ void AgentSite::MoveTo(RemoteAddr code) {
 }
 
 Result<AgentSite> InstallAgentSite(const Tracee& tracee, Injector& injector,
-                            const std::vector<Vma>& vmas, std::size_t windows) {
+                                   const std::vector<Vma>& vmas,
+                                   std::size_t windows) {
   auto code = FindFree(vmas, SiteSize(windows), kSiteFrom, kSiteLimit);
   if (!code) {
     return Fail(ErrorCode::kUnsupported, "no room for the agent in process {}",

@@ -11,10 +11,10 @@
 
 #include "base/result.h"
 #include "base/unique_fd.h"
+#include "process/memory/vmas.h"
 #include "process/tracing/agent_window.h"
 #include "process/tracing/injector.h"
 #include "process/tracing/tracee.h"
-#include "process/memory/vmas.h"
 
 namespace ssi {
 
@@ -69,7 +69,8 @@ class AgentSite {
 // Maps a site into a process by injecting syscalls into a stopped thread. Does
 // not start the agent. On error the process is left without a site.
 Result<AgentSite> InstallAgentSite(const Tracee& tracee, Injector& injector,
-                            const std::vector<Vma>& vmas, std::size_t windows);
+                                   const std::vector<Vma>& vmas,
+                                   std::size_t windows);
 
 // Resumes a stopped thread in the agent, with its current signal mask.
 // `registers` supplies the values of the registers that the agent does not set.

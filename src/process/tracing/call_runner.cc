@@ -40,7 +40,8 @@ void AgentRunner::Start(std::span<const AgentCall> calls) {
 
 Status AgentRunner::Finish(std::span<AgentCall> calls) {
   if (!posted_) {
-    return Fail(ErrorCode::kGone, "the agent in {} died during an earlier request",
+    return Fail(ErrorCode::kGone,
+                "the agent in {} died during an earlier request",
                 Raw(tracee_.pid()));
   }
   StopStorm storm;
@@ -115,8 +116,8 @@ Status InjectingRunner::Get(std::size_t offset, std::span<std::byte> out) {
   return ReadMemory(pid_, space_ + offset, out);
 }
 
-void CallBatch::Add(const char* what, std::uint64_t nr,
-                    const CallArgs& args, int tolerated) {
+void CallBatch::Add(const char* what, std::uint64_t nr, const CallArgs& args,
+                    int tolerated) {
   calls_.push_back({nr, args, 0});
   entries_.push_back({what, tolerated});
 }

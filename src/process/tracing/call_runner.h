@@ -105,7 +105,8 @@ class CallBatch {
   }
   // Runs the collected syscalls and returns the first failure.
   Status Flush();
-  // For callers that run the syscalls themselves: CheckResults() checks the results.
+  // For callers that run the syscalls themselves: CheckResults() checks the
+  // results.
   [[nodiscard]] std::span<AgentCall> calls() { return calls_; }
   [[nodiscard]] Status CheckResults() const;
 

@@ -7,9 +7,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "process/tracing/abort_rseq.h"
 #include "process/memory/memory.h"
 #include "process/signals/signal_queues.h"
+#include "process/tracing/abort_rseq.h"
 #include "process/tracing/signal_requeue.h"
 #include "process/tracing/stop_storm.h"
 
@@ -22,7 +22,8 @@ namespace {
 // block SIGTRAP and use syscall stops instead, which takes 50 % longer.
 std::uint64_t MaskForCalls(const Tracee& tracee) {
   auto queues = ReadSignalQueues(tracee.pid());
-  bool in_use = queues && (queues->IsPending(SIGTRAP) || queues->Ignores(SIGTRAP));
+  bool in_use =
+      queues && (queues->IsPending(SIGTRAP) || queues->Ignores(SIGTRAP));
   return in_use ? kAllSignals | SignalBit(SIGTRAP) : kAllSignals;
 }
 
@@ -70,7 +71,7 @@ Result<Injector> Injector::Begin(const Tracee& tracee,
   // An rseq critical section never contains a syscall.
   if (!saved.InCall()) {
     (void)AbortRseq(tracee, tracee.GetRseq().value_or(RseqConfiguration{}),
-                        saved);
+                    saved);
   }
   SSI_ASSIGN(auto mask, tracee.GetSignalMask());
   // Without a mask, a signal such as SIGWINCH would turn the stop after a step
@@ -101,8 +102,7 @@ Status Injector::RunToTrap() {
   }
 }
 
-Result<std::int64_t> Injector::Call(std::uint64_t nr,
-                                    const CallArgs& args) {
+Result<std::int64_t> Injector::Call(std::uint64_t nr, const CallArgs& args) {
   SSI_TRY(tracee_.SetRegisters(saved_.ForCall(instruction_, nr, args)));
   SSI_ASSIGN(std::uint64_t mask, tracee_.GetSignalMask());
   if ((mask & SignalBit(SIGTRAP)) != 0) {
@@ -115,8 +115,7 @@ Result<std::int64_t> Injector::Call(std::uint64_t nr,
   return registers.result();
 }
 
-Result<HostPid> Injector::CloneThread(std::uint64_t nr,
-                                      const CallArgs& args) {
+Result<HostPid> Injector::CloneThread(std::uint64_t nr, const CallArgs& args) {
   cloned_ = 0;
   // A pending stop makes clone fail with ERESTARTNOINTR (copy_process,
   // kernel/fork.c). The stop is consumed by the time of the retry.

@@ -43,8 +43,7 @@ class Injector {
   // Starts a blocking syscall and interrupts it at once. Returns rax: a restart
   // code, or the result if it did not block. The caller must set the registers
   // afterwards.
-  Result<std::int64_t> CallAndInterrupt(std::uint64_t nr,
-                                        const CallArgs& args);
+  Result<std::int64_t> CallAndInterrupt(std::uint64_t nr, const CallArgs& args);
 
   // Restores the registers and the mask. The tracee stays stopped in the signal
   // delivery path.

@@ -2,8 +2,8 @@
 
 namespace ssi {
 
-Registers Registers::ForCall(RemoteAddr syscall_instruction,
-                             std::uint64_t nr, const CallArgs& args) const {
+Registers Registers::ForCall(RemoteAddr syscall_instruction, std::uint64_t nr,
+                             const CallArgs& args) const {
   Registers made = *this;
   made.raw_.rip = Raw(syscall_instruction);
   made.raw_.rax = nr;

@@ -39,7 +39,8 @@ class Registers {
   [[nodiscard]] CallArgs args() const {
     return {raw_.rdi, raw_.rsi, raw_.rdx, raw_.r10, raw_.r8, raw_.r9};
   }
-  [[nodiscard]] bool IsInCallWith(std::uint64_t nr, const CallArgs& args) const {
+  [[nodiscard]] bool IsInCallWith(std::uint64_t nr,
+                                  const CallArgs& args) const {
     return InCall() && call_number() == nr && this->args() == args;
   }
   [[nodiscard]] std::int64_t result() const {
@@ -75,8 +76,7 @@ class Registers {
   }
   // Likewise for the `syscall` that precedes address `after`. Also works if the
   // thread was preempted just before it, when orig_rax shows no syscall.
-  [[nodiscard]] bool AboutToRestart(std::uint64_t nr,
-                                    RemoteAddr after) const {
+  [[nodiscard]] bool AboutToRestart(std::uint64_t nr, RemoteAddr after) const {
     return raw_.rax == nr && raw_.rip + kSyscallLength == Raw(after);
   }
   // Undoes that setup, as if the syscall had just been interrupted with restart
@@ -125,8 +125,7 @@ class Registers {
 
   // Registers for executing `number(args)` at a `syscall` instruction.
   [[nodiscard]] Registers ForCall(RemoteAddr syscall_instruction,
-                                  std::uint64_t nr,
-                                  const CallArgs& args) const;
+                                  std::uint64_t nr, const CallArgs& args) const;
   // Registers for jumping to `entry` with rbx = `argument`, no stack and no
   // syscall in progress.
   [[nodiscard]] Registers ForJump(RemoteAddr entry, RemoteAddr argument) const;

@@ -131,8 +131,9 @@ RemoteAccess::State StateOf(const Registers& registers) {
   return WithSafeFlags(state);
 }
 
-Registers AfterRemoteAccess(const Registers& before, const RemoteAccess::State& state,
-                     std::size_t length) {
+Registers AfterRemoteAccess(const Registers& before,
+                            const RemoteAccess::State& state,
+                            std::size_t length) {
   Raws raw = before.raw();
   for (std::size_t i = 0; i < kGeneral.size(); ++i) {
     raw.*kGeneral.at(i) = state.general.at(i);

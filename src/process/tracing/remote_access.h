@@ -35,8 +35,9 @@ std::size_t LengthOfRemoteAccess(std::span<const std::uint8_t> code);
 RemoteAccess::State StateOf(const Registers& registers);
 RemoteAccess::State WithSafeFlags(RemoteAccess::State state);
 // Returns `before` with `state` applied and rip advanced past the instruction.
-Registers AfterRemoteAccess(const Registers& before, const RemoteAccess::State& state,
-                     std::size_t length);
+Registers AfterRemoteAccess(const Registers& before,
+                            const RemoteAccess::State& state,
+                            std::size_t length);
 
 }  // namespace ssi
 

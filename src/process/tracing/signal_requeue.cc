@@ -84,7 +84,7 @@ Status HoldTrap(const Tracee& thread) {
 }
 
 Status RequeueSignal(const Tracee& thread, const siginfo_t& info,
-                  bool& stop_pending) {
+                     bool& stop_pending) {
   SSI_TRY(EnterDelivery(thread, 0, stop_pending));
   SSI_TRY(thread.SetSignalInfo(info));
   return EnterDelivery(thread, info.si_signo, stop_pending);

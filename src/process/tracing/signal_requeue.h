@@ -41,7 +41,7 @@ Status HoldTrap(const Tracee& thread);
 // Requeues a signal that was taken from the ptrace-stopped `thread`. All
 // signals are blocked from then on.
 Status RequeueSignal(const Tracee& thread, const siginfo_t& info,
-                  bool& stop_pending);
+                     bool& stop_pending);
 
 }  // namespace ssi
 

@@ -3,10 +3,10 @@
 #include <signal.h>
 #include <sys/syscall.h>
 
-#include "process/tracing/injector.h"
 #include "process/kernel.h"
 #include "process/memory/memory.h"
 #include "process/signals/signal_queues.h"
+#include "process/tracing/injector.h"
 
 namespace ssi {
 

@@ -15,10 +15,8 @@
 #include <cerrno>
 #include <cstring>
 
-#include "base/fault.h"
 #include "base/disabled_features.h"
-#include "process/tracing/agent_site.h"
-#include "process/tracing/call_runner.h"
+#include "base/fault.h"
 #include "process/capture.h"
 #include "process/cpu/cpu_features.h"
 #include "process/cpu/cpu_numbers.h"
@@ -27,6 +25,8 @@
 #include "process/cpu/linker_save_mask.h"
 #include "process/memory/memory_runs.h"
 #include "process/procfs/threads.h"
+#include "process/tracing/agent_site.h"
+#include "process/tracing/call_runner.h"
 #include "remote/missing_feature.h"
 #include "remote/sandbox/sandbox_protocol.h"
 #include "supervisor/killable_wait.h"
@@ -124,7 +124,8 @@ Status Body::MakeStagingArea(const StagingArea& staging) {
   std::vector<AgentCall> calls = staging.SetupCalls();
   SSI_TRY(AgentRunner(tracee_, site_->window(0)).Run(calls));
   if (!StagingArea::SetupSucceeded(calls)) {
-    return Fail(ErrorCode::kUnsupported, "no room for the pre-copy staging area");
+    return Fail(ErrorCode::kUnsupported,
+                "no room for the pre-copy staging area");
   }
   staging_ = staging;
   return {};
@@ -138,7 +139,8 @@ Status Body::Fill(const CapturedProcess& incoming, const LocalFile& local_file,
     highest = std::max(highest, thread.tid);
   }
   if (HasNamespaces(sandbox_) && ExceedsSimulatedPidMax(highest)) {
-    return std::unexpected(ExplainPidError(highest, SystemError(EINVAL, "set_tid")));
+    return std::unexpected(
+        ExplainPidError(highest, SystemError(EINVAL, "set_tid")));
   }
   if (incoming.image.pid != home_pid_) {
     return Fail(ErrorCode::kProtocol, "the image belongs to another process");
@@ -147,7 +149,8 @@ Status Body::Fill(const CapturedProcess& incoming, const LocalFile& local_file,
   for (auto& area : incoming_.image.areas) {
     if (area.vma.start < Raw(own_page_) + site_->size() &&
         Raw(own_page_) < area.vma.end) {
-      return Fail(ErrorCode::kRetry, "a new mapping overlaps the runtime's page");
+      return Fail(ErrorCode::kRetry,
+                  "a new mapping overlaps the runtime's page");
     }
     // A mapping that the stand-in keeps is an ordinary file mapping here.
     if (area.source == ImageArea::Source::kKept) {
@@ -196,10 +199,11 @@ Status Body::MapContents(const LocalFile& local_file, const VdsoClocks& clocks,
   const MemoryRun site{Raw(own_page_), site_->size()};
   const bool has_staging = !staging_.parts.empty();
   SSI_TRY(UnmapRanges(
-      runner, RangesToUnmap(now, has_staging ? UniteRuns({site}, {staging_.Whole()})
-                                           : std::vector{site})));
+      runner,
+      RangesToUnmap(now, has_staging ? UniteRuns({site}, {staging_.Whole()})
+                                     : std::vector{site})));
   SSI_ASSIGN(auto vdso, VdsoProxy::Place(runner, pid(), now, incoming_.image,
-                                           site, clocks));
+                                         site, clocks));
   vdso_.emplace(std::move(vdso));
   std::map<std::uint32_t, FileToMap> fds_by_id;
   auto number_of = [&](std::uint32_t id) -> Result<FileToMap> {
@@ -217,8 +221,9 @@ Status Body::MapContents(const LocalFile& local_file, const VdsoClocks& clocks,
   };
   SSI_TRY(
       MapAreas(runner, incoming_.image, incoming_.memory.contents, number_of));
-  SSI_TRY(has_staging ? MoveStagedIntoPlace(runner, staging_, staged, incoming_.image)
-                    : Status());
+  SSI_TRY(has_staging
+              ? MoveStagedIntoPlace(runner, staging_, staged, incoming_.image)
+              : Status());
   return LearnFiles();
 }
 
@@ -315,7 +320,7 @@ Status Body::InstallFilter(Sandbox& sandbox, InjectingRunner& runner,
   if (made < 0) {
     return std::unexpected(
         WithCheckHint("guest_filter",
-              SystemError(static_cast<int>(-made), "seccomp filter")));
+                      SystemError(static_cast<int>(-made), "seccomp filter")));
   }
   SSI_ASSIGN(UniqueFd listener, GiveFile(runner, static_cast<int>(made)));
   SSI_ASSIGN(auto held, sandbox.Hold(listener));

@@ -21,15 +21,15 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
-#include "process/tracing/agent_site.h"
 #include "process/image.h"
-#include "process/memory/page_scan.h"
-#include "process/rebuild.h"
-#include "process/memory/staging_area.h"
-#include "process/tracing/tracee.h"
 #include "process/memory/dirty_page_tracker.h"
-#include "remote/body/vdso_proxy.h"
+#include "process/memory/page_scan.h"
+#include "process/memory/staging_area.h"
+#include "process/rebuild.h"
+#include "process/tracing/agent_site.h"
+#include "process/tracing/tracee.h"
 #include "remote/body/cpuid_patches.h"
+#include "remote/body/vdso_proxy.h"
 #include "remote/guest/guest_thread.h"
 #include "remote/sandbox/sandbox.h"
 #include "supervisor/filter.h"
@@ -70,7 +70,8 @@ class Body {
       const VdsoClocks& clocks = {});
   // Build() in steps, for pre-copy: Spawn, MakeStagingArea, (pages), Fill.
   // `code` is an address where the image has room for the runtime pages.
-  static Result<Body> Spawn(Sandbox& sandbox, HomePid home_pid, RemoteAddr code);
+  static Result<Body> Spawn(Sandbox& sandbox, HomePid home_pid,
+                            RemoteAddr code);
   Status MakeStagingArea(const StagingArea& staging);
   Status Fill(const CapturedProcess& incoming, const LocalFile& local_file,
               std::span<const std::shared_ptr<const UniqueFd>> opened,
@@ -162,7 +163,9 @@ class Body {
   // Starts dirty page tracking by injecting syscalls into a stopped thread.
   Result<DirtyPageTracker> Track(const Tracee& tracee);
   // The scratch page, which holds `in` and `out` of Inject().
-  [[nodiscard]] RemoteAddr scratch_page() const { return own_page_ + kPageSize; }
+  [[nodiscard]] RemoteAddr scratch_page() const {
+    return own_page_ + kPageSize;
+  }
 
   // Call after the guest has mapped home file `file` at `address`. Records the
   // local device and inode from /proc/PID/maps, for FileOf().
@@ -211,7 +214,7 @@ class Body {
   };
   // Builds the clone or clone3 call, writing its argument struct to `at`.
   [[nodiscard]] Result<CloneCall> PrepareClone(RemoteAddr at, clone_args args,
-                                             HomePid tid) const;
+                                               HomePid tid) const;
   static Result<std::int64_t> MakeClone(const Tracee& tracee,
                                         const Registers& before,
                                         const CloneCall& call, HostPid& made);
@@ -248,7 +251,7 @@ class Body {
   };
   std::shared_ptr<const Filter> filter_;
   GuestThread::Wait wait_ = GuestThread::Wait::kKillable;
-  std::optional<VdsoProxy> vdso_;   // from Build on
+  std::optional<VdsoProxy> vdso_;     // from Build on
   std::vector<HostPid> out_of_vdso_;  // threads that Capture moved out of it
   bool leader_exited_ = false;
   std::map<HomePid, HostPid> threads_;           // without the leader

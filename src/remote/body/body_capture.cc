@@ -3,10 +3,10 @@
 #include <utility>
 
 #include "base/files.h"
-#include "process/tracing/call_runner.h"
 #include "process/capture.h"
 #include "process/memory/page_reader.h"
 #include "process/memory/page_scan.h"
+#include "process/tracing/call_runner.h"
 #include "remote/body/body.h"
 
 namespace ssi {
@@ -15,9 +15,10 @@ Status Body::LeaveVdso(const Tracee& tracee, const std::vector<Vma>& vmas) {
   SSI_TRY(vdso_->Leave(tracee));
   out_of_vdso_.push_back(tracee.pid());
   SSI_ASSIGN(bool awaited, vdso_->HasSignalFrameInBlock(tracee, vmas));
-  return awaited ? Fail(ErrorCode::kRetry,
-                        "a handler for a fault in this node's vdso is under way")
-                 : Status();
+  return awaited
+             ? Fail(ErrorCode::kRetry,
+                    "a handler for a fault in this node's vdso is under way")
+             : Status();
 }
 
 Status Body::CaptureThreads(const std::vector<Vma>& vmas, ProcessImage& image) {

@@ -109,9 +109,9 @@ Status Body::PlaceSharedFiles(CallRunner& runner) {
   for (std::size_t i = 0; i < taken_files_.size(); ++i) {
     for (std::int32_t fd : taken_files_[i].second) {
       dup_calls.push_back({SYS_dup2,
-                        {static_cast<std::uint64_t>(calls[i].result),
-                         static_cast<std::uint64_t>(fd)},
-                        0});
+                           {static_cast<std::uint64_t>(calls[i].result),
+                            static_cast<std::uint64_t>(fd)},
+                           0});
     }
   }
   dup_calls.push_back({SYS_close_range, {base, ~0U, 0}, 0});

@@ -8,12 +8,12 @@
 #include <thread>
 #include <utility>
 
-#include "process/tracing/call_runner.h"
 #include "process/capture.h"
 #include "process/cpu/cpuid_trap.h"
 #include "process/cpu/foreign_state.h"
 #include "process/kernel.h"
 #include "process/procfs/threads.h"
+#include "process/tracing/call_runner.h"
 #include "remote/body/body.h"
 #include "remote/missing_feature.h"
 
@@ -32,8 +32,7 @@ struct Placed {
 };
 
 // With these flags the kernel stores its own tid in user memory.
-constexpr std::uint64_t kSetTidFlags =
-    CLONE_PARENT_SETTID | CLONE_CHILD_SETTID;
+constexpr std::uint64_t kSetTidFlags = CLONE_PARENT_SETTID | CLONE_CHILD_SETTID;
 
 Result<Stop> NextStop(const Tracee& tracee) {
   SSI_ASSIGN(Stop stop, tracee.Wait());
@@ -73,7 +72,7 @@ void Body::Forget(HomePid tid) {
 // supports the flags: containers allow it, and no other thread can modify its
 // arguments.
 Result<Body::CloneCall> Body::PrepareClone(RemoteAddr at, clone_args args,
-                                         HomePid tid) const {
+                                           HomePid tid) const {
   if (HasNamespaces(sandbox_)) {
     args.set_tid = Raw(at) + offsetof(Placed, tid);
     args.set_tid_size = 1;
@@ -93,8 +92,7 @@ Result<Body::CloneCall> Body::PrepareClone(RemoteAddr at, clone_args args,
 
 // Emulates CLONE_*_SETTID with the home tid, before either thread resumes. Like
 // the kernel, ignores bad addresses.
-void Body::WriteTid(const clone_args& args, HostPid made,
-                       HomePid tid) const {
+void Body::WriteTid(const clone_args& args, HostPid made, HomePid tid) const {
   if ((args.flags & CLONE_PARENT_SETTID) != 0) {
     (void)WriteObject(living(), RemoteAddr{args.parent_tid}, Raw(tid));
   }

@@ -36,7 +36,8 @@ Status CpuidPatches::Patch(HostPid pid, const Vma& area) {
   }
   if (area.size() > kMaxScannedCode) {
     return Fail(ErrorCode::kUnsupported,
-                "the CPU there has features that the home node lacks, and cannot hide them from a library with over 256 MB of code");
+                "the CPU there has features that the home node lacks, and "
+                "cannot hide them from a library with over 256 MB of code");
   }
   SSI_ASSIGN(const auto memory, MemoryFile::Open(pid));
   const std::string code = ReadCode(memory, area.start, area.size());

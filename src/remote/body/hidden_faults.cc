@@ -15,7 +15,7 @@ namespace {
 // If a thread blocks or ignores a fault signal, the kernel unblocks it and
 // resets its action (force_sig_info_to_task, kernel/signal.c). Undoes that.
 void UndoForcedSignal(int signal, Body& body, const Tracee& tracee,
-              const ThreadSignals& signals) {
+                      const ThreadSignals& signals) {
   bool blocked = (signals.mask & SignalBit(signal)) != 0;
   if (blocked) {
     (void)tracee.SetSignalMask(signals.mask);
@@ -50,7 +50,9 @@ bool MayRunAtHome(Body& body, const Tracee& tracee, const CpuTable& home,
                   const ThreadSignals& signals) {
   const auto info = tracee.GetSignalInfo();
   if (!info || info->si_code <= 0 ||
-      CpuFeatureSet::Of(home).MissingFrom(CpuFeatureSet::Of(CpuHere())).empty()) {
+      CpuFeatureSet::Of(home)
+          .MissingFrom(CpuFeatureSet::Of(CpuHere()))
+          .empty()) {
     return false;
   }
   UndoForcedSignal(SIGILL, body, tracee, signals);

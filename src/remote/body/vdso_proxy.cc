@@ -8,10 +8,10 @@
 #include <array>
 #include <cstring>
 
-#include "process/tracing/agent_site.h"
 #include "process/kernel.h"
-#include "process/time/leave_vdso.h"
 #include "process/memory/memory.h"
+#include "process/time/leave_vdso.h"
+#include "process/tracing/agent_site.h"
 
 namespace ssi {
 
@@ -86,10 +86,10 @@ Result<std::uint64_t> SpanOf(const std::vector<ImageArea>& areas) {
 }  // namespace
 
 Result<VdsoProxy> VdsoProxy::Place(CallRunner& runner, HostPid pid,
-                                       const std::vector<Vma>& now,
-                                       const ProcessImage& image,
-                                       const MemoryRun& own,
-                                       const VdsoClocks& clocks) {
+                                   const std::vector<Vma>& now,
+                                   const ProcessImage& image,
+                                   const MemoryRun& own,
+                                   const VdsoClocks& clocks) {
   auto kernel = KernelPages(now);
   SSI_ASSIGN(auto local, CodeOf(pid, kernel));
   auto there = AreasOf(image);
@@ -111,13 +111,13 @@ Result<VdsoProxy> VdsoProxy::Place(CallRunner& runner, HostPid pid,
                            carried.block_.size + carried.spare_.size));
   carried.spare_.address = carried.block_.address + carried.block_.size;
   RemoteAddr trampolines{carried.block_.address};
-  SSI_ASSIGN(
-      carried.detours_,
-      MakeDetours(image.vdso, local,
-                  {.carried = RemoteAddr{vdso->start},
-                   .trampolines = trampolines,
-                   .local = trampolines + kPageSize + (VdsoIn(kernel)->start - from),
-                   .clocks = clocks}));
+  SSI_ASSIGN(carried.detours_,
+             MakeDetours(image.vdso, local,
+                         {.carried = RemoteAddr{vdso->start},
+                          .trampolines = trampolines,
+                          .local = trampolines + kPageSize +
+                                   (VdsoIn(kernel)->start - from),
+                          .clocks = clocks}));
   SSI_TRY(carried.MakeBlock(runner, kernel));
   SSI_ASSIGN(auto memory, MemoryFile::Open(pid));
   SSI_TRY(memory.Write(trampolines, carried.detours_.trampolines));
@@ -129,7 +129,7 @@ Result<VdsoProxy> VdsoProxy::Place(CallRunner& runner, HostPid pid,
 
 // Never writable: code is written through /proc/PID/mem.
 Status VdsoProxy::MakeBlock(CallRunner& runner,
-                              const std::vector<Vma>& kernel) {
+                            const std::vector<Vma>& kernel) {
   CallBatch batch(runner);
   for (const auto& vma : kernel) {
     batch.Add("mremap of the vdso", SYS_mremap,
@@ -160,8 +160,7 @@ Status VdsoProxy::Leave(const Tracee& tracee) const {
                                       : Status();
 }
 
-Status VdsoProxy::LeaveBlock(const Tracee& tracee,
-                               Registers registers) const {
+Status VdsoProxy::LeaveBlock(const Tracee& tracee, Registers registers) const {
   if (registers.InCall()) {
     // The thread stopped at the exit of a syscall that completed or must
     // restart.
@@ -194,8 +193,7 @@ Status VdsoProxy::LeaveBlock(const Tracee& tracee,
 // Relocates pointers into the spare: in registers, and return addresses on the
 // stack. None of them can be program data, since the program never learns an
 // address in the spare.
-Status VdsoProxy::LeaveSpare(const Tracee& tracee,
-                               Registers registers) const {
+Status VdsoProxy::LeaveSpare(const Tracee& tracee, Registers registers) const {
   registers.ForEachAddress([this](unsigned long long& value) {
     value -= InSpare(value) ? ToSpare() : 0;
   });
@@ -206,8 +204,8 @@ Status VdsoProxy::LeaveSpare(const Tracee& tracee,
   auto found = std::span(words).first(size / sizeof(std::uint64_t));
   auto bytes = std::as_writable_bytes(found);
   if (!ReadMemory(tracee.pid(), RemoteAddr{sp}, bytes)) {
-    found =
-        found.first(std::min(size, PageDown(sp) + kPageSize - sp) / sizeof(std::uint64_t));
+    found = found.first(std::min(size, PageDown(sp) + kPageSize - sp) /
+                        sizeof(std::uint64_t));
     SSI_TRY(ReadMemory(tracee.pid(), RemoteAddr{sp},
                        std::as_writable_bytes(found)));
   }
@@ -250,8 +248,8 @@ std::vector<MemoryRun> VdsoProxy::RuntimeRanges() const {
 }
 
 // Scans the stack for a signal frame's consecutive RIP, EFLAGS and CS.
-Result<bool> VdsoProxy::HasSignalFrameInBlock(const Tracee& tracee,
-                                    const std::vector<Vma>& vmas) const {
+Result<bool> VdsoProxy::HasSignalFrameInBlock(
+    const Tracee& tracee, const std::vector<Vma>& vmas) const {
   SSI_ASSIGN(auto registers, tracee.GetRegisters());
   constexpr std::uint64_t kDeep = 64 << 10;
   std::uint64_t from = PageDown(Raw(registers.sp()));

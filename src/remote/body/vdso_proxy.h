@@ -9,11 +9,11 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "process/tracing/call_runner.h"
 #include "process/image.h"
-#include "process/tracing/tracee.h"
-#include "process/time/vdso.h"
 #include "process/memory/vmas.h"
+#include "process/time/vdso.h"
+#include "process/tracing/call_runner.h"
+#include "process/tracing/tracee.h"
 
 namespace ssi {
 
@@ -37,10 +37,10 @@ class VdsoProxy {
  public:
   // `own` is the range of the other runtime pages, which must be avoided.
   static Result<VdsoProxy> Place(CallRunner& runner, HostPid pid,
-                                   const std::vector<Vma>& now,
-                                   const ProcessImage& image,
-                                   const MemoryRun& own,
-                                   const VdsoClocks& clocks);
+                                 const std::vector<Vma>& now,
+                                 const ProcessImage& image,
+                                 const MemoryRun& own,
+                                 const VdsoClocks& clocks);
 
   // Moves a stopped thread out of the trampolines and the local vdso. An
   // unfinished syscall in a trampoline is rewound to the function's entry. A
@@ -67,8 +67,8 @@ class VdsoProxy {
   // Returns whether a signal frame of the stopped thread returns into the
   // block. Only the handler of a fault in the local vdso does. `vmas` are the
   // process's mappings.
-  [[nodiscard]] Result<bool> HasSignalFrameInBlock(const Tracee& tracee,
-                                       const std::vector<Vma>& vmas) const;
+  [[nodiscard]] Result<bool> HasSignalFrameInBlock(
+      const Tracee& tracee, const std::vector<Vma>& vmas) const;
 
  private:
   VdsoProxy() = default;
@@ -89,8 +89,8 @@ class VdsoProxy {
     return spare_.address - areas_.front().vma.start;
   }
 
-  MemoryRun block_{};  // trampolines, then the local vdso and vvar
-  MemoryRun spare_{};  // follows block_; laid out like areas_
+  MemoryRun block_{};             // trampolines, then the local vdso and vvar
+  MemoryRun spare_{};             // follows block_; laid out like areas_
   std::vector<ImageArea> areas_;  // sorted by address
   VdsoDetours detours_;
 };

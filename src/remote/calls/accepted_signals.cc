@@ -20,7 +20,8 @@ std::vector<int> AcceptedSignals::TakeCarriersToSend() {
   });
   std::vector<int> carriers;
   for (const auto& [queue, infos] : queued_) {
-    if (queue.of_thread == own && in_flight_.emplace(queue.signal, queue).second) {
+    if (queue.of_thread == own &&
+        in_flight_.emplace(queue.signal, queue).second) {
       carriers.push_back(queue.signal);
     }
   }

@@ -11,8 +11,8 @@
 
 #include "process/kernel.h"
 #include "process/memory/memory.h"
-#include "process/signals/signal_frame.h"
 #include "process/procfs/thread_call.h"
+#include "process/signals/signal_frame.h"
 
 namespace ssi {
 

@@ -15,9 +15,9 @@
 #include "base/loop.h"
 #include "files/away/file_calls.h"
 #include "process/change.h"
-#include "process/time/clock_offsets.h"
 #include "process/image.h"
 #include "process/signals/signal_state.h"
+#include "process/time/clock_offsets.h"
 #include "remote/calls/away_signals.h"
 #include "remote/calls/forwarder.h"
 #include "remote/calls/guest_realtime.h"
@@ -63,8 +63,8 @@ class AwayCalls final : private GuestThreadInterface {
     std::function<bool(RemoteAddr ip)> is_in_home_vdso;
     // Reports the CPU time to home, ahead of a syscall on CPU-time timers.
     std::function<void()> tell_cpu_time;
-    // See HomeFileFetcher::misses. If the count has grown, memory that was unreadable
-    // may become readable later.
+    // See HomeFileFetcher::misses. If the count has grown, memory that was
+    // unreadable may become readable later.
     std::function<std::uint64_t()> missed_pages;
     // Returns the local tid of a thread of this process.
     std::function<std::optional<HostPid>(HomePid)> thread_of;

@@ -5,10 +5,10 @@
 
 #include <cstring>
 
+#include "process/procfs/peak_rss.h"
 #include "process/time/added_cpu_time.h"
 #include "process/time/cpu_time.h"
 #include "process/time/cpu_timers.h"
-#include "process/procfs/peak_rss.h"
 #include "remote/calls/away_calls.h"
 
 namespace ssi {

@@ -25,7 +25,8 @@ bool AwayCalls::OnSharedMemory(const Notification& call) {
   if (use.bytes <= Bytes::kAtHome && SendOnMemory(call)) {
     areas.job_memory().Want(*use.ownership);
   } else if (use.bytes == Bytes::kMoving ||
-             (use.bytes == Bytes::kAtHome && areas.job_memory().Need(*use.ownership))) {
+             (use.bytes == Bytes::kAtHome &&
+              areas.job_memory().Need(*use.ownership))) {
     parts_.thread.AddHold(GuestThread::kHoldMemory);
     Answer(kRestartNoIntr);
   } else {
@@ -55,8 +56,7 @@ bool AwayCalls::SendOnMemory(const Notification& call) {
 // The deadline has passed by home's clock, and the guest's may lag behind that.
 // Then the thread sleeps for the difference, and makes the call again.
 void AwayCalls::OnFutexTimeout(const Notification& call) {
-  const auto deadline =
-      ReadTimeout(parts_.thread_id, RemoteAddr{call.args[3]});
+  const auto deadline = ReadTimeout(parts_.thread_id, RemoteAddr{call.args[3]});
   Nanos left{};
   if (deadline && (call.args[1] & FUTEX_CLOCK_REALTIME) == 0) {
     left = parts_.forwarder.Until(*deadline);

@@ -6,9 +6,9 @@
 #include <cerrno>
 #include <utility>
 
-#include "process/time/cpu_timers.h"
 #include "process/kernel.h"
 #include "process/memory/memory.h"
+#include "process/time/cpu_timers.h"
 #include "remote/calls/away_calls.h"
 
 namespace ssi {
@@ -75,7 +75,8 @@ bool AwayCalls::OnPlain(const Notification& call) {
 
 // Returns translated arguments for a local syscall that refers to the process
 // or one of its threads by home id, which means another process to this kernel.
-std::optional<CallArgs> AwayCalls::TranslatePidArgs(const Notification& call) const {
+std::optional<CallArgs> AwayCalls::TranslatePidArgs(
+    const Notification& call) const {
   CallArgs args = call.args;
   if (call.number == SYS_clock_getres || call.number == SYS_clock_nanosleep) {
     const auto clock = CpuClockOf(static_cast<clockid_t>(args[0]));
@@ -107,7 +108,7 @@ void AwayCalls::InjectTranslated() {
   auto registers = tracee.GetRegisters();
   if (!registers || !IsRestart(registers->result()) ||
       !registers->IsInCallWith(static_cast<std::uint64_t>(call->number),
-                         call->args)) {
+                               call->args)) {
     return;
   }
   if (auto result = hooks_.inject(call->number, *args)) {

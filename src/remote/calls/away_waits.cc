@@ -56,8 +56,9 @@ void AwayCalls::OnThreadStopped() {
   auto registers = parts_.thread.tracee().GetRegisters();
   const PendingCall& call = began_->call;
   // It is restart_syscall if a stop signal has interrupted the wait before.
-  bool waits = registers && (registers->IsInCallWith(call.number, call.args) ||
-                             registers->IsInCallWith(SYS_restart_syscall, call.args));
+  bool waits =
+      registers && (registers->IsInCallWith(call.number, call.args) ||
+                    registers->IsInCallWith(SYS_restart_syscall, call.args));
   if (waits && registers->result() == kRestartBlock) {
     registers->FinishCall(-ETIMEDOUT);
     (void)parts_.thread.tracee().SetRegisters(*registers);

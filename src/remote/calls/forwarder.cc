@@ -125,7 +125,8 @@ void Forwarder::ForwardRemoteAccess(
     then(access_result_);
   };
   kind_ = Kind::kRemoteAccess;
-  Ask(proto::session::kRemoteAccess, 0, {std::as_bytes(std::span(&remote_access, 1))});
+  Ask(proto::session::kRemoteAccess, 0,
+      {std::as_bytes(std::span(&remote_access, 1))});
 }
 
 void Forwarder::Cancel() {
@@ -158,7 +159,8 @@ Status Forwarder::OnReply(std::uint64_t id,
     case Kind::kRemoteAccess:
       access_result_.reset();
       if (reply.data.size() == sizeof *access_result_) {
-        std::memcpy(&access_result_.emplace(), reply.data.data(), reply.data.size());
+        std::memcpy(&access_result_.emplace(), reply.data.data(),
+                    reply.data.size());
       }
       End(0);
       return {};
@@ -262,9 +264,9 @@ Status Forwarder::MakeHere(const ReplyView& allowed) {
     return TakeCallReply(made_);
   }
   BeginFollowUp(Kind::kMove, "lseek",
-               {request_.args[0],
-                static_cast<std::uint64_t>(asked.position + made_.head.result),
-                SEEK_SET});
+                {request_.args[0],
+                 static_cast<std::uint64_t>(asked.position + made_.head.result),
+                 SEEK_SET});
   return {};
 }
 
@@ -276,8 +278,8 @@ void Forwarder::RecordPartialTransfer(bool of_file) {
   bool goes_on = receives_all_ || (supervisor::SendsAll(nr) && !of_file);
   if (cancelled_ && goes_on && pieces.done() > 0 &&
       pieces.done() < pieces.total()) {
-    cut_ = PendingCall{static_cast<std::uint64_t>(nr), request_.args,
-                       Nanos(-1), pieces.done()};
+    cut_ = PendingCall{static_cast<std::uint64_t>(nr), request_.args, Nanos(-1),
+                       pieces.done()};
   }
 }
 
@@ -383,8 +385,9 @@ void Forwarder::SendUndo(const char* name, const CallArgs& args,
 
 // Sends a follow-up syscall that completes the program's own.
 void Forwarder::BeginFollowUp(Kind kind, const char* name,
-                             const CallArgs& args) {
-  supervisor::MarshalIn(*supervisor::FindCall(name), args, *memory_, follow_up_);
+                              const CallArgs& args) {
+  supervisor::MarshalIn(*supervisor::FindCall(name), args, *memory_,
+                        follow_up_);
   kind_ = kind;
   SendFollowUp();
 }

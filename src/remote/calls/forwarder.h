@@ -57,7 +57,7 @@ class Forwarder {
     const Clock& clock;
     Send send;
     std::unique_ptr<supervisor::GuestMemory> memory;  // the guest's
-    HomePid tid;  // home tid
+    HomePid tid;                                      // home tid
     Behind behind;
     OwnFileAccess& own_files;
   };
@@ -155,8 +155,8 @@ class Forwarder {
   Adjust adjust_;
   Kind kind_ = Kind::kCall;
   std::optional<RemoteAccess::State> access_result_;  // kRemoteAccess
-  PendingCall restarting_;               // kRestart
-  std::int64_t undo_result_ = 0;         // kUndo
+  PendingCall restarting_;                            // kRestart
+  std::int64_t undo_result_ = 0;                      // kUndo
   // The result of a local access to the guest's own /proc files, in the form of
   // a reply from home. kMove then updates the file position at home.
   supervisor::ReplyView made_;

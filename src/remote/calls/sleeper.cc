@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "process/time/clock_offsets.h"
 #include "process/kernel.h"
 #include "process/memory/memory.h"
+#include "process/time/clock_offsets.h"
 
 namespace ssi {
 

@@ -79,8 +79,8 @@ struct List {
   bool bad = false;  // the array or a string is unreadable
 };
 
-// Appends a null-terminated array of strings, up to kMaxBytes. A null `list` counts
-// as empty.
+// Appends a null-terminated array of strings, up to kMaxBytes. A null `list`
+// counts as empty.
 List AppendAll(Reader& pointers, Reader& reader, std::uint64_t list,
                std::string& strings) {
   List read;
@@ -104,7 +104,7 @@ List AppendAll(Reader& pointers, Reader& reader, std::uint64_t list,
 }  // namespace
 
 std::optional<wire::Execute> ReadExecArguments(supervisor::GuestMemory& memory,
-                                           const Registers& registers) {
+                                               const Registers& registers) {
   wire::Execute call;
   CallArgs args = registers.args();
   std::size_t path = 0;

@@ -15,7 +15,7 @@ namespace ssi {
 // Returns nullopt if the arguments do not fit into one message, in which case
 // the process must return home for the syscall.
 std::optional<wire::Execute> ReadExecArguments(supervisor::GuestMemory& memory,
-                                           const Registers& registers);
+                                               const Registers& registers);
 
 }  // namespace ssi
 

@@ -91,7 +91,7 @@ Result<Sandbox*> Guest::EnterSandbox() {
 }
 
 Status Guest::MakeStagingArea(const migration::PreCopy& pre_copy,
-                        const ClockOffsets& shift) {
+                              const ClockOffsets& shift) {
   shift_ = shift;
   SSI_ASSIGN(Sandbox * sandbox, EnterSandbox());
   SSI_ASSIGN(auto body, Body::Spawn(*sandbox, pre_copy.number, pre_copy.site));
@@ -103,7 +103,8 @@ Status Guest::Build(const CapturedProcess& incoming, const ClockOffsets& shift,
                     std::vector<FileTable::Opened> opened,
                     const Staged& staged) {
   // The process may have locked more memory since ASK, or on its previous node.
-  if (auto reason = MemlockRefusal(LockedBytes(incoming.image), RaiseMemlockLimit())) {
+  if (auto reason =
+          MemlockRefusal(LockedBytes(incoming.image), RaiseMemlockLimit())) {
     return std::unexpected(Error{ErrorCode::kUnsupported, *reason, 0});
   }
   // An existing Body's clock offsets are fixed; Start() waits out any lag.
@@ -111,7 +112,8 @@ Status Guest::Build(const CapturedProcess& incoming, const ClockOffsets& shift,
     shift_ = shift;
   } else if (std::max(shift.monotonic - shift_.monotonic,
                       shift.boot - shift_.boot) > 500ms) {
-    return Fail(ErrorCode::kRetry, "its clocks fell behind during the migration");
+    return Fail(ErrorCode::kRetry,
+                "its clocks fell behind during the migration");
   }
   incoming_ = incoming;
   for (auto& thread : incoming_.image.threads) {
@@ -134,7 +136,8 @@ Status Guest::Build(const CapturedProcess& incoming, const ClockOffsets& shift,
   SSI_ASSIGN(Sandbox * sandbox, body_ ? places_.sandbox.Get() : EnterSandbox());
   UniqueFd shared;
   auto local_file = [&](std::uint32_t id) -> Result<const UniqueFd*> {
-    const auto file = std::ranges::find(tracked_image_.files, id, &MappedFile::id);
+    const auto file =
+        std::ranges::find(tracked_image_.files, id, &MappedFile::id);
     if (file != tracked_image_.files.end() && file->at_home) {
       SSI_ASSIGN(shared, shared_areas_.Open(*file));
       return &shared;
@@ -147,8 +150,8 @@ Status Guest::Build(const CapturedProcess& incoming, const ClockOffsets& shift,
     }
     return found;
   };
-  const auto files = files_.Arrive(std::exchange(tracked_image_.shared_files, {}),
-                                   std::move(opened));
+  const auto files = files_.Arrive(
+      std::exchange(tracked_image_.shared_files, {}), std::move(opened));
   const VdsoClocks clocks{
       places_.realtime.By() == supervisor::Realtime::kNotified,
       IsPlain() ? shift_ : ClockOffsets{}};
@@ -175,10 +178,11 @@ Status Guest::Finish() {
                                       filter);
   if (places_.in_place) {
     static_assert(Body::kOwnSize + FastPath::kSize < kWindowSize);
-    filter = supervisor::LetFastPathPass(
-        body_->fast_path(),
-        AllowsPathCalls() ? supervisor::Reach::kNames : supervisor::Reach::kData,
-        filter);
+    filter = supervisor::LetFastPathPass(body_->fast_path(),
+                                         AllowsPathCalls()
+                                             ? supervisor::Reach::kNames
+                                             : supervisor::Reach::kData,
+                                         filter);
     files_.fast_path().PlaceAt(body_->fast_path());
   }
   SSI_ASSIGN(Sandbox * sandbox, places_.sandbox.Get());
@@ -197,7 +201,8 @@ Status Guest::Finish() {
 void Guest::MakeParts() {
   signal_state_ = SignalState(tracked_image_.actions);
   files_.OnInstalled(body_->placed_files());
-  body_->SetExtraRuntimeRanges([this] { return files_.fast_path().RuntimeRanges(); });
+  body_->SetExtraRuntimeRanges(
+      [this] { return files_.fast_path().RuntimeRanges(); });
   if (!calls_) {
     calls_ =
         std::make_shared<CallListener>(places_.loop, body_->listener().get());

@@ -16,8 +16,8 @@
 
 #include "base/clock.h"
 #include "base/loop.h"
-#include "files/away/remote_files.h"
 #include "files/away/local_files.h"
+#include "files/away/remote_files.h"
 #include "migration/pre_copy.h"
 #include "process/image.h"
 #include "proto/session.pb.h"
@@ -78,7 +78,8 @@ class Guest final : private GuestProcessInterface, private SharedMemoryUser {
                std::vector<FileTable::Opened> opened,
                const Staged& staged = {});
   // For pre-copy, call before Build(). Pages can then be written to pid().
-  Status MakeStagingArea(const migration::PreCopy& pre_copy, const ClockOffsets& shift);
+  Status MakeStagingArea(const migration::PreCopy& pre_copy,
+                         const ClockOffsets& shift);
   Status Finish();
   // Lets the program run. Called after GO; cannot fail.
   void Start();
@@ -249,13 +250,14 @@ class Guest final : private GuestProcessInterface, private SharedMemoryUser {
   void BeginEndThread(GuestTask& task, std::uint64_t code);
   void MakeThread(GuestTask& task, HomePid tid);
   static void FinishLifecycleCall(GuestTask& task, std::uint64_t nr,
-                          std::int64_t result);
+                                  std::int64_t result);
   std::function<void()> AwaitChild(GuestTask& task);
   void UndoChild(GuestTask& task, const LifecycleCall& life, HomePid pid,
                  const Error& error);
   void EndTask(GuestTask& task);
   void OnTaskEnded(HostPid here);
-  void AskHome(GuestTask& task, LifecycleCall::Kind kind, wire::LifeRequest request);
+  void AskHome(GuestTask& task, LifecycleCall::Kind kind,
+               wire::LifeRequest request);
   void AwaitLeaderExit();
 
   void CheckFrozen();

@@ -16,8 +16,8 @@ namespace ssi {
 
 supervisor::Decision Guest::DecideHere(const Registers& registers) const {
   const auto nr = static_cast<int>(registers.call_number());
-  auto plain = IsPlain() ? supervisor::DecidePlain(nr, registers.args())
-                         : std::nullopt;
+  auto plain =
+      IsPlain() ? supervisor::DecidePlain(nr, registers.args()) : std::nullopt;
   return plain ? *plain
                : supervisor::Decide(nr, registers.args(), tracked_image_.pid);
 }
@@ -51,7 +51,8 @@ void Guest::OnAdaptedCall(GuestTask& task, const Registers& registers) {
 // Returns nullopt if the program has removed the scratch page.
 std::optional<CallArgs> Guest::Adapt(const Registers& registers) const {
   CallArgs args = registers.args();
-  if (registers.call_number() == SYS_rseq && IsFeatureDisabled("rseq_lengths")) {
+  if (registers.call_number() == SYS_rseq &&
+      IsFeatureDisabled("rseq_lengths")) {
     args[1] = 0;  // rejected like an unsupported length
   }
   // The kernel will reject a timeout that cannot be read here.
@@ -62,7 +63,8 @@ std::optional<CallArgs> Guest::Adapt(const Registers& registers) const {
     // The kernel copies the deadline before the next stop, so the scratch page
     // can be reused afterwards.
     const Nanos limit = std::max(Nanos(0), *until - shift_.monotonic);
-    if (!WriteObject(body_->living(), body_->scratch_page(), TimespecOf(limit))) {
+    if (!WriteObject(body_->living(), body_->scratch_page(),
+                     TimespecOf(limit))) {
       return std::nullopt;
     }
     args[3] = Raw(body_->scratch_page());

@@ -1,8 +1,8 @@
 // Guest: captures the process's state for a migration.
 #include <sys/syscall.h>
 
-#include "process/time/cpu_time.h"
 #include "process/kernel.h"
+#include "process/time/cpu_time.h"
 #include "remote/guest/guest.h"
 
 namespace ssi {

@@ -1,4 +1,5 @@
-// Guest: the GuestProcessInterface interface, and the seccomp filters for local fds.
+// Guest: the GuestProcessInterface interface, and the seccomp filters for local
+// fds.
 #include <linux/seccomp.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -90,8 +91,8 @@ Status Guest::StopFileCalls(GuestTask& task) {
   sock_fprog program{};
   std::vector<std::byte> placed(sizeof program + code.size());
   program.len = static_cast<unsigned short>(filter.size());
-  program.filter =
-      reinterpret_cast<sock_filter*>(Raw(body_->scratch_page()) + sizeof program);
+  program.filter = reinterpret_cast<sock_filter*>(Raw(body_->scratch_page()) +
+                                                  sizeof program);
   std::memcpy(placed.data(), &program, sizeof program);
   std::memcpy(placed.data() + sizeof program, code.data(), code.size());
   auto made = body_->Inject(task.thread.tracee(), SYS_seccomp,

@@ -251,7 +251,8 @@ Status Guest::OnLifecycleReply(const wire::LifeReply& reply) {
   LifecycleCall life = *std::exchange(task.life, std::nullopt);
   if (life.kind == LifecycleCall::Kind::kEndThread) {
     EndTask(task);
-  } else if (life.kind == LifecycleCall::Kind::kNewThread && reply.result() > 0) {
+  } else if (life.kind == LifecycleCall::Kind::kNewThread &&
+             reply.result() > 0) {
     MakeThread(task, HomePid{static_cast<pid_t>(reply.result())});
   } else if (!reply.come_home().empty()) {
     ComeHome(task, static_cast<int>(life.number), reply.come_home());
@@ -267,7 +268,7 @@ Status Guest::OnLifecycleReply(const wire::LifeReply& reply) {
 // Completes the syscall in its seccomp stop. kRestartNoIntr restarts it: a
 // pending stop aborts a clone before it starts (copy_process, kernel/fork.c).
 void Guest::FinishLifecycleCall(GuestTask& task, std::uint64_t nr,
-                        std::int64_t result) {
+                                std::int64_t result) {
   if (auto registers = task.thread.tracee().GetRegisters()) {
     if (result == kRestartNoIntr) {
       registers->RewindCall(nr);
@@ -292,9 +293,9 @@ void Guest::MakeThread(GuestTask& task, HomePid tid) {
     return;  // the thread is dying
   }
   // For tests: the kernel rejects tid 0 just like a tid above pid_max.
-  auto made =
-      body_->CloneThread(tracee, *before, ArgsOf(task.here(), *before),
-                         !IsPlain() && ExceedsSimulatedPidMax(tid) ? HomePid{0} : tid);
+  auto made = body_->CloneThread(
+      tracee, *before, ArgsOf(task.here(), *before),
+      !IsPlain() && ExceedsSimulatedPidMax(tid) ? HomePid{0} : tid);
   (void)tracee.SetSignalMask(*mask);
   if (!made) {
     if (made.error().code == ErrorCode::kProtocol) {
@@ -350,8 +351,8 @@ Result<Guest::Child> Guest::MakeChild(const wire::Born& born) {
   SSI_ASSIGN(auto mask, tracee.GetSignalMask());
   auto args = ArgsOf(task.here(), before);
   clone_args made_here = args.value_or(clone_args{});
-  made_here.flags &=
-      supervisor::kRemoteCloneFlags | CLONE_VM | std::uint64_t{CLONE_CLEAR_SIGHAND};
+  made_here.flags &= supervisor::kRemoteCloneFlags | CLONE_VM |
+                     std::uint64_t{CLONE_CLEAR_SIGHAND};
   made_here.pidfd = 0;
   auto body = body_->CloneProcess(tracee, before, made_here, pid);
   (void)tracee.SetSignalMask(mask);
@@ -406,8 +407,8 @@ std::function<void()> Guest::AwaitChild(GuestTask& task) {
 // syscall at home.
 void Guest::UndoChild(GuestTask& task, const LifecycleCall& life, HomePid pid,
                       const Error& error) {
-  spdlog::info("process {}: cannot create a child here: {}", Raw(tracked_image_.pid),
-               error.message);
+  spdlog::info("process {}: cannot create a child here: {}",
+               Raw(tracked_image_.pid), error.message);
   made_at_home_.insert(supervisor::NewTask::kProcess);
   wire::LifeRequest request;
   request.set_thread(Raw(task.tid));

@@ -111,7 +111,8 @@ void Guest::OnMemoryLeaves() {
     Hold(GuestThread::kHoldHome);
     wire::ComeHome come;
     come.set_number(-1);
-    come.set_reason("it holds a robust lock, and its shared memory is returning home");
+    come.set_reason(
+        "it holds a robust lock, and its shared memory is returning home");
     hooks_.come_home(come);
   }
 }
@@ -149,8 +150,10 @@ bool Guest::OnRemoteAccess(GuestTask& task) {
   RemoteAccess remote_access{StateOf(*before)};
   const std::size_t size =
       ProcessMemory(task.here())
-          .Read(before->ip(), std::as_writable_bytes(std::span(remote_access.code)));
-  const std::size_t length = LengthOfRemoteAccess(std::span(remote_access.code).first(size));
+          .Read(before->ip(),
+                std::as_writable_bytes(std::span(remote_access.code)));
+  const std::size_t length =
+      LengthOfRemoteAccess(std::span(remote_access.code).first(size));
   const bool is_robust = TakesRobustLock(task.here(), remote_access);
   if (life_.IsLeaving() || use.bytes == Bytes::kMoving) {
     task.thread.GoOn();  // it is held, and retries when it resumes
@@ -170,7 +173,8 @@ bool Guest::OnRemoteAccess(GuestTask& task) {
     task.calls.CountStop(supervisor::CallClass::kHome,
                          supervisor::kRemoteAccessNumber);
     task.forwarder.ForwardRemoteAccess(
-        remote_access, [this, &task, before = *before, length](const auto& state) {
+        remote_access,
+        [this, &task, before = *before, length](const auto& state) {
           if (state) {
             (void)task.thread.tracee().SetRegisters(
                 AfterRemoteAccess(before, *state, length));

@@ -22,7 +22,7 @@ namespace {
 // Returns whether `call` makes the process ignore a signal that is in flight to
 // one of its threads.
 bool DiscardsSignals(const Notification& call, const SignalState& signals,
-                       const auto& tasks) {
+                     const auto& tasks) {
   auto signal = static_cast<int>(call.args[0]);
   if (call.number != SYS_rt_sigaction || !signals.Ignored(signal)) {
     return false;
@@ -137,7 +137,8 @@ void Guest::OnSignalStop(GuestTask& task, int signal) {
        EmulateCpuid(*body_, tracee, tracked_image_.home_cpu, task.signals))) {
     task.thread.GoOn();
   } else if (signal == SIGILL &&
-             MayRunAtHome(*body_, tracee, tracked_image_.home_cpu, task.signals)) {
+             MayRunAtHome(*body_, tracee, tracked_image_.home_cpu,
+                          task.signals)) {
     ComeHomeForSignal(task, std::string(kLacksInstruction));
   } else if (signal == SIGBUS && OnRemoteAccess(task)) {
     // The thread resumes when the access is complete.

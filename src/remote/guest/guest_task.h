@@ -10,8 +10,8 @@
 #include <set>
 
 #include "base/ids.h"
-#include "process/tracing/registers.h"
 #include "process/signals/signal_state.h"
+#include "process/tracing/registers.h"
 #include "remote/calls/away_calls.h"
 #include "remote/calls/away_signals.h"
 #include "remote/calls/forwarder.h"

@@ -45,8 +45,7 @@ AwayCalls::Hooks Guest::CallHooks(HomePid tid, HostPid here) {
     return task == nullptr ? std::nullopt : std::optional(task->here());
   };
   hooks.inject = [this, here](int nr, const CallArgs& args) {
-    return body_->Inject(Tracee(here), static_cast<std::uint64_t>(nr),
-                         args);
+    return body_->Inject(Tracee(here), static_cast<std::uint64_t>(nr), args);
   };
   return hooks;
 }

@@ -36,15 +36,15 @@ class GuestThread {
   enum class Place : std::uint8_t { kRunning, kNotified, kStopped };
   // Reasons to keep the thread stopped.
   enum Hold : std::uint32_t {
-    kHoldMove = 1,      // frozen for a migration, or not started
-    kHoldJobStop = 2,   // its stand-in is in a group-stop
-    kHoldHome = 4,      // waits to be brought home
-    kHoldEnd = 8,       // the process is exiting
-    kHoldOwner = 16,    // its node's owner needs the CPUs
-    kHoldVfork = 32,    // waits for a vfork child to exec or exit
-    kHoldFiles = 64,    // open files are being handed back to home
-    kHoldRemoteAccess = 128,   // home executes an instruction for it
-    kHoldMemory = 256,  // shared memory is requested or in transit
+    kHoldMove = 1,            // frozen for a migration, or not started
+    kHoldJobStop = 2,         // its stand-in is in a group-stop
+    kHoldHome = 4,            // waits to be brought home
+    kHoldEnd = 8,             // the process is exiting
+    kHoldOwner = 16,          // its node's owner needs the CPUs
+    kHoldVfork = 32,          // waits for a vfork child to exec or exit
+    kHoldFiles = 64,          // open files are being handed back to home
+    kHoldRemoteAccess = 128,  // home executes an instruction for it
+    kHoldMemory = 256,        // shared memory is requested or in transit
   };
 
   // Whether only fatal signals or all signals abort a notification wait.

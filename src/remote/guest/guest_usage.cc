@@ -1,10 +1,10 @@
 // Guest: usage reports (CPU time, memory, syscall counts).
 #include <sys/syscall.h>
 
-#include "process/time/cpu_time.h"
 #include "process/procfs/peak_rss.h"
 #include "process/procfs/private_memory.h"
 #include "process/procfs/sched_time.h"
+#include "process/time/cpu_time.h"
 #include "remote/guest/guest.h"
 
 namespace ssi {

@@ -6,8 +6,8 @@
 #include <spdlog/spdlog.h>
 
 #include "process/memory/memory.h"
-#include "process/signals/signal_frame.h"
 #include "process/procfs/stat_fields.h"
+#include "process/signals/signal_frame.h"
 
 namespace ssi {
 

@@ -31,8 +31,8 @@ std::optional<Side> SideOf(const Notification& call, std::size_t at,
   Side side{thread, std::vector<MemoryRun>(call.args.at(at + 1))};
   if (!ReadMemory(call.thread, RemoteAddr{call.args.at(at)},
                   std::as_writable_bytes(std::span(side.parts))) ||
-      std::ranges::any_of(side.parts,
-                          [](auto& part) { return part.size > kMaxVmCopyBytes; })) {
+      std::ranges::any_of(
+          side.parts, [](auto& part) { return part.size > kMaxVmCopyBytes; })) {
     return std::nullopt;
   }
   std::ranges::reverse(side.parts);
@@ -42,7 +42,7 @@ std::optional<Side> SideOf(const Notification& call, std::size_t at,
 }  // namespace
 
 std::optional<std::int64_t> EmulateProcessVmCopy(const Notification& call,
-                                        HostPid other) {
+                                                 HostPid other) {
   auto to = SideOf(call, 1, call.thread);
   auto from = SideOf(call, 3, other);
   if (!to || !from || call.args[5] != 0) {

@@ -14,7 +14,7 @@ namespace ssi {
 // Returns the number of bytes copied, or nullopt if the copy cannot be
 // completed; home then determines the syscall's result.
 std::optional<std::int64_t> EmulateProcessVmCopy(const Notification& call,
-                                        HostPid other);
+                                                 HostPid other);
 
 }  // namespace ssi
 

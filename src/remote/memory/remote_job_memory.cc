@@ -13,8 +13,8 @@
 #include "base/check.h"
 #include "base/disabled_features.h"
 #include "files/away/local_files.h"
-#include "fs/local_file_system.h"
 #include "fs/file_stat.h"
+#include "fs/local_file_system.h"
 
 namespace ssi {
 
@@ -41,7 +41,8 @@ int AccessOf(const MappedFile& file) {
 
 // ---- users ------------------------------------------------------------------
 
-std::optional<UniqueFd> RemoteJobMemory::OpenCoherent(const MappedFile& file) const {
+std::optional<UniqueFd> RemoteJobMemory::OpenCoherent(
+    const MappedFile& file) const {
   if (!file.is_mapped_alike || !MayBeShared(directories_, file.path)) {
     return std::nullopt;
   }
@@ -49,7 +50,8 @@ std::optional<UniqueFd> RemoteJobMemory::OpenCoherent(const MappedFile& file) co
       OpenShared(directories_, file.path, file.in_maps.inode, AccessOf(file));
   const auto look = StatFile(opened ? opened->get() : -1);
   const SharedDirectory* directory =
-      opened && look ? FindDirectory(directories_, file.path, look->mount) : nullptr;
+      opened && look ? FindDirectory(directories_, file.path, look->mount)
+                     : nullptr;
   struct statfs system {};
   if (directory == nullptr || directory->shows_late ||
       ::fstatfs(opened->get(), &system) != 0 || !HasCoherentMappings(system)) {
@@ -58,8 +60,8 @@ std::optional<UniqueFd> RemoteJobMemory::OpenCoherent(const MappedFile& file) co
   return *std::move(opened);
 }
 
-Result<RemoteJobMemory::Ownership*> RemoteJobMemory::Join(const MappedFile& file,
-                                           SharedMemoryUser& user) {
+Result<RemoteJobMemory::Ownership*> RemoteJobMemory::Join(
+    const MappedFile& file, SharedMemoryUser& user) {
   const auto object =
       SharedObject::Of(file.in_maps.device, file.in_maps.inode, file.path);
   auto found = std::ranges::find_if(ownerships_, [&object](const auto& entry) {
@@ -85,7 +87,8 @@ Result<RemoteJobMemory::Ownership*> RemoteJobMemory::Join(const MappedFile& file
 }
 
 // A separate open file description keeps the kernel from merging mappings.
-Result<UniqueFd> RemoteJobMemory::Open(const Ownership& ownership, const MappedFile& file) {
+Result<UniqueFd> RemoteJobMemory::Open(const Ownership& ownership,
+                                       const MappedFile& file) {
   return ssi::Open(fmt::format("/proc/self/fd/{}", ownership.file.get()),
                    AccessOf(file));
 }
@@ -111,7 +114,8 @@ std::function<void()> RemoteJobMemory::Part(SharedMemoryUser& user) {
 void RemoteJobMemory::OnGone(std::uint64_t number) {
   Ownership& ownership = ownerships_.at(number);
   if (--ownership.dying == 0 && ownership.users.empty()) {
-    if (ownership.state != State::kAtHome && ownership.state != State::kCoherent) {
+    if (ownership.state != State::kAtHome &&
+        ownership.state != State::kCoherent) {
       send_message_(number, {OwnershipMessage::Kind::kGone}, {});
     }
     ownerships_.erase(number);
@@ -139,17 +143,18 @@ void RemoteJobMemory::Ask(Ownership& ownership, OwnershipMessage::Kind how) {
 
 void RemoteJobMemory::Want(Ownership& ownership) {
   if (ownership.state == State::kAtHome && ownership.may_migrate &&
-      (!ownership.refused || clock_.Monotonic() - *ownership.refused > ownership.pause)) {
+      (!ownership.refused ||
+       clock_.Monotonic() - *ownership.refused > ownership.pause)) {
     Ask(ownership, OwnershipMessage::Kind::kWants);
   }
 }
 
 bool RemoteJobMemory::Need(Ownership& ownership) {
-  const bool is_refused =
-      ownership.refused && clock_.Monotonic() - *ownership.refused < kFirstPause;
-  const bool asks =
-      ownership.state == State::kAsked ||
-      (ownership.state == State::kAtHome && ownership.may_migrate && !is_refused);
+  const bool is_refused = ownership.refused &&
+                          clock_.Monotonic() - *ownership.refused < kFirstPause;
+  const bool asks = ownership.state == State::kAsked ||
+                    (ownership.state == State::kAtHome &&
+                     ownership.may_migrate && !is_refused);
   if (asks) {
     Ask(ownership, OwnershipMessage::Kind::kNeeds);
   }
@@ -157,9 +162,10 @@ bool RemoteJobMemory::Need(Ownership& ownership) {
 }
 
 Status RemoteJobMemory::HandleMessage(std::uint64_t number,
-                          std::span<const std::byte> payload) {
+                                      std::span<const std::byte> payload) {
   using Kind = OwnershipMessage::Kind;
-  SSI_ASSIGN(const OwnershipMessage word, migration::ParseOwnershipMessage(payload));
+  SSI_ASSIGN(const OwnershipMessage word,
+             migration::ParseOwnershipMessage(payload));
   const auto found = ownerships_.find(number);
   if (found == ownerships_.end() || found->second.state == State::kCoherent) {
     return {};
@@ -169,12 +175,14 @@ Status RemoteJobMemory::HandleMessage(std::uint64_t number,
     Settle(ownership, State::kAtHome);  // no backoff: the user may return soon
   } else if (word.kind == Kind::kStays && ownership.state != State::kHere) {
     ownership.refused = clock_.Monotonic();
-    ownership.pause = std::clamp(4 * ownership.pause, kFirstPause, kLongestPause);
+    ownership.pause =
+        std::clamp(4 * ownership.pause, kFirstPause, kLongestPause);
     Settle(ownership, State::kAtHome);
   } else if (word.kind == Kind::kGoes && ownership.state == State::kAsked) {
     ownership.size = word.offset;
-    ownership.size > migration::MaxMigratableSharedSize() ? GiveUp(ownership)
-                                             : Hold(ownership, State::kToArrive);
+    ownership.size > migration::MaxMigratableSharedSize()
+        ? GiveUp(ownership)
+        : Hold(ownership, State::kToArrive);
   } else if (word.kind == Kind::kComes && ownership.state == State::kHere) {
     Hold(ownership, State::kToLeave);
   } else if (word.kind == Kind::kMore && ownership.state == State::kLeaving) {
@@ -197,10 +205,11 @@ void RemoteJobMemory::Hold(Ownership& ownership, State state) {
 
 void RemoteJobMemory::OnStill() {
   for (auto& [number, ownership] : ownerships_) {
-    const bool waits =
-        ownership.state == State::kToArrive || ownership.state == State::kToLeave;
+    const bool waits = ownership.state == State::kToArrive ||
+                       ownership.state == State::kToLeave;
     if (!waits || ownership.dying != 0 ||
-        !std::ranges::all_of(ownership.users, &SharedMemoryUser::IsStoppedForMemory)) {
+        !std::ranges::all_of(ownership.users,
+                             &SharedMemoryUser::IsStoppedForMemory)) {
       continue;
     }
     if (ownership.state == State::kToArrive) {
@@ -214,11 +223,13 @@ void RemoteJobMemory::OnStill() {
   }
 }
 
-void RemoteJobMemory::OnArriving(Ownership& ownership, const OwnershipMessage& word,
-                            std::span<const std::byte> bytes) {
+void RemoteJobMemory::OnArriving(Ownership& ownership,
+                                 const OwnershipMessage& word,
+                                 std::span<const std::byte> bytes) {
   const int file = ownership.file.get();
   if (word.kind == OwnershipMessage::Kind::kUpTo) {
-    send_message_(ownership.number, {OwnershipMessage::Kind::kMore, word.offset}, {});
+    send_message_(ownership.number,
+                  {OwnershipMessage::Kind::kMore, word.offset}, {});
   } else if (word.kind == OwnershipMessage::Kind::kAll) {
     ::ftruncate(file, static_cast<off_t>(ownership.size)) == 0
         ? Settle(ownership, State::kHere)
@@ -244,10 +255,12 @@ void RemoteJobMemory::GiveUp(Ownership& ownership) {
 void RemoteJobMemory::SendMore(Ownership& ownership, std::uint64_t offset) {
   const int file = ownership.file.get();
   std::vector<std::byte> bytes;
-  for (std::uint64_t sent = 0; sent < OwnershipMessage::kMaxBatchBytes; sent += bytes.size()) {
+  for (std::uint64_t sent = 0; sent < OwnershipMessage::kMaxBatchBytes;
+       sent += bytes.size()) {
     const off_t data = ::lseek(file, static_cast<off_t>(offset), SEEK_DATA);
     if (data < 0) {
-      send_message_(ownership.number, {OwnershipMessage::Kind::kAll, ownership.size}, {});
+      send_message_(ownership.number,
+                    {OwnershipMessage::Kind::kAll, ownership.size}, {});
       return;
     }
     offset = static_cast<std::uint64_t>(data);
@@ -257,7 +270,8 @@ void RemoteJobMemory::SendMore(Ownership& ownership, std::uint64_t offset) {
     SSI_CHECK(
         ::pread(file, bytes.data(), bytes.size(), data) == std::ssize(bytes),
         "read shared memory");
-    send_message_(ownership.number, {OwnershipMessage::Kind::kBytes, offset}, bytes);
+    send_message_(ownership.number, {OwnershipMessage::Kind::kBytes, offset},
+                  bytes);
     offset += bytes.size();
   }
   send_message_(ownership.number, {OwnershipMessage::Kind::kUpTo, offset}, {});

@@ -32,7 +32,8 @@ class SharedMemoryUser {
   // Home has refused a request, or a transfer has completed.
   virtual void OnMemorySettled() = 0;
   // Returns a live thread if this guest is process `pid` and runs here.
-  [[nodiscard]] virtual std::optional<HostPid> ThreadIfPid(HomePid pid) const = 0;
+  [[nodiscard]] virtual std::optional<HostPid> ThreadIfPid(
+      HomePid pid) const = 0;
   // Returns false if the local kernel's tids and clocks differ from the
   // program's. It would not release a robust lock whose holder dies, and would
   // time out futex waits wrongly, so the memory must stay at home.
@@ -85,13 +86,16 @@ class RemoteJobMemory {
   };
 
   RemoteJobMemory(const Clock& clock, const SharedDirectories& directories,
-             migration::SendOwnership say)
-      : clock_(clock), directories_(directories), send_message_(std::move(say)) {}
+                  migration::SendOwnership say)
+      : clock_(clock),
+        directories_(directories),
+        send_message_(std::move(say)) {}
 
   // Registers `user` for the object. The entry lives until all users have left.
   Result<Ownership*> Join(const MappedFile& file, SharedMemoryUser& user);
   // Returns an fd for one mapping of the object.
-  static Result<UniqueFd> Open(const Ownership& ownership, const MappedFile& file);
+  static Result<UniqueFd> Open(const Ownership& ownership,
+                               const MappedFile& file);
   // Unregisters `user`. Call the returned function once its process is reaped.
   std::function<void()> Part(SharedMemoryUser& user);
   [[nodiscard]] std::optional<HostPid> FindUser(HomePid pid) const;
@@ -103,7 +107,8 @@ class RemoteJobMemory {
   bool Need(Ownership& ownership);
   // Call when a user may have stopped.
   void OnStill();
-  Status HandleMessage(std::uint64_t number, std::span<const std::byte> payload);
+  Status HandleMessage(std::uint64_t number,
+                       std::span<const std::byte> payload);
 
  private:
   [[nodiscard]] std::optional<UniqueFd> OpenCoherent(

@@ -53,8 +53,10 @@ Status SharedMappings::Join(const ProcessImage& image, SharedMemoryUser& user) {
     const auto file =
         std::ranges::find(image.files, area.file, &MappedFile::id);
     if (file != image.files.end() && file->at_home) {
-      SSI_ASSIGN(RemoteJobMemory::Ownership * ownership, job_memory_.Join(*file, user));
-      areas_.push_back({{area.vma.start, area.vma.size()}, file->id, ownership});
+      SSI_ASSIGN(RemoteJobMemory::Ownership * ownership,
+                 job_memory_.Join(*file, user));
+      areas_.push_back(
+          {{area.vma.start, area.vma.size()}, file->id, ownership});
     }
   }
   return {};
@@ -87,7 +89,8 @@ const SharedMappings::Area* SharedMappings::Find(std::uint64_t address) const {
              : nullptr;
 }
 
-SharedMappings::Use SharedMappings::At(HostPid thread, std::uint64_t address) const {
+SharedMappings::Use SharedMappings::At(HostPid thread,
+                                       std::uint64_t address) const {
   using State = RemoteJobMemory::State;
   const Area* area = Find(address);
   const auto vma = area != nullptr ? vmas_.At(thread, address) : std::nullopt;
@@ -95,16 +98,16 @@ SharedMappings::Use SharedMappings::At(HostPid thread, std::uint64_t address) co
     return {};
   }
   const State state = area->ownership->state;
-  return {area->ownership->IsMoving()    ? Bytes::kMoving
-          : state == State::kHere   ? Bytes::kHere
+  return {area->ownership->IsMoving() ? Bytes::kMoving
+          : state == State::kHere     ? Bytes::kHere
           : state == State::kCoherent ? Bytes::kCoherent
-                                    : Bytes::kAtHome,
+                                      : Bytes::kAtHome,
           area->ownership};
 }
 
 void SharedMappings::AddVector(HostPid thread, std::uint64_t at,
-                            std::uint64_t count,
-                            std::vector<std::uint64_t>& pointers) {
+                               std::uint64_t count,
+                               std::vector<std::uint64_t>& pointers) {
   std::vector<iovec> parts(std::min(count, kMaxIovecs));
   ReadMemoryPrefix(thread, RemoteAddr{at},
                    std::as_writable_bytes(std::span(parts)));
@@ -115,7 +118,7 @@ void SharedMappings::AddVector(HostPid thread, std::uint64_t at,
 }
 
 void SharedMappings::AddMessages(const Notification& call,
-                              std::vector<std::uint64_t>& pointers) {
+                                 std::vector<std::uint64_t>& pointers) {
   const bool is_one = call.number == SYS_sendmsg || call.number == SYS_recvmsg;
   const std::uint64_t count = is_one ? 1 : std::min(call.args[2], kMaxIovecs);
   for (std::uint64_t i = 0; i < count; ++i) {
@@ -159,8 +162,9 @@ SharedMappings::Use SharedMappings::UseBy(const Notification& call) const {
     const Use use = At(call.thread, pointer);
     most = use.bytes > most.bytes ? use : most;
   }
-  return most.ownership != nullptr && ChangesMappings(call) ? Use{Bytes::kOnlyHome}
-                                                       : most;
+  return most.ownership != nullptr && ChangesMappings(call)
+             ? Use{Bytes::kOnlyHome}
+             : most;
 }
 
 }  // namespace ssi

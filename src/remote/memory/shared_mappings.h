@@ -34,7 +34,8 @@ class SharedMappings {
     RemoteJobMemory::Ownership* ownership = nullptr;
   };
 
-  explicit SharedMappings(RemoteJobMemory& job_memory) : job_memory_(job_memory) {}
+  explicit SharedMappings(RemoteJobMemory& job_memory)
+      : job_memory_(job_memory) {}
   Status Join(const ProcessImage& image, SharedMemoryUser& user);
   [[nodiscard]] RemoteJobMemory& job_memory() const { return job_memory_; }
   // Returns the fd to map for one of the image's files.

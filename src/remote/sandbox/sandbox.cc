@@ -12,8 +12,8 @@
 #include <cstring>
 #include <string>
 
-#include "base/files.h"
 #include "base/disabled_features.h"
+#include "base/files.h"
 #include "base/unix_socket.h"
 #include "process/tracing/agent_site.h"
 #include "remote/sandbox/sandbox_protocol.h"

@@ -14,9 +14,9 @@
 #include "base/result.h"
 #include "base/unique_fd.h"
 #include "base/unix_socket.h"
-#include "process/tracing/agent_site.h"
-#include "process/time/clock_offsets.h"
 #include "process/image.h"
+#include "process/time/clock_offsets.h"
+#include "process/tracing/agent_site.h"
 #include "remote/sandbox/sandbox_kind.h"
 #include "remote/sandbox/sandbox_protocol.h"
 

@@ -18,13 +18,17 @@ struct KindDescription {
 
 constexpr std::array kKindDescriptions = {
     KindDescription{SandboxKind::kNamespaces, "namespaces",
-                "seccomp, and namespaces that hide this node's files, processes and network"},
+                    "seccomp, and namespaces that hide this node's files, "
+                    "processes and network"},
     KindDescription{SandboxKind::kFewNamespaces, "few-namespaces",
-                "seccomp, and namespaces that hide this node's files and processes, but not its network"},
+                    "seccomp, and namespaces that hide this node's files and "
+                    "processes, but not its network"},
     KindDescription{SandboxKind::kLandlock, "landlock",
-                "no namespaces; seccomp and Landlock isolate guests from your file contents and processes"},
+                    "no namespaces; seccomp and Landlock isolate guests from "
+                    "your file contents and processes"},
     KindDescription{SandboxKind::kFilter, "filter",
-                "no namespaces and no Landlock; only seccomp isolates guests from your account"}};
+                    "no namespaces and no Landlock; only seccomp isolates "
+                    "guests from your account"}};
 
 const KindDescription& InWords(SandboxKind kind) {
   return kKindDescriptions.at(static_cast<std::size_t>(kind));
@@ -46,7 +50,7 @@ std::optional<SandboxKind> SandboxKindNamed(std::string_view name) {
   const auto* found =
       std::ranges::find(kKindDescriptions, name, &KindDescription::name);
   return found == kKindDescriptions.end() ? std::nullopt
-                                      : std::optional(found->kind);
+                                          : std::optional(found->kind);
 }
 
 std::string_view MeaningOf(SandboxKind kind) {

@@ -59,8 +59,8 @@ void SharedSandbox::End(Body body) {
 
 bool SharedSandbox::Free(const std::vector<HomePid>& tids) const {
   return std::ranges::none_of(ending_, [&](const Body& body) {
-    return std::ranges::any_of(
-        tids, [&](HomePid tid) { return body.HasTid(tid); });
+    return std::ranges::any_of(tids,
+                               [&](HomePid tid) { return body.HasTid(tid); });
   });
 }
 

@@ -20,9 +20,9 @@ constexpr Arg XattrOut(std::uint8_t ref) {
 inline constexpr std::uint32_t kXattrArgsSize = 16;
 inline constexpr VariablePart kValueIn{.count_at = 8, .limit = kMaxXattrSize};
 inline constexpr VariablePart kValueOut{.count_at = 8,
-                                .direction = Direction::kOut,
-                                .rule = OutRule::kResult,
-                                .limit = kMaxXattrSize + 16};
+                                        .direction = Direction::kOut,
+                                        .rule = OutRule::kResult,
+                                        .limit = kMaxXattrSize + 16};
 
 inline constexpr CallRow kAttributeCalls[] = {
     Home(188, "setxattr", {kPath, kXattrName, kXattrIn, kLength, kFlags})

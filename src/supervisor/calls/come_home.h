@@ -19,10 +19,13 @@ inline constexpr Note kSwap = "changes the home node's swap";
 inline constexpr Note kReboot = "reboots the home node";
 inline constexpr Note kNamespaces = "enters or creates namespaces at home";
 inline constexpr Note kFilters =
-    "installs its own filter, which would apply to ssi's calls and stack with the guest filter";
+    "installs its own filter, which would apply to ssi's calls and stack with "
+    "the guest filter";
 inline constexpr Note kIoUring =
-    "the ring is shared with the home node's kernel and would bypass interception";
-inline constexpr Note kAioRing = "an AIO ring is shared with the home node's kernel";
+    "the ring is shared with the home node's kernel and would bypass "
+    "interception";
+inline constexpr Note kAioRing =
+    "an AIO ring is shared with the home node's kernel";
 inline constexpr Note kPorts = "I/O ports belong to the home node";
 
 inline constexpr CallRow kComesHomeAlways[] = {

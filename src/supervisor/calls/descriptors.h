@@ -12,10 +12,10 @@ namespace ssi::supervisor::rows {
 
 // Maximum window space for a directory read or a poll array.
 inline constexpr std::uint32_t kMaxBulk = 768 << 10;
-inline constexpr Note kInPieces =
-    "split above 1 MiB; each piece is atomic";
+inline constexpr Note kInPieces = "split above 1 MiB; each piece is atomic";
 inline constexpr Note kOneVector =
-    "forwarded as one buffer: a driver that treats each iovec as a separate call sees only one";
+    "forwarded as one buffer: a driver that treats each iovec as a separate "
+    "call sees only one";
 inline constexpr Note kMovesSome =
     "returns a partial count if the process migrates during the call";
 inline constexpr Note kManyFds = "EFAULT with more than 98304 descriptors";
@@ -103,7 +103,8 @@ inline constexpr CallRow kDescriptorCalls[] = {
     Home(277, "sync_file_range", {kFd, kInt, kInt, kFlags})
         .With(Does::kAdvises),
     Home(278, "vmsplice", {kFd, VectorEither(2, kMaxCallData), kLength, kFlags},
-         "the pipe gets a copy of the data, not the program's pages; at most 1 MiB per call")
+         "the pipe gets a copy of the data, not the program's pages; at most 1 "
+         "MiB per call")
         .With(Does::kAtHome),
     Home(281, "epoll_pwait",
          {kFd, kEpollEvents, kLength, kInt, Sigset(5), kLength})
@@ -158,7 +159,8 @@ inline constexpr CallRow kDescriptorCalls[] = {
         .With(kEintrAtFreeze)
         .With(kTemporaryMask)
         .With(Does::kAtHome),
-    Home(447, "memfd_secret", {kFlags}, "a shared mapping of it brings the process home")
+    Home(447, "memfd_secret", {kFlags},
+         "a shared mapping of it brings the process home")
         .With(kCreatesFd),
     Home(451, "cachestat", {kFd, In(16), Out(40), kFlags}).With(Does::kAtHome),
 };

@@ -12,7 +12,8 @@ inline constexpr std::uint32_t kStatSize = 144;
 inline constexpr std::uint32_t kStatfsSize = 120;
 inline constexpr std::uint32_t kStatxSize = 256;
 inline constexpr Note kProcSelf =
-    "/proc/self/{maps,smaps,mem,pagemap,...} show the memory on the node where it runs";
+    "/proc/self/{maps,smaps,mem,pagemap,...} show the memory on the node where "
+    "it runs";
 
 // FAN_CLASS_CONTENT and FAN_CLASS_PRE_CONTENT.
 inline constexpr Note kPermission =

@@ -26,9 +26,11 @@ inline constexpr CallRow kIdentityCalls[] = {
     Both(116, "setgroups",
          {kLength, ArrayIn(0, 4, kMaxGroups, LengthType::kInt)}, kCreds)
         .With(Does::kSetsPathState),
-    Both(117, "setresuid", {kInt, kInt, kInt}, kCreds).With(Does::kSetsPathState),
+    Both(117, "setresuid", {kInt, kInt, kInt}, kCreds)
+        .With(Does::kSetsPathState),
     Known(118, "getresuid", {Out(4), Out(4), Out(4)}),
-    Both(119, "setresgid", {kInt, kInt, kInt}, kCreds).With(Does::kSetsPathState),
+    Both(119, "setresgid", {kInt, kInt, kInt}, kCreds)
+        .With(Does::kSetsPathState),
     Known(120, "getresgid", {Out(4), Out(4), Out(4)}),
     Both(122, "setfsuid", {kInt}, kCreds).With(Does::kSetsPathState),
     Both(123, "setfsgid", {kInt}, kCreds).With(Does::kSetsPathState),

@@ -31,8 +31,8 @@ inline constexpr Arg kEncodedSize = MaybeOut(0);
 // Maximum window space for a struct's tail or for the data that it points to.
 inline constexpr std::uint32_t kMaxIoctlData = 768 << 10;
 constexpr VariablePart Trailing(std::uint8_t count_at, std::uint8_t count_size,
-                      std::uint32_t unit,
-                      Direction direction = Direction::kOut) {
+                                std::uint32_t unit,
+                                Direction direction = Direction::kOut) {
   return {.count_at = count_at,
           .count_size = count_size,
           .direction = direction,
@@ -40,8 +40,8 @@ constexpr VariablePart Trailing(std::uint8_t count_at, std::uint8_t count_size,
           .limit = kMaxIoctlData};
 }
 constexpr VariablePart PointedTo(std::uint8_t pointer_at, std::uint8_t count_at,
-                         std::uint8_t count_size,
-                         Direction direction = Direction::kInOut) {
+                                 std::uint8_t count_size,
+                                 Direction direction = Direction::kInOut) {
   return {
       .count_at = count_at,
       .count_size = count_size,

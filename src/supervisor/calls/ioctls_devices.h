@@ -9,7 +9,8 @@ namespace ssi::supervisor::rows {
 
 inline constexpr VariablePart kEntropy = Trailing(4, 4, 1, Direction::kIn);
 inline constexpr VariablePart kInputCodes = PointedTo(8, 4, 4);
-inline constexpr VariablePart kInputCodesIn = PointedTo(8, 4, 4, Direction::kIn);
+inline constexpr VariablePart kInputCodesIn =
+    PointedTo(8, 4, 4, Direction::kIn);
 
 inline constexpr IoctlRow kDeviceIoctls[] = {
     {0x5204, "RNDZAPENTCNT", kNoArg},

@@ -25,7 +25,8 @@ inline constexpr Arg kMessageOut{.kind = ArgKind::kMessage,
                                  .ref = 2,
                                  .limit = kMaxMessage};
 
-inline constexpr Note kNoContext = "a remote process has no AIO context: EINVAL";
+inline constexpr Note kNoContext =
+    "a remote process has no AIO context: EINVAL";
 
 inline constexpr CallRow kIpcCalls[] = {
     Home(29, "shmget", {kInt, kInt, kFlags}),

@@ -8,7 +8,8 @@
 namespace ssi::supervisor::rows {
 
 inline constexpr Note kNuma =
-    "refers to the NUMA nodes of the current machine; not preserved by migration";
+    "refers to the NUMA nodes of the current machine; not preserved by "
+    "migration";
 
 // MAP_TYPE (15) and MAP_ANONYMOUS (32) decide; the kernel ignores the flags'
 // upper half. Type 0 is EINVAL, but EBADF for a bad fd comes before that.
@@ -81,7 +82,8 @@ inline constexpr CallRow kMemoryCalls[] = {
     Local(331, "pkey_free"),
     Local(450, "set_mempolicy_home_node", kNuma),
     ForNow(453, "map_shadow_stack", {},
-           "a shadow stack cannot migrate: creating one remotely would prevent the process from returning home"),
+           "a shadow stack cannot migrate: creating one remotely would prevent "
+           "the process from returning home"),
     Local(462, "mseal"),
 };
 

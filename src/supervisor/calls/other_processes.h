@@ -14,7 +14,8 @@ inline constexpr Arg TargetVectors(std::uint8_t ref) {
   return ArrayIn(ref, 16, 16 * kMaxVectors, LengthType::kSize);
 }
 inline constexpr Note kOwnMemoryHere =
-    "its own memory is accessed where it runs; that of another remote process is inaccessible";
+    "its own memory is accessed where it runs; that of another remote process "
+    "is inaccessible";
 
 inline constexpr CallRow kOtherProcessCalls[] = {
     Home(310, "process_vm_readv",

@@ -24,7 +24,8 @@ inline constexpr ArgRule kPlainTimeRules[] = {
     If(0, 6, CallClass::kHomeKnown), If(0, 7, CallClass::kHomeKnown)};
 
 inline constexpr Note kInherits =
-    "the owner of a priority-inheriting lock has a different tid on a node without namespaces";
+    "the owner of a priority-inheriting lock has a different tid on a node "
+    "without namespaces";
 inline constexpr std::uint32_t kFutexOperation = 0x7f;
 inline constexpr std::uint32_t kFutexRealtime = 0x100;
 inline constexpr ArgRule kPlainFutexRules[] = {

@@ -113,8 +113,9 @@ inline constexpr PrctlRow kPrctls[] = {
     PrctlHome(32, "PR_TASK_PERF_EVENTS_ENABLE"),
     PrctlBoth(33, "PR_MCE_KILL"),
     PrctlHome(34, "PR_MCE_KILL_GET"),
-    PrctlReturns(35, "PR_SET_MM", ComesHome::kPermanent,
-                 "changes the memory layout recorded by the home node's kernel"),
+    PrctlReturns(
+        35, "PR_SET_MM", ComesHome::kPermanent,
+        "changes the memory layout recorded by the home node's kernel"),
     PrctlHome(36, "PR_SET_CHILD_SUBREAPER"),
     PrctlHome(37, "PR_GET_CHILD_SUBREAPER", FirstIs(Out(4))),
     PrctlBoth(38, "PR_SET_NO_NEW_PRIVS", Special::kNoNewPrivs),
@@ -159,7 +160,8 @@ inline constexpr PrctlRow kPrctls[] = {
     PrctlHome(77, "PR_TIMER_CREATE_RESTORE_IDS"),
     PrctlLocal(78, "PR_FUTEX_HASH", "its own futexes"),
     PrctlReturns(79, "PR_RSEQ_SLICE_EXTENSION", ComesHome::kForNow,
-                 "only the home node's kernel can grant it; migration disables slice extension"),
+                 "only the home node's kernel can grant it; migration disables "
+                 "slice extension"),
     NotOnX86(80, "PR_GET_CFI"),
     NotOnX86(81, "PR_SET_CFI"),
     PrctlLocal(0x41555856, "PR_GET_AUXV"),

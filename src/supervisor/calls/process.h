@@ -21,7 +21,8 @@ inline constexpr ArgRule kPrlimitRules[] = {
     IfNull(2, CallClass::kHome, "query only")};
 
 // The mask ignores SCHED_RESET_ON_FORK (0x40000000).
-inline constexpr Note kRealTime = "real-time scheduling is not available on a remote node";
+inline constexpr Note kRealTime =
+    "real-time scheduling is not available on a remote node";
 inline constexpr std::uint32_t kPolicyMask = 0xbfffffff;
 inline constexpr ArgRule kSchedulerRules[] = {
     IfComesHome(1, 1, ComesHome::kPermanent, kRealTime, kPolicyMask),
@@ -56,7 +57,8 @@ inline constexpr ArgRule kRseqRules[] = {
     If(1, 32, CallClass::kLocal, Special::kNone, 0xffffffff, "32 bytes")};
 
 inline constexpr Note kNewTaskNote =
-    "created both at home, which assigns its id, and on its parent's node; comes home if it creates namespaces or shares memory permanently";
+    "created both at home, which assigns its id, and on its parent's node; "
+    "comes home if it creates namespaces or shares memory permanently";
 inline constexpr Note kNewProgram =
     "executed at home; the old memory is discarded without being transferred";
 
@@ -123,8 +125,9 @@ inline constexpr CallRow kProcessCalls[] = {
     Both(302, "prlimit64", {kInt, kInt, In(16), Out(16)}, Special::kLimits)
         .With(kPrlimitRules)
         .With(Does::kLimits),
-    Local(309, "getcpu",
-          "the CPU of the node where it runs, consistent with the vdso and rseq"),
+    Local(
+        309, "getcpu",
+        "the CPU of the node where it runs, consistent with the vdso and rseq"),
     Both(314, "sched_setattr",
          {kInt,
           Kind(ArgKind::kSized, Direction::kInOut, OutRule::kChangedQuietly),
@@ -138,9 +141,11 @@ inline constexpr CallRow kProcessCalls[] = {
     Lifecycle(322, "execveat", kNewProgram),
     Local(324, "membarrier"),
     Row(CallClass::kAdapted, 334, "rseq", {},
-        "uses 32 bytes if the kernel rejects the length; the original length is kept for the next node")
+        "uses 32 bytes if the kernel rejects the length; the original length "
+        "is kept for the next node")
         .With(kRseqRules),
-    Local(335, "uretprobe", "SIGILL unless called from the kernel's trampoline"),
+    Local(335, "uretprobe",
+          "SIGILL unless called from the kernel's trampoline"),
     Local(336, "uprobe", "SIGILL unless called from the kernel's trampoline"),
     Lifecycle(435, "clone3", kNewTaskNote),
     Local(449, "futex_waitv"),

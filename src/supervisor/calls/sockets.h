@@ -8,18 +8,22 @@
 namespace ssi::supervisor::rows {
 
 inline constexpr Note kLongMessages =
-    "EMSGSIZE for a datagram above 900 KiB; larger writes to a stream are split";
+    "EMSGSIZE for a datagram above 900 KiB; larger writes to a stream are "
+    "split";
 inline constexpr Note kManyMessages =
     "split into several calls if the messages total more than 1 MiB";
 inline constexpr Note kOptionsWithPointers =
-    "options that contain pointers come home: IPT_SO_SET_REPLACE and similar, TCP_ZEROCOPY_RECEIVE, MPTCP_FULL_INFO, SCTP_SOCKOPT_CONNECTX3, RDS_GET_MR, XDP_UMEM_REG";
+    "options that contain pointers come home: IPT_SO_SET_REPLACE and similar, "
+    "TCP_ZEROCOPY_RECEIVE, MPTCP_FULL_INFO, SCTP_SOCKOPT_CONNECTX3, "
+    "RDS_GET_MR, XDP_UMEM_REG";
 
 // MSG_ZEROCOPY.
 constexpr ArgRule FromOwnMemory(std::uint8_t flags) {
   constexpr std::uint32_t kZeroCopy = 0x4000000;
-  return IfComesHome(flags, kZeroCopy, ComesHome::kPermanent,
-                     "MSG_ZEROCOPY: the kernel sends asynchronously from the program's memory",
-                     kZeroCopy);
+  return IfComesHome(
+      flags, kZeroCopy, ComesHome::kPermanent,
+      "MSG_ZEROCOPY: the kernel sends asynchronously from the program's memory",
+      kZeroCopy);
 }
 inline constexpr ArgRule kSendtoRules[] = {FromOwnMemory(3)};
 inline constexpr ArgRule kSendmsgRules[] = {FromOwnMemory(2)};

@@ -10,7 +10,8 @@ namespace ssi::supervisor::rows {
 
 inline constexpr std::uint32_t kTimexSize = 208;
 inline constexpr Note kRealtime =
-    "CLOCK_REALTIME is that of the node where it runs; with --home-clock, forwarded to the home node";
+    "CLOCK_REALTIME is that of the node where it runs; with --home-clock, "
+    "forwarded to the home node";
 // CPU clocks of the caller itself: clock ids -1 to -8 (pid 0 in the id).
 inline constexpr std::uint32_t kOwnCpuClock = 0xfffffff8;
 
@@ -60,7 +61,8 @@ inline constexpr CallRow kTimeCalls[] = {
         .With(Special::kTimer),
     Local(96, "gettimeofday", kRealtime),
     Both(98, "getrusage", {kInt, Out(144)}, Special::kCpuTime,
-         "CPU time of both nodes; page faults and context switches are the stand-in's"),
+         "CPU time of both nodes; page faults and context switches are the "
+         "stand-in's"),
     Both(100, "times", {Out(32)}, Special::kCpuTime, "CPU time of both nodes"),
     Home(159, "adjtimex", {InOut(kTimexSize, OutRule::kAlways)}),
     Home(164, "settimeofday", {In(16), In(8)}),

@@ -17,8 +17,9 @@ bool LosesSupervisor(const Cluster& cluster) {
   return Eventually([&] { return AdoptersOf(cluster).empty(); }, 30s);
 }
 
-TEST_CASE("a running program is adopted and migrated, and its parent sees it exit",
-          "[sample]") {
+TEST_CASE(
+    "a running program is adopted and migrated, and its parent sees it exit",
+    "[sample]") {
   const Cluster cluster(3);
   const std::string native = NativeEnd(cluster);
   UnmanagedProcess program(cluster);
@@ -47,7 +48,8 @@ TEST_CASE("an adopted program ends by a signal as natively", "[sample]") {
   }
 }
 
-TEST_CASE("an adopted process back at home leaves only its history in ssi", "[sample]") {
+TEST_CASE("an adopted process back at home leaves only its history in ssi",
+          "[sample]") {
   const Cluster cluster;
   const std::string native = NativeEnd(cluster);
   UnmanagedProcess program(cluster);
@@ -61,16 +63,18 @@ TEST_CASE("an adopted process back at home leaves only its history in ssi", "[sa
   CHECK(AdoptersOf(cluster).empty());
 
   REQUIRE(program.GoesTo("n2"));
-  CHECK_THAT(program.Ssictl("why").out,
-             Contains("away on n2, 3 migrations") && Contains("moved n2 -> n1"));
+  CHECK_THAT(program.Ssictl("why").out, Contains("away on n2, 3 migrations") &&
+                                            Contains("moved n2 -> n1"));
   CHECK(program.End() == native);
 }
 
-TEST_CASE("children of an adopted program belong to its process tree", "[sample]") {
+TEST_CASE("children of an adopted program belong to its process tree",
+          "[sample]") {
   const Cluster cluster;
   const std::string native = NativeEnd(cluster);
-  UnmanagedProcess script(cluster, {"dash", "-c", "kill -STOP $$; mawk \"$0\"; exit $?",
-                            kSumUntilGo});
+  UnmanagedProcess script(
+      cluster,
+      {"dash", "-c", "kill -STOP $$; mawk \"$0\"; exit $?", kSumUntilGo});
   REQUIRE(Eventually([&] { return StateOf(script.pid()) == 'T'; }, 20s));
   REQUIRE(script.Ssictl("unlock").status == 0);
   script.child().Kill(SIGCONT);
@@ -148,7 +152,8 @@ TEST_CASE("concurrent migration requests start one supervisor", "[sample]") {
   CHECK(program.End() == native);
 }
 
-TEST_CASE("a process that cannot be adopted is left alone, with a reason", "[sample]") {
+TEST_CASE("a process that cannot be adopted is left alone, with a reason",
+          "[sample]") {
   const Cluster cluster;
   const std::string native = NativeEnd(cluster);
   UnmanagedProcess program(cluster);

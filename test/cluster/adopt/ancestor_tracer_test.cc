@@ -104,11 +104,13 @@ TEST_CASE("a wrong pid does not cost the user the shell", "[sample]") {
   login.LetEnd();
 }
 
-TEST_CASE("a script that adopts its program exits with that program's status", "[sample]") {
+TEST_CASE("a script that adopts its program exits with that program's status",
+          "[sample]") {
   const Cluster cluster;
   const std::string native = NativeEnd(cluster);
-  UnmanagedProcess script(cluster, {"dash", "-c", R"(mawk "$0" & exec "$1" --adopt $!)",
-                            kSumUntilGo, std::string(SSI_BIN_DIR) + "/ssirun"});
+  UnmanagedProcess script(cluster,
+                          {"dash", "-c", R"(mawk "$0" & exec "$1" --adopt $!)",
+                           kSumUntilGo, std::string(SSI_BIN_DIR) + "/ssirun"});
   REQUIRE(Eventually(
       [&] { return cluster.Ssictl({"ps"}).out.contains("mawk BEGIN"); }, 20s));
   REQUIRE(script.GoesTo("n2"));

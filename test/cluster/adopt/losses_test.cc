@@ -19,7 +19,8 @@ void SignalSupervisor(const Cluster& cluster, int signal) {
   REQUIRE(Eventually([&] { return StateOf(supervisors[0]) == '-'; }, 30s));
 }
 
-TEST_CASE("an adopted process at home outlives its supervisor and gets another", "[sample]") {
+TEST_CASE("an adopted process at home outlives its supervisor and gets another",
+          "[sample]") {
   const Cluster cluster;
   const std::string native = NativeEnd(cluster);
   UnmanagedProcess program(cluster);
@@ -32,7 +33,8 @@ TEST_CASE("an adopted process at home outlives its supervisor and gets another",
 }
 
 // Who comes home in such a wait is traced until it is over.
-TEST_CASE("an adopted process outlives its supervisor in a wait begun remotely", "[sample]") {
+TEST_CASE("an adopted process outlives its supervisor in a wait begun remotely",
+          "[sample]") {
   SkipTestWithout("python3");
   const Cluster cluster;
   const int signal = GENERATE(SIGKILL, SIGTERM);
@@ -57,7 +59,8 @@ select.epoll().poll(600)
   CHECK(program.End() == "exit 4\n");
 }
 
-TEST_CASE("a terminating supervisor first brings its process home", "[sample]") {
+TEST_CASE("a terminating supervisor first brings its process home",
+          "[sample]") {
   const Cluster cluster;
   const std::string native = NativeEnd(cluster);
   UnmanagedProcess program(cluster);
@@ -67,7 +70,8 @@ TEST_CASE("a terminating supervisor first brings its process home", "[sample]") 
   CHECK(program.End() == native);
 }
 
-TEST_CASE("a remote adopted process dies with its supervisor on both nodes", "[sample]") {
+TEST_CASE("a remote adopted process dies with its supervisor on both nodes",
+          "[sample]") {
   const Cluster cluster;
   UnmanagedProcess program(cluster);
   REQUIRE(program.GoesTo("n2"));
@@ -76,7 +80,8 @@ TEST_CASE("a remote adopted process dies with its supervisor on both nodes", "[s
   CHECK(cluster.WaitForBodies("n2", 0));
 }
 
-TEST_CASE("an adopted process dies with its supervisor during a freeze", "[sample]") {
+TEST_CASE("an adopted process dies with its supervisor during a freeze",
+          "[sample]") {
   ::setenv("SSI_FAULT", "home.sending=stop", 1);
   const Cluster cluster;
   ::unsetenv("SSI_FAULT");

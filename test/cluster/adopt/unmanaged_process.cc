@@ -12,7 +12,7 @@ namespace ssi::test {
 namespace {
 
 Spawn InDirectory(const Cluster& cluster, std::vector<std::string> command,
-               const std::string& directory) {
+                  const std::string& directory) {
   Spawn spawn = cluster.Ours(std::move(command));
   spawn.directory = directory;
   spawn.out = directory + "/out";
@@ -22,12 +22,13 @@ Spawn InDirectory(const Cluster& cluster, std::vector<std::string> command,
 
 }  // namespace
 
-UnmanagedProcess::UnmanagedProcess(const Cluster& cluster, std::vector<std::string> command)
+UnmanagedProcess::UnmanagedProcess(const Cluster& cluster,
+                                   std::vector<std::string> command)
     : cluster_(cluster),
       child_(InDirectory(cluster, std::move(command), directory_.path())) {}
 
 Output UnmanagedProcess::Ssictl(const std::string& command,
-                        const std::string& more) const {
+                                const std::string& more) const {
   std::vector<std::string> words = {command, std::to_string(pid())};
   if (!more.empty()) {
     words.push_back(more);
@@ -43,7 +44,8 @@ bool UnmanagedProcess::GoesTo(const std::string& node) const {
 
 std::string UnmanagedProcess::End() {
   std::ofstream(directory_.path() + "/soon") << "now\n";
-  std::filesystem::rename(directory_.path() + "/soon", directory_.path() + "/go");
+  std::filesystem::rename(directory_.path() + "/soon",
+                          directory_.path() + "/go");
   const std::string status = Describe(child_.Wait(std::chrono::seconds(30)));
   return status + "\n" + ReadAllOf(directory_.path() + "/out") +
          ReadAllOf(directory_.path() + "/err");

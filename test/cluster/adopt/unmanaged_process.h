@@ -22,7 +22,8 @@ inline constexpr const char* kSumUntilGo =
 class UnmanagedProcess {
  public:
   explicit UnmanagedProcess(const Cluster& cluster,
-                    std::vector<std::string> command = {"mawk", kSumUntilGo});
+                            std::vector<std::string> command = {"mawk",
+                                                                kSumUntilGo});
 
   [[nodiscard]] pid_t pid() const { return child_.pid(); }
   [[nodiscard]] Child& child() { return child_; }

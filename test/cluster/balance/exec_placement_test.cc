@@ -40,7 +40,8 @@ std::string StatsOf(const std::string& stats, const std::string& command) {
   return stats.substr(at, stats.find(begin, at + 1) - at);
 }
 
-TEST_CASE("short children of xargs start on both nodes while xargs stays at home") {
+TEST_CASE(
+    "short children of xargs start on both nodes while xargs stays at home") {
   Cluster cluster(2, {"--balance"});
   const std::string numbers = cluster.directory() + "/numbers";
   std::ofstream file(numbers);

@@ -185,7 +185,8 @@ TEST_CASE("a pipeline is not split across a slow link") {
   CheckBalancerUsesNode(cluster);
 }
 
-TEST_CASE("a process that forks constantly stays with its children", "[sample]") {
+TEST_CASE("a process that forks constantly stays with its children",
+          "[sample]") {
   int delay = GENERATE(0, 5000);
   INFO(delay << " us one way");
   SlowLink way(delay);

@@ -72,7 +72,8 @@ TEST_CASE("failed lines are counted and kept, and can be run again",
   CHECK(alone.Contents("still") == "kill -9 $$\n");
 }
 
-TEST_CASE("jobs run concurrently and their output is not interleaved", "[sample]") {
+TEST_CASE("jobs run concurrently and their output is not interleaved",
+          "[sample]") {
   // Each pair needs the other one to end.
   Alone alone(
       "echo 1; echo >a; cat b; echo 2\n"
@@ -85,7 +86,8 @@ TEST_CASE("jobs run concurrently and their output is not interleaved", "[sample]
   CHECK(::access((alone.directory.path() + "/jobs.failed").c_str(), F_OK) != 0);
 }
 
-TEST_CASE("a job file may have CR line endings or a byte order mark", "[sample]") {
+TEST_CASE("a job file may have CR line endings or a byte order mark",
+          "[sample]") {
   for (const char* file :
        {"# mine\r\n\r\necho 1  \r\necho 2\r\n", "# mine\recho 1\recho 2",
         "\xEF\xBB\xBF"
@@ -133,9 +135,9 @@ TEST_CASE("a line can be longer than an argument, and is kept whole",
   CHECK(Describe(run.status) == "exit 0");
 }
 
-TEST_CASE("no output is lost when there is no space to buffer it",
-          "[sample]") {
-  // More than the file of each may be long, which is what a full directory says.
+TEST_CASE("no output is lost when there is no space to buffer it", "[sample]") {
+  // More than the file of each may be long, which is what a full directory
+  // says.
   Alone alone(
       "seq -f 'a %.0f' 30000; seq -f 'A %.0f' 30000 >&2\n"
       "seq -f 'b %.0f' 30000\n"
@@ -157,7 +159,8 @@ TEST_CASE("no output is lost when there is no space to buffer it",
   }
 }
 
-TEST_CASE("a line is kept for a rerun when the output device is full", "[sample]") {
+TEST_CASE("a line is kept for a rerun when the output device is full",
+          "[sample]") {
   Alone alone("echo 1\n");
   for (const char* to : {">/dev/full", "2>/dev/full"}) {
     auto run = alone.Run({"--home", "sh", "-c",
@@ -202,9 +205,8 @@ TEST_CASE("a process that outlives its batch job can still print", "[sample]") {
       10s));
 }
 
-TEST_CASE(
-    "lines run in bash, and each owns its background processes",
-    "[sample]") {
+TEST_CASE("lines run in bash, and each owns its background processes",
+          "[sample]") {
   Alone alone(
       "[[ abc == a* ]] && echo {1..3} &>braces\n"
       "{ until [ -e braces ]; do sleep .01; done; echo late; exit 3; } &\n"

@@ -128,7 +128,8 @@ TEST_CASE("a remote program continues when large packets start being dropped",
   CHECK(ReadAllOf(reader.spawn().err).empty());
 }
 
-TEST_CASE("programs migrate over a link that drops large packets", "[channel]") {
+TEST_CASE("programs migrate over a link that drops large packets",
+          "[channel]") {
   const OwnNetwork network;
   Cluster cluster;
   OwnNetwork::DropLargePackets();

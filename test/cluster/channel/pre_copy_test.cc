@@ -127,7 +127,8 @@ TEST_CASE("memory dirtied during pre-copy is intact out, onward and back home",
   CheckHops(4);
 }
 
-TEST_CASE("memory dirtied during pre-copy is intact after many migrations", "[long]") {
+TEST_CASE("memory dirtied during pre-copy is intact after many migrations",
+          "[long]") {
   CheckHops(100);
 }
 
@@ -178,7 +179,8 @@ TEST_CASE(
   nodes.proxy().Slow(kHundredMbit);
   REQUIRE(program.job().MoveTo("n2"));
   CHECK(nodes.cluster().SeenComputing("n2"));
-  CHECK_THAT(program.Why(), Contains("it dirties pages faster than the link carries"));
+  CHECK_THAT(program.Why(),
+             Contains("it dirties pages faster than the link carries"));
   program.End();
 }
 
@@ -260,7 +262,8 @@ TEST_CASE("pages that home still has are not sent back", "[sample]") {
   CheckRetainedPages(GENERATE(Back::kRunning, Back::kSentHome));
 }
 
-TEST_CASE("retained pages that the kernel has reclaimed are sent back", "[sample]") {
+TEST_CASE("retained pages that the kernel has reclaimed are sent back",
+          "[sample]") {
   if (::geteuid() != 0) {
     SkipTest("only root may make the kernel take another process's pages");
   }

@@ -94,7 +94,8 @@ std::string AllWritten() {
   return all;
 }
 
-TEST_CASE("one process writes 100 MB while its sibling makes small calls", "[sample][camp]") {
+TEST_CASE("one process writes 100 MB while its sibling makes small calls",
+          "[sample][camp]") {
   TwoInOneRemoteJob two;
   two.Go();
   CHECK(Describe(two.job().front().Wait(60s)) == "exit 0");
@@ -104,7 +105,8 @@ TEST_CASE("one process writes 100 MB while its sibling makes small calls", "[sam
   CHECK(two.cluster().WaitForBodies("n2", 0));
 }
 
-TEST_CASE("one process of a remote job is killed and the other continues", "[sample][camp]") {
+TEST_CASE("one process of a remote job is killed and the other continues",
+          "[sample][camp]") {
   TwoInOneRemoteJob two;
   ::kill(two.caller, SIGKILL);
   REQUIRE(two.cluster().WaitForBodies("n2", 1));

@@ -125,8 +125,7 @@ TEST_CASE("a node is stopped for less than the grace period",
   counter.CheckGoesOn();
 }
 
-TEST_CASE("a node is stopped for longer than the grace period",
-          "[channel]") {
+TEST_CASE("a node is stopped for longer than the grace period", "[channel]") {
   Cluster cluster(2, {"--grace", "5"});
   Counter counter(cluster);
   auto all = ProcessesOf(cluster, "n2");

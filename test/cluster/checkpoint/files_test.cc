@@ -86,14 +86,15 @@ TEST_CASE("a job can seek in its input and output, also after a restart",
   const Directories directories;
   const std::string command = R"(exec "$@" <in >out)";
   Child job(directories.Bash("work", command,
-                         {kSsirun, "--checkpoint", "../saved", "--every", "0",
-                          "perl", "-e", kTwice}));
+                             {kSsirun, "--checkpoint", "../saved", "--every",
+                              "0", "perl", "-e", kTwice}));
   REQUIRE(directories.Has("work/out", "read\n"));
   directories.SaveAndKill(job, "work/out", "00003000\n");
   std::ofstream(directories.Path("end")) << "\n";
   // It has written over the beginning since: that is as it was, too.
-  Output done = RunToEnd(directories.Bash("work", R"("$@" </dev/null >/dev/null)",
-                                      {kSsirun, "--restart", "../saved"}));
+  Output done =
+      RunToEnd(directories.Bash("work", R"("$@" </dev/null >/dev/null)",
+                                {kSsirun, "--restart", "../saved"}));
   INFO(ReadAllOf(directories.Path("err")));
   CHECK(Describe(done.status) == "exit 4");
   Output native =
@@ -103,7 +104,8 @@ TEST_CASE("a job can seek in its input and output, also after a restart",
         ReadAllOf(directories.Path("native/out")));
 }
 
-TEST_CASE("a job continues at the file offset that the previous job left", "[sample]") {
+TEST_CASE("a job continues at the file offset that the previous job left",
+          "[sample]") {
   const Directories directories;
   const std::string command =
       R"({ ${1+"$1"} $2 head -n 2; echo between; ${1+"$1"} $3 head -n 1;
@@ -119,19 +121,20 @@ TEST_CASE("a job continues at the file offset that the previous job left", "[sam
 }
 
 // The directory of its output is gone, and a file has its name.
-TEST_CASE("a job restarts without an output that cannot be opened", "[sample]") {
+TEST_CASE("a job restarts without an output that cannot be opened",
+          "[sample]") {
   const Directories directories;
   fs::create_directory(directories.Path("logs"));
   Child job(directories.Bash("work", R"(exec "$@" <in >../logs/out)",
-                         {kSsirun, "--checkpoint", "../saved", "--every", "0",
-                          "perl", "-e", kTwice}));
+                             {kSsirun, "--checkpoint", "../saved", "--every",
+                              "0", "perl", "-e", kTwice}));
   REQUIRE(directories.Has("logs/out", "read\n"));
   directories.SaveAndKill(job, "logs/out", "00003000\n");
   fs::remove_all(directories.Path("logs"));
   std::ofstream(directories.Path("logs")) << "\n";
   std::ofstream(directories.Path("end")) << "\n";
   Output done = RunToEnd(directories.Bash("work", R"("$@" >/dev/null)",
-                                      {kSsirun, "--restart", "../saved"}));
+                                          {kSsirun, "--restart", "../saved"}));
   CHECK(Describe(done.status) == "exit 4");
   CHECK_THAT(
       ReadAllOf(directories.Path("err")),
@@ -160,7 +163,7 @@ TEST_CASE("a roll-back does not move the only copy of an input away",
   auto restart = [&] {
     return Describe(
         Child(directories.Bash("work", R"(exec "$@" >>../out)",
-                           {ssirun, "--restart", saved, "--rollback"}))
+                               {ssirun, "--restart", saved, "--rollback"}))
             .Wait(kLimit));
   };
   CHECK(restart() == "exit 125");

@@ -57,7 +57,8 @@ Spawn InDirectory(const std::string& directory) {
   return spawn;
 }
 
-RunResult ResultIn(const std::string& directory, const std::optional<int>& end) {
+RunResult ResultIn(const std::string& directory,
+                   const std::optional<int>& end) {
   return ResultOf(directory, Describe(end), "^ssirun: ");
 }
 

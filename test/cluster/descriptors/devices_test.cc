@@ -12,8 +12,7 @@ namespace {
 using namespace std::chrono_literals;
 
 // Opened before it leaves, and there; and in a child.
-TEST_CASE("devices like /dev/null are used on the remote node",
-          "[sample]") {
+TEST_CASE("devices like /dev/null are used on the remote node", "[sample]") {
   ClusterWithDirectory home(ClusterWithDirectory::By::kHome);
   constexpr const char* kUse = R"(
 open(my $zero, '<', '/dev/zero') and open(my $random, '<', '/dev/urandom') and
@@ -42,8 +41,7 @@ exit($child && wait && $?))";
   }
 }
 
-TEST_CASE("a child replaces a device fd in a shared fd table",
-          "[sample]") {
+TEST_CASE("a child replaces a device fd in a shared fd table", "[sample]") {
   const ClusterWithDirectory home(ClusterWithDirectory::By::kHome);
   auto run = home.cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "--on",
                                 "n2", "--stats", "stats", "perl", "-e", R"(

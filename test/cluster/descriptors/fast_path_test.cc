@@ -18,14 +18,15 @@ namespace {
 
 using namespace std::chrono_literals;
 
-void CheckCalls(const ClusterWithDirectory& shared, Mode mode, const std::string& seconds) {
+void CheckCalls(const ClusterWithDirectory& shared, Mode mode,
+                const std::string& seconds) {
   INFO(NameOfMode(mode));
   Spawn in_it;
   in_it.directory = shared.directory.path();
   const std::string stats = shared.cluster.directory() + "/stats";
   Subject subject(mode == Mode::kNative ? nullptr : &shared.cluster, mode,
-                  {std::string(SSI_GUEST_DIR) + "/fast_path_calls", seconds}, in_it,
-                  {"--stats", stats});
+                  {std::string(SSI_GUEST_DIR) + "/fast_path_calls", seconds},
+                  in_it, {"--stats", stats});
   CHECK(Describe(subject.End(250s)) == "exit 0");
   CHECK(subject.err() == "");
   CHECK_THAT(subject.out(), Catch::EndsWith("PASS\n"));
@@ -46,7 +47,8 @@ TEST_CASE("a program notices nothing of the fast path, for a minute") {
   CheckCalls(shared, Mode::kHopping, "30");
 }
 
-// A program in Perl on n2, in the directory. `step` lets the test act in between.
+// A program in Perl on n2, in the directory. `step` lets the test act in
+// between.
 class Script {
  public:
   Script(const ClusterWithDirectory& shared, std::vector<std::string> options,
@@ -68,7 +70,8 @@ sub step { mkdir "at-$_[0]"; 1 until -e "go-$_[0]"; })" + text},
   // The body in which it waits there.
   pid_t Await(const std::string& step) const {
     REQUIRE(Eventually(
-        [&] { return std::filesystem::exists(directory_ + "/at-" + step); }, 60s));
+        [&] { return std::filesystem::exists(directory_ + "/at-" + step); },
+        60s));
     REQUIRE(shared_.cluster.WaitForBodies("n2", 1));
     return shared_.cluster.Bodies("n2")[0];
   }
@@ -100,7 +103,8 @@ std::uint64_t SleepsOf(pid_t body) {
   return std::stoull(status.substr(status.find(name) + name.size()));
 }
 
-std::uint64_t SleepsFor(const ClusterWithDirectory& shared, std::vector<std::string> options,
+std::uint64_t SleepsFor(const ClusterWithDirectory& shared,
+                        std::vector<std::string> options,
                         const std::string& text) {
   Script script(shared, std::move(options),
                 text +
@@ -158,8 +162,7 @@ open(my $out, '>', 'out'); syswrite($out, 'x') for 1 .. 5000; 1 while 1)");
 }
 
 // Its last line is in the other node's memory when it dies there.
-TEST_CASE("buffered writes reach home when the program is killed",
-          "[sample]") {
+TEST_CASE("buffered writes reach home when the program is killed", "[sample]") {
   const ClusterWithDirectory home(ClusterWithDirectory::By::kHome);
   Script script(home, {}, R"(
 open(my $out, '>', 'out'); syswrite($out, 'x') for 1 .. 5000;
@@ -168,7 +171,8 @@ unpack('p', pack('Q', 1)))");
   CHECK(ReadAllOf(home.directory.path() + "/out").size() == 5000);
 }
 
-TEST_CASE("a deferred open is reported to home if the file stays open", "[sample]") {
+TEST_CASE("a deferred open is reported to home if the file stays open",
+          "[sample]") {
   const ClusterWithDirectory shared;
   std::ofstream(shared.directory.path() + "/kept").close();
   Script script(shared, {"--dfsa-static", shared.directory.path()},
@@ -223,7 +227,8 @@ for my $i (0 .. 19) {
   }
 }
 
-TEST_CASE("a program is stopped and migrated with files just opened", "[sample]") {
+TEST_CASE("a program is stopped and migrated with files just opened",
+          "[sample]") {
   const ClusterWithDirectory shared;
   Script script(shared, {"--dfsa-static", shared.directory.path()}, R"(
 warm; mkdir 'at-1'; my $f;
@@ -240,8 +245,7 @@ print 'good')");
   CHECK(script.End() == "good");
 }
 
-TEST_CASE("on NFS only static directories get remote path lookup",
-          "[sample]") {
+TEST_CASE("on NFS only static directories get remote path lookup", "[sample]") {
   const Environment here("SSI_PROBE", "-coherence");
   const Environment there("SSI_LOCAL_PROBE", "-coherence");
   const ClusterWithDirectory shared;
@@ -290,9 +294,10 @@ TEST_CASE("the fast path gives a guest access to shared directories only",
   const ClusterWithDirectory shared;
   const NodeWitness node(shared.cluster, "n2");
   const std::string before = node.Files();
-  auto run = shared.cluster.Ours(
-      {std::string(SSI_BIN_DIR) + "/ssirun", "--on", "n2",
-       std::string(SSI_GUEST_DIR) + "/hostile_fast_path", "/tmp/ssi-mark-of-n2"});
+  auto run =
+      shared.cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "--on", "n2",
+                           std::string(SSI_GUEST_DIR) + "/hostile_fast_path",
+                           "/tmp/ssi-mark-of-n2"});
   run.directory = shared.directory.path();
   const auto result = RunToEnd(run);
   CHECK_THAT(result.err, !Catch::Contains("FAIL"));

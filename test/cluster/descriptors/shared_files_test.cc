@@ -44,7 +44,8 @@ Steps Make(const ClusterWithDirectory& shared, Mode mode, int seed, int count) {
   return steps;
 }
 
-void CheckSteps(const ClusterWithDirectory& shared, Mode mode, int seed, int count) {
+void CheckSteps(const ClusterWithDirectory& shared, Mode mode, int seed,
+                int count) {
   INFO("seed " << seed << ", " << count << " steps, " << NameOfMode(mode));
   Steps native = Make(shared, Mode::kNative, seed, count);
   REQUIRE(native.log.status == "exit 0");
@@ -84,7 +85,8 @@ TEST_CASE("random steps on files of home, 50000 of them") {
 }
 
 TEST_CASE("random steps on files with each mechanism off", "[sample]") {
-  for (const auto by : {ClusterWithDirectory::By::kAll, ClusterWithDirectory::By::kHome}) {
+  for (const auto by :
+       {ClusterWithDirectory::By::kAll, ClusterWithDirectory::By::kHome}) {
     ClusterWithDirectory shared(by);
     int seed = 40;
     for (const char* off :
@@ -96,8 +98,7 @@ TEST_CASE("random steps on files with each mechanism off", "[sample]") {
   }
 }
 
-TEST_CASE("a program keeps using a file that it opened remotely",
-          "[sample]") {
+TEST_CASE("a program keeps using a file that it opened remotely", "[sample]") {
   ClusterWithDirectory shared;
   const std::string directory = shared.directory.path();
   const std::string text(1'300'000, 'x');
@@ -133,8 +134,7 @@ TEST_CASE("a program keeps using a file that it opened remotely",
   CHECK(notified < 20'000);
 }
 
-TEST_CASE("shared paths are resolved on the remote node",
-          "[sample]") {
+TEST_CASE("shared paths are resolved on the remote node", "[sample]") {
   ClusterWithDirectory shared;
   const std::string directory = shared.directory.path();
   std::filesystem::create_directory(directory + "/in");
@@ -166,8 +166,7 @@ TEST_CASE("shared paths are resolved on the remote node",
   CHECK(CallsOf(unpack("home", "--no-dfsa"), "home", "utimensat") >= 200);
 }
 
-TEST_CASE("an unchanged home file is read on the remote node",
-          "[sample]") {
+TEST_CASE("an unchanged home file is read on the remote node", "[sample]") {
   if (::access("/dev/fuse", R_OK | W_OK) != 0) {
     SkipTest("this user may not open /dev/fuse");
   }
@@ -218,7 +217,8 @@ mkdir "home-$_" for 1 .. 2000)"});
 }
 
 // By a copy that home makes, and by a name in /proc.
-TEST_CASE("a shared file's offset is the same however it is queried", "[sample]") {
+TEST_CASE("a shared file's offset is the same however it is queried",
+          "[sample]") {
   ClusterWithDirectory shared;
   std::ofstream(shared.directory.path() + "/in") << std::string(100, 'x');
   auto run = shared.cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "--on",
@@ -260,7 +260,8 @@ os.read(socket.recv_fds(other, 1, 1)[1][0], 50)
 print(os.lseek(file, 0, os.SEEK_CUR)))"},
           spawn);
   REQUIRE(Eventually(
-      [&] { return std::filesystem::exists(spawn.directory + "/ready"); }, 60s));
+      [&] { return std::filesystem::exists(spawn.directory + "/ready"); },
+      60s));
   REQUIRE((job.CommandPid() > 0 && job.MoveTo("n2")));
   std::ofstream(spawn.directory + "/go") << "\n";
   CHECK(Describe(job.front().Wait(60s)) == "exit 0");
@@ -350,10 +351,11 @@ print "close: ", close($f) ? 'good' : $!, "\n";
 
 // ---- several processes ------------------------------------------------------
 
-// Makes the steps of three processes in one directory: two of one job, which are
-// on n2 and n3 where there is a cluster, and one that knows nothing of that.
-// What they said, and the files.
-std::string MakeTogether(const ClusterWithDirectory& shared, bool away, int seed, int count) {
+// Makes the steps of three processes in one directory: two of one job, which
+// are on n2 and n3 where there is a cluster, and one that knows nothing of
+// that. What they said, and the files.
+std::string MakeTogether(const ClusterWithDirectory& shared, bool away,
+                         int seed, int count) {
   const std::string directory =
       shared.directory.path() + (away ? "/away" : "/native");
   REQUIRE(::mkdir(directory.c_str(), 0700) == 0);

@@ -42,7 +42,8 @@ TEST_CASE("a node with more registers than home takes only dynamic programs",
   Witness witness(cluster, "n2");
   const auto refused = RunOn(cluster, "n2", {"/sbin/ldconfig", "--version"});
   CHECK(Describe(refused.status) == "exit 0");
-  CHECK_THAT(refused.err, Catch::Contains("has more registers than the home node's"));
+  CHECK_THAT(refused.err,
+             Catch::Contains("has more registers than the home node's"));
   CHECK_THAT(cluster.log("n2"), !Catch::Contains("runs here"));
   const auto run = RunOn(cluster, "n2", ComputingCommand());
   CHECK(Describe(run.status) == "exit 0");

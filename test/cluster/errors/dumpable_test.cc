@@ -39,8 +39,8 @@ class Steps {
     touch.command = {"touch", directory_ + "/" + step};
     REQUIRE(Describe(RunToEnd(touch).status) == "exit 0");
     expected_ += step + " " + answer + "\n";
-    CHECK(Eventually([&] { return ReadAllOf(directory_ + "/out") == expected_; },
-                     10s));
+    CHECK(Eventually(
+        [&] { return ReadAllOf(directory_ + "/out") == expected_; }, 10s));
   }
 
  private:

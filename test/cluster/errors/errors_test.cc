@@ -108,7 +108,8 @@ TEST_CASE("a process that is too large for a node is refused",
   CHECK_THAT(why.out, Contains("can move now\n"));
 }
 
-TEST_CASE("ssictl why gives the same reason as a refused migration", "[sample][errors]") {
+TEST_CASE("ssictl why gives the same reason as a refused migration",
+          "[sample][errors]") {
   Cluster cluster;
   Spawn spawn;
   spawn.out = cluster.directory() + "/out";
@@ -186,7 +187,8 @@ TEST_CASE("another cluster's key does not get in", "[sample][errors]") {
                       key,
                       "--join",
                       cluster.address("n1")};
-  stranger.environment = {{"SSI_RUNTIME_DIR", cluster.directory() + "/stranger"}};
+  stranger.environment = {
+      {"SSI_RUNTIME_DIR", cluster.directory() + "/stranger"}};
   stranger.out = stranger.err = cluster.directory() + "/stranger.log";
   Child daemon(stranger);
   CHECK(Eventually(
@@ -253,8 +255,7 @@ TEST_CASE("a command that is missing or cannot be executed",
   }
 }
 
-TEST_CASE("the node dies while the program runs there",
-          "[sample][errors]") {
+TEST_CASE("the node dies while the program runs there", "[sample][errors]") {
   Cluster cluster;
   Spawn spawn;
   spawn.err = cluster.directory() + "/err";

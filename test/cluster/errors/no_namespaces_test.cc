@@ -123,7 +123,8 @@ TEST_CASE("a node that refuses namespaces takes guests", "[sample][errors]") {
 TEST_CASE("a cluster on one machine that has no namespaces",
           "[sample][errors]") {
   const TemporaryDirectory directory;
-  auto run = [&directory](const std::string& without, const std::string& option) {
+  auto run = [&directory](const std::string& without,
+                          const std::string& option) {
     Spawn spawn;
     spawn.command = {
         kWithoutProgram,

@@ -16,7 +16,8 @@ namespace {
 using Catch::Contains;
 
 // With a key and a runtime directory: only `options` can be wrong.
-Output Ssid(const TemporaryDirectory& directory, std::vector<std::string> options) {
+Output Ssid(const TemporaryDirectory& directory,
+            std::vector<std::string> options) {
   Spawn spawn;
   spawn.environment = {{"SSI_RUNTIME_DIR", directory.path() + "/run"}};
   std::string key = directory.path() + "/key";
@@ -30,7 +31,8 @@ Output Ssid(const TemporaryDirectory& directory, std::vector<std::string> option
 
 TEST_CASE("ssid does not take --join without a port", "[sample][errors]") {
   TemporaryDirectory directory;
-  auto run = Ssid(directory, {"--listen", "127.0.0.1:0", "--join", "127.0.0.1"});
+  auto run =
+      Ssid(directory, {"--listen", "127.0.0.1:0", "--join", "127.0.0.1"});
   CHECK(Describe(run.status) == "exit 2");
   CHECK_THAT(run.err, Contains("HOST:PORT"));
 }

@@ -22,7 +22,8 @@ std::size_t DaemonsOf(const std::string& directory) {
     std::string name = entry.path().filename();
     if (std::ranges::all_of(name,
                             [](char c) { return c >= '0' && c <= '9'; }) &&
-        ReadAllOf(entry.path() / "cmdline").find(directory) != std::string::npos &&
+        ReadAllOf(entry.path() / "cmdline").find(directory) !=
+            std::string::npos &&
         NameOf(std::stoi(name)) == "ssid") {
       ++count;
     }

@@ -57,14 +57,15 @@ class Spawner {
     return Eventually([&] { return TracerOf(pid_) == 0; }, 10s);
   }
   bool HasWritten(const std::string& text) {
-    return Eventually([&] { return ReadAllOf(InDirectory("out")) == text; }, 10s);
+    return Eventually([&] { return ReadAllOf(InDirectory("out")) == text; },
+                      10s);
   }
   // As it should be when its child is there.
   void MovesAndEnds(const std::string& said) {
     REQUIRE(job_->MoveTo("n2"));
     CHECK(cluster_.WaitForBodies("n2", 1));
-    UniqueFd over(
-        ::open(InDirectory("over").c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+    UniqueFd over(::open(InDirectory("over").c_str(),
+                         O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
     CHECK(Describe(job_->front().Wait(10s)) == "exit 0");
     CHECK(HasWritten(said + "over\n"));
   }

@@ -65,8 +65,8 @@ TEST_CASE("a private mapping that is too large to be checked stays at home",
   const Output moved =
       cluster.Ssictl({"migrate", std::to_string(run.pid()), "n2"});
   CHECK(Describe(moved.status) == "exit 1");
-  CHECK_THAT(moved.err,
-             Catch::Contains("private mapping of " + run.directory() + "/data"));
+  CHECK_THAT(moved.err, Catch::Contains("private mapping of " +
+                                        run.directory() + "/data"));
   run.Release("ready");
   run.Release("away");
   run.CheckEnd();

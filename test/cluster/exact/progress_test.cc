@@ -76,7 +76,8 @@ TEST_CASE("a guest survives the signals of a pre-empted Slurm step",
   run.CheckEnd();
 }
 
-TEST_CASE("a process that shares its address space is not migrated", "[sample]") {
+TEST_CASE("a process that shares its address space is not migrated",
+          "[sample]") {
   const std::string how = GENERATE("vfork", "clone-vm");
   const Cluster cluster;
   StagedRun run(cluster, {GuestPath("odd_processes"), how});

@@ -185,8 +185,7 @@ TEST_CASE("a migration creates no file in a shared directory", "[sample]") {
   CHECK((std::filesystem::last_write_time(shared.path) == before));
 }
 
-TEST_CASE("a remote process sees a new mount at home",
-          "[sample]") {
+TEST_CASE("a remote process sees a new mount at home", "[sample]") {
   if (::geteuid() != 0) {
     SkipTest("needs root to mount");
   }

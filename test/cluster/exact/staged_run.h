@@ -29,7 +29,9 @@ class StagedRun {
 
   // The process that was started: ssirun, or the program itself.
   [[nodiscard]] pid_t pid() const { return child_->pid(); }
-  [[nodiscard]] const std::string& directory() const { return directory_.path(); }
+  [[nodiscard]] const std::string& directory() const {
+    return directory_.path();
+  }
   // The migration must succeed. Verifies the new location in /proc.
   void MoveTo(const std::string& node) const;
   void Release(const std::string& stage) const;

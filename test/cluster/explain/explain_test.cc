@@ -153,8 +153,8 @@ void CheckSubject(const Subject& subject, const std::string& setup) {
   Spawn spawn;
   spawn.command = subject.command;
   spawn.directory = directory.path();
-  spawn.in =
-      subject.in == "/dev/null" ? subject.in : directory.path() + "/" + subject.in;
+  spawn.in = subject.in == "/dev/null" ? subject.in
+                                       : directory.path() + "/" + subject.in;
   auto native = RunToEnd(spawn);
   auto explained = RunExplained(directory, spawn);
   CHECK(Describe(explained.output.status) == Describe(native.status));
@@ -261,7 +261,8 @@ TEST_CASE("explain: bytes are those that reads and writes moved", "[sample]") {
   spawn.command = {"gzip", "-kf", "words"};
   auto run = RunExplained(directory, spawn);
   Spawn strace = spawn;
-  strace.command = {"strace", "-o",   directory.path() + "/log", "-s", "0", "gzip",
+  strace.command = {"strace", "-o",   directory.path() + "/log",
+                    "-s",     "0",    "gzip",
                     "-kf",    "words"};
   RunToEnd(strace);
   std::string log = ReadAllOf(directory.path() + "/log");
@@ -311,8 +312,7 @@ TEST_CASE("explain: classes and costs add up", "[sample]") {
         Approx(cost.call_seconds() + cost.data_seconds() + cost.hop_seconds()));
 }
 
-TEST_CASE("explain: the text report uses the figures of --assume",
-          "[sample]") {
+TEST_CASE("explain: the text report uses the figures of --assume", "[sample]") {
   TemporaryDirectory directory;
   Spawn spawn;
   // mmap and ioctl, of which the table has several rows of one class.

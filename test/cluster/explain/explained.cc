@@ -17,7 +17,8 @@ Spawn Explained(const TemporaryDirectory& directory, Spawn spawn,
   return spawn;
 }
 
-ExplainedRun RunExplained(const TemporaryDirectory& directory, const Spawn& spawn) {
+ExplainedRun RunExplained(const TemporaryDirectory& directory,
+                          const Spawn& spawn) {
   ExplainedRun run;
   std::string path = directory.path() + "/stats";
   run.output = RunToEnd(Explained(directory, spawn, {"--stats", path}));

@@ -24,7 +24,8 @@ struct ExplainedRun {
   std::map<std::string, std::uint64_t> counts;
   std::map<std::string, std::uint64_t> bytes;
 };
-ExplainedRun RunExplained(const TemporaryDirectory& directory, const Spawn& spawn);
+ExplainedRun RunExplained(const TemporaryDirectory& directory,
+                          const Spawn& spawn);
 
 // Runs a setup script in `directory`.
 void Shell(const TemporaryDirectory& directory, const std::string& script);

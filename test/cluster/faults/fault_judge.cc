@@ -66,7 +66,8 @@ void FaultRun::JudgeEnd() {
   Check(ended_ == "exit 125", "it is " + ended_ + ": " + err);
   Check(!MustEndWell(), "it was lost: " + err);
   int victim_node = scenario_.victim.node;
-  bool of_home = victim_node == 1 && scenario_.victim.who == VictimRole::kSupervisor;
+  bool of_home =
+      victim_node == 1 && scenario_.victim.who == VictimRole::kSupervisor;
   std::string node = "n" + std::to_string(victim_node);
   Check(of_home ? !err.empty() : err.find(node) != std::string::npos,
         "no message: " + err);
@@ -167,7 +168,8 @@ void FaultRun::JudgeRest() {
     bool kept = file.ends_with("hashes") || file.ends_with(".log");
     Check(kept || files_before_.contains(file), "file left: " + file);
   }
-  Check(std::filesystem::is_empty(directory_.path() + "/tmp"), "files in TMPDIR");
+  Check(std::filesystem::is_empty(directory_.path() + "/tmp"),
+        "files in TMPDIR");
 }
 
 void FaultRun::TakeDown() {

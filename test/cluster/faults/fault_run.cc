@@ -232,7 +232,7 @@ pid_t FaultRun::MoveToStep(std::optional<Child>& move) {
   constexpr int kTries = 20;
   int node = scenario_.step.route == Route::kThere  ? 2
              : scenario_.step.route == Route::kBack ? 1
-                                                : 3;
+                                                    : 3;
   pid_t paused = -1;
   for (int i = 0; i < kTries && !reached_; ++i) {
     move.emplace(Move(node));

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "cluster/faults/scenario.h"
 #include "cluster/faults/double_run_detector.h"
+#include "cluster/faults/scenario.h"
 #include "support/child.h"
 
 namespace ssi::test {

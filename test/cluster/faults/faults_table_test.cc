@@ -84,7 +84,8 @@ TEST_CASE("no descriptors on the way onward") {
 // One of each kind, at the steps around GO, where each matters most.
 TEST_CASE("a fault of each kind", "[sample]") {
   std::vector<Scenario> some;
-  auto take = [&some](Route route, Kind kind, std::string_view point, int node) {
+  auto take = [&some](Route route, Kind kind, std::string_view point,
+                      int node) {
     for (const auto& scenario : TableOf(route, kind)) {
       if (scenario.step.point == point && scenario.victim.node == node &&
           scenario.victim.who == VictimRole::kSupervisor) {

@@ -147,7 +147,8 @@ std::vector<Victim> VictimsOf(Route route) {
 
 // A home supervisor that stays stopped is a job that stays stopped.
 bool Makes(const Victim& victim, Kind kind) {
-  return kind != Kind::kStop || victim.node != 1 || victim.who == VictimRole::kDaemon;
+  return kind != Kind::kStop || victim.node != 1 ||
+         victim.who == VictimRole::kDaemon;
 }
 
 template <typename Range>
@@ -160,12 +161,13 @@ auto OneOf(const Range& range, std::mt19937_64& random) {
 std::string Scenario::Describe() const {
   std::string at = delay < 0ms ? std::string(step.point)
                                : std::to_string(delay.count()) + " ms";
-  std::string text = FaultPrograms()[program].name + ", " +
-                     kWays[static_cast<std::size_t>(step.route)] + ", at " + at +
-                     " of n" + std::to_string(step.node) + ": " +
-                     kKinds[static_cast<std::size_t>(kind)] + " for the " +
-                     (victim.who == VictimRole::kDaemon ? "ssid" : "supervisor") +
-                     " of n" + std::to_string(victim.node);
+  std::string text =
+      FaultPrograms()[program].name + ", " +
+      kWays[static_cast<std::size_t>(step.route)] + ", at " + at + " of n" +
+      std::to_string(step.node) + ": " +
+      kKinds[static_cast<std::size_t>(kind)] + " for the " +
+      (victim.who == VictimRole::kDaemon ? "ssid" : "supervisor") + " of n" +
+      std::to_string(victim.node);
   if (kind == Kind::kStopForAWhile) {
     text += ", " + std::to_string(pause.count()) + " ms";
   }

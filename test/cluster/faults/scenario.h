@@ -53,7 +53,9 @@ struct Scenario {
   // Nodes to migrate to afterwards.
   std::vector<int> more{};
 
-  [[nodiscard]] int nodes() const { return step.route == Route::kOnward ? 3 : 2; }
+  [[nodiscard]] int nodes() const {
+    return step.route == Route::kOnward ? 3 : 2;
+  }
   [[nodiscard]] std::string Describe() const;
 };
 

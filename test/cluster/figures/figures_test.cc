@@ -371,7 +371,8 @@ pid_t FindPerl(pid_t front) {
 
 // The kernel tells what a process has used only until it is reaped, and that
 // does its parent.
-TEST_CASE("home CPU time is counted however a process exits there", "[sample]") {
+TEST_CASE("home CPU time is counted however a process exits there",
+          "[sample]") {
   for (const std::string end :
        {"", "kill 9, $$", "exec qw(mawk BEGIN{for(i=0;i<3000000;i++)s+=i})"}) {
     INFO("end: " << end);
@@ -415,7 +416,8 @@ TEST_CASE("home CPU time is counted however a process exits there", "[sample]") 
   }
 }
 
-TEST_CASE("a process that never migrates has all its CPU time at home", "[sample]") {
+TEST_CASE("a process that never migrates has all its CPU time at home",
+          "[sample]") {
   Cluster cluster;
   Counting counting(cluster);
   counting.Round();

@@ -41,8 +41,9 @@ std::string RangeOf(const std::string& line) {
   return line.substr(0, line.find(' '));
 }
 
-TEST_CASE("remotely home's vdso is plain memory and the local vdso is elsewhere",
-          "[sample]") {
+TEST_CASE(
+    "remotely home's vdso is plain memory and the local vdso is elsewhere",
+    "[sample]") {
   Cluster cluster(3);
   Job job(cluster, {}, {std::string(SSI_GUEST_DIR) + "/clock_reading", "60"});
   pid_t pid = job.CommandPid();
@@ -74,8 +75,9 @@ TEST_CASE("remotely home's vdso is plain memory and the local vdso is elsewhere"
 
 // Wherever the jumps of the carried vdso are, the handler returns to the code
 // that was there.
-TEST_CASE("a handler that interrupted a vdso entry returns to it after migration",
-          "[sample]") {
+TEST_CASE(
+    "a handler that interrupted a vdso entry returns to it after migration",
+    "[sample]") {
   Cluster cluster(3);
   Spawn spawn;
   spawn.out = cluster.directory() + "/out";

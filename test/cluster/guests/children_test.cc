@@ -79,7 +79,8 @@ TEST_CASE("children of a remote process run on its node", "[sample]") {
   CHECK(cluster.WaitForBodies("n2", 0));
 }
 
-TEST_CASE("losing a node kills a whole process tree and is reported", "[sample]") {
+TEST_CASE("losing a node kills a whole process tree and is reported",
+          "[sample]") {
   Cluster cluster;
   Family family(cluster);
   REQUIRE(cluster.WaitForBodies("n2", 3));
@@ -92,8 +93,7 @@ TEST_CASE("losing a node kills a whole process tree and is reported", "[sample]"
   }
 }
 
-TEST_CASE("a program executed by a remote child starts at home",
-          "[sample]") {
+TEST_CASE("a program executed by a remote child starts at home", "[sample]") {
   Cluster cluster;
   Spawn spawn = Family::Output(cluster);
   Job job(cluster, {"--on", "n2"},

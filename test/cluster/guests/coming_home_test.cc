@@ -49,7 +49,8 @@ class Pair {
  public:
   Pair(const Cluster& cluster, const OneCall& call)
       : call_(call),
-        native_(cluster, call.guest, GuestMode::kNative, {}, Directory(cluster)),
+        native_(cluster, call.guest, GuestMode::kNative, {},
+                Directory(cluster)),
         away_(cluster, call.guest, GuestMode::kAway, {}, Directory(cluster)) {}
 
   bool Tick() {

@@ -33,7 +33,8 @@ TEST_CASE("a process exits while its threads are being resumed", "[sample]") {
     INFO(job.last_refusal());
     REQUIRE(away);
     std::ofstream(spawn.directory + "/arm") << "";
-    REQUIRE(Eventually([&] { return Exists(spawn.directory + "/armed"); }, 10s));
+    REQUIRE(
+        Eventually([&] { return Exists(spawn.directory + "/armed"); }, 10s));
     // A busy machine makes such gaps too: then it has ended before.
     (void)job.MoveTo("n1");
     CHECK(Describe(job.front().Wait(10s)) == "exit 7");

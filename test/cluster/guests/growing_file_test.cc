@@ -22,7 +22,8 @@ TEST_CASE("a remote program reads data that others append to a mapped file",
   Job job(cluster, {}, {std::string(SSI_GUEST_DIR) + "/mapped_by_others"},
           spawn);
   REQUIRE(Eventually(
-      [&] { return ::access((directory + "/mapped").c_str(), F_OK) == 0; }, 10s));
+      [&] { return ::access((directory + "/mapped").c_str(), F_OK) == 0; },
+      10s));
   REQUIRE(job.CommandPid() > 0);
   const bool away = job.MoveTo("n2");
   INFO(job.last_refusal());

@@ -202,8 +202,7 @@ TEST_CASE("a guest waits while its supervisor is stopped, then continues",
   CHECK_THAT(busy.out(), Contains("PASS"));
 }
 
-TEST_CASE("a guest continues while its node's daemon is stopped",
-          "[sample]") {
+TEST_CASE("a guest continues while its node's daemon is stopped", "[sample]") {
   Cluster cluster;
   Busy busy(cluster, "4");
   ::kill(cluster.daemon("n2"), SIGSTOP);

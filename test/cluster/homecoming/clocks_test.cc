@@ -29,9 +29,10 @@ class FastNodes {
     Environment name("FAST_CLOCK_FILE", file);
     // What another node does not see it cannot open; and to one whose clock
     // jumps, home seems to have been silent.
-    cluster_.emplace(nodes, std::vector<std::string>{
-                                "--shared", directory_.path(), "--grace", "7200",
-                                "--ssid-program", Place(SSID_WITH_FAST_CLOCK)});
+    cluster_.emplace(
+        nodes, std::vector<std::string>{"--shared", directory_.path(),
+                                        "--grace", "7200", "--ssid-program",
+                                        Place(SSID_WITH_FAST_CLOCK)});
   }
   void BeAhead(std::chrono::seconds by) {
     std::int64_t seconds = by.count();

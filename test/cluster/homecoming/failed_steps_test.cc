@@ -118,7 +118,7 @@ void Check(const Cluster& cluster, const Step& step) {
   std::string from = step.route == Route::kThere ? "n1" : "n2";
   std::string to = step.route == Route::kThere  ? "n2"
                    : step.route == Route::kBack ? "n1"
-                                            : "n3";
+                                                : "n3";
   CHECK(talk.job().MoveTo(to) == step.after_go);
   INFO(talk.job().last_refusal() << talk.Err());
   if (!step.after_go) {
@@ -152,14 +152,14 @@ void CheckAll(bool sample) {
   for (const auto& step : kSteps) {
     if (step.sample == sample && !IsHomes(step.point)) {
       DYNAMIC_SECTION(step.point << " " << static_cast<int>(step.route)) {
-        std::string node =
-            step.route == Route::kThere ? "n2"
-            : step.route == Route::kOnward && (step.point == "guest.image" ||
-                                           step.point == "guest.contents" ||
-                                           step.point == "guest.registers" ||
-                                           step.point == "guest.rebuilt")
-                ? "n3"
-                : "n2";
+        std::string node = step.route == Route::kThere ? "n2"
+                           : step.route == Route::kOnward &&
+                                   (step.point == "guest.image" ||
+                                    step.point == "guest.contents" ||
+                                    step.point == "guest.registers" ||
+                                    step.point == "guest.rebuilt")
+                               ? "n3"
+                               : "n2";
         Environment fault("SSI_LOCAL_FAULT",
                           node + ":" + std::string(step.point) + "#1=fail");
         Cluster cluster(step.route == Route::kOnward ? 3 : 2);

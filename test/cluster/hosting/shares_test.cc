@@ -45,8 +45,7 @@ TEST_CASE("the guests of a job have a session of their own, with its share",
   }
 }
 
-TEST_CASE("out of memory kills a guest rather than the node",
-          "[sample]") {
+TEST_CASE("out of memory kills a guest rather than the node", "[sample]") {
   Cluster cluster;
   Job job(cluster, {"--on", "n2"}, kLoop);
   REQUIRE(cluster.WaitForBodies("n2", 1));

@@ -23,8 +23,7 @@ Bytes SealedBy(const proto::Key& key, std::uint64_t says_to_be) {
   return sealer.Seal(*proto::EncodeMessage(message), 1s);
 }
 
-TEST_CASE("invalid datagrams are dropped and counted",
-          "[sample][membership]") {
+TEST_CASE("invalid datagrams are dropped and counted", "[sample][membership]") {
   Cluster cluster;
   auto key = proto::Key::Load(cluster.runtime_dir() + "/local/key");
   REQUIRE(key);

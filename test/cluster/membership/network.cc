@@ -19,7 +19,8 @@ std::vector<std::string> Network::Inside(const NamespaceHolder& keeper) const {
   return {"nsenter", "--preserve-credentials", "-U", "-n", "-t", keeper.pid};
 }
 
-void Network::Run(const NamespaceHolder& keeper, const std::string& script) const {
+void Network::Run(const NamespaceHolder& keeper,
+                  const std::string& script) const {
   Spawn spawn;
   spawn.command = Inside(keeper);
   spawn.command.insert(spawn.command.end(), {"sh", "-ec", script});

@@ -29,7 +29,8 @@ class Network {
     std::unique_ptr<Child> process;
     std::string pid;
   };
-  [[nodiscard]] std::vector<std::string> Inside(const NamespaceHolder& keeper) const;
+  [[nodiscard]] std::vector<std::string> Inside(
+      const NamespaceHolder& keeper) const;
   void Run(const NamespaceHolder& keeper, const std::string& script) const;
 
   TemporaryDirectory directory_;

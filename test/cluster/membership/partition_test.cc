@@ -113,8 +113,7 @@ class Five {
 };
 const std::string Five::kBin = SSI_BIN_DIR;
 
-TEST_CASE("a partitioned cluster merges again",
-          "[membership]") {
+TEST_CASE("a partitioned cluster merges again", "[membership]") {
   Five five;
   REQUIRE(five.See(1, 5, 1, 5, "up", 20s));
   // It computes on the far side, and its calls are home's.

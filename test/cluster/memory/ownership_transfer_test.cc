@@ -101,7 +101,8 @@ TEST_CASE("litmus tests on shared memory that must stay at home", "[sample]") {
   family.CheckEnd();
 }
 
-TEST_CASE("copies, calls, faults and locks on remotely owned memory", "[sample]") {
+TEST_CASE("copies, calls, faults and locks on remotely owned memory",
+          "[sample]") {
   const Cluster cluster(3);
   for (const Mode mode : {Mode::kAway, Mode::kHopping}) {
     INFO(NameOfMode(mode));
@@ -124,7 +125,8 @@ TEST_CASE("copies, calls, faults and locks on remotely owned memory", "[sample]"
   }
 }
 
-TEST_CASE("connections break during remote accesses and ownership transfers", "[sample]") {
+TEST_CASE("connections break during remote accesses and ownership transfers",
+          "[sample]") {
   constexpr std::uint64_t kSeed = 41;
   constexpr unsigned kCuts = 6;
   BehindProxy nodes;
@@ -142,7 +144,8 @@ TEST_CASE("connections break during remote accesses and ownership transfers", "[
   family.CheckEnd();
 }
 
-TEST_CASE("a process is killed while others use the shared memory", "[sample]") {
+TEST_CASE("a process is killed while others use the shared memory",
+          "[sample]") {
   const Cluster cluster;
   Family family(cluster, "anonymous");
   REQUIRE(family.Gather("n2"));
@@ -187,7 +190,8 @@ void CheckBytesStay(const std::string& memory,
   CHECK(Eventually(
       [&] {
         cluster.Ssictl({"migrate", pid, "n2"});
-        return cluster.Ssictl({"why", pid}).out.contains("remote accesses per second");
+        return cluster.Ssictl({"why", pid})
+            .out.contains("remote accesses per second");
       },
       60s));
   Witness witness(cluster, "n2", true);
@@ -236,7 +240,8 @@ class DescriptorInFlight {
   alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> control_{};
 };
 
-TEST_CASE("shared memory stays at home if another process can reach it", "[sample]") {
+TEST_CASE("shared memory stays at home if another process can reach it",
+          "[sample]") {
   const std::string how = GENERATE("mapped", "open", "named", "in a socket");
   INFO(how);
   const std::string name = "/dev/shm/ssi-stays-" + std::to_string(::getpid());

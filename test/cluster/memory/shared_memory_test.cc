@@ -30,7 +30,8 @@ TEST_CASE("each instruction does at home what it does natively", "[sample]") {
   CHECK(process.hops_size() == 3);  // there, home for the mmap, and back
 }
 
-TEST_CASE("shared memory operations that need home are executed there", "[sample]") {
+TEST_CASE("shared memory operations that need home are executed there",
+          "[sample]") {
   const Cluster cluster(3);
   for (const Mode mode : {Mode::kNative, Mode::kAway, Mode::kHopping}) {
     INFO(NameOfMode(mode));
@@ -46,7 +47,8 @@ TEST_CASE("shared memory operations that need home are executed there", "[sample
 }
 
 // One knows nothing of ssi, one is away, and one hops.
-void CheckLitmus(int hops, ClusterWithDirectory::By seen = ClusterWithDirectory::By::kHome) {
+void CheckLitmus(
+    int hops, ClusterWithDirectory::By seen = ClusterWithDirectory::By::kHome) {
   const ClusterWithDirectory shared(seen);
   const Cluster& cluster = shared.cluster;
   const StopFile until;

@@ -54,8 +54,8 @@ void CheckSharing(const Sharing& program) {
   spawn.out = shared.cluster.directory() + "/out";
   spawn.err = shared.cluster.directory() + "/err";
   Job job(shared.cluster, {}, spawn.command, spawn);
-  CHECK(Eventually([&] { return std::filesystem::exists(directory + "/begun"); },
-                   60s));
+  CHECK(Eventually(
+      [&] { return std::filesystem::exists(directory + "/begun"); }, 60s));
   Witness witness(shared.cluster, "n2");
   std::set<pid_t> visitors;
   auto was_away = [&] {

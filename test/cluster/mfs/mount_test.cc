@@ -42,9 +42,13 @@ class Mounted {
   }
   Cluster& cluster() { return cluster_; }
   // Which n2 sees under the same name.
-  [[nodiscard]] const std::string& directory() const { return directory_.path(); }
+  [[nodiscard]] const std::string& directory() const {
+    return directory_.path();
+  }
   [[nodiscard]] std::string mfs() const { return directory() + "/mfs"; }
-  [[nodiscard]] std::string there() const { return mfs() + "/n2" + directory(); }
+  [[nodiscard]] std::string there() const {
+    return mfs() + "/n2" + directory();
+  }
 
  private:
   TemporaryDirectory directory_;
@@ -55,7 +59,8 @@ bool MayMount() {
   return ::access("/dev/fuse", R_OK | W_OK) == 0;
 }
 
-std::string RunIn(const std::string& directory, std::vector<std::string> command) {
+std::string RunIn(const std::string& directory,
+                  std::vector<std::string> command) {
   Spawn spawn;
   spawn.command = std::move(command);
   spawn.directory = directory;

@@ -53,7 +53,8 @@ TEST_CASE("keys migrate a process, and the terminal is restored", "[sample]") {
   CHECK(terminal.printed().find("\x1b[?1049l") != std::string::npos);
 }
 
-TEST_CASE("the mouse migrates a process that ssirun did not start", "[sample]") {
+TEST_CASE("the mouse migrates a process that ssirun did not start",
+          "[sample]") {
   Cluster cluster;
   const Child program(cluster.Ours({"mawk", "BEGIN {for (;;) i++}"}));
   REQUIRE(cluster.Ssictl({"unlock", std::to_string(program.pid())}).status ==

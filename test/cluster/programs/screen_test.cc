@@ -82,7 +82,8 @@ class Screen {
   Terminal terminal_;
 };
 
-// `drive` with the program natively and away; the directory's files are the same.
+// `drive` with the program natively and away; the directory's files are the
+// same.
 void CheckOnScreen(const std::string& setup,
                    const std::vector<std::string>& program,
                    const std::function<void(Screen&)>& drive) {
@@ -92,7 +93,8 @@ void CheckOnScreen(const std::string& setup,
   for (const Cluster* place : {static_cast<const Cluster*>(nullptr),
                                static_cast<const Cluster*>(&cluster)}) {
     INFO((place == nullptr ? "natively" : "away"));
-    std::string in = directory.path() + (place == nullptr ? "/native" : "/away");
+    std::string in =
+        directory.path() + (place == nullptr ? "/native" : "/away");
     Spawn make;
     make.command = {
         "sh", "-ec",

@@ -43,7 +43,8 @@ std::string Prepare(const Server& server, const std::string& directory) {
 std::string FirstAnswers(const Server& server, const std::string& directory) {
   struct stat info {};
   REQUIRE(Eventually(
-      [&] { return ::stat((directory + "/socket").c_str(), &info) == 0; }, 60s));
+      [&] { return ::stat((directory + "/socket").c_str(), &info) == 0; },
+      60s));
   Output said;
   (void)Eventually(
       [&] {

@@ -195,7 +195,8 @@ TEST_CASE("sigsuspend and ppoll with temporary masks") {
 }
 
 // As a shell in `wait` is by its owner.
-TEST_CASE("a signal unblocked only by a temporary mask kills the program", "[sample]") {
+TEST_CASE("a signal unblocked only by a temporary mask kills the program",
+          "[sample]") {
   CheckScenario({.command = Perl(
                      "sigprocmask(SIG_BLOCK, POSIX::SigSet->new(SIGTERM));"
                      "print \"ready\\n\";"

@@ -84,7 +84,8 @@ void CheckOnce(const Cluster& cluster, const std::vector<std::string>& before) {
   CHECK(counted.End() == "ready\nHUP 1 INT 1 QUIT 1 TERM 1 ALRM 1\n");
 }
 
-TEST_CASE("a signal to the group, to ssirun or to each process arrives once", "[sample]") {
+TEST_CASE("a signal to the group, to ssirun or to each process arrives once",
+          "[sample]") {
   Cluster cluster;
   CheckOnce(cluster, {kSsirun});
   CheckOnce(cluster, {kSsirun, "--on", "n2"});

@@ -114,8 +114,8 @@ class Shell {
       CHECK(cluster_->WaitForBodies("n2", 0, 15s));
     }
   }
-  // Its history goes with the directory: a shell that is hung up early writes one
-  // before it has read a line that forbids it.
+  // Its history goes with the directory: a shell that is hung up early writes
+  // one before it has read a line that forbids it.
   static std::map<std::string, std::string> Environment(
       const Cluster* cluster, const std::string& home) {
     std::map<std::string, std::string> environment = {

@@ -30,7 +30,8 @@ std::map<std::string, std::string> OnTerminal(const Cluster& cluster) {
   return environment;
 }
 
-TEST_CASE("ps and kill see the same process whether it is remote or at home", "[sample]") {
+TEST_CASE("ps and kill see the same process whether it is remote or at home",
+          "[sample]") {
   Cluster cluster;
   TemporaryDirectory directory;
   // Below a shell on a terminal: its group, session and terminal stay.

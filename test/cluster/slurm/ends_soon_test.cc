@@ -75,7 +75,8 @@ TEST_CASE("a stopped guest leaves a node that ends, and stays stopped",
   CHECK(Describe(job.front().Wait(10s)) == "exit 7");
 }
 
-TEST_CASE("the warning signal sends guests home and blocks new ones", "[sample]") {
+TEST_CASE("the warning signal sends guests home and blocks new ones",
+          "[sample]") {
   Cluster cluster;
   Job job(cluster, {"--on", "n2"}, kLoop);
   REQUIRE(cluster.SeenComputing("n2"));

@@ -35,7 +35,8 @@ pid_t FindBelow(pid_t parent, const std::string& name) {
   return found;
 }
 
-TEST_CASE("a process of a job with its own namespaces migrates out and back", "[sample]") {
+TEST_CASE("a process of a job with its own namespaces migrates out and back",
+          "[sample]") {
   (void)CriuOrSkip();
   Cluster cluster;
   Spawn spawn =

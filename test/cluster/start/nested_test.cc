@@ -49,7 +49,8 @@ TEST_CASE("ssirun --on inside a job begins the command there", "[sample]") {
   CHECK(ReadAllOf(spawn.out) == "3\n");
 }
 
-TEST_CASE("a nested ssirun reports a refused start like a top-level one", "[sample]") {
+TEST_CASE("a nested ssirun reports a refused start like a top-level one",
+          "[sample]") {
   const Cluster cluster;
   for (const std::string options : {"--on nowhere true", "--on n2 nothing"}) {
     Spawn outside = cluster.Ours({"sh", "-c", Nested(options, "")});

@@ -70,7 +70,8 @@ TEST_CASE("with closed streams ssi never prints into another file",
   CHECK(ReadAllOf(directory.path() + "/key").size() == 65);
   CHECK_THAT(ReadAllOf(directory.path() + "/nodes"), Contains("a "));
   CHECK_THAT(ReadAllOf(directory.path() + "/once"), Contains("a "));
-  CHECK_THAT(ReadAllOf(directory.path() + "/left"), Contains("left the cluster"));
+  CHECK_THAT(ReadAllOf(directory.path() + "/left"),
+             Contains("left the cluster"));
   CHECK_THAT(ReadAllOf(directory.path() + "/run/ssid.log"), Contains("ends"));
   // Who gets half of an answer must know.
   run = RunToEnd(Shell("ssictl --version >/dev/full", spawn));
@@ -125,9 +126,7 @@ std::string ProgramOf(pid_t pid) {
       .filename();
 }
 
-TEST_CASE(
-    "ssi-job is loaded only for long-running commands",
-    "[sample]") {
+TEST_CASE("ssi-job is loaded only for long-running commands", "[sample]") {
   Cluster cluster;
   auto here = cluster.Ours({});
   // On a busy machine even this can last.
@@ -150,8 +149,9 @@ TEST_CASE(
   CHECK(Describe(job.front().Wait(20s)) == "signal 15");
 }
 
-TEST_CASE("a command may exit at any time while the supervisor executes ssi-job",
-          "[sample]") {
+TEST_CASE(
+    "a command may exit at any time while the supervisor executes ssi-job",
+    "[sample]") {
   Cluster cluster;
   auto here = cluster.Ours({});
   auto run = RunToEnd(
@@ -292,7 +292,8 @@ TEST_CASE("in a local trial cluster processes at home may use all CPUs",
   CHECK(has("ssirun --on n2 ") == has(""));
 }
 
-TEST_CASE("messages name HOME and never suggest changing others' directories", "[sample]") {
+TEST_CASE("messages name HOME and never suggest changing others' directories",
+          "[sample]") {
   TemporaryDirectory directory;
   Spawn spawn;
   spawn.directory = directory.path();

@@ -17,8 +17,7 @@ bool Has(const std::string& text, const std::string& part) {
   return text.find(part) != std::string::npos;
 }
 
-TEST_CASE("a process keeps its name on each node",
-          "[sample]") {
+TEST_CASE("a process keeps its name on each node", "[sample]") {
   Cluster cluster(3);
   Job job(cluster, {}, {"mawk", "BEGIN {for (;;) s += 1}"});
   REQUIRE(Eventually([&] { return NameOf(job.CommandPid()) == "mawk"; }, 10s));
@@ -31,8 +30,9 @@ TEST_CASE("a process keeps its name on each node",
   CHECK(NameOf(job.CommandPid()) == "mawk");
 }
 
-TEST_CASE("a job is listed, migrated and killed from a node other than its home",
-          "[sample]") {
+TEST_CASE(
+    "a job is listed, migrated and killed from a node other than its home",
+    "[sample]") {
   Cluster cluster(3);
   Job job(cluster, {}, {"mawk", "BEGIN {for (;;) s += 1}"});
   REQUIRE(job.CommandPid() > 0);

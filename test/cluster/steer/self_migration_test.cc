@@ -81,8 +81,7 @@ TEST_CASE("a shell migrates itself with ssictl", "[sample]") {
   CHECK(OutputOfMoving(cluster, {"sh", "-c", script}) == "n1\nn2\nn1\n");
 }
 
-TEST_CASE("a remote program is notified when a third node leaves",
-          "[sample]") {
+TEST_CASE("a remote program is notified when a third node leaves", "[sample]") {
   Cluster cluster(3);
   Spawn spawn;
   spawn.out = cluster.directory() + "/out";

@@ -139,7 +139,8 @@ TEST_CASE("the pid of ssirun stands for its command", "[sample]") {
 }
 
 // Its parent reaps it: the home supervisor is not told.
-TEST_CASE("a process that returns and exits at home leaks no descriptors", "[sample]") {
+TEST_CASE("a process that returns and exits at home leaks no descriptors",
+          "[sample]") {
   constexpr int kRounds = 5;
   Cluster cluster;
   Spawn spawn;
@@ -184,7 +185,10 @@ TEST_CASE("a node that is told twice to end does so at once") {
   ::kill(supervisor, SIGSTOP);
   ::kill(cluster.daemon("n2"), SIGTERM);
   CHECK(Eventually(
-      [&] { return cluster.log("n2").find("leaving the cluster") != std::string::npos; },
+      [&] {
+        return cluster.log("n2").find("leaving the cluster") !=
+               std::string::npos;
+      },
       10s));
   CHECK_FALSE(HasEnded(cluster.daemon("n2")));
   // A second SIGTERM so soon would be taken for Slurm's.

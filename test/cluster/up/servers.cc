@@ -111,8 +111,8 @@ Servers::Servers(const std::vector<std::string>& names) {
     INFO(ReadAllOf(DirectoryOf(name) + "/log"));
     REQUIRE(Eventually(
         [&] {
-          return ReadAllOf(DirectoryOf(name) + "/log").find("Server listening") !=
-                 std::string::npos;
+          return ReadAllOf(DirectoryOf(name) + "/log")
+                     .find("Server listening") != std::string::npos;
         },
         10s));
   }

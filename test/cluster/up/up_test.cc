@@ -17,7 +17,8 @@ namespace fs = std::filesystem;
 
 bool HasPrograms(const Servers& hosts, const std::string& host) {
   std::error_code none;
-  return !fs::is_empty(hosts.DirectoryOf(host) + "/.cache/ssi/programs", none) &&
+  return !fs::is_empty(hosts.DirectoryOf(host) + "/.cache/ssi/programs",
+                       none) &&
          !none;
 }
 

@@ -37,9 +37,10 @@ bool IsMadeAway(int number) {
 }
 }  // namespace
 
-BlockedProcess::BlockedProcess(const std::string& directory, const std::string& call,
-                 const std::vector<std::string>& how, const Cluster* cluster,
-                 const std::string& fault)
+BlockedProcess::BlockedProcess(const std::string& directory,
+                               const std::string& call,
+                               const std::vector<std::string>& how,
+                               const Cluster* cluster, const std::string& fault)
     : call_(call), directory_(directory + "/" + call) {
   REQUIRE(::mkdir(directory_.c_str(), 0700) == 0);
   REQUIRE(::mkfifo((directory_ + "/fifo").c_str(), 0600) == 0);
@@ -82,7 +83,8 @@ void BlockedProcess::Release() {
       },
       10s));
   REQUIRE(Eventually(
-      [&] { return ::access((directory_ + "/begun").c_str(), F_OK) == 0; }, 10s));
+      [&] { return ::access((directory_ + "/begun").c_str(), F_OK) == 0; },
+      10s));
 }
 
 void BlockedProcess::AwaitWait() {
@@ -91,7 +93,7 @@ void BlockedProcess::AwaitWait() {
 }
 
 void BlockedProcess::AwaitWaitOf(const BlockedProcess& native,
-                          const std::vector<pid_t>& bodies) {
+                                 const std::vector<pid_t>& bodies) {
   INFO(call_);
   const int call = native.waits_in_;
   const bool away = IsMadeAway(call) && !bodies.empty();

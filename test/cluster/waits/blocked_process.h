@@ -18,8 +18,8 @@ class BlockedProcess {
   // `how`: SECONDS HANDLER THREADS of the guest (interrupted_calls.cc).
   // `cluster`: null to run it natively. `fault`: SSI_FAULT of the job.
   BlockedProcess(const std::string& directory, const std::string& call,
-          const std::vector<std::string>& how, const Cluster* cluster,
-          const std::string& fault = "");
+                 const std::vector<std::string>& how, const Cluster* cluster,
+                 const std::string& fault = "");
 
   [[nodiscard]] const std::string& call() const { return call_; }
   [[nodiscard]] Job& job() { return *job_; }
@@ -31,7 +31,8 @@ class BlockedProcess {
   // Wait until the guest blocks in its call. For a remote job, `bodies` are the
   // guests on that node and `native` is blocked in the same call.
   void AwaitWait();
-  void AwaitWaitOf(const BlockedProcess& native, const std::vector<pid_t>& bodies);
+  void AwaitWaitOf(const BlockedProcess& native,
+                   const std::vector<pid_t>& bodies);
   struct Seen {
     std::string result;
     int took = 0;

@@ -12,8 +12,8 @@
 
 #include <catch2/catch.hpp>
 
-#include "support/cluster.h"
 #include "blocked_process.h"
+#include "support/cluster.h"
 
 namespace ssi::test {
 namespace {
@@ -36,10 +36,10 @@ class Calls {
       REQUIRE(::mkdir((cluster.directory() + kind).c_str(), 0700) == 0);
     }
     for (const auto& call : calls) {
-      natives_.push_back(std::make_unique<BlockedProcess>(cluster.directory() + "/native",
-                                                   call, how, nullptr));
-      jobs_.push_back(std::make_unique<BlockedProcess>(cluster.directory() + "/job", call,
-                                                how, &cluster));
+      natives_.push_back(std::make_unique<BlockedProcess>(
+          cluster.directory() + "/native", call, how, nullptr));
+      jobs_.push_back(std::make_unique<BlockedProcess>(
+          cluster.directory() + "/job", call, how, &cluster));
     }
     for (auto* list : {&natives_, &jobs_}) {
       for (auto& waiting : *list) {

@@ -13,8 +13,8 @@
 
 #include <catch2/catch.hpp>
 
-#include "support/cluster.h"
 #include "blocked_process.h"
+#include "support/cluster.h"
 
 namespace ssi::test {
 namespace {
@@ -168,7 +168,8 @@ TEST_CASE("a blocked, pending SIGTRAP migrates with its process",
            "}",
            directory});
   REQUIRE(Eventually(
-      [&] { return ::access((directory + "/ready").c_str(), F_OK) == 0; }, 10s));
+      [&] { return ::access((directory + "/ready").c_str(), F_OK) == 0; },
+      10s));
   REQUIRE(job.CommandPid() > 0);
   for (const char* place : {"n2", "n1"}) {
     CHECK(job.MoveTo(place));

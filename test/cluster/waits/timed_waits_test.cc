@@ -236,8 +236,8 @@ class Waits {
     return {said.substr(0, last), std::stoi(said.substr(last))};
   }
   void Begin(const std::string& call, const std::string& meanwhile) {
-    Wait wait{call, meanwhile, cluster_.directory() + "/" + call + "." + meanwhile,
-              nullptr};
+    Wait wait{call, meanwhile,
+              cluster_.directory() + "/" + call + "." + meanwhile, nullptr};
     REQUIRE(::mkdir(wait.directory.c_str(), 0700) == 0);
     REQUIRE(::mkfifo((wait.directory + "/fifo").c_str(), 0600) == 0);
     Spawn spawn;
@@ -320,7 +320,8 @@ TEST_CASE("every wait resumes with its remaining time") {
 }
 
 // It is in restart_syscall then.
-TEST_CASE("a wait that was stopped earlier resumes after migration", "[sample]") {
+TEST_CASE("a wait that was stopped earlier resumes after migration",
+          "[sample]") {
   WithTime([](double longer) {
     Cluster cluster(2);
     Waits alone(cluster, longer, kThatGoOn, {"alone"});

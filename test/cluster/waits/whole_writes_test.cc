@@ -134,8 +134,7 @@ TEST_CASE("a writev is not cut short by migration") {
   CheckWhole("writev", {"n2", "n3", "n1"}, true);
 }
 
-TEST_CASE("a write is not cut short by aborted migrations",
-          "[sample]") {
+TEST_CASE("a write is not cut short by aborted migrations", "[sample]") {
   Environment fault("SSI_LOCAL_FAULT", "guest.rebuilt=cut");
   CheckWhole("write", {"n2"}, false);
 }

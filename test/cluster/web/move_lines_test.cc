@@ -6,8 +6,7 @@
 namespace ssi::test {
 namespace {
 
-TEST_CASE("a JSON line records the figures behind a migration",
-          "[sample]") {
+TEST_CASE("a JSON line records the figures behind a migration", "[sample]") {
   SkipTestWithout("jq");
   const TemporaryDirectory shared;
   const std::string lines = shared.path() + "/moves.jsonl";

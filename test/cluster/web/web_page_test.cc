@@ -28,13 +28,11 @@ void CheckInBrowser(const std::string& what) {
   CHECK(Describe(run.status) == "exit 0");
 }
 
-TEST_CASE("the page migrates processes by keyboard and by mouse",
-          "[sample]") {
+TEST_CASE("the page migrates processes by keyboard and by mouse", "[sample]") {
   CheckInBrowser("steering");
 }
 
-TEST_CASE("the page requires its link and fits every screen size",
-          "[sample]") {
+TEST_CASE("the page requires its link and fits every screen size", "[sample]") {
   CheckInBrowser("guards");
 }
 

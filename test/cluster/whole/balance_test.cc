@@ -26,8 +26,7 @@ Spawn Computing(const std::string& directory) {
   return spawn;
 }
 
-TEST_CASE("one of two busy whole jobs migrates to the idle node",
-          "[sample]") {
+TEST_CASE("one of two busy whole jobs migrates to the idle node", "[sample]") {
   (void)CriuOrSkip();
   const SharedCluster cluster(2, {"--balance"});
   const std::string one = cluster.directory() + "/one";

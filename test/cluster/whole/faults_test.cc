@@ -32,7 +32,8 @@ class Counter {
  public:
   explicit Counter(const SharedCluster& cluster,
                    const std::vector<std::string>& options = {})
-      : directory_(cluster.directory()), job_(*cluster, Command(directory_), options) {
+      : directory_(cluster.directory()),
+        job_(*cluster, Command(directory_), options) {
     REQUIRE(Eventually([this] { return Lines().size() > 5; }, kLimit));
   }
   WholeJob& operator*() { return job_; }
@@ -61,7 +62,9 @@ class Counter {
       REQUIRE(lines[i] == std::to_string(i + 1));
     }
   }
-  [[nodiscard]] std::string Said() const { return ReadAllOf(directory_ + "/err"); }
+  [[nodiscard]] std::string Said() const {
+    return ReadAllOf(directory_ + "/err");
+  }
 
  private:
   static Spawn Command(const std::string& directory) {
@@ -116,8 +119,7 @@ TEST_CASE("with --home-clock a whole job avoids nodes with other clocks",
   job.CheckEnd();
 }
 
-TEST_CASE("a whole job avoids incompatible CPUs",
-          "[sample]") {
+TEST_CASE("a whole job avoids incompatible CPUs", "[sample]") {
   (void)CriuOrSkip();
   if (!__builtin_cpu_supports("avx")) {
     SkipTest("this CPU has no extended registers");
@@ -151,7 +153,8 @@ TEST_CASE("a whole job comes home from a CPU with more features", "[sample]") {
 }
 
 // kill -9 of the host there at any moment of a move.
-TEST_CASE("a whole job survives the death of the target's job host", "[sample]") {
+TEST_CASE("a whole job survives the death of the target's job host",
+          "[sample]") {
   (void)CriuOrSkip();
   const SharedCluster cluster(2);
   Counter job(cluster);
@@ -192,7 +195,8 @@ TEST_CASE("a whole job survives the death of the target's job host", "[sample]")
 }
 
 // kill -9 of what stops, sends and keeps it at home.
-TEST_CASE("a failed whole-job migration leaves nothing on the target", "[sample]") {
+TEST_CASE("a failed whole-job migration leaves nothing on the target",
+          "[sample]") {
   (void)CriuOrSkip();
   const SharedCluster cluster(2);
   Counter job(cluster);
@@ -216,7 +220,8 @@ TEST_CASE("a failed whole-job migration leaves nothing on the target", "[sample]
       kLimit));
 }
 
-TEST_CASE("the output of a remote whole job survives cut connections", "[sample]") {
+TEST_CASE("the output of a remote whole job survives cut connections",
+          "[sample]") {
   (void)CriuOrSkip();
   const TemporaryDirectory shared;
   BehindProxy between({"--shared", shared.path()});
@@ -261,8 +266,8 @@ TEST_CASE("a whole job whose node dies ends with a message or rolls back",
     CHECK_THAT(job.Said(), Contains("lost with n2"));
   }
   const SharedCluster cluster(2);
-  Counter job(cluster, {"--checkpoint", cluster.directory() + "/saved", "--every",
-                        "0", "--on-loss", "restart"});
+  Counter job(cluster, {"--checkpoint", cluster.directory() + "/saved",
+                        "--every", "0", "--on-loss", "restart"});
   Output saved = cluster->Ssictl({"checkpoint", job->number()}, kLimit);
   INFO(saved.err);
   REQUIRE(Describe(saved.status) == "exit 0");

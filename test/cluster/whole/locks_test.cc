@@ -67,7 +67,8 @@ class Locked {
   WholeJob job_;
 };
 
-TEST_CASE("a whole job with a lock keeps running until it can migrate", "[sample]") {
+TEST_CASE("a whole job with a lock keeps running until it can migrate",
+          "[sample]") {
   (void)CriuOrSkip();
   SkipTestWithout("flock");
   Locked job;
@@ -87,7 +88,8 @@ TEST_CASE("a whole job with a lock keeps running until it can migrate", "[sample
   CHECK(Describe(job->front().Wait(kLimit)) == "exit 6");
 }
 
-TEST_CASE("a job that keeps its lock is refused with a reason and can be killed") {
+TEST_CASE(
+    "a job that keeps its lock is refused with a reason and can be killed") {
   (void)CriuOrSkip();
   SkipTestWithout("flock");
   Locked job;

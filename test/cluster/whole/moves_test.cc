@@ -160,14 +160,16 @@ class Wanderers {
   void Begin() {
     const BatchJob& kind = kinds_[next_++ % kinds_.size()];
     jobs_.push_back(std::make_unique<One>(
-        *cluster_, kind, cluster_.directory() + "/" + std::to_string(random_())));
+        *cluster_, kind,
+        cluster_.directory() + "/" + std::to_string(random_())));
   }
   void End(const One& one) {
     auto its = std::ranges::find_if(
         jobs_, [&](const auto& job) { return job.get() == &one; });
     INFO((*its)->kind.name << ", last on " << (*its)->where);
     const auto end = (*its)->job.front().Wait(kJourneyLimit);
-    CheckSame(Undisturbed((*its)->kind).result, ResultIn((*its)->directory, end));
+    CheckSame(Undisturbed((*its)->kind).result,
+              ResultIn((*its)->directory, end));
     jobs_.erase(its);
   }
 

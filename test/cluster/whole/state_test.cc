@@ -164,12 +164,14 @@ until (-e 'go') {
   system('./program') == 0 or print "$!\n";
 })";
 
-TEST_CASE("a program that a job was writing during migration can be executed", "[sample]") {
+TEST_CASE("a program that a job was writing during migration can be executed",
+          "[sample]") {
   CheckSameMoved({{"perl", "-e", kWritesPrograms}, "perl"});
 }
 
 // Threads write to memory all the time, and check it.
-TEST_CASE("threads and their memory survive repeated whole-job migrations", "[sample]") {
+TEST_CASE("threads and their memory survive repeated whole-job migrations",
+          "[sample]") {
   const std::string guest = std::string(SSI_GUEST_DIR) + "/moving_areas";
   CheckSameMoved({{"sh", "-c",
                    R"(GUEST_UNTIL=$PWD/go "$0" 100 | while read -r line; do

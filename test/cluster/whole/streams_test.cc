@@ -74,8 +74,7 @@ TEST_CASE("a whole job keeps its terminal when it migrates", "[sample]") {
 
 // What goes through a pipe while the job moves there and back is neither lost
 // nor there twice, and it sees the end of its input.
-TEST_CASE("whole-job migration loses no input or output",
-          "[sample]") {
+TEST_CASE("whole-job migration loses no input or output", "[sample]") {
   (void)CriuOrSkip();
   const SharedCluster cluster(2);
   const std::string ssirun = std::string(SSI_BIN_DIR) + "/ssirun";
@@ -95,8 +94,9 @@ TEST_CASE("whole-job migration loses no input or output",
     Output moved = cluster->Ssictl({"migrate", job, node});
     INFO(moved.out << moved.err);
     // A machine may be so fast that it has ended.
-    const bool ended = moved.err.find("has ended") != std::string::npos ||
-                       moved.err.find("does not belong to ") != std::string::npos;
+    const bool ended =
+        moved.err.find("has ended") != std::string::npos ||
+        moved.err.find("does not belong to ") != std::string::npos;
     CHECK((Describe(moved.status) == "exit 0" || ended));
   }
   REQUIRE(Describe(shell.Wait(kLimit)) == "exit 0");
@@ -107,8 +107,7 @@ TEST_CASE("whole-job migration loses no input or output",
 }
 
 // The files are there as they are at home, and the shell goes on in them.
-TEST_CASE("a remote whole job can seek in its input and output",
-          "[sample]") {
+TEST_CASE("a remote whole job can seek in its input and output", "[sample]") {
   (void)CriuOrSkip();
   const SharedCluster cluster(2);
   const auto path = [&](const std::string& name) {
@@ -162,7 +161,8 @@ TEST_CASE("signals reach a remote whole job", "[sample]") {
   CHECK(ReadAllOf(spawn.err).empty());
 }
 
-TEST_CASE("a stopped whole job stays stopped and does not migrate", "[sample]") {
+TEST_CASE("a stopped whole job stays stopped and does not migrate",
+          "[sample]") {
   (void)CriuOrSkip();
   const SharedCluster cluster(2);
   Spawn spawn;

@@ -44,7 +44,8 @@ bool WholeJob::MoveTo(const std::string& node) {
   do {
     moved = cluster_.Ssictl({"migrate", number(), node}, kMoveLimit);
     // Its node hears of it soon.
-  } while (moved.err.find("does not belong to ") != std::string::npos && front_.Runs());
+  } while (moved.err.find("does not belong to ") != std::string::npos &&
+           front_.Runs());
   INFO("ssictl migrate " << node << ": " << Describe(moved.status) << "; "
                          << moved.out << moved.err);
   if (!front_.Runs()) {

@@ -81,8 +81,8 @@ TEST_CASE("the check saves and restores a process", "[criu]") {
   const std::string criu = RealCriu();
   const TemporaryDirectory directory;
   const std::string runs = directory.path() + "/runs";
-  CHECK_THAT(LineWith(PlayCriu(
-                 directory, "echo $1 >>" + runs + "; exec " + criu + " \"$@\"")),
+  CHECK_THAT(LineWith(PlayCriu(directory, "echo $1 >>" + runs + "; exec " +
+                                              criu + " \"$@\"")),
              StartsWith("ok | " + directory.path() + "/criu is 4.2.1"));
   CHECK(ReadAllOf(runs) == "swrk\nswrk\n");
 }
@@ -123,18 +123,20 @@ TEST_CASE("a criu that only prints its version fails the check", "[criu]") {
 TEST_CASE("a criu that saves and does not restore is not enough", "[criu]") {
   const std::string criu = RealCriu();
   const TemporaryDirectory directory;
-  CHECK_THAT(
-      LineWith(PlayCriu(directory, "mkdir " + directory.path() +
-                                    "/once 2>&- && exec " + criu + " \"$@\"")),
-      StartsWith("degraded | ") && Contains("a process cannot be restored: ") &&
-          !Contains("criu's log"));
+  CHECK_THAT(LineWith(PlayCriu(directory, "mkdir " + directory.path() +
+                                              "/once 2>&- && exec " + criu +
+                                              " \"$@\"")),
+             StartsWith("degraded | ") &&
+                 Contains("a process cannot be restored: ") &&
+                 !Contains("criu's log"));
 }
 
 TEST_CASE("a criu that hangs is killed", "[criu]") {
   const TemporaryDirectory directory;
   const std::string lock = directory.path() + "/lock";
-  CHECK_THAT(LineWith(PlayCriu(directory, "exec flock " + lock + " sleep 1000")),
-             StartsWith("degraded | ") && Contains("the test timed out"));
+  CHECK_THAT(
+      LineWith(PlayCriu(directory, "exec flock " + lock + " sleep 1000")),
+      StartsWith("degraded | ") && Contains("the test timed out"));
   Spawn spawn;
   spawn.command = {"flock", "-n", lock, "true"};
   CHECK(fs::exists(lock));
@@ -155,11 +157,11 @@ TEST_CASE("without namespaces the check says that jobs need them", "[criu]") {
   if (line.empty()) {
     SkipTest("no user namespace in which they could be forbidden");
   }
-  CHECK_THAT(line,
-             StartsWith("degraded | this machine does not let the job create namespaces: No space") &&
-                 Contains("Whole jobs and checkpoints need namespaces") &&
-                 Contains("user.max_user_namespaces is 0") &&
-                 !Contains("get-criu"));
+  CHECK_THAT(line, StartsWith("degraded | this machine does not let the job "
+                              "create namespaces: No space") &&
+                       Contains("Whole jobs and checkpoints need namespaces") &&
+                       Contains("user.max_user_namespaces is 0") &&
+                       !Contains("get-criu"));
 }
 
 TEST_CASE("where AppArmor forbids namespaces, one line allows them", "[criu]") {

@@ -45,8 +45,8 @@ TEST_CASE("a fork snapshot preserves memory without the process noticing") {
           std::vector<std::byte> kept(kSize);
           auto read = snapshot->Read(process.address(), kept);
           return !read ? read.error().message
-                 : std::count(kept.begin(), kept.end(), SnapshotSubject::kBefore) ==
-                         kSize
+                 : std::count(kept.begin(), kept.end(),
+                              SnapshotSubject::kBefore) == kSize
                      ? "right"
                      : "it has other contents";
         }) == "right");

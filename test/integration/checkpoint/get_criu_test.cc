@@ -201,7 +201,8 @@ TEST_CASE("get-criu on Ubuntu asks its mirror once, and then Debian",
   machine.CheckBuilds({Below("ubuntu", kInUniverse), Below("debian", kInMain)});
 }
 
-TEST_CASE("get-criu skips a wrong file and tries the archive of old versions", "[criu]") {
+TEST_CASE("get-criu skips a wrong file and tries the archive of old versions",
+          "[criu]") {
   NeedTools();
   Machine machine;
   machine.AddAptSource("near", "trixie", "Debian");

@@ -71,14 +71,14 @@ TEST_CASE("a namespaced job has its native output and exit status", "[space]") {
 TEST_CASE("all of standard input reaches a namespaced job", "[space]") {
   TemporaryDirectory directory;
   const std::string input = directory.path() + "/input";
-  Output made =
-      RunToEnd(Command({"sh", "-c", "seq 1000000 > " + input}, false, directory));
+  Output made = RunToEnd(
+      Command({"sh", "-c", "seq 1000000 > " + input}, false, directory));
   for (bool in_space : {false, true}) {
     Spawn sum = Command({"md5sum"}, in_space, directory);
     sum.in = input;
-    CHECK(
-        RunToEnd(sum).out ==
-        RunToEnd(Command({"sh", "-c", "md5sum <" + input}, false, directory)).out);
+    CHECK(RunToEnd(sum).out ==
+          RunToEnd(Command({"sh", "-c", "md5sum <" + input}, false, directory))
+              .out);
   }
 }
 
@@ -104,8 +104,7 @@ TEST_CASE("a writer notices that its pipe has no reader", "[space]") {
   CHECK(counted.out == "y\n141 0\n");
 }
 
-TEST_CASE("an output error is reported and fails the job",
-          "[space]") {
+TEST_CASE("an output error is reported and fails the job", "[space]") {
   TemporaryDirectory directory;
   Spawn full = Command({"sh", "-c", "echo lost"}, true, directory);
   full.out = "/dev/full";
@@ -115,8 +114,7 @@ TEST_CASE("an output error is reported and fails the job",
   CHECK_THAT(ReadAllOf(full.err), Catch::Contains("No space left on device"));
 }
 
-TEST_CASE("a namespaced job has a temporary directory and /tmp",
-          "[space]") {
+TEST_CASE("a namespaced job has a temporary directory and /tmp", "[space]") {
   TemporaryDirectory directory;
   Output run = RunToEnd(Command(
       {"sh", "-c",
@@ -166,7 +164,8 @@ TEST_CASE("signals for ssirun reach a namespaced job", "[space]") {
 
 TEST_CASE("all of a namespaced job dies with ssirun", "[space]") {
   TemporaryDirectory directory;
-  Child child(Command({"sh", "-c", "sleep 1000 & sleep 1000"}, true, directory));
+  Child child(
+      Command({"sh", "-c", "sleep 1000 & sleep 1000"}, true, directory));
   std::vector<pid_t> all;
   auto sleeps = [&] {
     all = DescendantsOf(child.pid());
@@ -249,8 +248,7 @@ constexpr const char* kInterrupt = "\x03";
 constexpr const char* kEndOfFile = "\x04";
 constexpr const char* kSuspend = "\x1a";
 
-TEST_CASE("terminal control keys work for a namespaced job",
-          "[space]") {
+TEST_CASE("terminal control keys work for a namespaced job", "[space]") {
   Shell shell;
   shell.Line("stty -g > before");
   shell.Sees("ready> ");
@@ -287,14 +285,16 @@ TEST_CASE("a namespaced job sees a terminal and its size", "[space]") {
   shell.StatusIs("0");
 }
 
-TEST_CASE("bytes from a file are never treated as terminal control keys", "[space]") {
+TEST_CASE("bytes from a file are never treated as terminal control keys",
+          "[space]") {
   Shell shell;
   shell.Line("printf 'one\\003\\032two\\n' | $run tr '\\003\\032' '<>'");
   shell.Sees("one<>two\r\n");
   shell.StatusIs("0");
 }
 
-TEST_CASE("a pipeline with a namespaced job is interrupted as a whole", "[space]") {
+TEST_CASE("a pipeline with a namespaced job is interrupted as a whole",
+          "[space]") {
   Shell shell;
   // Not by a shell: dash loses an interrupt that comes as it starts a program.
   shell.Line("$run cat | cat");

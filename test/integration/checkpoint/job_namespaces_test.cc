@@ -100,7 +100,8 @@ TEST_CASE("clock offsets add up", "[space]") {
   CHECK_FALSE(OffsetsFor(now, now, ""));
 }
 
-TEST_CASE("a program in a job's namespaces sees the same system as outside", "[space]") {
+TEST_CASE("a program in a job's namespaces sees the same system as outside",
+          "[space]") {
   auto space = MakeSpace();
   for (const char* script :
        {"id -u; id -g; id -un", "pwd; echo $HOME; umask", "ls -id . / /tmp",
@@ -111,7 +112,8 @@ TEST_CASE("a program in a job's namespaces sees the same system as outside", "[s
   }
 }
 
-TEST_CASE("an ordinary user gets no privilege in a job's namespaces", "[space]") {
+TEST_CASE("an ordinary user gets no privilege in a job's namespaces",
+          "[space]") {
   if (::geteuid() == 0) {
     return;  // root has his own
   }
@@ -131,7 +133,8 @@ TEST_CASE("a job's pid namespace starts at 1 and hides other processes",
                           " || echo hidden") == "hidden\n");
 }
 
-TEST_CASE("files created in a job's namespaces belong to the user and persist", "[space]") {
+TEST_CASE("files created in a job's namespaces belong to the user and persist",
+          "[space]") {
   test::TemporaryDirectory directory;
   std::string made = directory.path() + "/made";
   {
@@ -174,7 +177,8 @@ TEST_CASE("the clocks of a job's namespaces continue from the given values",
   CHECK(Describe(Wait(*pid)) == "exit 0");
 }
 
-TEST_CASE("destroying a job's namespaces kills all processes in them", "[space]") {
+TEST_CASE("destroying a job's namespaces kills all processes in them",
+          "[space]") {
   pid_t child = -1;
   {
     auto space = MakeSpace();
@@ -255,8 +259,7 @@ TEST_CASE("a process inside the namespaces can fork a helper too", "[space]") {
   CHECK(Describe(Wait(*pid)) == "exit 5");
 }
 
-TEST_CASE("criu dumps a job and restores it in new namespaces",
-          "[space]") {
+TEST_CASE("criu dumps a job and restores it in new namespaces", "[space]") {
   auto criu = FindCriu();
   if (!criu) {
     test::SkipTest(criu.error().message);

@@ -60,12 +60,12 @@ TEST_CASE("a checkpoint that loses its fork snapshots fails harmlessly") {
     test::SkipTest(criu.error().message);
   }
   test::TemporaryDirectory directory;
-  CHECK(
-      test::InSpace([&] {
-        auto said = SaveTwice(directory.path() + "/checkpoints", criu->path);
-        return said ? *said : said.error().message;
-      }) ==
-      "memory is short: a process snapshot was killed while the checkpoint was being written; 1 there; the process was right");
+  CHECK(test::InSpace([&] {
+          auto said = SaveTwice(directory.path() + "/checkpoints", criu->path);
+          return said ? *said : said.error().message;
+        }) ==
+        "memory is short: a process snapshot was killed while the checkpoint "
+        "was being written; 1 there; the process was right");
 }
 
 }  // namespace

@@ -65,7 +65,8 @@ TEST_CASE("a node with the same files is no obstacle") {
   test::TemporaryDirectory directory;
   std::ofstream(directory.path() + "/in") << "text";
   fs::create_directory(directory.path() + "/tmp");
-  const Program program(directory.path(), "3<in 4>out 5>tmp/own 7</dev/urandom");
+  const Program program(directory.path(),
+                        "3<in 4>out 5>tmp/own 7</dev/urandom");
   const NeededFiles needed = Ask(program, {directory.path() + "/tmp"});
   const auto paths = PathsOf(needed.question());
   CHECK(paths.contains(directory.path()));
@@ -111,9 +112,10 @@ TEST_CASE("a job is told which of its files a node does not see") {
   auto comparison = needed.Compare(answer, "n2", kLimit);
   REQUIRE(comparison);
   CHECK_THAT(comparison->obstacles,
-             Catch::VectorContains(fmt::format(
-                 "n2 does not see {}/out (process {}, bash): open files must be visible on all nodes",
-                 directory.path(), Raw(program.pid()))));
+             Catch::VectorContains(
+                 fmt::format("n2 does not see {}/out (process {}, bash): open "
+                             "files must be visible on all nodes",
+                             directory.path(), Raw(program.pid()))));
   // Its program and libraries can be carried along.
   const auto& programs = comparison->other_programs;
   CHECK(std::any_of(programs.begin(), programs.end(), [](const auto& path) {

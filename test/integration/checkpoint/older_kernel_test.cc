@@ -19,9 +19,10 @@ TEST_CASE("a job is saved and restarted on a kernel without PAGEMAP_SCAN") {
   const std::string real_criu = CriuOrSkip();
   const TemporaryDirectory directory;
   const std::string criu = directory.path() + "/criu";
-  std::ofstream(criu) << "#!/bin/sh\necho >>" << directory.path() << "/used\nexec "
-                      << SSI_BIN_DIR << "/../tests/without pagemap_scan "
-                      << real_criu << " \"$@\"\n";
+  std::ofstream(criu) << "#!/bin/sh\necho >>" << directory.path()
+                      << "/used\nexec " << SSI_BIN_DIR
+                      << "/../tests/without pagemap_scan " << real_criu
+                      << " \"$@\"\n";
   std::filesystem::permissions(criu, std::filesystem::perms::owner_all);
   const Environment filtered("SSI_CRIU", criu);
   // All CRIU processes of a user share their cached kernel probes, which is why

@@ -54,7 +54,8 @@ TEST_CASE("ssirun --restart resumes a job", "[restart]") {
   CHECK(ReadAllOf(output) == "one\ntwo\nthree\n100\n");
 }
 
-TEST_CASE("the restart's own output file does not count as changed", "[restart]") {
+TEST_CASE("the restart's own output file does not count as changed",
+          "[restart]") {
   SavedJob job("read first; echo $first; sleep 4; cat; exit 7", "one\ntwo\n");
   REQUIRE(job.SaveAndKill(300ms, 100ms) == "saved");
   const std::string work =

@@ -18,8 +18,8 @@
 #include "checkpoint/checkpoint.h"
 #include "checkpoint/criu/find_criu.h"
 #include "checkpoint/criu/kerndat_cache.h"
-#include "checkpoint/files/roll_back.h"
 #include "checkpoint/files/restore_programs.h"
+#include "checkpoint/files/roll_back.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/stopped_job.h"
 #include "checkpoint/processes/timed_waits.h"
@@ -158,8 +158,8 @@ Result<std::string> SaveAfter(const Moment& moment, const Moment& more,
                               checkpoint::FilesToSave files) {
   checkpoint::Manifest unused;
   auto prepared = checkpoint::PrepareCheckpoint(store, HostPid{child}, unused);
-  files.prescan =
-      std::make_shared<checkpoint::DirectoryPrescan>(files.directories, files.left_out);
+  files.prescan = std::make_shared<checkpoint::DirectoryPrescan>(
+      files.directories, files.left_out);
   moment.Await(files.directories.front());
   SSI_ASSIGN(auto taken, TakeWhileStill(store, place, child, files));
   if (!taken) {

@@ -74,7 +74,9 @@ class SavedJob {
   [[nodiscard]] std::string GoOn(
       const std::function<Result<std::string>(const Restored&)>& then) const;
   void Clear() const;
-  [[nodiscard]] std::string Saved() const { return directory_.path() + "/saved"; }
+  [[nodiscard]] std::string Saved() const {
+    return directory_.path() + "/saved";
+  }
 
   TemporaryDirectory directory_;
   std::string command_;

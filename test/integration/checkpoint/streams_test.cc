@@ -114,8 +114,7 @@ std::vector<StreamFile> Outputs(const std::string& out,
   return outputs;
 }
 
-TEST_CASE("a pump skips replayed output as long as it matches",
-          "[streams]") {
+TEST_CASE("a pump skips replayed output as long as it matches", "[streams]") {
   const std::vector<std::vector<std::string>> cases = {
       // before, again, what is written
       {"one two ", "one two three", "three"},

@@ -276,8 +276,9 @@ TEST_CASE("a job that listens says who has taken its port") {
   REQUIRE(::bind(other.get(), reinterpret_cast<sockaddr*>(&address),
                  sizeof address) == 0);
   REQUIRE(::listen(other.get(), 1) == 0);
-  CHECK_THAT(job.Restart(), Catch::StartsWith("port " + port + ", where") &&
-                                Catch::Contains("(python3) listens, is in use"));
+  CHECK_THAT(job.Restart(),
+             Catch::StartsWith("port " + port + ", where") &&
+                 Catch::Contains("(python3) listens, is in use"));
   other.Reset();
   CHECK(job.Restart() == "exit 0\ndone\n");
 }

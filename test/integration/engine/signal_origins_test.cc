@@ -63,8 +63,7 @@ TEST_CASE("the queue of some signals follows from their siginfo", "[sample]") {
   CHECK_FALSE(origins.Taken(kSelf, info));
 }
 
-TEST_CASE("a timer's signal belongs to the timer's target thread",
-          "[sample]") {
+TEST_CASE("a timer's signal belongs to the timer's target thread", "[sample]") {
   auto make = [](int notify) {
     sigevent event{};
     event.sigev_notify = notify;

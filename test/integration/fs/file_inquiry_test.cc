@@ -31,8 +31,8 @@ void Write(const std::string& path, const std::string& text) {
   std::ofstream(path) << text;
 }
 
-// Two files with one name, and a directory for each, of which the second node has
-// `other` where the first has `shown`.
+// Two files with one name, and a directory for each, of which the second node
+// has `other` where the first has `shown`.
 struct TwoDirectories {
   test::TemporaryDirectory directory;
   std::string shown = directory.path() + "/shown";
@@ -189,7 +189,8 @@ TEST_CASE("ten thousand files take no time") {
   test::TemporaryDirectory directory;
   FileInquiry::Needs needs;
   for (int i = 0; i < 10'000; ++i) {
-    const std::string path = fmt::format("{}/{}/{}", directory.path(), i % 100, i);
+    const std::string path =
+        fmt::format("{}/{}/{}", directory.path(), i % 100, i);
     fs::create_directories(fs::path(path).parent_path());
     Write(path, std::to_string(i));
     needs.emplace(path, i % 2 == 0 ? kRead : kWritten);

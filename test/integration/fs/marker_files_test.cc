@@ -25,11 +25,13 @@ namespace fs = std::filesystem;
 
 constexpr auto kLimit = 10s;
 
-TEST_CASE("a marker file is created in the first writable directory and removed") {
+TEST_CASE(
+    "a marker file is created in the first writable directory and removed") {
   test::TemporaryDirectory directory;
   {
     auto marks = MarkerFiles::Make(
-        {{directory.path() + "/missing", directory.path()}, {"/proc"}, {}}, kLimit);
+        {{directory.path() + "/missing", directory.path()}, {"/proc"}, {}},
+        kLimit);
     REQUIRE(marks);
     REQUIRE(marks->all().size() == 3);
     REQUIRE(marks->all()[0]);
@@ -63,12 +65,14 @@ TEST_CASE("the marker file of a killed inquirer is removed") {
   CHECK_FALSE(fs::is_empty(directory.path()));
   ::kill(asker, SIGKILL);
   ::waitpid(asker, nullptr, 0);
-  CHECK(test::Eventually([&] { return fs::is_empty(directory.path()); }, kLimit));
+  CHECK(
+      test::Eventually([&] { return fs::is_empty(directory.path()); }, kLimit));
 }
 
 TEST_CASE("stale marker files are removed with the next one") {
   test::TemporaryDirectory directory;
-  const std::string old = directory.path() + "/" + std::string(kMarkerPrefix) + "old";
+  const std::string old =
+      directory.path() + "/" + std::string(kMarkerPrefix) + "old";
   const std::string fresh =
       directory.path() + "/" + std::string(kMarkerPrefix) + "new";
   const std::string data = directory.path() + "/data";

@@ -30,9 +30,11 @@ TEST_CASE("a file system that hangs is named") {
     return FileInquiry::Needs{{file, {AskedFile::SAME, R_OK}}};
   };
   const std::string at_source = test::AskAcross(hangs, NoMounts, needs, 300ms);
-  CHECK_THAT(at_source, Contains(directory.path()) && Contains("does not answer"));
+  CHECK_THAT(at_source,
+             Contains(directory.path()) && Contains("does not answer"));
   const std::string at_target = test::AskAcross(NoMounts, hangs, needs, 300ms);
-  CHECK_THAT(at_target, Contains(directory.path()) && Contains("does not answer"));
+  CHECK_THAT(at_target,
+             Contains(directory.path()) && Contains("does not answer"));
 }
 
 TEST_CASE("a file system may show a new file late, and under another inode") {

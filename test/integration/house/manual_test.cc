@@ -73,11 +73,13 @@ std::map<std::string, std::string> SubcommandsOfPage(const std::string& page) {
   return found;
 }
 
-TEST_CASE("help fits a terminal, has an example and no parser notation", "[house]") {
+TEST_CASE("help fits a terminal, has an example and no parser notation",
+          "[house]") {
   const std::string program = GENERATE("ssid", "ssirun", "ssictl", "ssimon");
   const std::string help = HelpOf(program, "");
   CHECK_THAT(help, Catch::Contains("\n  $ " + program));
-  CHECK(Matches(help, R"((.{81}|Excludes:|Needs:|\{false\}|UINT|TEXT))") == Words{});
+  CHECK(Matches(help, R"((.{81}|Excludes:|Needs:|\{false\}|UINT|TEXT))") ==
+        Words{});
   // Every subcommand is in a named group.
   CHECK_THAT(help, !Catch::Contains("\nCommands:"));
 }

@@ -99,7 +99,7 @@ bool MarkedProcessExists() {
 
 CheckRow Row(std::string_view id, Probe probe, Need need = Need::kRequired,
              std::string_view needs = "") {
-  return {id,           "what it is", "what it is for",      need, needs,
+  return {id,          "what it is", "what it is for",      need, needs,
           kNoObstacle, probe,        "What to do about it."};
 }
 
@@ -181,8 +181,8 @@ TEST_CASE("obstructing settings are named", "[check]") {
         std::string::npos);
   CHECK(namespaces.find("max_user") == std::string::npos);
   CHECK(ObstaclesInForce(kBlocksTracing, root).empty());
-  CHECK(ObstaclesInForce(kBlocksNonChildTracing, root).find("ptrace_scope is 1") !=
-        std::string::npos);
+  CHECK(ObstaclesInForce(kBlocksNonChildTracing, root)
+            .find("ptrace_scope is 1") != std::string::npos);
 
   set("/proc/sys/kernel/unprivileged_userns_clone", "0");
   set("/proc/sys/kernel/yama/ptrace_scope", "3");

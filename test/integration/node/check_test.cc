@@ -31,9 +31,9 @@ namespace {
 
 using test::Children;
 using test::Find;
-using test::ScopedProbeOverride;
 using test::InChild;
 using test::NotOk;
+using test::ScopedProbeOverride;
 
 // This process becomes an ordinary user, for good.
 bool BecomeOrdinaryUser() {

@@ -66,7 +66,7 @@ TEST_CASE("control groups, version 1") {
   files.Write("/memory/b/memory.limit_in_bytes", std::to_string(kMiB) + "\n");
   files.Write("/memory/b/memory.usage_in_bytes", std::to_string(2 * kMiB));
   auto limits = ReadCgroupLimits("4:memory:/b\n3:cpu,cpuacct:/a\n1:name=x:/\n",
-                               files.root());
+                                 files.root());
   CHECK(limits.cpus == 0.5);
   CHECK(limits.memory == kMiB);
   CHECK(limits.memory_free == 0U);
@@ -102,7 +102,8 @@ TEST_CASE("hours of the day go over midnight") {
   parts.tm_min = 15;
   const std::chrono::seconds evening(::mktime(&parts));
   CHECK(TimeLeftInWindow(*hours, evening) == std::chrono::minutes(9 * 60 + 45));
-  CHECK(TimeLeftInWindow(*ParseHours("20-24"), evening) == std::chrono::minutes(105));
+  CHECK(TimeLeftInWindow(*ParseHours("20-24"), evening) ==
+        std::chrono::minutes(105));
   CHECK_FALSE(TimeLeftInWindow({}, evening));
   for (const char* wrong : {"", "8", "8-8", "-1-5", "8-25", "24-3", "a-b"}) {
     CHECK_FALSE(ParseHours(wrong));

@@ -32,12 +32,15 @@ TEST_CASE("a process whose ancestors are hidden belongs to its owner") {
     if (!BecomeUserUnderHidepid() || StateOf(::getppid()) != '-') {
       ::_exit(2);
     }
-    ::_exit(ClassifyProcess(::getpid()).kind == ProcessOrigin::Kind::kOwner ? 0 : 1);
+    ::_exit(ClassifyProcess(::getpid()).kind == ProcessOrigin::Kind::kOwner
+                ? 0
+                : 1);
   }
   int status = 0;
   REQUIRE(::waitpid(child, &status, 0) == child);
   CHECK(Describe(status) == "exit 0");
-  CHECK(ClassifyProcess(child).kind == ProcessOrigin::Kind::kSsi);  // it has ended
+  CHECK(ClassifyProcess(child).kind ==
+        ProcessOrigin::Kind::kSsi);  // it has ended
 }
 
 }  // namespace

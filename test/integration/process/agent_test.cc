@@ -13,9 +13,9 @@
 #include <catch2/catch.hpp>
 
 #include "base/cpus.h"
+#include "process/procfs/stat_fields.h"
 #include "process/tracing/agent_site.h"
 #include "process/tracing/call_runner.h"
-#include "process/procfs/stat_fields.h"
 #include "support/traced_child.h"
 
 namespace ssi {

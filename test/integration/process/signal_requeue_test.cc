@@ -13,8 +13,8 @@
 
 #include <catch2/catch.hpp>
 
-#include "process/time/leave_vdso.h"
 #include "process/signals/signal_queues.h"
+#include "process/time/leave_vdso.h"
 #include "support/traced_child.h"
 
 namespace ssi {

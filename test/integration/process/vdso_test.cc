@@ -69,7 +69,8 @@ class Carried {
     REQUIRE(made);
     detours = *std::move(made);
     std::memcpy(code_, detours.code.data(), detours.code.size());
-    std::memcpy(trampolines, detours.trampolines.data(), detours.trampolines.size());
+    std::memcpy(trampolines, detours.trampolines.data(),
+                detours.trampolines.size());
     size_ = kTimePages + own.code.size() + kPageSize;
     REQUIRE(::mprotect(base_, size_, PROT_READ | PROT_EXEC) == 0);
     auto functions = FindVdsoFunctions(own.code);

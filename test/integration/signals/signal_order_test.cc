@@ -15,8 +15,8 @@
 
 #include <catch2/catch.hpp>
 
-#include "process/tracing/injector.h"
 #include "process/memory/vmas.h"
+#include "process/tracing/injector.h"
 #include "support/traced_child.h"
 
 namespace ssi {

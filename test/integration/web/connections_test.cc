@@ -82,7 +82,8 @@ TEST_CASE("oversized or malformed requests are refused with a message") {
     return Parse(ReadToEnd(socket)).status;
   };
   CHECK(ask("GET / HTTP/1.1\r\nX: " +
-            std::string(Connections::kMaxHeaderBytes, 'x') + "\r\n\r\n") == 431);
+            std::string(Connections::kMaxHeaderBytes, 'x') + "\r\n\r\n") ==
+        431);
   CHECK(ask("POST / HTTP/1.1\r\nContent-Length: 999999999\r\n\r\n") == 413);
   CHECK(ask("hello\r\n\r\n") == 400);
   CHECK(ask("GET / HTTP/1.1\r\nHost") == 0);  // it has left

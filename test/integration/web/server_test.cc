@@ -139,9 +139,9 @@ TEST_CASE("foreign host names and origins are rejected") {
   Served served;
   auto session = served.Enter();
   test::ClientRequest move{.method = "POST",
-                  .path = "/api/request",
-                  .secret = session,
-                  .body = R"({"move": {"pid": 7, "node": "n2"}})"};
+                           .path = "/api/request",
+                           .secret = session,
+                           .body = R"({"move": {"pid": 7, "node": "n2"}})"};
   auto rebound = move;
   rebound.host = "evil.example:80";
   CHECK(Say(served.port, rebound).status == 421);
@@ -221,7 +221,8 @@ TEST_CASE("invitations are for the port that is asked for") {
   Server other(loop, clock, {"n2", "figures"}, [](const auto&, const auto&) {});
   wire::WebRequest request;
   request.set_port(first);
-  CHECK(other.IssueLink(request).error().find("listen on") != std::string::npos);
+  CHECK(other.IssueLink(request).error().find("listen on") !=
+        std::string::npos);
   request.set_metrics(true);
   CHECK(server.IssueLink(request).web().secret() == "figures");
   CHECK(server.IssueLink(request).web().link() ==

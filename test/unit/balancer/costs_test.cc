@@ -52,7 +52,8 @@ TEST_CASE("small migrations give the fixed cost and large ones the bandwidth") {
   }
   Costs known = book.Of("n2");
   CHECK(known.bytes_per_second == Approx(1e8).epsilon(0.01));
-  CHECK(InSeconds(known.MigrationTime(200'000'000)) == Approx(2.01).epsilon(0.01));
+  CHECK(InSeconds(known.MigrationTime(200'000'000)) ==
+        Approx(2.01).epsilon(0.01));
   book.AddMove("n2", 1us, 0);  // it was there already
   CHECK(InSeconds(book.Of("n2").move) == Approx(0.010).epsilon(0.01));
   CHECK(book.Of("n3").move == Costs().move);

@@ -19,8 +19,8 @@ struct Watched {
       now += 1s;
       sample.busy += busy_in_each;
       cpu_credit.Look(busy_in_each > 0s ? std::vector{sample}
-                                       : std::vector<CpuCredit::Sample>(),
-                     now);
+                                        : std::vector<CpuCredit::Sample>(),
+                      now);
     }
   }
   [[nodiscard]] bool HasEnough() const {
@@ -64,7 +64,8 @@ TEST_CASE("short pauses keep the credit and a long one resets it") {
 TEST_CASE("the first sample counts the whole lifetime") {
   CpuCredit cpu_credit;
   cpu_credit.Look({{1, 0s, 71h}, {2, 0s, 1h}}, 72h);
-  CHECK(cpu_credit.With(CpuCredit::kAdoptionThreshold) == std::vector<std::int32_t>{1});
+  CHECK(cpu_credit.With(CpuCredit::kAdoptionThreshold) ==
+        std::vector<std::int32_t>{1});
 }
 
 TEST_CASE("a reused pid does not inherit credit") {

@@ -68,8 +68,7 @@ TEST_CASE("a migrated process stops counting as soon as it exits") {
   CHECK(load_at(11s, 0, 2s) == Approx(0).margin(1e-9));
 }
 
-TEST_CASE(
-    "a recent exit on a node shows that this is its only home") {
+TEST_CASE("a recent exit on a node shows that this is its only home") {
   NodeView node;
   node.name = "n2";
   node.age = 200ms;
@@ -77,9 +76,11 @@ TEST_CASE(
   Departures departures;
   CHECK_FALSE(departures.HostsOnlyOurJobs(node, 10s));
   departures.End(1, "n2", 1, 10s);
-  CHECK_FALSE(departures.HostsOnlyOurJobs(node, 10100ms));  // it spoke before that
+  CHECK_FALSE(
+      departures.HostsOnlyOurJobs(node, 10100ms));  // it spoke before that
   CHECK(departures.HostsOnlyOurJobs(node, 10500ms));
-  CHECK_FALSE(departures.HostsOnlyOurJobs(node, 15s));  // it may be another by now
+  CHECK_FALSE(
+      departures.HostsOnlyOurJobs(node, 15s));  // it may be another by now
   node.one_home = false;
   CHECK_FALSE(departures.HostsOnlyOurJobs(node, 10500ms));
 }

@@ -10,7 +10,7 @@ namespace {
 using namespace std::chrono_literals;
 
 OwnerPriority::Load Of(double owner, double others, double cpus,
-                    double pressure = 0) {
+                       double pressure = 0) {
   OwnerPriority::Load load;
   load.owner = owner;
   load.owner_now = owner;
@@ -44,7 +44,8 @@ TEST_CASE("the owner has his node until it has been calm for a while") {
   CHECK_FALSE(owner.Look(Of(0, 0, 1), 17s));
 }
 
-TEST_CASE("a node that expelled no guest reopens as soon as the owner is done") {
+TEST_CASE(
+    "a node that expelled no guest reopens as soon as the owner is done") {
   OwnerPriority owner;
   CHECK(owner.Look(Of(1, 0, 1), 10s));
   OwnerPriority::Load done = Of(0.75, 0, 1);
@@ -130,8 +131,7 @@ TEST_CASE("a closed node says why") {
         ErrorCode::kDenied);
 }
 
-TEST_CASE(
-    "a node that its owner may soon need refuses long transfers") {
+TEST_CASE("a node that its owner may soon need refuses long transfers") {
   OwnerPriority owner;
   CHECK_FALSE(owner.ExpectedIdleTime(9s));
   owner.Look(Of(1, 1, 1), 10s);

@@ -70,8 +70,7 @@ TEST_CASE("a child may start on another node while its parent stays") {
   CHECK(job.tree.PlacementCandidates() == Pids{2, 4});
 }
 
-TEST_CASE(
-    "a program known to start others stays at home from the start") {
+TEST_CASE("a program known to start others stays at home from the start") {
   XargsJob job;
   Nanos now = 1s;
   auto begin_shell = [&](std::int32_t pid) {
@@ -106,7 +105,8 @@ TEST_CASE("between fork and exec a process is no program yet") {
 
 TEST_CASE("a process that only waits for a CPU counts as work") {
   JobTree tree;
-  ProcessSample waits{.pid = 2, .parent = 1, .exec = 2, .program = "cc", .age = 1s};
+  ProcessSample waits{
+      .pid = 2, .parent = 1, .exec = 2, .program = "cc", .age = 1s};
   tree.Look({waits}, 2s);
   CHECK(tree.Work().at("") == 0);
   waits.runs = true;

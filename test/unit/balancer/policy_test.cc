@@ -137,7 +137,8 @@ TEST_CASE("a node whose CPU can do more than home's is the second choice") {
       Decide({Node("n1", 3, 2), more}, {Loop(1, "n1")}, "n1", {}, First);
   CHECK_FALSE(decision.choice);
   CHECK(decision.findings.at(0).why ==
-        "0.67 of a CPU here, 1.00 on n2, whose CPU has features that the home node lacks");
+        "0.67 of a CPU here, 1.00 on n2, whose CPU has features that the home "
+        "node lacks");
   // What is on such a node already loses nothing by another one.
   NodeView busy = Node("n3", 2);
   busy.has_extra_cpu_features = true;
@@ -240,7 +241,8 @@ TEST_CASE("the target must have room for a process's future memory") {
   CHECK(Chosen(nodes, {loop}) == "");
 }
 
-TEST_CASE("memory pressure counts as shortage, and small processes do not help") {
+TEST_CASE(
+    "memory pressure counts as shortage, and small processes do not help") {
   NodeView thrashing = Node("n1", 1);
   thrashing.memory_pressure = 0.4;
   ProcessView large = Loop(1, "n1");
@@ -331,7 +333,8 @@ TEST_CASE("a process that forks constantly stays with its children") {
   ProcessView make = Loop(1, "n1");
   make.returns = 50;  // for each second of CPU time
   CHECK(Found(nodes, make) ==
-        "stays: 0.33 of a CPU here, 0.21 on n2, the best alternative: it would return home for each child that it starts");
+        "stays: 0.33 of a CPU here, 0.21 on n2, the best alternative: it would "
+        "return home for each child that it starts");
   make.returns = 0.1;  // it mostly computes
   CHECK(Chosen(nodes, {make}) == "1 n1 -> n2");
 }

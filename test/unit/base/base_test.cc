@@ -16,9 +16,9 @@
 #include <catch2/catch.hpp>
 
 #include "base/busy_poll.h"
+#include "base/fd_reserve.h"
 #include "base/files.h"
 #include "base/loop.h"
-#include "base/fd_reserve.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
 #include "base/unix_socket.h"
@@ -143,7 +143,8 @@ TEST_CASE("a timer that is destroyed when it was due already does nothing",
   CHECK_FALSE(fired);
 }
 
-TEST_CASE("a deferred callback does not run after its owner is gone", "[base]") {
+TEST_CASE("a deferred callback does not run after its owner is gone",
+          "[base]") {
   Loop loop;
   auto later = std::make_unique<Later>(loop);
   std::string order;

@@ -52,9 +52,9 @@ TEST_CASE("addresses are formatted in the usual notation") {
 TEST_CASE("two sockets of a job are one connection") {
   const auto ends =
       FindTcpPeers(Parsed({Line(kServer, kNone, kListen, 4),
-                            Line(kServer, kClient, kEstablished, 5),
-                            Line(kClient, kServer, kEstablished, 6)}),
-                    {4, 5, 6});
+                           Line(kServer, kClient, kEstablished, 5),
+                           Line(kClient, kServer, kEstablished, 6)}),
+                   {4, 5, 6});
   REQUIRE(ends.size() == 2);
   CHECK(ends.at(5).kind == Kind::kOfJob);
   CHECK(ends.at(5).inode == 6);
@@ -64,8 +64,8 @@ TEST_CASE("two sockets of a job are one connection") {
 TEST_CASE("a server for IPv6 has a client by IPv4") {
   const auto ends =
       FindTcpPeers(Parsed({Line(kClient, kServer, kEstablished, 6),
-                            Line(kLongServer, kLongClient, kEstablished, 5)}),
-                    {5, 6});
+                           Line(kLongServer, kLongClient, kEstablished, 5)}),
+                   {5, 6});
   CHECK(ends.at(5).kind == Kind::kOfJob);
   CHECK(ends.at(6).kind == Kind::kOfJob);
 }
@@ -102,7 +102,9 @@ TEST_CASE("sockets that changed between two scans are left out") {
   const auto now = Parsed({listener, client, server});
   CHECK(StableConnections(now, now).size() == 3);
   // The inode of the server's end is of a file that nobody has seen yet.
-  CHECK(StableConnections(Parsed({listener, client, not_accepted}), now).size() == 1);
+  CHECK(
+      StableConnections(Parsed({listener, client, not_accepted}), now).size() ==
+      1);
   CHECK(StableConnections(Parsed({listener}), now).size() == 1);
 }
 

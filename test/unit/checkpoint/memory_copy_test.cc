@@ -83,8 +83,8 @@ TEST_CASE("a receiver refuses invalid input") {
 TEST_CASE("a receiver enforces its limit and detects a truncated stream") {
   std::vector<Said> much;
   for (std::uint64_t i = 0; i < 3; ++i) {
-    much.push_back(
-        {{kPages, 7, kAt + i * 2 * kMiB, kMaxMemoryFrameBytes}, kMaxMemoryFrameBytes});
+    much.push_back({{kPages, 7, kAt + i * 2 * kMiB, kMaxMemoryFrameBytes},
+                    kMaxMemoryFrameBytes});
   }
   CHECK(Hear(much) == ErrorCode::kDenied);
   CHECK(Hear({{{kPages, 7, kAt, 0x2000}, 0x1000}}) == ErrorCode::kGone);

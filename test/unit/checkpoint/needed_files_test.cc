@@ -84,9 +84,11 @@ TEST_CASE("the lines of a refusal") {
   const NeededFiles::Use use{
       HostPid{17}, "cc1plus", {AskedFile::SAME, W_OK}, false};
   CHECK(Describe({"/tmp/x", SeenFile::OTHER}, use, "n2") ==
-        "n2 does not see /tmp/x (process 17, cc1plus): open files must be visible on all nodes");
+        "n2 does not see /tmp/x (process 17, cc1plus): open files must be "
+        "visible on all nodes");
   CHECK(Describe({"/tmp/\xff\n", SeenFile::MISSING}, use, "n2") ==
-        "n2 does not see /tmp/?? (process 17, cc1plus): open files must be visible on all nodes");
+        "n2 does not see /tmp/?? (process 17, cc1plus): open files must be "
+        "visible on all nodes");
   CHECK(Describe({"/tmp/x", SeenFile::NO_ACCESS}, use, "n2") ==
         "n2 does not let this user open /tmp/x (process 17, cc1plus)");
 }

@@ -91,9 +91,10 @@ TEST_CASE("a connection to outside the job is an obstacle") {
       "   1: 0200000A:C350 0500000A:1538 01 00000000:00000000 00:00000000 "
       "00000000  1000        0 5 1 0000000000000000 100 0 0 10 0\n",
       connections.tcp);
-  CHECK(Only(ObstaclesIn({WithFile("socket:[5]", S_IFSOCK)}, connections,
-                          kUs)) ==
-        "process 17 (psql) has a connection to 10.0.0.5:5432, which cannot be preserved");
+  CHECK(
+      Only(ObstaclesIn({WithFile("socket:[5]", S_IFSOCK)}, connections, kUs)) ==
+      "process 17 (psql) has a connection to 10.0.0.5:5432, which cannot be "
+      "preserved");
   CHECK(ObstaclesIn({WithFile("socket:[6]", S_IFSOCK, 6)}, connections, kUs)
             .empty());  // it listens
 }

@@ -40,12 +40,16 @@ class SavedDirectory {
     REQUIRE(draft);
     Manifest manifest;
     const HostPid self{::getpid()};
-    REQUIRE(SaveFiles(
-        {{directory()}, store_.directory(), SystemClock().Real().count(), limit},
-        std::span(&self, 1), *draft, manifest));
+    REQUIRE(SaveFiles({{directory()},
+                       store_.directory(),
+                       SystemClock().Real().count(),
+                       limit},
+                      std::span(&self, 1), *draft, manifest));
     REQUIRE(draft->Finish(manifest));
   }
-  [[nodiscard]] const std::string& directory() const { return temporary_.path(); }
+  [[nodiscard]] const std::string& directory() const {
+    return temporary_.path();
+  }
   [[nodiscard]] std::string Path(const std::string& name) const {
     return directory() + "/" + name;
   }
@@ -156,7 +160,8 @@ TEST_CASE("files and their directory are restored with mode and time") {
   REQUIRE(RollBack(saved.store(), 2, manifest, *differences));
   CHECK(saved.Read("below/file") == "text");
   using std::filesystem::perms;
-  CHECK(std::filesystem::status(directory + "/file").permissions() == perms{0640});
+  CHECK(std::filesystem::status(directory + "/file").permissions() ==
+        perms{0640});
   CHECK(std::filesystem::status(directory).permissions() == perms{0550});
   CHECK(CompareFiles(saved.store(), manifest)->empty());
   REQUIRE(::chmod(directory.c_str(), 0750) == 0);

@@ -34,9 +34,10 @@ inline std::string OnSmallDisk(const std::string& directory,
       std::ofstream("/proc/self/uid_map") << uid << ' ' << uid << " 1";
       std::ofstream("/proc/self/setgroups") << "deny";
       std::ofstream("/proc/self/gid_map") << gid << ' ' << gid << " 1";
-      said = ::mount("none", directory.c_str(), "tmpfs", 0, options.c_str()) == 0
-                 ? does()
-                 : "no tmpfs";
+      said =
+          ::mount("none", directory.c_str(), "tmpfs", 0, options.c_str()) == 0
+              ? does()
+              : "no tmpfs";
     }
     (void)!::write(pipe[1], said.data(), said.size());
     ::_exit(0);

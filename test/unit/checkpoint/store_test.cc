@@ -11,8 +11,8 @@
 #include <catch2/catch.hpp>
 
 #include "checkpoint/files/copy_file.h"
-#include "checkpoint/store/packing.h"
 #include "checkpoint/store/job_lock.h"
+#include "checkpoint/store/packing.h"
 #include "checkpoint/store/scratch_directory.h"
 #include "support/child.h"
 #include "support/without_locks.h"
@@ -51,7 +51,9 @@ class WithOne {
   WithOne() : store_(*Store::OpenToWrite(directory())) {
     REQUIRE(TakeOne(store_, contents_));
   }
-  [[nodiscard]] std::string directory() const { return temporary_.path() + "/c"; }
+  [[nodiscard]] std::string directory() const {
+    return temporary_.path() + "/c";
+  }
   [[nodiscard]] const std::string& contents() const { return contents_; }
   Store& store() { return store_; }
   [[nodiscard]] std::vector<unsigned> Numbers() const {
@@ -147,18 +149,19 @@ TEST_CASE("a writer that is killed harms nothing, and the next one clears up") {
 
 TEST_CASE("a full disk is reported and the older checkpoint is kept") {
   test::TemporaryDirectory directory;
-  std::string said = test::OnSmallDisk(directory.path(), "size=1m", [&directory] {
-    auto store = Store::OpenToWrite(directory.path());
-    if (!store) {
-      return store.error().message;
-    }
-    auto first = TakeOne(*store, Noise(200'000));
-    auto second = TakeOne(*store, Noise(600'000));
-    bool good = first && store->CheckFiles(1, *store->Read(1)) &&
-                store->Numbers()->size() == 1;
-    return (good ? "1 is good; " : "1 is lost; ") +
-           (second ? "2 fits" : second.error().message);
-  });
+  std::string said =
+      test::OnSmallDisk(directory.path(), "size=1m", [&directory] {
+        auto store = Store::OpenToWrite(directory.path());
+        if (!store) {
+          return store.error().message;
+        }
+        auto first = TakeOne(*store, Noise(200'000));
+        auto second = TakeOne(*store, Noise(600'000));
+        bool good = first && store->CheckFiles(1, *store->Read(1)) &&
+                    store->Numbers()->size() == 1;
+        return (good ? "1 is good; " : "1 is lost; ") +
+               (second ? "2 fits" : second.error().message);
+      });
   CHECK_THAT(said, Catch::StartsWith("1 is good; ") &&
                        Contains("No space left on device"));
 }
@@ -185,12 +188,13 @@ TEST_CASE("a file is copied to another file system, with its holes") {
 
 TEST_CASE("an unwritable directory is reported") {
   test::TemporaryDirectory directory;
-  std::string said = test::OnSmallDisk(directory.path(), "size=1m", [&directory] {
-    ::mount("none", directory.path().c_str(), nullptr, MS_REMOUNT | MS_RDONLY,
-            nullptr);
-    auto store = Store::OpenToWrite(directory.path() + "/c");
-    return store ? "writable" : store.error().message;
-  });
+  std::string said =
+      test::OnSmallDisk(directory.path(), "size=1m", [&directory] {
+        ::mount("none", directory.path().c_str(), nullptr,
+                MS_REMOUNT | MS_RDONLY, nullptr);
+        auto store = Store::OpenToWrite(directory.path() + "/c");
+        return store ? "writable" : store.error().message;
+      });
   CHECK_THAT(said, Contains("Read-only file system") && Contains("/c"));
 }
 
@@ -205,7 +209,8 @@ TEST_CASE("the newest checkpoints are kept, and the programs that they need") {
   WithOne one;
   WriteTo(one.directory() + "/libold.so", "old");
   WriteTo(one.directory() + "/libnew.so", "new");
-  auto old = one.store().programs().Keep(one.directory() + "/libold.so", "/l.so");
+  auto old =
+      one.store().programs().Keep(one.directory() + "/libold.so", "/l.so");
   auto fresh =
       one.store().programs().Keep(one.directory() + "/libnew.so", "/l.so");
   REQUIRE(old);

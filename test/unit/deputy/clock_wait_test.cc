@@ -33,15 +33,16 @@ struct Wait {
   std::optional<Nanos> back{};
 
   void Begin() {
-    ClockWait::Begin(timer,
-                     {[this] { return behind(); }, [this] { return is_terminating; },
-                      [this](Nanos by) {
-                        back = by;
-                      }});
+    ClockWait::Begin(
+        timer, {[this] { return behind(); }, [this] { return is_terminating; },
+                [this](Nanos by) {
+                  back = by;
+                }});
   }
 };
 
-TEST_CASE("a process resumes as soon as the clocks have caught up", "[deputy]") {
+TEST_CASE("a process resumes as soon as the clocks have caught up",
+          "[deputy]") {
   int looks = 0;
   Wait wait{[&looks] {
     return 3ms - ++looks * 1ms;

@@ -35,8 +35,7 @@ Machine AwayOnN2() {
   return machine;
 }
 
-TEST_CASE(
-    "a process returns after a call at home, and backs off on a repeat") {
+TEST_CASE("a process returns after a call at home, and backs off on a repeat") {
   Machine machine = AwayOnN2();
   const auto* home = Find<Return>(machine.On(Needed{Execve(), 1s}));
   REQUIRE(home != nullptr);

@@ -37,7 +37,8 @@ std::vector<std::byte> Joined(
 
 }  // namespace
 
-FilesRig::FilesRig(Directory directory) : hashes_(directory_.path() + "/hashes") {
+FilesRig::FilesRig(Directory directory)
+    : hashes_(directory_.path() + "/hashes") {
   if (directory == Directory::kSeenByBoth) {
     const auto look = StatFile(directory_.path());
     REQUIRE(look);
@@ -67,7 +68,8 @@ std::int64_t FilesRig::AtHome(int number, CallArgs args) {
     return 0;  // somebody else has them now
   }
   std::int64_t result = Make(number, args);
-  if (result < 0 || !supervisor::FindCall(number)->Has(supervisor::kCreatesFd)) {
+  if (result < 0 ||
+      !supervisor::FindCall(number)->Has(supervisor::kCreatesFd)) {
     return result;
   }
   if (result < kFirst) {
@@ -141,10 +143,10 @@ void FilesRig::Stop() {
 
 void FilesRig::NewGuest() {
   calls_.reset();
-  away_ = std::make_unique<RemoteFiles>(loop_, static_cast<GuestProcessInterface&>(*this),
-                                      directories_);
-  calls_ = std::make_unique<FileCalls>(loop_, *away_,
-                                       static_cast<GuestThreadInterface&>(*this));
+  away_ = std::make_unique<RemoteFiles>(
+      loop_, static_cast<GuestProcessInterface&>(*this), directories_);
+  calls_ = std::make_unique<FileCalls>(
+      loop_, *away_, static_cast<GuestThreadInterface&>(*this));
 }
 
 void FilesRig::Arrive(std::vector<SharedFile> files, std::size_t lost) {
@@ -191,7 +193,8 @@ void FilesRig::ComeBack() {
 }
 
 void FilesRig::Fork(bool as_child) {
-  const FileTable::Selection some = RemoteFiles::FilesToReturnForClone(0).value();
+  const FileTable::Selection some =
+      RemoteFiles::FilesToReturnForClone(0).value();
   if (!away_->table().MayChange(some)) {
     Stop();
   }

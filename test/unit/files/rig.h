@@ -35,7 +35,9 @@ class FilesRig final : private GuestProcessInterface,
   FilesRig(FilesRig&&) = delete;
   FilesRig& operator=(FilesRig&&) = delete;
 
-  [[nodiscard]] const std::string& directory() const { return directory_.path(); }
+  [[nodiscard]] const std::string& directory() const {
+    return directory_.path();
+  }
   // Makes a call as the program would. With `torn`, its wait is interrupted
   // after the request has gone home.
   std::int64_t Call(int number, const CallArgs& args, bool torn = false);

@@ -36,7 +36,8 @@ class SteppedFastPath {
                    MAP_SHARED | MAP_ANONYMOUS, -1, 0))) {
     REQUIRE(code_ != MAP_FAILED);
     std::ranges::copy(Code(), code_);
-    const UniqueFd directory(::open(directory_.path().c_str(), O_PATH | O_CLOEXEC));
+    const UniqueFd directory(
+        ::open(directory_.path().c_str(), O_PATH | O_CLOEXEC));
     const UniqueFd file(
         ::open(PathOf("file").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
     const UniqueFd given(::dup2(directory.get(), kWorkingDirectory));
@@ -129,17 +130,18 @@ class SteppedFastPath {
 
 TEST_CASE("a thread leaves the fast path with its call made at most once") {
   SteppedFastPath fast_path;
-  fast_path.CheckEachStop(SYS_mkdir, {AddressOf("new"), 0700, 3, 4, 5, 6}, 0, [&] {
-    return std::filesystem::remove(fast_path.PathOf("new"));
-  });
+  fast_path.CheckEachStop(
+      SYS_mkdir, {AddressOf("new"), 0700, 3, 4, 5, 6}, 0,
+      [&] { return std::filesystem::remove(fast_path.PathOf("new")); });
   fast_path.page().files[SteppedFastPath::kFile] = FileState::kShared;
-  fast_path.CheckEachStop(SYS_pwrite64,
-                     {SteppedFastPath::kFile, AddressOf("ab"), 2, 0, 5, 6}, 2, [&] {
-                       const bool is_made =
-                           std::filesystem::file_size(fast_path.PathOf("file")) > 0;
-                       std::filesystem::resize_file(fast_path.PathOf("file"), 0);
-                       return is_made;
-                     });
+  fast_path.CheckEachStop(
+      SYS_pwrite64, {SteppedFastPath::kFile, AddressOf("ab"), 2, 0, 5, 6}, 2,
+      [&] {
+        const bool is_made =
+            std::filesystem::file_size(fast_path.PathOf("file")) > 0;
+        std::filesystem::resize_file(fast_path.PathOf("file"), 0);
+        return is_made;
+      });
 }
 
 TEST_CASE("a thread leaves the fast path with the write ring unlocked") {

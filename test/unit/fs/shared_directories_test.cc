@@ -34,14 +34,14 @@ TEST_CASE("a file is shared according to its path and mount") {
   CHECK(FindDirectory(directories, "/data/usb/a", 8) == nullptr);
 }
 
-TEST_CASE(
-    "a shared directory is found by its marker, and its files by path") {
+TEST_CASE("a shared directory is found by its marker, and its files by path") {
   const test::TemporaryDirectory directory;
   const std::string link = directory.path() + "/link";
   const std::string inside = directory.path() + "/inside";
   std::filesystem::create_directory(inside);
   std::filesystem::create_symlink(inside, link);
-  auto question = AskForDirectories({link, directory.path() + "/none"}, 5s, {inside});
+  auto question =
+      AskForDirectories({link, directory.path() + "/none"}, 5s, {inside});
   REQUIRE(question);
   CHECK(question->missing == std::vector{directory.path() + "/none"});
   REQUIRE(question->directories.size() == 1);

@@ -184,7 +184,8 @@ class AwayEnd {
     });
   }
   void Tell(const Change& change) {
-    line_.Send(session::kChange, 0, session::CallId(Raw(test::ForwarderRig::kTid), 0),
+    line_.Send(session::kChange, 0,
+               session::CallId(Raw(test::ForwarderRig::kTid), 0),
                {std::as_bytes(std::span(&change, 1))});
   }
   void OnFrame(const proto::FrameHeader& header,
@@ -234,7 +235,8 @@ class AwayEnd {
 // The stand-in, what serves it, and its kernel.
 class HomeEnd {
  public:
-  HomeEnd(test::FakeConnection::End& line, AwayEnd& away) : line_(line), away_(away) {
+  HomeEnd(test::FakeConnection::End& line, AwayEnd& away)
+      : line_(line), away_(away) {
     REQUIRE(home_.state.SetAction(kSignal, kHandler));
     line_.on_frame = [this](const auto& header, auto payload) {
       OnFrame(header, payload);

@@ -27,8 +27,7 @@ bool IsProtocol(const Status& status) {
   return !status && status.error().code == ErrorCode::kProtocol;
 }
 
-TEST_CASE("calls and state changes are executed in order",
-          "[call_server]") {
+TEST_CASE("calls and state changes are executed in order", "[call_server]") {
   Home home;
   home.TellMask(0, SignalBit(SIGUSR1), false);
   ssi::Change action;

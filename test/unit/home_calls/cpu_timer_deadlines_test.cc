@@ -88,8 +88,7 @@ TEST_CASE("a timer counts overruns while its signal is pending", "[timers]") {
   CHECK(world.At(5s + 50ms) == Sent{{3, 0}});
 }
 
-TEST_CASE("a one-shot timer waits until its signal can be sent",
-          "[timers]") {
+TEST_CASE("a one-shot timer waits until its signal can be sent", "[timers]") {
   World world({TimerOf(7, 10ms)});
   world.waits = true;
   CHECK(world.At(5s + 20ms).empty());

@@ -1,7 +1,5 @@
 // Tests both halves of a forwarded execve: reading its arguments remotely, and
 // laying them out in the agent's window.
-#include "remote/guest/exec_arguments.h"
-
 #include <sys/syscall.h>
 #include <sys/user.h>
 
@@ -15,6 +13,7 @@
 
 #include "home_calls/lifecycle_jobs.h"
 #include "process/tracing/agent_window.h"
+#include "remote/guest/exec_arguments.h"
 #include "unit/supervisor/fake_memory.h"
 
 namespace ssi {
@@ -188,8 +187,7 @@ TEST_CASE("a process with very many arguments has to come home",
   CHECK_FALSE(program.Execve(path, program.List({big, big, big, big}), 0));
 }
 
-TEST_CASE("an inconsistent execve request is refused",
-          "[home_calls]") {
+TEST_CASE("an inconsistent execve request is refused", "[home_calls]") {
   SignalState state;
   auto refused = [&](const char* path, std::string_view strings,
                      std::uint32_t arguments, std::uint32_t environment) {

@@ -35,8 +35,7 @@ TEST_CASE("a restarted job keeps its checkpoint settings") {
   CHECK(changed.save(0) == "/data");
 }
 
-TEST_CASE(
-    "the restart command is quoted for any directory name") {
+TEST_CASE("the restart command is quoted for any directory name") {
   CHECK(RestartHint("/saved", 0) == "");
   CHECK(RestartHint("/me/saved_1", 7) ==
         "; `ssirun --restart /me/saved_1 --rollback` resumes from checkpoint "

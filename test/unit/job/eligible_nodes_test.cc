@@ -71,11 +71,11 @@ TEST_CASE("a node whose CPU can do more than home's is open, with a note",
   CHECK(why.places(1).note().empty());
 }
 
-TEST_CASE("a node's refusal holds until the process is smaller",
-          "[deputy]") {
+TEST_CASE("a node's refusal holds until the process is smaller", "[deputy]") {
   wire::NodesResponse nodes;
   Add(nodes, "n1");
-  CHECK(WhyNoEligibleNode(Look(nodes, {History()})) == "there is no other node");
+  CHECK(WhyNoEligibleNode(Look(nodes, {History()})) ==
+        "there is no other node");
   Add(nodes, "n2");
   History history;
   Hop refused;
@@ -84,7 +84,8 @@ TEST_CASE("a node's refusal holds until the process is smaller",
   history.Add(refused);
   CHECK(WhyNoEligibleNode(Look(nodes, {history, 50 * kMiB, 50 * kMiB})) ==
         refused.reason);
-  CHECK(WhyNoEligibleNode(Look(nodes, {history, 40 * kMiB, 50 * kMiB})).empty());
+  CHECK(
+      WhyNoEligibleNode(Look(nodes, {history, 40 * kMiB, 50 * kMiB})).empty());
 }
 
 }  // namespace

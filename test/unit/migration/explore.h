@@ -14,8 +14,8 @@
 namespace ssi::migration::sim {
 
 struct Report {
-  std::size_t states = 0;  // distinct states
-  std::size_t ends = 0;    // distinct terminal states
+  std::size_t states = 0;                   // distinct states
+  std::size_t ends = 0;                     // distinct terminal states
   std::map<Outcome, std::size_t> outcomes;  // home's, in those states
   std::string violation;                    // the first, or ""
   std::string trace;                        // the steps that led to it

@@ -57,7 +57,8 @@ TEST_CASE(
         Lines{"stop timer commit", "record place", "send GO to target"});
 }
 
-TEST_CASE("home: an abort before FREEZE affects only the target", "[migration]") {
+TEST_CASE("home: an abort before FREEZE affects only the target",
+          "[migration]") {
   HomeMachine home = Departure();
   (void)home.On(kRequest);
   SECTION("refused") {
@@ -141,9 +142,8 @@ TEST_CASE("home: an abort between FREEZE and GO resumes the source",
   }
 }
 
-TEST_CASE(
-    "home: a source cut off before HELD is lost after the grace period",
-    "[migration]") {
+TEST_CASE("home: a source cut off before HELD is lost after the grace period",
+          "[migration]") {
   HomeMachine home = Return();
   Lines lines =
       Play(home, {kRequest, kAccept, PreCopied{}, kReady, kSourceLost});
@@ -164,8 +164,9 @@ TEST_CASE("home: the migration completes if the source is cut off after HELD",
   HomeMachine home = Onward();
   CHECK(
       Play(home, {kRequest, kAccept, PreCopied{}, kHeld, kSourceLost}).empty());
-  CHECK(Play(home, {AbortRequested{"x"}}) ==
-        Lines{"refuse abort (the link to B is lost, it can only continue to C)"});
+  CHECK(
+      Play(home, {AbortRequested{"x"}}) ==
+      Lines{"refuse abort (the link to B is lost, it can only continue to C)"});
   SECTION("to the target") {
     CHECK(Play(home, {kReady}).at(2) == "send GO to target");
     CHECK(Play(home, {FromTarget(Running{kId})}) ==
@@ -188,10 +189,11 @@ TEST_CASE("home: after GO the source never resumes", "[migration]") {
           Lines{"stop timer start", "start timer grace"});
     Lines lines = Play(home, {TimerFired{TimerKind::kGrace, ""}});
     REQUIRE(lines.size() == 2);
-    CHECK(lines[0].starts_with("send DESTROY (lost: C has been gone or unreachable"));
-    CHECK(
-        lines[1].starts_with("finished: lost (C has been gone or unreachable since "
-                             "it was told to start the process ("));
+    CHECK(lines[0].starts_with(
+        "send DESTROY (lost: C has been gone or unreachable"));
+    CHECK(lines[1].starts_with(
+        "finished: lost (C has been gone or unreachable since "
+        "it was told to start the process ("));
   }
   SECTION("the start fails") {
     CHECK(Play(home, {FromTarget(Failed{kId, "killed"})}) ==

@@ -11,7 +11,8 @@ using std::chrono::hours;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-TEST_CASE("the remote watchdog expires before home's grace period", "[migration]") {
+TEST_CASE("the remote watchdog expires before home's grace period",
+          "[migration]") {
   for (Nanos wish : {Nanos(0), Nanos(seconds(5)), Nanos(seconds(17)),
                      kGracePeriod, Nanos(hours(48)), Nanos::max()}) {
     Nanos grace = BoundedGrace(wish);

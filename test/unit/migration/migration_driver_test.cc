@@ -189,7 +189,8 @@ TEST_CASE("a failed step resumes the process at the source", "[migration]") {
   CHECK(std::ranges::count(move.steps, "start") == 0);
 }
 
-TEST_CASE("a checksum mismatch at the target aborts the migration", "[migration]") {
+TEST_CASE("a checksum mismatch at the target aborts the migration",
+          "[migration]") {
   Departure move;
   move.target.has = Checksum{8};
   move.Begin();
@@ -212,7 +213,8 @@ TEST_CASE("the outcome shows that the target refused", "[migration]") {
   CHECK_FALSE(move.here.mover.HasActiveRole(Role::kSource));  // it took no part
 }
 
-TEST_CASE("a timer gets the duration that the mover's owner grants", "[migration]") {
+TEST_CASE("a timer gets the duration that the mover's owner grants",
+          "[migration]") {
   Departure move;
   move.source.hangs = true;
   move.Begin();

@@ -43,8 +43,8 @@ struct Return {
     taken = std::async(std::launch::async, [this]() -> Status {
       SSI_TRY(home->Handshake());
       return MatchPageHashes(*home, HostPid{::getpid()},
-                        {{{RunOf(program), RunOf(left).address}}},
-                        {{{RunOf(program), RunOf(place).address}}});
+                             {{{RunOf(program), RunOf(left).address}}},
+                             {{{RunOf(program), RunOf(place).address}}});
     });
     REQUIRE(away->Handshake());
     REQUIRE(Read().type == RecordType::kRetained);
@@ -71,7 +71,7 @@ TEST_CASE("only retained pages with matching hashes are reused") {
   way.left[99] = {};                // the kernel has taken it
   const auto there =
       SendPageHashes(*way.away, way.last.payload, HostPid{::getpid()},
-                 {RunOf(way.program)}, false);
+                     {RunOf(way.program)}, false);
   REQUIRE(there);
   CHECK(way.taken.get());
   CHECK(SizeOf(*there) == (kPages - 3) * kPageSize);

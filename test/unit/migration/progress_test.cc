@@ -40,7 +40,8 @@ TEST_CASE("a migration without progress times out", "[migration]") {
   CHECK(progress.Left(kLimit) == Progress::kLook);
 }
 
-TEST_CASE("time in which the observer was stopped does not count", "[migration]") {
+TEST_CASE("time in which the observer was stopped does not count",
+          "[migration]") {
   Progress progress(kBegin);
   progress.Look(300, kBegin + 1s);
   progress.Look(300, kBegin + 10min);

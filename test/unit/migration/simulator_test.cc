@@ -46,7 +46,8 @@ std::size_t Unmet(Role role, const World::Met& met) {
   return unmet;
 }
 
-TEST_CASE("without faults every order of events completes the migration", "[migration]") {
+TEST_CASE("without faults every order of events completes the migration",
+          "[migration]") {
   for (Direction direction : kDirections) {
     Report report = MustHold(direction, 0);
     CHECK(report.outcomes.size() == 1);

@@ -104,7 +104,8 @@ TEST_CASE("source: any failure before HELD resumes the process and is reported",
     SourceMachine source = After(2);
     CHECK(Play(source, {TimerFired{TimerKind::kSettle, "read on a disk"}})
               .back() ==
-          "finished: stayed (not all forwarded calls finished within 1000 ms: read on "
+          "finished: stayed (not all forwarded calls finished within 1000 ms: "
+          "read on "
           "a disk)");
   }
   SECTION("the image breaks off") {
@@ -165,8 +166,7 @@ TEST_CASE("source: the death of the process is reported", "[migration]") {
         Lines{"finished: ended (SIGKILL)"});
 }
 
-TEST_CASE("source: FREEZE for another migration is answered",
-          "[migration]") {
+TEST_CASE("source: FREEZE for another migration is answered", "[migration]") {
   SourceMachine source = After(4);
   CHECK(Play(source, {FromHome(Freeze{MoveId{8}, "x"})}) ==
         Lines{"note: ignored: FREEZE from home",

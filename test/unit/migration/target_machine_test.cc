@@ -108,8 +108,7 @@ TEST_CASE("target: after GO it runs here or nowhere", "[migration]") {
   }
 }
 
-TEST_CASE("target: ASK for another migration is refused",
-          "[migration]") {
+TEST_CASE("target: ASK for another migration is refused", "[migration]") {
   TargetMachine target = After(2);
   CHECK(Play(target, {FromHome(Ask{MoveId{8}, "1", "", 1, "x"})}) ==
         Lines{"note: ignored: ASK 1 bytes (x) from home",

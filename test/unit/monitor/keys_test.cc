@@ -72,7 +72,8 @@ TEST_CASE("Esc cancels a migration prompt") {
   CHECK_FALSE(Type(model, "\n"));
 }
 
-TEST_CASE("a process that exits while its node is being chosen is not migrated") {
+TEST_CASE(
+    "a process that exits while its node is being chosen is not migrated") {
   Model model = SmallCluster();
   Type(model, "m");
   model.processes.mutable_processes()->DeleteSubrange(1, 1);  // 102
@@ -97,7 +98,8 @@ TEST_CASE("a guest can be steered only from its home") {
   Press(model, {Kind::kDown}, 10);
   REQUIRE(SelectedProcess(model)->pid() == 77);
   CHECK_FALSE(Type(model, "h"));
-  CHECK(model.message == "process 77 is a guest: its home node, n2, controls it");
+  CHECK(model.message ==
+        "process 77 is a guest: its home node, n2, controls it");
 }
 
 TEST_CASE("a filter shows and selects only matching rows") {
@@ -137,7 +139,8 @@ TEST_CASE("the result of a request is shown") {
   CHECK(DescribeOutcome(request, response) == "process 7 is on n2 (12.3 ms)");
   response.mutable_move()->set_outcome(wire::MoveResponse::STAYED);
   response.mutable_move()->set_reason("it is stopped");
-  CHECK(DescribeOutcome(request, response) == "process 7 was not moved: it is stopped");
+  CHECK(DescribeOutcome(request, response) ==
+        "process 7 was not moved: it is stopped");
 }
 
 }  // namespace

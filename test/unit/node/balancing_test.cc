@@ -80,7 +80,7 @@ class HomeNode {
       FAIL("one process on a node of its own is as well off as it can be");
     };
     hooks.send_ping = [](const std::string& node, std::size_t,
-                     const std::function<void()>& answered) {
+                         const std::function<void()>& answered) {
       CHECK(node == "n2");
       answered();
     };

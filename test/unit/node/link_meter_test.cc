@@ -38,25 +38,25 @@ struct Cluster {
   std::size_t probe_payload = 0;
   std::function<void()> answer;
   LinkMeter meter{clock,
-                 costs,
-                 {.nodes =
-                      [this] {
-                        wire::NodesResponse nodes;
-                        nodes.add_nodes()->mutable_info()->set_name("home");
-                        for (const auto& name : others) {
-                          auto& node = *nodes.add_nodes();
-                          node.set_state("up");
-                          node.mutable_info()->set_name(name);
-                        }
-                        return nodes;
-                      },
-                  .send_ping =
-                      [this](const std::string& node, std::size_t bytes,
-                             std::function<void()> answered) {
-                        asked.push_back(node);
-                        probe_payload += bytes;
-                        answer = std::move(answered);
-                      }}};
+                  costs,
+                  {.nodes =
+                       [this] {
+                         wire::NodesResponse nodes;
+                         nodes.add_nodes()->mutable_info()->set_name("home");
+                         for (const auto& name : others) {
+                           auto& node = *nodes.add_nodes();
+                           node.set_state("up");
+                           node.mutable_info()->set_name(name);
+                         }
+                         return nodes;
+                       },
+                   .send_ping =
+                       [this](const std::string& node, std::size_t bytes,
+                              std::function<void()> answered) {
+                         asked.push_back(node);
+                         probe_payload += bytes;
+                         answer = std::move(answered);
+                       }}};
 };
 
 TEST_CASE("the link to a new node is measured at once") {
@@ -116,7 +116,8 @@ TEST_CASE("measuring bandwidth takes little of the link's time") {
   cluster.costs.AddRoundTrip("n2", round_trip, cluster.clock.now);
   const Nanos begin = cluster.clock.now;
   while (!cluster.meter.KnowsCapacity("n2")) {
-    const auto bytes = static_cast<double>(std::exchange(cluster.probe_payload, 0));
+    const auto bytes =
+        static_cast<double>(std::exchange(cluster.probe_payload, 0));
     cluster.Answer(round_trip + InNanos(bytes / rate));
   }
   CHECK(cluster.costs.Of("n2").bytes_per_second == Approx(rate).epsilon(0.01));

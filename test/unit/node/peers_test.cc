@@ -289,7 +289,8 @@ TEST_CASE("nodes whose clocks were put back find each other, then the others",
 }
 
 // The first is not to go on after the second, which lives.
-TEST_CASE("a node does not mistake a namesake for its own old incarnation", "[node]") {
+TEST_CASE("a node does not mistake a namesake for its own old incarnation",
+          "[node]") {
   Loop loop;
   auto nodes = Start(loop, 2);
   Node other(loop, "n2", {nodes[0]->address()});

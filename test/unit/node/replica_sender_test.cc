@@ -14,7 +14,8 @@ namespace {
 TEST_CASE("after a node fails in mid-file, the next one gets whole files") {
   const test::TemporaryDirectory directory;
   const std::string store = directory.path() + "/saved";
-  std::filesystem::copy(std::string(SSI_SOURCE_DIR) + "/test/unit/checkpoint/format-1", store,
+  std::filesystem::copy(
+      std::string(SSI_SOURCE_DIR) + "/test/unit/checkpoint/format-1", store,
       std::filesystem::copy_options::recursive);
   std::ofstream(store + "/1/large") << std::string(3 << 20, 'x');
 
@@ -23,7 +24,8 @@ TEST_CASE("after a node fails in mid-file, the next one gets whole files") {
   hooks.nodes = [](const std::string& /*job*/) {
     return std::vector<std::string>{"failing", "healthy"};
   };
-  hooks.ask = [&](const std::string& node, const wire::Request& request, const auto& done) {
+  hooks.ask = [&](const std::string& node, const wire::Request& request,
+                  const auto& done) {
     const auto& part = request.replica().part();
     wire::Response response;
     if (node == "failing" && part.path() == "large") {

@@ -143,7 +143,8 @@ TEST_CASE("recalls stop when the switch is turned off") {
         "process 1 (x) on n2: it is stopped");
 }
 
-TEST_CASE("a leaving node waits a limited time for guests and its own processes") {
+TEST_CASE(
+    "a leaving node waits a limited time for guests and its own processes") {
   Node node;
   node.processes = {{1, Process(1, "away")}, {3, Process(3, "away", true)}};
   SECTION("all go") {

@@ -14,8 +14,7 @@ CpuFit Fit(const CpuTable& home, const CpuTable& node) {
   return FitOf(CpuFeatureSet::Of(home), CpuFeatureSet::Of(node));
 }
 
-TEST_CASE("a required CPU feature that a node lacks is named",
-          "[process]") {
+TEST_CASE("a required CPU feature that a node lacks is named", "[process]") {
   CHECK(Lacks(OnlySse(), WithAvx()).empty());
   CHECK(Lacks(WithAvx(), OnlySse()) ==
         std::vector<std::string>{"xsave", "avx", "bmi1", "avx2", "bmi2",
@@ -46,7 +45,8 @@ TEST_CASE("advertised features show which nodes exceed home's CPU",
     return features.ToText();
   };
   CHECK(ExtraCpuFeatures(told(WithAvx()), told(WithAvx())).empty());
-  CHECK(FormatFeatureList(ExtraCpuFeatures(told(WithAvx()), told(WithAvx512()))) ==
+  CHECK(FormatFeatureList(
+            ExtraCpuFeatures(told(WithAvx()), told(WithAvx512()))) ==
         "avx512f, avx512dq, avx512cd and 4 more");
   // Its guests see home's CPU; and what lacks something refuses.
   CHECK(ExtraCpuFeatures(told(WithAvx()), told(WithAvx512(), true)).empty());

@@ -159,7 +159,8 @@ TEST_CASE("protection keys that nobody uses come and go with the CPU",
   CHECK(InUse(*home) == 0x203);
 }
 
-TEST_CASE("an XSAVE area that does not match its layout is refused", "[process]") {
+TEST_CASE("an XSAVE area that does not match its layout is refused",
+          "[process]") {
   Area area(WithAvx512);
   area.With(kHigh);
   CHECK_FALSE(ConvertState(area.bytes(), XsaveLayout::Of(WithAvx()),
@@ -213,7 +214,8 @@ TEST_CASE("an invalid signal frame is rejected", "[process]") {
   auto frame = Area(WithAvx512).OnStack();
   CHECK(IsFrameState(frame));
   CHECK_FALSE(IsFrameState(std::span(frame).first(frame.size() - 1)));
-  for (std::size_t at : {kFpxSwBytesOffset, kFpxSwBytesOffset + 16, frame.size() - 1}) {
+  for (std::size_t at :
+       {kFpxSwBytesOffset, kFpxSwBytesOffset + 16, frame.size() - 1}) {
     auto other = frame;
     other[at] ^= std::byte{1};
     CHECK_FALSE(IsFrameState(other));

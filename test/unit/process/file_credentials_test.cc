@@ -22,18 +22,20 @@ TEST_CASE("equal ids, groups and capabilities give equal file rights") {
   CHECK_FALSE(HasSameFileAccess(here, StatusOf("7\t8\t7\t7", "7 20", kNone)));
   CHECK_FALSE(HasSameFileAccess(here, StatusOf(kUser, "7", kNone)));
   CHECK_FALSE(HasSameFileAccess(here, StatusOf(kUser, "7 21", kNone)));
-  CHECK_FALSE(HasSameFileAccess(here, StatusOf(kUser, "7 20", "0000000000000002")));
+  CHECK_FALSE(
+      HasSameFileAccess(here, StatusOf(kUser, "7 20", "0000000000000002")));
   CHECK_FALSE(HasSameFileAccess("", ""));
 }
 
 TEST_CASE("rights that are not about files do not count") {
   const std::string resource = "0000000001000000";
-  CHECK(HasSameFileAccess(StatusOf(kUser, "", kNone), StatusOf(kUser, "", resource)));
+  CHECK(HasSameFileAccess(StatusOf(kUser, "", kNone),
+                          StatusOf(kUser, "", resource)));
 }
 
 TEST_CASE("groups that a user namespace hides are taken for those of home") {
   CHECK(HasSameFileAccess(StatusOf(kUser, "7 65534", kNone),
-                  StatusOf(kUser, "7 20", kNone)));
+                          StatusOf(kUser, "7 20", kNone)));
 }
 
 }  // namespace

@@ -21,7 +21,8 @@ const std::vector<MemoryRun> kOne = {{10, 20}, {40, 10}, {100, 5}};
 const std::vector<MemoryRun> kOther = {{0, 12}, {20, 5}, {28, 15}, {90, 50}};
 
 TEST_CASE("difference of page sets") {
-  CHECK(InNumbers(SubtractRuns(kOne, kOther)) == Numbers{{12, 8}, {25, 3}, {43, 7}});
+  CHECK(InNumbers(SubtractRuns(kOne, kOther)) ==
+        Numbers{{12, 8}, {25, 3}, {43, 7}});
   CHECK(InNumbers(SubtractRuns(kOne, {})) == InNumbers(kOne));
   CHECK(SubtractRuns({}, kOne).empty());
   CHECK(SubtractRuns(kOne, {{0, 1000}}).empty());

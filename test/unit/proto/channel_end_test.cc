@@ -304,8 +304,7 @@ TEST_CASE("a channel with a full queue lets the connection go at once",
   CHECK(both.server.closed[0].code == ErrorCode::kGone);
 }
 
-TEST_CASE("a write error is reported once, from the event loop",
-          "[proto]") {
+TEST_CASE("a write error is reported once, from the event loop", "[proto]") {
   Parties both;
   auto fds = UnixPair();
   auto spy = Duplicate(fds.first.get());

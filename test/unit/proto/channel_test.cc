@@ -179,7 +179,8 @@ TEST_CASE("a peer that says nothing is given up", "[proto]") {
   CHECK(both.server.channel->end() == Channel::End::kBroken);
 }
 
-TEST_CASE("time in which this process did not run does not count as silence", "[proto]") {
+TEST_CASE("time in which this process did not run does not count as silence",
+          "[proto]") {
   // The server's bytes wait in the socket while the client's loop does not
   // run for longer than the limit: it must read before it judges.
   Parties both;

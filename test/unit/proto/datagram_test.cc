@@ -91,8 +91,7 @@ TEST_CASE("datagrams may overtake each other, but not come twice", "[proto]") {
   }
 }
 
-TEST_CASE("datagrams of an earlier incarnation cannot be replayed",
-          "[proto]") {
+TEST_CASE("datagrams of an earlier incarnation cannot be replayed", "[proto]") {
   Ends ends;
   auto first = ends.sealer.Seal(Pattern(8), 1s);
   auto second = ends.sealer.Seal(Pattern(8), 1s);

@@ -172,14 +172,27 @@ class Play {
   }
 
   void Between(std::uint64_t id) {
-    static const std::vector<FrameType> kOwn = {
-        session::kSignal,     session::kStop,       session::kContinue,
-        session::kAskCpu,     session::kMove,       session::kOnward,
-        session::kEnter,      session::kLeave,      session::kMemory,
-        session::kDropBulk, session::kBorn,       session::kSharedFile,
-        session::kLeaseBegin,  session::kLeaseRevoked,   session::kWriteBehindAllowed,
-        session::kWriteBehindDenied,   session::kOpenDirectory, session::kNames,
-        session::kPages,      session::kInvalidate, session::kTakenNumbers};
+    static const std::vector<FrameType> kOwn = {session::kSignal,
+                                                session::kStop,
+                                                session::kContinue,
+                                                session::kAskCpu,
+                                                session::kMove,
+                                                session::kOnward,
+                                                session::kEnter,
+                                                session::kLeave,
+                                                session::kMemory,
+                                                session::kDropBulk,
+                                                session::kBorn,
+                                                session::kSharedFile,
+                                                session::kLeaseBegin,
+                                                session::kLeaseRevoked,
+                                                session::kWriteBehindAllowed,
+                                                session::kWriteBehindDenied,
+                                                session::kOpenDirectory,
+                                                session::kNames,
+                                                session::kPages,
+                                                session::kInvalidate,
+                                                session::kTakenNumbers};
     if (id % 3 == 0) {
       home.Say({kOwn[id / 3 % kOwn.size()], 0, id, id % 13});
     }

@@ -43,7 +43,8 @@ RetransmitBuffer Resumed(std::uint64_t sent, std::uint64_t received) {
 }
 
 // The last of the frames is the one that cannot be.
-void CheckEnded(RetransmitBuffer ledger, const std::vector<FrameHeader>& frames) {
+void CheckEnded(RetransmitBuffer ledger,
+                const std::vector<FrameHeader>& frames) {
   Result<RetransmitBuffer::Take> last = RetransmitBuffer::Take::kDrop;
   for (const auto& frame : frames) {
     REQUIRE(last);
@@ -99,7 +100,8 @@ TEST_CASE("duplicate frames are dropped", "[ledger]") {
   CHECK(ledger.received() == 4);
 }
 
-TEST_CASE("frames on the first connection do not wait for a resume", "[ledger]") {
+TEST_CASE("frames on the first connection do not wait for a resume",
+          "[ledger]") {
   RetransmitBuffer ledger;
   CHECK(ledger.Add(session::kMove, 0, 0, {}).empty());  // no connection yet
   RetransmitBuffer other;
@@ -109,8 +111,7 @@ TEST_CASE("frames on the first connection do not wait for a resume", "[ledger]")
   CHECK(other.TakeRetransmits().empty());  // it went out on this connection
 }
 
-TEST_CASE("unacknowledged data is bounded without losing frames",
-          "[ledger]") {
+TEST_CASE("unacknowledged data is bounded without losing frames", "[ledger]") {
   RetransmitBuffer ledger(RetransmitLimits{1000, 4000, 500});
   ledger.Attach();
   REQUIRE(ledger.OnFrame(Resume(0, 0)));

@@ -42,8 +42,7 @@ TEST_CASE("a cut leaves TCP the time to send again", "[proto]") {
   CHECK(FailsAfter(5s, 60s).value_or(0s) > 10s);
 }
 
-TEST_CASE("delivered data or a slow reader is not a failure",
-          "[proto]") {
+TEST_CASE("delivered data or a slow reader is not a failure", "[proto]") {
   StallDetector delivery;
   for (Nanos after = 0s; after < 60s; after += 1s) {
     const auto bytes = static_cast<std::uint64_t>(after / 2s);

@@ -89,7 +89,8 @@ TEST_CASE("each stream has its own limit", "[proto][turns]") {
   CHECK(turns.AllAcknowledged(1));
 }
 
-TEST_CASE("fragments that exceed the frame limit are refused", "[proto][turns]") {
+TEST_CASE("fragments that exceed the frame limit are refused",
+          "[proto][turns]") {
   FrameReassembler joiner;
   FrameHeader header;
   header.flags = kMoreFollows;
@@ -103,7 +104,8 @@ TEST_CASE("fragments that exceed the frame limit are refused", "[proto][turns]")
 
 // Frames of any size, added and sent in any order, arrive whole and in order
 // within each stream.
-TEST_CASE("all frames arrive whole and in order within their stream", "[proto][turns]") {
+TEST_CASE("all frames arrive whole and in order within their stream",
+          "[proto][turns]") {
   const std::uint64_t seed = ssi::test::TestSeed();
   std::mt19937_64 random(seed);
   StreamScheduler turns({.part = 50, .full_at = 1000});

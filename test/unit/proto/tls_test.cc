@@ -98,7 +98,8 @@ TEST_CASE("TLS key updates are transparent", "[proto]") {
   CHECK(both.client_wire.records >= 50 + 16);
 }
 
-TEST_CASE("a clean shutdown is distinguished from a broken connection", "[proto]") {
+TEST_CASE("a clean shutdown is distinguished from a broken connection",
+          "[proto]") {
   Sessions both;
   std::array<std::byte, 64> got{};
   both.client->SendCloseNotify();

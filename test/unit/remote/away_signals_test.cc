@@ -226,8 +226,7 @@ TEST_CASE("an accepted signal that would now stop the process goes home",
   CHECK(left[0].info.si_value.sival_int == 9);
 }
 
-TEST_CASE("a signal lost in flight makes room for the next",
-          "[away_signals]") {
+TEST_CASE("a signal lost in flight makes room for the next", "[away_signals]") {
   Started rig;
   rig.Handle(kWithValue);
   rig.guest.Notify();

@@ -19,9 +19,9 @@ using namespace std::chrono_literals;
 using supervisor::kMaxCallData;
 using supervisor::kReceivingAll;
 using supervisor::kRegularFile;
-using test::ForwarderRig;
 using test::Bytes;
 using test::BytesOf;
+using test::ForwarderRig;
 
 constexpr std::uint64_t kBuffer = ForwarderRig::kBuffer;
 constexpr auto kPiece = static_cast<std::int64_t>(kMaxCallData);
@@ -57,7 +57,8 @@ TEST_CASE("a large write goes home in pieces, and gives one result",
   CHECK_FALSE(away.forwarder.Outstanding());
 }
 
-TEST_CASE("a read continues after a full piece only on a regular file", "[forwarder]") {
+TEST_CASE("a read continues after a full piece only on a regular file",
+          "[forwarder]") {
   ForwarderRig away;
   away.memory->Map(kBuffer, kMaxCallData + 10);
   REQUIRE(away.Forward(SYS_read, {0, kBuffer, kMaxCallData + 10}));
@@ -159,8 +160,7 @@ TEST_CASE("a call is undone if the guest cannot store its result",
   CHECK(away.sent.empty());
 }
 
-TEST_CASE("an undo cancelled before it began is retried",
-          "[forwarder]") {
+TEST_CASE("an undo cancelled before it began is retried", "[forwarder]") {
   ForwarderRig away;
   away.memory->Map(kBuffer, 64, supervisor::FakeMemory::Access::kReadOnly);
   REQUIRE(away.Forward(SYS_pipe2, {kBuffer, 0}));

@@ -9,8 +9,7 @@ using namespace std::chrono_literals;
 
 constexpr std::uint64_t kMega = 1'000'000;
 
-TEST_CASE("a guest is sampled before it can outgrow its limit",
-          "[memory]") {
+TEST_CASE("a guest is sampled before it can outgrow its limit", "[memory]") {
   CHECK(UntilMemoryIsFull(0, 400 * kMega) == 100ms);
   CHECK(UntilMemoryIsFull(200 * kMega, 400 * kMega) == 50ms);
   CHECK(UntilMemoryIsFull(399 * kMega, 400 * kMega) == 10ms);

@@ -41,9 +41,8 @@ TEST_CASE("a process id that a node does not give", "[remote]") {
 }
 
 // A node of an older kernel, whose first number that it does not give is 1000.
-TEST_CASE(
-    "a tid that a node cannot provide is refused when home asks",
-    "[remote]") {
+TEST_CASE("a tid that a node cannot provide is refused when home asks",
+          "[remote]") {
   ::setenv("SSI_PROBE", "-pids_from_1000", 1);
   migration::Ask ask;
   ask.version = migration::CaptureVersion(supervisor::kPayloadVersion);
@@ -77,7 +76,8 @@ TEST_CASE("locked memory needs a node that allows as much", "[remote]") {
   CHECK_FALSE(MemlockRefusal(std::uint64_t{1} << 40, RLIM_INFINITY));
   auto reason = MemlockRefusal(64 << 20, 8 << 20);
   REQUIRE(reason);
-  CHECK_THAT(*reason, Contains("locked 64") && Contains("the limit there is 8") &&
+  CHECK_THAT(*reason, Contains("locked 64") &&
+                          Contains("the limit there is 8") &&
                           Contains("RLIMIT_MEMLOCK"));
 }
 

@@ -33,7 +33,8 @@ const std::map<int, std::string> kNewerNames = {
     {471, "rseq_slice_yield"},
 };
 
-TEST_CASE("every syscall number up to Linux 7.0 has a row, and no other", "[table]") {
+TEST_CASE("every syscall number up to Linux 7.0 has a row, and no other",
+          "[table]") {
   CHECK(AllCalls().size() == 385);
   for (int nr = -10; nr < 600; ++nr) {
     bool known = (nr >= 0 && nr <= 336) || (nr >= 424 && nr <= 471);
@@ -139,8 +140,7 @@ TEST_CASE("every call that comes home has a reason and a duration", "[table]") {
   }
 }
 
-TEST_CASE("rows of local calls describe no arguments",
-          "[table]") {
+TEST_CASE("rows of local calls describe no arguments", "[table]") {
   for (const CallRow& row : AllCalls()) {
     INFO(row.name);
     bool forwarded_by_rule =

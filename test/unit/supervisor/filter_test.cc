@@ -124,9 +124,7 @@ std::optional<std::uint32_t> ActionIn(const FilterProgram& filter, int nr,
   return RunBpf(filter, data);
 }
 
-TEST_CASE(
-    "rules for nodes without namespaces take precedence",
-    "[filter]") {
+TEST_CASE("rules for nodes without namespaces take precedence", "[filter]") {
   const Realtime realtime = GENERATE(Realtime::kNative, Realtime::kNotified);
   const auto usual = BuildFilter(kPage, realtime).value();
   const auto plain = BuildFilter(kPage, realtime, Identity::kPlain).value();

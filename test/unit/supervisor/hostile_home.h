@@ -60,7 +60,8 @@ inline bool IsPointer(const Arg& arg) {
 }
 
 // Like CheckPointers(), for a pointer inside a struct in the window.
-inline void CheckPointerIn(const VariablePart& more, std::span<const std::byte> at) {
+inline void CheckPointerIn(const VariablePart& more,
+                           std::span<const std::byte> at) {
   std::uint64_t pointer = 0;
   std::memcpy(&pointer, at.data() + more.pointer_at, sizeof(pointer));
   if (pointer != 0 && !IsBadPointer(pointer)) {

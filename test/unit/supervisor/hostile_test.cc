@@ -15,7 +15,8 @@
 namespace ssi::supervisor {
 namespace {
 
-TEST_CASE("system calls that the table does not forward are refused", "[hostile]") {
+TEST_CASE("system calls that the table does not forward are refused",
+          "[hostile]") {
   Home home;
   for (std::uint32_t nr = 0; nr < 600; ++nr) {
     const CallRow* row = FindCall(static_cast<int>(nr));
@@ -72,7 +73,8 @@ TEST_CASE("pointers of the peer's choice are refused", "[hostile]") {
   CHECK(home.Lay(head, {}));
 }
 
-TEST_CASE("an integer argument cannot carry a pointer for an unknown command", "[hostile]") {
+TEST_CASE("an integer argument cannot carry a pointer for an unknown command",
+          "[hostile]") {
   Home home;
   RequestHead head;
   head.nr = SYS_fcntl;

@@ -97,7 +97,8 @@ TEST_CASE("a write sends the readable prefix", "[marshal]") {
   CHECK(f.request.head.args[1] == kPoison);
 }
 
-TEST_CASE("a large write continues while each piece is written in full", "[marshal]") {
+TEST_CASE("a large write continues while each piece is written in full",
+          "[marshal]") {
   Fixture f;
   f.memory.Map(kAt, 3 * kMaxCallData);
   f.In(SYS_pwrite64, {1, kAt, 2 * kMaxCallData + 5, 100});

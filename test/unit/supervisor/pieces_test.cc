@@ -29,13 +29,15 @@ TEST_CASE("a large read of a file continues until a short piece", "[pieces]") {
   CHECK(cursor.Result() == 2 * kMax + 10);
 }
 
-TEST_CASE("a large read of a non-file returns after the first piece", "[pieces]") {
+TEST_CASE("a large read of a non-file returns after the first piece",
+          "[pieces]") {
   PieceCursor cursor(3 * kMaxCallData, kOut);
   CHECK_FALSE(cursor.Advance(kMax, false));
   CHECK(cursor.Result() == kMax);
 }
 
-TEST_CASE("a write continues while each piece is accepted in full", "[pieces]") {
+TEST_CASE("a write continues while each piece is accepted in full",
+          "[pieces]") {
   PieceCursor cursor(2 * kMaxCallData + 1, kIn);
   CHECK(cursor.Advance(kMax, false));
   CHECK(cursor.Advance(kMax, false));

@@ -123,8 +123,8 @@ TEST_CASE("directories", "[round]") {
     std::vector<char> native(size);
     std::vector<char> forwarded(size);
     REQUIRE(::lseek(directory.get(), 0, SEEK_SET) == 0);
-    std::int64_t n = RawCall(
-        SYS_getdents64, {Word(directory.get()), Word(native.data()), Word(size)});
+    std::int64_t n = RawCall(SYS_getdents64, {Word(directory.get()),
+                                              Word(native.data()), Word(size)});
     REQUIRE(::lseek(directory.get(), 0, SEEK_SET) == 0);
     CHECK(call(SYS_getdents64, directory.get(), forwarded.data(), size) == n);
     REQUIRE(n > 0);

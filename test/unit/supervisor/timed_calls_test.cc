@@ -38,8 +38,7 @@ TEST_CASE("poll has milliseconds", "[timed]") {
   CHECK_FALSE(SetTimeLeft(f.request, 1s));
 }
 
-TEST_CASE("an absolute sleep has no timeout to reduce",
-          "[timed]") {
+TEST_CASE("an absolute sleep has no timeout to reduce", "[timed]") {
   Fixture f;
   f.memory.PutValue(kAt, timespec{5, 0});
   f.In(SYS_clock_nanosleep, {CLOCK_REALTIME, TIMER_ABSTIME, kAt});
@@ -98,7 +97,8 @@ TEST_CASE("at home the limit is in the window", "[timed]") {
   CHECK(TimeLeft(*call, window) == Nanos(30ms));
 }
 
-TEST_CASE("timeouts of local calls are read from the guest's memory", "[timed]") {
+TEST_CASE("timeouts of local calls are read from the guest's memory",
+          "[timed]") {
   Fixture f;
   f.memory.PutValue(kAt, timespec{4, 0});
   CHECK(TimeLeft(SYS_nanosleep, {kAt, 0}, f.memory) == Nanos(4s));

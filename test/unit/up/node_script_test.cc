@@ -234,9 +234,10 @@ TEST_CASE("in the foreground the script becomes ssid", "[up]") {
   CHECK(log.find("left the cluster") != std::string::npos);
 }
 
-TEST_CASE("the command has no characters that a login shell would interpret", "[up]") {
-  for (Task task : {Task::kStart, Task::kStartForeground, Task::kInstall, Task::kEnd,
-                    Task::kPurge}) {
+TEST_CASE("the command has no characters that a login shell would interpret",
+          "[up]") {
+  for (Task task : {Task::kStart, Task::kStartForeground, Task::kInstall,
+                    Task::kEnd, Task::kPurge}) {
     const std::string text = ScriptText({task, "abc"});
     CHECK(text.find_first_of("'!\\\n") == std::string::npos);
   }

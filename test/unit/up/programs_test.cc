@@ -81,8 +81,7 @@ TEST_CASE("programs that were cut or changed on their way are refused",
         std::string(5000, 'x') + "ssirun");
 }
 
-TEST_CASE("the most recently started programs are reachable as bin",
-          "[up]") {
+TEST_CASE("the most recently started programs are reachable as bin", "[up]") {
   test::TemporaryDirectory directory;
   const std::string all = directory.path() + "/programs/";
   for (char digit : {'1', '1', '2'}) {

@@ -34,8 +34,7 @@ TEST_CASE("saved cluster state is read back", "[up]") {
   CHECK(FormatCluster(*cluster) == kFormOne);
 }
 
-TEST_CASE("unknown fields are ignored and another format is refused",
-          "[up]") {
+TEST_CASE("unknown fields are ignored and another format is refused", "[up]") {
   auto more = ParseCluster("ssi cluster 1\ncolour blue\nhost b size=big\n");
   REQUIRE(more);
   CHECK(more->nodes.size() == 1);

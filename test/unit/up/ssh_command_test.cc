@@ -26,8 +26,8 @@ TEST_CASE("ssh errors are reported with advice", "[up]") {
             "firewall", Remedy::kNone},
            {"Welcome!\nme@b: Permission denied (publickey,password).\n",
             "`ssh-copy-id -p 2222 me@b`", Remedy::kAsk},
-           {"Host key verification failed.\n", "`ssh -p 2222 me@b` to verify it",
-            Remedy::kAsk},
+           {"Host key verification failed.\n",
+            "`ssh -p 2222 me@b` to verify it", Remedy::kAsk},
            {"@ WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED! @\nx\n"
             "Host key verification failed.\n",
             "ssh-keygen -R '[b]:2222'", Remedy::kNone},

@@ -102,8 +102,9 @@ TEST_CASE("promtool reads the metrics as OpenMetrics") {
   auto text = MetricsText(MakePicture(), MetricsFormat::kOpenMetrics);
   auto timed = std::regex_replace(
       text, std::regex("^(ssi_.*)$", std::regex::multiline), "$1 1700000000");
-  auto read = Promtool(
-      timed, {"tsdb", "create-blocks-from", "openmetrics", "metrics"}, directory);
+  auto read =
+      Promtool(timed, {"tsdb", "create-blocks-from", "openmetrics", "metrics"},
+               directory);
   INFO(timed << read.err);
   CHECK(test::Describe(read.status) == "exit 0");
   auto cut = timed.substr(0, timed.find("# EOF"));
