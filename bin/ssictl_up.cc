@@ -166,8 +166,8 @@ void AddNode(CLI::App& app, int& status) {
 
   auto directories = std::make_shared<std::pair<std::string, std::string>>();
   auto* unpack = node->add_subcommand("unpack", "Put the programs in place");
-  unpack->add_option("FROM", directories->first, "Folder")->required();
-  unpack->add_option("TO", directories->second, "Folder")->required();
+  unpack->add_option("FROM", directories->first, "Directory")->required();
+  unpack->add_option("TO", directories->second, "Directory")->required();
   unpack->callback([directories, &status] {
     auto done = up::UnpackPrograms(directories->first, directories->second);
     status = done ? 0 : Complain(done.error().message);

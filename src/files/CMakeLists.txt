@@ -24,14 +24,14 @@ set_source_files_properties(fast_path/handler_blob.S PROPERTIES
 
 ssi_library(files_away
   SOURCES file_table.cc away/remote_files.cc away/leased_files.cc
-          away/file_calls.cc away/file_calls_fds.cc
-          away/file_server.cc away/local_files.cc
-          away/path_operations.cc away/path_calls.cc away/open_locally.cc
-          away/file_data_client.cc away/readahead_buffer.cc away/served_file.cc
-          away/home_file_fetcher.cc away/file_mapper.cc
-          away/shared_paths.cc fast_path/syscall_patcher.cc fast_path/handler_blob.S
-          fast_path/fast_path.cc fast_path/fast_path_directories.cc fast_path/deferred_opens.cc fast_path/unwind.cc
-          fast_path/write_ring.cc
+          away/file_calls.cc away/file_calls_fds.cc away/file_server.cc
+          away/local_files.cc away/path_operations.cc away/path_calls.cc
+          away/open_locally.cc away/file_data_client.cc away/readahead_buffer.cc
+          away/served_file.cc away/home_file_fetcher.cc away/file_mapper.cc
+          away/shared_paths.cc fast_path/syscall_patcher.cc
+          fast_path/handler_blob.S fast_path/fast_path.cc
+          fast_path/fast_path_directories.cc fast_path/deferred_opens.cc
+          fast_path/unwind.cc fast_path/write_ring.cc
   ALONE away/path_operations.cc away/path_calls.cc
   DEPS ssi::base ssi::process ssi::proto ssi::fs ssi::supervisor ssi::migration
        PkgConfig::fuse3)

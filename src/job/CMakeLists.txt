@@ -1,12 +1,17 @@
 ssi_library(job COLD
-  SOURCES adoption/adopting.cc whole/checkpoint_options.cc explain/explain_report.cc explain/explainer.cc explain/file_call_prediction.cc whole/directory_metadata.cc
-          front/front.cc front/front_log.cc front/front_signals.cc front/front_stops.cc front/front_witness.cc
-          whole/gathering.cc whole/job_quiescer.cc startup/handover.cc
-          home_supervisor.cc job.cc whole/job_checkpoints.cc whole/job_departure.cc
-          front/front_link.cc job_link.cc job_members.cc whole/namespaced_job_migration.cc job_requests.cc whole/namespaced_job_checkpoints.cc
-          startup/launch.cc whole/open_host.cc eligible_nodes.cc startup/outer_job.cc processes.cc
-          startup/run_supervisor.cc adoption/supervisor_adopted.cc supervisor_end.cc
-          whole/image_transfer.cc startup/small_supervisor.cc stats.cc adoption/idle_exit.cc
+  SOURCES eligible_nodes.cc home_supervisor.cc job.cc job_link.cc job_members.cc
+          job_requests.cc processes.cc stats.cc supervisor_end.cc
+          adoption/adopting.cc adoption/idle_exit.cc
+          adoption/supervisor_adopted.cc explain/explain_report.cc
+          explain/explainer.cc explain/file_call_prediction.cc front/front.cc
+          front/front_link.cc front/front_log.cc front/front_signals.cc
+          front/front_stops.cc front/front_witness.cc startup/handover.cc
+          startup/launch.cc startup/outer_job.cc startup/run_supervisor.cc
+          startup/small_supervisor.cc whole/checkpoint_options.cc
+          whole/directory_metadata.cc whole/gathering.cc whole/image_transfer.cc
+          whole/job_checkpoints.cc whole/job_departure.cc whole/job_quiescer.cc
+          whole/namespaced_job_checkpoints.cc whole/namespaced_job_migration.cc
+          whole/open_host.cc
   DEPS ssi::deputy ssi::home_calls ssi::stand_in ssi::base ssi::checkpoint
        ssi::process ssi::proto ssi::fs ssi::supervisor ssi::migration
        ssi_static)

@@ -1,18 +1,32 @@
 ssi_library(node COLD
-  SOURCES balancing/balancing.cc control/batch_list.cc hosting/busy_cpus.cc check/check.cc check/check_child.cc check/check_report.cc
-          check/check_table.cc control/cluster_requests.cc control/control_client.cc control/control_server.cc control/control_sockets.cc
-          daemon.cc daemon_requests.cc daemon_sessions.cc balancing/overload_detector.cc balancing/views.cc balancing/decision_log.cc membership/discovery.cc
+  SOURCES balancing/balancing.cc control/batch_list.cc hosting/busy_cpus.cc
+          check/check.cc check/check_child.cc check/check_report.cc
+          check/check_table.cc control/cluster_requests.cc
+          control/control_client.cc control/control_server.cc
+          control/control_sockets.cc daemon.cc daemon_requests.cc
+          daemon_sessions.cc balancing/overload_detector.cc balancing/views.cc
+          balancing/decision_log.cc membership/discovery.cc
           hosting/preemption_handler.cc membership/event_log.cc
-          membership/gossip_routes.cc membership/gossip_wire.cc hosting/cgroup_limits.cc hosting/guest_hosts.cc
-          check/obstacles.cc balancing/home_counters.cc balancing/home_affinity.cc hosting/hosting.cc hosting/hours.cc
-          balancing/job_hints.cc hosting/job_hosts.cc control/job_requests.cc balancing/job_trees.cc membership/links.cc hosting/load_meter.cc
-          local_cluster.cc local_view.cc balancing/migration_log_file.cc balancing/migration_log.cc options.cc membership/peers.cc membership/peers_gossip.cc
-          control/printing.cc check/probe_processes.cc check/probe_filter.cc check/probe_helper.cc
-          check/probe_machine.cc check/probe_memory.cc check/probe_sandbox.cc check/probe_tls.cc
-          check/probe_trace.cc balancing/process_meter.cc balancing/program.cc membership/reachable_address.cc hosting/replica_sender.cc
-          hosting/replica_store.cc hosting/replicas.cc run_daemon.cc membership/self.cc
-          hosting/session_hosts.cc hosting/sessions.cc hosting/speed.cc control/steering.cc membership/link_meter.cc balancing/exec_placement.cc
-          check/probe_criu.cc adopting/adoption_history.cc adopting/supervisor_launcher.cc adopting/adoptions.cc adopting/process_origin.cc adopting/active_processes.cc
+          membership/gossip_routes.cc membership/gossip_wire.cc
+          hosting/cgroup_limits.cc hosting/guest_hosts.cc check/obstacles.cc
+          balancing/home_counters.cc balancing/home_affinity.cc
+          hosting/hosting.cc hosting/hours.cc balancing/job_hints.cc
+          hosting/job_hosts.cc control/job_requests.cc balancing/job_trees.cc
+          membership/links.cc hosting/load_meter.cc local_cluster.cc
+          local_view.cc balancing/migration_log_file.cc
+          balancing/migration_log.cc options.cc membership/peers.cc
+          membership/peers_gossip.cc control/printing.cc
+          check/probe_processes.cc check/probe_filter.cc check/probe_helper.cc
+          check/probe_machine.cc check/probe_memory.cc check/probe_sandbox.cc
+          check/probe_tls.cc check/probe_trace.cc balancing/process_meter.cc
+          balancing/program.cc membership/reachable_address.cc
+          hosting/replica_sender.cc hosting/replica_store.cc hosting/replicas.cc
+          run_daemon.cc membership/self.cc hosting/session_hosts.cc
+          hosting/sessions.cc hosting/speed.cc control/steering.cc
+          membership/link_meter.cc balancing/exec_placement.cc
+          check/probe_criu.cc adopting/adoption_history.cc
+          adopting/supervisor_launcher.cc adopting/adoptions.cc
+          adopting/process_origin.cc adopting/active_processes.cc
   ALONE membership/links.cc membership/self.cc
   DEPS ssi::balancer ssi::base ssi::checkpoint ssi::fs ssi::migration ssi::process ssi::proto
        ssi::supervisor ssi::remote ssi::job ssi::web)

@@ -1,7 +1,8 @@
 ssi_library(relay COLD
   SOURCES home_end.cc home_end_requests.cc host_streams.cc job_directory.cc
-          job_host.cc job_host_home.cc job_host_link.cc generations.cc memory_server.cc relay.cc restarted_job.cc
-          restarted_streams.cc restarted_input.cc file_plan.cc scratch.cc shared_log.cc
+          job_host.cc job_host_home.cc job_host_link.cc generations.cc
+          memory_server.cc relay.cc restarted_job.cc restarted_streams.cc
+          restarted_input.cc file_plan.cc scratch.cc shared_log.cc
           generations_restart.cc run_relay.cc stream_log.cc stream_tunnel.cc
   DEPS ssi::base ssi::checkpoint ssi::job ssi::migration ssi::process
        ssi::fs ssi::proto ssi::remote PkgConfig::libxxhash)

@@ -15,7 +15,8 @@ add_dependencies(errors_test ssid ssirun ssictl guests)
 # Of another release: the files that say which version it is.
 ssi_other_ssid(ssid_of_next_protocol errors_test
   SOURCES src/proto/datagram.cc src/proto/greeting.cc src/proto/preamble.cc
-          src/node/membership/links.cc src/node/membership/self.cc src/remote/guest_supervisor.cc
+          src/node/membership/links.cc src/node/membership/self.cc
+          src/remote/guest_supervisor.cc
   DEFINITIONS SSI_TEST_PROTOCOL=99 SSI_VERSION="99.9")
 ssi_other_ssid(ssid_of_other_release errors_test
   SOURCES src/migration/compatibility.cc src/node/membership/self.cc

@@ -3,8 +3,9 @@ ssi_test(node_test LABEL unit TIMEOUT 60
   DEPS ssi::node ssi_test_support)
 ssi_test(steering_test LABEL unit
   SOURCES unit/node/steering_test.cc unit/node/balancing_test.cc
-          unit/node/preemption_handler_test.cc unit/node/event_log_test.cc unit/node/home_counters_test.cc
-          unit/node/program_test.cc unit/node/link_meter_test.cc
+          unit/node/preemption_handler_test.cc unit/node/event_log_test.cc
+          unit/node/home_counters_test.cc unit/node/program_test.cc
+          unit/node/link_meter_test.cc
   DEPS ssi::node ssi_test_support)
 ssi_test(control_sockets_test LABEL unit
   SOURCES unit/node/control_sockets_test.cc
