@@ -9,6 +9,9 @@
 #include <stdint.h>
 #include <string.h>
 
+/* The C++ style checks do not apply to C, and glibc has no memcpy_s. */
+/* NOLINTBEGIN(*-identifier-naming, *-member-init, *UnsafeBufferHandling) */
+
 enum { kVarint = 0, kFixed64 = 1, kBytes = 2, kFixed32 = 5 };
 
 struct text {
@@ -131,5 +134,7 @@ static inline struct field find(struct text message, unsigned number) {
   memset(&field, 0, sizeof field);
   return field;
 }
+
+/* NOLINTEND(*-identifier-naming, *-member-init, *UnsafeBufferHandling) */
 
 #endif /* SSI_LIBSSI_FIELDS_H_ */

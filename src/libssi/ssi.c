@@ -16,6 +16,8 @@
 
 #include "libssi/fields.h"
 
+/* NOLINTBEGIN(*UnsafeBufferHandling): glibc has no memcpy_s or snprintf_s. */
+
 #define SSI_API __attribute__((visibility("default")))
 
 /* Field numbers of control.proto. */
@@ -329,3 +331,5 @@ SSI_API int ssi_next_event(int fd, struct ssi_event *event) {
              sizeof event->reason);
   return first.size > 0 ? 0 : fail(EPROTO);
 }
+
+/* NOLINTEND(*UnsafeBufferHandling) */

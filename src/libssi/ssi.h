@@ -41,7 +41,7 @@ int ssi_lock(pid_t pid);
 int ssi_unlock(pid_t pid);
 
 /* A node has changed its state. */
-struct ssi_event {
+struct ssi_event {  /* NOLINT(readability-identifier-naming): C */
   double time;      /* seconds since 1970 */
   char node[256];   /* its name */
   char state[32];   /* "up", "leaving", "down", ... */

@@ -242,7 +242,8 @@ struct Unwound {
 };
 
 void* ReadForEver(void* flag) {
-  const Unwound unwound{*static_cast<std::atomic<bool>*>(flag)};
+  [[maybe_unused]] const Unwound unwound{
+      *static_cast<std::atomic<bool>*>(flag)};
   for (char byte = 0;;) {
     struct stat info {};
     SSI_OK(stat("one", &info));

@@ -281,6 +281,7 @@ void Step() {
     : kind < 72 ? Map()
     : kind < 78 ? Edit()
                 : Transfer();
+    // NOLINTNEXTLINE(bugprone-branch-clone): one branch for each range
   } else if (mostly_reads && kind >= 98 && Random(10) != 0) {
     Seek();
   } else if (kind < 15) {

@@ -79,7 +79,7 @@ class Places {
   }
 
   unsigned char* base_ = nullptr;
-  std::vector<unsigned char> heap_ = std::vector<unsigned char>(46 * 8192);
+  std::vector<unsigned char> heap_ = std::vector<unsigned char>(46UL * 8192);
 };
 
 // The exceptions for partly accessible arguments that docs/limits.md lists
