@@ -114,8 +114,8 @@ constexpr std::array kTraceRows = {
         "Nothing can migrate. Use a kernel that lets a tracer write through "
         "/proc/PID/mem (CONFIG_PROC_MEM_ALWAYS_FORCE or _FORCE_PTRACE)."},
     CheckRow{"pidfd_getfd", "copying another process's descriptor",
-             "access to open files on the home node", kForHome, "",
-             kBlocksTracing, probes::ForeignDescriptor,
+             "access to open files at home", kForHome, "", kBlocksTracing,
+             probes::ForeignDescriptor,
              "Processes cannot leave this machine, but it can take guests. "
              "Allow pidfd_getfd and kcmp (in Docker: --cap-add SYS_PTRACE)."},
     CheckRow{"proc_fd", "opening descriptors through /proc",
@@ -143,7 +143,7 @@ constexpr std::array kMemoryRows = {
              "A process is stopped while all its memory is sent. Use Linux "
              "6.7 or newer and allow userfaultfd."},
     CheckRow{"mm_map", "setting the memory layout (PR_SET_MM_MAP)",
-             "restoring the heap and arguments", kRequired, "", kNoObstacle,
+             "restoring heap and arguments", kRequired, "", kNoObstacle,
              probes::MemoryLayout,
              "Nothing can migrate. Use a kernel built with "
              "CONFIG_CHECKPOINT_RESTORE."},
@@ -162,8 +162,8 @@ constexpr std::array kFilterRows = {
              "This node takes no guests. Use a kernel built with "
              "CONFIG_SECCOMP_FILTER."},
     CheckRow{"seccomp_continue", "continuing a notified call",
-             "local calls that are reported to the home node", kForGuests,
-             "seccomp_notify", kBlocksSeccomp, probes::ContinuedCall,
+             "local calls that are reported home", kForGuests, "seccomp_notify",
+             kBlocksSeccomp, probes::ContinuedCall,
              "This node takes no guests. Use Linux 5.5 or newer."},
     CheckRow{"seccomp_addfd", "adding a descriptor to a caller",
              "mapping and opening files for guests", kForGuests,
