@@ -213,7 +213,9 @@ void Work::Move(Index home, const Choice& choice, const ProcessView& process) {
     // What others send there counts too; there may be another place.
     nodes_[home].departures.Add({choice.pid, "", choice.to, ""}, process,
                                 world_.now());
-    world_.At(world_.now() + 10ms, [this, home] { Decide(home); });
+    // Like the daemon, it decides nothing else until the refusal arrives.
+    nodes_[home].busy = world_.now() + 10ms;
+    world_.At(nodes_[home].busy, [this, home] { Decide(home); });
     return;
   }
   Nanos takes =
