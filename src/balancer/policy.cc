@@ -1,6 +1,7 @@
 #include "balancer/policy.h"
 
 #include <algorithm>
+#include <limits>
 #include <map>
 #include <string_view>
 #include <tuple>
@@ -72,6 +73,9 @@ class Chooser {
   }
   [[nodiscard]] const Costs& CostsTo(const ProcessView& process,
                                      const Candidate& there) const;
+  // Returns the longest transfer that the process's age justifies.
+  [[nodiscard]] Nanos AllowedTransfer(const ProcessView& process,
+                                      double speed) const;
   [[nodiscard]] bool IsTooEarly(const ProcessView& process,
                                 const Candidate& here,
                                 const Candidate& there) const;
@@ -82,7 +86,8 @@ class Chooser {
   [[nodiscard]] std::vector<Candidate> RateNodes(
       const ProcessView& process) const;
   double SpeedBound(const ProcessView& process);
-  bool CanWin(const ProcessView& process, const NodeView& here);
+  double ValueBound(const ProcessView& process, const NodeView& here,
+                    const Costs& best_link);
   Finding Judge(const ProcessView& process, const NodeView& here);
   void JudgeByMemory(const ProcessView& process, const NodeView& here,
                      Finding& finding);
@@ -136,14 +141,16 @@ const Costs& Chooser::CostsTo(const ProcessView& process,
   return FindNode(there.node == home_ ? process.where : there.node)->costs;
 }
 
+Nanos Chooser::AllowedTransfer(const ProcessView& process, double speed) const {
+  const double lived = InSeconds(process.used) / speed;
+  return std::max(settings_.always_allowed_transfer,
+                  InNanos(settings_.max_transfer_fraction * lived));
+}
+
 bool Chooser::IsTooEarly(const ProcessView& process, const Candidate& here,
                          const Candidate& there) const {
-  const double lived = InSeconds(process.used) / here.speed;
-  const Nanos allowed =
-      std::max(settings_.always_allowed_transfer,
-               InNanos(settings_.max_transfer_fraction * lived));
   return !process.expected && !WaitsForHome(process) &&
-         Sending(process, there) > allowed;
+         Sending(process, there) > AllowedTransfer(process, here.speed);
 }
 
 double Chooser::MinGain(const ProcessView& process) const {
@@ -326,30 +333,51 @@ double Chooser::SpeedBound(const ProcessView& process) {
   return bound->second;
 }
 
-// An upper bound on SecondsSaved, against the best move so far.
-bool Chooser::CanWin(const ProcessView& process, const NodeView& here) {
+// An upper bound on the value of migrating the process to any node.
+double Chooser::ValueBound(const ProcessView& process, const NodeView& here,
+                           const Costs& best_link) {
   if (WaitsForHome(process) || process.expected ||
       rater_.IsShortOfMemory(process, here)) {
-    return true;
+    return std::numeric_limits<double>::infinity();
   }
   const double speed = rater_.Speed(process, here);
   const double bound = SpeedBound(process);
+  if (bound < speed * MinGain(process) ||
+      best_link.TransferTime(process.memory) >
+          AllowedTransfer(process, speed)) {
+    return 0;
+  }
   const double left = InSeconds(process.used);
-  const double gain = left / speed - left / bound;
-  return bound >= speed * MinGain(process) && gain > best_value_ &&
-         std::ranges::any_of(nodes_, [&](const NodeView& node) {
-           return gain - InSeconds(node.costs.MigrationTime(process.memory)) >
-                  best_value_;
-         });
+  return left / speed - left / bound -
+         InSeconds(best_link.MigrationTime(process.memory));
 }
 
+// Branch and bound: evaluates the most promising processes first. Of two with
+// exactly the same value, it may pick another one than Decide.
 std::optional<Choice> Chooser::Choose(
     const std::vector<ProcessView>& processes) {
+  Costs best_link = nodes_.empty() ? Costs() : nodes_.front().costs;
+  for (const auto& node : nodes_) {
+    best_link.move = std::min(best_link.move, node.costs.move);
+    best_link.bytes_per_second =
+        std::max(best_link.bytes_per_second, node.costs.bytes_per_second);
+  }
+  using Bounded = std::pair<double, const ProcessView*>;
+  std::vector<Bounded> promising;
   for (const auto& process : processes) {
     const NodeView* here = FindNode(process.where);
-    if (here != nullptr && CanWin(process, *here)) {
-      (void)Judge(process, *here);
+    const double bound =
+        here == nullptr ? 0 : ValueBound(process, *here, best_link);
+    if (bound > 0) {
+      promising.emplace_back(bound, &process);
     }
+  }
+  std::ranges::stable_sort(promising, std::greater(), &Bounded::first);
+  for (const auto& [bound, process] : promising) {
+    if (bound <= best_value_) {
+      break;
+    }
+    (void)Judge(*process, *FindNode(process->where));
   }
   return std::move(decision_.choice);
 }

@@ -11,7 +11,7 @@ namespace {
 // (sched_prio_to_weight, kernel/sched/core.c).
 double NiceWeight(int nice) {
   constexpr double kStep = 1.25;
-  return std::pow(kStep, -nice);
+  return nice == 0 ? 1 : std::pow(kStep, -nice);
 }
 
 // Returns the node's load, excluding the process itself.
