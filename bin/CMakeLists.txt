@@ -40,7 +40,8 @@ ssi_program(ssirun SMALL SOURCES
   base/standard_streams.cc base/unique_fd.cc base/unix_socket.cc base/utf8.cc
   job/front/front.cc job/front/front_signals.cc job/front/front_witness.cc job/startup/handover.cc
   job/startup/outer_job.cc job/processes.cc job/startup/small_supervisor.cc
-  process/procfs/stat_fields.cc process/procfs/status_text.cc process/procfs/threads.cc
+  process/procfs/proc_files.cc process/procfs/stat_fields.cc
+  process/procfs/status_text.cc process/procfs/threads.cc
   proto/find_daemon.cc
   DEPS ssi_static)
 ssi_program(ssi-job SOURCES ssirun_checkpoints.cc DEPS ssi::relay ssi::batch)

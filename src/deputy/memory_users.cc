@@ -7,7 +7,7 @@
 #include <ranges>
 #include <vector>
 
-#include "process/procfs/numeric_entries.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/threads.h"
 
 namespace ssi {
@@ -31,9 +31,7 @@ std::optional<HostPid> FindOtherUser(const SharedObject& object,
   if (object.kind != SharedObject::Kind::kAnonymous) {
     return HostPid{};
   }
-  std::vector<HostPid> all;
-  ForEachNumericEntry(::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC),
-                      [&](int, pid_t pid) { all.push_back(HostPid{pid}); });
+  std::vector<HostPid> all = AllProcesses();
   std::erase(all, HostPid{::getpid()});
   if (suspect != HostPid{}) {
     all.push_back(suspect);

@@ -117,7 +117,7 @@ Result<ConfinedTree> ConfinedTree::Make(const SharedDirectories& directories) {
   MountPlan plan;
   for (const SharedDirectory& directory : directories) {
     plan.parts.push_back(
-        {&directory, fmt::format("/proc/{}", plan.parts.size())});
+        {&directory, "/proc/" + std::to_string(plan.parts.size())});
   }
   SSI_TRY(BuildInHelper(plan));
   ConfinedTree made;

@@ -3,12 +3,10 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include <array>
 #include <cerrno>
 
-#include <fmt/format.h>
-
 #include "process/kernel.h"
+#include "process/procfs/proc_files.h"
 #include "supervisor/call_table.h"
 
 namespace ssi {
@@ -42,13 +40,11 @@ OwnFileName OwnFileCalls::Find(HostPid process, HostPid thread,
   if (fd >= kMaxFds || (fd < plain_.size() && plain_[fd])) {
     return {};
   }
-  std::array<char, 64> path{};
-  std::string link = fmt::format("/proc/{}/fd/{}", Raw(thread), fd);
-  ssize_t n = ::readlink(link.c_str(), path.data(), path.size());
-  if (n <= 0) {
+  const std::string path = FdTarget(thread, static_cast<int>(fd));
+  if (path.empty()) {
     return {};
   }
-  auto found = FindOwnFile({path.data(), static_cast<std::size_t>(n)}, process);
+  auto found = FindOwnFile(path, process);
   if (found.file == OwnFile::kNone) {
     if (fd >= plain_.size()) {
       plain_.resize(fd + 1);

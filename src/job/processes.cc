@@ -10,6 +10,7 @@
 
 #include "base/files.h"
 #include "base/unique_fd.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"
 #include "process/procfs/threads.h"
@@ -40,7 +41,7 @@ constexpr unsigned kKeptHome = 1U << 7;
 unsigned CoreFilterOf(pid_t pid) {
   constexpr std::size_t kDigits = 8;
   const std::string text =
-      ReadBelow(AT_FDCWD, fmt::format("/proc/{}/coredump_filter", pid));
+      ReadBelow(AT_FDCWD, ProcPath(HostPid{pid}, "coredump_filter"));
   return ParseNumber<unsigned>(text.substr(0, kDigits), 16).value_or(0);
 }
 
@@ -100,7 +101,7 @@ std::string OneLine(std::string command) {
 }
 
 std::string CommandOf(pid_t pid) {
-  auto text = ReadFile(fmt::format("/proc/{}/cmdline", pid));
+  auto text = ReadProc(HostPid{pid}, "cmdline");
   if (!text || text->empty()) {
     auto stat = StatFields::Read(HostPid{pid});
     return stat ? ValidUtf8(std::string(stat->name())) : "?";

@@ -11,8 +11,8 @@ ssi_library(process
           memory/page_writer.cc memory/pre_copy_rounds.cc
           memory/retained_pages.cc memory/staging_area.cc
           memory/untracked_writes.cc memory/vmas.cc procfs/auxiliary_vector.cc
-          procfs/file_credentials.cc procfs/memory_text.cc procfs/own_file.cc
-          procfs/peak_rss.cc procfs/private_memory.cc procfs/sched_time.cc
+          procfs/fd_info.cc procfs/file_credentials.cc procfs/memory_text.cc procfs/own_file.cc
+          procfs/peak_rss.cc procfs/private_memory.cc procfs/proc_files.cc procfs/sched_time.cc
           procfs/stat_fields.cc procfs/status_text.cc procfs/thread_call.cc
           procfs/threads.cc signals/signal_order.cc signals/signal_queues.cc
           signals/signal_state.cc time/added_cpu_time.cc time/cpu_clocks.cc

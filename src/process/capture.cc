@@ -18,7 +18,10 @@
 #include "process/cpu/cpu_numbers.h"
 #include "process/kernel.h"
 #include "process/memory/memory.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
+#include "process/procfs/status_text.h"
+#include "process/procfs/threads.h"
 #include "process/tracing/abort_rseq.h"
 #include "process/tracing/injector.h"
 
@@ -164,8 +167,7 @@ Result<ThreadImage> CaptureThread(const Tracee& tracee, HomePid tid) {
   SSI_TRY(CaptureRseq(tracee, thread));
   SSI_TRY(CaptureRobustList(tracee.pid(), thread));
   // The personality is per thread. If it cannot be read, the default is kept.
-  auto personality =
-      ReadFile(fmt::format("/proc/{}/personality", Raw(tracee.pid())));
+  auto personality = ReadProc(tracee.pid(), "personality");
   if (personality) {
     thread.personality = ParseNumber<std::int64_t>(
                              std::string_view(*personality)
@@ -180,15 +182,13 @@ Result<ThreadImage> CaptureThread(const Tracee& tracee, HomePid tid) {
 }
 
 Status CaptureFromProc(HostPid living, ProcessImage& image) {
-  std::string base = fmt::format("/proc/{}/", Raw(living));
   SSI_TRY(ReadLayout(living, image.layout));
-  SSI_ASSIGN(std::string auxv, ReadFile(base + "auxv"));
+  SSI_ASSIGN(std::string auxv, ReadProc(living, "auxv"));
   auto bytes = std::as_bytes(std::span(auxv));
   image.layout.auxv.assign(bytes.begin(), bytes.end());
-  SSI_ASSIGN(std::string status, ReadFile(base + "status"));
-  constexpr std::string_view kNoNewPrivs = "NoNewPrivs:\t";
-  if (auto at = status.find(kNoNewPrivs); at != std::string::npos) {
-    image.states.no_new_privs = status[at + kNoNewPrivs.size()] - '0';
+  SSI_ASSIGN(std::string status, ReadProc(living, "status"));
+  if (const auto is_set = StatusNumber(status, "NoNewPrivs")) {
+    image.states.no_new_privs = static_cast<int>(*is_set);
   }
   for (auto& thread : image.threads) {
     SSI_ASSIGN(thread.name, ReadThreadName(HostPid{Raw(thread.tid)}));
@@ -395,15 +395,6 @@ void AddRegister(CallBatch& batch, const ThreadImage& thread) {
     batch.Add("set_robust_list", SYS_set_robust_list,
               {thread.robust_list, thread.robust_list_size});
   }
-}
-
-Result<std::string> ReadThreadName(HostPid tid) {
-  SSI_ASSIGN(std::string name,
-             ReadFile(fmt::format("/proc/{}/comm", Raw(tid))));
-  if (name.ends_with('\n')) {
-    name.pop_back();
-  }
-  return name;
 }
 
 }  // namespace ssi

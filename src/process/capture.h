@@ -17,8 +17,6 @@
 
 namespace ssi {
 
-Result<std::string> ReadThreadName(HostPid tid);
-
 // Captures the state of a stopped thread that is readable without executing
 // anything in it. `tracee` must be stopped in the signal delivery path.
 //

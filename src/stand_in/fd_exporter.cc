@@ -11,6 +11,7 @@
 
 #include <spdlog/fmt/fmt.h>
 
+#include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
 
@@ -45,15 +46,15 @@ FdExporter::~FdExporter() {
 }
 
 std::string FdExporter::PathOf(int fd) {
-  const pid_t own = ::getpid();
-  auto threads = ThreadsOf(HostPid{own});
+  const HostPid own{::getpid()};
+  auto threads = ThreadsOf(own);
   for (HostPid thread : threads.value_or(std::vector<HostPid>())) {
     auto stat = StatFields::ReadThread(thread);
     if (stat && stat->name() == kThreadName) {
-      return fmt::format("/proc/{}/task/{}/fd/{}", own, Raw(thread), fd);
+      return ProcPath(own, fmt::format("task/{}/fd/{}", Raw(thread), fd));
     }
   }
-  return fmt::format("/proc/{}/fd/{}", own, fd);
+  return FdPath(own, fd);
 }
 
 }  // namespace ssi

@@ -13,31 +13,25 @@
 #include "fs/file_stat.h"
 #include "fs/local_file_system.h"
 #include "process/memory/vmas.h"
-#include "process/procfs/numeric_entries.h"
+#include "process/procfs/fd_info.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi {
 namespace {
 
 // Compares paths, since a stat of every open file could wait for any file
 // server.
-bool IsWriter(pid_t pid, const std::string& path) {
-  const std::string descriptors = fmt::format("/proc/{}/fd", pid);
-  bool found = false;
-  ForEachNumericEntry(
-      ::open(descriptors.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC),
-      [&](int, int fd) {
-        const std::string link = fmt::format("{}/{}", descriptors, fd);
-        struct stat mode {};  // the link's mode is the access mode
-        found = found ||
-                (TargetOf(link) == path && ::lstat(link.c_str(), &mode) == 0 &&
-                 (mode.st_mode & S_IWUSR) != 0);
-      });
-  return found || std::ranges::any_of(
-                      ReadVmaRanges(HostPid{pid}).value_or(std::vector<Vma>()),
-                      [&path](const Vma& vma) {
-                        return vma.kind == Vma::Kind::kShared &&
-                               (vma.prot & PROT_WRITE) != 0 && vma.name == path;
-                      });
+bool IsWriter(HostPid pid, const std::string& path) {
+  auto writes = [&](const FdLink& link) {
+    return link.target == path && FdInfo::Read(pid, link.fd).IsWritable();
+  };
+  return std::ranges::any_of(FdLinksOf(pid).value_or(FdLinks()), writes) ||
+         std::ranges::any_of(ReadVmaRanges(pid).value_or(std::vector<Vma>()),
+                             [&path](const Vma& vma) {
+                               return vma.kind == Vma::Kind::kShared &&
+                                      (vma.prot & PROT_WRITE) != 0 &&
+                                      vma.name == path;
+                             });
 }
 
 }  // namespace
@@ -68,11 +62,8 @@ bool HasWriters(const UniqueFd& file) {
   if (IsElf(file) || ::access(link.c_str(), W_OK) != 0) {
     return false;
   }
-  bool found = false;
-  ForEachNumericEntry(
-      ::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC),
-      [&](int, pid_t pid) { found = found || IsWriter(pid, path); });
-  return found;
+  return std::ranges::any_of(
+      AllProcesses(), [&path](HostPid pid) { return IsWriter(pid, path); });
 }
 
 }  // namespace ssi

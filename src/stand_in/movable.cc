@@ -1,6 +1,5 @@
 #include "stand_in/movable.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <linux/kcmp.h>
 #include <sched.h>
@@ -17,9 +16,11 @@
 
 #include "base/files.h"
 #include "base/unique_fd.h"
+#include "fs/file_stat.h"
 #include "migration/limits.h"
 #include "process/kernel.h"
-#include "process/procfs/numeric_entries.h"
+#include "process/procfs/fd_info.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"
 #include "process/procfs/threads.h"
@@ -46,19 +47,13 @@ constexpr std::array kNamespaces = {
     Namespace{"user", "user"}, Namespace{"pid", "pid"},
     Namespace{"mnt", "mount"}, Namespace{"time", "time"}};
 
-// Returns "" if the kernel lacks this namespace type or denies access.
-std::string NamespaceOf(const std::string& process, const char* kind) {
-  std::array<char, 64> name{};
-  auto link = fmt::format("/proc/{}/ns/{}", process, kind);
-  ssize_t n = ::readlink(link.c_str(), name.data(), name.size());
-  return {name.data(), n > 0 ? static_cast<std::size_t>(n) : 0};
-}
-
 // Checked per thread: a thread can have its own mount namespace.
 std::optional<std::string> WhyNamespacesForbid(HostPid thread) {
   for (const auto& [kind, name] : kNamespaces) {
-    auto its = NamespaceOf(std::to_string(Raw(thread)), kind);
-    if (!its.empty() && its != NamespaceOf("self", kind)) {
+    const std::string link = fmt::format("ns/{}", kind);
+    // Empty if the kernel lacks this namespace type or denies access.
+    const std::string its = ProcLink(thread, link);
+    if (!its.empty() && its != TargetOf("/proc/self/" + link)) {
       return fmt::format(
           "it is in a {} namespace of its own (unshare, or a container that "
           "was started in the job)",
@@ -112,7 +107,7 @@ std::optional<std::string> WhyStatusForbids(HostPid thread,
 
 // 1: 32-bit (EI_CLASS of the ELF header).
 bool Is32Bit(HostPid pid) {
-  auto exe = Open(fmt::format("/proc/{}/exe", Raw(pid)), O_RDONLY);
+  auto exe = Open(ProcPath(pid, "exe"), O_RDONLY);
   std::array<unsigned char, 5> head{};
   constexpr unsigned char kClass32 = 1;
   return exe &&
@@ -123,11 +118,10 @@ bool Is32Bit(HostPid pid) {
 
 // Detects a fanotify fd for permission events. Our own file accesses, on which
 // the remote process depends, would wait for that process.
-bool HandlesPermissionEvents(HostPid pid, std::string_view fd) {
+bool HandlesPermissionEvents(HostPid pid, int fd) {
   constexpr std::string_view kFlags = "fanotify flags:";
   constexpr unsigned kContentClasses = 0x4 | 0x8;  // FAN_CLASS_*CONTENT
-  auto info =
-      ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(pid), fd)).value_or("");
+  const std::string info = FdInfo::Read(pid, fd).text;
   auto at = info.find(kFlags);
   if (at == info.npos) {
     return false;
@@ -145,17 +139,14 @@ struct WrittenFile {
 };
 
 // Returns nullopt unless `fd` is a regular file open for writing.
-std::optional<WrittenFile> WrittenFileOf(int directory, const char* fd,
-                                         std::string_view path) {
-  struct stat link {};  // its mode is the access mode (proc(5))
+std::optional<WrittenFile> WrittenFileOf(HostPid pid, int fd,
+                                         const std::string& path) {
   struct stat file {};
-  if (!path.starts_with('/') ||
-      ::fstatat(directory, fd, &link, AT_SYMLINK_NOFOLLOW) != 0 ||
-      (link.st_mode & S_IWUSR) == 0 ||
-      ::fstatat(directory, fd, &file, 0) != 0 || !S_ISREG(file.st_mode)) {
+  if (!path.starts_with('/') || !FdInfo::Read(pid, fd).IsWritable() ||
+      ::stat(FdPath(pid, fd).c_str(), &file) != 0 || !S_ISREG(file.st_mode)) {
     return std::nullopt;
   }
-  return WrittenFile{std::string(path), file.st_ino,
+  return WrittenFile{path, file.st_ino,
                      static_cast<std::uint64_t>(file.st_size)};
 }
 
@@ -177,19 +168,13 @@ std::optional<std::string> WhyGrowthForbids(
 }
 
 std::optional<std::string> WhyDescriptorsForbid(HostPid pid) {
-  std::string path = fmt::format("/proc/{}/fd", Raw(pid));
-  std::unique_ptr<DIR, int (*)(DIR*)> dir(::opendir(path.c_str()), &::closedir);
-  if (!dir) {
-    return fmt::format("it cannot be inspected ({})", path);
+  const auto links = FdLinksOf(pid);
+  if (!links) {
+    return fmt::format("it cannot be inspected ({})", ProcPath(pid, "fd"));
   }
   std::vector<WrittenFile> written;
-  while (const dirent* entry = ::readdir(dir.get())) {
-    std::array<char, 4096> target{};
-    ssize_t n = ::readlinkat(::dirfd(dir.get()), entry->d_name, target.data(),
-                             target.size() - 1);
-    std::string_view name(target.data(),
-                          n > 0 ? static_cast<std::size_t>(n) : 0);
-    if (auto file = WrittenFileOf(::dirfd(dir.get()), entry->d_name, name)) {
+  for (const auto& [fd, name] : *links) {
+    if (auto file = WrittenFileOf(pid, fd, name)) {
       written.push_back(*std::move(file));
     }
     if (name == "anon_inode:[io_uring]") {
@@ -198,8 +183,7 @@ std::optional<std::string> WhyDescriptorsForbid(HostPid pid) {
     if (name == "anon_inode:[userfaultfd]") {
       return "it has a userfaultfd open";
     }
-    if (name == "anon_inode:[fanotify]" &&
-        HandlesPermissionEvents(pid, static_cast<const char*>(entry->d_name))) {
+    if (name == "anon_inode:[fanotify]" && HandlesPermissionEvents(pid, fd)) {
       return "it handles file permission events (fanotify)";
     }
   }
@@ -222,7 +206,7 @@ std::optional<std::string> WhyNotMovable(HostPid pid, const Baseline& baseline,
   bool any = false;
   auto threads = ThreadsOf(pid);
   for (HostPid thread : threads.value_or(std::vector<HostPid>())) {
-    auto status = ReadFile(fmt::format("/proc/{}/status", Raw(thread)));
+    auto status = ReadProc(thread, "status");
     if (!status || HasEnded(*status)) {
       continue;
     }
@@ -246,8 +230,7 @@ std::optional<std::string> WhyNotMovable(HostPid pid, const Baseline& baseline,
   // directory, belong to root (proc(5); fs/proc/base.c, task_dump_owner). Root
   // itself still has access.
   struct stat info {};
-  if (::stat(fmt::format("/proc/{}/environ", Raw(living)).c_str(), &info) ==
-          0 &&
+  if (::stat(ProcPath(living, "environ").c_str(), &info) == 0 &&
       info.st_uid != ::geteuid()) {
     return "it is not dumpable, so ssi cannot access its memory "
            "(PR_SET_DUMPABLE, or an unreadable executable)";
@@ -267,22 +250,18 @@ std::optional<std::string> WhySharedAddressSpaceForbids(HostPid pid) {
   // (exec_mmap, fs/exec.c).
   const auto deadline =
       std::chrono::steady_clock::now() + migration::kFreezeLimit;
-  std::optional<std::string> why;
-  auto check = [&](int, pid_t other) {
-    while (!why && other != Raw(pid) && shares(other)) {
-      if (ParentOf(HostPid{other}) == Raw(pid) &&
-          std::chrono::steady_clock::now() < deadline) {
-        std::this_thread::sleep_for(std::chrono::milliseconds(1));
-      } else {
-        why = fmt::format(
+  for (const HostPid other : AllProcesses()) {
+    while (other != pid && shares(Raw(other))) {
+      if (ParentOf(other) != Raw(pid) ||
+          std::chrono::steady_clock::now() >= deadline) {
+        return fmt::format(
             "it shares its address space with process {} (vfork, CLONE_VM)",
-            other);
+            Raw(other));
       }
+      std::this_thread::sleep_for(std::chrono::milliseconds(1));
     }
-  };
-  ForEachNumericEntry(::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC),
-                      check);
-  return why;
+  }
+  return std::nullopt;
 }
 
 std::optional<std::string> WhyMappingsForbid(const std::vector<Vma>& vmas) {

@@ -3,10 +3,8 @@
 #include <linux/futex.h>
 #include <sys/syscall.h>
 
-#include <fmt/format.h>
-
-#include "base/files.h"
 #include "process/kernel.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi {
 
@@ -29,7 +27,7 @@ std::string ReadRestartWchan(HostPid thread, const ThreadCall& call) {
   if (call.number != SYS_restart_syscall) {
     return {};
   }
-  return ReadFile(fmt::format("/proc/{}/wchan", Raw(thread))).value_or("0");
+  return ReadProc(thread, "wchan").value_or("0");
 }
 
 std::uint64_t RestartedCall(const CallArgs& args, std::string_view place) {

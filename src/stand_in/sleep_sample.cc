@@ -9,6 +9,7 @@
 
 #include "base/files.h"
 #include "process/descriptors/socket_state.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
 #include "supervisor/call_table.h"
 #include "supervisor/process_memory.h"
@@ -43,7 +44,7 @@ std::optional<Nanos> ParseMillis(std::string_view text) {
 }
 
 bool ReadSchedule(HostPid thread, SleepSample& mark) {
-  auto text = ReadFile(fmt::format("/proc/{}/sched", Raw(thread)));
+  auto text = ReadProc(thread, "sched");
   auto stat = StatFields::ReadThread(thread);
   if (!text || !stat) {
     return false;

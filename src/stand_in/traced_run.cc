@@ -13,10 +13,10 @@
 
 #include <spdlog/spdlog.h>
 
-#include "base/files.h"
 #include "process/memory/memory.h"
 #include "process/memory/vmas.h"
 #include "process/procfs/auxiliary_vector.h"
+#include "process/procfs/proc_files.h"
 #include "process/signals/signal_queues.h"
 #include "process/tracing/injector.h"
 #include "stand_in/interrupted_calls.h"
@@ -64,7 +64,7 @@ void Report(const Status& status) {
 // tracer takes away: set-uid or set-gid for somebody else, or file
 // capabilities.
 bool GainsPrivilege(HostPid pid) {
-  std::string exe = fmt::format("/proc/{}/exe", Raw(pid));
+  std::string exe = ProcPath(pid, "exe");
   struct stat info {};
   if (::stat(exe.c_str(), &info) != 0) {
     return false;

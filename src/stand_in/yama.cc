@@ -9,6 +9,7 @@
 
 #include "base/files.h"
 #include "base/unique_fd.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi {
 
@@ -55,7 +56,7 @@ std::optional<std::string> WhyYamaForbids(HostPid pid) {
   if (scope == 0) {
     return std::nullopt;
   }
-  const auto memory = Open(fmt::format("/proc/{}/mem", Raw(pid)), O_RDONLY);
+  const auto memory = Open(ProcPath(pid, "mem"), O_RDONLY);
   return memory || memory.error().sys_errno != EACCES
              ? std::nullopt
              : std::optional(YamaMessage(pid, scope));

@@ -7,10 +7,9 @@
 #include <algorithm>
 #include <cerrno>
 
-#include <fmt/format.h>
-
 #include "process/kernel.h"
 #include "process/memory/memory.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi {
 
@@ -67,7 +66,7 @@ std::size_t ProcessMemory::Write(RemoteAddr to,
 // A stack grows on access by its process or through /proc/PID/mem, but since
 // Linux 6.5 not for process_vm_writev(2).
 bool ProcessMemory::GrowStack(RemoteAddr at) const {
-  auto memory = Open(fmt::format("/proc/{}/mem", Raw(pid_)), O_RDONLY);
+  auto memory = Open(ProcPath(pid_, "mem"), O_RDONLY);
   std::byte byte{};
   return memory &&
          ::pread(memory->get(), &byte, 1, static_cast<off_t>(Raw(at))) == 1;

@@ -11,11 +11,10 @@
 #include <array>
 #include <cstdlib>
 #include <span>
-#include <sstream>
 
-#include "base/files.h"
 #include "base/paths.h"
 #include "base/unix_socket.h"
+#include "process/procfs/stat_fields.h"
 
 namespace ssi::up {
 
@@ -50,10 +49,8 @@ std::string ReceiveText(const UniqueFd& socket) {
 std::vector<pid_t> AncestorsOf(pid_t pid) {
   std::vector<pid_t> ancestors;
   for (;;) {
-    const auto text = ReadFile(fmt::format("/proc/{}/stat", pid)).value_or("");
-    std::istringstream fields(text.substr(text.rfind(')') + 1));
-    char state = 0;
-    if (!(fields >> state >> pid) || pid <= 0) {
+    pid = ParentOf(HostPid{pid});
+    if (pid <= 0) {
       return {};
     }
     if (pid == ::getpid()) {

@@ -15,6 +15,7 @@
 #include "base/spawn.h"
 #include "base/unix_socket.h"
 #include "node/control/control_client.h"
+#include "process/procfs/proc_files.h"
 #include "proto/find_daemon.h"
 #include "proto/key_line.h"
 
@@ -59,7 +60,7 @@ Result<std::optional<RunningSsid>> FindSsid() {
 
 bool IsStartedHere(const RunningSsid& ssid) {
   using namespace std::string_view_literals;
-  auto words = ReadFile(fmt::format("/proc/{}/cmdline", ssid.pid));
+  auto words = ReadProc(HostPid{ssid.pid}, "cmdline");
   return !words || words->empty() ||
          words->find("\0--key\0-\0"sv) != std::string::npos;
 }

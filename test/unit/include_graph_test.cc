@@ -45,7 +45,7 @@ const Edges kAllowed = {
     {"node",
      {"base", "process", "proto", "fs", "supervisor", "migration", "job",
       "remote", "balancer", "checkpoint", "web", "stand_in", "files"}},
-    {"up", {"base", "proto", "node"}},
+    {"up", {"base", "process", "proto", "node"}},
     {"mfs", {"base", "proto", "node"}},
     {"bin", {"base",      "process", "proto",      "fs",       "supervisor",
              "migration", "job",     "remote",     "balancer", "batch",
@@ -120,4 +120,18 @@ TEST_CASE("the directory graph has no cycle", "[house]") {
     }
   }
   CHECK(left.empty());
+}
+
+TEST_CASE("only process/procfs builds the /proc path of a process", "[house]") {
+  const std::filesystem::path src = std::string(SSI_SOURCE_DIR) + "/src";
+  std::set<std::string> directories;
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(src)) {
+    std::ifstream file(entry.is_regular_file() ? entry.path() : "");
+    for (std::string line; std::getline(file, line);) {
+      if (line.contains("\"/proc/{")) {
+        directories.insert(entry.path().parent_path().lexically_relative(src));
+      }
+    }
+  }
+  CHECK(directories == std::set<std::string>{"process/procfs"});
 }

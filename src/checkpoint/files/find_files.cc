@@ -9,11 +9,11 @@
 
 #include <filesystem>
 
-#include "base/files.h"
 #include "checkpoint/files/silly_name.h"
 #include "checkpoint/files/sparse_files.h"
 #include "process/memory/vmas.h"
-#include "process/procfs/status_text.h"
+#include "process/procfs/fd_info.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi::checkpoint {
 
@@ -25,41 +25,22 @@ std::int64_t InNanoseconds(const timespec& time) {
   return std::int64_t{time.tv_sec} * 1'000'000'000 + time.tv_nsec;
 }
 
-// Returns the target of a /proc/PID/fd link if it is a regular file that has
-// not been deleted.
-std::optional<std::string> NameOfFile(const fs::path& descriptor) {
-  struct stat info {};
-  std::error_code error;
-  std::string name = fs::read_symlink(descriptor, error);
-  if (error || ::stat(descriptor.c_str(), &info) != 0 ||
-      !S_ISREG(info.st_mode) || info.st_nlink == 0 || !name.starts_with('/') ||
-      name.starts_with("/proc/") || name.starts_with("/sys/")) {
-    return std::nullopt;
-  }
-  return name;
-}
-
-Status AddDescriptors(const std::string& process,
-                      std::set<std::string>& files) {
-  std::error_code error;
-  for (fs::directory_iterator at(process + "/fd", error), end;
-       !error && at != end; at.increment(error)) {
-    auto name = NameOfFile(at->path());
-    if (name && IsForWriting(process, at->path().filename())) {
-      files.insert(*name);
+// Adds the regular files that are open for writing and have not been deleted.
+Status AddDescriptors(HostPid pid, std::set<std::string>& files) {
+  SSI_ASSIGN(const FdLinks links, FdLinksOf(pid));
+  for (const auto& [fd, name] : links) {
+    struct stat info {};
+    if (name.starts_with('/') && !name.starts_with("/proc/") &&
+        !name.starts_with("/sys/") && FdInfo::Read(pid, fd).IsWritable() &&
+        ::stat(FdPath(pid, fd).c_str(), &info) == 0 && S_ISREG(info.st_mode) &&
+        info.st_nlink != 0) {
+      files.insert(name);
     }
   }
-  return error ? FailErrno(error.value(), "{}/fd", process) : Status();
+  return {};
 }
 
 }  // namespace
-
-// The flags in fdinfo are octal.
-bool IsForWriting(const std::string& process, const std::string& fd) {
-  auto text = ReadFile(fmt::format("{}/fdinfo/{}", process, fd));
-  auto flags = text ? StatusNumber(*text, "flags", 8) : std::nullopt;
-  return flags && (*flags & O_ACCMODE) != O_RDONLY && (*flags & O_PATH) == 0;
-}
 
 bool IsOnTmpfs(const std::string& path) {
   struct statfs system {};
@@ -109,7 +90,7 @@ bool CanBeWritten(const std::string& path) {
 Result<WritableFiles> FilesOpenForWriting(std::span<const HostPid> processes) {
   WritableFiles files;
   for (HostPid pid : processes) {
-    SSI_TRY(AddDescriptors(fmt::format("/proc/{}", Raw(pid)), files.open));
+    SSI_TRY(AddDescriptors(pid, files.open));
     SSI_ASSIGN(auto vmas, ReadVmaRanges(pid));
     for (const auto& vma : vmas) {
       if (vma.kind == Vma::Kind::kShared && (vma.prot & PROT_WRITE) != 0 &&

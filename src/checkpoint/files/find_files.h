@@ -26,9 +26,6 @@ std::string ExistingPartOf(std::string path);
 // Whether `path` is writable, or can be created along with its directories.
 bool CanBeWritten(const std::string& path);
 
-// Whether `fd` of `process` ("/proc/PID") is open for writing.
-bool IsForWriting(const std::string& process, const std::string& fd);
-
 // The paths of the regular files that a set of processes can write to.
 struct WritableFiles {
   std::set<std::string> open;    // through fds

@@ -2,13 +2,13 @@
 
 #include <signal.h>
 
-#include <filesystem>
 #include <thread>
 
 #include <fmt/format.h>
 
-#include "base/files.h"
 #include "checkpoint/processes/stopped_job.h"
+#include "process/procfs/fd_info.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/threads.h"
 #include "process/tracing/tracee.h"
 
@@ -16,33 +16,21 @@ namespace ssi::checkpoint {
 
 namespace {
 
-namespace fs = std::filesystem;
-
-std::string NameOf(const std::string& proc) {
-  std::string name = ReadFile(proc + "/comm").value_or("?");
-  return name.substr(0, name.find('\n'));
-}
-
 struct Lock {
   HostPid holder{};
-  std::string info;  // path of its fdinfo file
+  int fd = -1;
+
+  [[nodiscard]] bool IsHeld() const {
+    return FdInfo::Read(holder, fd).HasLock();
+  }
 };
 
-// proc_pid_fdinfo(5)
-bool IsHeld(const std::string& info, std::string_view kind = "\nlock:") {
-  return ReadFile(info).value_or("").find(kind) != std::string::npos;
-}
-
 std::optional<Lock> FindLock(std::span<const HostPid> processes,
-                             std::string_view kind = "\nlock:") {
+                             bool (FdInfo::*has)() const = &FdInfo::HasLock) {
   for (HostPid pid : processes) {
-    std::error_code error;
-    for (fs::directory_iterator
-             at(fmt::format("/proc/{}/fdinfo", Raw(pid)), error),
-         end;
-         !error && at != end; at.increment(error)) {
-      if (IsHeld(at->path(), kind)) {
-        return Lock{pid, at->path()};
+    for (const int fd : DescriptorsOf(pid)) {
+      if ((FdInfo::Read(pid, fd).*has)()) {
+        return Lock{pid, fd};
       }
     }
   }
@@ -50,13 +38,9 @@ std::optional<Lock> FindLock(std::span<const HostPid> processes,
 }
 
 std::string Describe(const Lock& lock, std::string_view kind = "lock") {
-  const std::string proc = fmt::format("/proc/{}", Raw(lock.holder));
-  std::error_code closed;
-  return fmt::format(
-      "process {} ({}) holds a {} on {}", Raw(lock.holder), NameOf(proc), kind,
-      fs::read_symlink(proc + "/fd/" + fs::path(lock.info).filename().native(),
-                       closed)
-          .native());
+  return fmt::format("process {} ({}) holds a {} on {}", Raw(lock.holder),
+                     ReadThreadName(lock.holder).value_or("?"), kind,
+                     FdTarget(lock.holder, lock.fd));
 }
 
 using Clock = std::chrono::steady_clock;
@@ -74,7 +58,7 @@ void StepUntilUnlocked(const Lock& lock, Clock::time_point end) {
   }
   ::kill(Raw(lock.holder), SIGCONT);
   while (stop && !stop->Dead()) {
-    if (stop->kind == Stop::Kind::kSyscall && !IsHeld(lock.info)) {
+    if (stop->kind == Stop::Kind::kSyscall && !lock.IsHeld()) {
       break;
     }
     const bool is_signal = stop->kind == Stop::Kind::kSignal;
@@ -95,7 +79,7 @@ void StepUntilUnlocked(const Lock& lock, Clock::time_point end) {
 // Best effort for a multithreaded holder: polls until the lock is free.
 void PollUntilUnlocked(const Lock& lock, Clock::time_point end) {
   ::kill(Raw(lock.holder), SIGCONT);
-  while (IsHeld(lock.info) && Clock::now() < end) {
+  while (lock.IsHeld() && Clock::now() < end) {
   }
   ::kill(Raw(lock.holder), SIGSTOP);
 }
@@ -116,7 +100,7 @@ bool StopsSoon(HostPid process) {
 }  // namespace
 
 Status CheckNoneHasLease(std::span<const HostPid> processes) {
-  const auto lease = FindLock(processes, ": LEASE ");
+  const auto lease = FindLock(processes, &FdInfo::HasLease);
   return lease ? Fail(ErrorCode::kDenied, "{}", Describe(*lease, "lease"))
                : Status();
 }

@@ -10,14 +10,12 @@
 #include <set>
 #include <vector>
 
-#include <fmt/format.h>
-
-#include "base/files.h"
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/streams/saved_streams.h"
 #include "fs/file_stat.h"
 #include "fs/same_file.h"
-#include "process/procfs/status_text.h"
+#include "process/procfs/fd_info.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi::checkpoint {
 namespace {
@@ -37,10 +35,9 @@ class InputSearch {
   explicit InputSearch(Manifest& manifest) : manifest_(manifest) {}
 
   Status Add(const ProcessFacts& facts) {
-    const std::string process = fmt::format("/proc/{}", Raw(facts.pid));
     SSI_ASSIGN(const auto files, ReadOpenFiles(facts.pid));
     for (const OpenFile& file : files) {
-      AddDescriptor(process, file);
+      AddDescriptor(facts.pid, file);
     }
     for (const Vma& area : facts.areas) {
       if (area.kind == Vma::Kind::kShared && !area.Deleted() &&
@@ -48,7 +45,7 @@ class InputSearch {
         AddFile(area.name, (area.prot & PROT_WRITE) != 0);
       }
     }
-    const std::string directory = TargetOf(process + "/cwd");
+    const std::string directory = ProcLink(facts.pid, "cwd");
     if (const auto look = StatFile(directory);
         look && IsOrdinaryPath(directory)) {
       others_[directory] = look->mode;
@@ -92,23 +89,22 @@ class InputSearch {
   }
 
  private:
-  void AddDescriptor(const std::string& process, const OpenFile& file) {
-    const std::string number = std::to_string(file.fd);
-    if (S_ISREG(file.mode) && AddIfStream(process, number)) {
+  void AddDescriptor(HostPid pid, const OpenFile& file) {
+    if (S_ISREG(file.mode) && AddIfStream(pid, file.fd)) {
       return;
     }
     if (file.deleted || !IsOrdinaryPath(file.name)) {
       return;
     }
     if (S_ISREG(file.mode)) {
-      AddFile(file.name, IsForWriting(process, number));
+      AddFile(file.name, FdInfo::Read(pid, file.fd).IsWritable());
     } else if (S_ISDIR(file.mode) || S_ISFIFO(file.mode)) {
       others_[file.name] = file.mode;
     }
   }
 
-  bool AddIfStream(const std::string& process, const std::string& number) {
-    const std::string link = fmt::format("{}/fd/{}", process, number);
+  bool AddIfStream(HostPid pid, int fd) {
+    const std::string link = FdPath(pid, fd);
     auto& streams = *manifest_.mutable_streams();
     const auto stream =
         std::find_if(streams.begin(), streams.end(),
@@ -118,9 +114,8 @@ class InputSearch {
     if (stream != streams.end() && stream->fd() == STDIN_FILENO) {
       standard_input_ = link;
       if (stream->path().empty()) {  // deleted: the relay has no offset
-        const auto info =
-            ReadFile(fmt::format("{}/fdinfo/{}", process, number));
-        stream->set_length(StatusNumber(info.value_or(""), "pos").value_or(0));
+        stream->set_length(
+            static_cast<std::uint64_t>(FdInfo::Read(pid, fd).position));
       }
     }
     return stream != streams.end();

@@ -11,11 +11,12 @@
 #include <sstream>
 #include <thread>
 
-#include "base/files.h"
 #include "checkpoint/files/kept_programs.h"
 #include "fs/mounts.h"
 #include "fs/same_file.h"
 #include "fs/with_timeout.h"
+#include "process/procfs/fd_info.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/status_text.h"
 
 namespace ssi::checkpoint {
@@ -42,16 +43,12 @@ class FileSearch {
 
   // Adds nothing for a process that has exited.
   void Add(HostPid pid) {
-    const std::string process = fmt::format("/proc/{}", Raw(pid));
-    auto status = ReadFile(process + "/status");
-    user_ = {pid, std::string(StatusField(status.value_or(""), "Name")), {}};
-    AddOpenFiles(pid, process);
+    user_ = {pid, std::string(StatusField(ReadStatus(pid), "Name")), {}};
+    AddOpenFiles(pid);
     AddAreas(pid);
     for (const char* name : {"cwd", "root"}) {
-      std::error_code gone;
-      const std::string directory =
-          fs::read_symlink(process + "/" + name, gone);
-      if (!gone) {
+      const std::string directory = ProcLink(pid, name);
+      if (!directory.empty()) {
         // Each node has its own root directory, with its own entries.
         const bool writes =
             directory != "/" && ::access(directory.c_str(), W_OK) == 0;
@@ -79,7 +76,7 @@ class FileSearch {
     }
   }
 
-  void AddOpenFiles(HostPid pid, const std::string& process) {
+  void AddOpenFiles(HostPid pid) {
     auto files = ReadOpenFiles(pid);
     if (!files) {
       return;
@@ -87,16 +84,14 @@ class FileSearch {
     std::map<std::uint64_t, std::string> sockets;
     if (std::any_of(files->begin(), files->end(),
                     [](const auto& file) { return S_ISSOCK(file.mode); })) {
-      sockets = NamesOfSockets(process);
+      sockets = NamesOfSockets(pid);
     }
     for (const auto& file : *files) {
       if (auto socket = sockets.find(file.inode);
           S_ISSOCK(file.mode) && socket != sockets.end()) {
         Add(socket->second, Same(0));
       } else if (file.name.starts_with('/')) {
-        const std::string info =
-            ReadFile(fmt::format("{}/fdinfo/{}", process, file.fd))
-                .value_or("");
+        const FdInfo info = FdInfo::Read(pid, file.fd);
         if (auto need = NeedOf(file, info)) {
           user_.only_stream = S_ISREG(file.mode) && IsFromOutside(info);
           Add(file.name, *need);
@@ -108,19 +103,15 @@ class FileSearch {
 
   // Whether the fd is a standard stream inherited from the user, i.e. was
   // opened on a mount outside the job's mount namespace.
-  [[nodiscard]] bool IsFromOutside(std::string_view fdinfo) const {
-    auto mount = StatusNumber(fdinfo, "mnt_id");
-    return mount && !mounts_.empty() && !mounts_.contains(*mount);
+  [[nodiscard]] bool IsFromOutside(const FdInfo& info) const {
+    return info.IsOpen() && !mounts_.empty() && !mounts_.contains(info.mount);
   }
 
   // Columns of /proc/net/unix: Num RefCount Protocol Flags Type St Inode Path
-  static std::map<std::uint64_t, std::string> NamesOfSockets(
-      const std::string& process) {
+  static std::map<std::uint64_t, std::string> NamesOfSockets(HostPid pid) {
     std::map<std::uint64_t, std::string> names;
-    std::error_code gone;
-    const fs::path directory = fs::read_symlink(process + "/cwd", gone);
-    std::istringstream lines(
-        ReadFile(process + "/net/unix").value_or(std::string()));
+    const fs::path directory = ProcLink(pid, "cwd");
+    std::istringstream lines(ReadProc(pid, "net/unix").value_or(""));
     for (std::string line; std::getline(lines, line);) {
       std::istringstream fields(line);
       std::string skipped;
@@ -169,16 +160,12 @@ constexpr std::chrono::milliseconds kMinOpenTime{10};
 
 }  // namespace
 
-std::optional<FileNeed> NeedOf(const OpenFile& file, std::string_view fdinfo) {
+std::optional<FileNeed> NeedOf(const OpenFile& file, const FdInfo& info) {
   if (!file.name.starts_with('/') || file.deleted) {
     return std::nullopt;
   }
-  const auto flags = StatusNumber(fdinfo, "flags", 8).value_or(O_PATH);
-  unsigned access = 0;
-  if ((flags & O_PATH) == 0) {
-    const auto mode = flags & O_ACCMODE;
-    access = (mode != O_WRONLY ? R_OK : 0U) | (mode != O_RDONLY ? W_OK : 0U);
-  }
+  const unsigned access =
+      (info.IsReadable() ? R_OK : 0U) | (info.IsWritable() ? W_OK : 0U);
   if (S_ISCHR(file.mode) || S_ISBLK(file.mode)) {
     return ::major(file.device) == kMemoryDevices && S_ISCHR(file.mode)
                ? std::optional(FileNeed{AskedFile::THERE, access})
@@ -187,8 +174,8 @@ std::optional<FileNeed> NeedOf(const OpenFile& file, std::string_view fdinfo) {
   if (file.name.starts_with("/sys/")) {
     return FileNeed{AskedFile::THERE, access};
   }
-  const bool locked = fdinfo.find("\nlock:") != std::string_view::npos;
-  const bool only_read = S_ISREG(file.mode) && (access & W_OK) == 0 && !locked;
+  const bool only_read =
+      S_ISREG(file.mode) && !info.IsWritable() && !info.HasLock();
   return FileNeed{only_read ? AskedFile::CONTENTS : AskedFile::SAME, access};
 }
 

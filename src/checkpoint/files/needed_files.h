@@ -16,6 +16,7 @@
 #include "base/result.h"
 #include "checkpoint/processes/process_facts.h"
 #include "fs/file_inquiry.h"
+#include "process/procfs/fd_info.h"
 
 namespace ssi::checkpoint {
 
@@ -77,9 +78,8 @@ class NeededFiles {
 
 // The functions below are the pure decision logic of NeededFiles.
 //
-// Returns nullopt if the file needs no path. `fdinfo` is the text of
-// /proc/PID/fdinfo/FD.
-std::optional<FileNeed> NeedOf(const OpenFile& file, std::string_view fdinfo);
+// Returns nullopt if the file needs no path.
+std::optional<FileNeed> NeedOf(const OpenFile& file, const FdInfo& info);
 std::optional<FileNeed> NeedOf(const Vma& area);
 // Merges `use` into `uses`, keeping the stronger need and both access modes.
 void Add(const std::string& path, const NeededFiles::Use& use,

@@ -9,12 +9,11 @@
 #include <sstream>
 #include <vector>
 
-#include <fmt/format.h>
-
 #include "base/files.h"
 #include "checkpoint/files/find_files.h"
-#include "fs/file_stat.h"
 #include "process/memory/vmas.h"
+#include "process/procfs/fd_info.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
 
@@ -34,7 +33,7 @@ std::set<pid_t> SelfAndAncestors() {
 }
 
 std::string NamespaceOf(HostPid process) {
-  return TargetOf(fmt::format("/proc/{}/ns/pid", Raw(process)));
+  return ProcLink(process, "ns/pid");
 }
 
 // Returns the paths of bound Unix sockets: the last field of each line.
@@ -56,18 +55,6 @@ std::string RealName(const std::string& path) {
   return gone ? path : (directory / fs::path(path).filename()).native();
 }
 
-std::vector<HostPid> AllProcesses() {
-  std::vector<HostPid> all;
-  std::error_code gone;
-  for (fs::directory_iterator at("/proc", gone), end; !gone && at != end;
-       at.increment(gone)) {
-    if (auto pid = ParseNumber<pid_t>(at->path().filename().native())) {
-      all.push_back(HostPid{*pid});
-    }
-  }
-  return all;
-}
-
 // Returns the other pid namespaces that have a process with this TMPDIR.
 std::set<std::string> NamespacesWith(const std::string& temporary,
                                      const std::vector<HostPid>& all) {
@@ -79,7 +66,7 @@ std::set<std::string> NamespacesWith(const std::string& temporary,
     if (its.empty() || its == own || found.contains(its)) {
       continue;
     }
-    auto variables = ReadFile(fmt::format("/proc/{}/environ", Raw(pid)));
+    auto variables = ReadProc(pid, "environ");
     if (variables && ('\0' + *variables).contains(entry)) {
       found.insert(std::move(its));
     }
@@ -95,16 +82,8 @@ bool IsBelowThisProcess(HostPid process) {
 }
 
 bool HasOpen(HostPid process, const std::string& path) {
-  std::error_code gone;
-  for (fs::directory_iterator
-           at(fmt::format("/proc/{}/fd", Raw(process)), gone),
-       end;
-       !gone && at != end; at.increment(gone)) {
-    if (TargetOf(at->path()) == path) {
-      return true;
-    }
-  }
-  return false;
+  return std::ranges::count(FdLinksOf(process).value_or(FdLinks()), path,
+                            &FdLink::target) != 0;
 }
 
 }  // namespace
@@ -119,16 +98,12 @@ void OtherWriters::Add(std::string name, bool is_caller) {
 
 // Reads only /proc, since other file systems may hang.
 void OtherWriters::ScanProcess(HostPid process, bool is_caller) {
-  const std::string its = fmt::format("/proc/{}", Raw(process));
-  std::error_code gone;
-  for (fs::directory_iterator at(its + "/fd", gone), end; !gone && at != end;
-       at.increment(gone)) {
-    std::string name = TargetOf(at->path());
-    if (name.starts_with('/') && IsForWriting(its, at->path().filename())) {
-      Add(std::move(name), is_caller);
+  for (auto& [fd, target] : FdLinksOf(process).value_or(FdLinks())) {
+    if (target.starts_with('/') && FdInfo::Read(process, fd).IsWritable()) {
+      Add(std::move(target), is_caller);
     }
   }
-  Add(TargetOf(its + "/cwd"), is_caller);
+  Add(ProcLink(process, "cwd"), is_caller);
   auto areas = ReadVmaRanges(process);
   for (auto& area : areas.value_or(std::vector<Vma>())) {
     if (area.kind == Vma::Kind::kShared && (area.prot & PROT_WRITE) != 0) {
@@ -175,11 +150,11 @@ bool IsOpenInScript(const std::string& path) {
   const std::string arguments =
       own.substr(std::min(own.find('\0'), own.size()));
   return std::ranges::any_of(SelfAndAncestors(), [&](pid_t caller) {
-    const std::string process = fmt::format("/proc/{}", caller);
+    const HostPid process{caller};
     const bool is_wrapper =
-        ReadFile(process + "/cmdline").value_or("").ends_with(arguments) &&
-        !TargetOf(process + "/exe").ends_with("sh");
-    return !is_wrapper && HasOpen(HostPid{caller}, path);
+        ReadProc(process, "cmdline").value_or("").ends_with(arguments) &&
+        !ProcLink(process, "exe").ends_with("sh");
+    return !is_wrapper && HasOpen(process, path);
   });
 }
 

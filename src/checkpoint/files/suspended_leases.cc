@@ -5,20 +5,17 @@
 #include <sys/syscall.h>
 
 #include <cerrno>
-#include <filesystem>
 #include <optional>
 #include <utility>
 
-#include <fmt/format.h>
-
 #include "base/files.h"
 #include "checkpoint/processes/held_process.h"
+#include "process/procfs/fd_info.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi::checkpoint {
 
 namespace {
-
-namespace fs = std::filesystem;
 
 // Runs fcntl(2) in the process and returns the result or -errno.
 std::int64_t InjectFcntl(HeldProcess& process, int fd, int command,
@@ -59,18 +56,9 @@ SuspendedLeases::SuspendedLeases(std::span<const HostPid> processes) {
     return;
   }
   for (HostPid pid : processes) {
-    std::error_code error;
-    for (fs::directory_iterator
-             at(fmt::format("/proc/{}/fdinfo", Raw(pid)), error),
-         end;
-         !error && at != end; at.increment(error)) {
-      // "lock:\t1: LEASE  ACTIVE    WRITE …", proc_pid_fdinfo(5)
-      const auto fd = ParseNumber<int>(at->path().filename().native());
-      if (!fd || ReadFile(at->path()).value_or("").find(": LEASE ") ==
-                     std::string::npos) {
-        continue;
-      }
-      if (auto lease = ReleaseLease(pid, *fd)) {
+    for (const int fd : DescriptorsOf(pid)) {
+      if (auto lease = FdInfo::Read(pid, fd).HasLease() ? ReleaseLease(pid, fd)
+                                                        : std::nullopt) {
         *leases_.Add() = *std::move(lease);
       }
     }

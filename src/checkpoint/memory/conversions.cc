@@ -18,6 +18,7 @@
 #include "process/memory/memory.h"
 #include "process/memory/page_reader.h"
 #include "process/memory/page_scan.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi::checkpoint {
 
@@ -154,7 +155,7 @@ Status Fill(int fd, const SharedMappingGroup& areas) {
 
 // The path is valid both in this process and in the job.
 std::string NameOf(HostPid pid, int fd) {
-  return fmt::format("/proc/{}/fd/{}", Raw(pid), fd);
+  return FdPath(pid, fd);
 }
 
 Status MapOver(HostPid pid, const Vma& area, const std::string& file) {

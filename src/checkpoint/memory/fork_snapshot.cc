@@ -16,6 +16,7 @@
 #include "checkpoint/space/fork_into.h"
 #include "process/kernel.h"
 #include "process/memory/page_scan.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
 
 extern "C" {
@@ -105,8 +106,7 @@ Result<ForkSnapshot> ForkSnapshot::Of(HostPid process) {
   SSI_ASSIGN(MemoryFile memory, MemoryFile::Open(*pid));
   ForkSnapshot snapshot(*pid, std::move(pidfd), std::move(memory));
   SSI_TRY(unmapped);
-  SSI_TRY(
-      WriteProcFile(fmt::format("/proc/{}/oom_score_adj", Raw(*pid)), "1000"));
+  SSI_TRY(WriteProcFile(ProcPath(*pid, "oom_score_adj"), "1000"));
   // A process of the job may itself be a subreaper.
   if (ParentOf(*pid) != Raw(kInit)) {
     return Fail(ErrorCode::kUnsupported,

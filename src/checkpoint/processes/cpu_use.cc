@@ -2,13 +2,11 @@
 
 #include <ctime>
 
-#include <fmt/format.h>
-
 #include "base/clock.h"
-#include "base/files.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
 #include "process/time/cpu_offsets.h"
+#include "process/time/cpu_time.h"
 
 namespace ssi::checkpoint {
 namespace {
@@ -33,11 +31,8 @@ ProcessImage OutlineOf(HostPid pid) {
 }
 
 // The clock of another process's thread cannot be read.
-std::int64_t RunTimeOf(HostPid pid, HomePid thread) {
-  const std::string text =
-      ReadFile(fmt::format("/proc/{}/task/{}/schedstat", Raw(pid), Raw(thread)))
-          .value_or("");
-  return ParseNumber<std::int64_t>(text.substr(0, text.find(' '))).value_or(0);
+std::int64_t RunTimeOf(HomePid thread) {
+  return static_cast<std::int64_t>(TimeOnCpu(HostPid{Raw(thread)}).value_or(0));
 }
 
 }  // namespace
@@ -62,7 +57,7 @@ void SaveCpuUse(std::span<const HostPid> processes, Manifest& manifest) {
     use.set_system((image.cpu_elsewhere.system + system).count());
     for (const auto& thread : image.threads) {
       (*use.mutable_threads())[Raw(thread.tid)] =
-          thread.cpu_elsewhere.user.count() + RunTimeOf(pid, thread.tid);
+          thread.cpu_elsewhere.user.count() + RunTimeOf(thread.tid);
     }
   }
 }

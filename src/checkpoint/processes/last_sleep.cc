@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/files.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
 
 namespace ssi::checkpoint {
@@ -59,7 +60,7 @@ std::optional<SchedText> ParseSched(std::string_view text) {
 }
 
 std::optional<SchedText> ReadSched(HostPid thread) {
-  auto text = ReadFile(fmt::format("/proc/{}/sched", Raw(thread)));
+  auto text = ReadProc(thread, "sched");
   return text ? ParseSched(*text) : std::nullopt;
 }
 

@@ -13,6 +13,7 @@
 #include "base/unique_fd.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/zombie_status.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/status_text.h"
 #include "process/procfs/threads.h"
 
@@ -33,7 +34,7 @@ std::string WithEnd(const std::string& stat, int end) {
 }
 
 std::string ChildrenFile(HostPid process) {
-  return fmt::format("/proc/{0}/task/{0}/children", Raw(process));
+  return ProcPath(process, fmt::format("task/{}/children", Raw(process)));
 }
 
 }  // namespace
@@ -61,7 +62,7 @@ Status ProcOverlay::Cover(const std::string& path, const std::string& text) {
 // CRIU is restarted before the dump anyway (NeedsProcOverlay).
 Status ProcOverlay::Adopt(HostPid orphan, HostPid root) {
   for (HostPid thread : ThreadsOf(orphan).value_or(std::vector<HostPid>())) {
-    const std::string path = fmt::format("/proc/{}/status", Raw(thread));
+    const std::string path = ProcPath(thread, "status");
     auto status = ReadFile(path);
     auto covered = status ? Cover(path, WithParent(*std::move(status), root))
                           : std::unexpected(status.error());
@@ -76,7 +77,7 @@ Result<ProcOverlay> ProcOverlay::Show(HostPid guardian,
                                       const std::map<HostPid, int>& ends) {
   ProcOverlay adopted;
   for (const auto& [pid, end] : ends) {
-    const std::string path = fmt::format("/proc/{}/stat", Raw(pid));
+    const std::string path = ProcPath(pid, "stat");
     SSI_ASSIGN(std::string stat, ReadFile(path));
     SSI_TRY(adopted.Cover(path, WithEnd(stat, end)));
   }

@@ -7,7 +7,7 @@
 #include <memory>
 #include <optional>
 
-#include "base/files.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/status_text.h"
 
 namespace ssi::checkpoint {
@@ -18,21 +18,18 @@ namespace {
 
 // False once a process has begun to exit; root then owns its files in /proc.
 bool HasMemory(HostPid pid) {
-  auto status = ReadFile(fmt::format("/proc/{}/status", Raw(pid)));
-  return status && StatusNumber(*status, "VmSize").has_value();
+  return StatusNumber(ReadStatus(pid), "VmSize").has_value();
 }
 
 Result<ProcessFacts> ReadFacts(HostPid pid) {
   ProcessFacts facts;
   facts.pid = pid;
-  std::string process = fmt::format("/proc/{}", Raw(pid));
-  SSI_ASSIGN(std::string status, ReadFile(process + "/status"));
+  SSI_ASSIGN(std::string status, ReadProc(pid, "status"));
   facts.program = StatusField(status, "Name");
   facts.filters_calls = StatusNumber(status, "Seccomp").value_or(0) != 0;
   facts.tracer =
       static_cast<pid_t>(StatusNumber(status, "TracerPid").value_or(0));
-  std::error_code error;
-  facts.user_namespace = fs::read_symlink(process + "/ns/user", error);
+  facts.user_namespace = ProcLink(pid, "ns/user");
   SSI_ASSIGN(facts.files, ReadOpenFiles(pid));
   SSI_ASSIGN(facts.areas, ReadVmas(pid));
   for (const auto& area : facts.areas) {
@@ -77,19 +74,16 @@ std::optional<std::string> OtherLinkOf(const Vma& area) {
 }
 
 Result<std::vector<OpenFile>> ReadOpenFiles(HostPid pid) {
-  const std::string process = fmt::format("/proc/{}", Raw(pid));
+  SSI_ASSIGN(FdLinks links, FdLinksOf(pid));
   std::vector<OpenFile> files;
-  std::error_code error;
-  for (fs::directory_iterator at(process + "/fd", error), end;
-       !error && at != end; at.increment(error)) {
+  for (auto& [fd, target] : links) {
     struct stat info {};
-    std::error_code gone;
-    OpenFile file;
-    file.fd = ParseNumber<int>(at->path().filename().native()).value_or(-1);
-    file.name = fs::read_symlink(at->path(), gone);
-    if (gone || ::stat(at->path().c_str(), &info) != 0) {
+    if (target.empty() || ::stat(FdPath(pid, fd).c_str(), &info) != 0) {
       continue;  // closed meanwhile
     }
+    OpenFile file;
+    file.fd = fd;
+    file.name = std::move(target);
     file.mode = info.st_mode;
     file.device = info.st_rdev;
     file.file_system = info.st_dev;
@@ -97,9 +91,6 @@ Result<std::vector<OpenFile>> ReadOpenFiles(HostPid pid) {
     file.size = static_cast<std::uint64_t>(info.st_size);
     file.deleted = info.st_nlink == 0;
     files.push_back(std::move(file));
-  }
-  if (error) {
-    return FailErrno(error.value(), "{}/fd", process);
   }
   return files;
 }

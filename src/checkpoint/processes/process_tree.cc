@@ -3,13 +3,12 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <iterator>
 #include <map>
 #include <utility>
 
 #include "base/clock.h"
-#include "base/files.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
 
@@ -19,12 +18,8 @@ namespace {
 
 std::multimap<pid_t, HostPid> AllByParent() {
   std::multimap<pid_t, HostPid> all;
-  std::error_code error;
-  for (std::filesystem::directory_iterator at("/proc", error), end;
-       !error && at != end; at.increment(error)) {
-    if (auto pid = ParseNumber<pid_t>(at->path().filename().native())) {
-      all.emplace(ParentOf(HostPid{*pid}), HostPid{*pid});
-    }
+  for (const HostPid pid : AllProcesses()) {
+    all.emplace(ParentOf(pid), pid);
   }
   return all;
 }

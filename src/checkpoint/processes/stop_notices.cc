@@ -6,9 +6,9 @@
 
 #include <cstddef>
 
-#include "base/files.h"
 #include "checkpoint/processes/held_process.h"
 #include "process/memory/memory.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"
 
@@ -19,9 +19,8 @@ namespace {
 constexpr std::uint64_t kChild = std::uint64_t{1} << (SIGCHLD - 1);
 
 bool HasNotice(HostPid process) {
-  auto status = ReadFile(fmt::format("/proc/{}/status", Raw(process)));
-  return status &&
-         (StatusNumber(*status, "ShdPnd", 16).value_or(0) & kChild) != 0;
+  return (StatusNumber(ReadStatus(process), "ShdPnd", 16).value_or(0) &
+          kChild) != 0;
 }
 
 Status ReplaceNotice(HostPid parent) {

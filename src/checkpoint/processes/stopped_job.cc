@@ -8,10 +8,10 @@
 #include <algorithm>
 #include <thread>
 
-#include "base/files.h"
 #include "checkpoint/processes/held_process.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/stop_notices.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"
 #include "process/procfs/threads.h"
@@ -46,8 +46,7 @@ bool IsVforkChild(HostPid process) {
 
 // `set` names a signal mask in /proc/PID/status.
 bool IsIn(std::string_view set, int signal, HostPid process) {
-  auto status = ReadFile(fmt::format("/proc/{}/status", Raw(process)));
-  auto signals = status ? StatusNumber(*status, set, 16) : std::nullopt;
+  const auto signals = StatusNumber(ReadStatus(process), set, 16);
   return signals && (*signals >> (signal - 1) & 1) != 0;
 }
 

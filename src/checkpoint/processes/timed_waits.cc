@@ -9,15 +9,16 @@
 #include <cerrno>
 #include <optional>
 
-#include "base/files.h"
 #include "checkpoint/processes/held_process.h"
 #include "checkpoint/processes/last_sleep.h"
 #include "checkpoint/processes/stopped_job.h"
 #include "process/kernel.h"
 #include "process/memory/memory.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/status_text.h"
 #include "process/procfs/thread_call.h"
 #include "process/procfs/threads.h"
+#include "process/signals/signal_queues.h"
 
 namespace ssi::checkpoint {
 
@@ -130,12 +131,8 @@ const Wait* FindMark(const Wait& wait, const Manifest& marks) {
 // Whether a pending signal has a handler and will thus interrupt the wait. Do
 // not call while a HeldProcess is attached, which blocks all signals.
 bool HasPendingHandler(HostPid thread) {
-  auto status = ReadFile(fmt::format("/proc/{}/status", Raw(thread)));
-  auto set = [&status](std::string_view name) {
-    return StatusNumber(status.value_or(""), name, 16).value_or(0);
-  };
-  return ((set("SigPnd") | set("ShdPnd")) & ~set("SigBlk") & set("SigCgt")) !=
-         0;
+  const auto queues = ReadSignalQueues(thread);
+  return queues && (queues->pending & ~queues->blocked & queues->caught) != 0;
 }
 
 // Returns nullopt if the thread is not in an interrupted timed wait.
@@ -176,9 +173,9 @@ Result<std::optional<Wait>> FindWait(HostPid thread, const Manifest& before,
 
 // Returns the voluntary context switches, or nullopt if it is not stopped.
 std::optional<std::uint64_t> SleepsOfStopped(HostPid process) {
-  auto status = ReadFile(fmt::format("/proc/{}/status", Raw(process)));
-  return status && StatusField(*status, "State").starts_with('T')
-             ? StatusNumber(*status, "voluntary_ctxt_switches")
+  const std::string status = ReadStatus(process);
+  return StatusField(status, "State").starts_with('T')
+             ? StatusNumber(status, "voluntary_ctxt_switches")
              : std::nullopt;
 }
 

@@ -19,6 +19,7 @@
 
 #include "base/files.h"
 #include "base/unique_fd.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi::checkpoint {
 
@@ -138,7 +139,7 @@ Status ReadUnixSockets(Connections& connections) {
 // Checks the socket's protocol name, since no table lists MPTCP sockets.
 bool IsMultipath(HostPid pid, int fd) {
   std::array<char, 32> name{};
-  const std::string path = fmt::format("/proc/{}/fd/{}", Raw(pid), fd);
+  const std::string path = FdPath(pid, fd);
   return ::getxattr(path.c_str(), "system.sockprotoname", name.data(),
                     name.size() - 1) > 0 &&
          std::string_view(name.data()).starts_with("MPTCP");
@@ -247,7 +248,7 @@ std::vector<TcpLine> ReadTcp(HostPid pid) {
   std::vector<TcpLine> lines;
   for (const char* name : {"tcp", "tcp6"}) {
     // tcp6 does not exist without IPv6.
-    if (auto text = ReadFile(fmt::format("/proc/{}/net/{}", Raw(pid), name))) {
+    if (auto text = ReadProc(pid, fmt::format("net/{}", name))) {
       ParseTcp(*text, lines);
     }
   }

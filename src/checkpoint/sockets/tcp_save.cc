@@ -13,12 +13,12 @@
 #include <set>
 #include <vector>
 
-#include "base/files.h"
 #include "checkpoint/processes/process_facts.h"
 #include "checkpoint/sockets/connections.h"
 #include "checkpoint/sockets/tcp_bytes.h"
 #include "checkpoint/sockets/tcp_connect.h"
 #include "checkpoint/sockets/tcp_socket.h"
+#include "process/procfs/threads.h"
 
 namespace ssi::checkpoint {
 
@@ -65,8 +65,7 @@ bool SendsNoMore(unsigned state) {
 }
 
 std::string NameOf(HostPid pid) {
-  auto name = ReadFile(fmt::format("/proc/{}/comm", Raw(pid)));
-  return name ? name->substr(0, name->find('\n')) : "";
+  return ReadThreadName(pid).value_or("");
 }
 
 TcpEnd& Describe(const HeldSocket& held, TcpEnd& end) {

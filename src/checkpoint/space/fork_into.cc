@@ -20,6 +20,9 @@
 #include "base/files.h"
 #include "base/unique_fd.h"
 #include "checkpoint/space/setup_report.h"
+#include "process/procfs/proc_files.h"
+#include "process/procfs/status_text.h"
+#include "process/procfs/threads.h"
 
 namespace ssi::checkpoint {
 
@@ -64,7 +67,7 @@ Result<std::vector<std::pair<UniqueFd, int>>> OpenNamespaces(HostPid init) {
   for (const auto& space : kNamespaceOrder) {
     SSI_ASSIGN(
         UniqueFd namespace_fd,
-        Open(fmt::format("/proc/{}/ns/{}", Raw(init), space.name), O_RDONLY));
+        Open(ProcPath(init, fmt::format("ns/{}", space.name)), O_RDONLY));
     struct stat its {};
     struct stat ours {};
     if (::fstat(namespace_fd.get(), &its) != 0 ||
@@ -106,19 +109,9 @@ Report<Entry> Enter(HostPid init) {
 // Returns all tids in /proc.
 std::vector<pid_t> PidsInUse() {
   std::vector<pid_t> numbers;
-  std::error_code failed;
-  for (fs::directory_iterator at("/proc", failed), end; !failed && at != end;
-       at.increment(failed)) {
-    if (!ParseNumber<pid_t>(at->path().filename().string())) {
-      continue;
-    }
-    std::error_code gone;
-    for (fs::directory_iterator thread(at->path() / "task", gone);
-         !gone && thread != end; thread.increment(gone)) {
-      if (auto number =
-              ParseNumber<pid_t>(thread->path().filename().string())) {
-        numbers.push_back(*number);
-      }
+  for (const HostPid pid : AllProcesses()) {
+    for (const HostPid tid : ThreadsOf(pid).value_or(std::vector<HostPid>())) {
+      numbers.push_back(Raw(tid));
     }
   }
   return numbers;
@@ -347,17 +340,10 @@ Result<HostPid> ForkInto(HostPid init, Numbers numbers,
 }
 
 Result<HomePid> NamespacePidOf(HostPid pid) {
-  SSI_ASSIGN(std::string status,
-             ReadFile(fmt::format("/proc/{}/status", Raw(pid))));
-  auto at = status.find("\nNSpid:");
-  if (at == std::string::npos) {
-    return Fail(ErrorCode::kUnsupported, "/proc has no NSpid");
-  }
+  SSI_ASSIGN(const std::string status, ReadProc(pid, "status"));
   // One pid per namespace, the innermost last.
-  auto end = status.find('\n', at + 1);
-  auto last = status.rfind('\t', end) + 1;
-  auto number =
-      ParseNumber<pid_t>(std::string_view(status).substr(last, end - last));
+  const auto pids = StatusField(status, "NSpid");
+  const auto number = ParseNumber<pid_t>(pids.substr(pids.rfind('\t') + 1));
   if (!number) {
     return Fail(ErrorCode::kUnsupported, "NSpid of process {}", Raw(pid));
   }

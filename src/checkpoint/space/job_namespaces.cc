@@ -17,6 +17,7 @@
 
 #include "base/files.h"
 #include "checkpoint/space/setup_report.h"
+#include "process/procfs/proc_files.h"
 
 extern "C" {
 // job_init_blob.S
@@ -175,7 +176,7 @@ std::string IdentityMapOf(const std::string& map) {
 // Root maps all users and groups if it can, since it works with other users'
 // files. An ordinary user can map only their own ids.
 Status MapUsers(pid_t maker) {
-  const std::string proc = fmt::format("/proc/{}/", maker);
+  const std::string proc = ProcPath(HostPid{maker}, "");
   if (::geteuid() == 0) {
     SSI_ASSIGN(std::string users, ReadFile("/proc/self/uid_map"));
     SSI_ASSIGN(std::string groups, ReadFile("/proc/self/gid_map"));

@@ -18,12 +18,12 @@
 #include <string>
 #include <vector>
 
-#include "base/files.h"
 #include "base/unique_fd.h"
 #include "checkpoint/processes/held_process.h"
 #include "checkpoint/processes/process_facts.h"
+#include "process/procfs/fd_info.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
-#include "process/procfs/status_text.h"
 
 namespace ssi::checkpoint {
 
@@ -211,10 +211,11 @@ std::map<pid_t, std::string> SessionsOf(const Terminals& terminals) {
 
 // Opens `name` in the process and dups it over the fd.
 Status OpenInstead(const TerminalEnd& at, const std::string& name) {
-  SSI_ASSIGN(std::string info,
-             ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(at.pid), at.fd)));
-  const auto flags =
-      static_cast<int>(StatusNumber(info, "flags", 8).value_or(O_RDWR));
+  const FdInfo info = FdInfo::Read(at.pid, at.fd);
+  if (!info.IsOpen()) {
+    return FailErrno(EBADF, "{}", FdPath(at.pid, at.fd));
+  }
+  const int flags = info.flags;
   SSI_ASSIGN(auto process, HeldProcess::Hold(at.pid));
   SSI_ASSIGN(int fd, process->Open(name, flags | O_NOCTTY));
   SSI_TRY(process->calls().MustCall(

@@ -4,14 +4,13 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <map>
 
-#include "base/files.h"
 #include "checkpoint/processes/process_tree.h"
 #include "fs/file_stat.h"
 #include "fs/mounts.h"
 #include "process/descriptors/file_descriptions.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi::checkpoint {
 
@@ -20,9 +19,8 @@ namespace {
 // Whether a process of the stopped job was in read(0, ...) on the pipe `key`.
 bool AwaitsInput(HostPid root, const std::string& key) {
   return std::ranges::any_of(TreeBelow(root), [&key](HostPid pid) {
-    const std::string process = fmt::format("/proc/{}", Raw(pid));
-    return ReadFile(process + "/syscall").value_or("").starts_with("0 0x0 ") &&
-           TargetOf(process + "/fd/0") == key;
+    return ReadProc(pid, "syscall").value_or("").starts_with("0 0x0 ") &&
+           FdTarget(pid, STDIN_FILENO) == key;
   });
 }
 
@@ -42,7 +40,7 @@ void SaveStreams(HostPid root, const StoppedStreams& now, Manifest& manifest) {
   const bool told = std::any_of(keys.begin(), keys.end(),
                                 [](const auto& key) { return !key.empty(); });
   for (int fd : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
-    const std::string name = fmt::format("/proc/{}/fd/{}", Raw(root), fd);
+    const std::string name = FdPath(root, fd);
     std::string key =
         told ? keys.at(static_cast<std::size_t>(fd)) : KeyOfStream(name);
     if (key.empty() && !told) {
@@ -81,17 +79,12 @@ void FindOpenTwice(std::span<const HostPid> processes, Manifest& manifest) {
     }
   }
   for (HostPid pid : known.empty() ? std::span<const HostPid>() : processes) {
-    std::error_code gone;
-    for (std::filesystem::directory_iterator
-             at(fmt::format("/proc/{}/fd", Raw(pid)), gone),
-         end;
-         !gone && at != end; at.increment(gone)) {
-      auto fd = ParseNumber<int>(at->path().filename().native());
-      auto its = known.find(KeyOfFile(at->path()));
-      if (!fd || its == known.end()) {
+    for (const int fd : DescriptorsOf(pid)) {
+      auto its = known.find(KeyOfFile(FdPath(pid, fd)));
+      if (its == known.end()) {
         continue;
       }
-      const HeldDescriptor held{pid, *fd};
+      const HeldDescriptor held{pid, fd};
       if (its->second.number < 0) {
         its->second = held;
       } else if (!MayShareDescription(its->second, held)) {

@@ -4,11 +4,10 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include <fmt/format.h>
-
 #include "files/away/file_calls.h"
 #include "files/away/open_locally.h"
 #include "process/kernel.h"
+#include "process/procfs/fd_info.h"
 
 namespace ssi {
 
@@ -140,9 +139,7 @@ void FileCalls::OnCopied(int copy) {
 // fd.
 bool FileCalls::Put(const FileTable::Opened& opened, int fd) {
   auto is_open = [this, fd] {
-    const auto path =
-        fmt::format("/proc/{}/fdinfo/{}", Raw(files_.guest().pid()), fd);
-    return ::access(path.c_str(), F_OK) == 0;
+    return FdInfo::Read(files_.guest().pid(), fd).IsOpen();
   };
   return opened && !supervisor::IsReservedFd(fd) &&
          !(table_.IsBeingClosed(fd) && is_open()) &&

@@ -6,12 +6,9 @@
 #include <algorithm>
 #include <utility>
 
-#include <fmt/format.h>
-
-#include "base/files.h"
 #include "files/away/open_locally.h"
 #include "migration/image_wire.h"
-#include "process/procfs/status_text.h"
+#include "process/procfs/fd_info.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
 #include "supervisor/file_filter.h"
@@ -170,11 +167,7 @@ std::vector<SharedFile> RemoteFiles::Describe() const {
 // Reads fdinfo: lseek would block behind another thread's read, which may be
 // waiting for a file server.
 Change RemoteFiles::PositionOf(int fd) const {
-  const auto info =
-      ReadFile(fmt::format("/proc/self/fdinfo/{}", table_.OpenedOf(fd)->get()));
-  return NewPosition(fd,
-                     static_cast<std::int64_t>(
-                         info ? StatusNumber(*info, "pos").value_or(0) : 0));
+  return NewPosition(fd, FdInfo::ReadOwn(table_.OpenedOf(fd)->get()).position);
 }
 
 void RemoteFiles::SendOffsets() {

@@ -13,10 +13,8 @@
 
 #include <spdlog/spdlog.h>
 
-#include "base/files.h"
-#include "fs/file_stat.h"
 #include "process/kernel.h"
-#include "process/procfs/status_text.h"
+#include "process/procfs/fd_info.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
 
@@ -163,27 +161,24 @@ bool DeferredOpens::Any() const {
 }
 
 std::optional<DeferredOpens::Found> DeferredOpens::Find(int fd) const {
-  const pid_t pid = Raw(guest_.pid());
-  const auto info = ReadFile(fmt::format("/proc/{}/fdinfo/{}", pid, fd));
-  const auto process = PidFdOpen(pid);
-  auto file = info && process ? PidFdGetFd(process->get(), fd)
-                              : Fail(ErrorCode::kGone, "it is not open");
+  const FdInfo info = FdInfo::Read(guest_.pid(), fd);
+  const auto process = PidFdOpen(Raw(guest_.pid()));
+  auto file = info.IsOpen() && process
+                  ? PidFdGetFd(process->get(), fd)
+                  : Fail(ErrorCode::kGone, "it is not open");
   if (!file) {
     return std::nullopt;
   }
-  auto named = names_.confined_tree()->NameOf(
-      *file, StatusNumber(*info, "mnt_id").value_or(0));
+  auto named = names_.confined_tree()->NameOf(*file, info.mount);
   if (!named) {
     return std::nullopt;
   }
   Found found{std::make_shared<const UniqueFd>(*std::move(file)), {}};
   found.file.fds = {fd};
   found.file.path = std::move(named->path);
-  found.file.inode = StatusNumber(*info, "ino").value_or(0);
-  found.file.flags =
-      static_cast<std::int32_t>(StatusNumber(*info, "flags", 8).value_or(0));
-  found.file.position =
-      static_cast<std::int64_t>(StatusNumber(*info, "pos").value_or(0));
+  found.file.inode = info.inode.value_or(0);
+  found.file.flags = info.flags;
+  found.file.position = info.position;
   return found;
 }
 

@@ -10,11 +10,10 @@
 #include <sstream>
 
 #include "base/files.h"
-#include "files/home/open_files.h"
-#include "fs/file_stat.h"
 #include "fs/file_watch.h"
 #include "fs/with_timeout.h"
-#include "process/procfs/numeric_entries.h"
+#include "process/procfs/fd_info.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi {
 namespace {
@@ -29,14 +28,12 @@ std::uint64_t HexField(std::string_view line, std::string_view name) {
       .value_or(0);
 }
 
-void AddWatchesOf(pid_t pid, WatchedInodes& watched) {
-  for (const int fd : DescriptorsOf(HostPid{pid})) {
-    if (TargetOf(fmt::format("/proc/{}/fd/{}", pid, fd)) !=
-        "anon_inode:inotify") {
+void AddWatchesOf(HostPid pid, WatchedInodes& watched) {
+  for (const auto& [fd, target] : FdLinksOf(pid).value_or(FdLinks())) {
+    if (target != "anon_inode:inotify") {
       continue;
     }
-    std::istringstream lines(
-        ReadFile(fmt::format("/proc/{}/fdinfo/{}", pid, fd)).value_or(""));
+    std::istringstream lines(FdInfo::Read(pid, fd).text);
     for (std::string line; std::getline(lines, line);) {
       const std::uint64_t mask = HexField(line, " mask:") & IN_ALL_EVENTS;
       // The kernel's own encoding has 20 bits for the minor number.
@@ -71,9 +68,9 @@ bool MayContain(const std::string& directory, const std::set<ino_t>& inodes) {
 
 bool AreWatched(const SharedDirectories& directories) {
   WatchedInodes watched;
-  ForEachNumericEntry(
-      ::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC),
-      [&watched](int, pid_t pid) { AddWatchesOf(pid, watched); });
+  for (const HostPid pid : AllProcesses()) {
+    AddWatchesOf(pid, watched);
+  }
   auto search = [directories, watched](CurrentPath&) -> Result<bool> {
     return std::ranges::any_of(
         directories, [&](const SharedDirectory& directory) {

@@ -14,13 +14,11 @@
 #include <string>
 #include <string_view>
 
-#include <fmt/format.h>
-
 #include "base/fd_reserve.h"
-#include "base/files.h"
 #include "files/home/open_files.h"
 #include "fs/file_stat.h"
 #include "fs/local_file_system.h"
+#include "process/procfs/proc_files.h"
 #include "proto/session_frames.h"
 #include "stand_in/file_versions.h"
 
@@ -63,7 +61,7 @@ std::size_t ReadBegin(const UniqueFd& file, std::span<std::byte> room) {
 }  // namespace
 
 std::optional<SharedFile> FileLeases::Find(HostPid pid, int fd) {
-  const std::string path = fmt::format("/proc/{}/fd/{}", Raw(pid), fd);
+  const std::string path = FdPath(pid, fd);
   struct stat info {};
   struct statfs system {};
   if (::stat(path.c_str(), &info) != 0 || !S_ISREG(info.st_mode) ||
@@ -92,8 +90,7 @@ bool FileLeases::Grant(HostPid pid, SharedFile& file) {
   }
   // Reopen the file: a duplicate would keep the program's open file description
   // alive.
-  auto own = Open(fmt::format("/proc/{}/fd/{}", Raw(pid), file.fds[0]),
-                  O_RDONLY | O_NONBLOCK | O_NOCTTY);
+  auto own = Open(FdPath(pid, file.fds[0]), O_RDONLY | O_NONBLOCK | O_NOCTTY);
   const auto now = IdentifyFile(own ? own->get() : -1);
   if (!now || files_.size() >= kMaxLeases || !CheckDescriptorHeadroom()) {
     return false;
@@ -125,8 +122,7 @@ void FileLeases::DropClosed(HostPid pid) {
   std::set<std::pair<dev_t, ino_t>> open;
   for (int fd : DescriptorsOf(pid)) {
     struct stat info {};
-    if (::stat(fmt::format("/proc/{}/fd/{}", Raw(pid), fd).c_str(), &info) ==
-        0) {
+    if (::stat(FdPath(pid, fd).c_str(), &info) == 0) {
       open.emplace(info.st_dev, info.st_ino);
     }
   }

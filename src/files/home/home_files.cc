@@ -7,7 +7,6 @@
 #include <set>
 #include <utility>
 
-#include "base/files.h"
 #include "files/home/directory_watchers.h"
 #include "files/home/map_replies.h"
 #include "files/home/open_files.h"
@@ -15,7 +14,8 @@
 #include "fs/same_file.h"
 #include "migration/image_wire.h"
 #include "process/descriptors/file_descriptions.h"
-#include "process/procfs/status_text.h"
+#include "process/procfs/fd_info.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/threads.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
@@ -177,11 +177,9 @@ void HomeFiles::OpenNext(wire::OpenedThere left, wire::OpenedThere failed) {
   }
   const wire::OpenedThere::File file = *left.files().rbegin();
   left.mutable_files()->RemoveLast();
-  auto is_right = [pid = Raw(parts_.pid), file] {
-    const auto info =
-        ReadFile(fmt::format("/proc/{}/fdinfo/{}", pid, file.number()));
+  auto is_right = [pid = parts_.pid, file] {
     return file.inode() == 0 ||
-           (info && StatusNumber(*info, "ino") == file.inode());
+           FdInfo::Read(pid, file.number()).inode == file.inode();
   };
   parts_.open(file, is_right, [this, file, left, failed](bool opened) mutable {
     if (!opened) {
@@ -278,7 +276,7 @@ Status HomeFiles::OnFrame(const proto::FrameHeader& header,
 // the file bypass home, so a reader could learn of a write through them and
 // then read the old data.
 bool HomeFiles::CanOvertakeWrites(int fd) const {
-  const std::string link = fmt::format("/proc/{}/fd/{}", Raw(parts_.pid), fd);
+  const std::string link = FdPath(parts_.pid, fd);
   struct stat file {};
   return !parts_.directories.empty() ||
          parts_.mapped.HasWritableSharedMemory() ||

@@ -1,20 +1,15 @@
 #include "files/home/open_files.h"
 
-#include <dirent.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
-#include <memory>
 #include <string>
 
-#include <fmt/format.h>
-
-#include "base/files.h"
 #include "process/descriptors/file_descriptions.h"
+#include "process/procfs/fd_info.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"
 #include "process/procfs/thread_call.h"
@@ -26,44 +21,6 @@ namespace {
 
 // Limit on the files that a process opens remotely. The rest stay at home.
 constexpr std::size_t kMaxRemoteFiles = 512;
-
-using Directory = std::unique_ptr<DIR, int (*)(DIR*)>;
-
-// Opens a directory in /proc, which may have disappeared.
-Directory OpenDirectory(const std::string& path) {
-  return {::opendir(path.c_str()), &::closedir};
-}
-Directory DirectoryOfDescriptors(HostPid pid) {
-  return OpenDirectory(fmt::format("/proc/{}/fd", Raw(pid)));
-}
-
-// Returns the directory's numeric entries, sorted.
-std::vector<int> NumbersIn(const Directory& directory) {
-  std::vector<int> fds;
-  while (const dirent* entry =
-             directory ? ::readdir(directory.get()) : nullptr) {
-    if (auto fd = ParseNumber<int>(entry->d_name)) {
-      fds.push_back(*fd);
-    }
-  }
-  std::ranges::sort(fds);
-  return fds;
-}
-
-// Returns the path of an fd. `directory` is AT_FDCWD or /proc/PID/fd.
-std::string PathOf(int directory, const std::string& descriptor) {
-  std::array<char, PATH_MAX> path{};
-  const ssize_t size =
-      ::readlinkat(directory, descriptor.c_str(), path.data(), path.size());
-  return {path.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0))};
-}
-std::string PathOf(const Directory& descriptors, int fd) {
-  return descriptors ? PathOf(::dirfd(descriptors.get()), std::to_string(fd))
-                     : "";
-}
-std::string PathOf(HostPid pid, int fd) {
-  return PathOf(AT_FDCWD, fmt::format("/proc/{}/fd/{}", Raw(pid), fd));
-}
 
 // Merges fds that share an open file description into one entry.
 void Add(HostPid pid, SharedFile file, std::vector<SharedFile>& files) {
@@ -97,34 +54,25 @@ bool WaitsForExitOf(HostPid other, HostPid pid) {
 
 // Whether fds are queued on a socket of the process; they could refer to any
 // file. ssi's own processes never pass a program's fds.
-bool HasQueuedFds(int process) {
-  const HostPid pid{process};
-  const Directory descriptors = DirectoryOfDescriptors(pid);
-  return std::ranges::any_of(NumbersIn(descriptors), [&](int fd) {
-    if (!PathOf(descriptors, fd).starts_with("socket:")) {
-      return false;
-    }
-    auto info = ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(pid), fd));
-    return info && StatusNumber(*info, "scm_fds").value_or(0) > 0 &&
-           !ReadFile(fmt::format("/proc/{}/comm", process))
-                .value_or("")
-                .starts_with("ssi");
-  });
+bool HasQueuedFds(HostPid pid) {
+  return std::ranges::any_of(
+      FdLinksOf(pid).value_or(FdLinks()), [pid](const FdLink& link) {
+        return link.target.starts_with("socket:") &&
+               StatusNumber(FdInfo::Read(pid, link.fd).text, "scm_fds") > 0U &&
+               !ReadThreadName(pid).value_or("").starts_with("ssi");
+      });
 }
 
 // Removes the files that `other` shares and may use.
 void ExcludeSharedWith(HostPid pid, HostPid other, bool is_front,
                        std::vector<SharedFile>& files) {
-  const Directory descriptors = DirectoryOfDescriptors(other);
-  auto fds = NumbersIn(descriptors);
-  if (is_front) {
-    std::erase_if(fds, [](int fd) { return fd != STDERR_FILENO; });
-  }
-  for (int fd : fds) {
-    const std::string path = PathOf(descriptors, fd);
+  for (const FdLink& link : FdLinksOf(other).value_or(FdLinks())) {
+    if (is_front && link.fd != STDERR_FILENO) {
+      continue;
+    }
     auto same = std::ranges::find_if(files, [&](const SharedFile& file) {
-      return file.path == path &&
-             MayShareDescription({pid, file.fds[0]}, {other, fd});
+      return file.path == link.target &&
+             MayShareDescription({pid, file.fds[0]}, {other, link.fd});
     });
     // A waiting shell still writes: from a trap, or when its command is killed.
     if (same != files.end() &&
@@ -139,45 +87,31 @@ void ExcludeSharedWith(HostPid pid, HostPid other, bool is_front,
 }
 
 std::optional<OpenFile> InspectOpenFile(HostPid pid, int fd, std::string path) {
-  auto info = ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(pid), fd));
-  if (!info) {
-    return std::nullopt;
-  }
-  const auto mount = StatusNumber(*info, "mnt_id");
-  const auto inode = StatusNumber(*info, "ino");
-  const auto flags = StatusNumber(*info, "flags", 8);
-  const auto position = StatusNumber(*info, "pos");
-  constexpr std::uint64_t kAtHome = O_PATH | O_DIRECTORY | O_ASYNC;
+  const FdInfo info = FdInfo::Read(pid, fd);
+  constexpr int kAtHome = O_PATH | O_DIRECTORY | O_ASYNC;
   // Opening the file a second time would break the program's fcntl(2) lease.
-  const bool leased = info->find(" LEASE ") != std::string::npos;
-  if (!mount || !inode || !flags || !position || (*flags & kAtHome) != 0 ||
-      leased) {
+  if (!info.inode || (info.flags & kAtHome) != 0 || info.HasLease()) {
     return std::nullopt;
   }
   OpenFile open;
-  open.mount = *mount;
+  open.mount = info.mount;
   open.file.path = std::move(path);
   open.file.fds = {fd};
-  open.file.inode = *inode;
-  open.file.flags =
-      static_cast<std::int32_t>(*flags & ~std::uint64_t{O_CLOEXEC});
-  open.file.position = static_cast<std::int64_t>(*position);
+  open.file.inode = *info.inode;
+  open.file.flags = info.flags & ~O_CLOEXEC;
+  open.file.position = info.position;
   return open;
 }
 
 }  // namespace
 
-std::vector<int> DescriptorsOf(HostPid pid) {
-  return NumbersIn(DirectoryOfDescriptors(pid));
-}
-
 std::optional<OpenFile> InspectOpenFile(HostPid pid, int fd) {
-  return InspectOpenFile(pid, fd, PathOf(pid, fd));
+  return InspectOpenFile(pid, fd, FdTarget(pid, fd));
 }
 
 std::optional<SharedFile> InspectSharedFile(
     HostPid pid, int fd, const SharedDirectories& directories) {
-  std::string path = PathOf(pid, fd);
+  std::string path = FdTarget(pid, fd);
   if (!MayBeShared(directories, path)) {
     return std::nullopt;
   }
@@ -229,15 +163,14 @@ std::vector<SharedFile> FindExclusiveFiles(
   if (!files.empty() && !HasPrivateFdTable(pid)) {
     return {};
   }
-  const auto others =
-      files.empty() ? std::vector<int>() : NumbersIn(OpenDirectory("/proc"));
+  const auto others = files.empty() ? std::vector<HostPid>() : AllProcesses();
   // Checked before and after: an fd can be received or sent during the scan.
   if (std::ranges::any_of(others, HasQueuedFds)) {
     return {};
   }
-  for (int other : others) {
-    if (other != Raw(pid)) {
-      ExcludeSharedWith(pid, HostPid{other}, other == Raw(front), files);
+  for (const HostPid other : others) {
+    if (other != pid) {
+      ExcludeSharedWith(pid, other, other == front, files);
     }
   }
   if (!files.empty() && std::ranges::any_of(others, HasQueuedFds)) {

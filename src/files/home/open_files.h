@@ -35,9 +35,6 @@ std::optional<SharedFile> InspectDevice(HostPid pid, int fd);
 // Returns all such devices of a stopped process.
 std::vector<SharedFile> FindDevices(HostPid pid);
 
-// The descriptors of a process.
-std::vector<int> DescriptorsOf(HostPid pid);
-
 // Returns the files of a stopped process that `look` accepts and whose open
 // file descriptions no other process will use before this one exits. The
 // `front` (ssirun) shares the process's initial fds, but uses only standard

@@ -11,15 +11,14 @@
 #include <set>
 #include <string>
 
-#include <fmt/format.h>
-
-#include "base/files.h"
 #include "files/home/open_files.h"
 #include "fs/file_stat.h"
 #include "fs/mounts.h"
 #include "fs/same_file.h"
 #include "process/descriptors/file_descriptions.h"
+#include "process/procfs/fd_info.h"
 #include "process/procfs/file_credentials.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"
 #include "process/procfs/threads.h"
@@ -48,20 +47,20 @@ bool HasOwnDirectory(HostPid pid) {
 // Home's kernel would send the process no events for its own path calls on
 // another node.
 bool HasFileWatches(HostPid pid) {
-  return std::ranges::any_of(DescriptorsOf(pid), [pid](int fd) {
-    const auto name = TargetOf(fmt::format("/proc/{}/fd/{}", Raw(pid), fd));
-    return name == "anon_inode:inotify" || name == "anon_inode:[fanotify]";
-  });
+  return std::ranges::any_of(FdLinksOf(pid).value_or(FdLinks()),
+                             [](const FdLink& link) {
+                               return link.target == "anon_inode:inotify" ||
+                                      link.target == "anon_inode:[fanotify]";
+                             });
 }
 
 // Whether the process has the supervisor's root and mount namespace.
 bool SeesSameFiles(HostPid pid) {
-  const std::string proc = fmt::format("/proc/{}", Raw(pid));
-  const auto its_root = StatFile(proc + "/root");
+  const auto its_root = StatFile(ProcPath(pid, "root"));
   const auto root = StatFile("/");
   return its_root && root && its_root->mount == root->mount &&
          its_root->inode == root->inode &&
-         TargetOf(proc + "/ns/mnt") == TargetOf("/proc/self/ns/mnt");
+         ProcLink(pid, "ns/mnt") == TargetOf("/proc/self/ns/mnt");
 }
 
 // A node resolves absolute paths from a descriptor of the shared directory,
@@ -117,36 +116,32 @@ SharedDirectories WithoutMountsBelow(SharedDirectories directories) {
 
 std::optional<wire::OpenDirectory> InspectOpenDirectory(
     HostPid pid, int fd, const SharedDirectories& directories) {
-  const std::string path =
-      TargetOf(fmt::format("/proc/{}/fd/{}", Raw(pid), fd));
+  const std::string path = FdTarget(pid, fd);
   if (!MayBeShared(directories, path)) {
     return std::nullopt;
   }
-  auto info = ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(pid), fd));
-  const auto flags = info ? StatusNumber(*info, "flags", 8) : std::nullopt;
-  const auto inode = info ? StatusNumber(*info, "ino") : std::nullopt;
-  if (!flags || !inode || (*flags & O_DIRECTORY) == 0) {
+  const FdInfo info = FdInfo::Read(pid, fd);
+  if (!info.inode || (info.flags & O_DIRECTORY) == 0) {
     return std::nullopt;
   }
   wire::OpenDirectory directory;
   directory.set_number(fd);
   directory.set_path(path);
-  directory.set_inode(*inode);
+  directory.set_inode(*info.inode);
   return directory;
 }
 
 wire::Names DescribePathState(HostPid pid,
                               const SharedDirectories& directories) {
   wire::Names names;
-  const std::string proc = fmt::format("/proc/{}", Raw(pid));
-  const auto status = ReadFile(proc + "/status");
-  const auto umask = status ? StatusNumber(*status, "Umask", 8) : std::nullopt;
+  const auto status = ReadStatus(pid);
+  const auto umask = StatusNumber(status, "Umask", 8);
   if (!umask || !SeesSameFiles(pid) || !HasOwnDirectory(pid) ||
       HasFileWatches(pid)) {
     return names;
   }
   names.set_umask(static_cast<std::uint32_t>(*umask));
-  names.set_rights(FileCredentialsIn(*status));
+  names.set_rights(FileCredentialsIn(status));
   for (const auto& directory : WithoutMountsBelow(directories)) {
     auto* root = names.add_roots();
     root->set_path(directory.path);
@@ -157,9 +152,9 @@ wire::Names DescribePathState(HostPid pid,
     root->set_has_fixed_path(directory.is_static ||
                              HasFixedPath(directory.path));
   }
-  const std::string working = TargetOf(proc + "/cwd");
+  const std::string working = ProcLink(pid, "cwd");
   if (auto look = MayBeShared(directories, working)
-                      ? StatFile(proc + "/cwd")
+                      ? StatFile(ProcPath(pid, "cwd"))
                       : std::unexpected(Error())) {
     auto* directory = names.add_directories();
     directory->set_number(AT_FDCWD);
@@ -187,8 +182,8 @@ wire::TakenNumbers DescribeUsedFds(HostPid pid) {
     return {};
   }
   for (const int fd : DescriptorsOf(pid)) {
-    const auto info = ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(pid), fd));
-    if (!info || info->contains("\nlock:")) {
+    const FdInfo info = FdInfo::Read(pid, fd);
+    if (!info.IsOpen() || info.HasLock()) {
       return {};
     }
     used_fds.add_taken(static_cast<std::uint32_t>(fd));

@@ -9,11 +9,10 @@
 #include <cstdint>
 #include <string>
 
-#include <fmt/format.h>
-
 #include "files/home/open_files.h"
 #include "fs/local_file_system.h"
 #include "process/descriptors/file_descriptions.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi {
 
@@ -40,7 +39,7 @@ bool HasNoSizeLimit(HostPid pid) {
 }  // namespace
 
 bool AllowsWriteBehind(HostPid pid, int fd) {
-  const std::string path = fmt::format("/proc/{}/fd/{}", Raw(pid), fd);
+  const std::string path = FdPath(pid, fd);
   struct stat info {};
   struct statfs system {};
   auto open = InspectOpenFile(pid, fd);

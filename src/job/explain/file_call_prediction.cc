@@ -4,13 +4,11 @@
 
 #include <algorithm>
 
-#include <fmt/format.h>
-
 #include "files/home/file_leases.h"
 #include "files/home/open_files.h"
 #include "files/home/write_behind_policy.h"
-#include "fs/file_stat.h"
 #include "process/memory/memory.h"
+#include "process/procfs/proc_files.h"
 #include "supervisor/call_table.h"
 
 namespace ssi {
@@ -36,9 +34,8 @@ std::string PathArgumentOf(HostPid thread, int call,
   const auto last =
       std::find_if(kinds.rbegin(), kinds.rend(),
                    [](const auto& arg) { return arg.kind == ArgKind::kPath; });
-  const std::string proc = fmt::format("/proc/{}/", Raw(thread));
   auto of_number = [&](std::size_t at) {
-    return TargetOf(fmt::format("{}fd/{}", proc, static_cast<int>(args[at])));
+    return FdTarget(thread, static_cast<int>(args[at]));
   };
   if (last == kinds.rend()) {
     return of_number(0);
@@ -50,7 +47,7 @@ std::string PathArgumentOf(HostPid thread, int call,
   }
   const bool by_number = at > 0 && kinds[at - 1].kind == ArgKind::kDirFd &&
                          static_cast<int>(args[at - 1]) != AT_FDCWD;
-  return (by_number ? of_number(at - 1) : TargetOf(proc + "cwd")) + "/" + path;
+  return (by_number ? of_number(at - 1) : ProcLink(thread, "cwd")) + "/" + path;
 }
 
 }  // namespace

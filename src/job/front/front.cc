@@ -20,9 +20,9 @@
 #include <vector>
 
 #include "base/exit_status.h"
-#include "base/files.h"
 #include "base/unix_socket.h"
 #include "job/processes.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
 
@@ -106,7 +106,7 @@ StandardError StandardError::Now() {
 
 StandardError StandardError::Of(pid_t pid) {
   struct stat info {};
-  return ::stat(fmt::format("/proc/{}/fd/2", pid).c_str(), &info) == 0
+  return ::stat(FdPath(HostPid{pid}, STDERR_FILENO).c_str(), &info) == 0
              ? StandardError(info.st_dev, info.st_ino)
              : StandardError();
 }

@@ -8,10 +8,9 @@
 #include <cstring>
 #include <string_view>
 
-#include <fmt/format.h>
-
 #include "job/processes.h"
 #include "libssi/ssi.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
 
 namespace ssi {
@@ -21,15 +20,8 @@ namespace {
 // Detects a small supervisor that has just executed ssi-job and not yet set its
 // name. Front ends run the same executable.
 bool BecomesSupervisor(pid_t pid, std::string_view name) {
-  if (name == kFrontName) {
-    return false;
-  }
-  std::array<char, PATH_MAX> program{};
-  const ssize_t size = ::readlink(fmt::format("/proc/{}/exe", pid).c_str(),
-                                  program.data(), program.size());
-  return size > 0 &&
-         std::string_view(program.data(), static_cast<std::size_t>(size))
-             .ends_with("/ssi-job");
+  return name != kFrontName &&
+         ProcLink(HostPid{pid}, "exe").ends_with("/ssi-job");
 }
 
 // Searches PATH like execvp(3). Returns "" if the program is not found.

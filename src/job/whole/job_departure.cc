@@ -28,6 +28,7 @@
 #include "job/whole/directory_metadata.h"
 #include "job/whole/image_transfer.h"
 #include "migration/limits.h"
+#include "process/procfs/fd_info.h"
 #include "process/procfs/private_memory.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
@@ -81,15 +82,11 @@ Status CheckNoneIsConnected(HostPid root) {
                                 fmt::join(clients, ", "));
 }
 
-// The mode of a link in /proc/PID/fd reflects the fd's access mode.
 bool WritesNamedFile(HostPid pid) {
   auto files = checkpoint::ReadOpenFiles(pid);
   return files && std::ranges::any_of(*files, [pid](const auto& file) {
-           const auto path = fmt::format("/proc/{}/fd/{}", Raw(pid), file.fd);
-           struct stat link {};
            return S_ISREG(file.mode) && !file.deleted &&
-                  ::lstat(path.c_str(), &link) == 0 &&
-                  (link.st_mode & S_IWUSR) != 0;
+                  FdInfo::Read(pid, file.fd).IsWritable();
          });
 }
 

@@ -7,15 +7,12 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <string_view>
 #include <utility>
 
-#include <fmt/format.h>
-
 #include "base/unique_fd.h"
 #include "job/processes.h"
-#include "process/procfs/numeric_entries.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/sched_time.h"
 #include "process/procfs/stat_fields.h"
 
@@ -29,10 +26,6 @@ constexpr std::size_t kStatTerminal = 7;
 constexpr std::size_t kStatForeground = 8;
 constexpr std::size_t kStatIgnored = 33;
 
-int OpenProcDirectory(const std::string& path) {
-  return ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-}
-
 // A shell with job control ignores SIGTTOU in order to hand over its terminal.
 bool IsJobControlShell(pid_t pid, const StatFields& stat) {
   const auto ignored = stat.Unsigned(kStatIgnored).value_or(0);
@@ -42,7 +35,7 @@ bool IsJobControlShell(pid_t pid, const StatFields& stat) {
 
 // Returns whether the process is in the foreground of a noncanonical terminal.
 bool ReadsRawTerminal(pid_t pid, const StatFields& stat) {
-  const std::string input = fmt::format("/proc/{}/fd/0", pid);
+  const std::string input = FdPath(HostPid{pid}, STDIN_FILENO);
   struct stat info {};
   if (stat.Number(kStatGroup) != stat.Number(kStatForeground) ||
       ::stat(input.c_str(), &info) != 0 || !S_ISCHR(info.st_mode) ||
@@ -58,17 +51,10 @@ bool ReadsRawTerminal(pid_t pid, const StatFields& stat) {
 // Detects pty masters, as held by tmux, screen, sshd and terminal emulators.
 // Compares paths, because stat(2) could block on a file server.
 bool HoldsPtyMaster(pid_t pid) {
-  bool found = false;
-  ForEachNumericEntry(
-      OpenProcDirectory(fmt::format("/proc/{}/fd", pid)),
-      [&found](int directory, int fd) {
-        std::array<char, 16> name{};
-        (void)!::readlinkat(directory, std::to_string(fd).c_str(), name.data(),
-                            name.size() - 1);
-        const std::string_view file(name.data());
-        found = found || file == "/dev/ptmx" || file == "/dev/pts/ptmx";
+  return std::ranges::any_of(
+      FdLinksOf(HostPid{pid}).value_or(FdLinks()), [](const FdLink& link) {
+        return link.target == "/dev/ptmx" || link.target == "/dev/pts/ptmx";
       });
-  return found;
 }
 
 }  // namespace
@@ -77,7 +63,7 @@ std::vector<balancer::CpuCredit::Sample> ActiveProcesses::Look() {
   const uid_t me = ::geteuid();
   std::vector<balancer::CpuCredit::Sample> samples;
   auto before = std::exchange(used_, {});
-  ForEachNumericEntry(OpenProcDirectory("/proc"), [&](int proc, pid_t pid) {
+  (void)ForEachNumericEntry("/proc", [&](int proc, pid_t pid) {
     struct stat info {};
     if (::fstatat(proc, std::to_string(pid).c_str(), &info, 0) != 0 ||
         info.st_uid != me) {

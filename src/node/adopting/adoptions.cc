@@ -14,6 +14,7 @@
 #include "job/whole/open_host.h"
 #include "node/adopting/process_origin.h"
 #include "node/control/job_requests.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/threads.h"
 #include "stand_in/movable.h"
 #include "stand_in/yama.h"
@@ -176,7 +177,7 @@ std::optional<wire::Response> Adoptions::Refuse(
   if (!request.any_process() || pid <= 1) {
     return NoSuchProcess(pid);
   }
-  if (::stat(fmt::format("/proc/{}", pid).c_str(), &info) != 0 ||
+  if (::stat(ProcPath(HostPid{pid}, "").c_str(), &info) != 0 ||
       !IsProcess(HostPid{pid})) {
     return ErrorResponse(
         fmt::format("there is no process {} on {} (see ssictl ps --all)", pid,

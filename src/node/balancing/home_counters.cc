@@ -4,15 +4,13 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <filesystem>
-#include <sstream>
 #include <system_error>
-
-#include <fmt/format.h>
 
 #include "base/files.h"
 #include "fs/same_file.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
+#include "process/procfs/status_text.h"
 
 namespace ssi {
 
@@ -31,26 +29,21 @@ std::uint64_t More(std::uint64_t before, std::uint64_t now) {
 }
 
 void ReadTransfers(pid_t pid, HomeCounters& into) {
-  auto text = ReadFile(fmt::format("/proc/{}/io", pid));
-  std::istringstream stream(text ? *text : "");
-  std::uint64_t value = 0;
-  for (std::string name; stream >> name >> value;) {
-    into.transfers += name == "syscr:" || name == "syscw:" ? value : 0;
-    into.bytes += name == "rchar:" || name == "wchar:" ? value : 0;
-  }
+  const std::string text = ReadProc(HostPid{pid}, "io").value_or("");
+  auto field = [&text](std::string_view name) {
+    return StatusNumber(text, name).value_or(0);
+  };
+  into.transfers += field("syscr") + field("syscw");
+  into.bytes += field("rchar") + field("wchar");
 }
 
 double SharedPartOf(pid_t pid, const std::vector<std::string>& shared) {
   double all = 0;
   double there = 0;
-  std::error_code error;
-  for (std::filesystem::directory_iterator
-           at(fmt::format("/proc/{}/fd", pid), error),
-       end;
-       !shared.empty() && !error && at != end; at.increment(error)) {
-    std::error_code gone;
-    const std::string path =
-        std::filesystem::read_symlink(at->path(), gone).native();
+  const auto links =
+      shared.empty() ? FdLinks() : FdLinksOf(HostPid{pid}).value_or(FdLinks());
+  for (const FdLink& link : links) {
+    const std::string& path = link.target;
     if (IsInOrBelow(path, "/dev") || path.starts_with("anon_inode:")) {
       continue;
     }
@@ -67,12 +60,8 @@ double SharedPartOf(pid_t pid, const std::vector<std::string>& shared) {
 
 // The counter covers only the main thread.
 std::uint64_t WaitsOf(pid_t pid) {
-  constexpr std::string_view kName = "\nvoluntary_ctxt_switches:";
-  auto text = ReadFile(fmt::format("/proc/{}/status", pid));
-  auto at = text ? text->find(kName) : std::string::npos;
-  return at == std::string::npos
-             ? 0
-             : std::strtoull(text->c_str() + at + kName.size(), nullptr, 10);
+  return StatusNumber(ReadStatus(HostPid{pid}), "voluntary_ctxt_switches")
+      .value_or(0);
 }
 
 }  // namespace

@@ -8,11 +8,9 @@
 #include <bit>
 #include <string_view>
 
-#include <fmt/format.h>
-
-#include "base/files.h"
 #include "base/utf8.h"
 #include "process/procfs/auxiliary_vector.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi {
 
@@ -38,7 +36,7 @@ bool IsInterpreter(std::string_view file) {
 
 std::vector<std::string> ReadCmdline(pid_t pid) {
   std::vector<std::string> arguments;
-  auto text = ReadFile(fmt::format("/proc/{}/cmdline", pid));
+  auto text = ReadProc(HostPid{pid}, "cmdline");
   std::string_view rest = text ? std::string_view(*text) : "";
   while (!rest.empty()) {
     auto end = std::min(rest.find('\0'), rest.size() - 1);
@@ -71,13 +69,8 @@ std::string ProgramOf(const std::string& file,
 }
 
 std::string ProgramOf(pid_t pid) {
-  std::array<char, 4096> file{};
-  ssize_t size = ::readlink(fmt::format("/proc/{}/exe", pid).c_str(),
-                            file.data(), file.size());
-  return size <= 0 ? ""
-                   : ProgramOf(std::string(file.data(),
-                                           static_cast<std::size_t>(size)),
-                               ReadCmdline(pid));
+  const std::string file = ProcLink(HostPid{pid}, "exe");
+  return file.empty() ? "" : ProgramOf(file, ReadCmdline(pid));
 }
 
 std::string ShortProgram(const std::string& program) {

@@ -13,11 +13,11 @@
 #include <cerrno>
 #include <sstream>
 
-#include "base/files.h"
 #include "base/unique_fd.h"
 #include "base/unix_socket.h"
 #include "node/check/check_probes.h"
 #include "node/check/probe_helper.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi::probes {
 
@@ -58,7 +58,8 @@ Result<Probed> Subreaper() {
 Result<Probed> ChildrenFile() {
   SSI_ASSIGN(auto child, Helper::StartIdle());
   SSI_ASSIGN(std::string text,
-             ReadFile(fmt::format("/proc/{0}/task/{0}/children", ::getpid())));
+             ReadProc(HostPid{::getpid()},
+                      fmt::format("task/{}/children", ::getpid())));
   std::istringstream stream(text);
   for (pid_t pid = 0; stream >> pid;) {
     if (pid == Raw(child.pid())) {

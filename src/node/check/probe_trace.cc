@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cstring>
 
@@ -16,6 +15,7 @@
 #include "node/check/probe_helper.h"
 #include "process/memory/memory.h"
 #include "process/memory/vmas.h"
+#include "process/procfs/proc_files.h"
 #include "process/tracing/injector.h"
 #include "process/tracing/tracee.h"
 
@@ -190,7 +190,7 @@ Result<Probed> ForeignDescriptor() {
 // /proc/PID/fd.
 Result<Probed> DescriptorPath() {
   SSI_ASSIGN(auto memory, MakeMemFd("ssi-check"));
-  std::string path = fmt::format("/proc/{}/fd/{}", ::getpid(), memory.get());
+  std::string path = FdPath(HostPid{::getpid()}, memory.get());
   SSI_ASSIGN(auto helper, Helper::Start([&path](int) -> int {
                UniqueFd opened(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
                return opened.valid() ? 0 : errno;

@@ -10,8 +10,8 @@
 
 #include <spdlog/spdlog.h>
 
-#include "base/files.h"
 #include "base/unix_socket.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"
 #include "proto/message.h"
@@ -146,8 +146,7 @@ const ControlServer::Client* ControlServer::AdopterOf(pid_t pid) const {
       continue;
     }
     if (!tracer) {
-      const auto status = ReadFile(fmt::format("/proc/{}/status", pid));
-      tracer = StatusNumber(status.value_or(""), "TracerPid").value_or(0);
+      tracer = StatusNumber(ReadStatus(HostPid{pid}), "TracerPid").value_or(0);
     }
     if (std::cmp_equal(*tracer, client->registration.supervisor())) {
       return client.get();

@@ -6,10 +6,8 @@
 #include <numeric>
 #include <string_view>
 
-#include <fmt/format.h>
-
 #include "node/adopting/process_origin.h"
-#include "process/procfs/numeric_entries.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/sched_time.h"
 #include "process/procfs/stat_fields.h"
 
@@ -65,14 +63,11 @@ LoadMeter::Busy LoadMeter::Count(Nanos passed, bool first,
     busy.owner +=
         here && employer.kind == ProcessOrigin::Kind::kOwner ? part : 0;
   };
-  int proc = ::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  ForEachNumericEntry(proc, [&](int directory, pid_t pid) {
-    std::array<char, 32> path{};
-    *fmt::format_to_n(path.data(), path.size() - 1, "{}/task", pid).out = '\0';
-    ForEachNumericEntry(
-        ::openat(directory, path.data(), O_RDONLY | O_DIRECTORY | O_CLOEXEC),
-        [&](int tasks, pid_t thread) { look_at(pid, tasks, thread); });
-  });
+  for (const HostPid pid : AllProcesses()) {
+    (void)ForEachNumericEntry(
+        ProcPath(pid, "task"),
+        [&](int tasks, pid_t thread) { look_at(Raw(pid), tasks, thread); });
+  }
   return busy;
 }
 

@@ -15,6 +15,8 @@
 
 #include <fmt/format.h>
 
+#include "process/procfs/proc_files.h"
+
 namespace ssi {
 
 namespace {
@@ -74,16 +76,15 @@ Device DeviceFromMinor(std::uint32_t minor) {
 }
 
 Device DeviceOf(HostPid thread, int fd) {
-  const std::string link = fmt::format("/proc/{}/fd/{}", Raw(thread), fd);
   struct stat info {};
-  std::error_code none;
   // Check the path first, because stat may block on a file server. A device
   // opened through ReadOnlyDevices has no /dev prefix.
-  const auto name = std::filesystem::read_symlink(link, none);
+  const std::filesystem::path name = FdTarget(thread, fd);
   const bool may_be =
       name.native().starts_with("/dev/") || name.parent_path() == "/";
-  return may_be && ::stat(link.c_str(), &info) == 0 ? DeviceIn(info)
-                                                    : Device::kNone;
+  return may_be && ::stat(FdPath(thread, fd).c_str(), &info) == 0
+             ? DeviceIn(info)
+             : Device::kNone;
 }
 
 Result<UniqueFd> OpenDevice(Device device, int flags) {

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include <fmt/format.h>
+#include "process/procfs/proc_files.h"
 
 namespace ssi {
 
@@ -12,7 +12,7 @@ namespace {
 
 struct stat StatOf(HostPid thread, int fd) {
   struct stat info {};
-  std::string path = fmt::format("/proc/{}/fd/{}", Raw(thread), fd);
+  std::string path = FdPath(thread, fd);
   if (::stat(path.c_str(), &info) != 0) {
     info = {};
   }

@@ -15,6 +15,7 @@
 #include "process/kernel.h"
 #include "process/memory/page_scan.h"
 #include "process/memory/untracked_writes.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi {
 
@@ -145,7 +146,7 @@ Status AddContents(HostPid pid, const Vma& area,
 }
 
 Result<UniqueFd> OpenPagemap(HostPid pid) {
-  return Open(fmt::format("/proc/{}/pagemap", Raw(pid)), O_RDONLY);
+  return Open(ProcPath(pid, "pagemap"), O_RDONLY);
 }
 
 }  // namespace

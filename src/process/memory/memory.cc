@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "process/memory/untracked_writes.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi {
 
@@ -117,8 +118,7 @@ Status WriteRuns(HostPid pid, std::span<const MemoryRun> runs,
 }
 
 Result<MemoryFile> MemoryFile::Open(HostPid pid) {
-  SSI_ASSIGN(UniqueFd fd,
-             ssi::Open(fmt::format("/proc/{}/mem", Raw(pid)), O_RDWR));
+  SSI_ASSIGN(UniqueFd fd, ssi::Open(ProcPath(pid, "mem"), O_RDWR));
   return MemoryFile(std::move(fd));
 }
 

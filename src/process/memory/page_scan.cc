@@ -8,8 +8,8 @@
 #include <cerrno>
 
 #include "base/disabled_features.h"
-#include "base/files.h"
 #include "process/kernel.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi {
 
@@ -32,8 +32,7 @@ constexpr std::uint64_t kEntryFile = std::uint64_t{1} << 61;
 }  // namespace
 
 Result<PageScanner> PageScanner::Open(HostPid pid, Method method) {
-  SSI_ASSIGN(UniqueFd fd,
-             ssi::Open(fmt::format("/proc/{}/pagemap", Raw(pid)), O_RDONLY));
+  SSI_ASSIGN(UniqueFd fd, ssi::Open(ProcPath(pid, "pagemap"), O_RDONLY));
   return PageScanner(
       std::move(fd), pid,
       IsFeatureDisabled("pagemap_scan") ? Method::kPagemapRead : method);
@@ -99,7 +98,7 @@ bool PageScanner::LargeAndEmpty(const Vma& vma) const {
   if (vma.size() < kLarge) {
     return false;
   }
-  auto text = ReadFile(fmt::format("/proc/{}/smaps", Raw(pid_)));
+  auto text = ReadProc(pid_, "smaps");
   if (!text) {
     return false;
   }

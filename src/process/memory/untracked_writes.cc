@@ -8,15 +8,14 @@
 
 #include <algorithm>
 #include <array>
-#include <filesystem>
 #include <sstream>
 #include <string_view>
 
 #include "base/files.h"
 #include "process/kernel.h"
 #include "process/memory/memory_runs.h"
-#include "process/procfs/numeric_entries.h"
-#include "process/procfs/status_text.h"
+#include "process/procfs/fd_info.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/thread_call.h"
 #include "process/procfs/threads.h"
 
@@ -45,48 +44,40 @@ std::string TypeOfMount(const std::string& mountinfo, std::uint64_t mount) {
 
 // Two kinds of files are on no listed mount, and are known to be buffered:
 // memfds, and those of a guest's own FUSE mount, whose names are numbers.
-bool IsUnlistedAndBuffered(const std::string& link) {
-  std::error_code ignored;
-  const std::string name = std::filesystem::read_symlink(link, ignored);
+bool IsUnlistedAndBuffered(const std::string& name) {
   const std::string first_word = name.substr(0, name.find(' '));
   return name.starts_with("/memfd:") ||
          (name.starts_with('/') &&
           ParseNumber<std::uint64_t>(first_word.substr(1)));
 }
 
-bool MayPin(const std::string& proc, int fd, const std::string& mountinfo) {
-  const auto info = ReadFile(fmt::format("{}/fdinfo/{}", proc, fd));
-  const auto flags = info ? StatusNumber(*info, "flags", 8) : std::nullopt;
-  if (!flags || (*flags & O_PATH) != 0 || (*flags & O_ACCMODE) == O_WRONLY) {
+bool MayPin(HostPid pid, int fd, const std::string& mountinfo) {
+  const FdInfo info = FdInfo::Read(pid, fd);
+  if (!info.IsReadable()) {
     return false;
   }
-  if ((*flags & O_DIRECT) != 0) {
+  if ((info.flags & O_DIRECT) != 0) {
     return true;
   }
-  const std::string type =
-      TypeOfMount(mountinfo, StatusNumber(*info, "mnt_id").value_or(0));
-  const std::string link = fmt::format("{}/fd/{}", proc, fd);
-  if (type.empty() ? IsUnlistedAndBuffered(link)
+  const std::string type = TypeOfMount(mountinfo, info.mount);
+  if (type.empty() ? IsUnlistedAndBuffered(FdTarget(pid, fd))
                    : std::ranges::count(kBufferedTypes, type) != 0) {
     return false;
   }
   struct statx file {};
-  return ::statx(AT_FDCWD, link.c_str(), AT_STATX_DONT_SYNC, STATX_TYPE,
-                 &file) != 0 ||
+  return ::statx(AT_FDCWD, FdPath(pid, fd).c_str(), AT_STATX_DONT_SYNC,
+                 STATX_TYPE, &file) != 0 ||
          S_ISREG(file.stx_mode);
 }
 
 bool MayPinReadBuffers(HostPid pid) {
-  const std::string proc = fmt::format("/proc/{}", Raw(LivingThread(pid)));
+  const HostPid living = LivingThread(pid);
   // A guest's files were opened in its supervisor's mount namespace.
-  const std::string mountinfo = ReadFile(proc + "/mountinfo").value_or("") +
+  const std::string mountinfo = ReadProc(living, "mountinfo").value_or("") +
                                 ReadFile("/proc/self/mountinfo").value_or("");
-  bool any = false;
-  ForEachNumericEntry(
-      ::open((proc + "/fdinfo").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC),
-      [&](int, int fd) { any = any || MayPin(proc, fd, mountinfo); });
-  // ForEachNumericEntry skips 0, which is not a valid pid.
-  return any || MayPin(proc, STDIN_FILENO, mountinfo);
+  return std::ranges::any_of(DescriptorsOf(living), [&](int fd) {
+    return MayPin(living, fd, mountinfo);
+  });
 }
 
 // Returns the buffers of the thread's current read, or nullopt if unknown.

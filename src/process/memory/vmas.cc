@@ -10,6 +10,7 @@
 
 #include "base/files.h"
 #include "process/kernel.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi {
 
@@ -146,14 +147,12 @@ Result<std::vector<Vma>> ParseSmaps(std::string_view text) {
 }
 
 Result<std::vector<Vma>> ReadVmas(HostPid pid) {
-  SSI_ASSIGN(std::string text,
-             ReadFile(fmt::format("/proc/{}/smaps", Raw(pid))));
+  SSI_ASSIGN(std::string text, ReadProc(pid, "smaps"));
   return ParseSmaps(text);
 }
 
 Result<std::vector<Vma>> ReadVmaRanges(HostPid pid) {
-  SSI_ASSIGN(std::string text,
-             ReadFile(fmt::format("/proc/{}/maps", Raw(pid))));
+  SSI_ASSIGN(std::string text, ReadProc(pid, "maps"));
   return ParseSmaps(text);  // maps has the header lines of smaps
 }
 
@@ -208,8 +207,7 @@ std::vector<Vma> PartsOutside(const Vma& vma,
 Result<std::optional<Vma>> VmaFinder::Query(HostPid thread,
                                             std::uint64_t address) const {
   if (!maps_.valid()) {
-    SSI_ASSIGN(maps_,
-               Open(fmt::format("/proc/{}/maps", Raw(thread)), O_RDONLY));
+    SSI_ASSIGN(maps_, Open(ProcPath(thread, "maps"), O_RDONLY));
   }
   MapQuery query;
   query.address = address;

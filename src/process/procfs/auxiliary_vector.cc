@@ -4,13 +4,12 @@
 
 #include <cstring>
 
-#include "base/files.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi {
 
 AuxiliaryVector AuxiliaryVector::Read(HostPid pid) {
-  return AuxiliaryVector(
-      ReadFile(fmt::format("/proc/{}/auxv", Raw(pid))).value_or(""));
+  return AuxiliaryVector(ReadProc(pid, "auxv").value_or(""));
 }
 
 AuxiliaryVector::AuxiliaryVector(std::string text) : text_(std::move(text)) {}

@@ -2,9 +2,8 @@
 
 #include <array>
 
-#include <fmt/format.h>
-
 #include "base/files.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi {
 
@@ -32,7 +31,7 @@ static_assert(kNames.size() + 1 == kOwnFileCount);
 }  // namespace
 
 OwnFileName FindOwnFile(std::string_view path, HostPid pid) {
-  std::string own = fmt::format("/proc/{}/", Raw(pid));
+  std::string own = ProcPath(pid, "");
   if (!path.starts_with(own)) {
     return {};
   }

@@ -6,16 +6,15 @@
 
 #include <algorithm>
 
-#include "base/files.h"
 #include "process/kernel.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/status_text.h"
 
 namespace ssi {
 namespace {
 
 std::uint64_t StatusBytes(HostPid pid, std::string_view name) {
-  const auto status = ReadFile(fmt::format("/proc/{}/status", Raw(pid)));
-  return status ? StatusNumber(*status, name).value_or(0) << 10 : 0;
+  return StatusNumber(ReadStatus(pid), name).value_or(0) << 10;
 }
 
 Status FillWithAliases(Injector& injector, std::uint64_t start,

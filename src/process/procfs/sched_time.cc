@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-#include "process/procfs/numeric_entries.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi {
 
@@ -33,11 +33,10 @@ std::optional<Nanos> BusyTimeOf(int tasks, pid_t thread) {
 
 Nanos BusyTimeOf(HostPid process) {
   Nanos sum{};
-  ForEachNumericEntry(::open(fmt::format("/proc/{}/task", Raw(process)).c_str(),
-                             O_RDONLY | O_DIRECTORY | O_CLOEXEC),
-                      [&sum](int tasks, pid_t thread) {
-                        sum += BusyTimeOf(tasks, thread).value_or(Nanos(0));
-                      });
+  (void)ForEachNumericEntry(
+      ProcPath(process, "task"), [&sum](int tasks, pid_t thread) {
+        sum += BusyTimeOf(tasks, thread).value_or(Nanos(0));
+      });
   return sum;
 }
 

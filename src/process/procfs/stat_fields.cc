@@ -5,12 +5,12 @@
 #include <algorithm>
 
 #include "base/files.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi {
 
 Result<StatFields> StatFields::Read(HostPid pid) {
-  SSI_ASSIGN(std::string text,
-             ReadFile(fmt::format("/proc/{}/stat", Raw(pid))));
+  SSI_ASSIGN(std::string text, ReadProc(pid, "stat"));
   return StatFields(std::move(text));
 }
 

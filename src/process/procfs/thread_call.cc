@@ -1,8 +1,7 @@
 #include "process/procfs/thread_call.h"
 
-#include <fmt/format.h>
-
 #include "base/files.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi {
 
@@ -27,7 +26,7 @@ std::optional<std::uint64_t> Hexadecimal(std::string_view& line) {
 }  // namespace
 
 std::optional<ThreadCall> ReadThreadCall(HostPid thread) {
-  auto line = ReadFile(fmt::format("/proc/{}/syscall", Raw(thread)));
+  auto line = ReadProc(thread, "syscall");
   return line ? ParseThreadCall(*line) : std::nullopt;
 }
 

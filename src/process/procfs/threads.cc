@@ -1,42 +1,29 @@
 #include "process/procfs/threads.h"
 
-#include <dirent.h>
-#include <fcntl.h>
 #include <signal.h>
 
 #include <algorithm>
 #include <cerrno>
-#include <memory>
 #include <sstream>
 
 #include <fmt/format.h>
 
-#include "base/fd_reserve.h"
 #include "base/files.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"
 
 namespace ssi {
 
 Result<std::vector<HostPid>> ThreadsOf(HostPid pid) {
-  std::string path = fmt::format("/proc/{}/task", Raw(pid));
-  auto directory = OpenShortLived(path, O_RDONLY | O_DIRECTORY);
-  if (!directory) {
-    int error = directory.error().sys_errno;
+  std::vector<HostPid> found;
+  const Status listed = ForEachNumericEntry(
+      ProcPath(pid, "task"),
+      [&found](int, int tid) { found.push_back(HostPid{tid}); });
+  if (!listed) {
+    const int error = listed.error().sys_errno;
     return FailErrno(error == ENOENT ? ESRCH : error, "threads of {}",
                      Raw(pid));
-  }
-  std::unique_ptr<DIR, int (*)(DIR*)> dir(::fdopendir(directory->get()),
-                                          &::closedir);
-  if (!dir) {
-    return FailErrno(errno, "threads of {}", Raw(pid));
-  }
-  (void)directory->Release();
-  std::vector<HostPid> found;
-  while (const dirent* entry = ::readdir(dir.get())) {
-    if (auto number = ParseNumber<pid_t>(entry->d_name)) {
-      found.push_back(HostPid{*number});
-    }
   }
   std::sort(found.begin(), found.end(), [pid](HostPid a, HostPid b) {
     return (a != pid) != (b != pid) ? a == pid : Raw(a) < Raw(b);
@@ -66,8 +53,7 @@ bool IsProcess(HostPid pid) {
 }
 
 HostPid ProcessOf(HostPid thread) {
-  auto status = ReadFile(fmt::format("/proc/{}/status", Raw(thread)));
-  auto process = status ? StatusNumber(*status, "Tgid") : std::nullopt;
+  const auto process = StatusNumber(ReadStatus(thread), "Tgid");
   return process ? HostPid{static_cast<pid_t>(*process)} : thread;
 }
 
@@ -81,6 +67,14 @@ HostPid LivingThread(HostPid pid) {
     }
   }
   return pid;
+}
+
+Result<std::string> ReadThreadName(HostPid thread) {
+  SSI_ASSIGN(std::string name, ReadProc(thread, "comm"));
+  if (name.ends_with('\n')) {
+    name.pop_back();
+  }
+  return name;
 }
 
 bool HasExited(HostPid thread) {

@@ -3,6 +3,7 @@
 #ifndef SSI_PROCESS_PROCFS_THREADS_H_
 #define SSI_PROCESS_PROCFS_THREADS_H_
 
+#include <string>
 #include <vector>
 
 #include "base/ids.h"
@@ -26,6 +27,9 @@ HostPid ProcessOf(HostPid thread);
 // Returns the first thread that has not exited. /proc shows the memory and
 // other process-wide state only for such a thread.
 HostPid LivingThread(HostPid pid);
+
+// Returns its name (comm).
+Result<std::string> ReadThreadName(HostPid thread);
 
 // Returns true if the thread is gone or a zombie.
 bool HasExited(HostPid thread);

@@ -12,10 +12,9 @@
 #include <string>
 #include <string_view>
 
-#include <fmt/format.h>
-
 #include "base/files.h"
 #include "process/kernel.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/status_text.h"
 
 namespace ssi {
@@ -112,8 +111,8 @@ bool AllQueueable(const Task& task, const SignalList& of_process) {
 // Returns false if RLIMIT_SIGPENDING has been lowered below the number of
 // queued signals. "SigQ: used/limit" counts those of all the user's processes.
 bool FitsSigpendingLimit(HostPid pid) {
-  auto status = ReadFile(fmt::format("/proc/{}/status", Raw(pid)));
-  std::string_view line = status ? StatusField(*status, "SigQ") : "";
+  const std::string status = ReadStatus(pid);
+  const std::string_view line = StatusField(status, "SigQ");
   auto slash = line.find('/');
   if (slash == std::string_view::npos) {
     return false;

@@ -1,23 +1,18 @@
 #include "process/signals/signal_queues.h"
 
-#include <fmt/format.h>
-
-#include "base/files.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/status_text.h"
 
 namespace ssi {
 
 std::optional<SignalQueues> ReadSignalQueues(HostPid thread) {
-  auto status = ReadFile(fmt::format("/proc/{}/status", Raw(thread)));
-  if (!status) {
-    return std::nullopt;
-  }
+  const std::string status = ReadStatus(thread);
   constexpr int kHexadecimal = 16;
-  auto own = StatusNumber(*status, "SigPnd", kHexadecimal);
-  auto shared = StatusNumber(*status, "ShdPnd", kHexadecimal);
-  auto blocked = StatusNumber(*status, "SigBlk", kHexadecimal);
-  auto ignored = StatusNumber(*status, "SigIgn", kHexadecimal);
-  auto caught = StatusNumber(*status, "SigCgt", kHexadecimal);
+  auto own = StatusNumber(status, "SigPnd", kHexadecimal);
+  auto shared = StatusNumber(status, "ShdPnd", kHexadecimal);
+  auto blocked = StatusNumber(status, "SigBlk", kHexadecimal);
+  auto ignored = StatusNumber(status, "SigIgn", kHexadecimal);
+  auto caught = StatusNumber(status, "SigCgt", kHexadecimal);
   if (!own || !shared || !blocked || !ignored || !caught) {
     return std::nullopt;
   }

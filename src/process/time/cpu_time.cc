@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/files.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
 
 namespace ssi {
@@ -48,7 +49,7 @@ Result<CpuTime> CpuTimeOf(HostPid pid) {
 // Uses schedstat because only its own process can read a thread's CPU clock
 // (kernel/time/posix-cpu-timers.c, pid_for_clock).
 std::optional<std::uint64_t> TimeOnCpu(HostPid thread) {
-  auto text = ReadFile(fmt::format("/proc/{}/schedstat", Raw(thread)));
+  auto text = ReadProc(thread, "schedstat");
   if (!text) {
     return std::nullopt;
   }

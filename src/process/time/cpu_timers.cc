@@ -10,10 +10,9 @@
 #include <cstddef>
 #include <cstring>
 
-#include <fmt/format.h>
-
 #include "base/clock.h"
 #include "base/files.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/threads.h"
 
 namespace ssi {
@@ -163,7 +162,7 @@ std::vector<TimerLine> ParseTimers(std::string_view text) {
 }
 
 std::vector<TimerLine> ReadTimers(HostPid process) {
-  auto text = ReadFile(fmt::format("/proc/{}/timers", Raw(process)));
+  auto text = ReadProc(process, "timers");
   return text ? ParseTimers(*text) : std::vector<TimerLine>();
 }
 

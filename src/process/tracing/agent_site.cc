@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "process/memory/memory.h"
+#include "process/procfs/proc_files.h"
 #include "process/tracing/signal_requeue.h"
 
 namespace ssi {
@@ -37,8 +38,7 @@ Result<UniqueFd> MakeWindowMemory(const Tracee& tracee, Injector& injector,
                                {vdso->start + kElfPadding, MFD_CLOEXEC}));
   // Through /proc, which works for any thread: the leader may have exited.
   SSI_ASSIGN(UniqueFd memory,
-             Open(fmt::format("/proc/{}/fd/{}", Raw(tracee.pid()), target_fd),
-                  O_RDWR));
+             Open(FdPath(tracee.pid(), static_cast<int>(target_fd)), O_RDWR));
   if (::ftruncate(memory.get(), static_cast<off_t>(windows * kWindowSize)) !=
       0) {
     return FailErrno(errno, "size of an agent's window");

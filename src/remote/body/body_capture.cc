@@ -2,10 +2,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/files.h"
 #include "process/capture.h"
 #include "process/memory/page_reader.h"
 #include "process/memory/page_scan.h"
+#include "process/procfs/threads.h"
 #include "process/tracing/call_runner.h"
 #include "remote/body/body.h"
 

@@ -8,10 +8,9 @@
 #include <cerrno>
 #include <cstring>
 
-#include <fmt/format.h>
-
 #include "base/files.h"
 #include "process/kernel.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi {
 
@@ -34,7 +33,7 @@ bool Overlaps(const MemoryRun& run, std::uint64_t start, std::uint64_t size) {
 }  // namespace
 
 std::string OwnFiles::PathOf(std::string_view name) const {
-  return fmt::format("/proc/{}/{}", Raw(parts_.body.living()), name);
+  return ProcPath(parts_.body.living(), name);
 }
 
 std::int64_t OwnFiles::Read(const OwnFileRequest& asked, std::string_view home,

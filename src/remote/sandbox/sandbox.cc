@@ -15,6 +15,9 @@
 #include "base/disabled_features.h"
 #include "base/files.h"
 #include "base/unix_socket.h"
+#include "process/procfs/fd_info.h"
+#include "process/procfs/proc_files.h"
+#include "process/procfs/status_text.h"
 #include "process/tracing/agent_site.h"
 #include "remote/sandbox/sandbox_protocol.h"
 
@@ -46,15 +49,8 @@ std::string FormatOffset(const char* name, std::chrono::nanoseconds offset) {
 }
 
 Result<HostPid> PidOf(const UniqueFd& pid_fd) {
-  SSI_ASSIGN(std::string info,
-             ReadFile(fmt::format("/proc/self/fdinfo/{}", pid_fd.get())));
-  constexpr std::string_view kPid = "Pid:\t";
-  auto at = info.find(kPid);
-  if (at == std::string::npos) {
-    return Fail(ErrorCode::kUnsupported, "pidfd without a pid");
-  }
-  auto text = std::string_view(info).substr(at + kPid.size());
-  auto pid = ParseNumber<pid_t>(text.substr(0, text.find('\n')));
+  const FdInfo info = FdInfo::ReadOwn(pid_fd.get());
+  const auto pid = ParseNumber<pid_t>(StatusField(info.text, "Pid"));
   if (!pid || *pid <= 0) {
     return Fail(ErrorCode::kGone, "the new process is gone");
   }
@@ -119,7 +115,7 @@ Status Sandbox::SetClockOffsets(const ClockOffsets& offsets) {
   InitRequest request{};
   request.command = InitCommand::kNewTime;
   SSI_TRY(Ask(request, {}, "create a time namespace"));
-  return WriteProcFile(fmt::format("/proc/{}/timens_offsets", Raw(init_pid_)),
+  return WriteProcFile(ProcPath(init_pid_, "timens_offsets"),
                        FormatOffset("monotonic", offsets.monotonic) +
                            FormatOffset("boottime", offsets.boot));
 }

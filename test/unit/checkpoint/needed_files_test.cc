@@ -10,11 +10,13 @@
 namespace ssi::checkpoint {
 namespace {
 
-constexpr const char* kForReading = "pos:\t0\nflags:\t0100000\nmnt_id:\t71\n";
-constexpr const char* kForWriting = "pos:\t0\nflags:\t0102001\nmnt_id:\t71\n";
-constexpr const char* kLocked =
+const FdInfo kForReading =
+    FdInfo::Parse("pos:\t0\nflags:\t0100000\nmnt_id:\t71\n");
+const FdInfo kForWriting =
+    FdInfo::Parse("pos:\t0\nflags:\t0102001\nmnt_id:\t71\n");
+const FdInfo kLocked = FdInfo::Parse(
     "pos:\t0\nflags:\t0100000\nmnt_id:\t71\n"
-    "lock:\t1: FLOCK  ADVISORY  WRITE 359 00:13:11691 0 EOF\n";
+    "lock:\t1: FLOCK  ADVISORY  WRITE 359 00:13:11691 0 EOF\n");
 
 OpenFile File(const std::string& name, mode_t mode = S_IFREG) {
   OpenFile file;
