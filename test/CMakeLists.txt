@@ -90,7 +90,6 @@ set_source_files_properties(
   unit/proto/tls_test.cc
   unit/supervisor/allocation_test.cc
   unit/supervisor/ioctl_test.cc unit/supervisor/kernel_abi_test.cc
-  unit/supervisor/timed_calls_test.cc
   PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # ssi_test(<name> LABEL unit|integration|cluster [TIMEOUT s]

@@ -69,8 +69,6 @@ ssi_library(checkpoint COLD
     files/sparse_files.cc
     processes/cpu_use.cc
     space/graft.cc
-    
-    processes/last_sleep.cc
     memory/snapshot_pages.cc
     files/suspended_leases.cc
     machine.cc
@@ -116,7 +114,8 @@ ssi_library(checkpoint COLD
     streams/terminal.cc
     processes/timed_waits.cc
     self_test.cc
-  DEPS ssi::base ssi::checkpoint_messages ssi::fs ssi::process PkgConfig::libzstd)
+  DEPS ssi::base ssi::checkpoint_messages ssi::fs ssi::process ssi::waits
+       PkgConfig::libzstd)
 set_source_files_properties(space/job_init_blob.S PROPERTIES
   COMPILE_DEFINITIONS "SSI_JOB_INIT=\"${CMAKE_CURRENT_BINARY_DIR}/job_init\""
   OBJECT_DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/job_init)

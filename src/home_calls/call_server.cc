@@ -15,7 +15,7 @@
 #include "process/memory/memory.h"
 #include "supervisor/call_table.h"
 #include "supervisor/shared_memory.h"
-#include "supervisor/timed_calls.h"
+#include "waits/timeouts.h"
 
 namespace ssi {
 
@@ -250,13 +250,12 @@ bool CallServer::AdjustTimeout(Registers& registers) {
     registers.FinishCall(registers.result());
     return true;
   }
-  auto limit = supervisor::TimeLeft(call, window.data());
+  auto limit = waits::TimeLeft(call, window.data());
   if (!limit) {
     return false;
   }
   Nanos now = clock_.Boot();
-  (void)supervisor::SetTimeLeft(call, window.data(),
-                                *limit - (now - call_.begun));
+  (void)waits::SetTimeLeft(call, window.data(), *limit - (now - call_.begun));
   call_.begun = now;
   registers.SetArgs(call.args);
   return true;

@@ -13,10 +13,11 @@
 #include "process/time/cpu_time.h"
 #include "process/tracing/tracee.h"
 #include "stand_in/interrupted_calls.h"
-#include "stand_in/restarted_call.h"
-#include "stand_in/sleep_sample.h"
 #include "stand_in/traced_run.h"
 #include "supervisor/call_table.h"
+#include "waits/last_sleep.h"
+#include "waits/restarted_call.h"
+#include "waits/timeouts.h"
 
 namespace ssi {
 
@@ -67,7 +68,8 @@ class Freezer {
   struct FreezingThread {
     Tracee tracee;
     // Sampled before the interrupt:
-    std::optional<SleepSample> mark;
+    PendingCall timed;  // with its full timeout; valid if `sched` is set
+    std::optional<waits::SchedSample> sched;
     std::string restart_wchan;
     std::optional<std::uint64_t> used;
     bool frozen = false;
@@ -124,13 +126,18 @@ class Freezer {
 
   [[nodiscard]] FreezingThread SampleThread(HostPid thread) const {
     FreezingThread one{.tracee = Tracee(thread),
-                       .mark = {},
+                       .timed = {},
+                       .sched = {},
                        .restart_wchan = {},
                        .used = {},
                        .wait = {}};
-    if (auto call = ReadThreadCall(thread)) {
-      one.mark = SampleSleep(pid_, thread, *call);
-      one.restart_wchan = ReadRestartWchan(thread, *call);
+    if (auto call = ReadThreadCall(thread); call && call->number) {
+      if (const auto limit = waits::UnpreservedTimeout(
+              pid_, thread, static_cast<int>(*call->number), call->args)) {
+        one.timed = {*call->number, call->args, *limit};
+        one.sched = waits::ReadSched(thread);
+      }
+      one.restart_wchan = waits::ReadRestartWchan(thread, *call);
     }
     return one;
   }
@@ -268,7 +275,14 @@ class Freezer {
     if (auto held = found_.waits.find(thread); held != found_.waits.end()) {
       return held->second.left();
     }
-    return one.mark ? EstimateDeadline(*one.mark, thread) : std::nullopt;
+    const auto slept =
+        one.sched ? waits::SleptUntilStop(thread, *one.sched) : std::nullopt;
+    if (!slept) {
+      return std::nullopt;
+    }
+    PendingCall call = one.timed;
+    call.left = std::max(Nanos(0), call.left - *slept);
+    return WaitDeadline{call, SystemClock().Monotonic() + call.left};
   }
 
   HostPid pid_;

@@ -20,7 +20,7 @@ struct FrozenThread {
   HostPid tid{};
   // The timed wait that the thread slept in, if known.
   std::optional<WaitDeadline> wait;
-  // Its wchan, if it was in restart_syscall(2); see restarted_call.h.
+  // Its wchan, if it was in restart_syscall(2); see waits/restarted_call.h.
   std::string restart_wchan;
 };
 

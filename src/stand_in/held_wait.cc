@@ -7,7 +7,7 @@
 #include "process/signals/signal_queues.h"
 #include "stand_in/interrupted_calls.h"
 #include "stand_in/traced_run.h"
-#include "supervisor/timed_calls.h"
+#include "waits/timeouts.h"
 
 namespace ssi {
 
@@ -16,7 +16,7 @@ namespace {
 // Returns the syscall's result on timeout: EAGAIN for sigtimedwait(2), semop(2)
 // and socket(7); the others return an event count.
 std::int64_t ResultOfTimeout(std::uint64_t nr) {
-  bool counts = supervisor::TimedCallOf(static_cast<int>(nr)) != nullptr &&
+  bool counts = waits::TimeoutOf(static_cast<int>(nr)) != nullptr &&
                 nr != SYS_rt_sigtimedwait && nr != SYS_semtimedop;
   return counts ? 0 : -EAGAIN;
 }

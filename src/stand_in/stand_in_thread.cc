@@ -7,11 +7,10 @@
 
 #include "process/capture.h"
 #include "process/signals/signal_order.h"
+#include "process/time/clock_offsets.h"
 #include "stand_in/interrupted_calls.h"
-#include "stand_in/restarted_call.h"
-#include "stand_in/sleep_sample.h"
-#include "supervisor/process_memory.h"
-#include "supervisor/timed_calls.h"
+#include "waits/restarted_call.h"
+#include "waits/timeouts.h"
 
 namespace ssi {
 
@@ -42,7 +41,7 @@ std::optional<MemoryRun> MemoryOfRestart(const Registers& registers) {
 Status StandInThread::Capture() {
   SSI_ASSIGN(image, CaptureThread(tracee, HomePid{Raw(tid())}));
   SSI_ASSIGN(queued, PeekOwnQueue(tid()));
-  RestoreOriginalCall(image.registers, restart_wchan);
+  waits::RestoreOriginalCall(image.registers, restart_wchan);
   if (WasInterruptedByStop(tid(), image.registers)) {
     image.registers.SetInterrupted(image.registers.call_number(),
                                    kRestartNoHand);
@@ -77,7 +76,7 @@ ThreadImage StandInThread::Leaving(bool alone) const {
     return leaving;
   }
   const CallArgs& args = leaving.pending->args;
-  if (!IsFutexWait(args)) {
+  if (!waits::IsFutexWait(args)) {
     leaving.pending.reset();
   } else if (alone) {
     return leaving;
@@ -85,8 +84,7 @@ ThreadImage StandInThread::Leaving(bool alone) const {
              wait->call.args == args) {
     leaving.pending = wait->At(now);
   } else {
-    ProcessMemory memory(tid());
-    auto limit = supervisor::TimeLeft(SYS_futex, args, memory);
+    auto limit = waits::TimeLeft(SYS_futex, args, tid());
     leaving.pending->left = limit.value_or(leaving.pending->left);
   }
   leaving.registers.SetInterrupted(SYS_futex, kRestartNoHand);
@@ -111,32 +109,19 @@ void StandInThread::RestartFromScratch() {
 
 Status StandInThread::MakeRestartBlock(Injector& injector) {
   const PendingCall& pending = *image.pending;
-  auto left = pending.left;
-  timespec time{left.count() / 1'000'000'000, left.count() % 1'000'000'000};
-  std::memcpy(window->data().data(), &time, sizeof time);
-  std::uint64_t time_at = Raw(window->remote_data());
-  CallArgs args = pending.args;
-  switch (pending.number) {
-    case SYS_poll:
-      args[2] = static_cast<std::uint64_t>(
-          std::chrono::ceil<std::chrono::milliseconds>(left).count());
-      break;
-    case SYS_nanosleep:
-      args[0] = time_at;
-      break;
-    case SYS_clock_nanosleep:
-      args[1] = 0;  // relative from now on
-      args[2] = time_at;
-      break;
-    case SYS_futex:
-      args[3] = time_at;
-      break;
-    default:
-      RestartFromScratch();  // this syscall has no restart block
-      return {};
+  const auto nr = static_cast<int>(pending.number);
+  const waits::Timeout* timeout = waits::TimeoutOf(nr);
+  if (timeout == nullptr || !timeout->has_restart_block) {
+    RestartFromScratch();
+    return {};
   }
-  SSI_ASSIGN(std::int64_t result,
-             injector.CallAndInterrupt(pending.number, args));
+  const timespec time = TimespecOf(pending.left);
+  std::memcpy(window->data().data(), &time, sizeof time);
+  SSI_ASSIGN(
+      std::int64_t result,
+      injector.CallAndInterrupt(
+          pending.number, waits::WithTimeLeft(nr, pending.args, pending.left,
+                                              window->remote_data())));
   if (result == kRestartBlock) {
     image.registers.SetInterrupted(pending.number, kRestartBlock);
   } else {

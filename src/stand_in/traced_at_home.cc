@@ -2,9 +2,9 @@
 
 #include "process/procfs/threads.h"
 #include "stand_in/interrupted_calls.h"
-#include "stand_in/sleep_sample.h"
 #include "stand_in/trace_options.h"
 #include "supervisor/call_table.h"
+#include "waits/timeouts.h"
 
 namespace ssi {
 
@@ -59,7 +59,8 @@ bool TracedAtHome::HoldFromStart(HostPid process, const Tracee& thread, int nr,
   }
   CallArgs args = registers->args();
   HostPid tid = thread.pid();
-  Nanos limit = UnpreservedTimeout(process, tid, nr, args).value_or(kForEver);
+  Nanos limit =
+      waits::UnpreservedTimeout(process, tid, nr, args).value_or(kForEver);
   PendingCall call{static_cast<std::uint64_t>(nr), args, limit};
   running.insert(tid);
   TraceForWait(thread);

@@ -11,8 +11,8 @@
 //    marshal_in.cc, and validate and place it in lay_out.cc.
 // 3. ioctl requests, prctl options, and fcntl and quota commands have their own
 //    tables (calls/ioctls.h, calls/prctls.h, option_args.cc).
-// 4. If the call has a timeout, add it to timed_calls.cc. If it takes an fd or
-//    a path, set its FileUse (file_use.h).
+// 4. If the call has a timeout, set its Timeout. If it takes an fd or a path,
+//    set its FileUse (file_use.h).
 // 5. Update the row count and the come-home lists in
 //    test/unit/supervisor/call_table_test.cc, and add a round trip against the
 //    kernel to a round_trip_*_test.cc.
@@ -92,6 +92,21 @@ enum RowFlags : std::uint32_t {
   kCreatesTimer = 1U << 10,  // argument 2 receives the timer id
 };
 
+// The timeout argument of a blocking call (waits/timeouts.h).
+struct Timeout {
+  enum Unit : std::uint8_t {
+    kNone,
+    kMillis,    // an int; negative: no limit
+    kTimeval,   // a pointer; NULL: no limit
+    kTimespec,  // the same
+  };
+  Unit unit = kNone;
+  std::uint8_t arg = 0;
+  // After a stop the kernel continues the call by restart_syscall(2).
+  bool has_restart_block = false;
+  std::uint8_t remaining = 0;  // if not 0, the argument that gets the time left
+};
+
 // A rule that selects the class by an argument. The first matching rule wins;
 // if none matches, the row's own class applies. Values are compared in their
 // low 32 bits, since the kernel ignores the rest for every argument tested
@@ -119,6 +134,7 @@ struct CallRow {
   std::uint32_t flags = kNoFlags;
   std::span<const ArgRule> rules{};
   FileUse files = FileUse::kNone;
+  Timeout timeout{};
 
   // Chainable setters, so that a row fits on one line.
   [[nodiscard]] constexpr CallRow With(Special value) const {
@@ -139,6 +155,11 @@ struct CallRow {
   [[nodiscard]] constexpr CallRow With(FileUse value) const {
     CallRow row = *this;
     row.files = value;
+    return row;
+  }
+  [[nodiscard]] constexpr CallRow With(Timeout value) const {
+    CallRow row = *this;
+    row.timeout = value;
     return row;
   }
   [[nodiscard]] constexpr bool Has(RowFlags flag) const {

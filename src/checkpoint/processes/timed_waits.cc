@@ -5,20 +5,20 @@
 #include <time.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <optional>
 
 #include "checkpoint/processes/held_process.h"
-#include "checkpoint/processes/last_sleep.h"
 #include "checkpoint/processes/stopped_job.h"
 #include "process/kernel.h"
-#include "process/memory/memory.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/status_text.h"
 #include "process/procfs/thread_call.h"
 #include "process/procfs/threads.h"
 #include "process/signals/signal_queues.h"
+#include "process/time/clock_offsets.h"
+#include "waits/last_sleep.h"
+#include "waits/timeouts.h"
 
 namespace ssi::checkpoint {
 
@@ -26,37 +26,28 @@ namespace {
 
 constexpr Nanos kForever = Nanos::max();
 
-// A system call that uses a restart block or fails with EINTR when stopped, and
-// the index of its timeout argument.
-struct TimedCall {
-  std::uint64_t number = 0;
-  std::size_t time = 0;
-  std::optional<std::size_t> left;  // argument for the remaining time
-  std::int64_t interrupted = kRestartBlock;
-};
-constexpr std::array kTimedCalls = {
-    TimedCall{SYS_nanosleep, 0, 1},
-    TimedCall{SYS_clock_nanosleep, 2, 3},
-    TimedCall{SYS_poll, 2, std::nullopt},
-    TimedCall{SYS_futex, 3, std::nullopt},
-    TimedCall{SYS_epoll_wait, 3, std::nullopt, -EINTR},
-    TimedCall{SYS_epoll_pwait, 3, std::nullopt, -EINTR}};
+using waits::Timeout;
 
-const TimedCall* FindTimed(std::uint64_t nr) {
-  const auto* found =
-      std::find_if(kTimedCalls.begin(), kTimedCalls.end(),
-                   [nr](const auto& call) { return call.number == nr; });
-  return found == kTimedCalls.end() ? nullptr : found;
+// Returns nullptr unless the call can be renewed: by a new restart block, or by
+// calling it again with the timeout in a register.
+const Timeout* FindTimed(std::uint64_t nr) {
+  const Timeout* timeout = waits::TimeoutOf(static_cast<int>(nr));
+  return timeout != nullptr && (timeout->has_restart_block ||
+                                timeout->unit == Timeout::kMillis)
+             ? timeout
+             : nullptr;
+}
+
+CallArgs ArgsOf(const Wait& wait) {
+  CallArgs args{};
+  std::copy(wait.args().begin(), wait.args().end(), args.begin());
+  return args;
 }
 
 bool HasAbsoluteTimeout(const Wait& wait) {
   constexpr std::uint64_t kOptions = FUTEX_PRIVATE_FLAG | FUTEX_CLOCK_REALTIME;
   return wait.number() == SYS_futex &&
          (wait.args(1) & ~kOptions) == FUTEX_WAIT_BITSET;
-}
-
-bool HasMillis(const TimedCall& call) {
-  return call.number == SYS_poll || call.interrupted == -EINTR;
 }
 
 bool IsSameWait(const Wait& a, const Wait& b) {
@@ -74,28 +65,19 @@ const Wait* FindBefore(const Wait& wait, const Manifest& before) {
   return nullptr;
 }
 
-Nanos ReadTime(HostPid thread, std::uint64_t address) {
-  auto time = ReadObject<timespec>(thread, RemoteAddr{address});
-  return time ? InNanos(*time) : kForever;
+bool ReportsRemainingTime(const Wait& wait, const Timeout& call) {
+  return call.remaining != 0 && wait.args(call.remaining) != 0;
 }
 
 // Returns the remaining time if the kernel has written it, else the timeout.
-Nanos LimitOf(const Wait& wait, const TimedCall& call) {
-  const HostPid thread{wait.thread()};
-  auto time = wait.args(static_cast<int>(call.time));
-  if (HasMillis(call)) {
-    auto milliseconds = static_cast<std::int32_t>(time);
-    return milliseconds < 0 ? kForever
-                            : std::chrono::milliseconds(milliseconds);
+Nanos LimitOf(const Wait& wait, const Timeout& call) {
+  CallArgs args = ArgsOf(wait);
+  if (ReportsRemainingTime(wait, call)) {
+    args.at(call.arg) = args.at(call.remaining);
   }
-  if (call.left && wait.args(static_cast<int>(*call.left)) != 0) {
-    time = wait.args(static_cast<int>(*call.left));
-  }
-  return ReadTime(thread, time);
-}
-
-bool ReportsRemainingTime(const Wait& wait, const TimedCall& call) {
-  return call.left && wait.args(static_cast<int>(*call.left)) != 0;
+  return waits::TimeLeft(static_cast<int>(wait.number()), args,
+                         HostPid{wait.thread()})
+      .value_or(kForever);
 }
 
 Nanos After(Nanos begin, Nanos limit) {
@@ -124,7 +106,7 @@ const Wait* FindMark(const Wait& wait, const Manifest& marks) {
   if (mark == nullptr || mark->number() != wait.number()) {
     return nullptr;
   }
-  auto sched = ReadSched(HostPid{wait.thread()});
+  auto sched = waits::ReadSched(HostPid{wait.thread()});
   return sched && sched->sleeps == mark->sleeps() + 1 ? mark : nullptr;
 }
 
@@ -148,15 +130,16 @@ Result<std::optional<Wait>> FindWait(HostPid thread, const Manifest& before,
   if (wait->number() == SYS_restart_syscall && known != nullptr) {
     wait->set_number(known->number());
   }
-  const TimedCall* call = FindTimed(wait->number());
+  const Timeout* call = FindTimed(wait->number());
   if (call == nullptr) {
     return std::nullopt;
   }
-  if (call->interrupted == -EINTR && HasPendingHandler(thread)) {
+  if (!call->has_restart_block && HasPendingHandler(thread)) {
     return std::nullopt;
   }
   SSI_ASSIGN(auto held, HeldProcess::HoldThread(thread));
-  if (held->registers().result() != call->interrupted) {
+  if (held->registers().result() !=
+      (call->has_restart_block ? kRestartBlock : -EINTR)) {
     return std::nullopt;
   }
   const Nanos limit = LimitOf(*wait, *call);
@@ -191,29 +174,25 @@ void DropEndedPauses(Manifest& manifest) {
 }
 
 Status RenewWait(const Wait& wait, Nanos now) {
-  const TimedCall& call = *FindTimed(wait.number());
-  if (call.interrupted == -EINTR && HasPendingHandler(HostPid{wait.thread()})) {
+  const Timeout& call = *FindTimed(wait.number());
+  if (!call.has_restart_block && HasPendingHandler(HostPid{wait.thread()})) {
     return {};  // a signal has arrived meanwhile
   }
   SSI_ASSIGN(auto held, HeldProcess::HoldThread(HostPid{wait.thread()}));
   if (Raw(held->registers().sp()) != wait.stack()) {
     return {};  // a signal handler has interrupted the wait
   }
-  CallArgs args{};
-  std::copy(wait.args().begin(), wait.args().end(), args.begin());
-  const Nanos left = std::max(Nanos(1), Nanos(wait.until()) - now);
-  const bool until_then =
-      !HasAbsoluteTimeout(wait) && Nanos(wait.until()) != kForever;
-  if (until_then && HasMillis(call)) {
-    args[call.time] = static_cast<std::uint64_t>(
-        std::chrono::ceil<std::chrono::milliseconds>(left).count());
-  } else if (until_then) {
-    const auto whole = std::chrono::floor<std::chrono::seconds>(left);
-    const timespec time{whole.count(), (left - whole).count()};
-    SSI_ASSIGN(RemoteAddr at, held->Place(std::as_bytes(std::span(&time, 1))));
-    args[call.time] = Raw(at);
+  CallArgs args = ArgsOf(wait);
+  if (!HasAbsoluteTimeout(wait) && Nanos(wait.until()) != kForever) {
+    const Nanos left = std::max(Nanos(1), Nanos(wait.until()) - now);
+    const timespec time = TimespecOf(left);
+    SSI_ASSIGN(const RemoteAddr at,
+               call.unit == Timeout::kMillis
+                   ? RemoteAddr{}
+                   : held->Place(std::as_bytes(std::span(&time, 1))));
+    args = waits::WithTimeLeft(static_cast<int>(wait.number()), args, left, at);
   }
-  if (call.interrupted == -EINTR) {
+  if (!call.has_restart_block) {
     held->CallAgain(wait.number(), args);
     return {};
   }
@@ -248,15 +227,15 @@ void MarkWaits(std::span<const HostPid> processes, Manifest& manifest) {
   MarkPauses(
       SleepsOfStopped(processes.front()) ? processes.first(0) : processes,
       manifest);
-  SleepTimes times;
+  waits::SleepTimes times;
   for (HostPid pid : processes) {
     auto threads = ThreadsOf(pid);
     for (HostPid thread : threads.value_or(std::vector<HostPid>())) {
       // Read before the call, so that any later wakeup changes the sleep count.
-      auto sched = ReadSched(thread);
+      auto sched = waits::ReadSched(thread);
       auto wait = sched ? ReadWait(thread) : std::nullopt;
-      const TimedCall* call = wait ? FindTimed(wait->number()) : nullptr;
-      auto since = call != nullptr ? times.Since(thread, *sched) : std::nullopt;
+      const Timeout* call = wait ? FindTimed(wait->number()) : nullptr;
+      auto since = call != nullptr ? times.Since(*sched) : std::nullopt;
       if (since) {
         wait->set_sleeps(sched->sleeps);
         wait->set_until(After(*since, LimitOf(*wait, *call)).count());

@@ -8,8 +8,7 @@
 
 #include "process/kernel.h"
 #include "remote/calls/away_calls.h"
-#include "supervisor/process_memory.h"
-#include "supervisor/timed_calls.h"
+#include "waits/timeouts.h"
 
 namespace ssi {
 
@@ -24,8 +23,7 @@ void AwayCalls::Sleep(const Notification& call) {
   }
   // FUTEX_WAIT with a timeout, or a per-process clock: the kernel does the
   // waiting, and the remaining time is derived from the start time.
-  ProcessMemory memory(parts_.thread_id);
-  auto left = supervisor::TimeLeft(call.number, call.args, memory);
+  auto left = waits::TimeLeft(call.number, call.args, parts_.thread_id);
   auto before = TakePending(call.args);
   began_.reset();
   time_is_up_ = false;

@@ -15,8 +15,8 @@
 #include "process/kernel.h"
 #include "proto/session_frames.h"
 #include "supervisor/call_table.h"
-#include "supervisor/timed_calls.h"
 #include "supervisor/transfers.h"
+#include "waits/timeouts.h"
 
 namespace ssi {
 
@@ -54,8 +54,7 @@ bool Forwarder::Forward(const supervisor::CallRow& row, const CallArgs& args,
     return false;
   }
   time_is_up_ = false;
-  bool by_socket =
-      before.left && !supervisor::SetTimeLeft(request_, *before.left);
+  bool by_socket = before.left && !waits::SetTimeLeft(request_, *before.left);
   if (before.done > 0) {
     request_.pieces.SkipTo(before.done);
     (void)supervisor::MarshalNext(request_, *memory_);
@@ -65,7 +64,7 @@ bool Forwarder::Forward(const supervisor::CallRow& row, const CallArgs& args,
   cut_.reset();
   finish_ = std::move(finish);
   adjust_ = std::move(adjust);
-  limit_ = by_socket ? before.left : supervisor::TimeLeft(request_);
+  limit_ = by_socket ? before.left : waits::TimeLeft(request_);
   started_ = clock_.Boot();
   of_file_ = before.is_follow_up;
   if (by_socket) {

@@ -36,7 +36,8 @@ inline constexpr CallRow kDescriptorCalls[] = {
     Home(7, "poll",
          {ArrayInOut(1, 8, kMaxBulk, LengthType::kUint, OutRule::kRevents),
           kLength, kInt},
-         kManyFds),
+         kManyFds)
+        .With(Timeout{Timeout::kMillis, 2, true}),
     Home(8, "lseek", {kFd, kInt, kFlags}).With(Does::kSeeks),
     Else(ForNow(16, "ioctl", {kFd, kInt, Kind(ArgKind::kIoctl)},
                 "unknown request"))
@@ -56,7 +57,8 @@ inline constexpr CallRow kDescriptorCalls[] = {
         .With(kEintrAtFreeze)
         .With(Does::kWrites),
     Home(22, "pipe", {Out(8)}).With(kCreatesFdPair),
-    Home(23, "select", {kLength, FdSet(0), FdSet(0), FdSet(0), TimeLimit()}),
+    Home(23, "select", {kLength, FdSet(0), FdSet(0), FdSet(0), TimeLimit()})
+        .With(Timeout{Timeout::kTimeval, 4}),
     Home(32, "dup", {kFd}).With(kCreatesFd).With(Does::kCopies),
     Home(33, "dup2", {kFd, kFd}).With(kCreatesFd).With(Does::kCopies),
     // The offset is written back whatever the result.
@@ -84,17 +86,20 @@ inline constexpr CallRow kDescriptorCalls[] = {
     Home(221, "fadvise64", {kFd, kInt, kInt, kFlags}).With(Does::kAdvises),
     Home(232, "epoll_wait", {kFd, kEpollEvents, kLength, kInt})
         .With(kEintrAtFreeze)
-        .With(Does::kAtHome),
+        .With(Does::kAtHome)
+        .With(Millis(3)),
     Home(233, "epoll_ctl", {kFd, kInt, kFd, In(12)}).With(Does::kAtHome),
     Home(270, "pselect6",
          {kLength, FdSet(0), FdSet(0), FdSet(0), TimeLimit(),
           Kind(ArgKind::kSigsetPair)})
-        .With(kTemporaryMask),
+        .With(kTemporaryMask)
+        .With(Timespec(4)),
     Home(271, "ppoll",
          {ArrayInOut(1, 8, kMaxBulk, LengthType::kUint, OutRule::kRevents),
           kLength, TimeLimit(), Sigset(4), kLength},
          kManyFds)
-        .With(kTemporaryMask),
+        .With(kTemporaryMask)
+        .With(Timespec(2)),
     Home(275, "splice", {kFd, InOut(8), kFd, InOut(8), kInt, kFlags},
          kMovesSome)
         .With(kEintrAtFreeze)
@@ -110,7 +115,8 @@ inline constexpr CallRow kDescriptorCalls[] = {
          {kFd, kEpollEvents, kLength, kInt, Sigset(5), kLength})
         .With(kEintrAtFreeze)
         .With(kTemporaryMask)
-        .With(Does::kAtHome),
+        .With(Does::kAtHome)
+        .With(Millis(3)),
     Home(282, "signalfd", {kFd, Sigset(2), kLength})
         .With(kCreatesFd)
         .With(Does::kAtHome),
@@ -158,7 +164,8 @@ inline constexpr CallRow kDescriptorCalls[] = {
          {kFd, kEpollEvents, kLength, In(16), Sigset(5), kLength})
         .With(kEintrAtFreeze)
         .With(kTemporaryMask)
-        .With(Does::kAtHome),
+        .With(Does::kAtHome)
+        .With(Timespec(3)),
     Home(447, "memfd_secret", {kFlags},
          "a shared mapping of it brings the process home")
         .With(kCreatesFd),

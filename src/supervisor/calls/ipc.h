@@ -41,11 +41,14 @@ inline constexpr CallRow kIpcCalls[] = {
     Home(70, "msgrcv", {kInt, kMessageOut, kLength, kInt, kFlags}),
     Home(71, "msgctl", {kInt, kInt, kIpcBuffer}),
     Local(207, "io_destroy", kNoContext),
-    Local(208, "io_getevents", kNoContext).With(kEintrAtFreeze),
+    Local(208, "io_getevents", kNoContext)
+        .With(kEintrAtFreeze)
+        .With(Timespec(4)),
     Local(209, "io_submit", kNoContext),
     Local(210, "io_cancel", kNoContext),
     Home(220, "semtimedop", {kInt, kSemOperations, kLength, In(16)})
-        .With(kEintrAtFreeze),
+        .With(kEintrAtFreeze)
+        .With(Timespec(3)),
     Home(240, "mq_open", {kPath, kFlags, kFlags, In(64)})
         .With(kCreatesFd)
         .With(Does::kAtHome),
@@ -68,7 +71,8 @@ inline constexpr CallRow kIpcCalls[] = {
           Kind(ArgKind::kKeyctl), Kind(ArgKind::kKeyctl)}),
     Local(333, "io_pgetevents", kNoContext)
         .With(kEintrAtFreeze)
-        .With(kTemporaryMask),
+        .With(kTemporaryMask)
+        .With(Timespec(4)),
 };
 
 }  // namespace ssi::supervisor::rows

@@ -104,7 +104,9 @@ inline constexpr CallRow kProcessCalls[] = {
     Both(160, "setrlimit", {kInt, In(16)}, Special::kLimits)
         .With(Does::kLimits),
     Local(186, "gettid"),
-    Local(202, "futex").With(kFutexRules),
+    Local(202, "futex")
+        .With(kFutexRules)
+        .With(Timeout{Timeout::kTimespec, 3, true}),
     Home(203, "sched_setaffinity",
          {kInt, kLength,
           ArrayIn(1, 1, kMaxCpuMask, LengthType::kUint, Overlong::kTruncate)},

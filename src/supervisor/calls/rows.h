@@ -71,6 +71,13 @@ constexpr CallRow Permanent(int nr, std::string_view name, Note reason) {
   return row;
 }
 
+constexpr Timeout Millis(std::uint8_t arg) {
+  return {Timeout::kMillis, arg};
+}
+constexpr Timeout Timespec(std::uint8_t arg) {
+  return {Timeout::kTimespec, arg};
+}
+
 // ---- rules -----------------------------------------------------------------
 
 // Selects `call_class` if argument `arg`, masked with `mask`, equals `value`.

@@ -28,7 +28,8 @@ inline constexpr CallRow kSignalCalls[] = {
           kLength}),
     Home(128, "rt_sigtimedwait",
          {Sigset(3), Out(kSiginfoSize, OutRule::kPositive), In(16), kLength})
-        .With(kEintrAtFreeze),
+        .With(kEintrAtFreeze)
+        .With(Timespec(2)),
     Home(129, "rt_sigqueueinfo", {kInt, kInt, In(kSiginfoSize)}),
     Home(130, "rt_sigsuspend", {Sigset(1), kLength}).With(kTemporaryMask),
     Local(131, "sigaltstack"),

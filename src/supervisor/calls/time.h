@@ -54,7 +54,8 @@ inline constexpr Note kCpuTimes =
     "CPU-time timers count both nodes, based on usage reports";
 
 inline constexpr CallRow kTimeCalls[] = {
-    Told(35, "nanosleep", Special::kSleep),
+    Told(35, "nanosleep", Special::kSleep)
+        .With(Timeout{Timeout::kTimespec, 0, true, 1}),
     Home(36, "getitimer", {kInt, Out(32)}, kCpuTimes).With(Special::kTimer),
     Home(37, "alarm", {kInt32}),
     Home(38, "setitimer", {kInt, In(32), Out(32)}, kCpuTimes)
@@ -82,7 +83,8 @@ inline constexpr CallRow kTimeCalls[] = {
     Home(229, "clock_getres", {kInt, Out(16)}).With(kGetResolutionRules),
     Home(230, "clock_nanosleep", {kInt, kFlags, In(16), MaybeOut(16)},
          "sleeps on the same clock that the process reads")
-        .With(kSleepRules),
+        .With(kSleepRules)
+        .With(Timeout{Timeout::kTimespec, 2, true, 3}),
     Home(305, "clock_adjtime", {kInt, InOut(kTimexSize)}),
 };
 

@@ -4,7 +4,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "checkpoint/processes/last_sleep.h"
+#include "waits/last_sleep.h"
 
 namespace ssi::checkpoint {
 namespace {
@@ -44,7 +44,7 @@ TEST_CASE(
 }
 
 TEST_CASE("the kernel tells when a thread last ran") {
-  auto sched = ParseSched(
+  auto sched = waits::ParseSched(
       "cat (10260, #threads: 1)\n---------\n"
       "se.exec_start                                :        442714.988088\n"
       "nr_switches                                  :                    9\n"
@@ -52,8 +52,9 @@ TEST_CASE("the kernel tells when a thread last ran") {
   REQUIRE(sched);
   CHECK(sched->ran == Nanos(442'714'988'088));
   CHECK(sched->sleeps == 7);
-  CHECK_FALSE(ParseSched(""));
-  CHECK_FALSE(ParseSched("\nse.exec_start : 4\nnr_voluntary_switches : 7\n"));
+  CHECK_FALSE(waits::ParseSched(""));
+  CHECK_FALSE(
+      waits::ParseSched("\nse.exec_start : 4\nnr_voluntary_switches : 7\n"));
 }
 
 }  // namespace

@@ -1,4 +1,3 @@
 ssi_test(stand_in_unit_test LABEL unit
   SOURCES unit/stand_in/mapped_files_test.cc
-          unit/stand_in/restarted_call_test.cc
   DEPS ssi::stand_in ssi_test_support)

@@ -25,6 +25,5 @@ ssi_test(supervisor_test LABEL unit
           unit/supervisor/round_trip_process_test.cc
           unit/supervisor/round_trip_sockets_test.cc
           unit/supervisor/round_trip_wait_test.cc
-          unit/supervisor/timed_calls_test.cc
           unit/supervisor/killable_wait_test.cc
   DEPS ssi::supervisor)

@@ -1,4 +1,4 @@
-#include "checkpoint/processes/last_sleep.h"
+#include "waits/last_sleep.h"
 
 #include <sched.h>
 
@@ -8,7 +8,7 @@
 #include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
 
-namespace ssi::checkpoint {
+namespace ssi::waits {
 
 namespace {
 
@@ -44,7 +44,7 @@ std::optional<Nanos> MeasureSchedClockOffset(std::int64_t cpu) {
 
 }  // namespace
 
-std::optional<SchedText> ParseSched(std::string_view text) {
+std::optional<SchedSample> ParseSched(std::string_view text) {
   // Milliseconds with a fraction of six digits.
   const auto ran = FieldOf(text, "\nse.exec_start");
   const auto point = std::min(ran.find('.'), ran.size());
@@ -56,27 +56,35 @@ std::optional<SchedText> ParseSched(std::string_view text) {
   if (!whole || !rest || !sleeps) {
     return std::nullopt;
   }
-  return SchedText{Nanos(*whole * 1'000'000 + *rest), *sleeps};
+  return SchedSample{Nanos(*whole * 1'000'000 + *rest), *sleeps};
 }
 
-std::optional<SchedText> ReadSched(HostPid thread) {
-  auto text = ReadProc(thread, "sched");
-  return text ? ParseSched(*text) : std::nullopt;
-}
-
-std::optional<Nanos> SleepTimes::Since(HostPid thread, const SchedText& sched) {
-  constexpr std::size_t kProcessor = 39;
-  auto stat = StatFields::ReadThread(thread);
-  auto cpu = stat ? stat->Number(kProcessor) : std::nullopt;
-  if (!cpu) {
+std::optional<SchedSample> ReadSched(HostPid thread) {
+  constexpr std::size_t kProcessor = 39;  // proc_pid_stat(5)
+  auto sched = ParseSched(ReadProc(thread, "sched").value_or(""));
+  const auto stat = StatFields::ReadThread(thread);
+  if (!sched || !stat) {
     return std::nullopt;
   }
-  auto [ahead, is_new] = ahead_.try_emplace(*cpu);
+  sched->cpu = stat->Number(kProcessor).value_or(-1);
+  return sched;
+}
+
+std::optional<Nanos> SleptUntilStop(HostPid thread, const SchedSample& before) {
+  const auto now = ReadSched(thread);
+  // The stop itself counts as one switch.
+  return now && now->cpu == before.cpu && now->sleeps == before.sleeps + 1
+             ? std::optional(std::max(Nanos(0), now->ran - before.ran))
+             : std::nullopt;
+}
+
+std::optional<Nanos> SleepTimes::Since(const SchedSample& sched) {
+  auto [ahead, is_new] = ahead_.try_emplace(sched.cpu);
   if (is_new) {
-    ahead->second = MeasureSchedClockOffset(*cpu);
+    ahead->second = MeasureSchedClockOffset(sched.cpu);
   }
   return ahead->second ? std::optional(sched.ran + *ahead->second)
                        : std::nullopt;
 }
 
-}  // namespace ssi::checkpoint
+}  // namespace ssi::waits

@@ -1,4 +1,4 @@
-#include "stand_in/restarted_call.h"
+#include "waits/restarted_call.h"
 
 #include <linux/futex.h>
 #include <sys/syscall.h>
@@ -6,7 +6,7 @@
 #include "process/kernel.h"
 #include "process/procfs/proc_files.h"
 
-namespace ssi {
+namespace ssi::waits {
 
 namespace {
 
@@ -30,14 +30,14 @@ std::string ReadRestartWchan(HostPid thread, const ThreadCall& call) {
   return ReadProc(thread, "wchan").value_or("0");
 }
 
-std::uint64_t RestartedCall(const CallArgs& args, std::string_view place) {
-  if (place.find("futex") != place.npos) {
+std::uint64_t RestartedCall(const CallArgs& args, std::string_view wchan) {
+  if (wchan.find("futex") != wchan.npos) {
     return SYS_futex;
   }
-  if (place.find("poll") != place.npos) {
+  if (wchan.find("poll") != wchan.npos) {
     return SYS_poll;
   }
-  bool known = !place.empty() && place != "0";
+  bool known = !wchan.empty() && wchan != "0";
   if (args[0] < kMinAddress) {
     // poll(NULL, 0, ms) has an int as its third argument.
     bool polls = !known && args[1] == 0 && args[2] < kMinAddress;
@@ -50,15 +50,15 @@ std::uint64_t RestartedCall(const CallArgs& args, std::string_view place) {
   return !known && counts ? SYS_poll : SYS_nanosleep;
 }
 
-void RestoreOriginalCall(Registers& registers, std::string_view place) {
+void RestoreOriginalCall(Registers& registers, std::string_view wchan) {
   if (registers.AboutToRestart(SYS_restart_syscall)) {
     registers.UndoRestart(kRestartBlock);
   }
   if (registers.InCall() && registers.call_number() == SYS_restart_syscall &&
       IsRestart(registers.result())) {
-    registers.SetInterrupted(RestartedCall(registers.args(), place),
+    registers.SetInterrupted(RestartedCall(registers.args(), wchan),
                              registers.result());
   }
 }
 
-}  // namespace ssi
+}  // namespace ssi::waits

@@ -1,11 +1,18 @@
-#include "supervisor/timed_calls.h"
+#include "waits/timeouts.h"
+
+#include <linux/futex.h>
+#include <sys/syscall.h>
+#include <time.h>
 
 #include <algorithm>
 #include <array>
 #include <cstring>
 #include <limits>
 
-namespace ssi::supervisor {
+#include "process/descriptors/socket_state.h"
+#include "supervisor/process_memory.h"
+
+namespace ssi::waits {
 
 namespace {
 
@@ -14,22 +21,9 @@ using std::chrono::microseconds;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr TimedCall kTimedCalls[] = {
-    {7, 2, TimeUnit::kMillis},      // poll
-    {23, 4, TimeUnit::kTimeval},    // select
-    {35, 0, TimeUnit::kTimespec},   // nanosleep
-    {128, 2, TimeUnit::kTimespec},  // rt_sigtimedwait
-    {202, 3, TimeUnit::kTimespec},  // futex
-    {208, 4, TimeUnit::kTimespec},  // io_getevents
-    {220, 3, TimeUnit::kTimespec},  // semtimedop
-    {230, 2, TimeUnit::kTimespec},  // clock_nanosleep
-    {232, 3, TimeUnit::kMillis},    // epoll_wait
-    {270, 4, TimeUnit::kTimespec},  // pselect6
-    {271, 2, TimeUnit::kTimespec},  // ppoll
-    {281, 3, TimeUnit::kMillis},    // epoll_pwait
-    {333, 4, TimeUnit::kTimespec},  // io_pgetevents
-    {441, 3, TimeUnit::kTimespec},  // epoll_pwait2
-};
+using supervisor::BufferEntry;
+using supervisor::CallRequest;
+using supervisor::LaidOutCall;
 
 // struct timeval and struct timespec: two longs.
 struct Pair {
@@ -37,16 +31,16 @@ struct Pair {
   std::int64_t fraction = 0;
 };
 
-std::optional<Nanos> Decode(const Pair& pair, TimeUnit unit) {
+std::optional<Nanos> Decode(const Pair& pair, Timeout::Unit unit) {
   constexpr std::int64_t kMaxWholeSeconds =
       std::numeric_limits<std::int64_t>::max() / 1'000'000'000;
   if (pair.seconds < 0 || pair.fraction < 0) {
     return std::nullopt;
   }
   std::int64_t per_second =
-      unit == TimeUnit::kTimeval ? 1'000'000 : 1'000'000'000;
+      unit == Timeout::kTimeval ? 1'000'000 : 1'000'000'000;
   // Only select accepts a fraction of more than one second.
-  if (unit == TimeUnit::kTimespec && pair.fraction >= per_second) {
+  if (unit == Timeout::kTimespec && pair.fraction >= per_second) {
     return std::nullopt;
   }
   std::int64_t whole = pair.fraction / per_second;
@@ -57,8 +51,8 @@ std::optional<Nanos> Decode(const Pair& pair, TimeUnit unit) {
   return Nanos(seconds(pair.seconds + whole)) + rest;
 }
 
-Pair Encode(Nanos left, TimeUnit unit) {
-  if (unit == TimeUnit::kTimeval) {
+Pair Encode(Nanos left, Timeout::Unit unit) {
+  if (unit == Timeout::kTimeval) {
     auto micros = ceil<microseconds>(left).count();
     return {micros / 1'000'000, micros % 1'000'000};
   }
@@ -81,15 +75,14 @@ std::uint64_t EncodeMillis(Nanos left) {
 
 // Returns the index of the timeout's buffer, or the buffer count if it is
 // absent.
-std::size_t IndexOf(std::span<const BufferEntry> buffers,
-                    const TimedCall& call) {
+std::size_t IndexOf(std::span<const BufferEntry> buffers, const Timeout& call) {
   std::size_t i = 0;
   while (i < buffers.size() && buffers[i].arg != call.arg) {
     ++i;
   }
   return i;
 }
-std::span<std::byte> LimitOf(CallRequest& request, const TimedCall& call) {
+std::span<std::byte> LimitOf(CallRequest& request, const Timeout& call) {
   std::size_t i = IndexOf(request.head.Buffers(), call);
   if (i == request.head.buffer_count) {
     return {};
@@ -97,7 +90,7 @@ std::span<std::byte> LimitOf(CallRequest& request, const TimedCall& call) {
   return request.data.bytes().subspan(request.offset[i], sizeof(Pair));
 }
 template <typename Byte>
-std::span<Byte> LimitOf(const LaidOutCall& laid_out, const TimedCall& call,
+std::span<Byte> LimitOf(const LaidOutCall& laid_out, const Timeout& call,
                         std::span<Byte> window) {
   std::span buffers(laid_out.buffers);
   std::size_t i = IndexOf(buffers.first(laid_out.buffer_count), call);
@@ -107,14 +100,13 @@ std::span<Byte> LimitOf(const LaidOutCall& laid_out, const TimedCall& call,
   return window.subspan(laid_out.offsets[i], sizeof(Pair));
 }
 
-std::optional<Nanos> Read(const TimedCall& call, const CallArgs& args,
+std::optional<Nanos> Read(int nr, const CallArgs& args,
                           std::span<const std::byte> limit) {
-  constexpr int kClockNanosleepCall = 230;
-  constexpr std::uint64_t kAbsolute = 1;  // TIMER_ABSTIME
-  if (call.nr == kClockNanosleepCall && (args[1] & kAbsolute) != 0) {
+  const Timeout& call = *TimeoutOf(nr);
+  if (nr == SYS_clock_nanosleep && (args[1] & TIMER_ABSTIME) != 0) {
     return std::nullopt;  // an absolute time is the same on restart
   }
-  if (call.unit == TimeUnit::kMillis) {
+  if (call.unit == Timeout::kMillis) {
     return DecodeMillis(args.at(call.arg));
   }
   if (limit.empty()) {
@@ -125,10 +117,10 @@ std::optional<Nanos> Read(const TimedCall& call, const CallArgs& args,
   return Decode(pair, call.unit);
 }
 
-bool Replace(const TimedCall& call, CallArgs& args, std::span<std::byte> limit,
+bool Replace(const Timeout& call, CallArgs& args, std::span<std::byte> limit,
              Nanos left) {
   left = std::max(left, Nanos::zero());
-  if (call.unit == TimeUnit::kMillis) {
+  if (call.unit == Timeout::kMillis) {
     if (!DecodeMillis(args.at(call.arg))) {
       return false;
     }
@@ -145,13 +137,18 @@ bool Replace(const TimedCall& call, CallArgs& args, std::span<std::byte> limit,
 
 }  // namespace
 
-const TimedCall* TimedCallOf(int nr) {
-  const auto* call = std::ranges::find(kTimedCalls, nr, &TimedCall::nr);
-  return call == std::end(kTimedCalls) ? nullptr : call;
+const Timeout* TimeoutOf(int nr) {
+  const auto* row = supervisor::FindCall(nr);
+  return row == nullptr || row->timeout.unit == Timeout::kNone ? nullptr
+                                                               : &row->timeout;
+}
+
+bool IsFutexWait(const CallArgs& args) {
+  return (static_cast<int>(args[1]) & FUTEX_CMD_MASK) == FUTEX_WAIT;
 }
 
 std::optional<Nanos> TimeLeft(const CallRequest& request) {
-  const TimedCall* call = TimedCallOf(request.row->nr);
+  const Timeout* call = TimeoutOf(request.row->nr);
   if (call == nullptr) {
     return std::nullopt;
   }
@@ -160,24 +157,24 @@ std::optional<Nanos> TimeLeft(const CallRequest& request) {
   if (i < request.head.buffer_count) {
     limit = request.data.bytes().subspan(request.offset[i], sizeof(Pair));
   }
-  return Read(*call, request.head.args, limit);
+  return Read(request.row->nr, request.head.args, limit);
 }
 
 std::optional<Nanos> TimeLeft(const LaidOutCall& call,
                               std::span<const std::byte> window) {
-  const TimedCall* timed = TimedCallOf(call.nr);
+  const Timeout* timed = TimeoutOf(call.nr);
   return timed == nullptr
              ? std::nullopt
-             : Read(*timed, call.args, LimitOf(call, *timed, window));
+             : Read(call.nr, call.args, LimitOf(call, *timed, window));
 }
 
 std::optional<Nanos> TimeLeft(int nr, const CallArgs& args,
-                              GuestMemory& memory) {
-  const TimedCall* call = TimedCallOf(nr);
+                              supervisor::GuestMemory& memory) {
+  const Timeout* call = TimeoutOf(nr);
   if (call == nullptr) {
     return std::nullopt;
   }
-  if (call->unit == TimeUnit::kMillis) {
+  if (call->unit == Timeout::kMillis) {
     return DecodeMillis(args.at(call->arg));
   }
   std::array<std::byte, sizeof(Pair)> bytes{};
@@ -185,19 +182,49 @@ std::optional<Nanos> TimeLeft(int nr, const CallArgs& args,
   if (Raw(from) == 0 || memory.Read(from, bytes) != bytes.size()) {
     return std::nullopt;
   }
-  return Read(*call, args, bytes);
+  return Read(nr, args, bytes);
+}
+
+std::optional<Nanos> TimeLeft(int nr, const CallArgs& args, HostPid thread) {
+  ProcessMemory memory(thread);
+  return TimeLeft(nr, args, memory);
+}
+
+std::optional<Nanos> UnpreservedTimeout(HostPid process, HostPid thread, int nr,
+                                        const CallArgs& args) {
+  const auto* row = supervisor::FindCall(nr);
+  if (nr == SYS_futex
+          ? !IsFutexWait(args)
+          : row == nullptr || !row->Has(supervisor::kEintrAtFreeze)) {
+    return std::nullopt;
+  }
+  return TimeoutOf(nr) != nullptr
+             ? TimeLeft(nr, args, thread)
+             : SocketTimeout(process, static_cast<std::uint64_t>(nr),
+                             static_cast<int>(args[0]));
 }
 
 bool SetTimeLeft(CallRequest& request, Nanos left) {
-  const TimedCall* call = TimedCallOf(request.row->nr);
+  const Timeout* call = TimeoutOf(request.row->nr);
   return call != nullptr &&
          Replace(*call, request.head.args, LimitOf(request, *call), left);
 }
 
 bool SetTimeLeft(LaidOutCall& call, std::span<std::byte> window, Nanos left) {
-  const TimedCall* timed = TimedCallOf(call.nr);
+  const Timeout* timed = TimeoutOf(call.nr);
   return timed != nullptr &&
          Replace(*timed, call.args, LimitOf(call, *timed, window), left);
 }
 
-}  // namespace ssi::supervisor
+CallArgs WithTimeLeft(int nr, CallArgs args, Nanos left,
+                      RemoteAddr as_timespec) {
+  const Timeout& call = *TimeoutOf(nr);
+  args.at(call.arg) =
+      call.unit == Timeout::kMillis ? EncodeMillis(left) : Raw(as_timespec);
+  if (nr == SYS_clock_nanosleep) {
+    args[1] = 0;  // not TIMER_ABSTIME
+  }
+  return args;
+}
+
+}  // namespace ssi::waits

@@ -1,4 +1,4 @@
-#include "supervisor/timed_calls.h"
+#include "waits/timeouts.h"
 
 #include <sys/syscall.h>
 #include <sys/time.h>
@@ -10,7 +10,7 @@
 
 #include "unit/supervisor/fake_memory.h"
 
-namespace ssi::supervisor {
+namespace ssi::waits {
 namespace {
 
 using namespace std::chrono_literals;
@@ -19,10 +19,10 @@ constexpr std::uint64_t kAt = 0x10000;
 struct Fixture {
   Fixture() { memory.Map(kAt, 4096); }
   void In(int nr, const CallArgs& args) {
-    MarshalIn(*FindCall(nr), args, memory, request);
+    MarshalIn(*supervisor::FindCall(nr), args, memory, request);
   }
-  FakeMemory memory;
-  CallRequest request;
+  supervisor::FakeMemory memory;
+  supervisor::CallRequest request;
 };
 
 TEST_CASE("poll has milliseconds", "[timed]") {
@@ -80,7 +80,7 @@ TEST_CASE("no limit, or one that the kernel refuses", "[timed]") {
   CHECK(TimeLeft(f.request) == Nanos::max());
   f.In(SYS_wait4, {0, 0, 0, 0});
   CHECK(TimeLeft(f.request) == std::nullopt);
-  CHECK(TimedCallOf(SYS_wait4) == nullptr);
+  CHECK(TimeoutOf(SYS_wait4) == nullptr);
 }
 
 TEST_CASE("at home the limit is in the window", "[timed]") {
@@ -89,7 +89,7 @@ TEST_CASE("at home the limit is in the window", "[timed]") {
   f.memory.PutValue(kAt + 64, std::uint64_t{1});
   f.In(SYS_rt_sigtimedwait, {kAt + 64, 0, kAt, 8});
   std::vector<std::byte> window(4096);
-  RequestView view{f.request.head, f.request.data.bytes()};
+  supervisor::RequestView view{f.request.head, f.request.data.bytes()};
   auto call = LayOut(view, window, RemoteAddr{0x70000000});
   REQUIRE(call);
   CHECK(TimeLeft(*call, window) == Nanos(2s));
@@ -111,4 +111,4 @@ TEST_CASE("timeouts of local calls are read from the guest's memory",
 }
 
 }  // namespace
-}  // namespace ssi::supervisor
+}  // namespace ssi::waits

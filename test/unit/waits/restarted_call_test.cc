@@ -1,4 +1,4 @@
-#include "stand_in/restarted_call.h"
+#include "waits/restarted_call.h"
 
 #include <linux/futex.h>
 #include <sys/syscall.h>
@@ -11,10 +11,10 @@
 
 #include "process/kernel.h"
 
-namespace ssi {
+namespace ssi::waits {
 namespace {
 
-constexpr std::uint64_t kAt = 0x7f0000001000;
+constexpr std::uint64_t kBuffer = 0x7f0000001000;
 
 struct Restarted {
   std::string what;
@@ -25,20 +25,26 @@ struct Restarted {
 
 TEST_CASE("the call behind restart_syscall") {
   const std::vector<Restarted> all = {
-      {"futex", SYS_futex, "futex_do_wait", {kAt, 9, 1, kAt, 0, ~0UL}},
-      {"poll", SYS_poll, "poll_schedule_timeout.constprop.0", {kAt, 2, 3000}},
+      {"futex", SYS_futex, "futex_do_wait", {kBuffer, 9, 1, kBuffer, 0, ~0UL}},
+      {"poll",
+       SYS_poll,
+       "poll_schedule_timeout.constprop.0",
+       {kBuffer, 2, 3000}},
       {"poll of nothing", SYS_poll, "poll_schedule_timeout", {0, 0, 3000}},
-      {"poll of very many", SYS_poll, "do_poll", {kAt, 9, 3000, kAt}},
-      {"nanosleep", SYS_nanosleep, "do_syscall_64", {kAt, 0}},
-      {"with a rest", SYS_nanosleep, "hrtimer_nanosleep", {kAt, kAt + 16}},
+      {"poll of very many", SYS_poll, "do_poll", {kBuffer, 9, 3000, kBuffer}},
+      {"nanosleep", SYS_nanosleep, "do_syscall_64", {kBuffer, 0}},
+      {"with a rest",
+       SYS_nanosleep,
+       "hrtimer_nanosleep",
+       {kBuffer, kBuffer + 16}},
       {"clock_nanosleep",
        SYS_clock_nanosleep,
        "do_syscall_64",
-       {CLOCK_BOOTTIME, 0, kAt, 0}},
+       {CLOCK_BOOTTIME, 0, kBuffer, 0}},
       {"of the real time",
        SYS_clock_nanosleep,
        "do_syscall_64",
-       {CLOCK_REALTIME, 0, kAt, 0}},
+       {CLOCK_REALTIME, 0, kBuffer, 0}},
   };
   for (const auto& one : all) {
     INFO(one.what);
@@ -49,24 +55,24 @@ TEST_CASE("the call behind restart_syscall") {
 TEST_CASE("the call behind restart_syscall where the kernel is silent") {
   const std::uint64_t kPrivate = FUTEX_WAIT_BITSET | FUTEX_PRIVATE_FLAG;
   const std::vector<Restarted> all = {
-      {"futex", SYS_futex, "", {kAt, kPrivate, 1, kAt, 0, ~0UL}},
+      {"futex", SYS_futex, "", {kBuffer, kPrivate, 1, kBuffer, 0, ~0UL}},
       {"by the real time",
        SYS_futex,
        "0",
-       {kAt, kPrivate | FUTEX_CLOCK_REALTIME, 1, kAt, 0, ~0UL}},
-      {"FUTEX_WAIT", SYS_futex, "0", {kAt, FUTEX_WAIT, 1, kAt}},
-      {"poll", SYS_poll, "0", {kAt, 2, 3000, 0}},
+       {kBuffer, kPrivate | FUTEX_CLOCK_REALTIME, 1, kBuffer, 0, ~0UL}},
+      {"FUTEX_WAIT", SYS_futex, "0", {kBuffer, FUTEX_WAIT, 1, kBuffer}},
+      {"poll", SYS_poll, "0", {kBuffer, 2, 3000, 0}},
       {"poll of nothing", SYS_poll, "0", {0, 0, 3000}},
-      {"nanosleep", SYS_nanosleep, "0", {kAt, 0, 0, 0}},
-      {"with a rest", SYS_nanosleep, "0", {kAt, kAt + 16, 7, kAt}},
+      {"nanosleep", SYS_nanosleep, "0", {kBuffer, 0, 0, 0}},
+      {"with a rest", SYS_nanosleep, "0", {kBuffer, kBuffer + 16, 7, kBuffer}},
       {"clock_nanosleep",
        SYS_clock_nanosleep,
        "0",
-       {CLOCK_MONOTONIC, 0, kAt, 0}},
+       {CLOCK_MONOTONIC, 0, kBuffer, 0}},
       {"of the real time",
        SYS_clock_nanosleep,
        "0",
-       {CLOCK_REALTIME, 0, kAt, 0}},
+       {CLOCK_REALTIME, 0, kBuffer, 0}},
   };
   for (const auto& one : all) {
     INFO(one.what);
@@ -78,8 +84,8 @@ user_regs_struct InRestart(std::uint64_t orig_rax, std::uint64_t rax) {
   user_regs_struct raw{};
   raw.orig_rax = orig_rax;
   raw.rax = rax;
-  raw.rip = kAt;
-  raw.rdi = kAt;
+  raw.rip = kBuffer;
+  raw.rdi = kBuffer;
   return raw;
 }
 
@@ -89,13 +95,13 @@ TEST_CASE("registers are rewound to restart the call") {
   RestoreOriginalCall(in, "poll_schedule_timeout");
   CHECK(in.call_number() == SYS_poll);
   CHECK(in.result() == kRestartBlock);
-  CHECK(in.ip() == RemoteAddr{kAt});
+  CHECK(in.ip() == RemoteAddr{kBuffer});
 
   Registers before(InRestart(SYS_nanosleep, SYS_restart_syscall));
   RestoreOriginalCall(before, "");
   CHECK(before.call_number() == SYS_nanosleep);
   CHECK(before.result() == kRestartBlock);
-  CHECK(before.ip() == RemoteAddr{kAt + 2});
+  CHECK(before.ip() == RemoteAddr{kBuffer + 2});
 
   // Over, or another call.
   Registers over(InRestart(SYS_restart_syscall, 0));
@@ -108,4 +114,4 @@ TEST_CASE("registers are rewound to restart the call") {
 }
 
 }  // namespace
-}  // namespace ssi
+}  // namespace ssi::waits
