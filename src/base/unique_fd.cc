@@ -48,6 +48,18 @@ Result<UniqueFd> MakeMemFd(const char* name, unsigned extra_flags) {
   return UniqueFd(fd);
 }
 
+Result<UniqueFd> MakeExecutableMemFd(const char* name,
+                                     std::span<const std::byte> program) {
+  constexpr unsigned kExecutable = 0x10;  // MFD_EXEC
+  auto made = MakeMemFd(name, kExecutable);
+  if (!made && made.error().sys_errno == EINVAL) {
+    made = MakeMemFd(name);  // before Linux 6.3 all are executable
+  }
+  SSI_TRY(made ? WriteAll(made->get(), program.data(), program.size())
+               : Status());
+  return made;
+}
+
 Result<Pipe> MakePipe(int extra_flags) {
   std::array<int, 2> fds{};
   if (::pipe2(fds.data(), O_CLOEXEC | extra_flags) != 0) {

@@ -3,6 +3,7 @@
 #ifndef SSI_BASE_UNIQUE_FD_H_
 #define SSI_BASE_UNIQUE_FD_H_
 
+#include <span>
 #include <utility>
 
 #include "base/result.h"
@@ -43,6 +44,9 @@ Result<UniqueFd> Open(const std::string& path, int flags, unsigned mode = 0);
 Result<UniqueFd> Duplicate(int fd);
 // memfd_create(2) with MFD_CLOEXEC.
 Result<UniqueFd> MakeMemFd(const char* name, unsigned extra_flags = 0);
+// Returns a memfd with `program`, for execveat(2).
+Result<UniqueFd> MakeExecutableMemFd(const char* name,
+                                     std::span<const std::byte> program);
 struct Pipe {
   UniqueFd out;  // read end
   UniqueFd in;   // write end

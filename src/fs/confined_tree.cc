@@ -13,6 +13,7 @@
 
 #include <fmt/format.h>
 
+#include "base/user_namespace.h"
 #include "base/worker_threads.h"
 #include "fs/beneath.h"
 #include "fs/file_stat.h"
@@ -30,18 +31,11 @@ struct MountPlan {
     std::string point;
     int opened = -1;
   };
-  std::string user_map = fmt::format("{0} {0} 1", ::geteuid());
-  std::string group_map = fmt::format("{0} {0} 1", ::getegid());
+  IdMaps id_maps;
   std::vector<Part> parts;
   int tree = -1;
   int error = 0;
 };
-
-bool WriteProcFile(const char* path, std::string_view text) {
-  const UniqueFd file(::open(path, O_WRONLY | O_CLOEXEC));
-  return ::write(file.get(), text.data(), text.size()) ==
-         static_cast<ssize_t>(text.size());
-}
 
 // The kernel refuses the bind mount if there are mounts below the directory.
 bool Bind(const MountPlan::Part& part) {
@@ -59,9 +53,7 @@ bool Bind(const MountPlan::Part& part) {
 int Build(void* argument) {
   MountPlan& plan = *static_cast<MountPlan*>(argument);
   bool good =
-      WriteProcFile("/proc/self/setgroups", "deny") &&
-      WriteProcFile("/proc/self/gid_map", plan.group_map) &&
-      WriteProcFile("/proc/self/uid_map", plan.user_map) &&
+      plan.id_maps.Write() &&
       ::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0 &&
       ::mount("none", "/proc", "tmpfs", 0, "size=4k,mode=0") == 0;
   for (MountPlan::Part& part : plan.parts) {

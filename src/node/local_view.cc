@@ -12,6 +12,7 @@
 
 #include "base/files.h"
 #include "base/unique_fd.h"
+#include "base/user_namespace.h"
 
 #ifndef CLONE_NEWTIME
 #define CLONE_NEWTIME 0x00000080  // NOLINT: the kernel's name
@@ -22,12 +23,6 @@ namespace ssi {
 namespace {
 
 constexpr std::array kHidden = {"/tmp", "/home", "/var/tmp"};
-
-Status MapUser(uid_t uid, gid_t gid) {
-  SSI_TRY(WriteProcFile("/proc/self/setgroups", "deny"));
-  SSI_TRY(WriteProcFile("/proc/self/gid_map", fmt::format("{0} {0} 1", gid)));
-  return WriteProcFile("/proc/self/uid_map", fmt::format("{0} {0} 1", uid));
-}
 
 Status MakeDirectories(const std::string& path) {
   for (std::size_t at = path.find('/', 1);; at = path.find('/', at + 1)) {
@@ -84,15 +79,13 @@ Status HideDirectories(std::vector<std::string> keep) {
 }  // namespace
 
 Status EnterLocalView(const LocalView& view) {
-  uid_t uid = ::geteuid();
-  gid_t gid = ::getegid();
-  if (::unshare(CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWTIME) !=
-      0) {
-    return FailErrno(errno,
+  if (const Status entered =
+          EnterUserNamespace(CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWTIME);
+      !entered) {
+    return FailErrno(entered.error().sys_errno,
                      "namespaces for a second node on this machine (try "
                      "`ssictl check`)");
   }
-  SSI_TRY(MapUser(uid, gid));
   SSI_TRY(WriteProcFile("/proc/self/timens_offsets",
                         fmt::format("monotonic {0} 0\nboottime {0} 0\n",
                                     view.clock_ahead.count())));

@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "base/files.h"
+#include "base/user_namespace.h"
 #include "checkpoint/space/setup_report.h"
 #include "process/procfs/proc_files.h"
 
@@ -24,10 +25,6 @@ extern "C" {
 extern const std::byte ssi_job_init[];      // NOLINT: assembler names
 extern const std::byte ssi_job_init_end[];  // NOLINT
 }
-
-#ifndef MFD_EXEC
-#define MFD_EXEC 0x0010U  // NOLINT: the kernel's name (Linux 6.3)
-#endif
 
 namespace ssi::checkpoint {
 
@@ -146,19 +143,6 @@ Status SetClocks(const ClockTimes& wanted) {
 
 // ---- in the caller ----------------------------------------------------------
 
-Result<UniqueFd> InitProgram() {
-  auto made = MakeMemFd("ssi-space", MFD_EXEC);
-  if (!made && made.error().sys_errno == EINVAL) {
-    made = MakeMemFd("ssi-space");  // before 6.3 all are executable
-  }
-  if (made) {
-    SSI_TRY(
-        WriteAll(made->get(), static_cast<const std::byte*>(ssi_job_init),
-                 static_cast<std::size_t>(ssi_job_init_end - ssi_job_init)));
-  }
-  return made;
-}
-
 // Returns an identity mapping for the ids in `map`, a uid_map or gid_map
 // (user_namespaces(7)).
 std::string IdentityMapOf(const std::string& map) {
@@ -185,10 +169,7 @@ Status MapUsers(pid_t maker) {
       return {};
     }
   }
-  SSI_TRY(WriteProcFile(proc + "setgroups", "deny"));
-  SSI_TRY(
-      WriteProcFile(proc + "gid_map", fmt::format("{0} {0} 1", ::getegid())));
-  return WriteProcFile(proc + "uid_map", fmt::format("{0} {0} 1", ::geteuid()));
+  return IdMaps(proc).Write() ? Status() : FailErrno(errno, "map the user");
 }
 
 // Handles reports until the pipe closes, which happens when init execs or dies.
@@ -249,7 +230,8 @@ Result<JobNamespaces> JobNamespaces::Make(std::optional<ClockTimes> clocks,
       ::ttyname_r(terminal->slave().get(), name.data(), name.size()) == 0) {
     plan.terminal = name.data();
   }
-  SSI_ASSIGN(plan.program, InitProgram());
+  SSI_ASSIGN(plan.program, MakeExecutableMemFd(
+                               "ssi-space", {ssi_job_init, ssi_job_init_end}));
   SSI_ASSIGN(plan.reports, MakePipe());
   SSI_ASSIGN(plan.mapped, MakePipe());
   pid_t maker = ::fork();

@@ -26,10 +26,6 @@
 #include "process/procfs/stat_fields.h"
 #include "process/tracing/agent_site.h"
 
-#ifndef MFD_EXEC
-#define MFD_EXEC 0x0010U  // NOLINT: the kernel's name (Linux 6.3)
-#endif
-
 namespace ssi::probes {
 
 namespace {
@@ -268,20 +264,15 @@ Result<Probed> MovedVdso() {
 }
 
 Result<Probed> ExecutableMemfd() {
-  auto file = MakeMemFd("ssi-check", MFD_EXEC);
-  if (!file && file.error().sys_errno == EINVAL) {
-    file = MakeMemFd("ssi-check");  // before 6.3 all are executable
-  }
-  if (!file) {
-    return std::unexpected(file.error());
-  }
-  TinyProgram program = MakeTinyProgram();
-  SSI_TRY(WriteAll(file->get(), &program, sizeof program));
+  const TinyProgram program = MakeTinyProgram();
+  SSI_ASSIGN(
+      const UniqueFd file,
+      MakeExecutableMemFd("ssi-check", std::as_bytes(std::span(&program, 1))));
   SSI_ASSIGN(
       auto helper, Helper::Start([&file](int) -> int {
         const std::array<const char*, 2> arguments = {"ssi-check", nullptr};
         const char* no_environment = nullptr;
-        ::syscall(SYS_execveat, file->get(), "", arguments.data(),
+        ::syscall(SYS_execveat, file.get(), "", arguments.data(),
                   &no_environment, AT_EMPTY_PATH);
         return errno;
       }));

@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <linux/capability.h>
 #include <sched.h>
-#include <sys/mount.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -18,7 +17,7 @@
 #include <string>
 
 #include "base/clock.h"
-#include "base/files.h"
+#include "base/user_namespace.h"
 #include "files/away/file_server.h"
 #include "node/check/check_probes.h"
 #include "node/check/probe_helper.h"
@@ -46,25 +45,12 @@ constexpr std::array kKinds = {
 // Address of the agent in a sandboxed process.
 constexpr RemoteAddr kCode{kSiteFrom};
 
-// Enters a new user namespace with unchanged ids, plus the namespaces in
-// `flags`.
-Status Unshare(int flags) {
-  std::string users = fmt::format("{0} {0} 1", ::geteuid());
-  std::string groups = fmt::format("{0} {0} 1", ::getegid());
-  if (::unshare(CLONE_NEWUSER | flags) != 0) {
-    return FailErrno(errno, "unshare");
-  }
-  SSI_TRY(WriteProcFile("/proc/self/setgroups", "deny"));
-  SSI_TRY(WriteProcFile("/proc/self/gid_map", groups));
-  return WriteProcFile("/proc/self/uid_map", users);
-}
-
 // Lists the namespace types that are refused even when requested individually.
 std::string RefusedKinds() {
   std::string names;
   for (const auto& kind : kKinds) {
     auto helper = Helper::Start([&kind](int) -> int {
-      auto done = Unshare(kind.flag);
+      auto done = EnterUserNamespace(kind.flag);
       return done ? 0 : done.error().sys_errno;
     });
     auto code = helper ? helper->ExitCode() : std::unexpected(helper.error());
@@ -120,7 +106,7 @@ Status Trace(const SpawnedProcess& process, const Tracee& tracee) {
 }  // namespace
 
 Result<Probed> UserNamespace() {
-  SSI_TRY(Unshare(0));
+  SSI_TRY(EnterUserNamespace(0));
   __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
   std::array<__user_cap_data_struct, 2> data{};
   if (::syscall(SYS_capget, &header, data.data()) != 0) {
@@ -137,7 +123,7 @@ Result<Probed> Namespaces() {
   for (const auto& kind : kKinds) {
     all |= kind.flag;
   }
-  if (auto done = Unshare(all); !done) {
+  if (auto done = EnterUserNamespace(all); !done) {
     std::string refused = RefusedKinds();
     return std::unexpected(
         refused.empty() ? done.error()
@@ -151,18 +137,10 @@ Result<Probed> Namespaces() {
   return Probed{};
 }
 
-// Performs the same mounts as the sandbox.
 Result<Probed> Mount() {
-  SSI_TRY(Unshare(CLONE_NEWNS));
-  if (::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0) {
-    return FailErrno(errno, "make mounts private");
-  }
-  if (::mount("none", "/proc", "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC,
-              "size=4k,nr_inodes=2,mode=755") != 0) {
-    return FailErrno(errno, "mount tmpfs");
-  }
-  if (::chdir("/proc") != 0 || ::syscall(SYS_pivot_root, ".", ".") != 0) {
-    return FailErrno(errno, "pivot_root");
+  SSI_TRY(EnterUserNamespace(CLONE_NEWNS));
+  if (!EnterEmptyRoot(0)) {
+    return FailErrno(errno, "mount an empty root");
   }
   return Probed{};
 }
