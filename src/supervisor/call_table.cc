@@ -108,6 +108,10 @@ std::span<const CallRow> AllCalls() {
   return kTable;
 }
 
+std::span<const AtForm, AtForm::kCount> AllAtForms() {
+  return rows::kAtForms;
+}
+
 const CallRow* FindCall(int nr) {
   if (nr < 0 || nr >= kNumberLimit) {
     return nullptr;

@@ -12,7 +12,7 @@
 // 3. ioctl requests, prctl options, and fcntl and quota commands have their own
 //    tables (calls/ioctls.h, calls/prctls.h, option_args.cc).
 // 4. If the call has a timeout, set its Timeout. If it takes an fd or a path,
-//    set its FileUse (file_use.h).
+//    set its FileUse (file_use.h), and its AtForm if it has one.
 // 5. Update the row count and the come-home lists in
 //    test/unit/supervisor/call_table_test.cc, and add a round trip against the
 //    kernel to a round_trip_*_test.cc.
@@ -31,6 +31,7 @@
 
 #include "base/ids.h"
 #include "supervisor/arg.h"
+#include "supervisor/at_form.h"
 #include "supervisor/file_use.h"
 
 namespace ssi::supervisor {
@@ -90,6 +91,12 @@ enum RowFlags : std::uint32_t {
   // the addresses given by the iovecs in argument 3.
   kWholePieces = 1U << 9,
   kCreatesTimer = 1U << 10,  // argument 2 receives the timer id
+  // The fast path handler executes it natively. Any guest can therefore use it
+  // on its local fds (file_filter.h).
+  kOnFastPath = 1U << 11,
+  // The remote node caches the result: the user and group ids, which only the
+  // process can change. A parent at home may set its process group and session.
+  kResultCached = 1U << 12,
 };
 
 // The timeout argument of a blocking call (waits/timeouts.h).
@@ -169,6 +176,7 @@ struct CallRow {
 
 // Every row, in number order.
 std::span<const CallRow> AllCalls();
+std::span<const AtForm, AtForm::kCount> AllAtForms();
 
 // Returns the row for a syscall number, or nullptr if no x86-64 kernel up to
 // 7.0 has it (337-423, above 471, negative, x32).
@@ -204,15 +212,9 @@ std::string ReasonOf(std::string_view note,
 // all others, whatever a peer sends.
 bool IsForwarded(const Decision& decision);
 
-// Whether the remote node caches the result of this kHomeKnown call. True for
-// the user and group ids, which only the process itself can change. False for
-// the process group and session, which a parent at home may set.
-constexpr bool IsResultCached(int nr) {
-  constexpr int kGetuid = 102;
-  constexpr int kGetgid = 104;
-  constexpr int kGeteuid = 107;
-  constexpr int kGetegid = 108;
-  return nr == kGetuid || nr == kGetgid || nr == kGeteuid || nr == kGetegid;
+inline bool IsResultCached(int nr) {
+  const CallRow* row = FindCall(nr);
+  return row != nullptr && row->Has(kResultCached);
 }
 
 // ---- `ssirun --home-clock` ----

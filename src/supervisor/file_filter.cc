@@ -104,18 +104,14 @@ FilterProgram StopAt(std::span<const int> fds, RemoteAddr fast_path) {
 FilterProgram LetFastPathPass(RemoteAddr fast_path, Reach reach,
                               const FilterProgram& rest) {
   constexpr std::size_t kArgument = offsetof(seccomp_data, args);
-  // The first argument of each is an fd, or an equally small umask.
-  std::vector<std::uint32_t> calls = {SYS_read,   SYS_write,    SYS_pread64,
-                                      SYS_lseek,  SYS_pwrite64, SYS_readv,
-                                      SYS_writev, SYS_fadvise64};
   const bool names = reach == Reach::kNames;
-  if (names) {
-    calls.insert(calls.begin(), {SYS_newfstatat, SYS_openat, SYS_close});
-    calls.insert(
-        calls.end(),
-        {SYS_statx, SYS_faccessat2, SYS_readlinkat, SYS_getdents64, SYS_dup3,
-         SYS_umask, SYS_ftruncate, SYS_fchown, SYS_fchmod, SYS_utimensat,
-         SYS_fchownat, SYS_fchmodat, SYS_mkdirat, SYS_unlinkat, SYS_renameat2});
+  // The first argument of each is an fd, or an equally small umask.
+  std::vector<std::uint32_t> calls;
+  for (const CallRow& row : AllCalls()) {
+    if (row.Has(kOnFastPath) && (names || IsDataCall(row.files)) &&
+        row.nr != SYS_symlinkat && row.nr != SYS_fcntl) {
+      calls.push_back(static_cast<std::uint32_t>(row.nr));
+    }
   }
   const FilterProgram allow = AllowFrom(fast_path);
   FilterProgram others = {

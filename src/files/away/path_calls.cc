@@ -6,12 +6,14 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <string>
 #include <utility>
 
 #include "files/away/path_operations.h"
 #include "process/memory/memory.h"
+#include "supervisor/call_table.h"
 
 namespace ssi {
 
@@ -73,24 +75,17 @@ class PathCallDecoder {
         [how](const Place& at) { return names::Stat(at, how); }, to);
   }
   [[nodiscard]] Found FindStatx() const;
-  [[nodiscard]] Found FindAccess(std::optional<Place> place, std::uint64_t mode,
-                                 std::uint64_t flags) const;
-  static Found FindReadLink(std::optional<Place> place, std::uint64_t to,
-                            std::uint64_t size);
+  [[nodiscard]] Found FindAccess() const;
+  [[nodiscard]] Found FindReadLink() const;
   [[nodiscard]] Found FindAttribute(std::optional<Place> place, int how) const;
   static Found FindMode(std::optional<Place> place, std::uint64_t mode);
   static Found FindOwner(std::optional<Place> place, std::uint64_t user,
                          std::uint64_t group, int how = 0);
   [[nodiscard]] Found FindTimes() const;
-  [[nodiscard]] Found FindMkdir(std::optional<Place> place,
-                                std::uint64_t mode) const;
-  static Found FindUnlink(std::optional<Place> place, std::uint64_t flags);
-  static Found FindRename(const std::optional<Place>& from,
-                          std::optional<Place> to, std::uint64_t flags);
-  [[nodiscard]] Found FindSymlink(std::optional<Place> place) const;
-  [[nodiscard]] Found FindTruncate() const;
+  [[nodiscard]] Found FindRename() const;
+  [[nodiscard]] Found FindSymlink() const;
 
-  const Notification& call_;
+  const Notification& call_;  // in its *at form
   const SharedPaths& names_;
   const FileTable& files_;
   const DeferredOpens& deferred_;
@@ -141,32 +136,30 @@ PathCallDecoder::Found PathCallDecoder::FindStatx() const {
       Arg(4));
 }
 
-PathCallDecoder::Found PathCallDecoder::FindAccess(std::optional<Place> place,
-                                                   std::uint64_t mode,
-                                                   std::uint64_t flags) const {
+PathCallDecoder::Found PathCallDecoder::FindAccess() const {
+  const std::uint64_t mode = Arg(2);
+  const std::uint64_t flags = Arg(3);
   if ((mode & ~std::uint64_t{R_OK | W_OK | X_OK}) != 0 ||
       (flags & ~std::uint64_t{AT_SYMLINK_NOFOLLOW | AT_EACCESS}) != 0) {
     return std::nullopt;
   }
-  return Use(std::move(place), [mode, flags](const Place& at) {
+  return Use(PathAt(0), [mode, flags](const Place& at) {
     return names::CheckAccess(at, FollowFlagOf(flags), static_cast<int>(mode),
                               static_cast<int>(flags));
   });
 }
 
-PathCallDecoder::Found PathCallDecoder::FindReadLink(std::optional<Place> place,
-                                                     std::uint64_t to,
-                                                     std::uint64_t size) {
-  const auto most = static_cast<std::int32_t>(size);
+PathCallDecoder::Found PathCallDecoder::FindReadLink() const {
+  const auto most = static_cast<std::int32_t>(Arg(3));
   if (most <= 0) {
     return std::nullopt;
   }
   return Use(
-      std::move(place),
+      PathAt(0),
       [most](const Place& at) {
         return names::ReadLink(at, static_cast<std::size_t>(most));
       },
-      to);
+      Arg(2));
 }
 
 PathCallDecoder::Found PathCallDecoder::FindAttribute(
@@ -221,127 +214,81 @@ PathCallDecoder::Found PathCallDecoder::FindTimes() const {
   });
 }
 
-PathCallDecoder::Found PathCallDecoder::FindMkdir(std::optional<Place> place,
-                                                  std::uint64_t mode) const {
-  return Use(std::move(place), [mode, mask = names_.umask()](const Place& at) {
-    return names::MakeDirectory(at, static_cast<mode_t>(mode), mask);
-  });
-}
-
-PathCallDecoder::Found PathCallDecoder::FindUnlink(std::optional<Place> place,
-                                                   std::uint64_t flags) {
-  if ((flags & ~std::uint64_t{AT_REMOVEDIR}) != 0) {
-    return std::nullopt;
-  }
-  return Use(std::move(place), [flags](const Place& at) {
-    return names::Remove(at, static_cast<int>(flags));
-  });
-}
-
-PathCallDecoder::Found PathCallDecoder::FindRename(
-    const std::optional<Place>& from, std::optional<Place> to,
-    std::uint64_t flags) {
+PathCallDecoder::Found PathCallDecoder::FindRename() const {
+  const auto from = PathAt(0);
   if (!from) {
     return std::nullopt;
   }
-  return Use(std::move(to), [from = *from, flags](const Place& at) {
+  return Use(PathAt(2), [from = *from, flags = Arg(4)](const Place& at) {
     return names::Rename(from, at, static_cast<unsigned>(flags));
   });
 }
 
-PathCallDecoder::Found PathCallDecoder::FindSymlink(
-    std::optional<Place> place) const {
+PathCallDecoder::Found PathCallDecoder::FindSymlink() const {
   auto target = Text(0);
   if (!target) {
     return std::nullopt;
   }
-  return Use(std::move(place), [target = *std::move(target)](const Place& at) {
+  return Use(PathAt(1), [target = *std::move(target)](const Place& at) {
     return names::MakeLink(at, target);
-  });
-}
-
-PathCallDecoder::Found PathCallDecoder::FindTruncate() const {
-  const int fd = static_cast<int>(Arg(0));
-  if (!files_.IsHere(fd)) {
-    return std::nullopt;
-  }
-  return Use(File(fd), [size = Arg(1)](const Place& at) {
-    return names::ChangeSize(at, static_cast<off_t>(size));
   });
 }
 
 std::optional<PathCall> PathCallDecoder::Find() const {
   constexpr std::uint64_t kStatFlags =
       AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT | AT_EMPTY_PATH;
+  const auto fd = static_cast<int>(Arg(0));
   switch (call_.number) {
-    case SYS_stat:
-      return UseStat(Name(AT_FDCWD, 0), 0, Arg(1));
-    case SYS_lstat:
-      return UseStat(Name(AT_FDCWD, 0), O_NOFOLLOW, Arg(1));
     case SYS_fstat:
-      return UseStat(File(static_cast<int>(Arg(0))), 0, Arg(1));
+      return UseStat(File(fd), 0, Arg(1));
     case SYS_newfstatat:
       return (Arg(3) & ~kStatFlags) != 0
                  ? std::nullopt
                  : UseStat(PathOrFd(Arg(3)), FollowFlagOf(Arg(3)), Arg(2));
     case SYS_statx:
       return FindStatx();
-    case SYS_access:
-      return FindAccess(Name(AT_FDCWD, 0), Arg(1), 0);
-    case SYS_faccessat:
-      return FindAccess(PathAt(0), Arg(2), 0);
     case SYS_faccessat2:
-      return FindAccess(PathAt(0), Arg(2), Arg(3));
-    case SYS_readlink:
-      return FindReadLink(Name(AT_FDCWD, 0), Arg(1), Arg(2));
+      return FindAccess();
     case SYS_readlinkat:
-      return FindReadLink(PathAt(0), Arg(2), Arg(3));
+      return FindReadLink();
     case SYS_getxattr:
       return FindAttribute(Name(AT_FDCWD, 0), 0);
     case SYS_lgetxattr:
       return FindAttribute(Name(AT_FDCWD, 0), O_NOFOLLOW);
     case SYS_fgetxattr:
-      return FindAttribute(File(static_cast<int>(Arg(0))), 0);
-    case SYS_chmod:
-      return FindMode(Name(AT_FDCWD, 0), Arg(1));
+      return FindAttribute(File(fd), 0);
     case SYS_fchmod:
-      return FindMode(File(static_cast<int>(Arg(0))), Arg(1));
+      return FindMode(File(fd), Arg(1));
     case SYS_fchmodat:
       return FindMode(PathAt(0), Arg(2));
-    case SYS_chown:
-      return FindOwner(Name(AT_FDCWD, 0), Arg(1), Arg(2));
-    case SYS_lchown:
-      return FindOwner(Name(AT_FDCWD, 0), Arg(1), Arg(2), O_NOFOLLOW);
     case SYS_fchown:
-      return FindOwner(File(static_cast<int>(Arg(0))), Arg(1), Arg(2));
+      return FindOwner(File(fd), Arg(1), Arg(2));
     case SYS_fchownat:
       return (Arg(4) & ~std::uint64_t{AT_SYMLINK_NOFOLLOW}) != 0
                  ? std::nullopt
                  : FindOwner(PathAt(0), Arg(2), Arg(3), FollowFlagOf(Arg(4)));
     case SYS_utimensat:
       return FindTimes();
-    case SYS_mkdir:
-      return FindMkdir(Name(AT_FDCWD, 0), Arg(1));
     case SYS_mkdirat:
-      return FindMkdir(PathAt(0), Arg(2));
-    case SYS_rmdir:
-      return FindUnlink(Name(AT_FDCWD, 0), AT_REMOVEDIR);
-    case SYS_unlink:
-      return FindUnlink(Name(AT_FDCWD, 0), 0);
+      return Use(
+          PathAt(0), [mode = Arg(2), mask = names_.umask()](const Place& at) {
+            return names::MakeDirectory(at, static_cast<mode_t>(mode), mask);
+          });
     case SYS_unlinkat:
-      return FindUnlink(PathAt(0), Arg(2));
-    case SYS_rename:
-      return FindRename(Name(AT_FDCWD, 0), Name(AT_FDCWD, 1), 0);
-    case SYS_renameat:
-      return FindRename(PathAt(0), PathAt(2), 0);
+      return (Arg(2) & ~std::uint64_t{AT_REMOVEDIR}) != 0
+                 ? std::nullopt
+                 : Use(PathAt(0), [flags = Arg(2)](const Place& at) {
+                     return names::Remove(at, static_cast<int>(flags));
+                   });
     case SYS_renameat2:
-      return FindRename(PathAt(0), PathAt(2), Arg(4));
-    case SYS_symlink:
-      return FindSymlink(Name(AT_FDCWD, 1));
+      return FindRename();
     case SYS_symlinkat:
-      return FindSymlink(PathAt(1));
+      return FindSymlink();
     case SYS_ftruncate:
-      return FindTruncate();
+      return Use(files_.IsHere(fd) ? File(fd) : std::nullopt,
+                 [size = Arg(1)](const Place& at) {
+                   return names::ChangeSize(at, static_cast<off_t>(size));
+                 });
     default:
       return std::nullopt;
   }
@@ -349,11 +296,22 @@ std::optional<PathCall> PathCallDecoder::Find() const {
 
 }  // namespace
 
+Notification InAtForm(Notification call) {
+  const auto forms = supervisor::AllAtForms();
+  const auto form =
+      std::ranges::find(forms, call.number, &supervisor::AtForm::nr);
+  if (form != forms.end()) {
+    call.number = static_cast<int>(
+        form->Convert(CallArgs(call.args).data(), call.args.data()));
+  }
+  return call;
+}
+
 std::optional<PathCall> DecodePathCall(const Notification& call,
                                        const SharedPaths& names,
                                        const FileTable& files,
                                        const DeferredOpens& deferred) {
-  auto found = PathCallDecoder(call, names, files, deferred).Find();
+  auto found = PathCallDecoder(InAtForm(call), names, files, deferred).Find();
   const bool looks =
       supervisor::FileCallOf(call.number).use == supervisor::FileUse::kLooks;
   return found && (looks || !found->lookups_only) ? found : std::nullopt;

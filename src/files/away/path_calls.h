@@ -35,6 +35,7 @@ struct PathCall {
   bool lookups_only = false;  // see SharedFileSystem::lookups_only
 };
 
+Notification InAtForm(Notification call);  // supervisor/at_form.h
 std::optional<PathCall> DecodePathCall(const Notification& call,
                                        const SharedPaths& names,
                                        const FileTable& files,

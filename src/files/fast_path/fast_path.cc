@@ -16,6 +16,7 @@
 #include "process/image.h"
 #include "process/kernel.h"
 #include "process/memory/vmas.h"
+#include "supervisor/call_table.h"
 
 namespace ssi {
 
@@ -131,6 +132,8 @@ Status FastPath::Map(HostPid thread) {
 
 void FastPath::OnStopped(HostPid thread) {
   if (state_ == State::kToMap && vfork_token_.use_count() <= 1) {
+    std::ranges::copy(supervisor::AllAtForms(),
+                      std::begin(new_page_->at_forms));
     const Status mapped = Map(thread);
     (void)guest_.Inject(thread, SYS_close, {supervisor::kSharedPageFd});
     state_ = mapped ? State::kOpen : State::kNone;

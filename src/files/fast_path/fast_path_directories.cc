@@ -12,6 +12,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "files/away/path_calls.h"
 #include "process/memory/memory.h"
 
 namespace ssi {
@@ -36,12 +37,11 @@ std::optional<struct stat> StatOf(const Notification& call) {
     info.st_gid = more->stx_gid;
     return info;
   }
-  const bool is_at = call.number == SYS_newfstatat;
-  if (!is_at && (call.number < SYS_stat || call.number > SYS_lstat)) {
+  if (call.number != SYS_newfstatat && call.number != SYS_fstat) {
     return std::nullopt;
   }
   const auto info = ReadObject<struct stat>(
-      call.thread, RemoteAddr{call.args[is_at ? 2 : 1]});
+      call.thread, RemoteAddr{call.args[call.number == SYS_fstat ? 1 : 2]});
   return info ? std::optional(*info) : std::nullopt;
 }
 
@@ -183,7 +183,7 @@ void FastPathDirectories::OnLost() {
 
 // Skips recently changed files, which could change again with the same ctime.
 void FastPathDirectories::OnStatResult(const Notification& call) {
-  const auto info = AreInstalled() ? StatOf(call) : std::nullopt;
+  const auto info = AreInstalled() ? StatOf(InAtForm(call)) : std::nullopt;
   if (!info || info->st_ctim.tv_sec + 1 >= ::time(nullptr)) {
     return;
   }

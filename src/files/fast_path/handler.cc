@@ -55,7 +55,8 @@ class Call {
   int64_t Make();
 
  private:
-  [[nodiscard]] uint64_t Arg(size_t at) const { return frame_.args[at]; }
+  [[nodiscard]] uint64_t Arg(size_t at) const { return args_[at]; }
+
   static int64_t Query(uint64_t nr, uint64_t a, uint64_t b = 0, uint64_t c = 0,
                        uint64_t d = 0, uint64_t e = 0) {
     int64_t result = 0;
@@ -67,8 +68,7 @@ class Call {
   }
   // Executes the program's call unchanged.
   int64_t Pass() {
-    const int64_t result =
-        Effect(frame_.number, Arg(0), Arg(1), Arg(2), Arg(3));
+    const int64_t result = Effect(nr_, Arg(0), Arg(1), Arg(2), Arg(3));
     return result < 0 ? kFallBack : result;
   }
   // Accepts only results that home would give too. A path that escapes a shared
@@ -118,9 +118,7 @@ class Call {
   [[nodiscard]] PathArg PathAt(size_t at) const {
     return Find(Arg(at), Arg(at + 1));
   }
-  [[nodiscard]] PathArg CwdPath(size_t at) const {
-    return Find(static_cast<uint64_t>(AT_FDCWD), Arg(at));
-  }
+
   [[nodiscard]] PathArg File(uint64_t fd) const;
   [[nodiscard]] PathArg PathOrFd(uint64_t flags) const;
   [[nodiscard]] const volatile Root* RootOn(uint64_t device) const;
@@ -131,30 +129,23 @@ class Call {
   [[nodiscard]] int64_t Stat(PathArg path_arg, uint64_t to,
                              uint64_t flags) const;
   [[nodiscard]] int64_t Statx() const;
-  static int64_t Access(PathArg path_arg, uint64_t mode, uint64_t flags);
-  static int64_t ReadLink(PathArg path_arg, uint64_t to, uint64_t size);
+
   int64_t OnChange();
   int64_t OnRemoval();
-  int64_t Change(uint64_t nr, PathArg path_arg, uint64_t c = 0, uint64_t d = 0,
-                 uint64_t e = 0) {
-    return path_arg.path == 0 ? kFallBack
-                              : IfConclusive(Effect(nr, path_arg.directory,
-                                                    path_arg.path, c, d, e));
-  }
-  int64_t Rename(PathArg from, PathArg to, uint64_t flags) {
-    return to.path == 0
+  // Executes an *at call, with `c` and `d` as the arguments after the path.
+  int64_t Change(uint64_t c, uint64_t d) {
+    const PathArg at = PathAt(0);
+    return at.path == 0
                ? kFallBack
-               : Change(SYS_renameat2, from, to.directory, to.path, flags);
+               : IfConclusive(Effect(nr_, at.directory, at.path, c, d, Arg(4)));
   }
-  int64_t Link(PathArg path_arg) {
-    return path_arg.path == 0
-               ? kFallBack
-               : IfConclusive(Effect(SYS_symlinkat, Arg(0), path_arg.directory,
-                                     path_arg.path));
-  }
+  int64_t Change() { return Change(Arg(2), Arg(3)); }
 
   Frame& frame_;
   volatile Page& page_;
+  uint64_t nr_ = frame_.number;  // the program's call, or its *at form
+  const uint64_t* args_ = frame_.args;
+  uint64_t at_args_[supervisor::AtForm::kArgs] = {};
 };
 
 // ---- descriptors ------------------------------------------------------------
@@ -163,14 +154,14 @@ int64_t Call::OnData() {
   const FileState file = FileOf(Arg(0));
   const bool is_here = IsShared(Arg(0)) || file == FileState::kLeased ||
                        file == FileState::kDevice;
-  return is_here || (frame_.number == SYS_lseek && IsDeferred(SlotOf(Arg(0))))
+  return is_here || (nr_ == SYS_lseek && IsDeferred(SlotOf(Arg(0))))
              ? Pass()
              : kFallBack;
 }
 
 int64_t Call::Write() {
   const FileState file = FileOf(Arg(0));
-  if (file == FileState::kWriteBehind && frame_.number != SYS_writev) {
+  if (file == FileState::kWriteBehind && nr_ != SYS_writev) {
     return QueueWrite();
   }
   return file == FileState::kDevice || (IsShared(Arg(0)) && MayChange())
@@ -180,7 +171,7 @@ int64_t Call::Write() {
 
 int64_t Call::QueueWrite() {
   volatile Ring& ring = page_.ring;
-  const bool positioned = frame_.number == SYS_pwrite64;
+  const bool positioned = nr_ == SYS_pwrite64;
   const uint64_t size = Arg(2);
   uint64_t idle = Ring::kIdle;
   if (size == 0 || size > Ring::kMaxWrite ||
@@ -443,43 +434,25 @@ int64_t Call::Statx() const {
              : kFallBack;
 }
 
-int64_t Call::Access(PathArg path_arg, uint64_t mode, uint64_t flags) {
-  return path_arg.path == 0
-             ? kFallBack
-             : IfConclusive(Query(SYS_faccessat2, path_arg.directory,
-                                  path_arg.path, mode, flags));
-}
-
-int64_t Call::ReadLink(PathArg path_arg, uint64_t to, uint64_t size) {
-  const int64_t result =
-      path_arg.path == 0
-          ? kFallBack
-          : Query(SYS_readlinkat, path_arg.directory, path_arg.path, to, size);
-  return result == -EINVAL ? result : IfConclusive(result);
-}
-
 int64_t Call::OnLookup() {
-  switch (frame_.number) {
-    case SYS_stat:
-      return Stat(CwdPath(0), Arg(1), 0);
-    case SYS_lstat:
-      return Stat(CwdPath(0), Arg(1), AT_SYMLINK_NOFOLLOW);
+  switch (nr_) {
+    case SYS_openat:
+      return Open(PathAt(0), Arg(2));
     case SYS_fstat:
       return Stat(File(Arg(0)), Arg(1), AT_EMPTY_PATH);
     case SYS_newfstatat:
       return Stat(PathOrFd(Arg(3)), Arg(2), Arg(3));
     case SYS_statx:
       return Statx();
-    case SYS_access:
-      return Access(CwdPath(0), Arg(1), 0);
-    case SYS_faccessat:
-      return Access(PathAt(0), Arg(2), 0);
     case SYS_faccessat2:
-      return Access(PathAt(0), Arg(2), Arg(3));
-    case SYS_readlink:
-      return ReadLink(CwdPath(0), Arg(1), Arg(2));
-    case SYS_readlinkat:
-      return ReadLink(PathAt(0), Arg(2), Arg(3));
+    case SYS_readlinkat: {
+      const PathArg at = PathAt(0);
+      const int64_t result =
+          at.path == 0 ? kFallBack
+                       : Query(nr_, at.directory, at.path, Arg(2), Arg(3));
+      return nr_ == SYS_readlinkat && result == -EINVAL ? result
+                                                        : IfConclusive(result);
+    }
     default:
       return MayChange() ? OnChange() : kFallBack;
   }
@@ -490,7 +463,7 @@ int64_t Call::OnLookup() {
 // The guest has no capabilities, so home might treat a set-id bit differently.
 int64_t Call::OnChange() {
   const bool is_file = File(Arg(0)).path != 0;
-  switch (frame_.number) {
+  switch (nr_) {
     case SYS_ftruncate:
     case SYS_fchown:
       return is_file ? Pass() : kFallBack;
@@ -500,44 +473,33 @@ int64_t Call::OnChange() {
       if (Arg(1) == 0) {
         return is_file ? Pass() : kFallBack;
       }
-      return Change(SYS_utimensat, PathAt(0), Arg(2), Arg(3));
+      return Change();
     case SYS_fchownat:
-      return Change(SYS_fchownat, PathAt(0), Arg(2), Arg(3), Arg(4));
-    case SYS_mkdir:
-      SetUmask();
-      return Change(SYS_mkdirat, CwdPath(0), Arg(1));
+      return Change();
     case SYS_mkdirat:
       SetUmask();
-      return Change(SYS_mkdirat, PathAt(0), Arg(2));
-    case SYS_symlink:
-      return Link(CwdPath(1));
-    case SYS_symlinkat:
-      return Link(PathAt(1));
+      return Change();
+    case SYS_symlinkat: {
+      const PathArg at = PathAt(1);
+      return at.path == 0
+                 ? kFallBack
+                 : IfConclusive(Effect(nr_, Arg(0), at.directory, at.path));
+    }
     default:
       return MayRemove() ? OnRemoval() : kFallBack;
   }
 }
 
 int64_t Call::OnRemoval() {
-  switch (frame_.number) {
-    case SYS_chmod:
-      return Arg(1) > 0777 ? kFallBack
-                           : Change(SYS_fchmodat, CwdPath(0), Arg(1));
+  switch (nr_) {
     case SYS_fchmodat:
-      return Arg(2) > 0777 ? kFallBack
-                           : Change(SYS_fchmodat, PathAt(0), Arg(2));
-    case SYS_unlink:
-      return Change(SYS_unlinkat, CwdPath(0));
-    case SYS_rmdir:
-      return Change(SYS_unlinkat, CwdPath(0), AT_REMOVEDIR);
+      return Arg(2) > 0777 ? kFallBack : Change();
     case SYS_unlinkat:
-      return Change(SYS_unlinkat, PathAt(0), Arg(2));
-    case SYS_rename:
-      return Rename(CwdPath(0), CwdPath(1), 0);
-    case SYS_renameat:
-      return Rename(PathAt(0), PathAt(2), 0);
-    case SYS_renameat2:
-      return Rename(PathAt(0), PathAt(2), Arg(4));
+      return Change();
+    case SYS_renameat2: {
+      const PathArg to = PathAt(2);
+      return to.path == 0 ? kFallBack : Change(to.directory, to.path);
+    }
     default:
       return kFallBack;
   }
@@ -546,7 +508,7 @@ int64_t Call::OnRemoval() {
 int64_t Call::Make() {
   const bool is_deferred = IsDeferred(SlotOf(Arg(0)));
   const auto command = static_cast<uint32_t>(Arg(1));
-  switch (frame_.number) {
+  switch (nr_) {
     case SYS_read:
     case SYS_pread64:
     case SYS_readv:
@@ -570,17 +532,21 @@ int64_t Call::Make() {
                  : kFallBack;
     case SYS_close:
       return Close();
-    case SYS_open:
-      return Open(CwdPath(0), Arg(1));
-    case SYS_openat:
-      return Open(PathAt(0), Arg(2));
     default:
       break;
   }
   constexpr size_t kAnswers = sizeof page_.answers / sizeof page_.answers[0];
-  const uint64_t known =
-      frame_.number < kAnswers ? page_.answers[frame_.number] : 0;
-  return known != 0 ? static_cast<int64_t>(known - 1) : OnLookup();
+  const uint64_t known = nr_ < kAnswers ? page_.answers[nr_] : 0;
+  if (known != 0) {
+    return static_cast<int64_t>(known - 1);
+  }
+  for (const volatile supervisor::AtForm& form : page_.at_forms) {
+    if (form.nr == frame_.number) {
+      nr_ = form.Convert(frame_.args, at_args_);
+      args_ = at_args_;
+    }
+  }
+  return OnLookup();
 }
 
 }  // namespace

@@ -18,6 +18,7 @@
 #include <stdint.h>
 
 #include "files/file_state.h"
+#include "supervisor/at_form.h"
 #include "supervisor/reserved_fds.h"
 
 namespace ssi::fast_path {
@@ -134,6 +135,7 @@ struct Page {
   uint32_t umask;
   uint32_t umask_set;  // the umask in the guest's kernel, plus 1
   Root roots[kMaxRoots];
+  supervisor::AtForm at_forms[supervisor::AtForm::kCount];
   uint64_t answers[112];       // results of calls without arguments, plus 1
   uint64_t made[kCalls];       // calls handled, by syscall number
   uint64_t written_behind[2];  // buffered write and pwrite64 calls

@@ -24,36 +24,36 @@ inline constexpr Note kManyFds = "EFAULT with more than 98304 descriptors";
 inline constexpr Arg kEpollEvents = ArrayOut(2, 12, kMaxBulk, LengthType::kInt);
 
 inline constexpr CallRow kDescriptorCalls[] = {
-    Home(0, "read", {kFd, DataOut(2), kLength}, kInPieces)
+    Fast(0, "read", {kFd, DataOut(2), kLength}, kInPieces)
         .With(kConsumes)
         .With(kEintrAtFreeze)
         .With(Does::kReads),
-    Home(1, "write", {kFd, DataIn(2), kLength}, kInPieces)
+    Fast(1, "write", {kFd, DataIn(2), kLength}, kInPieces)
         .With(kEintrAtFreeze)
         .With(Does::kWrites),
-    Home(3, "close", {kFd}).With(Does::kCloses),
+    Fast(3, "close", {kFd}).With(Does::kCloses),
     Home(5, "fstat", {kFd, Out(kStatSize)}).With(Does::kLooks),
     Home(7, "poll",
          {ArrayInOut(1, 8, kMaxBulk, LengthType::kUint, OutRule::kRevents),
           kLength, kInt},
          kManyFds)
         .With(Timeout{Timeout::kMillis, 2, true}),
-    Home(8, "lseek", {kFd, kInt, kFlags}).With(Does::kSeeks),
+    Fast(8, "lseek", {kFd, kInt, kFlags}).With(Does::kSeeks),
     Else(ForNow(16, "ioctl", {kFd, kInt, Kind(ArgKind::kIoctl)},
                 "unknown request"))
         .With(kIoctlRules)
         .With(Does::kControls),
-    Home(17, "pread64", {kFd, DataOut(2), kLength, kInt}, kInPieces)
+    Fast(17, "pread64", {kFd, DataOut(2), kLength, kInt}, kInPieces)
         .With(kPositioned)
         .With(Does::kReads),
-    Home(18, "pwrite64", {kFd, DataIn(2), kLength, kInt}, kInPieces)
+    Fast(18, "pwrite64", {kFd, DataIn(2), kLength, kInt}, kInPieces)
         .With(kPositioned)
         .With(Does::kWrites),
-    Home(19, "readv", {kFd, VectorOut(2), kLength}, kOneVector)
+    Fast(19, "readv", {kFd, VectorOut(2), kLength}, kOneVector)
         .With(kConsumes)
         .With(kEintrAtFreeze)
         .With(Does::kReads),
-    Home(20, "writev", {kFd, VectorIn(2), kLength}, kOneVector)
+    Fast(20, "writev", {kFd, VectorIn(2), kLength}, kOneVector)
         .With(kEintrAtFreeze)
         .With(Does::kWrites),
     Home(22, "pipe", {Out(8)}).With(kCreatesFdPair),
@@ -66,24 +66,24 @@ inline constexpr CallRow kDescriptorCalls[] = {
          kMovesSome)
         .With(kEintrAtFreeze)
         .With(Does::kMoves),
-    Home(72, "fcntl", {kFd, kInt, Kind(ArgKind::kFcntl)}).With(Does::kControls),
+    Fast(72, "fcntl", {kFd, kInt, Kind(ArgKind::kFcntl)}).With(Does::kControls),
     Home(73, "flock", {kFd, kFlags}).With(Does::kAtHome),
     Home(74, "fsync", {kFd}).With(Does::kSyncs),
     Home(75, "fdatasync", {kFd}).With(Does::kSyncs),
-    Home(77, "ftruncate", {kFd, kInt}).With(Does::kResizes),
+    Fast(77, "ftruncate", {kFd, kInt}).With(Does::kResizes),
     Home(78, "getdents",
          {kFd, BytesOut(2, kMaxBulk, LengthType::kInt), kLength})
         .With(Does::kAtHome),
     Home(81, "fchdir", {kFd}).With(Does::kSetsPathState),
-    Home(91, "fchmod", {kFd, kFlags}).With(Does::kChanges),
-    Home(93, "fchown", {kFd, kInt, kInt}).With(Does::kChanges),
+    Fast(91, "fchmod", {kFd, kFlags}).With(Does::kChanges),
+    Fast(93, "fchown", {kFd, kInt, kInt}).With(Does::kChanges),
     Home(138, "fstatfs", {kFd, Out(kStatfsSize)}).With(Does::kAtHome),
     Home(187, "readahead", {kFd, kInt, kInt}).With(Does::kAdvises),
     Home(213, "epoll_create", {kInt}).With(kCreatesFd),
-    Home(217, "getdents64",
+    Fast(217, "getdents64",
          {kFd, BytesOut(2, kMaxBulk, LengthType::kInt), kLength})
         .With(Does::kAtHome),
-    Home(221, "fadvise64", {kFd, kInt, kInt, kFlags}).With(Does::kAdvises),
+    Fast(221, "fadvise64", {kFd, kInt, kInt, kFlags}).With(Does::kAdvises),
     Home(232, "epoll_wait", {kFd, kEpollEvents, kLength, kInt})
         .With(kEintrAtFreeze)
         .With(Does::kAtHome)
@@ -131,7 +131,7 @@ inline constexpr CallRow kDescriptorCalls[] = {
         .With(Does::kAtHome),
     Home(290, "eventfd2", {kInt, kFlags}).With(kCreatesFd),
     Home(291, "epoll_create1", {kFlags}).With(kCreatesFd),
-    Home(292, "dup3", {kFd, kFd, kFlags}).With(kCreatesFd).With(Does::kCopies),
+    Fast(292, "dup3", {kFd, kFd, kFlags}).With(kCreatesFd).With(Does::kCopies),
     Home(293, "pipe2", {Out(8), kFlags}).With(kCreatesFdPair),
     Home(295, "preadv", {kFd, VectorOut(2), kLength, kInt, kInt}, kOneVector)
         .With(kPositioned)

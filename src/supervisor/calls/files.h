@@ -4,6 +4,9 @@
 #ifndef SSI_SUPERVISOR_CALLS_FILES_H_
 #define SSI_SUPERVISOR_CALLS_FILES_H_
 
+#include <fcntl.h>
+#include <sys/syscall.h>
+
 #include "supervisor/calls/rows.h"
 
 namespace ssi::supervisor::rows {
@@ -63,28 +66,28 @@ inline constexpr CallRow kFileCalls[] = {
     Home(253, "inotify_init", {}).With(kCreatesFd),
     Home(254, "inotify_add_watch", {kFd, kPath, kFlags}).With(Does::kWatches),
     Home(255, "inotify_rm_watch", {kFd, kInt}).With(Does::kAtHome),
-    Home(257, "openat", {kDirFd, kPath, kFlags, kFlags}, kProcSelf)
+    Fast(257, "openat", {kDirFd, kPath, kFlags, kFlags}, kProcSelf)
         .With(kCreatesFd)
         .With(Does::kOpens),
-    Home(258, "mkdirat", {kDirFd, kPath, kFlags}).With(Does::kChanges),
+    Fast(258, "mkdirat", {kDirFd, kPath, kFlags}).With(Does::kChanges),
     Home(259, "mknodat", {kDirFd, kPath, kFlags, kInt}).With(Does::kAtHome),
-    Home(260, "fchownat", {kDirFd, kPath, kInt, kInt, kFlags})
+    Fast(260, "fchownat", {kDirFd, kPath, kInt, kInt, kFlags})
         .With(Does::kChanges),
     Home(261, "futimesat", {kDirFd, kPath, In(32)}).With(Does::kAtHome),
-    Home(262, "newfstatat", {kDirFd, kPath, Out(kStatSize), kFlags})
+    Fast(262, "newfstatat", {kDirFd, kPath, Out(kStatSize), kFlags})
         .With(Does::kLooks),
-    Home(263, "unlinkat", {kDirFd, kPath, kFlags}).With(Does::kChanges),
+    Fast(263, "unlinkat", {kDirFd, kPath, kFlags}).With(Does::kChanges),
     Home(264, "renameat", {kDirFd, kPath, kDirFd, kPath}).With(Does::kChanges),
     Home(265, "linkat", {kDirFd, kPath, kDirFd, kPath, kFlags})
         .With(Does::kAtHome),
-    Home(266, "symlinkat", {kPath, kDirFd, kPath}).With(Does::kChanges),
-    Home(
+    Fast(266, "symlinkat", {kPath, kDirFd, kPath}).With(Does::kChanges),
+    Fast(
         267, "readlinkat",
         {kDirFd, kPath, BytesOut(3, kMaxPathBuffer, LengthType::kInt), kLength})
         .With(Does::kLooks),
-    Home(268, "fchmodat", {kDirFd, kPath, kFlags}).With(Does::kChanges),
+    Fast(268, "fchmodat", {kDirFd, kPath, kFlags}).With(Does::kChanges),
     Home(269, "faccessat", {kDirFd, kPath, kFlags}).With(Does::kLooks),
-    Home(280, "utimensat", {kDirFd, kPath, In(32), kFlags})
+    Fast(280, "utimensat", {kDirFd, kPath, In(32), kFlags})
         .With(Does::kChanges),
     Home(294, "inotify_init1", {kFlags}).With(kCreatesFd),
     Home(300, "fanotify_init", {kFlags, kFlags})
@@ -101,16 +104,16 @@ inline constexpr CallRow kFileCalls[] = {
     Home(304, "open_by_handle_at", {kDirFd, Kind(ArgKind::kHandle), kFlags})
         .With(kCreatesFd)
         .With(Does::kAtHome),
-    Home(316, "renameat2", {kDirFd, kPath, kDirFd, kPath, kFlags})
+    Fast(316, "renameat2", {kDirFd, kPath, kDirFd, kPath, kFlags})
         .With(Does::kChanges),
-    Home(332, "statx", {kDirFd, kPath, kFlags, kFlags, Out(kStatxSize)})
+    Fast(332, "statx", {kDirFd, kPath, kFlags, kFlags, Out(kStatxSize)})
         .With(Does::kLooks),
     Home(437, "openat2",
          {kDirFd, kPath, ArrayIn(3, 1, kMaxSized, LengthType::kSize), kLength},
          kProcSelf)
         .With(kCreatesFd)
         .With(Does::kOpens),
-    Home(439, "faccessat2", {kDirFd, kPath, kFlags, kFlags}).With(Does::kLooks),
+    Fast(439, "faccessat2", {kDirFd, kPath, kFlags, kFlags}).With(Does::kLooks),
     Home(443, "quotactl_fd",
          {kFd, kInt, kInt,
           Kind(ArgKind::kQuota, Direction::kIn, OutRule::kNone, 1)})
@@ -139,6 +142,24 @@ inline constexpr CallRow kFileCalls[] = {
          {Kind(ArgKind::kSized), ArrayOut(2, 8, 512 << 10, LengthType::kSize),
           kLength, kFlags},
          "at most 65536 namespaces per call"),
+};
+
+inline constexpr AtForm kAtForms[] = {
+    {SYS_open, SYS_openat, {AT_FDCWD, 1, 2, 3}},
+    {SYS_stat, SYS_newfstatat, {AT_FDCWD, 1, 2}},
+    {SYS_lstat, SYS_newfstatat, {AT_FDCWD, 1, 2, AT_SYMLINK_NOFOLLOW}},
+    {SYS_access, SYS_faccessat2, {AT_FDCWD, 1, 2}},
+    {SYS_faccessat, SYS_faccessat2, {1, 2, 3}},
+    {SYS_readlink, SYS_readlinkat, {AT_FDCWD, 1, 2, 3}},
+    {SYS_rename, SYS_renameat2, {AT_FDCWD, 1, AT_FDCWD, 2}},
+    {SYS_renameat, SYS_renameat2, {1, 2, 3, 4}},
+    {SYS_mkdir, SYS_mkdirat, {AT_FDCWD, 1, 2}},
+    {SYS_rmdir, SYS_unlinkat, {AT_FDCWD, 1, AT_REMOVEDIR}},
+    {SYS_unlink, SYS_unlinkat, {AT_FDCWD, 1}},
+    {SYS_symlink, SYS_symlinkat, {1, AT_FDCWD, 2}},
+    {SYS_chmod, SYS_fchmodat, {AT_FDCWD, 1, 2}},
+    {SYS_chown, SYS_fchownat, {AT_FDCWD, 1, 2, 3}},
+    {SYS_lchown, SYS_fchownat, {AT_FDCWD, 1, 2, 3, AT_SYMLINK_NOFOLLOW}},
 };
 
 }  // namespace ssi::supervisor::rows

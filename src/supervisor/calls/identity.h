@@ -12,13 +12,15 @@ inline constexpr Special kCreds = Special::kCredentials;
 inline constexpr std::uint32_t kMaxGroups = 65536 * 4;
 
 inline constexpr CallRow kIdentityCalls[] = {
-    Both(95, "umask", {kFlags}, Special::kUmask).With(Does::kSetsPathState),
-    Known(102, "getuid", {}),
-    Known(104, "getgid", {}),
+    Both(95, "umask", {kFlags}, Special::kUmask)
+        .With(kOnFastPath)
+        .With(Does::kSetsPathState),
+    Known(102, "getuid", {}).With(kResultCached),
+    Known(104, "getgid", {}).With(kResultCached),
     Both(105, "setuid", {kInt}, kCreds).With(Does::kSetsPathState),
     Both(106, "setgid", {kInt}, kCreds).With(Does::kSetsPathState),
-    Known(107, "geteuid", {}),
-    Known(108, "getegid", {}),
+    Known(107, "geteuid", {}).With(kResultCached),
+    Known(108, "getegid", {}).With(kResultCached),
     Both(113, "setreuid", {kInt, kInt}, kCreds).With(Does::kSetsPathState),
     Both(114, "setregid", {kInt, kInt}, kCreds).With(Does::kSetsPathState),
     Home(115, "getgroups",

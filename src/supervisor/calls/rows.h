@@ -41,6 +41,10 @@ constexpr CallRow Home(int nr, std::string_view name, const Args& args,
                        Note note = "") {
   return Row(CallClass::kHome, nr, name, args, note);
 }
+constexpr CallRow Fast(int nr, std::string_view name, const Args& args,
+                       Note note = "") {
+  return Home(nr, name, args, note).With(kOnFastPath);
+}
 constexpr CallRow Known(int nr, std::string_view name, const Args& args,
                         Note note = "") {
   return Row(CallClass::kHomeKnown, nr, name, args, note);

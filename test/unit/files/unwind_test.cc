@@ -13,6 +13,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "supervisor/call_table.h"
 #include "support/child.h"
 #include "support/traced_child.h"
 
@@ -46,6 +47,7 @@ class SteppedFastPath {
     REQUIRE(::fstat(file.get(), &info) == 0);
     page().roots[0].device = info.st_dev;
     page().root_count = 1;
+    std::ranges::copy(supervisor::AllAtForms(), std::begin(page().at_forms));
     page().working = Working::kStatic;
     child_.emplace(sigset_t{}, test::TracedChild::Compute);
   }

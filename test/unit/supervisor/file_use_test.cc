@@ -64,5 +64,30 @@ TEST_CASE("only calls that set RLIMIT_FSIZE count as file size limits") {
   CHECK(FileCallOf(SYS_prlimit64, {0, RLIMIT_NOFILE, 1}).use == FileUse::kNone);
 }
 
+TEST_CASE("an *at form passes each argument on, to one of the same kind") {
+  for (const AtForm& form : AllAtForms()) {
+    const CallRow& older = *FindCall(form.nr);
+    const CallRow& at = *FindCall(form.at_nr);
+    INFO(older.name << " as " << at.name);
+    CHECK(older.files == at.files);
+    CHECK(at.Has(kOnFastPath));
+    const CallArgs given = {10, 11, 12, 13, 14, 15};
+    CallArgs converted{};
+    CHECK(form.Convert(given.data(), converted.data()) == form.at_nr);
+    std::size_t passed = 0;
+    for (std::size_t i = 0; i < converted.size(); ++i) {
+      const ArgKind kind = at.args.at(i).kind;
+      const std::uint64_t value = converted.at(i);
+      if (value == given.at(passed)) {
+        CHECK(kind == older.args.at(passed++).kind);
+      } else {
+        CHECK((static_cast<int>(value) == AT_FDCWD) ==
+              (kind == ArgKind::kDirFd));
+      }
+    }
+    CHECK(older.args.at(passed).kind == ArgKind::kNone);
+  }
+}
+
 }  // namespace
 }  // namespace ssi::supervisor
