@@ -76,7 +76,6 @@ ssi_library(checkpoint COLD
     memory/memory_frames.cc
     memory/memory_receiver.cc
     memory/memory_sender.cc
-    memory/memory_store.cc
     files/needed_files.cc
     files/other_entries.cc
     files/other_writers.cc
@@ -115,7 +114,7 @@ ssi_library(checkpoint COLD
     processes/timed_waits.cc
     self_test.cc
   DEPS ssi::base ssi::checkpoint_messages ssi::fs ssi::process ssi::waits
-       PkgConfig::libzstd)
+       ssi::memory PkgConfig::libzstd)
 set_source_files_properties(space/job_init_blob.S PROPERTIES
   COMPILE_DEFINITIONS "SSI_JOB_INIT=\"${CMAKE_CURRENT_BINARY_DIR}/job_init\""
   OBJECT_DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/job_init)

@@ -453,8 +453,7 @@ void HomeMove::RecordHop(const migration::Finished& finished) {
   hop_.frozen = figures_.froze == Nanos(0) ? Nanos(0) : now - figures_.froze;
   // With large memory, some pages are sent twice (pre-copy) and some not at all
   // (retained pages).
-  const bool is_counted =
-      target_ && figures_.bytes >= migration::kMinPreCopyBytes;
+  const bool is_counted = target_ && figures_.bytes >= memory::kMinPreCopyBytes;
   hop_.bytes = is_counted ? BytesTransferred() : figures_.bytes;
   process_.history.Add(hop_);
 }

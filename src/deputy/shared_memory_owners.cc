@@ -10,8 +10,8 @@
 
 #include "base/files.h"
 #include "deputy/memory_users.h"
+#include "memory/page_reader.h"
 #include "process/kernel.h"
-#include "process/memory/page_reader.h"
 
 namespace ssi {
 

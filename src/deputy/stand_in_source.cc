@@ -36,7 +36,7 @@ Status StandInSource::Track() {
   if (!WhyNotMovable(process_.pid, context_.baseline, true) &&
       !process_.stand_in->FindTracedObstacle()) {
     if (auto tracker = process_.stand_in->Track()) {
-      pre_copy_ = std::make_shared<migration::PreCopySender>(
+      pre_copy_ = std::make_shared<memory::PreCopySender>(
           HomePid{Raw(process_.pid)},
           PreCopyRounds(process_.pid, *std::move(tracker)));
     }
@@ -51,7 +51,7 @@ void StandInSource::StartPreCopy(
     return vma.kind == Vma::Kind::kShared && (vma.prot & PROT_WRITE) != 0;
   };
   const bool is_worth =
-      !process_.found.stopped && migration::IsWorthPreCopy(process_.pid) &&
+      !process_.found.stopped && memory::IsWorthPreCopy(process_.pid) &&
       std::ranges::none_of(
           ReadVmaRanges(process_.pid).value_or(std::vector<Vma>()), shares);
   // If the process cannot be stopped, Freeze() hits the same error and reports
@@ -223,7 +223,7 @@ void StandInSource::BecomeStandIn() {
   // them takes less than this.
   constexpr Nanos kMinTimeToRetain = std::chrono::seconds(1);
   const bool leaves =
-      context_.has_room && figures_.bytes >= migration::kMinPreCopyBytes &&
+      context_.has_room && figures_.bytes >= memory::kMinPreCopyBytes &&
       context_.clock.Monotonic() - figures_.began >= kMinTimeToRetain;
   // A failure is harmless: leftover mappings are unused, and Refill() rescans.
   auto emptied = process_.stand_in->Empty(leaves ? StandIn::Pages::kLeft

@@ -9,8 +9,8 @@
 #include <string>
 
 #include "deputy/home_process.h"
+#include "memory/pre_copy.h"
 #include "migration/migration_driver.h"
-#include "migration/pre_copy.h"
 
 namespace ssi {
 
@@ -53,7 +53,7 @@ class StandInSource : public migration::SourceEndpoint {
   HomeProcess& process_;
   MoveStats& figures_;
   Hooks hooks_;
-  std::shared_ptr<migration::PreCopySender> pre_copy_;
+  std::shared_ptr<memory::PreCopySender> pre_copy_;
   UniqueFd tracked_;  // pidfd; guards against pid reuse during a long pre-copy
 };
 

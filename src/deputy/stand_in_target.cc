@@ -9,8 +9,8 @@
 
 #include "base/fault.h"
 #include "deputy/clock_wait.h"
+#include "memory/page_hashes.h"
 #include "migration/image_stream.h"
-#include "migration/page_hashes.h"
 #include "process/descriptors/file_descriptions.h"
 #include "process/time/cpu_time.h"
 
@@ -86,7 +86,7 @@ void StandInTarget::Receive() {
       [this, first] {
         if (!*first) {
           OnImage(std::unexpected(first->error()));
-        } else if (auto* pre_copy = std::get_if<migration::PreCopy>(&**first)) {
+        } else if (auto* pre_copy = std::get_if<memory::PreCopy>(&**first)) {
           pre_copy_ =
               std::make_shared<PreCopy>(PreCopy{std::move(pre_copy->staging)});
           MakeStagingArea(0);
@@ -146,7 +146,7 @@ void StandInTarget::MatchPageHashes() {
   process_.session->RunBulk(
       [taken, pid = process_.pid, retained = process_.stand_in->retained(),
        staging = pre_copy_->staging](proto::BulkStream& bulk) {
-        *taken = migration::MatchPageHashes(bulk, pid, retained, staging);
+        *taken = memory::MatchPageHashes(bulk, pid, retained, staging);
       },
       [this, taken] {
         if (!*taken) {
@@ -169,7 +169,7 @@ void StandInTarget::ReadPreCopy(std::optional<HostPid> into) {
   process_.session->RunBulk(
       [staged, image, staging = pre_copy_->staging,
        into](proto::BulkStream& bulk) {
-        *staged = migration::ReadPreCopy(bulk, staging, into);
+        *staged = memory::ReadPreCopy(bulk, staging, into);
         *image = *staged ? migration::ReadImage(bulk)
                          : std::unexpected(staged->error());
       },

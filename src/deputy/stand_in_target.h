@@ -12,9 +12,9 @@
 
 #include "base/clock.h"
 #include "deputy/home_process.h"
+#include "memory/staging_area.h"
 #include "migration/migration_driver.h"
 #include "process/image.h"
-#include "process/memory/staging_area.h"
 
 namespace ssi {
 

@@ -9,17 +9,22 @@
 
 #include <xxhash.h>
 
+#include "memory/page_hashes.h"
+#include "memory/page_reader.h"
+#include "memory/page_writer.h"
+#include "memory/records.h"
 #include "migration/image_wire.h"
-#include "migration/page_hashes.h"
-#include "migration/records.h"
 #include "process/cpu/foreign_state.h"
 #include "process/memory/memory_runs.h"
-#include "process/memory/page_reader.h"
-#include "process/memory/page_writer.h"
 
 namespace ssi::migration {
 
 namespace {
+
+using memory::BytesOf;
+using memory::Record;
+using memory::RecordHead;
+using memory::RecordType;
 
 // XXH3 checksum that catches bookkeeping bugs. It covers the addresses and
 // offsets, in order, and one word of each page. TLS already authenticates every
@@ -64,7 +69,8 @@ class Sender {
     wire::Image image;
     ToWire(captured, image);
     std::string bytes;
-    if (!image.SerializeToString(&bytes) || bytes.size() > kMaxImageSize) {
+    if (!image.SerializeToString(&bytes) ||
+        bytes.size() > memory::kMaxImageSize) {
       return Fail(ErrorCode::kUnsupported, "the image is too large");
     }
     return WriteRecord(stream_, RecordType::kImage,
@@ -74,20 +80,21 @@ class Sender {
   // Reads the ids of the files that the receiver wants, and removes the pages
   // that it already has from `memory`.
   Result<std::vector<std::uint32_t>> Wanted(CapturedMemory& memory) {
-    SSI_ASSIGN(Record answer, ReadRecord(stream_, buffer_));
+    SSI_ASSIGN(Record answer, memory::ReadRecord(stream_, buffer_));
     if (answer.type == RecordType::kRetained) {
-      SSI_ASSIGN(const auto there,
-                 SendPageHashes(stream_, answer.payload, from_,
-                                SubtractRuns(UniteRuns(memory.contents, {}),
-                                             UniteRuns(memory.unreadable, {})),
-                                false));
+      SSI_ASSIGN(
+          const auto there,
+          memory::SendPageHashes(stream_, answer.payload, from_,
+                                 SubtractRuns(UniteRuns(memory.contents, {}),
+                                              UniteRuns(memory.unreadable, {})),
+                                 false));
       memory.contents = SubtractRuns(UniteRuns(memory.contents, {}), there);
-      SSI_ASSIGN(answer, ReadRecord(stream_, buffer_));
+      SSI_ASSIGN(answer, memory::ReadRecord(stream_, buffer_));
     }
     if (answer.type != RecordType::kWanted || answer.payload.size() % 4 != 0) {
       return Fail(ErrorCode::kProtocol, "bulk: no list of wanted files");
     }
-    return ArrayOf<std::uint32_t>(answer.payload);
+    return memory::ArrayOf<std::uint32_t>(answer.payload);
   }
 
   Status File(const FileSource& file) {
@@ -109,7 +116,7 @@ class Sender {
         return {};
       }
       sum_.Add(std::as_bytes(std::span(batch->runs)), batch->data);
-      SSI_TRY(WritePages(stream_, *batch));
+      SSI_TRY(memory::WritePages(stream_, *batch));
       bytes_ += batch->data.size();
     }
   }
@@ -192,7 +199,7 @@ class Receiver {
 
   Result<Checksum> Run() {
     for (;;) {
-      SSI_ASSIGN(const Record record, ReadRecord(stream_, buffer_));
+      SSI_ASSIGN(const Record record, memory::ReadRecord(stream_, buffer_));
       const auto payload = record.payload;
       switch (record.type) {
         case RecordType::kPages:
@@ -212,7 +219,8 @@ class Receiver {
 
  private:
   Status Pages(std::span<const std::byte> payload) {
-    SSI_ASSIGN(const PageBatch batch, ParsePagesRecord(payload, contents_));
+    SSI_ASSIGN(const PageBatch batch,
+               memory::ParsePagesRecord(payload, contents_));
     sum_.Add(std::as_bytes(std::span(batch.runs)), batch.data);
     if (written_ && !destination_.discard_pages) {
       written_ = writer_.Write(batch.runs, batch.data);
@@ -326,7 +334,7 @@ std::vector<FileSource> FileSourcesOf(
 Result<SendResult> StreamImage(proto::BulkStream& stream,
                                const CapturedProcess& captured, HostPid from,
                                const std::vector<FileSource>& files,
-                               PreCopySender* pre_copy) {
+                               memory::PreCopySender* pre_copy) {
   SSI_ASSIGN(CapturedMemory memory, pre_copy == nullptr
                                         ? captured.memory
                                         : pre_copy->End(stream, captured));
@@ -351,9 +359,9 @@ Result<SendResult> StreamImage(proto::BulkStream& stream,
 
 Result<FirstRecord> ReadFirstRecord(proto::BulkStream& stream) {
   std::vector<std::byte> buffer;
-  SSI_ASSIGN(const Record record, ReadRecord(stream, buffer));
+  SSI_ASSIGN(const Record record, memory::ReadRecord(stream, buffer));
   if (record.type == RecordType::kStaging) {
-    return ParseStagingRecord(record.payload);
+    return memory::ParseStagingRecord(record.payload);
   }
   wire::Image image;
   if (record.type != RecordType::kImage ||
@@ -385,8 +393,8 @@ Result<Checksum> ReadContents(proto::BulkStream& stream,
       targets.parts.push_back({run, run.address});
     }
   }
-  SSI_TRY(MatchPageHashes(stream, destination.process, destination.retained,
-                          targets));
+  SSI_TRY(memory::MatchPageHashes(stream, destination.process,
+                                  destination.retained, targets));
   RecordHead head{RecordType::kWanted,
                   static_cast<std::uint32_t>(destination.wanted.size() * 4)};
   SSI_TRY(stream.Write(

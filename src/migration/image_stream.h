@@ -11,7 +11,7 @@
 //     | <----------------- kAck: its checksum    |   everything is written
 //
 // Each record is a u32 type, a u32 length and that many bytes, little endian.
-// Pre-copy records may precede the image (pre_copy.h).
+// Pre-copy records may precede the image (memory/pre_copy.h).
 #ifndef SSI_MIGRATION_IMAGE_STREAM_H_
 #define SSI_MIGRATION_IMAGE_STREAM_H_
 
@@ -22,8 +22,8 @@
 #include <vector>
 
 #include "base/result.h"
+#include "memory/pre_copy.h"
 #include "migration/messages.h"
-#include "migration/pre_copy.h"
 #include "process/image.h"
 #include "proto/bulk_stream.h"
 
@@ -57,11 +57,11 @@ std::vector<FileSource> FileSourcesOf(
 Result<SendResult> StreamImage(proto::BulkStream& stream,
                                const CapturedProcess& captured, HostPid from,
                                const std::vector<FileSource>& files,
-                               PreCopySender* pre_copy = nullptr);
+                               memory::PreCopySender* pre_copy = nullptr);
 
 // The receiver's first step: reads the image or the start of a pre-copy. The
 // process is built between reading the image and ReadContents().
-using FirstRecord = std::variant<CapturedProcess, PreCopy>;
+using FirstRecord = std::variant<CapturedProcess, memory::PreCopy>;
 Result<FirstRecord> ReadFirstRecord(proto::BulkStream& stream);
 // Like ReadFirstRecord(), when the next record must be the image.
 Result<CapturedProcess> ReadImage(proto::BulkStream& stream);
@@ -73,7 +73,7 @@ struct Destination {
   // such pages, even private copies, so failing to write them is not an error.
   std::vector<MemoryRun> maybe_truncated;
   std::vector<std::uint32_t> wanted;  // file ids
-  StagingArea retained{};             // retained pages (page_hashes.h)
+  StagingArea retained{};             // retained pages (memory/page_hashes.h)
   // Writes bytes of a wanted file.
   std::function<Status(std::uint32_t id, std::uint64_t offset,
                        std::span<const std::byte>)>

@@ -6,22 +6,20 @@ ssi_library(process
           cpu/linker_save_mask.cc descriptors/devices.cc
           descriptors/file_descriptions.cc descriptors/file_kind.cc
           descriptors/pidfd_target.cc descriptors/socket_state.cc
-          memory/dirty_page_tracker.cc memory/large_areas.cc memory/memory.cc
-          memory/memory_runs.cc memory/page_reader.cc memory/page_scan.cc
-          memory/page_writer.cc memory/pre_copy_rounds.cc
-          memory/retained_pages.cc memory/staging_area.cc
-          memory/untracked_writes.cc memory/vmas.cc procfs/auxiliary_vector.cc
-          procfs/fd_info.cc procfs/file_credentials.cc procfs/memory_text.cc procfs/own_file.cc
-          procfs/peak_rss.cc procfs/private_memory.cc procfs/proc_files.cc procfs/sched_time.cc
-          procfs/stat_fields.cc procfs/status_text.cc procfs/thread_call.cc
-          procfs/threads.cc signals/signal_order.cc signals/signal_queues.cc
-          signals/signal_state.cc time/added_cpu_time.cc time/cpu_clocks.cc
-          time/cpu_clocks_code.S time/cpu_offsets.cc time/cpu_time.cc
-          time/cpu_timers.cc time/leave_vdso.cc time/usage_calls.cc
-          time/usage_calls_code.S time/vdso.cc tracing/abort_rseq.cc
-          tracing/agent_code.S tracing/agent_site.cc tracing/agent_window.cc
-          tracing/call_runner.cc tracing/injector.cc tracing/registers.cc
-          tracing/remote_access.cc tracing/signal_requeue.cc
-          tracing/stop_storm.cc tracing/tracee.cc tracing/trap_action.cc
-          tracing/wait_status.cc
+          memory/large_areas.cc memory/memory.cc memory/memory_runs.cc
+          memory/page_scan.cc memory/untracked_writes.cc memory/vmas.cc
+          procfs/auxiliary_vector.cc procfs/fd_info.cc
+          procfs/file_credentials.cc procfs/memory_text.cc procfs/own_file.cc
+          procfs/peak_rss.cc procfs/private_memory.cc procfs/proc_files.cc
+          procfs/sched_time.cc procfs/stat_fields.cc procfs/status_text.cc
+          procfs/thread_call.cc procfs/threads.cc signals/signal_order.cc
+          signals/signal_queues.cc signals/signal_state.cc
+          time/added_cpu_time.cc time/cpu_clocks.cc time/cpu_clocks_code.S
+          time/cpu_offsets.cc time/cpu_time.cc time/cpu_timers.cc
+          time/leave_vdso.cc time/usage_calls.cc time/usage_calls_code.S
+          time/vdso.cc tracing/abort_rseq.cc tracing/agent_code.S
+          tracing/agent_site.cc tracing/agent_window.cc tracing/call_runner.cc
+          tracing/injector.cc tracing/registers.cc tracing/remote_access.cc
+          tracing/signal_requeue.cc tracing/stop_storm.cc tracing/tracee.cc
+          tracing/trap_action.cc tracing/wait_status.cc
   DEPS ssi::base)

@@ -84,7 +84,7 @@ void GuestSource::Track(int tries) {
       ReportPreCopyDone({});
       return;
     }
-    pre_copy_ = std::make_shared<migration::PreCopySender>(
+    pre_copy_ = std::make_shared<memory::PreCopySender>(
         HomePid{process_.home_pid},
         PreCopyRounds(process_.guest->pid(), *std::move(tracker)));
     pre_copy_link_ = route_ == Route::kHome ? process_.memory : nullptr;

@@ -37,7 +37,7 @@ class GuestSource : public migration::SourceEndpoint {
   enum class Route : std::uint8_t { kHome, kOnward };
   void Begin(Route route) { route_ = route; }
   // Handles a pre-copy command, which home sends before FREEZE
-  // (migration/pre_copy.h).
+  // (memory/pre_copy.h).
   void OnPreCopyCommand(const wire::Move& move);
   // Releases the resources of a finished migration.
   void Close();
@@ -71,7 +71,7 @@ class GuestSource : public migration::SourceEndpoint {
   std::unique_ptr<migration::BulkClient> outbound_;
   std::uint64_t sent_bytes_ = 0;
   std::uint64_t move_ = 0;  // id of the migration being pre-copied
-  std::shared_ptr<migration::PreCopySender> pre_copy_;
+  std::shared_ptr<memory::PreCopySender> pre_copy_;
   // The bulk connection to home that pre-copy uses. Home may assign another one
   // meanwhile.
   std::shared_ptr<migration::BulkLink> pre_copy_link_;

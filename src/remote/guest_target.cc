@@ -22,7 +22,7 @@ namespace {
 constexpr std::chrono::milliseconds kDirectoriesLimit{1000};
 
 std::vector<HomePid> FdsOf(const migration::FirstRecord& first) {
-  if (const auto* pre_copy = std::get_if<migration::PreCopy>(&first)) {
+  if (const auto* pre_copy = std::get_if<memory::PreCopy>(&first)) {
     return {pre_copy->number};
   }
   const ProcessImage& image = std::get<CapturedProcess>(first).image;
@@ -119,7 +119,7 @@ void GuestTarget::Receive() {
 }
 
 // On failure, all pages are sent with the final image.
-void GuestTarget::MakeStagingArea(const migration::PreCopy& pre_copy) {
+void GuestTarget::MakeStagingArea(const memory::PreCopy& pre_copy) {
   hooks_.make_guest(*details_);
   process_.home_pid = Raw(pre_copy.number);
   if (auto made = process_.guest->MakeStagingArea(pre_copy, shift_); !made) {
@@ -138,7 +138,7 @@ void GuestTarget::ReadImage(const std::optional<StagingArea>& pre_copy) {
     if (!pre_copy) {
       return migration::ReadFirstRecord(bulk);
     }
-    SSI_ASSIGN(arrived->staged, migration::ReadPreCopy(bulk, *pre_copy, into));
+    SSI_ASSIGN(arrived->staged, memory::ReadPreCopy(bulk, *pre_copy, into));
     return migration::ReadImage(bulk);
   };
   process_.memory->Run(
@@ -221,7 +221,7 @@ void GuestTarget::OnImage(Arrived arrived) {
       FdsOf(*first_), [this, weak = std::weak_ptr(first_)] {
         if (const auto first = weak.lock()) {
           first_.reset();
-          const auto* pre_copy = std::get_if<migration::PreCopy>(&*first);
+          const auto* pre_copy = std::get_if<memory::PreCopy>(&*first);
           pre_copy != nullptr ? MakeStagingArea(*pre_copy)
                               : MakeGuest(std::get<CapturedProcess>(*first));
         }

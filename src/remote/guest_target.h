@@ -50,7 +50,7 @@ class GuestTarget : public migration::TargetEndpoint {
   void Admit();
   void PrepareSandbox();
   void MakeGuest(const CapturedProcess& image);
-  void MakeStagingArea(const migration::PreCopy& pre_copy);
+  void MakeStagingArea(const memory::PreCopy& pre_copy);
   // `pre_copy` is set if pre-copied pages precede the image.
   void ReadImage(const std::optional<StagingArea>& pre_copy);
   struct Arrived {

@@ -1,8 +1,7 @@
 ssi_library(stand_in COLD
   SOURCES interrupted_calls.cc traced_at_home.cc freeze.cc held_transfer.cc
           held_wait.cc file_versions.cc file_writers.cc inherited_tracee.cc
-          kept_file.cc mapped_files.cc movable.cc
-          fd_exporter.cc stand_in.cc stand_in_end.cc
-          stand_in_fork.cc stand_in_kept.cc stand_in_refill.cc
+          kept_file.cc mapped_files.cc movable.cc fd_exporter.cc stand_in.cc
+          stand_in_end.cc stand_in_fork.cc stand_in_kept.cc stand_in_refill.cc
           stand_in_thread.cc stand_in_timers.cc traced_run.cc yama.cc
   DEPS ssi::base ssi::process ssi::fs ssi::supervisor ssi::migration ssi::waits)

@@ -7,10 +7,10 @@
 #include <bit>
 
 #include "base/fault.h"
+#include "memory/page_reader.h"
+#include "memory/retained_pages.h"
 #include "process/capture.h"
 #include "process/memory/memory_runs.h"
-#include "process/memory/page_reader.h"
-#include "process/memory/retained_pages.h"
 #include "process/time/cpu_clocks.h"
 #include "process/time/leave_vdso.h"
 #include "process/tracing/signal_requeue.h"

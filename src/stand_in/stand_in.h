@@ -22,10 +22,10 @@
 #include "base/clock.h"
 #include "base/ids.h"
 #include "base/result.h"
+#include "memory/dirty_page_tracker.h"
+#include "memory/staging_area.h"
 #include "process/image.h"
-#include "process/memory/dirty_page_tracker.h"
 #include "process/memory/page_scan.h"
-#include "process/memory/staging_area.h"
 #include "process/rebuild.h"
 #include "process/signals/signal_order.h"
 #include "process/time/cpu_timers.h"
@@ -88,7 +88,7 @@ class StandIn {
   // mappings, and the buffers of syscalls that wait at home. It continues after
   // errors, since the process already runs remotely and the stand-in can still
   // serve it. With kLeft, large mappings may be retained until FinishRefill()
-  // (process/memory/retained_pages.h).
+  // (memory/retained_pages.h).
   enum class Pages : std::uint8_t { kFreed, kLeft };
   Status Empty(Pages pages = Pages::kFreed);
   [[nodiscard]] const StagingArea& retained() const { return retained_; }

@@ -12,10 +12,10 @@
 #include <spdlog/spdlog.h>
 
 #include "base/fault.h"
+#include "memory/page_reader.h"
+#include "memory/retained_pages.h"
 #include "process/capture.h"
 #include "process/cpu/foreign_state.h"
-#include "process/memory/page_reader.h"
-#include "process/memory/retained_pages.h"
 #include "process/signals/signal_order.h"
 #include "process/signals/signal_queues.h"
 #include "process/time/cpu_clocks.h"

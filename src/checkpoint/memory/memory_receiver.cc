@@ -16,7 +16,7 @@ namespace ssi::checkpoint {
 
 namespace {
 
-using Chunk = MemoryStore::Chunk;
+using Chunk = memory::MemoryStore::Chunk;
 
 // Pages of one process that come from one chunk.
 struct Piece {
@@ -34,8 +34,9 @@ std::vector<Piece> PiecesFor(
     const std::uint64_t end = run.address + run.size;
     for (std::uint64_t at = run.address; at < end;) {
       const std::uint64_t start =
-          at / MemoryStore::kChunk * MemoryStore::kChunk;
-      const std::uint64_t next = std::min(end, start + MemoryStore::kChunk);
+          at / memory::MemoryStore::kChunk * memory::MemoryStore::kChunk;
+      const std::uint64_t next =
+          std::min(end, start + memory::MemoryStore::kChunk);
       if (pieces.empty() || pieces.back().start != start) {
         pieces.push_back({process, chunk_of(start), start, {}});
       }
@@ -65,7 +66,7 @@ Status Put(const Piece& piece) {
       page = std::max(end, page + 1);
     }
   }
-  MemoryStore::FreeChunk(chunk);
+  memory::MemoryStore::FreeChunk(chunk);
   return {};
 }
 

@@ -15,7 +15,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "checkpoint/memory/memory_frames.h"
-#include "checkpoint/memory/memory_store.h"
+#include "memory/memory_store.h"
 #include "process/memory/memory.h"
 
 namespace ssi::checkpoint {
@@ -52,7 +52,7 @@ class MemoryReceiver {
   Status Take(const MemoryFrame& frame, const Read& read);
   Status AddContents(const MemoryFrame& frame);
 
-  MemoryStore store_;
+  memory::MemoryStore store_;
   std::uint64_t contents_budget_;
   std::map<std::int32_t, std::vector<MemoryRun>> contents_;
   std::atomic<std::uint64_t> received_ = 0;

@@ -6,10 +6,10 @@
 
 #include "checkpoint/processes/held_process.h"
 #include "checkpoint/space/fork_into.h"
+#include "memory/page_reader.h"
 #include "process/kernel.h"
 #include "process/memory/large_areas.h"
 #include "process/memory/memory_runs.h"
-#include "process/memory/page_reader.h"
 #include "process/procfs/private_memory.h"
 
 namespace ssi::checkpoint {

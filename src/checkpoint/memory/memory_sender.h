@@ -16,8 +16,8 @@
 #include "base/result.h"
 #include "checkpoint/criu/prepared_dump.h"
 #include "checkpoint/memory/memory_frames.h"
+#include "memory/pre_copy_rounds.h"
 #include "process/memory/memory.h"
-#include "process/memory/pre_copy_rounds.h"
 #include "process/memory/vmas.h"
 
 namespace ssi::checkpoint {

@@ -9,10 +9,10 @@
 #include "balancer/switches.h"
 #include "base/cpus.h"
 #include "job/processes.h"
+#include "memory/retained_pages.h"
 #include "node/hosting/cgroup_limits.h"
 #include "node/hosting/speed.h"
 #include "node/membership/self.h"
-#include "process/memory/retained_pages.h"
 #include "process/procfs/private_memory.h"
 
 namespace ssi {

@@ -47,7 +47,7 @@ class Hosting {
   // Passes the current limits to GuestHosts.
   void SetLimits();
   // Returns whether departing processes may retain pages here
-  // (process/memory/retained_pages.h).
+  // (memory/retained_pages.h).
   [[nodiscard]] bool HasSpareMemory() const;
 
  private:

@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "memory/page_reader.h"
 #include "process/capture.h"
-#include "process/memory/page_reader.h"
 #include "process/memory/page_scan.h"
 #include "process/procfs/threads.h"
 #include "process/tracing/call_runner.h"

@@ -90,7 +90,7 @@ Result<Sandbox*> Guest::EnterSandbox() {
   return sandbox;
 }
 
-Status Guest::MakeStagingArea(const migration::PreCopy& pre_copy,
+Status Guest::MakeStagingArea(const memory::PreCopy& pre_copy,
                               const ClockOffsets& shift) {
   shift_ = shift;
   SSI_ASSIGN(Sandbox * sandbox, EnterSandbox());

@@ -18,7 +18,7 @@
 #include "base/loop.h"
 #include "files/away/local_files.h"
 #include "files/away/remote_files.h"
-#include "migration/pre_copy.h"
+#include "memory/pre_copy.h"
 #include "process/image.h"
 #include "proto/session.pb.h"
 #include "proto/shared_channel.h"
@@ -78,7 +78,7 @@ class Guest final : private GuestProcessInterface, private SharedMemoryUser {
                std::vector<FileTable::Opened> opened,
                const Staged& staged = {});
   // For pre-copy, call before Build(). Pages can then be written to pid().
-  Status MakeStagingArea(const migration::PreCopy& pre_copy,
+  Status MakeStagingArea(const memory::PreCopy& pre_copy,
                          const ClockOffsets& shift);
   Status Finish();
   // Lets the program run. Called after GO; cannot fail.
@@ -109,7 +109,7 @@ class Guest final : private GuestProcessInterface, private SharedMemoryUser {
   // replaces the callback.
   void Track(std::function<void(Result<DirtyPageTracker>)> tracked);
   [[nodiscard]] bool IsWorthPreCopy() const {
-    return !shared_areas_.Any() && migration::IsWorthPreCopy(body_->pid());
+    return !shared_areas_.Any() && memory::IsWorthPreCopy(body_->pid());
   }
   // Stops the process. `frozen` is called when no thread runs user code. After
   // Settle(), `settled` is called when no forwarded syscall is outstanding.

@@ -1,4 +1,4 @@
-#include "process/memory/dirty_page_tracker.h"
+#include "memory/dirty_page_tracker.h"
 
 #include <signal.h>
 #include <sys/mman.h>

@@ -15,8 +15,8 @@
 #include <catch2/catch.hpp>
 
 #include "base/files.h"
-#include "process/memory/page_reader.h"
-#include "process/memory/page_writer.h"
+#include "memory/page_reader.h"
+#include "memory/page_writer.h"
 #include "remote/body/body.h"
 #include "remote/sandbox/sandbox.h"
 #include "stand_in/stand_in.h"

@@ -18,8 +18,8 @@
 #include <catch2/catch.hpp>
 
 #include "checkpoint/processes/held_process.h"
+#include "memory/pre_copy_rounds.h"
 #include "process/memory/memory_runs.h"
-#include "process/memory/pre_copy_rounds.h"
 #include "support/child.h"
 
 namespace ssi::test {

@@ -11,6 +11,3 @@ ssi_test(migration_test LABEL unit TIMEOUT 60 HAS_LONG
           unit/migration/target_machine_test.cc unit/migration/world.cc
           unit/migration/migration_driver_test.cc
   DEPS ssi::migration)
-ssi_test(offers_test LABEL unit TIMEOUT 60
-  SOURCES unit/migration/page_hashes_test.cc unit/proto/support.cc
-  DEPS ssi::migration)

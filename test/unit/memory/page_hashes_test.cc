@@ -1,5 +1,5 @@
 // Tests both ends of the page hash exchange in one process.
-#include "migration/page_hashes.h"
+#include "memory/page_hashes.h"
 
 #include <unistd.h>
 
@@ -8,12 +8,12 @@
 
 #include <catch2/catch.hpp>
 
-#include "migration/pre_copy.h"
-#include "migration/records.h"
+#include "memory/pre_copy.h"
+#include "memory/records.h"
 #include "process/memory/memory_runs.h"
 #include "unit/proto/support.h"
 
-namespace ssi::migration {
+namespace ssi::memory {
 namespace {
 
 constexpr std::size_t kPages = 100;
@@ -119,4 +119,4 @@ TEST_CASE("a staging area with out-of-range addresses is refused") {
 }
 
 }  // namespace
-}  // namespace ssi::migration
+}  // namespace ssi::memory

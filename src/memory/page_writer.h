@@ -1,8 +1,8 @@
 // Writes received pages into a process that is being rebuilt, using
 // process_vm_writev(2) or /proc/PID/mem. Used by the receivers in
 // src/migration.
-#ifndef SSI_PROCESS_MEMORY_PAGE_WRITER_H_
-#define SSI_PROCESS_MEMORY_PAGE_WRITER_H_
+#ifndef SSI_MEMORY_PAGE_WRITER_H_
+#define SSI_MEMORY_PAGE_WRITER_H_
 
 #include <optional>
 #include <span>
@@ -29,4 +29,4 @@ class PageWriter {
 
 }  // namespace ssi
 
-#endif  // SSI_PROCESS_MEMORY_PAGE_WRITER_H_
+#endif  // SSI_MEMORY_PAGE_WRITER_H_

@@ -1,7 +1,7 @@
 // Iterative pre-copy: sends large mappings in rounds while the process runs, on
 // the bulk connection that later carries the image (image_stream.h). Called by
 // the source and target endpoints in deputy/ and remote/. For the staging area
-// see process/memory/staging_area.h.
+// see memory/staging_area.h.
 //
 //   sender                                   receiver
 //     | kStaging: staging area layout ---------> |
@@ -9,8 +9,8 @@
 //     | kPages --------------------------------> |   repeated
 //     |   (the process is frozen)                |
 //     | kStaged: the ranges still valid -------> |
-#ifndef SSI_MIGRATION_PRE_COPY_H_
-#define SSI_MIGRATION_PRE_COPY_H_
+#ifndef SSI_MEMORY_PRE_COPY_H_
+#define SSI_MEMORY_PRE_COPY_H_
 
 #include <atomic>
 #include <cstdint>
@@ -19,11 +19,11 @@
 #include <string>
 #include <vector>
 
-#include "process/memory/pre_copy_rounds.h"
-#include "process/memory/staging_area.h"
+#include "memory/pre_copy_rounds.h"
+#include "memory/staging_area.h"
 #include "proto/bulk_stream.h"
 
-namespace ssi::migration {
+namespace ssi::memory {
 
 // Minimum size for pre-copy. Less memory can be sent in about the time that it
 // takes to stop a process twice.
@@ -94,6 +94,6 @@ Result<Staged> ReadPreCopy(proto::BulkStream& stream,
                            const StagingArea& staging,
                            std::optional<HostPid> into);
 
-}  // namespace ssi::migration
+}  // namespace ssi::memory
 
-#endif  // SSI_MIGRATION_PRE_COPY_H_
+#endif  // SSI_MEMORY_PRE_COPY_H_

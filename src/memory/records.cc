@@ -1,4 +1,4 @@
-#include "migration/records.h"
+#include "memory/records.h"
 
 #include <algorithm>
 #include <array>
@@ -6,7 +6,7 @@
 
 #include "process/kernel.h"
 
-namespace ssi::migration {
+namespace ssi::memory {
 
 namespace {
 
@@ -100,4 +100,4 @@ Result<Record> ReadRecord(proto::BulkStream& stream,
   return Record{head.type, payload};
 }
 
-}  // namespace ssi::migration
+}  // namespace ssi::memory

@@ -1,4 +1,4 @@
-#include "process/memory/retained_pages.h"
+#include "memory/retained_pages.h"
 
 #include <sys/mman.h>
 #include <sys/resource.h>

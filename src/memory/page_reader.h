@@ -1,8 +1,8 @@
 // Reads the pages of another process in batches for sending, using
 // process_vm_readv(2). Used by the senders of images, pre-copy rounds, shared
 // memory and whole jobs.
-#ifndef SSI_PROCESS_MEMORY_PAGE_READER_H_
-#define SSI_PROCESS_MEMORY_PAGE_READER_H_
+#ifndef SSI_MEMORY_PAGE_READER_H_
+#define SSI_MEMORY_PAGE_READER_H_
 
 #include <cstddef>
 #include <optional>
@@ -67,4 +67,4 @@ bool IsZero(std::span<const std::byte> data);
 
 }  // namespace ssi
 
-#endif  // SSI_PROCESS_MEMORY_PAGE_READER_H_
+#endif  // SSI_MEMORY_PAGE_READER_H_

@@ -1,5 +1,5 @@
 // Page deduplication for a process that returns home: pages that home has
-// retained (process/memory/retained_pages.h) are not sent again. pre_copy.cc
+// retained (memory/retained_pages.h) are not sent again. pre_copy.cc
 // and image_stream.cc run this exchange before the reply to kStaging or kImage:
 //
 // 1. The receiver sends kLeft: a hash seed and the retained ranges.
@@ -10,17 +10,17 @@
 //
 // Comparing hashes (128-bit XXH3) avoids tracking the process's writes while it
 // is remote, and copes with the kernel reclaiming retained pages silently.
-#ifndef SSI_MIGRATION_PAGE_HASHES_H_
-#define SSI_MIGRATION_PAGE_HASHES_H_
+#ifndef SSI_MEMORY_PAGE_HASHES_H_
+#define SSI_MEMORY_PAGE_HASHES_H_
 
 #include <atomic>
 #include <span>
 #include <vector>
 
-#include "process/memory/staging_area.h"
+#include "memory/staging_area.h"
 #include "proto/bulk_stream.h"
 
-namespace ssi::migration {
+namespace ssi::memory {
 
 // Sender side, after a kLeft record with `payload`. Returns the subset of
 // `pages` of process `from` that need not be sent. Setting `enough` stops it
@@ -35,6 +35,6 @@ Result<std::vector<MemoryRun>> SendPageHashes(
 Status MatchPageHashes(proto::BulkStream& stream, HostPid in,
                        const StagingArea& retained, const StagingArea& targets);
 
-}  // namespace ssi::migration
+}  // namespace ssi::memory
 
-#endif  // SSI_MIGRATION_PAGE_HASHES_H_
+#endif  // SSI_MEMORY_PAGE_HASHES_H_

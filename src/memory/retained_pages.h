@@ -2,13 +2,13 @@
 // the large mappings as a cache. They are moved to a separate address range
 // with mremap(2) and marked MADV_FREE, so the kernel may reclaim them and any
 // page may read as zeros. Pages that are unchanged when the process returns
-// need not be sent (migration/page_hashes.h).
-#ifndef SSI_PROCESS_MEMORY_RETAINED_PAGES_H_
-#define SSI_PROCESS_MEMORY_RETAINED_PAGES_H_
+// need not be sent (memory/page_hashes.h).
+#ifndef SSI_MEMORY_RETAINED_PAGES_H_
+#define SSI_MEMORY_RETAINED_PAGES_H_
 
 #include <vector>
 
-#include "process/memory/staging_area.h"
+#include "memory/staging_area.h"
 #include "process/tracing/call_runner.h"
 
 namespace ssi {
@@ -28,4 +28,4 @@ bool HasUnlimitedAddressSpace(HostPid pid);
 
 }  // namespace ssi
 
-#endif  // SSI_PROCESS_MEMORY_RETAINED_PAGES_H_
+#endif  // SSI_MEMORY_RETAINED_PAGES_H_

@@ -1,7 +1,7 @@
 // Type-length-value framing of the records on a bulk connection. Shared by the
 // protocols of image_stream.h, pre_copy.h and page_hashes.h.
-#ifndef SSI_MIGRATION_RECORDS_H_
-#define SSI_MIGRATION_RECORDS_H_
+#ifndef SSI_MEMORY_RECORDS_H_
+#define SSI_MEMORY_RECORDS_H_
 
 #include <algorithm>
 #include <cstdint>
@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "base/result.h"
-#include "process/memory/page_reader.h"
+#include "memory/page_reader.h"
 #include "proto/bulk_stream.h"
 
-namespace ssi::migration {
+namespace ssi::memory {
 
 enum class RecordType : std::uint32_t {
   kImage = 1,
@@ -65,6 +65,6 @@ struct Record {
 Result<Record> ReadRecord(proto::BulkStream& stream,
                           std::vector<std::byte>& buffer);
 
-}  // namespace ssi::migration
+}  // namespace ssi::memory
 
-#endif  // SSI_MIGRATION_RECORDS_H_
+#endif  // SSI_MEMORY_RECORDS_H_

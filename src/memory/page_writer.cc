@@ -1,4 +1,4 @@
-#include "process/memory/page_writer.h"
+#include "memory/page_writer.h"
 
 #include <cerrno>
 

@@ -1,10 +1,10 @@
-#include "checkpoint/memory/memory_store.h"
+#include "memory/memory_store.h"
 
 #include <algorithm>
 
 #include <catch2/catch.hpp>
 
-namespace ssi::checkpoint {
+namespace ssi::memory {
 namespace {
 
 constexpr std::uint64_t kStart = 0x7f00'0020'0000;  // of a chunk
@@ -68,4 +68,4 @@ TEST_CASE("pages of zeros cannot take all memory") {
 }
 
 }  // namespace
-}  // namespace ssi::checkpoint
+}  // namespace ssi::memory

@@ -1,4 +1,4 @@
-#include "process/memory/pre_copy_rounds.h"
+#include "memory/pre_copy_rounds.h"
 
 #include "process/memory/large_areas.h"
 #include "process/memory/memory_runs.h"

@@ -1,4 +1,4 @@
-#include "process/memory/staging_area.h"
+#include "memory/staging_area.h"
 
 #include <sys/mman.h>
 #include <sys/syscall.h>

@@ -1,20 +1,20 @@
-#include "migration/pre_copy.h"
+#include "memory/pre_copy.h"
 
 #include <algorithm>
 #include <cstring>
 
 #include "base/files.h"
-#include "migration/page_hashes.h"
-#include "migration/records.h"
+#include "memory/page_hashes.h"
+#include "memory/page_writer.h"
+#include "memory/records.h"
 #include "process/memory/large_areas.h"
 #include "process/memory/memory_runs.h"
-#include "process/memory/page_writer.h"
 #include "process/memory/untracked_writes.h"
 #include "process/procfs/private_memory.h"
 #include "process/procfs/threads.h"
 #include "process/tracing/agent_site.h"
 
-namespace ssi::migration {
+namespace ssi::memory {
 
 namespace {
 
@@ -248,4 +248,4 @@ Result<Staged> ReadPreCopy(proto::BulkStream& stream,
   return Staged();
 }
 
-}  // namespace ssi::migration
+}  // namespace ssi::memory

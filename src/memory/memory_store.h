@@ -1,7 +1,7 @@
 // Staging area for the pre-copied pages of a whole job, held in this process's
 // anonymous memory until the job's processes exist. Used by MemoryReceiver.
-#ifndef SSI_CHECKPOINT_MEMORY_MEMORY_STORE_H_
-#define SSI_CHECKPOINT_MEMORY_MEMORY_STORE_H_
+#ifndef SSI_MEMORY_MEMORY_STORE_H_
+#define SSI_MEMORY_MEMORY_STORE_H_
 
 #include <bitset>
 #include <cstddef>
@@ -14,7 +14,7 @@
 #include "process/kernel.h"
 #include "process/memory/memory.h"
 
-namespace ssi::checkpoint {
+namespace ssi::memory {
 
 // Dense chunks use huge pages, which the new process can reuse as soon as they
 // are freed here. Files on a tmpfs are no alternative: copying from them took
@@ -72,6 +72,6 @@ class MemoryStore {
   std::vector<std::byte*> free_[2];
 };
 
-}  // namespace ssi::checkpoint
+}  // namespace ssi::memory
 
-#endif  // SSI_CHECKPOINT_MEMORY_MEMORY_STORE_H_
+#endif  // SSI_MEMORY_MEMORY_STORE_H_

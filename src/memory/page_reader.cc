@@ -1,4 +1,4 @@
-#include "process/memory/page_reader.h"
+#include "memory/page_reader.h"
 
 #include <sys/mman.h>
 

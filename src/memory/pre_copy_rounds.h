@@ -1,16 +1,16 @@
 // Bookkeeping for iterative pre-copy: determines which pages of a process's
 // large mappings must be sent in each round and after the freeze. Used by
-// migration/pre_copy.h, and by checkpoint/memory/memory_sender.h for each
+// memory/pre_copy.h, and by checkpoint/memory/memory_sender.h for each
 // process of a whole job.
-#ifndef SSI_PROCESS_MEMORY_PRE_COPY_ROUNDS_H_
-#define SSI_PROCESS_MEMORY_PRE_COPY_ROUNDS_H_
+#ifndef SSI_MEMORY_PRE_COPY_ROUNDS_H_
+#define SSI_MEMORY_PRE_COPY_ROUNDS_H_
 
 #include <chrono>
 #include <cstdint>
 #include <utility>
 #include <vector>
 
-#include "process/memory/dirty_page_tracker.h"
+#include "memory/dirty_page_tracker.h"
 
 namespace ssi {
 
@@ -58,4 +58,4 @@ bool IsWorthAnotherRound(const std::vector<PreCopyRound>& rounds);
 
 }  // namespace ssi
 
-#endif  // SSI_PROCESS_MEMORY_PRE_COPY_ROUNDS_H_
+#endif  // SSI_MEMORY_PRE_COPY_ROUNDS_H_

@@ -1,9 +1,9 @@
 // Staging area for pre-copied pages. The target keeps them in a separate
 // address range of the destination process until the final image arrives, then
 // moves them into place with mremap(2), which moves page tables and copies no
-// pages. Used by migration/pre_copy.h, Body and the stand-in.
-#ifndef SSI_PROCESS_MEMORY_STAGING_AREA_H_
-#define SSI_PROCESS_MEMORY_STAGING_AREA_H_
+// pages. Used by memory/pre_copy.h, Body and the stand-in.
+#ifndef SSI_MEMORY_STAGING_AREA_H_
+#define SSI_MEMORY_STAGING_AREA_H_
 
 #include <cstdint>
 #include <vector>
@@ -66,4 +66,4 @@ Status MoveStagedIntoPlace(CallRunner& runner, const StagingArea& staging,
 
 }  // namespace ssi
 
-#endif  // SSI_PROCESS_MEMORY_STAGING_AREA_H_
+#endif  // SSI_MEMORY_STAGING_AREA_H_

@@ -1,4 +1,4 @@
-#include "process/memory/dirty_page_tracker.h"
+#include "memory/dirty_page_tracker.h"
 
 #include <fcntl.h>
 #include <linux/userfaultfd.h>

@@ -1,4 +1,4 @@
-#include "checkpoint/memory/memory_store.h"
+#include "memory/memory_store.h"
 
 #include <sys/mman.h>
 
@@ -7,7 +7,7 @@
 
 #include "base/files.h"
 
-namespace ssi::checkpoint {
+namespace ssi::memory {
 
 namespace {
 
@@ -164,4 +164,4 @@ bool MemoryStore::Has(std::int32_t process, const MemoryRun& run) const {
   return true;
 }
 
-}  // namespace ssi::checkpoint
+}  // namespace ssi::memory

@@ -1,15 +1,15 @@
-#include "migration/page_hashes.h"
+#include "memory/page_hashes.h"
 
 #include <algorithm>
 
 #include <xxhash.h>
 
 #include "base/ids.h"
-#include "migration/records.h"
+#include "memory/page_writer.h"
+#include "memory/records.h"
 #include "process/memory/memory_runs.h"
-#include "process/memory/page_writer.h"
 
-namespace ssi::migration {
+namespace ssi::memory {
 
 namespace {
 
@@ -182,4 +182,4 @@ Status MatchPageHashes(proto::BulkStream& stream, HostPid in,
   }
 }
 
-}  // namespace ssi::migration
+}  // namespace ssi::memory

@@ -1,8 +1,8 @@
 // Dirty page tracking for a running process, using asynchronous userfaultfd(2)
 // write protection and the PAGEMAP_SCAN ioctl (Linux 6.7). The stand-in and
 // Body start a tracker; PreCopyRounds queries it.
-#ifndef SSI_PROCESS_MEMORY_DIRTY_PAGE_TRACKER_H_
-#define SSI_PROCESS_MEMORY_DIRTY_PAGE_TRACKER_H_
+#ifndef SSI_MEMORY_DIRTY_PAGE_TRACKER_H_
+#define SSI_MEMORY_DIRTY_PAGE_TRACKER_H_
 
 #include <vector>
 
@@ -62,4 +62,4 @@ class DirtyPageTracker {
 
 }  // namespace ssi
 
-#endif  // SSI_PROCESS_MEMORY_DIRTY_PAGE_TRACKER_H_
+#endif  // SSI_MEMORY_DIRTY_PAGE_TRACKER_H_
