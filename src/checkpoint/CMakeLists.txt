@@ -73,9 +73,7 @@ ssi_library(checkpoint COLD
     files/suspended_leases.cc
     machine.cc
     manifest.cc
-    memory/memory_frames.cc
-    memory/memory_receiver.cc
-    memory/memory_sender.cc
+    memory/job_pre_copy.cc
     files/needed_files.cc
     files/other_entries.cc
     files/other_writers.cc

@@ -121,8 +121,11 @@ Result<std::optional<SnapshotPages>> Dump(const std::vector<ProcessFacts>& job,
 
 // Dumps with the large mappings hidden from CRIU; `sender` transfers them.
 Status DumpWithSender(const std::vector<ProcessFacts>& job, PreparedDump& dump,
-                      MemorySender& sender) {
-  SSI_TRY(sender.Settle(PidsOf(job), dump));
+                      memory::PreCopySender& sender) {
+  for (const ProcessFacts& process : job) {
+    SSI_ASSIGN(const auto areas, sender.Settle(process.pid));
+    dump.Hide(process.pid, areas);
+  }
   return dump.Dump();
 }
 
@@ -137,7 +140,7 @@ Manifest NewestManifest(const Store& store) {
 // The job can resume afterwards, whether or not the dump succeeds.
 Result<std::optional<SnapshotPages>> SaveMemory(
     const std::vector<ProcessFacts>& job, PreparedDump& dump,
-    MemorySender* sender, Manifest& manifest) {
+    memory::PreCopySender* sender, Manifest& manifest) {
   auto dump_it = [&]() -> Result<std::optional<SnapshotPages>> {
     if (sender == nullptr) {
       return Dump(job, dump);
@@ -288,8 +291,7 @@ Result<TakenCheckpoint> TakeCheckpoint(Store& store, BegunCheckpoint begun,
   }
   SSI_TRY(SaveConnections(processes, dump->images(), about));
   SSI_ASSIGN(auto pages, SaveMemory(job, *dump, sender, about));
-  return TakenCheckpoint{std::move(draft), std::move(about), std::move(pages),
-                         sender};
+  return TakenCheckpoint{std::move(draft), std::move(about), std::move(pages)};
 }
 
 Status FinishCheckpoint(Store& store, TakenCheckpoint taken, unsigned keep) {
@@ -304,9 +306,6 @@ Status FinishCheckpoint(Store& store, TakenCheckpoint taken, unsigned keep) {
 }
 
 Status FinishImage(Store& store, TakenCheckpoint taken) {
-  if (taken.sender != nullptr) {
-    SSI_TRY(taken.sender->SendRest());
-  }
   if (taken.pages) {
     SSI_TRY(taken.pages->Write());
   }

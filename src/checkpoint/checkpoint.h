@@ -24,12 +24,12 @@
 #include "checkpoint/criu/prepared_dump.h"
 #include "checkpoint/files/save_files.h"
 #include "checkpoint/manifest.pb.h"
-#include "checkpoint/memory/memory_sender.h"
 #include "checkpoint/memory/snapshot_pages.h"
 #include "checkpoint/space/criu_launcher.h"
 #include "checkpoint/store/draft.h"
 #include "checkpoint/store/store.h"
 #include "checkpoint/streams/saved_streams.h"
+#include "memory/pre_copy.h"
 
 namespace ssi::checkpoint {
 
@@ -40,9 +40,9 @@ struct BegunCheckpoint {
   Draft draft;
   // Call AwaitReady before stopping the job.
   std::unique_ptr<PreparedDump> dump;
-  // Sends large mappings separately, so that the images omit them. Borrowed
-  // until FinishImage. If null, the images contain all memory.
-  MemorySender* sender = nullptr;
+  // Sends large mappings separately, so that the images omit them. The caller
+  // sends the rest. If null, the images contain all memory.
+  memory::PreCopySender* sender = nullptr;
 };
 
 // `place` must outlive the result.
@@ -53,7 +53,6 @@ struct TakenCheckpoint {
   Draft draft;
   Manifest manifest;
   std::optional<SnapshotPages> pages;  // not written yet
-  MemorySender* sender = nullptr;
 };
 
 // `about` holds the fields that only the caller knows: job, node and command.

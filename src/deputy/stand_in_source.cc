@@ -36,9 +36,8 @@ Status StandInSource::Track() {
   if (!WhyNotMovable(process_.pid, context_.baseline, true) &&
       !process_.stand_in->FindTracedObstacle()) {
     if (auto tracker = process_.stand_in->Track()) {
-      pre_copy_ = std::make_shared<memory::PreCopySender>(
-          HomePid{Raw(process_.pid)},
-          PreCopyRounds(process_.pid, *std::move(tracker)));
+      pre_copy_ = std::make_shared<memory::PreCopySender>();
+      pre_copy_->Add(HomePid{Raw(process_.pid)}, *std::move(tracker));
     }
   }
   Resume("");
@@ -63,7 +62,7 @@ void StandInSource::StartPreCopy(
   auto status = std::make_shared<Status>();
   process_.session->RunBulk(
       [status, pre_copy = pre_copy_](proto::BulkStream& bulk) {
-        *status = pre_copy->SendRounds(bulk);
+        *status = pre_copy->SendToStagingArea(bulk);
       },
       [this, status, sent = std::move(sent)] {
         sent(*status ? Result<std::string>(pre_copy_->outcome().Describe())

@@ -1,5 +1,6 @@
 ssi_library(memory
-  SOURCES dirty_page_tracker.cc memory_store.cc page_hashes.cc page_reader.cc
-          page_writer.cc pre_copy.cc pre_copy_rounds.cc records.cc
-          retained_pages.cc staging_area.cc
+  SOURCES dirty_page_tracker.cc memory_receiver.cc memory_store.cc
+          page_hashes.cc page_reader.cc page_writer.cc pre_copy.cc
+          pre_copy_rounds.cc pre_copy_staging.cc records.cc retained_pages.cc
+          staging_area.cc
   DEPS ssi::base ssi::process ssi::proto PkgConfig::libxxhash)

@@ -32,6 +32,7 @@ class DirtyPageTracker {
   // Starts tracking. `calls` injects syscalls into the stopped process.
   static Result<DirtyPageTracker> Begin(Injector& calls, HostPid pid);
 
+  [[nodiscard]] HostPid pid() const { return pid_; }
   // Returns true if the kernel tracks writes.
   [[nodiscard]] bool tracks() const { return userfault_.valid(); }
 

@@ -19,7 +19,7 @@ constexpr std::uint64_t kBlock = 32 * kChunk;
 // Bookkeeping overhead, so that single pages in many chunks count toward the
 // limit too.
 constexpr std::uint64_t kCostOfChunk = 256;
-// The size of the first frame of a fully populated chunk.
+// The size of a record of pages from a fully populated mapping.
 constexpr std::uint64_t kDense = kChunk / 8;
 
 std::uint64_t StartOf(std::uint64_t address) {
@@ -90,13 +90,14 @@ Status MemoryStore::AllocateChunk(Chunk& chunk, bool huge) {
 }
 
 Result<std::span<std::byte>> MemoryStore::Add(std::int32_t process,
-                                              const MemoryRun& run) {
+                                              const MemoryRun& run,
+                                              std::uint64_t whole) {
   Chunk& chunk = ChunkFor(process, run.address);
   const std::uint64_t start = StartOf(run.address);
   const Flags pages = FlagsOf(run, start);
   used_ -= CostOf(chunk);
   if (chunk.data == nullptr) {
-    SSI_TRY(AllocateChunk(chunk, run.size >= kDense));
+    SSI_TRY(AllocateChunk(chunk, std::max(run.size, whole) >= kDense));
   }
   chunk.there |= pages;
   chunk.zeros &= ~pages;

@@ -45,8 +45,9 @@ class MemoryStore {
   MemoryStore& operator=(MemoryStore&&) = delete;
 
   // Returns the buffer for incoming pages. Here and in AddZeros, `run` must lie
-  // within one chunk.
-  Result<std::span<std::byte>> Add(std::int32_t process, const MemoryRun& run);
+  // within one chunk. It may be part of a run of `whole` bytes.
+  Result<std::span<std::byte>> Add(std::int32_t process, const MemoryRun& run,
+                                   std::uint64_t whole = 0);
   Status AddZeros(std::int32_t process, const MemoryRun& run);
   void Forget(std::int32_t process, const MemoryRun& run);
 

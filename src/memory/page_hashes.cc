@@ -4,6 +4,7 @@
 
 #include <xxhash.h>
 
+#include "base/clock.h"
 #include "base/ids.h"
 #include "memory/page_writer.h"
 #include "memory/records.h"

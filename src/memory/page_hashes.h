@@ -1,8 +1,9 @@
 // Page deduplication for a process that returns home: pages that home has
-// retained (memory/retained_pages.h) are not sent again. pre_copy.cc
-// and image_stream.cc run this exchange before the reply to kStaging or kImage:
+// retained (memory/retained_pages.h) are not sent again. Pre-copy and
+// migration/image_stream.cc run this exchange before the reply to kStaging or
+// kImage:
 //
-// 1. The receiver sends kLeft: a hash seed and the retained ranges.
+// 1. The receiver sends kRetained: a hash seed and the retained ranges.
 // 2. The sender sends kPageHashes: addresses and hashes of pages.
 // 3. The receiver copies the matching pages into place and replies with kAck:
 //    one byte per page, 1 if it is not needed.
@@ -22,7 +23,7 @@
 
 namespace ssi::memory {
 
-// Sender side, after a kLeft record with `payload`. Returns the subset of
+// Sender side, after a kRetained record with `payload`. Returns the subset of
 // `pages` of process `from` that need not be sent. Setting `enough` stops it
 // early.
 Result<std::vector<MemoryRun>> SendPageHashes(

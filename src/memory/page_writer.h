@@ -1,6 +1,6 @@
 // Writes received pages into a process that is being rebuilt, using
-// process_vm_writev(2) or /proc/PID/mem. Used by the receivers in
-// src/migration.
+// process_vm_writev(2) or /proc/PID/mem. Used by the receivers of
+// images and of pre-copied pages.
 #ifndef SSI_MEMORY_PAGE_WRITER_H_
 #define SSI_MEMORY_PAGE_WRITER_H_
 

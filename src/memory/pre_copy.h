@@ -1,14 +1,20 @@
-// Iterative pre-copy: sends large mappings in rounds while the process runs, on
-// the bulk connection that later carries the image (image_stream.h). Called by
-// the source and target endpoints in deputy/ and remote/. For the staging area
-// see memory/staging_area.h.
+// Iterative pre-copy: sends the large mappings of one or more processes in
+// rounds while they run, on the bulk connection that later carries the rest.
+// Called by the migration sources in deputy/, remote/ and job/whole/.
+//
+// Each round consists of kUnmapped, kPages and kZeros records (records.h); the
+// last one for a page wins. There are two receivers. A single process goes to a
+// staging area in its new address space (staging_area.h):
 //
 //   sender                                   receiver
 //     | kStaging: staging area layout ---------> |
 //     | <----------- kAck: whether it was mapped |   if not, pre-copy ends
-//     | kPages --------------------------------> |   repeated
+//     | rounds --------------------------------> |
 //     |   (the process is frozen)                |
-//     | kStaged: the ranges still valid -------> |
+//     | kStaged: the ranges still valid -------> |   its image follows
+//
+// A whole job goes to a MemoryReceiver. After the freeze its last round is
+// followed by kPopulated for each process, and by kEnd.
 #ifndef SSI_MEMORY_PRE_COPY_H_
 #define SSI_MEMORY_PRE_COPY_H_
 
@@ -25,8 +31,8 @@
 
 namespace ssi::memory {
 
-// Minimum size for pre-copy. Less memory can be sent in about the time that it
-// takes to stop a process twice.
+// Minimum total size for pre-copy. Less memory can be sent in about the time
+// that it takes to stop a process twice.
 inline constexpr std::uint64_t kMinPreCopyBytes = std::uint64_t{32} << 20;
 
 // Returns true if pre-copy is worthwhile. Callers also exclude a process that
@@ -45,44 +51,66 @@ struct PreCopyOutcome {
   [[nodiscard]] std::string Describe() const;
 };
 
-// Owner:   shared by the migration's source and its bulk work.
-// Threads: one at a time; Expedite() from any thread.
+// Owner:      shared by the migration's source and its bulk work.
+// Threads:    one at a time; Expedite() from any thread.
+// Invariants: the processes stay unchanged. Destruction removes the write
+//             protection from their page tables.
 class PreCopySender {
  public:
-  PreCopySender(HomePid home_pid, PreCopyRounds rounds)
-      : home_pid_(home_pid), rounds_(std::move(rounds)) {}
-
-  // Sends rounds until another one would not reduce the downtime.
-  Status SendRounds(proto::BulkStream& stream);
-  // Cuts pre-copy short: nothing more is sent until the process is frozen.
+  // Returns those of all `processes` that are worth adding now.
+  [[nodiscard]] std::vector<HostPid> WorthTracking(
+      const std::vector<HostPid>& processes) const;
+  void Add(HomePid id, DirtyPageTracker tracker);
+  // Returns whether another round would reduce the downtime.
+  Result<bool> SendRound(proto::BulkStream& stream);
+  // Cuts pre-copy short: nothing more is sent until the freeze.
   void Expedite() { expedited_ = true; }
   [[nodiscard]] const PreCopyOutcome& outcome() const { return outcome_; }
+
+  // ---- one process, to a staging area (pre_copy_staging.cc) ----
+  // Negotiates the staging area and sends all rounds.
+  Status SendToStagingArea(proto::BulkStream& stream);
   // Returns true if a userfaultfd that /proc shows for `vma` may be ours.
   [[nodiscard]] bool IsTracked(const Vma& vma) const;
-  // Call once the process is frozen. Returns the memory that remains to be
-  // sent.
-  Result<CapturedMemory> End(proto::BulkStream& stream,
-                             const CapturedProcess& captured);
+  // Call once it is frozen. Returns the memory that remains to be sent.
+  Result<CapturedMemory> EndStaging(proto::BulkStream& stream,
+                                    const CapturedProcess& captured);
+
+  // ---- a whole job, to a MemoryReceiver ----
+  // Call for each process once all are stopped, inside the job's pid namespace.
+  // Returns the mappings that SendRest() will complete.
+  Result<std::vector<MemoryRun>> Settle(HostPid pid);
+  Status SendRest(proto::BulkStream& stream);
 
  private:
-  Result<bool> Begin(proto::BulkStream& stream);
-  // Returns false if the round was abandoned.
-  Result<bool> SendRound(proto::BulkStream& stream,
-                         std::vector<MemoryRun> written);
-  Status SendSome(proto::BulkStream& stream, const CapturedMemory& some);
+  struct Process {
+    HomePid id{};
+    PreCopyRounds rounds;
+    std::vector<MemoryRun> accepted{{0, ~std::uint64_t{0}}};  // by the receiver
+    std::vector<MemoryRun> dirty{};  // to be sent in this round
+    std::vector<MemoryRun> sent{};   // in earlier rounds
+    std::vector<Vma> settled{};
+    [[nodiscard]] HostPid pid() const { return rounds.pid(); }
+  };
+
+  Status OfferStagingArea(proto::BulkStream& stream, Process& process);
+  Status SendDirty(proto::BulkStream& stream, Process& process,
+                   std::uint64_t& done);
+  // Returns false if some of the pages cannot be read.
+  Result<bool> SendPages(proto::BulkStream& stream, const Process& process,
+                         const std::vector<MemoryRun>& runs);
   [[nodiscard]] std::uint64_t DirtyBytes() const;
 
-  HomePid home_pid_;
-  PreCopyRounds rounds_;
-  StagingArea staging_;          // empty if the receiver has none
-  std::vector<MemoryRun> sent_;  // sent or scheduled for sending
+  std::vector<Process> processes_;
+  std::vector<std::uint64_t> rounds_;  // the size of each, until they converge
+  StagingArea staging_;                // empty if the receiver has none
   PreCopyOutcome outcome_;
   std::atomic<bool> expedited_{false};
 };
 
-// The contents of the kStaging record, which starts a pre-copy.
+// The contents of the kStaging record, which starts the pre-copy of a process.
 struct PreCopy {
-  HomePid number{};
+  HomePid pid{};
   RemoteAddr site{};  // a free address range for an agent
   StagingArea staging;
 };

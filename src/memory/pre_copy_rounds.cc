@@ -8,7 +8,7 @@ namespace ssi {
 
 PreCopyRounds::Changes PreCopyRounds::Take() {
   const auto areas =
-      LargeAreas(ReadVmaRanges(pid_).value_or(std::vector<Vma>()));
+      LargeAreas(ReadVmaRanges(pid()).value_or(std::vector<Vma>()));
   const std::vector<MemoryRun> before = std::exchange(areas_, RunsOf(areas));
   // /proc may show a half-finished change of the mappings, so a range that
   // seems unmapped may still exist and be write-protected.
@@ -23,7 +23,7 @@ PreCopyRounds::Changes PreCopyRounds::Take() {
   }
   changes.written = UniteRuns(written, IntersectRuns(forced_dirty_, areas_));
   forced_dirty_ = SubtractRuns(forced_dirty_, areas_);
-  const auto pinned = PinnedPages(pid_);
+  const auto pinned = PinnedPages(pid());
   MarkDirty(pinned ? IntersectRuns(*pinned, changes.written) : changes.written);
   return changes;
 }
@@ -54,7 +54,7 @@ std::vector<MemoryRun> PreCopyRounds::DirtyPagesOf(
   return IntersectRuns(contents, UniteRuns(unmarked, forced_dirty_));
 }
 
-bool IsWorthAnotherRound(const std::vector<PreCopyRound>& rounds) {
+bool IsWorthAnotherRound(const std::vector<std::uint64_t>& rounds) {
   constexpr std::size_t kMaxRounds = 20;
   // Small enough to send almost instantly. Another round would find about as
   // much.
@@ -62,13 +62,13 @@ bool IsWorthAnotherRound(const std::vector<PreCopyRound>& rounds) {
   if (rounds.empty()) {
     return true;
   }
-  const std::uint64_t last = rounds.back().written;
+  const std::uint64_t last = rounds.back();
   if (last <= kConvergedBytes || rounds.size() >= kMaxRounds) {
     return false;
   }
   // The first round sends everything, the second the pages dirtied meanwhile.
   // Later rounds must shrink.
-  return rounds.size() < 3 || last < rounds[rounds.size() - 2].written / 10 * 8;
+  return rounds.size() < 3 || last < rounds[rounds.size() - 2] / 10 * 8;
 }
 
 }  // namespace ssi

@@ -1,11 +1,9 @@
 // Bookkeeping for iterative pre-copy: determines which pages of a process's
 // large mappings must be sent in each round and after the freeze. Used by
-// memory/pre_copy.h, and by checkpoint/memory/memory_sender.h for each
-// process of a whole job.
+// PreCopySender, for each of its processes.
 #ifndef SSI_MEMORY_PRE_COPY_ROUNDS_H_
 #define SSI_MEMORY_PRE_COPY_ROUNDS_H_
 
-#include <chrono>
 #include <cstdint>
 #include <utility>
 #include <vector>
@@ -18,9 +16,9 @@ namespace ssi {
 // Threads: any, one at a time.
 class PreCopyRounds {
  public:
-  PreCopyRounds(HostPid pid, DirtyPageTracker tracker)
-      : pid_(pid), tracker_(std::move(tracker)) {}
-  [[nodiscard]] HostPid pid() const { return pid_; }
+  explicit PreCopyRounds(DirtyPageTracker tracker)
+      : tracker_(std::move(tracker)) {}
+  [[nodiscard]] HostPid pid() const { return tracker_.pid(); }
   // If false, all pages count as dirty in every round.
   [[nodiscard]] bool tracks() const { return tracker_.tracks(); }
 
@@ -43,18 +41,14 @@ class PreCopyRounds {
       const std::vector<MemoryRun>& contents) const;
 
  private:
-  HostPid pid_;
   DirtyPageTracker tracker_;
   std::vector<MemoryRun> areas_;         // as they were last seen
   std::vector<MemoryRun> forced_dirty_;  // dirty regardless of the tracker
 };
 
-struct PreCopyRound {
-  std::uint64_t written = 0;  // bytes, since the last round
-  std::chrono::nanoseconds took{};
-};
-// Returns true if another round would reduce the downtime. Pure.
-bool IsWorthAnotherRound(const std::vector<PreCopyRound>& rounds);
+// Returns true if another round would reduce the downtime, given the dirty
+// bytes of each round so far. Pure.
+bool IsWorthAnotherRound(const std::vector<std::uint64_t>& rounds);
 
 }  // namespace ssi
 

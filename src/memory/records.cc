@@ -10,27 +10,10 @@ namespace ssi::memory {
 
 namespace {
 
-// Returns true if `contents`, which is sorted, covers `run`.
-bool Announced(const std::vector<MemoryRun>& contents, const MemoryRun& run) {
-  auto at = std::partition_point(
-      contents.begin(), contents.end(), [&run](const MemoryRun& known) {
-        return known.address + known.size <= run.address;
-      });
-  // The reader may have merged adjacent runs of two mappings into one.
-  std::uint64_t from = run.address;
-  std::uint64_t end = run.address + run.size;
-  if (end < from) {
-    return false;
-  }
-  while (from < end) {
-    if (at == contents.end() || at->address > from) {
-      return false;
-    }
-    from = at->address + at->size;
-    ++at;
-  }
-  return true;
-}
+struct PagesHead {
+  HomePid process{};
+  std::uint32_t runs = 0;
+};
 
 }  // namespace
 
@@ -45,45 +28,57 @@ Status WriteRecord(proto::BulkStream& stream, RecordType type,
   return stream.Write({BytesOf(head), all[0], all[1], all[2]});
 }
 
-Status WritePages(proto::BulkStream& stream, const PageBatch& batch) {
-  const auto count = static_cast<std::uint32_t>(batch.runs.size());
+Status WritePages(proto::BulkStream& stream, HomePid process,
+                  const PageBatch& batch) {
+  const PagesHead head{process, static_cast<std::uint32_t>(batch.runs.size())};
   return WriteRecord(
       stream, RecordType::kPages,
-      {BytesOf(count), std::as_bytes(std::span(batch.runs)), batch.data});
+      {BytesOf(head), std::as_bytes(std::span(batch.runs)), batch.data});
 }
 
-Result<PageBatch> ParsePagesRecord(std::span<const std::byte> payload,
-                                   const std::vector<MemoryRun>& announced) {
-  std::uint32_t count = 0;
-  if (payload.size() < sizeof count) {
+Status WriteRunRecords(proto::BulkStream& stream, RecordType type,
+                       HomePid process, std::span<const MemoryRun> runs) {
+  constexpr std::size_t kMaxRuns = PageReader::kBatchSize / sizeof(MemoryRun);
+  while (!runs.empty()) {
+    const auto some = runs.first(std::min(runs.size(), kMaxRuns));
+    const PagesHead head{process, static_cast<std::uint32_t>(some.size())};
+    SSI_TRY(WriteRecord(stream, type, {BytesOf(head), std::as_bytes(some)}));
+    runs = runs.subspan(some.size());
+  }
+  return {};
+}
+
+Result<Pages> ParsePagesRecord(const Record& record) {
+  PagesHead head;
+  if (record.payload.size() < sizeof head) {
     return Fail(ErrorCode::kProtocol, "bulk: short pages");
   }
-  std::memcpy(&count, payload.data(), sizeof count);
-  payload = payload.subspan(sizeof count);
-  if (count > payload.size() / sizeof(MemoryRun)) {
-    return Fail(ErrorCode::kProtocol, "bulk: {} runs", count);
+  std::memcpy(&head, record.payload.data(), sizeof head);
+  const auto rest = record.payload.subspan(sizeof head);
+  const std::size_t size_of_runs = head.runs * sizeof(MemoryRun);
+  if (size_of_runs > rest.size()) {
+    return Fail(ErrorCode::kProtocol, "bulk: {} runs", head.runs);
   }
-  PageBatch batch{std::vector<MemoryRun>(count),
-                  payload.subspan(count * sizeof(MemoryRun))};
-  std::memcpy(batch.runs.data(), payload.data(), count * sizeof(MemoryRun));
-  std::uint64_t total = 0;
-  for (const auto& run : batch.runs) {
-    total += run.size;
-    if (run.size > batch.data.size() || total > batch.data.size() ||
-        !Announced(announced, run)) {
+  Pages pages{{ArrayOf<MemoryRun>(rest.first(size_of_runs)),
+               rest.subspan(size_of_runs)},
+              head.process};
+  std::uint64_t unused = pages.data.size();
+  for (const MemoryRun& run : pages.runs) {
+    const std::uint64_t size = record.type == RecordType::kPages ? run.size : 0;
+    if (size > unused || run.address + run.size < run.address) {
       return Fail(ErrorCode::kProtocol, "bulk: pages at {:#x}", run.address);
     }
+    unused -= size;
   }
-  if (total != batch.data.size()) {
+  if (unused != 0) {
     return Fail(ErrorCode::kProtocol, "bulk: pages without a run");
   }
-  return batch;
+  return pages;
 }
 
 Result<Record> ReadRecord(proto::BulkStream& stream,
                           std::vector<std::byte>& buffer) {
-  // A batch of the reader, its runs (at worst one for each page), and the
-  // count.
+  // A batch of the reader, its runs (at worst one for each page), and the head.
   constexpr std::size_t kMaxRecordSize =
       PageReader::kBatchSize +
       PageReader::kBatchSize / kPageSize * sizeof(MemoryRun) + 64;

@@ -1,5 +1,5 @@
 // Type-length-value framing of the records on a bulk connection. Shared by the
-// protocols of image_stream.h, pre_copy.h and page_hashes.h.
+// protocols of migration/image_stream.h, pre_copy.h and page_hashes.h.
 #ifndef SSI_MEMORY_RECORDS_H_
 #define SSI_MEMORY_RECORDS_H_
 
@@ -26,6 +26,10 @@ enum class RecordType : std::uint32_t {
   kStaged = 8,
   kRetained = 9,
   kPageHashes = 10,
+  // These have the format of kPages, without contents:
+  kZeros = 11,      // pages that were not sent because they are zero
+  kUnmapped = 12,   // pages that no longer exist
+  kPopulated = 13,  // all pages that a process has at the freeze
 };
 
 struct RecordHead {
@@ -52,10 +56,12 @@ std::vector<T> ArrayOf(std::span<const std::byte> bytes) {
 // The payload is the concatenation of at most three `parts`.
 Status WriteRecord(proto::BulkStream& stream, RecordType type,
                    std::initializer_list<std::span<const std::byte>> parts);
-Status WritePages(proto::BulkStream& stream, const PageBatch& batch);
-// Parses a kPages record. Pages outside `announced` are a protocol error.
-Result<PageBatch> ParsePagesRecord(std::span<const std::byte> payload,
-                                   const std::vector<MemoryRun>& announced);
+// `process` is the pid at home, or 0 in the image of a single process.
+Status WritePages(proto::BulkStream& stream, HomePid process,
+                  const PageBatch& batch);
+// Writes as many records of `type` as the runs need, possibly none.
+Status WriteRunRecords(proto::BulkStream& stream, RecordType type,
+                       HomePid process, std::span<const MemoryRun> runs);
 
 // `payload` points into the buffer passed to ReadRecord().
 struct Record {
@@ -64,6 +70,13 @@ struct Record {
 };
 Result<Record> ReadRecord(proto::BulkStream& stream,
                           std::vector<std::byte>& buffer);
+
+// A record of WritePages() or WriteRunRecords(). The addresses are not
+// validated.
+struct Pages : PageBatch {
+  HomePid process{};
+};
+Result<Pages> ParsePagesRecord(const Record& record);
 
 }  // namespace ssi::memory
 

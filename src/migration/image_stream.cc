@@ -60,6 +60,25 @@ class Sum {
   std::vector<Word> words_;
 };
 
+// Returns true if `contents`, which is sorted, covers `run`.
+bool Announced(const std::vector<MemoryRun>& contents, const MemoryRun& run) {
+  auto at = std::partition_point(
+      contents.begin(), contents.end(), [&run](const MemoryRun& known) {
+        return known.address + known.size <= run.address;
+      });
+  // The reader may have merged adjacent runs of two mappings into one.
+  std::uint64_t from = run.address;
+  std::uint64_t end = run.address + run.size;
+  while (from < end) {
+    if (at == contents.end() || at->address > from) {
+      return false;
+    }
+    from = at->address + at->size;
+    ++at;
+  }
+  return true;
+}
+
 class Sender {
  public:
   Sender(proto::BulkStream& stream, HostPid from)
@@ -116,7 +135,7 @@ class Sender {
         return {};
       }
       sum_.Add(std::as_bytes(std::span(batch->runs)), batch->data);
-      SSI_TRY(memory::WritePages(stream_, *batch));
+      SSI_TRY(memory::WritePages(stream_, HomePid{}, *batch));
       bytes_ += batch->data.size();
     }
   }
@@ -203,7 +222,7 @@ class Receiver {
       const auto payload = record.payload;
       switch (record.type) {
         case RecordType::kPages:
-          SSI_TRY(Pages(payload));
+          SSI_TRY(Pages(record));
           break;
         case RecordType::kFile:
           SSI_TRY(File(payload));
@@ -218,9 +237,13 @@ class Receiver {
   }
 
  private:
-  Status Pages(std::span<const std::byte> payload) {
-    SSI_ASSIGN(const PageBatch batch,
-               memory::ParsePagesRecord(payload, contents_));
+  Status Pages(const Record& record) {
+    SSI_ASSIGN(const PageBatch batch, memory::ParsePagesRecord(record));
+    for (const MemoryRun& run : batch.runs) {
+      if (!Announced(contents_, run)) {
+        return Fail(ErrorCode::kProtocol, "bulk: pages at {:#x}", run.address);
+      }
+    }
     sum_.Add(std::as_bytes(std::span(batch.runs)), batch.data);
     if (written_ && !destination_.discard_pages) {
       written_ = writer_.Write(batch.runs, batch.data);
@@ -335,9 +358,9 @@ Result<SendResult> StreamImage(proto::BulkStream& stream,
                                const CapturedProcess& captured, HostPid from,
                                const std::vector<FileSource>& files,
                                memory::PreCopySender* pre_copy) {
-  SSI_ASSIGN(CapturedMemory memory, pre_copy == nullptr
-                                        ? captured.memory
-                                        : pre_copy->End(stream, captured));
+  SSI_ASSIGN(CapturedMemory memory,
+             pre_copy == nullptr ? captured.memory
+                                 : pre_copy->EndStaging(stream, captured));
   Sender sender(stream, from);
   SSI_TRY(sender.Image(captured));
   SSI_ASSIGN(auto wanted, sender.Wanted(memory));

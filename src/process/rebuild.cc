@@ -12,6 +12,7 @@
 
 #include "process/capture.h"
 #include "process/kernel.h"
+#include "process/memory/large_areas.h"
 #include "process/tracing/agent_site.h"
 
 // Newer than Debian 12's headers.
@@ -28,9 +29,6 @@ constexpr std::uint64_t kMapDroppable = 8;       // Linux 6.11
 constexpr std::uint64_t kPrSetVma = 0x53564d41;  // Linux 5.17
 constexpr std::uint64_t kPrSetVmaAnonName = 0;
 constexpr std::uint64_t kNoFile = ~std::uint64_t{0};
-// Minimum size for using huge pages. Filling them was measured at 11 GB/s,
-// against 2.6 GB/s for small pages.
-constexpr std::uint64_t kMinHugePageBytes = std::uint64_t{4} << 20;
 
 bool IsMapped(const ImageArea& area) {
   return area.source == ImageArea::Source::kAnonymous ||
@@ -293,8 +291,7 @@ Status MapAreas(CallRunner& runner, const ProcessImage& image,
                  flags, fd, offset + done});
     }
     if (area.source == ImageArea::Source::kAnonymous &&
-        bytes >= kMinHugePageBytes && bytes * 10 >= vma.size() * 9 &&
-        !vma.Has(kVmaNoHuge)) {
+        IsWorthHugePages(vma, bytes)) {
       batch.Add("madvise", SYS_madvise, {vma.start, vma.size(), MADV_HUGEPAGE},
                 EINVAL);
     }

@@ -19,7 +19,7 @@ namespace ssi::proto {
 #ifdef SSI_TEST_PROTOCOL  // tests build an ssid with another version
 inline constexpr std::uint16_t kVersion = SSI_TEST_PROTOCOL;
 #else
-inline constexpr std::uint16_t kVersion = 10;
+inline constexpr std::uint16_t kVersion = 11;
 #endif
 
 // The oldest supported protocol. Raise it when removing the code for an old
@@ -27,7 +27,7 @@ inline constexpr std::uint16_t kVersion = 10;
 #ifdef SSI_TEST_PROTOCOL
 inline constexpr std::uint16_t kMinVersion = SSI_TEST_PROTOCOL;
 #else
-inline constexpr std::uint16_t kMinVersion = 10;
+inline constexpr std::uint16_t kMinVersion = 11;
 #endif
 
 }  // namespace ssi::proto

@@ -21,12 +21,12 @@
 #include "checkpoint/criu/kerndat_cache.h"
 #include "checkpoint/files/restore_programs.h"
 #include "checkpoint/machine.h"
-#include "checkpoint/memory/memory_receiver.h"
 #include "fs/answer_question.h"
 #include "fs/same_file.h"
 #include "job/startup/run_supervisor.h"
 #include "job/whole/directory_metadata.h"
 #include "job/whole/image_transfer.h"
+#include "memory/memory_receiver.h"
 #include "migration/limits.h"
 #include "proto/bulk_stream.h"
 #include "proto/message.h"
@@ -146,14 +146,13 @@ struct JobHost::Arrival {
     if (!answer.reasons().empty()) {
       return Fail(ErrorCode::kDenied, "refused: {}", answer.reasons(0));
     }
-    SSI_TRY(memory.Receive(
-        [&stream](std::span<std::byte> into) { return stream.Read(into); }));
+    SSI_TRY(memory.Receive(stream));
     SSI_TRY(ReceiveFiles(stream, directory.path()));
     return ReceiveMessage(stream, terms);
   }
 
   checkpoint::ScratchDirectory directory;
-  checkpoint::MemoryReceiver memory;
+  memory::MemoryReceiver memory;
   wire::JobTerms terms;
   bool comes_home = false;
 };

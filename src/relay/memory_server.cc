@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/unix_socket.h"
+#include "checkpoint/memory/job_pre_copy.h"
 #include "job/processes.h"
 #include "process/procfs/threads.h"
 
@@ -34,8 +35,8 @@ std::vector<HostPid> LivingBelow(HostPid supervisor) {
 
 }  // namespace
 
-Status InstallMemory(checkpoint::MemoryReceiver& memory, HostPid supervisor) {
-  return memory.PutInto(LivingBelow(supervisor));
+Status InstallMemory(memory::MemoryReceiver& memory, HostPid supervisor) {
+  return checkpoint::InstallPages(memory, LivingBelow(supervisor));
 }
 
 std::string MemorySocketIn(const std::string& directory) {
@@ -43,7 +44,7 @@ std::string MemorySocketIn(const std::string& directory) {
 }
 
 MemoryServer::MemoryServer(Loop& loop, UniqueFd listener,
-                           checkpoint::MemoryReceiver& memory)
+                           memory::MemoryReceiver& memory)
     : listener_(std::move(listener)),
       memory_(memory),
       watch_(loop, listener_.get(), [this] { OnRelay(); }) {}

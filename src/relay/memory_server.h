@@ -11,12 +11,12 @@
 #include "base/loop.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
-#include "checkpoint/memory/memory_receiver.h"
+#include "memory/memory_receiver.h"
 
 namespace ssi {
 
 // Call in the process that received the memory. Blocks.
-Status InstallMemory(checkpoint::MemoryReceiver& memory, HostPid supervisor);
+Status InstallMemory(memory::MemoryReceiver& memory, HostPid supervisor);
 
 // Returns the path of the socket, in the image directory, on which the relay
 // requests the memory.
@@ -28,14 +28,13 @@ std::string MemorySocketIn(const std::string& directory);
 // Threads: event loop thread, which blocks while the memory is written.
 class MemoryServer {
  public:
-  MemoryServer(Loop& loop, UniqueFd listener,
-               checkpoint::MemoryReceiver& memory);
+  MemoryServer(Loop& loop, UniqueFd listener, memory::MemoryReceiver& memory);
 
  private:
   void OnRelay();
 
   UniqueFd listener_;
-  checkpoint::MemoryReceiver& memory_;
+  memory::MemoryReceiver& memory_;
   ReadWatch watch_;
 };
 

@@ -84,9 +84,8 @@ void GuestSource::Track(int tries) {
       ReportPreCopyDone({});
       return;
     }
-    pre_copy_ = std::make_shared<memory::PreCopySender>(
-        HomePid{process_.home_pid},
-        PreCopyRounds(process_.guest->pid(), *std::move(tracker)));
+    pre_copy_ = std::make_shared<memory::PreCopySender>();
+    pre_copy_->Add(HomePid{process_.home_pid}, *std::move(tracker));
     pre_copy_link_ = route_ == Route::kHome ? process_.memory : nullptr;
     if (!WithLink([this](migration::BulkLink& link) { SendRounds(link); })) {
       ReportPreCopyDone(ssi::Fail(ErrorCode::kGone, "{}", kLinkLost));
@@ -98,7 +97,7 @@ void GuestSource::SendRounds(migration::BulkLink& link) {
   auto status = std::make_shared<Status>();
   link.Run(
       [status, pre_copy = pre_copy_](proto::BulkStream& bulk) {
-        *status = pre_copy->SendRounds(bulk);
+        *status = pre_copy->SendToStagingArea(bulk);
       },
       [this, status] { ReportPreCopyDone(*status); });
 }

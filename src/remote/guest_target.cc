@@ -21,9 +21,9 @@ namespace {
 
 constexpr std::chrono::milliseconds kDirectoriesLimit{1000};
 
-std::vector<HomePid> FdsOf(const migration::FirstRecord& first) {
+std::vector<HomePid> TidsOf(const migration::FirstRecord& first) {
   if (const auto* pre_copy = std::get_if<memory::PreCopy>(&first)) {
-    return {pre_copy->number};
+    return {pre_copy->pid};
   }
   const ProcessImage& image = std::get<CapturedProcess>(first).image;
   std::vector<HomePid> tids = {image.pid};
@@ -121,7 +121,7 @@ void GuestTarget::Receive() {
 // On failure, all pages are sent with the final image.
 void GuestTarget::MakeStagingArea(const memory::PreCopy& pre_copy) {
   hooks_.make_guest(*details_);
-  process_.home_pid = Raw(pre_copy.number);
+  process_.home_pid = Raw(pre_copy.pid);
   if (auto made = process_.guest->MakeStagingArea(pre_copy, shift_); !made) {
     spdlog::info("{}: {}", process_.name, made.error().message);
     process_.guest.reset();
@@ -218,7 +218,7 @@ void GuestTarget::OnImage(Arrived arrived) {
       std::make_shared<const migration::FirstRecord>(*std::move(arrived.first));
   // The pids may still be in use if the process left this node a moment ago.
   process_.context.sandbox.WhenFree(
-      FdsOf(*first_), [this, weak = std::weak_ptr(first_)] {
+      TidsOf(*first_), [this, weak = std::weak_ptr(first_)] {
         if (const auto first = weak.lock()) {
           first_.reset();
           const auto* pre_copy = std::get_if<memory::PreCopy>(&*first);

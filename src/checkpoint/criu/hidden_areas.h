@@ -1,6 +1,6 @@
 // Hides the pages of selected mappings from CRIU through an LD_PRELOAD library
 // (hidden_areas_module.cc) that filters /proc/PID/pagemap. Used by PreparedDump
-// for the memory that SnapshotPages or MemorySender saves.
+// for the memory that SnapshotPages or PreCopySender saves.
 #ifndef SSI_CHECKPOINT_CRIU_HIDDEN_AREAS_H_
 #define SSI_CHECKPOINT_CRIU_HIDDEN_AREAS_H_
 

@@ -1,6 +1,6 @@
 // A CRIU process that is started ahead of a dump, while the job still runs,
 // because starting CRIU takes longer than dumping a small job. Created by
-// BeginCheckpoint; SnapshotPages and MemorySender hide memory from it.
+// BeginCheckpoint; SnapshotPages and PreCopySender hide memory from it.
 #ifndef SSI_CHECKPOINT_CRIU_PREPARED_DUMP_H_
 #define SSI_CHECKPOINT_CRIU_PREPARED_DUMP_H_
 

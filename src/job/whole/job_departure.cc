@@ -14,7 +14,7 @@
 #include "checkpoint/files/held_locks.h"
 #include "checkpoint/files/needed_files.h"
 #include "checkpoint/machine.h"
-#include "checkpoint/memory/memory_sender.h"
+#include "checkpoint/memory/job_pre_copy.h"
 #include "checkpoint/obstacles.h"
 #include "checkpoint/processes/process_facts.h"
 #include "checkpoint/processes/process_tree.h"
@@ -141,8 +141,8 @@ struct JobDeparture::Image {
   wire::JobArrived arrived;
   std::vector<std::string> relayed;  // standard streams via home
   std::vector<int> own_files;        // those that the target opens itself
-  std::optional<checkpoint::MemorySender> sender;  // to a stream of `link_`
-  std::vector<checkpoint::MemorySender::Round> rounds;
+  memory::PreCopySender sender;
+  bool wants_round = false;
   std::optional<checkpoint::BegunCheckpoint> begun;
   std::optional<checkpoint::TakenCheckpoint> taken;
   std::optional<checkpoint::SharedPorts> ports;
@@ -235,9 +235,7 @@ void JobDeparture::Ask() {
         offer.set_realtime(SystemClock().Real().count());
         SSI_TRY(SendMessage(stream, offer));
         SSI_TRY(ReceiveMessage(stream, image->answer));
-        image->sender.emplace([&stream](std::span<const std::byte> data) {
-          return stream.Write(data);
-        });
+
         SSI_TRY(Refused(to.node, image->answer));
         return CompareFiles(needed, to.node, image->answer, image->relayed);
       },
@@ -268,23 +266,22 @@ void JobDeparture::PreCopyMemory() {
     return;
   }
   AwaitProgress(migration::kGracePeriod, "is not receiving its memory");
-  checkpoint::MemorySender& sender = *image_->sender;
-  if (sender.WantsToTrack(LivingOf(root_))) {
-    auto tracked =
-        quiescer_.Pause([&] { return sender.Track(LivingOf(root_)); });
+  if (!image_->sender.WorthTracking(LivingOf(root_)).empty()) {
+    auto tracked = quiescer_.Pause([this] {
+      return checkpoint::TrackDirtyPages(image_->sender, LivingOf(root_));
+    });
     if (!tracked) {
       GiveUp(tracked.error());
       return;
     }
   }
   Work(
-      [image = image_](proto::BulkStream&) -> Status {
-        SSI_ASSIGN(auto round, image->sender->SendRound());
-        image->rounds.push_back(round);
+      [image = image_](proto::BulkStream& stream) -> Status {
+        SSI_ASSIGN(image->wants_round, image->sender.SendRound(stream));
         return {};
       },
       [this] {
-        if (IsWorthAnotherRound(image_->rounds)) {
+        if (image_->wants_round) {
           PreCopyMemory();
         } else {
           StopJob();
@@ -314,7 +311,7 @@ Status JobDeparture::Prepare() {
     SSI_ASSIGN(auto begun,
                checkpoint::BeginCheckpoint(image_->store, place_, root_));
     SSI_TRY(begun.dump->AwaitReady());
-    begun.sender = &*image_->sender;
+    begun.sender = &image_->sender;
     image_->begun.emplace(std::move(begun));
   }
   plan_.about.clear_waits();
@@ -398,7 +395,6 @@ void JobDeparture::AwaitUnlocked(Nanos tried) {
   } else if (!checkpoint::IsLockHeld(checkpoint::TreeBelow(root_))) {
     StopJob();
   } else if (now - tried > kBetweenTries) {
-    image_->rounds.clear();
     PreCopyMemory();  // sends the new dirty pages, then stops the job
   } else {
     // Add jitter, to avoid running in lockstep with such a program.
@@ -417,6 +413,7 @@ void JobDeparture::Send() {
       [image = image_, node = to_.node, terms = std::move(terms),
        own = plan_.about.temporary_directory()](
           proto::BulkStream& stream) -> Status {
+        SSI_TRY(image->sender.SendRest(stream));
         SSI_TRY(checkpoint::FinishImage(
             image->store, *std::exchange(image->taken, std::nullopt)));
         SSI_TRY(SaveDirectoryMetadata(
@@ -425,7 +422,7 @@ void JobDeparture::Send() {
         SSI_ASSIGN(auto files, image->Files());
         SSI_ASSIGN(image->bytes,
                    SendFiles(stream, image->directory.path(), files));
-        image->bytes += image->sender->sent();
+        image->bytes += image->sender.outcome().sent;
         SSI_TRY(SendMessage(stream, terms));
         SSI_TRY(ReceiveMessage(stream, image->arrived));
         return image->arrived.error().empty()

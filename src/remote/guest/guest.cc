@@ -94,7 +94,7 @@ Status Guest::MakeStagingArea(const memory::PreCopy& pre_copy,
                               const ClockOffsets& shift) {
   shift_ = shift;
   SSI_ASSIGN(Sandbox * sandbox, EnterSandbox());
-  SSI_ASSIGN(auto body, Body::Spawn(*sandbox, pre_copy.number, pre_copy.site));
+  SSI_ASSIGN(auto body, Body::Spawn(*sandbox, pre_copy.pid, pre_copy.site));
   body_.emplace(std::move(body));
   return body_->MakeStagingArea(pre_copy.staging);
 }

@@ -20,17 +20,16 @@
 #include "checkpoint/criu/kerndat_cache.h"
 #include "checkpoint/criu/prepared_dump.h"
 #include "checkpoint/criu/prepared_restore.h"
-#include "checkpoint/memory/memory_receiver.h"
-#include "checkpoint/memory/memory_sender.h"
+#include "checkpoint/memory/job_pre_copy.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/stopped_job.h"
 #include "checkpoint/space/namespace_criu_launcher.h"
 #include "process/procfs/threads.h"
+#include "unit/proto/support.h"
 
 namespace ssi::test {
 
 using namespace std::chrono_literals;
-using checkpoint::MemorySender;
 
 namespace {
 
@@ -114,32 +113,31 @@ std::vector<pid_t> ReadNumbers(const std::string& file) {
 }
 
 // Most of the memory.
-Status SendWhileItRuns(HostPid root, MemorySender& sender) {
-  std::vector<MemorySender::Round> rounds;
-  while (IsWorthAnotherRound(rounds)) {
-    if (const auto processes = LivingOf(root); sender.WantsToTrack(processes)) {
+Status SendWhileItRuns(HostPid root, memory::PreCopySender& sender,
+                       proto::BulkStream& stream) {
+  for (bool goes_on = true; goes_on;) {
+    if (!sender.WorthTracking(LivingOf(root)).empty()) {
       SSI_ASSIGN(auto still, checkpoint::StoppedJob::Stop(root, 10s));
-      SSI_TRY(sender.Track(LivingOf(root)));
+      SSI_TRY(checkpoint::TrackDirtyPages(sender, LivingOf(root)));
     }
-    SSI_ASSIGN(auto round, sender.SendRound());
-    rounds.push_back(round);
+    SSI_ASSIGN(goes_on, sender.SendRound(stream));
   }
-  return rounds.front().written > 0
+  return sender.outcome().sent > 0
              ? Status()
              : Fail(ErrorCode::kUnsupported, "nothing is sent before the stop");
 }
 
 // The rest of it, and the images. The job is stopped.
-Status SendTheRest(HostPid root, MemorySender& sender,
-                   checkpoint::PreparedDump& dump) {
+Status SendTheRest(HostPid root, memory::PreCopySender& sender,
+                   proto::BulkStream& stream, checkpoint::PreparedDump& dump) {
   SSI_TRY(dump.JobIsStopped({}));
-  SSI_TRY(sender.Settle(LivingOf(root), dump));
+  for (const HostPid pid : LivingOf(root)) {
+    SSI_ASSIGN(const auto areas, sender.Settle(pid));
+    dump.Hide(pid, areas);
+  }
   Status sent;
   {
-    const std::jthread beside([&] {
-      auto rest = sender.SendRest();
-      sent = rest ? Status() : std::unexpected(rest.error());
-    });
+    const std::jthread beside([&] { sent = sender.SendRest(stream); });
     SSI_TRY(dump.Dump());
   }
   return sent;
@@ -236,7 +234,7 @@ MovedJob::MovedJob(std::vector<std::string> command)
     SkipTest(criu.error().message);
   }
   std::filesystem::create_directory(directory_.path() + "/images");
-  std::tie(from_, to_) = MakePair(SOCK_STREAM);
+  std::tie(from_, to_) = proto::test::TcpPair();
 }
 
 Status MovedJob::Leave(int words) {
@@ -246,10 +244,12 @@ Status MovedJob::Leave(int words) {
   if (!Eventually([&] { return !ReadAllOf(output).empty(); }, 60s)) {
     return Fail(ErrorCode::kSystem, "the job does not begin");
   }
-  MemorySender sender([this](std::span<const std::byte> data) {
-    return WriteAll(from_.get(), data.data(), data.size());
-  });
-  SSI_TRY(SendWhileItRuns(root, sender));
+  SSI_ASSIGN(
+      const auto stream,
+      proto::BulkStream::Client(std::move(from_), proto::test::TestContext()));
+  SSI_TRY(stream->Handshake(60s));
+  memory::PreCopySender sender;
+  SSI_TRY(SendWhileItRuns(root, sender, *stream));
   SSI_ASSIGN(auto criu, checkpoint::FindCriu());
   checkpoint::NamespaceCriuLauncher place(criu.path);
   SSI_ASSIGN(auto dump, checkpoint::PreparedDump::Begin(
@@ -258,7 +258,7 @@ Status MovedJob::Leave(int words) {
   {
     SSI_ASSIGN(auto still, checkpoint::StoppedJob::Stop(root, 10s));
     NoteNumbers(root, directory_.path() + "/numbers");
-    SSI_TRY(SendTheRest(root, sender, *dump));
+    SSI_TRY(SendTheRest(root, sender, *stream, *dump));
     Say(words, "left");
     Listen(words);
   }
@@ -268,10 +268,12 @@ Status MovedJob::Leave(int words) {
 
 Status MovedJob::Arrive(int words) {
   from_.Reset();
-  checkpoint::MemoryReceiver memory(kLimit);
-  SSI_TRY(memory.Receive([this](std::span<std::byte> data) {
-    return ReadAll(to_.get(), data.data(), data.size());
-  }));
+  SSI_ASSIGN(
+      const auto stream,
+      proto::BulkStream::Server(std::move(to_), proto::test::TestContext()));
+  SSI_TRY(stream->Handshake(60s));
+  memory::MemoryReceiver memory(kLimit);
+  SSI_TRY(memory.Receive(*stream));
   SSI_ASSIGN(auto program, checkpoint::FindCriu());
   checkpoint::NamespaceCriuLauncher place(program.path);
   SSI_ASSIGN(auto criu,
@@ -279,7 +281,7 @@ Status MovedJob::Arrive(int words) {
                  place, {}, ReadNumbers(directory_.path() + "/numbers")));
   Listen(words);
   SSI_ASSIGN(HostPid root, criu->Restore(directory_.path() + "/images"));
-  SSI_TRY(memory.PutInto(LivingOf(root)));
+  SSI_TRY(checkpoint::InstallPages(memory, LivingOf(root)));
   Say(words, "there");
   Listen(words);
   checkpoint::ResumeRestoredJob(root);

@@ -61,6 +61,7 @@ ssi_test(moved_memory_test LABEL integration TIMEOUT 180
   SOURCES integration/checkpoint/moved_memory_test.cc
           integration/checkpoint/moved_job.cc
           integration/checkpoint/dirty_page_tracker_test.cc
+          unit/proto/support.cc
   DEPS ssi::checkpoint ssi_test_support
   GUESTS moving_areas)
 ssi_test(older_kernel_test LABEL integration TIMEOUT 180 ALONE

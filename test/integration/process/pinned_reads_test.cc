@@ -113,7 +113,7 @@ TEST_CASE("a page that a pending read has pinned is sent again") {
     ReadInto(area, file.c_str());
   }
   ::waitpid(child, nullptr, WUNTRACED);
-  PreCopyRounds rounds(HostPid{child}, Track(HostPid{child}));
+  PreCopyRounds rounds(Track(HostPid{child}));
   ::kill(child, SIGCONT);
 
   slow.AwaitRead();

@@ -12,7 +12,6 @@ ssi_test(checkpoint_decisions_test LABEL unit
           unit/checkpoint/conversion_plan_test.cc
           unit/checkpoint/obstacles_test.cc
           unit/checkpoint/large_areas_test.cc
-          unit/checkpoint/memory_copy_test.cc
           unit/checkpoint/needed_files_test.cc
           unit/checkpoint/pagemap_test.cc
           unit/checkpoint/timed_waits_test.cc

@@ -100,22 +100,22 @@ TEST_CASE(
 
 TEST_CASE("a staging area with out-of-range addresses is refused") {
   constexpr std::uint64_t kSize = StagingArea::kTable;
-  constexpr std::uint64_t kAt = StagingArea::kFrom;
+  constexpr std::uint64_t kFirstPage = StagingArea::kFrom;
   auto is_taken = [](const StagingPart& middle) {
     const struct {
       std::array<std::uint64_t, 2> head{};
       std::array<StagingPart, 3> parts;
-    } record{.parts = {{{{kSize, kSize}, kAt},
+    } record{.parts = {{{{kSize, kSize}, kFirstPage},
                         middle,
-                        {{8 * kSize, kSize}, kAt + 2 * kSize}}}};
+                        {{8 * kSize, kSize}, kFirstPage + 2 * kSize}}}};
     return ParseStagingRecord(BytesOf(record)).has_value();
   };
-  CHECK(is_taken({{4 * kSize, kSize}, kAt + kSize}));
+  CHECK(is_taken({{4 * kSize, kSize}, kFirstPage + kSize}));
   CHECK_FALSE(is_taken({{4 * kSize, kSize}, 0x400000}));
-  CHECK_FALSE(is_taken({{4 * kSize, 3 * kSize}, kAt + kSize}));
-  CHECK_FALSE(is_taken({{0, kSize}, kAt + kSize}));
-  CHECK_FALSE(is_taken({{4 * kSize + 1, kSize}, kAt + kSize}));
-  CHECK_FALSE(is_taken({{0 - kSize, kSize}, kAt + kSize}));
+  CHECK_FALSE(is_taken({{4 * kSize, 3 * kSize}, kFirstPage + kSize}));
+  CHECK_FALSE(is_taken({{0, kSize}, kFirstPage + kSize}));
+  CHECK_FALSE(is_taken({{4 * kSize + 1, kSize}, kFirstPage + kSize}));
+  CHECK_FALSE(is_taken({{0 - kSize, kSize}, kFirstPage + kSize}));
 }
 
 }  // namespace

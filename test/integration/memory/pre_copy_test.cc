@@ -1,0 +1,252 @@
+// Tests pre-copy to both kinds of receiver, with a child that maps, writes,
+// discards and unmaps memory at random while its pages are being sent.
+#include "memory/pre_copy.h"
+
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cstring>
+#include <future>
+#include <random>
+
+#include <catch2/catch.hpp>
+
+#include "checkpoint/memory/job_pre_copy.h"
+#include "memory/page_writer.h"
+#include "process/memory/memory_runs.h"
+#include "support/seed.h"
+#include "support/skipped.h"
+#include "unit/proto/support.h"
+
+namespace ssi::memory {
+namespace {
+
+constexpr std::size_t kSlot = std::size_t{2} << 20;
+constexpr std::size_t kSlots = 24;
+// Far from all other mappings, so that this process can use the same addresses.
+constexpr MemoryRun kArena{0x1000'0000'0000, (kSlots * kSlot)};
+
+std::byte* At(std::uint64_t address) {
+  return reinterpret_cast<std::byte*>(address);  // NOLINT: a chosen address
+}
+
+void MapAnew(const MemoryRun& run) {
+  (void)::mmap(At(run.address), run.size, PROT_READ | PROT_WRITE,
+               MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0);
+}
+
+[[noreturn]] void ChangeMemoryForEver(unsigned seed) {
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  std::mt19937 random(seed);
+  MapAnew(kArena);
+  std::memset(At(kArena.address), 1, kArena.size);
+  std::array<bool, kSlots> is_unmapped{};
+  (void)::raise(SIGSTOP);
+  for (;;) {
+    const std::size_t slot = random() % kSlots;
+    const std::uint64_t start = kArena.address + slot * kSlot;
+    const std::size_t offset = random() % (kSlot / kPageSize) * kPageSize;
+    const std::size_t size =
+        std::min(kSlot - offset, (1 + random() % 20) * kPageSize);
+    const std::uint64_t choice = random() % 400;
+    if (std::exchange(is_unmapped.at(slot), false)) {
+      MapAnew({start, kSlot});
+    } else if (choice == 0) {
+      is_unmapped.at(slot) = ::munmap(At(start), kSlot) == 0;
+    } else if (choice < 50) {
+      ::madvise(At(start + offset), size, MADV_DONTNEED);
+    } else {
+      std::memset(At(start + offset),
+                  choice < 150 ? 0 : static_cast<int>(choice), size);
+    }
+  }
+}
+
+// The child, already tracked and running, and a connection to a receiver in
+// this process.
+class Source {
+ public:
+  explicit Source(unsigned seed) : pid_{::fork()} {
+    if (Raw(pid_) == 0) {
+      ChangeMemoryForEver(seed);
+    }
+    ::waitpid(Raw(pid_), nullptr, WUNTRACED);
+    REQUIRE(checkpoint::TrackDirtyPages(sender, {pid_}));
+    ::kill(Raw(pid_), SIGCONT);
+    std::tie(out, in) = Connect();
+    MapAnew(kArena);
+  }
+  ~Source() {
+    ::kill(Raw(pid_), SIGKILL);
+    ::waitpid(Raw(pid_), nullptr, 0);
+    ::munmap(At(kArena.address), kArena.size);
+  }
+  Source(const Source&) = delete;
+  Source& operator=(const Source&) = delete;
+  Source(Source&&) = delete;
+  Source& operator=(Source&&) = delete;
+
+  using Stream = std::unique_ptr<proto::BulkStream>;
+  static std::pair<Stream, Stream> Connect() {
+    auto [near, far] = proto::test::TcpPair();
+    Stream client =
+        *proto::BulkStream::Client(std::move(near), proto::test::TestContext());
+    Stream server =
+        *proto::BulkStream::Server(std::move(far), proto::test::TestContext());
+    auto accepted = std::async([&server] { return server->Handshake(); });
+    REQUIRE(client->Handshake());
+    REQUIRE(accepted.get());
+    return {std::move(client), std::move(server)};
+  }
+
+  [[nodiscard]] HostPid pid() const { return pid_; }
+  // Stops the child, and returns its mappings in the arena.
+  [[nodiscard]] std::vector<Vma> Freeze() const {
+    ::kill(Raw(pid_), SIGSTOP);
+    ::waitpid(Raw(pid_), nullptr, WUNTRACED);
+    std::vector<Vma> vmas = *ReadVmas(pid_);
+    std::erase_if(vmas, [](const Vma& vma) {
+      return vma.start - kArena.address >= kArena.size;
+    });
+    return vmas;
+  }
+  // Counts the child's pages that differ from those at the same address here.
+  [[nodiscard]] int CountDifferences(const std::vector<Vma>& vmas) const {
+    int count = 0;
+    std::vector<std::byte> page(kPageSize);
+    for (const Vma& vma : vmas) {
+      for (std::uint64_t at = vma.start; at < vma.end; at += kPageSize) {
+        count +=
+            static_cast<int>(!ReadMemory(pid_, RemoteAddr{at}, page) ||
+                             std::memcmp(page.data(), At(at), kPageSize) != 0);
+      }
+    }
+    return count;
+  }
+  void SkipWithoutTracking() const {
+    if (sender.outcome().sent == 0) {
+      test::MarkSkipped("this kernel cannot track dirty pages");
+    }
+  }
+
+  PreCopySender sender;
+  Stream out;
+  Stream in;
+
+ private:
+  HostPid pid_;
+};
+
+// Sends all of a whole job's memory, and returns the mappings at the freeze.
+std::vector<Vma> SendAsJob(Source& source, int rounds) {
+  for (int round = 0; round < rounds; ++round) {
+    CHECK(source.sender.SendRound(*source.out));
+  }
+  source.SkipWithoutTracking();
+  auto vmas = source.Freeze();
+  CHECK(source.sender.Settle(source.pid()));
+  CHECK(source.sender.SendRest(*source.out));
+  return vmas;
+}
+
+TEST_CASE("a whole job's receiver gets the memory as it was at the freeze") {
+  const unsigned seed = test::TestSeed() + GENERATE(range(0U, 8U));
+  INFO("seed " << seed);
+  Source source(seed);
+  MemoryReceiver receiver(4 * kArena.size);
+  auto received = std::async([&] { return receiver.Receive(*source.in); });
+  const auto vmas = SendAsJob(source, 1 + static_cast<int>(seed % 4));
+  REQUIRE(received.get());
+  // The target is a child too, because the source's heap is sent as well.
+  const HostPid target{::fork()};
+  if (Raw(target) == 0) {
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    (void)::raise(SIGSTOP);
+  }
+  ::waitpid(Raw(target), nullptr, WUNTRACED);
+  CHECK(receiver.PutInto({{HomePid{Raw(source.pid())}, target}}));
+  CHECK(ReadMemory(target, RemoteAddr{kArena.address},
+                   {At(kArena.address), kArena.size}));
+  ::kill(Raw(target), SIGKILL);
+  ::waitpid(Raw(target), nullptr, 0);
+  CHECK(source.CountDifferences(vmas) == 0);
+}
+
+// Does what a guest's supervisor does, in this process.
+Status ReceiveInStagingArea(proto::BulkStream& stream) {
+  std::vector<std::byte> buffer;
+  SSI_ASSIGN(const Record first, ReadRecord(stream, buffer));
+  SSI_ASSIGN(const PreCopy offer, ParseStagingRecord(first.payload));
+  const MemoryRun whole = offer.staging.Whole();
+  MapAnew(whole);
+  SSI_ASSIGN(const Staged staged,
+             ReadPreCopy(stream, offer.staging, HostPid{::getpid()}));
+  for (const MemoryRun& area : staged.areas) {
+    const std::uint64_t from =
+        offer.staging.PartContaining(area)->StagedAddressOf(area.address);
+    std::memcpy(At(area.address), At(from), area.size);
+  }
+  for (const MemoryRun& run : staged.stale) {
+    std::memset(At(run.address), 0, run.size);
+  }
+  ::munmap(At(whole.address), whole.size);
+  return {};
+}
+
+TEST_CASE(
+    "a staging area and the image give the memory as it was at the freeze") {
+  const unsigned seed = test::TestSeed() + GENERATE(range(0U, 8U));
+  INFO("seed " << seed);
+  Source source(seed);
+  auto received = std::async([&] { return ReceiveInStagingArea(*source.in); });
+  CHECK(source.sender.SendToStagingArea(*source.out));
+  source.SkipWithoutTracking();
+  const auto vmas = source.Freeze();
+  CapturedProcess captured;
+  DirtyPageTracker::Pages populated;
+  for (const Vma& vma : vmas) {
+    captured.image.areas.emplace_back().vma = vma;
+    CHECK(DirtyPageTracker(source.pid()).Look(vma, populated));
+  }
+  captured.memory.contents = populated.contents;
+  const auto rest = source.sender.EndStaging(*source.out, captured);
+  if (source.sender.outcome().rounds == 0) {
+    source.in->Interrupt();  // no staging area was offered
+  }
+  REQUIRE(received.get().has_value() == (source.sender.outcome().rounds != 0));
+  REQUIRE(rest);
+  PageReader reader(source.pid(), *rest);
+  while (const auto batch = reader.Next().value()) {
+    REQUIRE(PageWriter(HostPid{::getpid()}).Write(batch->runs, batch->data));
+  }
+  CHECK(source.CountDifferences(vmas) == 0);
+}
+
+TEST_CASE("a stream that is cut in or after any record is not complete") {
+  const std::size_t whole = GENERATE(range(0UL, 4UL));
+  const std::size_t more = GENERATE(0UL, 3UL, 12UL);
+  const std::vector<std::byte> page(kPageSize, std::byte{1});
+  const std::vector<MemoryRun> runs = {{kArena.address, kPageSize}};
+  auto [out, in] = Source::Connect();
+  const std::array types = {RecordType::kUnmapped, RecordType::kPages,
+                            RecordType::kPopulated};
+  for (const RecordType type : std::span(types).first(whole)) {
+    REQUIRE((type == RecordType::kPages
+                 ? WritePages(*out, HomePid{7}, {runs, page})
+                 : WriteRunRecords(*out, type, HomePid{7}, runs)));
+  }
+  const std::array<std::uint32_t, 3> part = {4, 5000, 7};
+  REQUIRE(out->Write(BytesOf(part).first(more)));
+  auto received = std::async(
+      [&in = in] { return MemoryReceiver(kArena.size).Receive(*in); });
+  out.reset();
+  const Status status = received.get();
+  REQUIRE_FALSE(status);
+  CHECK(status.error().code == ErrorCode::kGone);
+}
+
+}  // namespace
+}  // namespace ssi::memory
