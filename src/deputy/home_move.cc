@@ -197,7 +197,6 @@ void HomeMove::OnProcessGone(const std::string& reason) {
 // ---- pre-copy ---------------------------------------------------------------
 
 void HomeMove::StartPreCopy() {
-  rounds_ = Rounds::kUnderWay;
   if (source_) {
     source_->StartPreCopy([this](const auto& note) { OnPreCopied(note); });
   } else if (plan_.is_needed) {
@@ -208,7 +207,7 @@ void HomeMove::StartPreCopy() {
 }
 
 void HomeMove::Expedite() {
-  if (!std::exchange(plan_.is_needed, true) && rounds_ == Rounds::kUnderWay) {
+  if (!std::exchange(plan_.is_needed, true) && IsPreCopying()) {
     SendPreCopyCommand(wire::Rounds::EXPEDITE);
   }
 }
@@ -225,10 +224,10 @@ void HomeMove::SendPreCopyCommand(wire::Rounds::Word word) {
 }
 
 void HomeMove::OnPreCopied(const Result<std::string>& note) {
-  if (rounds_ != Rounds::kUnderWay || Over()) {
+  if (!IsPreCopying()) {
     return;
   }
-  rounds_ = Rounds::kOver;
+
   progress_.Step(context_.clock.Monotonic());
   if (!note || (IsOnward() && process_.group_stop.stopped)) {
     mover_.Feed(
@@ -388,7 +387,8 @@ std::uint64_t HomeMove::BytesTransferred() const {
 std::string HomeMove::DescribeProgress() const {
   const std::uint64_t all =
       IsOnward() || figures_.bytes == 0 ? plan_.size : figures_.bytes;
-  if (rounds_ == Rounds::kNone || all == 0) {
+  if (mover_.HomeState() < migration::HomeMachine::State::kPreCopying ||
+      all == 0) {
     return "";
   }
   const bool is_again =
@@ -397,7 +397,7 @@ std::string HomeMove::DescribeProgress() const {
                      FormatSize(is_again ? BytesTransferred()
                                          : std::min(BytesTransferred(), all)),
                      FormatSize(all), is_again ? " plus dirtied pages" : "",
-                     rounds_ == Rounds::kUnderWay ? "; it keeps running" : "");
+                     IsPreCopying() ? "; it keeps running" : "");
 }
 
 Nanos HomeMove::TimeLeft(migration::TimerKind kind, Nanos limit, Nanos waited) {
@@ -429,7 +429,7 @@ void HomeMove::OnFinished(Role role, const migration::Finished& finished) {
   if (role == Role::kHome) {
     outcome_ = finished;
     RecordHop(finished);
-    if (decision_ == Decision::kOpen && rounds_ != Rounds::kNone) {
+    if (decision_ == Decision::kOpen) {
       SendPreCopyCommand(wire::Rounds::STOP);
     }
     if (hop_.moved && !IsOnward() && process_.session) {
@@ -451,10 +451,7 @@ void HomeMove::RecordHop(const migration::Finished& finished) {
   Nanos now = context_.clock.Monotonic();
   hop_.whole = now - figures_.began;
   hop_.frozen = figures_.froze == Nanos(0) ? Nanos(0) : now - figures_.froze;
-  // With large memory, some pages are sent twice (pre-copy) and some not at all
-  // (retained pages).
-  const bool is_counted = target_ && figures_.bytes >= memory::kMinPreCopyBytes;
-  hop_.bytes = is_counted ? BytesTransferred() : figures_.bytes;
+  hop_.bytes = figures_.bytes;
   process_.history.Add(hop_);
 }
 

@@ -114,6 +114,9 @@ class HomeMove : private migration::HomeEnd,
   [[nodiscard]] bool IsOnward() const {
     return plan_.direction == migration::Direction::kOnward;
   }
+  [[nodiscard]] bool IsPreCopying() const {
+    return mover_.HomeState() == migration::HomeMachine::State::kPreCopying;
+  }
   void SendPreCopyCommand(wire::Rounds::Word word);
   void OnPreCopied(const Result<std::string>& note);
   void OfferSignalsThenGo();
@@ -136,8 +139,7 @@ class HomeMove : private migration::HomeEnd,
   std::optional<StandInTarget> target_;  // return only
   migration::MigrationDriver mover_;
   std::optional<migration::Finished> outcome_;
-  enum class Rounds : std::uint8_t { kNone, kUnderWay, kOver };
-  Rounds rounds_ = Rounds::kNone;
+
   // Progress of the commit.
   enum class Decision : std::uint8_t { kOpen, kPlaceRecorded, kGoSent };
   Decision decision_ = Decision::kOpen;

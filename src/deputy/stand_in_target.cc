@@ -114,7 +114,7 @@ void StandInTarget::MakeStagingArea(int tries) {
         const bool is_used =
             !wanted.expired() && StagingArea::SetupSucceeded(calls);
         if (is_used) {
-          pre_copy_->staged.emplace();
+          pre_copy_->is_mapped = true;
           MatchPageHashes();
           return;
         }
@@ -164,21 +164,13 @@ void StandInTarget::ReadPreCopy(std::optional<HostPid> into) {
   if (!HasLink()) {
     return;
   }
-  auto staged = std::make_shared<Result<Staged>>();
   auto image = std::make_shared<Result<CapturedProcess>>();
   process_.session->RunBulk(
-      [staged, image, staging = pre_copy_->staging,
-       into](proto::BulkStream& bulk) {
-        *staged = memory::ReadPreCopy(bulk, staging, into);
-        *image = *staged ? migration::ReadImage(bulk)
-                         : std::unexpected(staged->error());
+      [image, pre_copy = pre_copy_, into](proto::BulkStream& bulk) {
+        *image = migration::ReadPreCopiedImage(bulk, pre_copy->staging, into,
+                                               pre_copy->staged);
       },
-      [this, staged, image] {
-        if (*staged && pre_copy_->staged) {
-          pre_copy_->staged = std::move(**staged);
-        }
-        OnImage(std::move(*image));
-      });
+      [this, image] { OnImage(std::move(*image)); });
 }
 
 void StandInTarget::OnImage(Result<CapturedProcess> image) {
@@ -238,9 +230,9 @@ Status StandInTarget::BeginRefill(const CapturedProcess& image) {
     SetPosition({process_.pid, file.fds[0]}, file.position);
   }
   SSI_TRY(process_.stand_in->Refill(image, process_.files));
-  return pre_copy_ && pre_copy_->staged
+  return pre_copy_ && pre_copy_->is_mapped
              ? process_.stand_in->MoveStagedIntoPlace(pre_copy_->staging,
-                                                      *pre_copy_->staged)
+                                                      pre_copy_->staged)
              : Status();
 }
 
@@ -254,19 +246,21 @@ void StandInTarget::ReadContents(CapturedProcess image,
   destination.maybe_truncated = RangesPastEof(image.image, process_.files);
   destination.retained =
       refilled ? process_.stand_in->retained() : StagingArea();
-  auto checksum = std::make_shared<Result<migration::Checksum>>();
+  auto read = std::make_shared<Result<migration::SendResult>>();
   figures_.bytes = migration::SizeOfPages(image);
   process_.session->RunBulk(
-      [checksum, contents = std::move(image.memory.contents),
+      [read, contents = std::move(image.memory.contents),
        destination](proto::BulkStream& bulk) {
-        *checksum = migration::ReadContents(bulk, contents, destination);
+        *read = migration::ReadContents(bulk, contents, destination);
       },
-      [this, checksum, refilled] {
-        if (!refilled || !*checksum) {
-          Fail(!refilled ? refilled.error() : checksum->error());
+      [this, read, refilled] {
+        if (!refilled || !*read) {
+          Fail(!refilled ? refilled.error() : read->error());
           return;
         }
-        checksum_ = **checksum;
+        checksum_ = (*read)->checksum;
+        figures_.bytes =
+            (*read)->bytes + (pre_copy_ ? pre_copy_->staged.received : 0);
         hooks_.tell(migration::ImageArrived{});
       });
 }
@@ -371,7 +365,7 @@ void StandInTarget::Discard(const std::string& /*reason*/) {
                     status.error().message);
     }
   }
-  if (pre_copy && pre_copy->staged) {
+  if (pre_copy && pre_copy->is_mapped) {
     Unmap(process_.threads, pre_copy->staging.Whole());
   }
 }

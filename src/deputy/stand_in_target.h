@@ -85,7 +85,8 @@ class StandInTarget : public migration::TargetEndpoint {
   // Pre-copy state. Exists once the source has announced pre-copy.
   struct PreCopy {
     StagingArea staging;
-    std::optional<Staged> staged{};  // set once the staging area is mapped
+    bool is_mapped = false;
+    Staged staged{};  // written by the bulk thread
   };
   std::shared_ptr<PreCopy> pre_copy_;
   // Inputs received but not yet consumed. They arrive in any order.

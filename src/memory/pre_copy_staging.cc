@@ -140,6 +140,7 @@ Result<Staged> ReadPreCopy(proto::BulkStream& stream,
   SSI_TRY(WriteRecord(stream, RecordType::kAck,
                       {BytesOf(yes).first(into ? 1 : 0)}));
   PageWriter writer(into.value_or(HostPid{}));
+  std::uint64_t received = 0;
   std::vector<std::byte> buffer;
   while (into) {
     SSI_ASSIGN(const Record record, ReadRecord(stream, buffer));
@@ -158,6 +159,7 @@ Result<Staged> ReadPreCopy(proto::BulkStream& stream,
         run.address = part->StagedAddressOf(run.address);
       }
       SSI_TRY(writer.Write(batch.runs, batch.data));
+      received += batch.data.size();
       continue;
     }
     const auto words = ArrayOf<std::uint64_t>(record.payload);
@@ -168,7 +170,7 @@ Result<Staged> ReadPreCopy(proto::BulkStream& stream,
     const auto runs =
         ArrayOf<MemoryRun>(record.payload.subspan(sizeof words[0]));
     const auto stale = runs.begin() + static_cast<std::ptrdiff_t>(words[0]);
-    return Staged{{runs.begin(), stale}, {stale, runs.end()}};
+    return Staged{{runs.begin(), stale}, {stale, runs.end()}, received};
   }
   return Staged();
 }

@@ -57,6 +57,7 @@ struct StagingArea {
 struct Staged {
   std::vector<MemoryRun> areas;
   std::vector<MemoryRun> stale;  // pages in them that were since discarded
+  std::uint64_t received = 0;    // bytes, in all rounds
 };
 
 // Moves the staged pages into place and unmaps the staging area. Call after

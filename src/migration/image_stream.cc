@@ -23,7 +23,7 @@ namespace {
 
 using memory::BytesOf;
 using memory::Record;
-using memory::RecordHead;
+
 using memory::RecordType;
 
 // XXH3 checksum that catches bookkeeping bugs. It covers the addresses and
@@ -41,6 +41,7 @@ class Sum {
   void Add(std::span<const std::byte> place,
            std::span<const std::byte> contents) {
     XXH3_64bits_update(state_, place.data(), place.size());
+    bytes_ += contents.size();
     words_.assign(1, contents.size());
     for (std::size_t at = 0; at + sizeof(Word) <= contents.size();
          at += kPageSize) {
@@ -50,6 +51,7 @@ class Sum {
     }
     XXH3_64bits_update(state_, words_.data(), words_.size() * sizeof(Word));
   }
+  [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
   [[nodiscard]] Checksum Value() const {
     return Checksum{XXH3_64bits_digest(state_)};
   }
@@ -58,6 +60,7 @@ class Sum {
   using Word = std::uint64_t;
   XXH3_state_t* state_;
   std::vector<Word> words_;
+  std::uint64_t bytes_ = 0;
 };
 
 // Returns true if `contents`, which is sorted, covers `run`.
@@ -136,27 +139,23 @@ class Sender {
       }
       sum_.Add(std::as_bytes(std::span(batch->runs)), batch->data);
       SSI_TRY(memory::WritePages(stream_, HomePid{}, *batch));
-      bytes_ += batch->data.size();
     }
   }
 
   Result<SendResult> End() {
     Checksum sum = sum_.Value();
     SSI_TRY(WriteRecord(stream_, RecordType::kEnd, {BytesOf(sum)}));
-    RecordHead head;
-    Checksum got{};
-    SSI_TRY(stream_.Read(std::as_writable_bytes(std::span(&head, 1))));
-    if (head.type != RecordType::kAck || head.length != sizeof got) {
+    SSI_ASSIGN(const Record answer, memory::ReadRecord(stream_, buffer_));
+    if (answer.type != RecordType::kAck ||
+        answer.payload.size() != sizeof sum) {
       return Fail(ErrorCode::kProtocol,
                   "bulk: no acknowledgement from the receiver");
     }
-    SSI_TRY(stream_.Read(std::as_writable_bytes(std::span(&got, 1))));
-    return SendResult{sum, bytes_};
+    return SendResult{sum, sum_.bytes()};
   }
 
  private:
   Status FileBytes(std::uint32_t id, std::uint64_t offset, std::size_t size) {
-    bytes_ += size;
     auto contents = std::span(std::as_const(buffer_)).first(size);
     sum_.Add(BytesOf(offset), contents);
     return WriteRecord(stream_, RecordType::kFile,
@@ -204,7 +203,6 @@ class Sender {
   HostPid from_;
   Sum sum_;
   std::vector<std::byte> buffer_;
-  std::uint64_t bytes_ = 0;
 };
 
 class Receiver {
@@ -216,7 +214,7 @@ class Receiver {
         destination_(destination),
         writer_(destination.process) {}
 
-  Result<Checksum> Run() {
+  Result<SendResult> Run() {
     for (;;) {
       SSI_ASSIGN(const Record record, memory::ReadRecord(stream_, buffer_));
       const auto payload = record.payload;
@@ -295,7 +293,7 @@ class Receiver {
     return {};
   }
 
-  Result<Checksum> End(std::span<const std::byte> payload) {
+  Result<SendResult> End(std::span<const std::byte> payload) {
     Checksum mine = sum_.Value();
     Checksum theirs{};
     if (payload.size() != sizeof theirs) {
@@ -305,10 +303,9 @@ class Receiver {
     if (mine != theirs) {
       return Fail(ErrorCode::kProtocol, "bulk: the checksum differs");
     }
-    RecordHead head{RecordType::kAck, sizeof mine};
-    SSI_TRY(stream_.Write({BytesOf(head), BytesOf(mine)}));
+    SSI_TRY(WriteRecord(stream_, RecordType::kAck, {BytesOf(mine)}));
     SSI_TRY(written_);
-    return mine;
+    return SendResult{mine, sum_.bytes()};
   }
 
   proto::BulkStream& stream_;
@@ -323,11 +320,7 @@ class Receiver {
 }  // namespace
 
 std::uint64_t SizeOfPages(const CapturedProcess& captured) {
-  std::uint64_t size = 0;
-  for (const auto& run : captured.memory.contents) {
-    size += run.size;
-  }
-  return size;
+  return SizeOf(captured.memory.contents);
 }
 
 std::vector<FileSource> FileSourcesOf(
@@ -397,7 +390,11 @@ Result<FirstRecord> ReadFirstRecord(proto::BulkStream& stream) {
   return captured;
 }
 
-Result<CapturedProcess> ReadImage(proto::BulkStream& stream) {
+Result<CapturedProcess> ReadPreCopiedImage(proto::BulkStream& stream,
+                                           const StagingArea& staging,
+                                           std::optional<HostPid> into,
+                                           Staged& staged) {
+  SSI_ASSIGN(staged, memory::ReadPreCopy(stream, staging, into));
   SSI_ASSIGN(FirstRecord first, ReadFirstRecord(stream));
   if (auto* image = std::get_if<CapturedProcess>(&first)) {
     return std::move(*image);
@@ -405,9 +402,9 @@ Result<CapturedProcess> ReadImage(proto::BulkStream& stream) {
   return Fail(ErrorCode::kProtocol, "bulk: no image");
 }
 
-Result<Checksum> ReadContents(proto::BulkStream& stream,
-                              const std::vector<MemoryRun>& contents,
-                              const Destination& destination) {
+Result<SendResult> ReadContents(proto::BulkStream& stream,
+                                const std::vector<MemoryRun>& contents,
+                                const Destination& destination) {
   StagingArea targets;
   if (!destination.retained.parts.empty()) {
     for (const MemoryRun& run :
@@ -418,10 +415,8 @@ Result<Checksum> ReadContents(proto::BulkStream& stream,
   }
   SSI_TRY(memory::MatchPageHashes(stream, destination.process,
                                   destination.retained, targets));
-  RecordHead head{RecordType::kWanted,
-                  static_cast<std::uint32_t>(destination.wanted.size() * 4)};
-  SSI_TRY(stream.Write(
-      {BytesOf(head), std::as_bytes(std::span(destination.wanted))}));
+  SSI_TRY(WriteRecord(stream, RecordType::kWanted,
+                      {std::as_bytes(std::span(destination.wanted))}));
   return Receiver(stream, contents, destination).Run();
 }
 

@@ -63,8 +63,11 @@ Result<SendResult> StreamImage(proto::BulkStream& stream,
 // process is built between reading the image and ReadContents().
 using FirstRecord = std::variant<CapturedProcess, memory::PreCopy>;
 Result<FirstRecord> ReadFirstRecord(proto::BulkStream& stream);
-// Like ReadFirstRecord(), when the next record must be the image.
-Result<CapturedProcess> ReadImage(proto::BulkStream& stream);
+// Follows a PreCopy: receives its pages (memory::ReadPreCopy), then the image.
+Result<CapturedProcess> ReadPreCopiedImage(proto::BulkStream& stream,
+                                           const StagingArea& staging,
+                                           std::optional<HostPid> into,
+                                           Staged& staged);
 
 struct Destination {
   HostPid process{};
@@ -83,9 +86,9 @@ struct Destination {
 // `contents`, the runs that the image announced, are a protocol error. After a
 // write error the rest is still read, so that the stream can carry another
 // image later.
-Result<Checksum> ReadContents(proto::BulkStream& stream,
-                              const std::vector<MemoryRun>& contents,
-                              const Destination& destination);
+Result<SendResult> ReadContents(proto::BulkStream& stream,
+                                const std::vector<MemoryRun>& contents,
+                                const Destination& destination);
 
 }  // namespace ssi::migration
 

@@ -98,6 +98,9 @@ class MigrationDriver {
 
   // Returns true if `role` is driven here and has not finished.
   [[nodiscard]] bool HasActiveRole(Role role) const;
+  [[nodiscard]] HomeMachine::State HomeState() const {
+    return home_.machine ? home_.machine->state() : HomeMachine::State::kDone;
+  }
   // Returns the target machine's state, or kDone if there is none here.
   [[nodiscard]] TargetMachine::State TargetState() const;
 

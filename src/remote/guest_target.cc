@@ -133,18 +133,17 @@ void GuestTarget::ReadImage(const std::optional<StagingArea>& pre_copy) {
   auto arrived = std::make_shared<Arrived>();
   const auto into =
       process_.guest ? std::optional(process_.guest->pid()) : std::nullopt;
-  auto read = [arrived, pre_copy, into](
-                  proto::BulkStream& bulk) -> Result<migration::FirstRecord> {
-    if (!pre_copy) {
-      return migration::ReadFirstRecord(bulk);
-    }
-    SSI_ASSIGN(arrived->staged, memory::ReadPreCopy(bulk, *pre_copy, into));
-    return migration::ReadImage(bulk);
-  };
   process_.memory->Run(
-      [arrived, read,
+      [arrived, pre_copy, into,
        directories = process_.context.directories](proto::BulkStream& bulk) {
-        arrived->first = read(bulk);
+        if (!pre_copy) {
+          arrived->first = migration::ReadFirstRecord(bulk);
+        } else if (auto image = migration::ReadPreCopiedImage(
+                       bulk, *pre_copy, into, arrived->staged)) {
+          arrived->first = migration::FirstRecord(*std::move(image));
+        } else {
+          arrived->first = std::unexpected(image.error());
+        }
         if (arrived->first &&
             std::holds_alternative<CapturedProcess>(*arrived->first)) {
           arrived->opened = OpenAllLocally(
@@ -251,7 +250,9 @@ void GuestTarget::MakeGuest(const CapturedProcess& image) {
   process_.memory->Run(
       [checksum, contents = image.memory.contents,
        destination = std::move(destination)](proto::BulkStream& bulk) {
-        *checksum = migration::ReadContents(bulk, contents, destination);
+        const auto read = migration::ReadContents(bulk, contents, destination);
+        *checksum = read ? Result<migration::Checksum>(read->checksum)
+                         : std::unexpected(read.error());
       },
       [this, checksum] { OnContents(*checksum); });
 }
