@@ -1,5 +1,8 @@
 cmake_minimum_required(VERSION 3.25)
-project(ssi VERSION 0.1.0 LANGUAGES C)
+file(STRINGS src/base/version.h release REGEX "^#define SSI_VERSION ")
+string(REGEX MATCH "[0-9.]+" release "${release}")
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS src/base/version.h)
+project(ssi VERSION ${release} LANGUAGES C)
 
 if(NOT CMAKE_SYSTEM_NAME STREQUAL "Linux"
    OR NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
@@ -83,8 +86,7 @@ target_compile_options(ssi_flags INTERFACE
   $<$<COMPILE_LANGUAGE:CXX>:-Wimplicit-fallthrough>
   $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-Wduplicated-cond;-Wlogical-op>)
 target_compile_definitions(ssi_flags INTERFACE
-  _GNU_SOURCE BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED
-  SSI_VERSION="${PROJECT_VERSION}")
+  _GNU_SOURCE BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED)
 target_include_directories(ssi_flags INTERFACE ${PROJECT_SOURCE_DIR}/src)
 
 add_library(ssi_sanitize INTERFACE)

@@ -11,6 +11,7 @@
 #include "base/paths.h"
 #include "base/spawn.h"
 #include "base/standard_streams.h"
+#include "base/version.h"
 #include "command_line.h"
 #include "compat/mosix.h"
 #include "node/control/control_client.h"

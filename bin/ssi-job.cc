@@ -21,6 +21,7 @@
 #include "base/files.h"
 #include "base/spawn.h"
 #include "base/standard_streams.h"
+#include "base/version.h"
 #include "batch/batch.h"
 #include "command_line.h"
 #include "execute.h"

@@ -12,6 +12,7 @@
 #include "base/files.h"
 #include "base/paths.h"
 #include "base/standard_streams.h"
+#include "base/version.h"
 #include "command_line.h"
 #include "help_formatter.h"
 #include "node/check/check.h"

@@ -12,6 +12,7 @@
 #include "base/files.h"
 #include "base/standard_streams.h"
 #include "base/text_lines.h"
+#include "base/version.h"
 #include "command_line.h"
 #include "fs/canonical_paths.h"
 #include "help_formatter.h"

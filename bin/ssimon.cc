@@ -10,6 +10,7 @@
 
 #include "base/paths.h"
 #include "base/standard_streams.h"
+#include "base/version.h"
 #include "command_line.h"
 #include "help_formatter.h"
 #include "monitor/monitor.h"

@@ -3,6 +3,7 @@
 #include <array>
 
 #include "base/files.h"
+#include "base/version.h"
 #include "checkpoint/store/hex.h"
 #include "fs/file_hash.h"
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/version.h"
 #include "migration/image_wire.h"
 
 namespace ssi::migration {

@@ -17,6 +17,7 @@
 #include "base/files.h"
 #include "base/log.h"
 #include "base/unix_socket.h"
+#include "base/version.h"
 #include "checkpoint/criu/find_criu.h"
 #include "checkpoint/criu/kerndat_cache.h"
 #include "checkpoint/files/restore_programs.h"

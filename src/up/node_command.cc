@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/paths.h"
+#include "base/version.h"
 #include "node/check/check.h"
 #include "node/check/check_table.h"
 #include "node/control/control_client.h"

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/utf8.h"
+#include "base/version.h"
 #include "proto/key_line.h"
 #include "proto/version.h"
 

@@ -11,6 +11,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "base/version.h"
 #include "checkpoint/files/held_locks.h"
 #include "checkpoint/files/needed_files.h"
 #include "checkpoint/machine.h"

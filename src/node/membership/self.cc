@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/cpus.h"
 #include "base/files.h"
+#include "base/version.h"
 #include "node/hosting/cgroup_limits.h"
 #include "process/cpu/cpu_features.h"
 #include "process/cpu/cpuid_trap.h"

@@ -6,7 +6,7 @@ ssi_test(homecoming_test LABEL cluster TIMEOUT 200
 add_dependencies(homecoming_test ssid ssirun ssictl)
 
 ssi_other_ssid(ssid_with_fast_clock homecoming_test
-  SOURCES test/cluster/homecoming/fast_clock.cc DEFINITIONS SSI_VERSION="${PROJECT_VERSION}")
+  SOURCES test/cluster/homecoming/fast_clock.cc)
 target_compile_definitions(homecoming_test PRIVATE
   SSID_WITH_FAST_CLOCK="$<TARGET_FILE:ssid_with_fast_clock>")
 

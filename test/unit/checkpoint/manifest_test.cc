@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "base/version.h"
+
 namespace ssi::checkpoint {
 namespace {
 
