@@ -1,3 +1,13 @@
+# The commit for --version. Only the programs link it, so that a new commit
+# relinks nothing else.
+add_custom_target(find_commit BYPRODUCTS commit.c
+  COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR}
+          -DOUTPUT=${CMAKE_CURRENT_BINARY_DIR}/commit.c
+          -P ${CMAKE_CURRENT_SOURCE_DIR}/commit.cmake)
+add_library(ssi_commit STATIC ${CMAKE_CURRENT_BINARY_DIR}/commit.c)
+set_target_properties(ssi_commit PROPERTIES UNITY_BUILD OFF)
+add_dependencies(ssi_commit find_commit)
+
 # ssi_program(<name> [SMALL] SOURCES more.cc DEPS ...) defines an executable. A
 # SMALL program is built from only the listed files of src/, because all linked
 # code adds to its startup time.
@@ -17,7 +27,7 @@ function(ssi_program name)
     target_compile_options(${name} PRIVATE -ffunction-sections -fdata-sections)
     target_link_options(${name} PRIVATE -Wl,--gc-sections)
   else()
-    target_link_libraries(${name} PRIVATE CLI11::CLI11)
+    target_link_libraries(${name} PRIVATE CLI11::CLI11 ssi_commit)
     if(SSI_STATIC)
       target_sources(${name} PRIVATE
                      ${PROJECT_SOURCE_DIR}/src/base/no_dlopen.cc

@@ -11,11 +11,19 @@
 #include <CLI/CLI.hpp>
 
 #include "base/unique_fd.h"
+#include "base/version.h"
 #include "node/options.h"
+
+extern "C" const char ssi_commit[];  // NOLINT: from commit.cmake
 
 namespace ssi {
 
 constexpr int kUsageStatus = 2;
+
+// Returns the output of --version.
+inline std::string VersionLine(const std::string& program) {
+  return program + " " SSI_VERSION " (commit " + ssi_commit + ")";
+}
 
 inline std::string FormatUsageError(const CLI::App* app,
                                     const CLI::Error& error) {

@@ -11,7 +11,6 @@
 #include "base/paths.h"
 #include "base/spawn.h"
 #include "base/standard_streams.h"
-#include "base/version.h"
 #include "command_line.h"
 #include "compat/mosix.h"
 #include "node/control/control_client.h"
@@ -168,8 +167,9 @@ int main(int argc, char** argv) {
       return ssi::PrintText("ssi-compat", kUsage) ? 0 : 1;
     }
     if (name == "--version") {
-      return ssi::PrintText("ssi-compat", "ssi-compat " SSI_VERSION "\n") ? 0
-                                                                          : 1;
+      return ssi::PrintText("ssi-compat", ssi::VersionLine("ssi-compat") + "\n")
+                 ? 0
+                 : 1;
     }
   }
   return Run(name, words);

@@ -21,7 +21,6 @@
 #include "base/files.h"
 #include "base/spawn.h"
 #include "base/standard_streams.h"
-#include "base/version.h"
 #include "batch/batch.h"
 #include "command_line.h"
 #include "execute.h"
@@ -181,7 +180,7 @@ void AddOptions(CLI::App& app, CommandLine& line) {
       ->required();
   app.prefix_command(false);
   app.positionals_at_end(true);
-  app.set_version_flag("--version", std::string("ssirun ") + SSI_VERSION);
+  app.set_version_flag("--version", ssi::VersionLine("ssirun"));
   app.footer(
       "Exit status: that of CMD; 128+N if signal N killed it (ssirun dies of "
       "the same signal); 125 if ssirun fails or a node that ran CMD is lost; "

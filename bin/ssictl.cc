@@ -12,7 +12,6 @@
 #include "base/files.h"
 #include "base/paths.h"
 #include "base/standard_streams.h"
-#include "base/version.h"
 #include "command_line.h"
 #include "help_formatter.h"
 #include "node/check/check.h"
@@ -20,6 +19,7 @@
 #include "node/control/printing.h"
 #include "node/local_cluster.h"
 #include "node/options.h"
+#include "old_kernel.h"
 #include "proto/key.h"
 #include "ssictl_ask.h"
 #include "ssictl_ends_soon.h"
@@ -329,10 +329,16 @@ int main(int argc, char** argv) {
   if (auto answered = ssi::up::AnswerForSsh(argc, argv)) {
     return *answered;
   }
+  // `check` lists what is missing, and `node` passes on the message of ssid.
+  const std::string_view command = argc > 1 ? argv[1] : "";
+  if (command != "check" && command != "node" &&
+      ssi::RejectOldKernel("ssictl", argc, argv)) {
+    return 1;
+  }
   CLI::App app("Start, inspect and control an ssi cluster.", "ssictl");
   ssi::HelpFormatter::Install(app, Help());
   app.require_subcommand(1);
-  app.set_version_flag("--version", std::string("ssictl ") + SSI_VERSION);
+  app.set_version_flag("--version", ssi::VersionLine("ssictl"));
   int status = 0;
   auto key = std::make_shared<std::string>();
   auto* init = app.add_subcommand("init", "Create the key for a new cluster");

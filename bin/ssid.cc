@@ -12,7 +12,6 @@
 #include "base/files.h"
 #include "base/standard_streams.h"
 #include "base/text_lines.h"
-#include "base/version.h"
 #include "command_line.h"
 #include "fs/canonical_paths.h"
 #include "help_formatter.h"
@@ -21,6 +20,7 @@
 #include "node/membership/gossip_wire.h"
 #include "node/membership/self.h"
 #include "node/options.h"
+#include "old_kernel.h"
 #include "proto/address.h"
 #include "relay/job_host.h"
 #include "remote/guest_supervisor.h"
@@ -246,6 +246,9 @@ ssi::HelpPage Help() {
 
 int main(int argc, char** argv) {
   ssi::HoldClosedStreams();
+  if (ssi::RejectOldKernel("ssid", argc, argv)) {
+    return 1;
+  }
   if (auto status = RunRole(argc, argv)) {
     return *status;
   }
@@ -313,7 +316,7 @@ int main(int argc, char** argv) {
   app.add_option("--ready-fd", options.ready_fd,
                  "Write \"PID ADDRESS\" to this descriptor when ready")
       ->type_name("FD");
-  app.set_version_flag("--version", std::string("ssid ") + SSI_VERSION);
+  app.set_version_flag("--version", ssi::VersionLine("ssid"));
   auto ends =
       ssi::ParseCommandLine(app, [&app, argc, argv] { app.parse(argc, argv); });
   if (ends) {

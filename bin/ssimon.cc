@@ -10,12 +10,12 @@
 
 #include "base/paths.h"
 #include "base/standard_streams.h"
-#include "base/version.h"
 #include "command_line.h"
 #include "help_formatter.h"
 #include "monitor/monitor.h"
 #include "monitor/screen.h"
 #include "node/control/printing.h"
+#include "old_kernel.h"
 #include "proto/monitor.pb.h"
 
 namespace {
@@ -56,6 +56,9 @@ ssi::HelpPage Help() {
 
 int main(int argc, char** argv) {
   ssi::HoldClosedStreams();
+  if (ssi::RejectOldKernel("ssimon", argc, argv)) {
+    return 1;
+  }
   CLI::App app(
       "Monitor nodes and processes on a terminal, and migrate processes. Press "
       "? for the keys.",
@@ -72,7 +75,7 @@ int main(int argc, char** argv) {
   app.add_flag("-a,--all", all, "Show the processes of all nodes' jobs");
   app.add_flag("--once", once, "Print one snapshot as text and exit");
   app.add_flag("--json", json, "Print one snapshot as JSON and exit");
-  app.set_version_flag("--version", std::string("ssimon ") + SSI_VERSION);
+  app.set_version_flag("--version", ssi::VersionLine("ssimon"));
   if (auto ends = ssi::ParseCommandLine(
           app, [&app, argc, argv] { app.parse(argc, argv); })) {
     return *ends;

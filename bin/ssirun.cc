@@ -25,6 +25,7 @@
 #include "job/startup/outer_job.h"
 #include "job/startup/small_supervisor.h"
 #include "libssi/ssi.h"
+#include "old_kernel.h"
 #include "proto/find_daemon.h"
 
 namespace {
@@ -71,6 +72,9 @@ bool IgnoresChildren() {
 }  // namespace
 
 int main(int argc, char** argv) {
+  if (ssi::RejectOldKernel("ssirun", argc, argv)) {
+    return ssi::kOwnFailure;
+  }
   if (argc > 1 && std::string_view(argv[1]) == "--home") {
     if (char** command = CommandAlone(argv + 2)) {
       if (ssi::IsInJob()) {
