@@ -12,13 +12,11 @@
 #include "base/files.h"
 #include "command_line.h"
 #include "ssictl_ask.h"
-#include "up/allocation.h"
 #include "up/batch_job.h"
 #include "up/daemon_options.h"
 #include "up/node_command.h"
 #include "up/node_script.h"
 #include "up/programs.h"
-#include "up/saved_cluster.h"
 
 namespace ssi {
 
@@ -87,11 +85,12 @@ void AddClusterUp(CLI::App& app, int& status) {
   auto* command = app.add_subcommand(
       "up",
       "Start a cluster over ssh, or in a batch allocation. The programs are "
-      "copied where they are missing. Run it again to restart failed nodes.");
+      "copied where they are missing. Run it again to restart failed nodes, or "
+      "to upgrade.");
   auto named = std::make_shared<NamedHosts>();
   named->AddTo(*command,
                "Hosts as for ssh, also USER@HOST:PORT and n[01-12] (default: "
-               "the previous ones)");
+               "the previous ones, or only this machine)");
   auto options = std::make_shared<up::UpOptions>();
   command
       ->add_option("--port", options->port,
@@ -100,9 +99,10 @@ void AddClusterUp(CLI::App& app, int& status) {
       ->check(CLI::Range(1, 65535));
   auto more = std::make_shared<std::string>();
   command
-      ->add_option("--ssid", *more,
-                   "More options for the ssid of each host, like \"accept-jobs "
-                   "owner=share\"")
+      ->add_option(
+          "--ssid", *more,
+          "More options for the ssid of each host, like \"dfsa=/scratch "
+          "owner=share\"")
       ->type_name("OPTIONS");
   auto patience = std::make_shared<long>(options->patience.count());
   command
@@ -115,15 +115,6 @@ void AddClusterUp(CLI::App& app, int& status) {
     options->ssid = up::DaemonArguments(*more);
     options->patience = std::chrono::seconds(*patience);
     options->can_ask = CanAsk();
-    // A batch allocation supplies its own hosts. Errors in it are reported
-    // below.
-    const auto job = up::FindAllocation(up::CurrentBatchEnvironment());
-    if (named->words.empty() && named->files.empty() && !up::HasSavedHosts() &&
-        job && !*job) {
-      status = kUsageStatus;
-      (void)Complain("up: name the hosts (see ssictl up --help)");
-      return;
-    }
     status = WithHosts(*named, [&](auto hosts, up::Report& report) {
       options->hosts = std::move(hosts);
       return up::BringUpHere(*options, report);
@@ -178,6 +169,7 @@ void AddNode(CLI::App& app, int& status) {
   begin->add_flag("--foreground", start->foreground, "Become it");
   begin->add_option("--home", start->home, "Node that is to see it");
   begin->add_option("--home-started", start->home_started, "Its incarnation");
+  begin->add_option("--known", start->is_known, "Whether that node started it");
   begin->add_option("--limit", start->limit_seconds, "Seconds for that");
   begin->add_option("OPTIONS", start->ssid, "For ssid");
   begin->callback([start, &status] { status = up::RunNodeStart(*start); });

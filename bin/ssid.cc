@@ -141,13 +141,15 @@ void AddResources(CLI::App& app, Resources& resources,
 }
 
 // Adds the options that allow other nodes more than running sandboxed guests.
-void AddTrust(CLI::App& app, ssi::DaemonOptions& options) {
+void AddTrust(CLI::App& app, ssi::DaemonOptions& options, bool& refuses_jobs) {
   app.add_flag("--weak-sandbox", options.weak_sandbox,
                "Accept guests even without namespaces or Landlock; only the "
                "seccomp filter then protects your account");
   app.add_flag("--accept-jobs", options.accept_jobs,
                "Accept whole jobs and export files to ssictl mount; both have "
                "all your permissions on this node");
+  app.add_flag("--no-accept-jobs", refuses_jobs,
+               "Override --accept-jobs, which ssictl up passes");
 }
 
 void AddDirectories(CLI::App& app, ssi::DaemonOptions& options) {
@@ -235,7 +237,8 @@ ssi::HelpPage Help() {
                    "--ends-with"}},
                  {"Guests",
                   {"--no-guests", "--max-guests", "--memory", "--guest-memory",
-                   "--hours", "--accept-jobs", "--weak-sandbox"}},
+                   "--hours", "--accept-jobs", "--no-accept-jobs",
+                   "--weak-sandbox"}},
                  {"Jobs started on this node",
                   {"--no-balance", "--adopt", "--dfsa", "--dfsa-static"}},
                  {"Monitoring", {"--web-port", "--log-moves"}}},
@@ -299,7 +302,8 @@ int main(int argc, char** argv) {
                "Stay in the foreground and log to stderr");
   AddResources(app, resources, options);
   app.add_flag("--no-guests", no_guests, "Accept no guests");
-  AddTrust(app, options);
+  bool refuses_jobs = false;
+  AddTrust(app, options, refuses_jobs);
   AddDirectories(app, options);
   app.add_flag("--no-balance", no_balance,
                "Migrate this node's jobs only on request");
@@ -326,5 +330,6 @@ int main(int argc, char** argv) {
   options.grace = std::chrono::seconds(static_cast<long>(grace));
   options.accept_guests = !no_guests;
   options.balance = !no_balance;
+  options.accept_jobs = options.accept_jobs && !refuses_jobs;
   return ssi::RunDaemon(std::move(options));
 }

@@ -140,6 +140,14 @@ Result<std::string> StateDir() {
   return home + "/.local/state/ssi";
 }
 
+Result<std::string> CacheDir() {
+  if (auto dir = FromEnvironment("XDG_CACHE_HOME"); dir.starts_with('/')) {
+    return dir + "/ssi";
+  }
+  SSI_ASSIGN(std::string home, HomeDir());
+  return home + "/.cache/ssi";
+}
+
 Status MakeMissingDirectories(const std::string& path) {
   for (std::size_t at = path.find('/', 1); at != std::string::npos;
        at = path.find('/', at + 1)) {

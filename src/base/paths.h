@@ -47,6 +47,9 @@ Result<std::string> DefaultKeyPath();
 // A node's persistent state: $XDG_STATE_HOME/ssi, or ~/.local/state/ssi.
 Result<std::string> StateDir();
 
+// Files that can be made again: $XDG_CACHE_HOME/ssi, or ~/.cache/ssi.
+Result<std::string> CacheDir();
+
 // Like `mkdir -p`. The last component is created with mode 0700.
 Status MakeMissingDirectories(const std::string& path);
 // MakeMissingDirectories() followed by CheckPrivateDir().

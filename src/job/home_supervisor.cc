@@ -13,6 +13,7 @@
 #include "base/cpus.h"
 #include "base/exit_status.h"
 #include "base/paths.h"
+#include "base/version.h"
 #include "job/startup/exec_error.h"
 #include "migration/limits.h"
 #include "process/tracing/tracee.h"
@@ -50,6 +51,7 @@ HomeSupervisor::HomeSupervisor(Loop& loop, JobOptions options, UniqueFd front)
 
 wire::RegisterJob HomeSupervisor::Registration() const {
   wire::RegisterJob job;
+  job.set_release(SSI_VERSION);
   job.set_job(job_.id);
   job.set_supervisor(job_.pids.ToNode(::getpid()));
   job.set_front(job_.options.UserVisiblePid());

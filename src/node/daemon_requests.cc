@@ -9,6 +9,7 @@
 #include "balancer/switches.h"
 #include "node/balancing/job_hints.h"
 #include "node/daemon.h"
+#include "node/hosting/releases.h"
 
 namespace ssi {
 
@@ -74,6 +75,11 @@ void Daemon::OnProcessRequest(const wire::Request& request, Respond respond) {
           [this, respond = std::move(respond)](wire::Response response) {
             if (response.has_why()) {
               balancing_->Explain(*response.mutable_why());
+              const auto* job =
+                  control_->RegistrationOf(response.why().process().job());
+              if (job != nullptr && job->release().empty()) {
+                response.mutable_why()->set_cantmove(kStartedBeforeUpgrade);
+              }
             }
             respond(std::move(response));
           });

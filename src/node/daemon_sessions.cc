@@ -8,6 +8,7 @@
 #include "balancer/switches.h"
 #include "base/files.h"
 #include "node/daemon.h"
+#include "node/hosting/releases.h"
 #include "node/membership/reachable_address.h"
 
 namespace ssi {
@@ -40,6 +41,10 @@ void Daemon::OnConnection(UniqueFd socket) {
         } else if (repeats_.IsNew(greeted.error().message)) {
           spdlog::warn("a connection was refused: {}", greeted.error().message);
         }
+      },
+      proto::kGreetingTimeout,
+      [this](const proto::SessionId& session) {
+        return guests_->Has(session) || job_hosts_->hosts().Has(session);
       });
 }
 
@@ -50,9 +55,9 @@ void Daemon::OnGreeted(proto::Greeted greeted) {
     }
     return;
   }
-  if (job_hosts_->hosts().Has(greeted)) {
+  if (job_hosts_->hosts().Has(greeted.preamble.session)) {
     job_hosts_->hosts().Connect(std::move(greeted));
-  } else if (file_hosts_->Has(greeted)) {
+  } else if (file_hosts_->Has(greeted.preamble.session)) {
     file_hosts_->Connect(std::move(greeted));
   } else {
     guests_->Connect(std::move(greeted));
@@ -128,6 +133,14 @@ void Daemon::OpenSession(const wire::OpenSession& open,
   wire::Request request;
   *request.mutable_open_session() = open;
   balancing_->Describe(*request.mutable_open_session());
+  if (const auto* job = control_->RegistrationOf(open.job())) {
+    if (job->release().empty()) {
+      respond(ErrorResponse(kStartedBeforeUpgrade));
+      return;
+    }
+    request.mutable_open_session()->set_release(
+        job->release() == self_.version() ? "" : job->release());
+  }
   const std::string& node = open.node();
   if (node == options_.name && open.whole()) {  // the job returns home
     auto opened = job_hosts_->Open(request.open_session());

@@ -33,11 +33,12 @@ class Greeting::State : public std::enable_shared_from_this<State> {
  public:
   // `mine` is set only on the connecting side.
   State(Loop& loop, UniqueFd socket, std::optional<Preamble> mine,
-        Callback done)
+        Callback done, SessionTest is_handed_over = {})
       : loop_(loop),
         socket_(std::move(socket)),
         mine_(mine),
         done_(std::move(done)),
+        is_handed_over_(std::move(is_handed_over)),
         timer_(loop) {}
 
   void Start(Nanos limit) {
@@ -135,6 +136,10 @@ class Greeting::State : public std::enable_shared_from_this<State> {
     SSI_ASSIGN(Preamble theirs, DecodePreamble(bytes));
     auto version =
         CommonVersion(Preamble{}, theirs.version, theirs.min_version);
+    if (!version && theirs.purpose != Purpose::kPeer && is_handed_over_ &&
+        is_handed_over_(theirs.session)) {
+      version = theirs.version;
+    }
     if (!version) {
       // Best effort.
       (void)SendAnswer(socket_.get(), Verdict::kWrongVersion);
@@ -160,6 +165,7 @@ class Greeting::State : public std::enable_shared_from_this<State> {
   UniqueFd socket_;
   std::optional<Preamble> mine_;  // connecting side only
   Callback done_;                 // empty once called
+  SessionTest is_handed_over_;    // accepting side only
   Timer timer_;
   std::optional<ReadWatch> watch_;
   std::array<std::byte, kGreetingSize> buffer_{};
@@ -177,9 +183,11 @@ std::unique_ptr<Greeting> Greeting::Connecting(Loop& loop, UniqueFd socket,
 }
 
 std::unique_ptr<Greeting> Greeting::Accepting(Loop& loop, UniqueFd socket,
-                                              Callback done, Nanos limit) {
-  auto state = std::make_shared<State>(loop, std::move(socket), std::nullopt,
-                                       std::move(done));
+                                              Callback done, Nanos limit,
+                                              SessionTest is_handed_over) {
+  auto state =
+      std::make_shared<State>(loop, std::move(socket), std::nullopt,
+                              std::move(done), std::move(is_handed_over));
   state->Start(limit);
   return std::unique_ptr<Greeting>(new Greeting(std::move(state)));
 }
@@ -193,6 +201,13 @@ Greeting::~Greeting() {
 Status SendAnswer(int socket, Verdict verdict) {
   return SendGreeting(socket, EncodeAnswer(Answer{verdict}),
                       verdict == Verdict::kOk ? kGreetingSize : kAnswerSize);
+}
+
+Status Accept(const Greeted& greeted) {
+  return SendGreeting(
+      greeted.socket.get(),
+      EncodeAnswer({Verdict::kOk, greeted.version, greeted.version}),
+      kGreetingSize);
 }
 
 }  // namespace ssi::proto

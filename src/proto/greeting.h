@@ -47,10 +47,14 @@ class Greeting {
                                               Callback done,
                                               Nanos limit = kGreetingTimeout);
   // The accepting side: reads the preamble. A version mismatch is answered
-  // before the callback runs. Otherwise the owner answers with SendAnswer.
+  // before the callback runs. Otherwise the owner answers with Accept or
+  // SendAnswer. A session for which `is_handed_over` holds may have any
+  // version, because it is served by a process of its own job's release.
+  using SessionTest = std::function<bool(const SessionId&)>;
   static std::unique_ptr<Greeting> Accepting(Loop& loop, UniqueFd socket,
                                              Callback done,
-                                             Nanos limit = kGreetingTimeout);
+                                             Nanos limit = kGreetingTimeout,
+                                             SessionTest is_handed_over = {});
   Greeting(const Greeting&) = delete;
   Greeting& operator=(const Greeting&) = delete;
   Greeting(Greeting&&) = delete;
@@ -66,6 +70,8 @@ class Greeting {
 
 // Sends the acceptor's verdict. Never blocks: an answer fits any socket buffer.
 Status SendAnswer(int socket, Verdict verdict);
+// Sends kOk with the version of `greeted`.
+Status Accept(const Greeted& greeted);
 
 }  // namespace ssi::proto
 

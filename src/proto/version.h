@@ -16,6 +16,9 @@ namespace ssi::proto {
 // ignore, or for a frame type that is sent only if the peer's Hello announced
 // support. The preamble layout never changes, because version negotiation
 // depends on it.
+//
+// A daemon also serves the supervisors of jobs that earlier releases started
+// (node/hosting/releases.h), so the messages of control.proto may only grow.
 #ifdef SSI_TEST_PROTOCOL  // tests build an ssid with another version
 inline constexpr std::uint16_t kVersion = SSI_TEST_PROTOCOL;
 #else

@@ -5,6 +5,7 @@
 
 #include "base/files.h"
 #include "base/ids.h"
+#include "base/version.h"
 #include "job/whole/open_host.h"
 #include "proto/message.h"
 #include "relay/home_end.h"
@@ -13,6 +14,7 @@ namespace ssi {
 
 wire::RegisterJob HomeEnd::Registration() const {
   wire::RegisterJob job;
+  job.set_release(SSI_VERSION);
   job.set_job(job_.where.session().job());
   job.set_supervisor(::getpid());
   job.set_front(job_.front);

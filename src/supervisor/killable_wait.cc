@@ -23,19 +23,10 @@ constexpr std::string_view kRepeats = "repeats ";
 
 // The results file has one line per build. Nodes that share this directory
 // share the results.
-Result<std::string> TrialsDirectory() {
-  const char* cache = std::getenv("XDG_CACHE_HOME");
-  std::string directory = cache != nullptr && *cache == '/' ? cache : "";
-  if (directory.empty()) {
-    SSI_ASSIGN(std::string home, HomeDir());
-    directory = home + "/.cache";
-  }
-  return directory + "/ssi";
-}
 constexpr const char* kTrials = "/kernels";
 
 std::string ReadTrials() {
-  auto directory = TrialsDirectory();
+  auto directory = CacheDir();
   return directory ? ReadFile(*directory + kTrials).value_or("") : "";
 }
 
@@ -98,7 +89,7 @@ KillableWait KillableWaitHere() {
 }
 
 Status SaveTrial(bool repeats) {
-  SSI_ASSIGN(std::string directory, TrialsDirectory());
+  SSI_ASSIGN(std::string directory, CacheDir());
   SSI_TRY(MakePrivateDir(directory));
   return WriteFileAtomically(
       directory + kTrials,

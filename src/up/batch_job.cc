@@ -23,7 +23,8 @@ UpOptions ForHosts(const Allocation& allocation, UpOptions options) {
 // Handles a job whose only machine is this one.
 Result<bool> BringUpAlone(const UpOptions& options, Report& report) {
   SSI_ASSIGN(proto::Key key, EnsureKey(report));
-  SSI_TRY(EnsureHome(key, options.port, report));
+  SSI_TRY(
+      EnsureHome(key, options.port, options.ssid, Outdated::kReplace, report));
   SavedCluster cluster;
   cluster.is_up = true;
   SSI_TRY(SaveCluster(cluster));  // for BringDown

@@ -9,6 +9,7 @@
 #include "base/paths.h"
 #include "node/control/control_client.h"
 #include "node/membership/reachable_address.h"
+#include "node/membership/self.h"
 #include "proto/control_link.h"
 #include "up/fan_out.h"
 #include "up/host_errors.h"
@@ -151,7 +152,12 @@ class ClusterStartup {
     node.state = how == "by-hand" ? SavedCluster::State::kByHand
                                   : SavedCluster::State::kUp;
     auto [first, is_new] = hosts_of_.try_emplace(name, FormatHost(host));
-    std::string what = how == "started" ? "is up" : "is up already";
+    const bool is_started = how != "running" && how != "by-hand";
+    std::string what =
+        how == "upgraded"    ? "is up; it replaced an ssid of another release"
+        : how == "restarted" ? "is up; it replaced an ssid with other options"
+        : is_started         ? "is up"
+                             : "is up already";
     if (name == home_.name) {
       what = "is this machine";
     } else if (!is_new) {
@@ -164,7 +170,7 @@ class ClusterStartup {
                       "check` there for advice",
                       FormatHost(host), lack, outcome.ssictl));
     }
-    if (how == "started" && outcome.ssictl != Outcome().ssictl) {
+    if (is_started && outcome.ssictl != Outcome().ssictl) {
       install_paths_[outcome.ssictl].push_back(host);
     }
   }
@@ -227,7 +233,16 @@ Result<bool> BringUp(const UpOptions& options, Report& report) {
   SSI_ASSIGN(UniqueFd lock, LockCluster(report));
   SSI_ASSIGN(SavedCluster cluster, ClusterFor(options));
   SSI_ASSIGN(proto::Key key, EnsureKey(report));
-  SSI_ASSIGN(Home home, EnsureHome(key, cluster.port, report));
+  SSI_ASSIGN(Home home, EnsureHome(key, cluster.port, cluster.options,
+                                   Outdated::kReplace, report));
+  if (cluster.nodes.empty()) {
+    report.Line(
+        fmt::format("add hosts with `ssictl up HOST...`, or join from another "
+                    "machine with `ssid --join {}`",
+                    Reachable(home.address, HostName())));
+    SSI_TRY(SaveCluster(cluster));
+    return true;
+  }
   // Save first, so that `ssictl down` can clean up after an interrupted run.
   SavedCluster begun = cluster;
   for (auto& node : begun.nodes) {

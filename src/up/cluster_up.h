@@ -29,10 +29,13 @@ struct UpOptions {
 Result<bool> BringUp(const UpOptions& options, Report& report);
 
 // EnsureKey creates the cluster key if it is missing, and EnsureHome starts the
-// local ssid if none runs. Both report their actions.
+// local ssid if none runs, with those `options` that concern the whole cluster.
+// Both report their actions.
+enum class Outdated : std::uint8_t { kKeep, kReplace };
 Result<proto::Key> EnsureKey(Report& report);
 Result<Home> EnsureHome(const proto::Key& key, std::uint16_t port,
-                        Report& report);
+                        const std::vector<std::string>& options,
+                        Outdated outdated, Report& report);
 
 }  // namespace ssi::up
 

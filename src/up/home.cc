@@ -1,11 +1,52 @@
 // Local setup for `ssictl up`: the cluster key and this machine's ssid.
 #include "base/files.h"
 #include "base/paths.h"
+#include "proto/version.h"
 #include "up/cluster_up.h"
+#include "up/daemon_options.h"
 #include "up/key_check.h"
+#include "up/replace_ssid.h"
 #include "up/start_ssid.h"
 
 namespace ssi::up {
+
+namespace {
+
+// Returns what was outdated about `ssid` if it has been stopped, else "".
+Result<std::string> CheckRunningHome(const RunningSsid& ssid,
+                                     const proto::Key& key,
+                                     const std::vector<std::string>& options,
+                                     Outdated outdated, Report& report) {
+  SSI_ASSIGN(const auto info, QueryNodeInfo(ssid));
+  const Status same = CheckKeyOf(info.address(), key);
+  if (!same && same.error().code == ErrorCode::kDenied) {
+    return Fail(
+        ErrorCode::kDenied,
+        "the ssid running here uses a different key: stop it first (`ssictl "
+        "local down` for a local cluster, otherwise `ssictl leave`)");
+  }
+  if (outdated == Outdated::kKeep || !IsStartedHere(ssid) ||
+      IsStartedAsHost(ssid)) {
+    return info.protocol() == proto::kVersion
+               ? Result<std::string>("")
+               : Fail(ErrorCode::kUnsupported,
+                      "the ssid running here is ssi {}, and was not started by "
+                      "`ssictl up` here: stop it first (`ssictl leave`); its "
+                      "jobs keep running",
+                      info.version());
+  }
+  const std::string what = WhatIsOutdated(ssid, info, options);
+  const Status stopped =
+      what.empty() ? Status()
+                   : DrainAndStop(ssid, [&report](const std::string& text) {
+                       report.Progress(text);
+                     });
+  return stopped ? Result<std::string>(what)
+                 : std::unexpected(stopped.error().WithContext(
+                       "the outdated ssid of this machine keeps running"));
+}
+
+}  // namespace
 
 Result<proto::Key> EnsureKey(Report& report) {
   SSI_ASSIGN(std::string path, DefaultKeyPath());
@@ -23,18 +64,23 @@ Result<proto::Key> EnsureKey(Report& report) {
 }
 
 Result<Home> EnsureHome(const proto::Key& key, std::uint16_t port,
-                        Report& report) {
+                        const std::vector<std::string>& options,
+                        Outdated outdated, Report& report) {
+  std::vector<std::string> own = ClusterWideOptions(options);
+  own.insert(own.begin(),
+             {"--listen", fmt::format("0.0.0.0:{}", port), "--accept-jobs"});
   FileLockHooks hooks;
   hooks.on_no_locks = [&report](const std::string& path) {
     report.NoLocks(path);
   };
   SSI_ASSIGN(UniqueFd lock, LockStart(hooks));
   SSI_ASSIGN(auto ssid, FindSsid());
-  const bool was_there = ssid.has_value();
+  SSI_ASSIGN(const std::string replaced,
+             ssid ? CheckRunningHome(*ssid, key, own, outdated, report) : "");
+  const bool was_there = ssid && replaced.empty();
   if (!was_there) {
     const Logout logout = QueryLogoutPolicy();
-    SSI_TRY(
-        StartSsid(key, {"--listen", fmt::format("0.0.0.0:{}", port)}, logout));
+    SSI_TRY(StartSsid(key, own, logout));
     if (logout == Logout::kKillsAll) {
       report.Line(
           "this machine: its ssid will be killed when you last log out "
@@ -48,17 +94,11 @@ Result<Home> EnsureHome(const proto::Key& key, std::uint16_t port,
                 RuntimeDir());
   }
   SSI_ASSIGN(auto info, QueryNodeInfo(*ssid));
-  if (was_there) {
-    auto same = CheckKeyOf(info.address(), key);
-    if (!same && same.error().code == ErrorCode::kDenied) {
-      return Fail(
-          ErrorCode::kDenied,
-          "the ssid running here uses a different key: stop it first (`ssictl "
-          "local down` for a local cluster, otherwise `ssictl leave`)");
-    }
-  }
-  report.Line(fmt::format("this machine: node {} {}", info.name(),
-                          was_there ? "is up already" : "is up"));
+  report.Line(fmt::format("this machine: node {} is up{}", info.name(),
+                          was_there ? " already"
+                          : replaced.empty()
+                              ? ""
+                              : "; it replaced an ssid " + replaced));
   return Home{info.name(), info.incarnation(), info.address()};
 }
 

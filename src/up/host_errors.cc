@@ -38,6 +38,13 @@ constexpr std::array kScriptFailures = {
                   "ssid started there, but it and this machine cannot reach "
                   "each other ({0}): open a port for TCP and UDP between all "
                   "hosts, and pass it with --port N"},
+    ScriptFailure{
+        "release",
+        "ssid started there, but cannot join ({0}): stop the ssid of this "
+        "machine with `ssictl leave`, and run `ssictl up` again"},
+    ScriptFailure{"replace",
+                  "its outdated ssid keeps running, because {0}: run `ssictl "
+                  "up` again later"},
     ScriptFailure{"end", "its ssid could not be stopped: {0}"},
     ScriptFailure{"purge", "the programs could not be removed: {0}"},
 };

@@ -67,6 +67,9 @@ void HostSession::OnLine(const std::string& text) {
         task_.on_seen(host_, *hello_, *line);
       }
       return;
+    case NodeLine::Word::kBusy:
+      busy_with_ = line->Rest(0);
+      return;
     case NodeLine::Word::kUp:
     case NodeLine::Word::kEnded:
     case NodeLine::Word::kFailed:
@@ -123,6 +126,9 @@ void HostSession::OnSilence() {
 std::string HostSession::Step() const {
   if (!hello_) {
     return "logging in";
+  }
+  if (!busy_with_.empty()) {
+    return busy_with_;
   }
   std::size_t left = ssh_ ? ssh_->unsent() : 0;
   return left > 0 ? fmt::format("copying the programs ({} %)",

@@ -70,6 +70,7 @@ class HostSession {
   std::optional<NodeLine> last_;  // up, ended or failed
   std::string last_other_line_;   // last output line not from the script
   std::string ssictl_path_;       // path of ssictl, if reported
+  std::string busy_with_;
   std::size_t to_send_ = 0;
 };
 

@@ -45,6 +45,8 @@ std::vector<std::string> OptionsFor(const SavedCluster& cluster,
                                     const NodeLine& hello, const Home& home) {
   const LoginEndpoints endpoints = EndpointsOf(hello);
   std::vector<std::string> options = {
+      "--known",
+      node.state == SavedCluster::State::kUp ? "true" : "false",
       "--home",
       home.name,
       "--home-started",
@@ -54,7 +56,8 @@ std::vector<std::string> OptionsFor(const SavedCluster& cluster,
       node.name,
       "--listen",
       fmt::format("{}:{}", endpoints.to.starts_with('[') ? "[::]" : "0.0.0.0",
-                  cluster.port)};
+                  cluster.port),
+      "--accept-jobs"};
   if (!endpoints.from.empty()) {
     options.insert(options.end(),
                    {"--join", Reachable(home.address, endpoints.from)});

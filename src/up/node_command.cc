@@ -17,9 +17,11 @@
 #include "node/membership/self.h"
 #include "proto/key_line.h"
 #include "up/allocation.h"
+#include "up/daemon_options.h"
 #include "up/key_check.h"
 #include "up/node_script.h"
 #include "up/programs.h"
+#include "up/replace_ssid.h"
 #include "up/start_ssid.h"
 
 namespace ssi::up {
@@ -49,6 +51,11 @@ int PrintFailed(const char* kind, const std::string& text) {
   std::ranges::replace(line, '\n', ' ');
   PrintNodeLine(NodeLine::Word::kFailed, {kind, line});
   return 1;
+}
+
+int PrintJoinFailed(const std::string& trouble) {
+  return PrintFailed(trouble.contains("the same release") ? "release" : "join",
+                     trouble);
 }
 
 // Returns the --join addresses among ssid's options.
@@ -138,7 +145,7 @@ std::string MissingGuestFeature(const wire::NodeInfo& self) {
 }
 
 // Finishes bringing up a newly started ssid.
-int ComeUp(const NodeStart& start) {
+int ComeUp(const NodeStart& start, const char* how = "started") {
   auto ssid = FindSsid();
   if (!ssid || !*ssid) {
     return PrintFailed("start", "ssid exited immediately; see its log");
@@ -150,9 +157,9 @@ int ComeUp(const NodeStart& start) {
   HomeStatus sight = AwaitHome(start, *self);
   if (!sight.up) {
     (void)EndSsid(**ssid, 1);  // do not leave an orphaned node
-    return PrintFailed("join", sight.trouble);
+    return PrintJoinFailed(sight.trouble);
   }
-  return PrintUp(*self, "started", MissingGuestFeature(*self));
+  return PrintUp(*self, how, MissingGuestFeature(*self));
 }
 
 int ReuseRunningSsid(const NodeStart& start, const RunningSsid& ssid,
@@ -181,7 +188,32 @@ int ReuseRunningSsid(const NodeStart& start, const RunningSsid& ssid,
     (void)AskDaemon(ControlSocketPaths(), request);  // AwaitHome checks
   }
   HomeStatus sight = AwaitHome(start, *self);
-  return sight.up ? PrintUp(*self, how) : PrintFailed("join", sight.trouble);
+  return sight.up ? PrintUp(*self, how) : PrintJoinFailed(sight.trouble);
+}
+
+// Stops `ssid` if it belongs to this cluster and is outdated. Returns the word
+// for the `up` line of its successor, or "" if it stays.
+Result<std::string> StopIfOutdated(const NodeStart& start,
+                                   const RunningSsid& ssid,
+                                   const proto::Key& key) {
+  const auto self = QueryNodeInfo(ssid);
+  if (!self || start.foreground || !IsStartedHere(ssid) ||
+      !IsStartedAsHost(ssid) ||
+      std::to_string(self->incarnation()) == start.home_started) {
+    return "";
+  }
+  const std::string outdated = WhatIsOutdated(ssid, *self, start.ssid);
+  const Status same_key =
+      outdated.empty() ? Status() : CheckKeyOf(self->address(), key);
+  if (outdated.empty() ||
+      !(same_key ||
+        (start.is_known && same_key.error().code == ErrorCode::kUnsupported))) {
+    return "";
+  }
+  SSI_TRY(DrainAndStop(ssid, [](const std::string& text) {
+    PrintNodeLine(NodeLine::Word::kBusy, {text});
+  }));
+  return outdated.starts_with("of ssi ") ? "upgraded" : "restarted";
 }
 
 // Forks a helper that reports when a foreground ssid is up. The double fork
@@ -223,6 +255,7 @@ int RunNodeStart(NodeStart start) {
   if (!key) {
     return PrintFailed("start", key.error().message);
   }
+  std::ranges::transform(start.ssid, start.ssid.begin(), DecodeWord);
   if (auto directory = LinkStablePath(ProgramDirectory())) {
     PrintNodeLine(NodeLine::Word::kPlace, {*directory + "/ssictl"});
   }
@@ -239,7 +272,12 @@ int RunNodeStart(NodeStart start) {
   if (!running) {
     return PrintFailed("start", running.error().message);
   }
-  if (*running) {
+  const auto how =
+      *running ? StopIfOutdated(start, **running, *key) : "started";
+  if (!how) {
+    return PrintFailed("replace", how.error().message);
+  }
+  if (how->empty()) {
     lock->Reset();
     return ReuseRunningSsid(start, **running, *key);
   }
@@ -254,7 +292,7 @@ int RunNodeStart(NodeStart start) {
     return PrintFailed("start", started.error().message);
   }
   lock->Reset();
-  return ComeUp(start);
+  return ComeUp(start, how->c_str());
 }
 
 int RunNodeEnd(double limit_seconds) {

@@ -16,12 +16,15 @@ struct NodeStart {
   // Name of the node that runs `ssictl up`. This node is up once it sees that
   // node or, if empty, as soon as ssid is serving.
   std::string home;
-  std::string home_started;       // its incarnation, since names can repeat
+  std::string home_started;  // its incarnation, since names can repeat
+  // Home started this node, so it is of the same cluster even if a different
+  // protocol prevents checking the key.
+  bool is_known = false;
   double limit_seconds = 15;      // timeout for seeing that node
   std::vector<std::string> ssid;  // options
 };
-// Reads the key from stdin. An ssid that is already running is joined to home's
-// cluster and otherwise left unchanged.
+// Reads the key from stdin. An ssid that is already running is replaced if it
+// is outdated (replace_ssid.h), and otherwise joined to home's cluster.
 int RunNodeStart(NodeStart start);
 
 int RunNodeEnd(double limit_seconds);

@@ -10,6 +10,7 @@
 #include "base/version.h"
 #include "proto/key_line.h"
 #include "proto/version.h"
+#include "up/daemon_options.h"
 
 namespace ssi::up {
 
@@ -17,12 +18,13 @@ namespace {
 
 constexpr std::string_view kMark = "ssi-node ";
 // Increment when the input or output of `ssictl node` changes.
-constexpr int kNodeVersion = 2;
+constexpr int kNodeVersion = 3;
 
-constexpr std::array<std::pair<NodeLine::Word, std::string_view>, 6> kWords = {{
+constexpr std::array<std::pair<NodeLine::Word, std::string_view>, 7> kWords = {{
     {NodeLine::Word::kHello, "hello"},
     {NodeLine::Word::kPlace, "place"},
     {NodeLine::Word::kSeen, "seen"},
+    {NodeLine::Word::kBusy, "busy"},
     {NodeLine::Word::kUp, "up"},
     {NodeLine::Word::kEnded, "ended"},
     {NodeLine::Word::kFailed, "failed"},
@@ -38,7 +40,7 @@ constexpr std::string_view kBegin =
     "c=${XDG_CACHE_HOME:-$HOME/.cache}/ssi/programs; ";
 
 constexpr std::string_view kPurge =
-    "m=$(rm -rf \"$c\" 2>&1) || fail purge $m; say ended";
+    "m=$(rm -rf \"$c\" \"${c%/*}/releases\" 2>&1) || fail purge $m; say ended";
 
 // {0}: programs, {1}: their version.
 constexpr std::string_view kFind =
@@ -109,11 +111,13 @@ std::string FirstLine(const proto::Key& key,
                       const std::vector<std::string>& options) {
   std::string line = proto::KeyLine(key);
   line.back() = ' ';
-  return line + JoinedWords(options) + "\n";
+  return line + FirstLine(options).substr(2);
 }
 
 std::string FirstLine(const std::vector<std::string>& options) {
-  return "- " + JoinedWords(options) + "\n";
+  std::vector<std::string> words;
+  std::ranges::transform(options, std::back_inserter(words), EncodeWord);
+  return "- " + JoinedWords(words) + "\n";
 }
 
 std::string NodeLine::Rest(std::size_t from) const {

@@ -57,7 +57,7 @@ std::string ScriptCommand(const NodeScript& script);
 
 // Returns the input line that starts a node. `options` holds the options of
 // `ssictl node start` (NodeStart in node_command.h), "--", and those of ssid.
-// None may contain a space.
+// They are sent as by EncodeWord().
 std::string FirstLine(const proto::Key& key,
                       const std::vector<std::string>& options);
 // Returns an input line without the key, to stop a node or for
@@ -73,9 +73,10 @@ struct NodeLine {
     kHello,
     kPlace,  // PATH of ssictl, if it is not in $PATH
     kSeen,   // NAME ADDRESS: ssid is serving but does not see home yet
-    // NAME ADDRESS started|running|by-hand LACK...: with the last two, ssid was
-    // already running; `ssictl node` never stops a by-hand one. LACK describes
-    // a missing prerequisite for guests.
+    kBusy,   // TEXT...: an outdated ssid is being drained
+    // NAME ADDRESS started|upgraded|restarted|running|by-hand LACK...: with the
+    // last two, ssid was already running; `ssictl node` never stops a by-hand
+    // one. LACK describes a missing prerequisite for guests.
     kUp,
     kEnded,   // ssid has exited, was not running, or is by-hand
     kFailed,  // KIND TEXT...: TEXT is for the user

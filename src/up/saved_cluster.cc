@@ -10,6 +10,7 @@
 #include "base/files.h"
 #include "base/paths.h"
 #include "up/allocation.h"
+#include "up/daemon_options.h"
 #include "up/file_lock.h"
 
 namespace ssi::up {
@@ -93,7 +94,11 @@ std::string FormatCluster(const SavedCluster& cluster) {
     text += fmt::format("port {}\n", cluster.port);
   }
   if (!cluster.options.empty()) {
-    text += fmt::format("options {}\n", fmt::join(cluster.options, " "));
+    text += "options";
+    for (const std::string& option : cluster.options) {
+      text += " " + EncodeWord(option);
+    }
+    text += "\n";
   }
   for (const auto& node : cluster.nodes) {
     text += "host " + FormatHost(node.host);
@@ -135,7 +140,7 @@ Result<SavedCluster> ParseCluster(std::string_view text) {
       words >> cluster.port;
     } else if (word == "options") {
       while (words >> word) {
-        cluster.options.push_back(word);
+        cluster.options.push_back(DecodeWord(word));
       }
     } else if (word == "host") {
       SSI_ASSIGN(auto node, ParseNode(words));
@@ -168,11 +173,6 @@ Result<SavedCluster> LoadCluster() {
   auto cluster = ParseCluster(*text);
   return cluster ? std::move(cluster)
                  : std::unexpected(cluster.error().WithContext(path));
-}
-
-bool HasSavedHosts() {
-  auto cluster = LoadCluster();
-  return !cluster || !cluster->nodes.empty();  // errors are reported later
 }
 
 Status SaveCluster(const SavedCluster& cluster) {

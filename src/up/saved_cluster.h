@@ -54,8 +54,7 @@ Result<SavedCluster> ParseCluster(std::string_view text);
 Result<std::string> ClusterPath();
 // Returns an empty cluster if there is no state file.
 Result<SavedCluster> LoadCluster();
-// Returns false if there are no saved hosts to restart.
-bool HasSavedHosts();
+
 Status SaveCluster(const SavedCluster& cluster);
 // Locks the state file. Prints a notice if it must wait for another command.
 Result<UniqueFd> LockCluster(Report& report);

@@ -49,7 +49,8 @@ class SlurmStartup {
         !StartNodes({allocation_.here})) {
       return false;
     }
-    SSI_ASSIGN(home_, EnsureHome(key_, options_.port, report_));
+    SSI_ASSIGN(home_, EnsureHome(key_, options_.port, options_.ssid,
+                                 Outdated::kKeep, report_));
     SSI_ASSIGN(auto missing, Missing());
     bool all = true;
     for (const auto& [component, nodes] : missing) {
@@ -231,8 +232,9 @@ class SlurmStartup {
                  std::to_string(home_->incarnation)};
     }
     // The remaining options are for ssid.
-    options.insert(options.end(), {"--", "--listen",
-                                   fmt::format("0.0.0.0:{}", options_.port)});
+    options.insert(options.end(),
+                   {"--", "--listen", fmt::format("0.0.0.0:{}", options_.port),
+                    "--accept-jobs"});
     if (home_) {
       options.insert(options.end(),
                      {"--join", Reachable(home_->address, home_address_)});

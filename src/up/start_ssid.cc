@@ -14,7 +14,9 @@
 #include "base/paths.h"
 #include "base/spawn.h"
 #include "base/unix_socket.h"
+#include "base/version.h"
 #include "node/control/control_client.h"
+#include "node/hosting/releases.h"
 #include "process/procfs/proc_files.h"
 #include "proto/find_daemon.h"
 #include "proto/key_line.h"
@@ -33,6 +35,12 @@ Result<UniqueFd> PipeWith(const proto::Key& key) {
   const std::string line = proto::KeyLine(key);
   SSI_TRY(WriteAll(pipe.in.get(), line.data(), line.size()));
   return std::move(pipe.out);
+}
+
+// Lets nodes run this release's supervisors after a later upgrade.
+std::string PathOfSsid() {
+  (void)RememberRelease(SSI_VERSION);
+  return ProgramDirectory() + "/ssid";
 }
 
 // Returns the last line of `file`, without the "ssid: " prefix.
@@ -87,7 +95,7 @@ Status StartSsid(const proto::Key& key, const std::vector<std::string>& options,
                  Logout logout) {
   SSI_ASSIGN(UniqueFd input, PipeWith(key));
   SSI_ASSIGN(UniqueFd said, MakeMemFd("ssid"));
-  std::string program = ProgramDirectory() + "/ssid";
+  std::string program = PathOfSsid();
   std::vector<std::string> words = {"ssid"};
   if (logout != Logout::kKillsNothing) {
     words = UserScopePrefix();
@@ -117,7 +125,7 @@ Error ExecSsid(const proto::Key& key, const std::vector<std::string>& options,
   }
   ::dup2(input->get(), STDIN_FILENO);
   ::fcntl(told.get(), F_SETFD, 0);
-  const std::string program = ProgramDirectory() + "/ssid";
+  const std::string program = PathOfSsid();
   std::vector<std::string> words = {"ssid",       "--key",
                                     "-",          "--foreground",
                                     "--ready-fd", std::to_string(told.get())};

@@ -51,7 +51,7 @@ const Edges kAllowed = {
     {"node",
      {"base", "process", "memory", "proto", "fs", "supervisor", "migration",
       "job", "remote", "balancer", "checkpoint", "web", "stand_in", "files"}},
-    {"up", {"base", "process", "proto", "node"}},
+    {"up", {"base", "process", "balancer", "proto", "node"}},
     {"mfs", {"base", "proto", "node"}},
     {"bin", {"base",      "process", "proto",      "fs",       "supervisor",
              "migration", "job",     "remote",     "balancer", "batch",

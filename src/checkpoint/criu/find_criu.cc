@@ -40,14 +40,9 @@ Result<Criu> CheckCriuVersion(const std::string& path) {
 
 // Returns the builds of scripts/get-criu: CACHE/ssi/criu-VERSION/criu.
 std::vector<std::string> BuiltCriuPaths() {
-  const char* cache = std::getenv("XDG_CACHE_HOME");
-  fs::path directory = cache != nullptr ? cache : "";
-  if (!directory.is_absolute()) {
-    directory = fs::path(HomeDir().value_or("")) / ".cache";
-  }
   std::vector<std::string> paths;
   std::error_code failed;
-  for (fs::directory_iterator at(directory / "ssi", failed), end;
+  for (fs::directory_iterator at(CacheDir().value_or(""), failed), end;
        !failed && at != end; at.increment(failed)) {
     if (at->path().filename().string().starts_with("criu-")) {
       paths.push_back(at->path() / "criu");

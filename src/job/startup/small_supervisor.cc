@@ -21,6 +21,7 @@
 #include "base/cpus.h"
 #include "base/exit_status.h"
 #include "base/unix_socket.h"
+#include "base/version.h"
 #include "job/front/front.h"
 #include "job/processes.h"
 #include "job/startup/exec_error.h"
@@ -37,6 +38,7 @@ constexpr unsigned kRegistered = 2;
 constexpr unsigned kJob = 1;  // of RegisterJob
 constexpr unsigned kSupervisor = 2;
 constexpr unsigned kFront = 9;
+constexpr unsigned kRelease = 12;
 constexpr unsigned kCpus = 2;  // of Registered
 constexpr unsigned kError = 3;
 
@@ -54,6 +56,7 @@ bool SendRegistration(const Handover& state) {
   put_bytes(&job, kJob, id.data(), id.size());
   put_number(&job, kSupervisor, static_cast<std::uint64_t>(::getpid()));
   put_number(&job, kFront, static_cast<std::uint64_t>(state.front));
+  put_bytes(&job, kRelease, SSI_VERSION, sizeof SSI_VERSION - 1);
   writer message{};
   put_message(&message, kRegisterJob, &job);
   return !message.overflow &&

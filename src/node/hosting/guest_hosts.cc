@@ -10,6 +10,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "node/hosting/releases.h"
 #include "node/hosting/sessions.h"
 #include "proto/message.h"
 
@@ -51,7 +52,7 @@ GuestHosts::~GuestHosts() {
 
 void GuestHosts::Prepare() {
   if (!reserve_) {
-    auto host = Start();
+    auto host = Start("");
     if (!host) {
       spdlog::error("no guest supervisor: {}", host.error().message);
       return;
@@ -60,10 +61,12 @@ void GuestHosts::Prepare() {
   }
 }
 
-Result<std::shared_ptr<GuestHosts::Host>> GuestHosts::Start() {
+Result<std::shared_ptr<GuestHosts::Host>> GuestHosts::Start(
+    const std::string& release) {
+  SSI_ASSIGN(const std::string ssid, SsidOfRelease(release, options_.name));
   SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_SEQPACKET));
   SSI_ASSIGN(pid_t pid,
-             SpawnSelf("guest-supervisor", std::move(sockets.second)));
+             SpawnSsid(ssid, "guest-supervisor", std::move(sockets.second)));
   auto host = std::make_shared<Host>();
   host->pid = pid;
   host->socket = std::make_unique<MessageSocket>(
@@ -92,11 +95,16 @@ Result<std::shared_ptr<GuestHosts::Host>> GuestHosts::HostOf(
       return host;
     }
   }
-  Prepare();
-  if (!reserve_) {
+  std::shared_ptr<Host> host;
+  if (request.release().empty()) {
+    Prepare();
+    host = std::move(reserve_);
+  } else {
+    SSI_ASSIGN(host, Start(request.release()));
+  }
+  if (!host) {
     return Fail(ErrorCode::kSystem, "no guest supervisor can be started");
   }
-  auto host = std::move(reserve_);
   hosts_.push_back(host);
   host->job = request.job();
   host->home = request.home();
@@ -140,7 +148,12 @@ Status GuestHosts::Admit(const balancer::Arrival& arrival) {
 Result<wire::SessionOpened> GuestHosts::Open(const wire::OpenSession& request) {
   SSI_TRY(Admit({request.job(), request.pid(), request.home(), request.memory(),
                  request.work(), request.seconds()}));
-  SSI_ASSIGN(auto host, HostOf(request));
+  const auto found = HostOf(request);
+  if (!found) {
+    arrivals_.Settle(request.job(), request.pid());
+    return std::unexpected(found.error());
+  }
+  const std::shared_ptr<Host>& host = *found;
   SSI_ASSIGN(auto opened, NewSession());
   wire::GuestMessage message;
   auto& session = *message.mutable_session();
@@ -173,14 +186,18 @@ void GuestHosts::OnArrival(Host& host, const wire::GuestArrival& wanted) {
   }
 }
 
+bool GuestHosts::Has(const proto::SessionId& session) const {
+  return sessions_.contains(TextOf(session));
+}
+
 void GuestHosts::Connect(proto::Greeted greeted) {
   std::string id = TextOf(greeted.preamble.session);
   auto found = sessions_.find(id);
   auto host = found == sessions_.end() ? nullptr : found->second.lock();
   // Data that follows the answer waits in the socket for the supervisor.
-  auto answered = proto::SendAnswer(
-      greeted.socket.get(),
-      host ? proto::Verdict::kOk : proto::Verdict::kUnknownSession);
+  auto answered = host ? proto::Accept(greeted)
+                       : proto::SendAnswer(greeted.socket.get(),
+                                           proto::Verdict::kUnknownSession);
   if (!host || !answered) {
     return;
   }

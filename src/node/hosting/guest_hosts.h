@@ -72,6 +72,7 @@ class GuestHosts {
   // Stops or resumes all guests.
   void Freeze(bool frozen);
 
+  [[nodiscard]] bool Has(const proto::SessionId& session) const;
   [[nodiscard]] unsigned guests() const;
   // Number of home nodes of the jobs that have or had guests here.
   [[nodiscard]] std::size_t homes() const;
@@ -96,7 +97,7 @@ class GuestHosts {
     bool asked = false;  // asked to leave; its process list is pending
     double grace_seconds = 0;
   };
-  Result<std::shared_ptr<Host>> Start();
+  Result<std::shared_ptr<Host>> Start(const std::string& release);
   Result<std::shared_ptr<Host>> HostOf(const wire::OpenSession& request);
   void SetUp(const Host& host);
   void Retire(std::shared_ptr<Host> host);

@@ -13,7 +13,7 @@ Result<wire::SessionOpened> JobHosts::Open(const wire::OpenSession& request) {
   setup.set_job(request.job());
   setup.set_home(request.home());
   setup.set_grace_seconds(GraceFor(options_, request));
-  SSI_ASSIGN(auto opened, hosts_.Open(setup));
+  SSI_ASSIGN(auto opened, hosts_.Open(setup, request.release()));
   jobs_.emplace(opened.session(), request);
   opened.set_job(request.job());
   return opened;

@@ -4,15 +4,18 @@
 
 #include <utility>
 
+#include "node/hosting/releases.h"
 #include "node/hosting/sessions.h"
 #include "proto/message.h"
 
 namespace ssi {
 
-Result<wire::SessionOpened> SessionHosts::Open(const wire::GuestSetup& setup) {
+Result<wire::SessionOpened> SessionHosts::Open(const wire::GuestSetup& setup,
+                                               const std::string& release) {
+  SSI_ASSIGN(const std::string ssid, SsidOfRelease(release, setup.node()));
   SSI_ASSIGN(auto opened, NewSession());
   SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_SEQPACKET));
-  SSI_TRY(SpawnSelf(role_, std::move(sockets.second)));
+  SSI_TRY(SpawnSsid(ssid, role_, std::move(sockets.second)));
   const std::string id = opened.session();
   hosts_[id] = std::make_unique<MessageSocket>(
       loop_, std::move(sockets.first), [](const auto&, const auto&) {},
@@ -40,12 +43,12 @@ void SessionHosts::Send(const std::string& session,
   }
 }
 
-bool SessionHosts::Has(const proto::Greeted& greeted) const {
-  return hosts_.contains(TextOf(greeted.preamble.session));
+bool SessionHosts::Has(const proto::SessionId& session) const {
+  return hosts_.contains(TextOf(session));
 }
 
 void SessionHosts::Connect(proto::Greeted greeted) {
-  if (!proto::SendAnswer(greeted.socket.get(), proto::Verdict::kOk)) {
+  if (!proto::Accept(greeted)) {
     return;
   }
   const wire::GuestMessage message = ConnectionOf(greeted);

@@ -33,8 +33,10 @@ class SessionHosts {
   SessionHosts& operator=(SessionHosts&&) = delete;
 
   // Starts a process for a new session. The caller has already admitted it.
-  Result<wire::SessionOpened> Open(const wire::GuestSetup& setup);
-  [[nodiscard]] bool Has(const proto::Greeted& greeted) const;
+  // `release` is as for SsidOfRelease().
+  Result<wire::SessionOpened> Open(const wire::GuestSetup& setup,
+                                   const std::string& release = "");
+  [[nodiscard]] bool Has(const proto::SessionId& session) const;
   // Hands over a connection for which Has() is true.
   void Connect(proto::Greeted greeted);
   void Send(const std::string& session, const wire::GuestMessage& message,

@@ -43,7 +43,8 @@ double GraceFor(const DaemonOptions& options,
              : std::min(own, static_cast<double>(request.grace_seconds()));
 }
 
-Result<pid_t> SpawnSelf(const char* role, UniqueFd socket) {
+Result<pid_t> SpawnSsid(const std::string& ssid, const char* role,
+                        UniqueFd socket) {
   const std::string number = std::to_string(socket.get());
   const pid_t pid = ::fork();
   if (pid < 0) {
@@ -55,7 +56,7 @@ Result<pid_t> SpawnSelf(const char* role, UniqueFd socket) {
     sigset_t none;
     sigemptyset(&none);
     ::sigprocmask(SIG_SETMASK, &none, nullptr);
-    ::execl("/proc/self/exe", "ssid", role, number.c_str(), nullptr);
+    ::execl(ssid.c_str(), "ssid", role, number.c_str(), nullptr);
     ::_exit(127);
   }
   return pid;

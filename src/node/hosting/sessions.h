@@ -1,5 +1,5 @@
 // Session setup shared by GuestHosts, JobHosts and SessionHosts: ids and keys,
-// grace periods, and re-executing ssid (/proc/self/exe) as the serving process.
+// grace periods, and executing ssid as the serving process.
 #ifndef SSI_NODE_HOSTING_SESSIONS_H_
 #define SSI_NODE_HOSTING_SESSIONS_H_
 
@@ -28,8 +28,9 @@ double GraceFor(const DaemonOptions& options, const wire::OpenSession& request);
 // process.
 wire::GuestMessage ConnectionOf(const proto::Greeted& greeted);
 
-// Executes this program in a child, in `role`, and passes it `socket`.
-Result<pid_t> SpawnSelf(const char* role, UniqueFd socket);
+// Executes `ssid` (releases.h) in a child, in `role`, and passes it `socket`.
+Result<pid_t> SpawnSsid(const std::string& ssid, const char* role,
+                        UniqueFd socket);
 
 }  // namespace ssi
 

@@ -81,18 +81,10 @@ std::string CpuModel() {
 }  // namespace
 
 std::string SpeedPath() {
-  const char* cache = std::getenv("XDG_CACHE_HOME");
-  auto home = HomeDir();
-  std::string directory = cache != nullptr && *cache == '/' ? cache
-                          : home && home->starts_with('/')  ? *home + "/.cache"
-                                                            : "";
-  if (!directory.empty()) {
-    directory += "/ssi";
-    if (MakePrivateDir(directory)) {
-      return directory + "/speed";
-    }
-  }
-  return RuntimeDir() + "/speed";
+  const auto cache = CacheDir();
+  const bool is_usable =
+      cache && cache->starts_with('/') && MakePrivateDir(*cache);
+  return (is_usable ? *cache : RuntimeDir()) + "/speed";
 }
 
 double SpeedOfCpu(const std::string& path) {

@@ -14,6 +14,7 @@
 #include "support/child.h"
 #include "up/daemon_options.h"
 #include "up/programs.h"
+#include "up/replace_ssid.h"
 
 namespace ssi::up {
 namespace {
@@ -259,6 +260,36 @@ TEST_CASE("options for ssid are taken with and without dashes") {
   CHECK(DaemonArguments("--join login1:7421 --accept-jobs adopt owner=share") ==
         std::vector<std::string>{"--join", "login1:7421", "--accept-jobs",
                                  "--adopt", "--owner=share"});
+}
+
+TEST_CASE("a quoted value keeps its blanks on the way to ssid") {
+  const auto arguments = DaemonArguments("dfsa='/my data/100%' --name \"a b\"");
+  CHECK(arguments ==
+        std::vector<std::string>{"--dfsa=/my data/100%", "--name", "a b"});
+  CHECK(FirstLine(arguments) == "- --dfsa=/my%20data/100%25 --name a%20b\n");
+  for (const std::string text : {"/my data/100%", "%20", "%", "\t%2"}) {
+    CHECK(DecodeWord(EncodeWord(text)) == text);
+  }
+  CHECK(DecodeWord("/stored%41by%0.1") == "/stored%41by%0.1");
+}
+
+TEST_CASE("only options that concern the cluster reach the local node") {
+  CHECK(
+      ClusterWideOptions(DaemonArguments(
+          "cpus=0 --dfsa /srv no-guests --memory 4G grace=9 no-accept-jobs")) ==
+      std::vector<std::string>{"--dfsa", "/srv", "--grace=9",
+                               "--no-accept-jobs"});
+}
+
+TEST_CASE("an ssid is not outdated by the login through which it was started") {
+  const auto running = DaemonArguments(
+      "--key - --name b --listen 0.0.0.0:0 --join 10.0.0.1:4 --owner share");
+  CHECK(AreSameOptions(
+      running, DaemonArguments("--name c --listen [::]:0 --owner share")));
+  CHECK_FALSE(AreSameOptions(
+      running, DaemonArguments("--listen 0.0.0.0:7421 --owner share")));
+  CHECK_FALSE(AreSameOptions(
+      running, DaemonArguments("--listen 0.0.0.0:0 --owner leave")));
 }
 
 }  // namespace
