@@ -455,6 +455,14 @@ int main(int argc, char** argv) {
   if (auto ends = Settle(line)) {
     return *ends;
   }
+  // The first thing that many users try.
+  if (!line.job.on.empty() &&
+      line.job.command == std::vector<std::string>{"hostname"} &&
+      ::isatty(STDERR_FILENO) != 0) {
+    (void)Complain(
+        "a migrated process keeps the host name of its home node; `ssirun -v` "
+        "shows where it runs");
+  }
   if (line.adopt > 0) {
     return line.beside ? ssi::SuperviseAsNonAncestor(line.job, line.adopt)
                        : ssi::SuperviseAsAncestor(line.job, line.adopt);

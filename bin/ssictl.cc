@@ -12,14 +12,18 @@
 #include "base/files.h"
 #include "base/paths.h"
 #include "base/standard_streams.h"
+#include "base/version.h"
+#include "checkpoint/criu/find_criu.h"
 #include "command_line.h"
 #include "help_formatter.h"
 #include "node/check/check.h"
 #include "node/control/control_client.h"
 #include "node/control/printing.h"
+#include "node/control/status_summary.h"
 #include "node/local_cluster.h"
 #include "node/options.h"
 #include "old_kernel.h"
+#include "proto/find_daemon.h"
 #include "proto/key.h"
 #include "ssictl_ask.h"
 #include "ssictl_ends_soon.h"
@@ -161,6 +165,28 @@ void AddNodes(CLI::App& app, int& status) {
   });
 }
 
+int PrintStatus() {
+  ssi::StatusFacts facts;
+  facts.release = SSI_VERSION;
+  Request request;
+  request.mutable_nodes();
+  if (ssi::proto::ConnectToDaemon(ssi::ControlSocketPaths())) {
+    const auto nodes = ssi::AskDaemon(ssi::ControlSocketPaths(), request);
+    request.mutable_jobs();
+    const auto jobs =
+        nodes ? ssi::AskDaemon(ssi::ControlSocketPaths(), request) : nodes;
+    if (!jobs) {
+      return Complain(jobs.error());
+    }
+    facts.nodes = nodes->nodes();
+    facts.jobs = jobs->jobs();
+    const auto criu = ssi::checkpoint::FindCriu();
+    facts.why_no_criu = criu ? "" : criu.error().message;
+  }
+  return std::max(PrintText(ssi::StatusSummary(facts)),
+                  facts.nodes.nodes().empty() ? 1 : 0);
+}
+
 void AddProcessList(CLI::App& app, int& status) {
   struct Wanted {
     bool json = false;
@@ -206,9 +232,15 @@ void AddWhy(CLI::App& app, int& status) {
     Request request = ssi::RequestAbout(*process);
     request.mutable_why()->set_pid(process->pid);
     status = Ask(request, [&](const Response& response) {
+      const auto shown = response.why().process().pid();
+      const std::string alias =
+          shown == process->pid
+              ? ""
+              : fmt::format("({} is the ssirun of process {})\n", process->pid,
+                            shown);
       return PrintText(
           *json ? ssi::AsJson(response.why())
-                : ssi::WhyText(response.why()) +
+                : ssi::WhyText(response.why()) + alias +
                       (*verbose ? ssi::BalancerText(response.why()) : ""));
     });
   });
@@ -311,7 +343,7 @@ ssi::HelpPage Help() {
            {"Set up a cluster", {"check", "local", "init", "join", "leave"}},
            {"Control processes", {"home", "where", "lock", "unlock", "kill"}},
            {"Checkpoints", {"jobs", "checkpoint", "ends-soon", "get-criu"}},
-           {"Monitor", {"nodes", "events", "web", "metrics"}},
+           {"Monitor", {"status", "nodes", "events", "web", "metrics"}},
            {"Files of other nodes", {"mount", "unmount"}},
            {"Control this node",
             {"bring", "expel", "block", "noblock", "stay", "nostay", "lstay",
@@ -346,6 +378,8 @@ int main(int argc, char** argv) {
                    "Key file (default $SSI_KEY or ~/.config/ssi/key)")
       ->type_name("FILE");
   init->callback([key, &status] { status = Init(*key); });
+  app.add_subcommand("status", "Summarise what runs, and what to do next")
+      ->callback([&status] { status = PrintStatus(); });
   AddNodes(app, status);
   AddProcessList(app, status);
   AddChecks(app, status);

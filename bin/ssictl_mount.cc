@@ -19,10 +19,11 @@ namespace {
 
 int Mount(const std::string& directory, bool foreground) {
   std::error_code error;
+  std::filesystem::create_directory(directory, error);
   mfs::MountOptions options;
   options.directory = std::filesystem::canonical(directory, error);
   if (error || !std::filesystem::is_directory(options.directory, error)) {
-    return Complain(directory + " is not a directory: create it first");
+    return Complain(directory + " is not a directory, and cannot be created");
   }
   options.foreground = foreground;
   options.ask = [paths = ControlSocketPaths()](const wire::Request& request) {
@@ -52,7 +53,9 @@ void AddMount(CLI::App& app, int& status) {
   auto foreground = std::make_shared<bool>(false);
   auto* mount = app.add_subcommand(
       "mount", "Mount the files of every node as DIR/NODE/path");
-  mount->add_option("DIR", *directory, "An empty directory that you own")
+  mount
+      ->add_option("DIR", *directory,
+                   "An empty directory that you own, or a new one")
       ->required();
   mount->add_flag("--foreground", *foreground,
                   "Stay in the foreground until unmounted");

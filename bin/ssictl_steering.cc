@@ -212,6 +212,10 @@ void AddSwitches(CLI::App& app, int& status) {
       if (status == 0 && switches.on() == balancer::kAdopt) {
         if (const std::string why = WhyNothingIsAdopted(); !why.empty()) {
           status = Complain(why);
+        } else {
+          status = PrintLine(
+              "this node now also balances your other programs, once they have "
+              "computed for 10 s; undo with `ssictl noadopt`");
         }
       }
     });

@@ -2,17 +2,15 @@
 #include <unistd.h>
 
 #include <cstdio>
-#include <iterator>
 #include <memory>
-#include <sstream>
 #include <string_view>
 
 #include <CLI/CLI.hpp>
 
 #include "base/files.h"
 #include "base/standard_streams.h"
-#include "base/text_lines.h"
 #include "command_line.h"
+#include "config_file.h"
 #include "fs/canonical_paths.h"
 #include "help_formatter.h"
 #include "mfs/file_host.h"
@@ -65,20 +63,6 @@ std::string CheckAddress(const std::string& text) {
              ? text + " names no node to connect to"
              : "";
 }
-
-// Parses the --config file after normalizing its encoding with CleanText.
-class CleanConfig final : public CLI::ConfigTOML {
- public:
-  std::vector<CLI::ConfigItem> from_config(std::istream& input) const override {
-    std::string bytes{std::istreambuf_iterator<char>(input), {}};
-    auto text = ssi::CleanText(bytes);
-    if (!text) {
-      throw CLI::ConfigError("the file of --config: " + text.error().message);
-    }
-    std::istringstream lines(*text);
-    return CLI::ConfigTOML::from_config(lines);
-  }
-};
 
 // Unparsed options for the node's resources and the limits on guests.
 struct Resources {
@@ -271,7 +255,8 @@ int main(int argc, char** argv) {
   app.option_defaults()->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
   app.set_config("--config", "", "Read options from FILE (key = value)")
       ->type_name("FILE");
-  app.config_formatter(std::make_shared<CleanConfig>());
+  const auto config = std::make_shared<ssi::ConfigFile>(app);
+  app.config_formatter(config);
   app.allow_config_extras(false);  // do not ignore a misspelled limit
   app.add_option("--name", options.name, "Name of this node")
       ->type_name("NAME")
@@ -321,8 +306,10 @@ int main(int argc, char** argv) {
                  "Write \"PID ADDRESS\" to this descriptor when ready")
       ->type_name("FD");
   app.set_version_flag("--version", ssi::VersionLine("ssid"));
-  auto ends =
-      ssi::ParseCommandLine(app, [&app, argc, argv] { app.parse(argc, argv); });
+  auto ends = ssi::ParseCommandLine(app, [&] {
+    config->ParseAndLocate({argv + 1, argv + argc},
+                           [&] { app.parse(argc, argv); });
+  });
   if (ends) {
     return *ends;
   }

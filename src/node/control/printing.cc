@@ -14,6 +14,8 @@
 #include "base/files.h"
 #include "base/shell_quote.h"
 #include "base/text_format.h"
+#include "node/membership/reachable_address.h"
+#include "node/membership/self.h"
 #include "node/options.h"
 
 namespace ssi {
@@ -203,7 +205,9 @@ std::string NodesTable(const wire::NodesResponse& nodes) {
     }
     std::string switches = fmt::format("{}", fmt::join(node.switches(), ","));
     rows.push_back(
-        {info.name(), state, info.address(), std::to_string(info.cpus_size()),
+        {info.name(), state,
+         Reachable(info.address(), rows.size() == 1 ? HostName() : info.name()),
+         std::to_string(info.cpus_size()),
          fmt::format("{:.2f}", load.runnable()),
          FormatSize(info.memory_total()), FormatSize(load.memory_free()),
          std::to_string(load.guests()), std::to_string(load.jobs()),

@@ -47,6 +47,38 @@ TEST_CASE("ssid does not take a file with a misspelt option",
   CHECK_THAT(run.err, Contains("no_guests"));
 }
 
+TEST_CASE("an error in ssid's file names the line", "[sample][errors]") {
+  const auto [line, why] = GENERATE(table<std::string, std::string>(
+      {{"memory=1,5G", "--memory: 1,5G is not a size"},
+       {"max_guests=3", "there is no option max_guests; write max-guests"},
+       {"max-guests=few", "few"},
+       {"grace=1", "--grace"},
+       {"[ssid]", "sections are not used"}}));
+  TemporaryDirectory directory;
+  const std::string file = directory.path() + "/ssid.conf";
+  std::ofstream(file) << "# a comment\n\n" << line << "\nlisten=127.0.0.1:0\n";
+  const auto run = Ssid(directory, {"--config", file});
+  CHECK(Describe(run.status) == "exit 2");
+  CHECK_THAT(run.err, Contains(file + ":3: ") && Contains(why));
+}
+
+// UNAME26 (personality(2)) makes the kernel call itself 2.6.
+TEST_CASE("on a kernel that is too old each program says so in one line",
+          "[sample][errors]") {
+  const std::string program = GENERATE("ssid", "ssirun", "ssictl", "ssimon");
+  Spawn spawn;
+  spawn.command = {"setarch", "--uname-2.6",
+                   std::string(SSI_BIN_DIR) + "/" + program, "nodes"};
+  const auto run = RunToEnd(spawn);
+  CHECK(Describe(run.status) == (program == "ssirun" ? "exit 125" : "exit 1"));
+  CHECK_THAT(run.err, Catch::Matches(
+                          program +
+                          ": Linux 2\\.6\\S* is too old: ssi needs 5.14 .*\n"));
+  spawn.command.back() = "--version";
+  CHECK_THAT(RunToEnd(spawn).out,
+             Catch::Matches(program + " [0-9.]+ \\(commit \\S+\\)\n"));
+}
+
 TEST_CASE("ssid says what to do where its port is in use", "[sample][errors]") {
   UniqueFd other(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   sockaddr_in address{};

@@ -1,5 +1,6 @@
 ssi_test(node_test LABEL unit TIMEOUT 60
   SOURCES unit/node/gossip_wire_test.cc unit/node/peers_test.cc
+          unit/node/status_summary_test.cc
   DEPS ssi::node ssi_test_support)
 ssi_test(steering_test LABEL unit
   SOURCES unit/node/steering_test.cc unit/node/balancing_test.cc

@@ -1,0 +1,98 @@
+#include "node/control/status_summary.h"
+
+#include <algorithm>
+#include <span>
+#include <vector>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+namespace ssi {
+
+namespace {
+
+// Returns the first few names of the nodes for which `is` holds.
+template <typename Test>
+std::string SomeNodes(const wire::NodesResponse& nodes, const Test& is) {
+  constexpr std::size_t kShown = 4;
+  std::vector<std::string> names;
+  for (const auto& node : nodes.nodes()) {
+    if (is(node)) {
+      names.push_back(node.info().name().empty() ? node.info().address()
+                                                 : node.info().name());
+    }
+  }
+  const std::size_t shown = std::min(kShown, names.size());
+  return fmt::format("{}{}", fmt::join(std::span(names).first(shown), ", "),
+                     shown == names.size()
+                         ? ""
+                         : fmt::format(" and {} more", names.size() - shown));
+}
+
+std::vector<std::string> Problems(const StatusFacts& facts) {
+  std::vector<std::string> problems;
+  auto add = [&](const char* what, const char* remedy, const auto& is) {
+    if (const std::string names = SomeNodes(facts.nodes, is); !names.empty()) {
+      problems.push_back(fmt::format("{}: {} ({})", what, names, remedy));
+    }
+  };
+  using Node = const wire::NodeStatus&;
+  add("not up", "`ssictl events` says why; `ssictl up` restarts nodes",
+      [](Node node) { return node.state() != "up"; });
+  add("another release", "`ssictl up` upgrades", [&facts](Node node) {
+    return node.state() == "up" && node.info().version() != facts.release;
+  });
+  add("no sandbox for guests", "run `ssictl check` there", [](Node node) {
+    return node.state() == "up" && node.info().sandbox() == "none";
+  });
+  if (!facts.why_no_criu.empty()) {
+    problems.push_back("no checkpoints: " + facts.why_no_criu);
+  }
+  return problems;
+}
+
+}  // namespace
+
+std::string StatusSummary(const StatusFacts& facts) {
+  if (facts.nodes.nodes().empty()) {
+    return "No ssid runs on this machine.\n\n"
+           "Next: `ssictl up HOST...` starts a cluster, and `ssictl local up` "
+           "a trial one.\n";
+  }
+  int up = 0;
+  int cpus = 0;
+  double load = 0;
+  for (const auto& node : facts.nodes.nodes()) {
+    if (node.state() == "up") {
+      ++up;
+      cpus += node.info().cpus_size();
+      load += node.load().runnable();
+    }
+  }
+  int jobs = 0;
+  unsigned processes = 0;
+  unsigned away = 0;
+  for (const auto& job : facts.jobs.jobs()) {
+    jobs += job.is_replica() ? 0 : 1;
+    processes += job.processes();
+    away += job.away();
+  }
+  const wire::NodeStatus& self = facts.nodes.nodes(0);
+  std::string text = fmt::format(
+      "this node:  {}, ssi {}; guests: {}\n"
+      "nodes:      {} of {} up; CPUs: {}, load {:.1f}\n"
+      "jobs here:  {}; processes: {}, of which {} on other nodes\n",
+      self.info().name(), self.info().version(), self.load().guests(), up,
+      facts.nodes.nodes_size(), cpus, load, jobs, processes, away);
+  for (const std::string& problem : Problems(facts)) {
+    text += "problem:    " + problem + "\n";
+  }
+  return text + "\nNext: " +
+         (up < 2      ? "`ssictl up HOST...` adds nodes.\n"
+          : jobs == 0 ? "`ssirun CMD` starts a job, and `ssirun -q FILE` one "
+                        "for each line.\n"
+                      : "`ssictl ps` shows where each process runs, and "
+                        "`ssictl why PID` why.\n");
+}
+
+}  // namespace ssi
