@@ -221,6 +221,10 @@ install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(FILES share/examples/ssi.sbatch share/examples/ssi.pbs
         DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 
+# scripts/build puts CRIU there (scripts/bundle-criu).
+install(DIRECTORY ${PROJECT_BINARY_DIR}/criu DESTINATION lib/ssi
+        USE_SOURCE_PERMISSIONS OPTIONAL)
+
 # For machines where AppArmor restricts unprivileged user namespaces.
 install(FILES share/apparmor/ssi
         DESTINATION ${CMAKE_INSTALL_DATADIR}/ssi/apparmor)
@@ -248,7 +252,11 @@ files, signals and exit status stay where it was started. Needs no privilege.")
 set(CPACK_RESOURCE_FILE_LICENSE ${PROJECT_SOURCE_DIR}/LICENSE)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
-set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
+if(SSI_STATIC)
+  set(CPACK_DEBIAN_PACKAGE_DEPENDS libc6)  # for libssi; CRIU has its own libraries
+else()
+  set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
+endif()
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS fuse3)  # ssictl mount
 set(CPACK_STRIP_FILES ON)
 include(CPack)

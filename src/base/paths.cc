@@ -191,6 +191,18 @@ Status MakePrivateDir(const std::string& path) {
   return CheckPrivateDir(path);
 }
 
+std::optional<std::string> BundledCriuDirectory(const std::string& programs) {
+  const std::filesystem::path bin = programs;
+  // The first is where `ssictl up` puts it.
+  for (const auto& directory :
+       {bin / "criu", bin.parent_path() / "lib/ssi/criu"}) {
+    if (::access((directory / "criu").c_str(), X_OK) == 0) {
+      return directory;
+    }
+  }
+  return std::nullopt;
+}
+
 std::string ProgramDirectory() {
   std::error_code failed;
   return std::filesystem::read_symlink("/proc/self/exe", failed).parent_path();

@@ -3,6 +3,7 @@
 #ifndef SSI_BASE_PATHS_H_
 #define SSI_BASE_PATHS_H_
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -61,6 +62,10 @@ Status CheckPrivateDir(const std::string& path);
 // Returns the directory of this executable, which also holds the other ssi
 // programs. lib/ssi and share/ssi are in its parent.
 std::string ProgramDirectory();
+
+// Returns the directory of the CRIU that is installed with the programs in
+// `programs` (scripts/bundle-criu), if there is one.
+std::optional<std::string> BundledCriuDirectory(const std::string& programs);
 
 }  // namespace ssi
 

@@ -13,6 +13,7 @@
 #include <cstring>
 #include <filesystem>
 #include <memory>
+#include <set>
 #include <sstream>
 
 #include <xxhash.h>
@@ -28,6 +29,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::array kNames = {"ssictl", "ssid", "ssirun", "ssi-job", "ssimon"};
+constexpr const char* kCriuDirectory = "criu";
 constexpr std::size_t kLargest = std::size_t{1}
                                  << 30;  // with debug information
 // This zstd level gives most of the possible gain and takes 0.1 s in total.
@@ -60,7 +62,35 @@ std::string_view BytesOf(const T& value) {
   return {reinterpret_cast<const char*>(&value), sizeof value};
 }
 
+// Whether an archive may hold a file of this name.
+bool IsProgramName(const fs::path& name) {
+  return std::ranges::find(kNames, name) != kNames.end() ||
+         (name.parent_path() == kCriuDirectory && name.has_filename() &&
+          !name.filename().native().starts_with('.'));
+}
+
+// Returns the files of the bundled CRIU, sorted.
+Result<std::set<fs::path>> BundledCriuFiles(const std::string& programs) {
+  std::set<fs::path> files;
+  const auto directory = BundledCriuDirectory(programs);
+  if (!directory) {
+    return files;
+  }
+  std::error_code failed;
+  for (fs::directory_iterator at(*directory, failed), end; !failed && at != end;
+       at.increment(failed)) {
+    if (IsProgramName(kCriuDirectory / at->path().filename())) {
+      files.insert(at->path());
+    }
+  }
+  if (failed) {
+    return FailErrno(failed.value(), "list {}", *directory);
+  }
+  return files;
+}
+
 Status WriteProgram(const std::string& path, std::string_view bytes) {
+  SSI_TRY(MakeMissingDirectories(fs::path(path).parent_path()));
   // Synced, because the directory is assumed complete once it is renamed.
   return WriteFileAtomically(path, bytes, 0700);
 }
@@ -168,6 +198,12 @@ Result<Programs> Programs::In(const std::string& directory) {
     SSI_ASSIGN(std::string bytes, ReadProgram(directory + "/" + name));
     programs.all_.push_back({name, std::move(bytes)});
   }
+  SSI_ASSIGN(const auto criu_files, BundledCriuFiles(directory));
+  for (const auto& file : criu_files) {
+    SSI_ASSIGN(std::string bytes, ReadProgram(file));
+    programs.all_.push_back(
+        {kCriuDirectory / file.filename(), std::move(bytes)});
+  }
   for (const auto& program : programs.all_) {
     texts.push_back(program.bytes);
   }
@@ -228,7 +264,7 @@ Status UnpackPrograms(const std::string& from, const std::string& to) {
     std::size_t size = 0;
     line >> name >> size;
     rest.remove_prefix(std::min(end + 1, rest.size()));
-    if (std::ranges::find(kNames, name) == kNames.end() || size > rest.size()) {
+    if (!IsProgramName(name) || size > rest.size()) {
       return Fail(ErrorCode::kProtocol,
                   "the program archive has an unknown format");
     }

@@ -17,7 +17,8 @@ namespace ssi::up {
 // The executables to copy.
 class Programs {
  public:
-  // Loads the executables in `directory`, without their debug information.
+  // Loads the executables in `directory`, without their debug information, and
+  // the CRIU that is bundled with them.
   static Result<Programs> In(const std::string& directory);
   static Result<Programs> Here();  // from this program's directory
 

@@ -24,7 +24,8 @@ namespace fs = std::filesystem;
 constexpr const char* kHowToGetIt = "run `ssictl get-criu`";
 
 Result<Criu> CheckCriuVersion(const std::string& path) {
-  SSI_ASSIGN(auto answer, CaptureProgramOutput({path, "--version"}));
+  SSI_ASSIGN(auto answer,
+             CaptureProgramOutput(CriuCommand(path, {"--version"})));
   auto version = ParseCriuVersion(answer.text);
   if (!version) {
     return Fail(ErrorCode::kUnsupported, "{} does not report its version",
@@ -38,9 +39,13 @@ Result<Criu> CheckCriuVersion(const std::string& path) {
   return Criu{path, *version};
 }
 
-// Returns the builds of scripts/get-criu: CACHE/ssi/criu-VERSION/criu.
-std::vector<std::string> BuiltCriuPaths() {
+// Returns the bundled CRIU and the builds of scripts/get-criu, which are
+// CACHE/ssi/criu-VERSION/criu.
+std::vector<std::string> OwnCriuPaths() {
   std::vector<std::string> paths;
+  if (const auto bundle = BundledCriuDirectory(ProgramDirectory())) {
+    paths.push_back(*bundle + "/criu");
+  }
   std::error_code failed;
   for (fs::directory_iterator at(CacheDir().value_or(""), failed), end;
        !failed && at != end; at.increment(failed)) {
@@ -99,6 +104,18 @@ std::string ToText(const CriuVersion& version) {
       version.patch != 0 ? fmt::format(".{}", version.patch) : "");
 }
 
+std::vector<std::string> CriuCommand(
+    const std::string& path, const std::vector<std::string>& arguments) {
+  const fs::path directory = fs::path(path).parent_path();
+  const fs::path loader = directory / "ld-linux-x86-64.so.2";
+  std::vector<std::string> command = {path};
+  if (::access(loader.c_str(), X_OK) == 0) {
+    command = {loader, "--library-path", directory, path};
+  }
+  command.insert(command.end(), arguments.begin(), arguments.end());
+  return command;
+}
+
 Result<Criu> FindCriu() {
   if (const char* named = std::getenv("SSI_CRIU");
       named != nullptr && *named != '\0') {
@@ -108,7 +125,7 @@ Result<Criu> FindCriu() {
                        criu.error().message);
   }
   std::optional<Criu> newest;
-  for (const auto& path : BuiltCriuPaths()) {
+  for (const auto& path : OwnCriuPaths()) {
     auto criu = CheckCriuVersion(path);
     if (criu && (!newest || criu->version > newest->version)) {
       newest = *criu;

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.h"
 
@@ -31,10 +32,16 @@ struct Criu {
   CriuVersion version;
 };
 
-// Returns $SSI_CRIU if set, else the newest CRIU that get-criu has built for
-// this user, else the one in PATH. Fails with kUnsupported if it is missing or
-// too old; the message states what was found and how to get another.
+// Returns $SSI_CRIU if set, else the newest among the bundled CRIU and those
+// that get-criu has built for this user, else the one in PATH. Fails with
+// kUnsupported if it is missing or too old; the message states what was found
+// and how to get another.
 Result<Criu> FindCriu();
+
+// Returns the command that runs the CRIU at `path`. A bundled one runs under
+// its own loader, and so uses none of this machine's libraries.
+std::vector<std::string> CriuCommand(const std::string& path,
+                                     const std::vector<std::string>& arguments);
 
 }  // namespace ssi::checkpoint
 

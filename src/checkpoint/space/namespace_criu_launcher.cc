@@ -14,6 +14,8 @@
 #include <map>
 #include <utility>
 
+#include "base/spawn.h"
+#include "checkpoint/criu/find_criu.h"
 #include "checkpoint/processes/proc_overlay.h"
 #include "checkpoint/processes/zombie_status.h"
 #include "checkpoint/space/fork_into.h"
@@ -39,8 +41,8 @@ int RunCriu(const std::string& program, HostPid guardian,
       ::fcntl(fd, F_SETFD, 0);
     }
     ::fcntl(socket, F_SETFD, 0);
-    ::execl(program.c_str(), "criu", "swrk", std::to_string(socket).c_str(),
-            nullptr);
+    auto command = CriuCommand(program, {"swrk", std::to_string(socket)});
+    ::execv(command[0].c_str(), ArgumentsOf(command).data());
     ::_exit(127);
   }
   ::close(socket);  // so that the client sees CRIU exit

@@ -54,6 +54,27 @@ TEST_CASE("the programs' directory is named after their contents", "[up]") {
   CHECK_FALSE(Programs::In(from));
 }
 
+TEST_CASE("a bundled CRIU is copied with the programs", "[up]") {
+  test::TemporaryDirectory directory;
+  const fs::path root = directory.path();
+  for (const std::string name : kPrograms) {
+    Write(root / "bin" / name, "is " + name);
+  }
+  const std::string without = Programs::In(root / "bin")->name();
+  Write(root / "lib/ssi/criu/criu", "is criu");
+  fs::permissions(root / "lib/ssi/criu/criu", fs::perms::owner_all);
+  Write(root / "lib/ssi/criu/COPYING", "its licence");
+  auto programs = Programs::In(root / "bin");
+  REQUIRE(programs);
+  CHECK(programs->name() != without);
+
+  Write(root / "new/ssictl", **programs->Archive());
+  REQUIRE(UnpackPrograms(root / "new", root / "copy"));
+  CHECK(test::ReadAllOf(root / "copy/criu/criu") == "is criu");
+  CHECK(test::ReadAllOf(root / "copy/criu/COPYING") == "its licence");
+  CHECK(Programs::In(root / "copy")->name() == programs->name());
+}
+
 TEST_CASE("programs that were cut or changed on their way are refused",
           "[up]") {
   test::TemporaryDirectory directory;
