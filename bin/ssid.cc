@@ -229,6 +229,30 @@ ssi::HelpPage Help() {
       .examples = {"ssid --join login1:7421 --hours 18-8"}};
 }
 
+void AddMembership(CLI::App& app, ssi::DaemonOptions& options) {
+  app.add_option("--name", options.name, "Name of this node")
+      ->type_name("NAME")
+      ->check(CheckName)
+      ->capture_default_str();
+  app.add_option("--listen", options.listen,
+                 "HOST:PORT to listen on; port 0: any")
+      ->type_name("ADDRESS")
+      ->capture_default_str();
+  app.add_option(
+         "--advertise", options.advertise,
+         "HOST:PORT for other nodes to connect to, behind NAT or a proxy")
+      ->type_name("ADDRESS")
+      ->check(CheckAddress);
+  app.add_option("--join", options.join,
+                 "HOST:PORT of a member to join; may be repeated")
+      ->type_name("ADDRESS")
+      ->check(CheckAddress)
+      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
+  app.add_flag(
+      "--discover", options.discover,
+      "Find other nodes of this cluster on the same link by multicast");
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -258,27 +282,7 @@ int main(int argc, char** argv) {
   const auto config = std::make_shared<ssi::ConfigFile>(app);
   app.config_formatter(config);
   app.allow_config_extras(false);  // do not ignore a misspelled limit
-  app.add_option("--name", options.name, "Name of this node")
-      ->type_name("NAME")
-      ->check(CheckName)
-      ->capture_default_str();
-  app.add_option("--listen", options.listen,
-                 "HOST:PORT to listen on; port 0: any")
-      ->type_name("ADDRESS")
-      ->capture_default_str();
-  app.add_option(
-         "--advertise", options.advertise,
-         "HOST:PORT for other nodes to connect to, behind NAT or a proxy")
-      ->type_name("ADDRESS")
-      ->check(CheckAddress);
-  app.add_option("--join", options.join,
-                 "HOST:PORT of a member to join; may be repeated")
-      ->type_name("ADDRESS")
-      ->check(CheckAddress)
-      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
-  app.add_flag(
-      "--discover", options.discover,
-      "Find other nodes of this cluster on the same link by multicast");
+  AddMembership(app, options);
   app.add_option("--key", options.key_path,
                  "Cluster key (default $SSI_KEY or ~/.config/ssi/key); -: from "
                  "standard input")

@@ -149,7 +149,7 @@ Result<Staged> ReadPreCopy(proto::BulkStream& stream,
       continue;
     }
     if (record.type == RecordType::kPages) {
-      SSI_ASSIGN(PageBatch batch, ParsePagesRecord(record));
+      SSI_ASSIGN(auto batch, ParsePagesRecord(record));
       for (MemoryRun& run : batch.runs) {
         const StagingPart* part = staging.PartContaining(run);
         if (part == nullptr) {

@@ -236,7 +236,7 @@ class Receiver {
 
  private:
   Status Pages(const Record& record) {
-    SSI_ASSIGN(const PageBatch batch, memory::ParsePagesRecord(record));
+    SSI_ASSIGN(const auto batch, memory::ParsePagesRecord(record));
     for (const MemoryRun& run : batch.runs) {
       if (!Announced(contents_, run)) {
         return Fail(ErrorCode::kProtocol, "bulk: pages at {:#x}", run.address);

@@ -44,7 +44,7 @@ Result<std::string> SsidOfRelease(const std::string& release,
   }
   SSI_ASSIGN(const std::string link, LinkOfRelease(release));
   // A later installation may have overwritten the directory.
-  const std::string ssid = link + "/ssid";
+  std::string ssid = link + "/ssid";
   const auto version = CaptureProgramOutput({ssid, "--version"});
   if (!version || !version->text.starts_with("ssid " + release + " ")) {
     return Fail(ErrorCode::kUnsupported,
