@@ -58,6 +58,12 @@ void RemoteJobLink::StartIdleTimer() {
   }
 }
 
+void RemoteJobLink::EndIfStale() {
+  if (members_.empty() && line_.state() == Reconnector::State::kLost) {
+    End();
+  }
+}
+
 void RemoteJobLink::Tell(const std::function<void(Member&)>& what) {
   auto self = shared_from_this();
   for (Member* member : std::vector(members_.begin(), members_.end())) {

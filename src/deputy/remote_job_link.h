@@ -107,6 +107,10 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
     return line_.state() == Reconnector::State::kOpen;
   }
 
+  // Ends this link if it has neither processes nor a connection. The node's
+  // daemon may have been replaced, so the next process needs a new session.
+  void EndIfStale();
+
   // No process migrates to the node before this holds. New connections go
   // through the node's daemon, and a guest's page fault must not depend on
   // that.

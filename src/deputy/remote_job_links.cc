@@ -12,6 +12,10 @@ void RemoteJobLinks::Invalidate(std::uint32_t version) {
 
 std::shared_ptr<RemoteJobLink> RemoteJobLinks::To(
     const wire::OpenSession& request) {
+  if (auto idle = remote_jobs_.find(request.node());
+      idle != remote_jobs_.end()) {
+    idle->second->EndIfStale();
+  }
   auto& remote_job = remote_jobs_[request.node()];
   if (!remote_job) {
     remote_job = std::make_shared<RemoteJobLink>(

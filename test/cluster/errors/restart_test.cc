@@ -1,5 +1,4 @@
-// The daemon of a job's home dies or is ended, and another one is started: it
-// knows the jobs that run.
+// A daemon dies or is stopped and another one replaces it, while a job runs.
 #include <signal.h>
 
 #include <filesystem>
@@ -89,6 +88,30 @@ TEST_CASE("a new daemon knows the jobs that run", "[sample][errors]") {
 TEST_CASE("a new daemon knows the running jobs after its directory was removed",
           "[errors]") {
   CheckRestart("n1", true);
+}
+
+// Home keeps its session with a node for a while after the last process has
+// left. The node's new daemon has another port and does not know that session.
+TEST_CASE("a process migrates to a node that has just been restarted",
+          "[sample][errors]") {
+  const Cluster cluster(1);
+  Spawn spawn;
+  spawn.directory = cluster.directory();
+  spawn.out = cluster.directory() + "/out";
+  Job job(cluster, {}, kCounting, spawn);
+  REQUIRE(job.CommandPid() > 0);
+  for (int start = 0; start < 3; ++start) {
+    const ExtraNode node(cluster, {});
+    node.AwaitUp();
+    const bool has_moved = job.MoveTo("n2");
+    INFO(job.last_refusal());
+    REQUIRE(has_moved);
+    CHECK(Cluster::BodiesBelow(node.pid()).size() == 1);
+    REQUIRE(job.MoveTo("n1"));
+  }
+  std::ofstream(cluster.directory() + "/over") << "";
+  CHECK(Describe(job.front().Wait(20s)) == "exit 0");
+  CHECK(ReadAllOf(spawn.out) == "over\n");
 }
 
 }  // namespace
