@@ -171,9 +171,16 @@ void AddWhere(CLI::App& app, int& status) {
     // whether it is in one.
     request.set_any_process(process->pid != ::getppid());
     request.mutable_where()->set_pid(process->pid);
-    status = Ask(request, [](const wire::Response& response) {
-      return PrintLine(response.processes().processes(0).where());
-    });
+    auto response = AskDaemon(ControlSocketPaths(), request);
+    if (!response && !request.any_process()) {
+      // In `ssirun ssictl where`, the parent is the job's supervisor.
+      request.mutable_where()->set_pid(::getpid());
+      if (auto own = AskDaemon(ControlSocketPaths(), request)) {
+        response = std::move(own);
+      }
+    }
+    status = response ? PrintLine(response->processes().processes(0).where())
+                      : Complain(response.error().message);
   });
 }
 

@@ -393,11 +393,14 @@ std::string HomeMove::DescribeProgress() const {
   }
   const bool is_again =
       BytesTransferred() > all + all / 50;  // beyond framing overhead
-  return fmt::format("{} of {}{} transferred{}",
-                     FormatSize(is_again ? BytesTransferred()
-                                         : std::min(BytesTransferred(), all)),
-                     FormatSize(all), is_again ? " plus dirtied pages" : "",
-                     IsPreCopying() ? "; it keeps running" : "");
+  const char* state = IsPreCopying() ? "; it keeps running" : "";
+  return is_again ? fmt::format(
+                        "{} transferred for {} of memory, because dirty pages "
+                        "are resent{}",
+                        FormatSize(BytesTransferred()), FormatSize(all), state)
+                  : fmt::format("{} of {} transferred{}",
+                                FormatSize(std::min(BytesTransferred(), all)),
+                                FormatSize(all), state);
 }
 
 Nanos HomeMove::TimeLeft(migration::TimerKind kind, Nanos limit, Nanos waited) {

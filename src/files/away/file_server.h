@@ -1,7 +1,8 @@
-// Read-only FUSE file system that exposes leased and mapped home files to the
-// processes of a sandbox. The local page cache then serves repeated reads
-// without the supervisor. The sandbox starts it; HomeFileFetcher and
-// LeasedFiles add and remove the files.
+// Puts home's files into this node's page cache: a read-only FUSE file system
+// exposes leased and mapped files to the processes of a sandbox. The page cache
+// then serves repeated reads without the supervisor, and only a page cache miss
+// goes to home. The sandbox starts it; HomeFileFetcher and LeasedFiles add and
+// remove the files.
 #ifndef SSI_FILES_AWAY_FILE_SERVER_H_
 #define SSI_FILES_AWAY_FILE_SERVER_H_
 

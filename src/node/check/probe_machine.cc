@@ -30,9 +30,9 @@ namespace ssi::probes {
 
 namespace {
 
-// The oldest kernels with full and with best-effort support.
-constexpr auto kPromised = std::pair(6, 7);
-constexpr auto kBestEffort = std::pair(5, 14);
+// The oldest kernel with every optional feature, and the oldest supported one.
+constexpr auto kRecommended = std::pair(6, 7);
+constexpr auto kSupported = std::pair(5, 14);
 
 // Less than this leaves no room for a guest beside the daemons.
 constexpr std::uint64_t kLittleMemory = std::uint64_t{256} << 20;
@@ -116,11 +116,11 @@ Result<Probed> KernelVersion() {
   }
   std::string text = name.release;
   auto version = std::pair(major, minor);
-  if (version >= kPromised) {
+  if (version >= kRecommended) {
     return Probed{text};
   }
-  return Probed{text + (version >= kBestEffort
-                            ? ": best effort; 6.7 and newer are supported"
+  return Probed{text + (version >= kSupported
+                            ? ": supported, without some optional features"
                             : ": older than 5.14, not supported"),
                 Probed::Quality::kPoor};
 }

@@ -71,11 +71,6 @@ std::string ViewDirectory(const Cluster& cluster) {
   return directory;
 }
 
-// The process is in no call, and in 200 ms it did not get a CPU to stop on.
-bool OfBusyMachine(const std::string& reason) {
-  return reason.find("it is in call running") != std::string::npos;
-}
-
 void Count(const std::string& path, GuestOutcome& outcome) {
   wire::JobStats stats;
   google::protobuf::util::JsonParseOptions options;
@@ -101,7 +96,7 @@ void Count(const std::string& path, GuestOutcome& outcome) {
         ++outcome.counted_moves;
         outcome.recalls_for_signals +=
             hop.reason().contains("signals arrive faster") ? 1 : 0;
-      } else if (!over && !is_repeated && !OfBusyMachine(hop.reason())) {
+      } else if (!over && !is_repeated) {
         outcome.failed_moves.insert(hop.from() + " -> " + hop.to() + ": " +
                                     hop.reason());
       }
@@ -245,8 +240,7 @@ void GuestInMode::Hop() {
   if (Describe(moved.status) == "exit 0") {
     ++outcome_.moves;
     ++hops_;
-  } else if (!OfBusyMachine(moved.err) &&
-             moved.err.find("ended") == std::string::npos &&
+  } else if (moved.err.find("ended") == std::string::npos &&
              !Eventually([this] { return StateOf(command_) == '-'; }, 300ms)) {
     outcome_.refusals.insert(moved.err);
     ++hops_;
