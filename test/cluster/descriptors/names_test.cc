@@ -31,6 +31,7 @@ StepLog Make(const Shared& shared, Mode mode, int seed, int count) {
   StepLog steps;
   steps.status = Describe(subject.End(250s));
   steps.log = subject.out() + subject.err();
+  INFO(subject.refused());
   CHECK(subject.refused().empty());
   CHECK((mode != Mode::kHopping || subject.hops() >= 2));
   std::filesystem::remove_all(outside);

@@ -40,6 +40,7 @@ Steps Make(const ClusterWithDirectory& shared, Mode mode, int seed, int count) {
   steps.log.status = Describe(subject.End(250s));
   steps.log.log = subject.out() + subject.err();
   steps.hops = subject.hops();
+  INFO(subject.refused());
   CHECK(subject.refused().empty());
   return steps;
 }
