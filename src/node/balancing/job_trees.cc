@@ -34,6 +34,20 @@ balancer::ProcessSample ReadProcessSample(pid_t pid, pid_t parent, Nanos now) {
   return seen;
 }
 
+// A forked child that still runs its parent's program gets none.
+void IdentifyProgram(balancer::ProcessSample& seen,
+                     const balancer::JobTree::Member* known,
+                     std::uint64_t parent_exec) {
+  if (known != nullptr && seen.exec == known->exec) {
+    seen.program = known->program;
+  } else if (seen.exec != 0 && seen.exec != parent_exec) {
+    seen.program = ProgramOf(seen.pid);
+    if (seen.program.empty()) {
+      seen.exec = 0;  // the exec is not complete, so the next scan retries
+    }
+  }
+}
+
 bool IsOfAnother(pid_t pid, const JobTrees::Jobs& jobs) {
   return IsOurs(pid) || std::ranges::any_of(jobs, [pid](const auto& job) {
            return job.second.pid == pid;
@@ -59,10 +73,8 @@ std::vector<balancer::ProcessSample> JobTrees::SampleJob(
         continue;
       }
       auto seen = ReadProcessSample(pid, parent, now);
-      bool same = known != nullptr && seen.exec == known->exec;
-      bool own = seen.exec != 0 && seen.exec != execs[parent];
-      seen.program = same ? known->program : own ? ProgramOf(pid) : "";
       execs[pid] = seen.exec;
+      IdentifyProgram(seen, known, execs[parent]);
       all.push_back(std::move(seen));
     }
   };

@@ -70,7 +70,9 @@ std::string ProgramOf(const std::string& file,
 
 std::string ProgramOf(pid_t pid) {
   const std::string file = ProcLink(HostPid{pid}, "exe");
-  return file.empty() ? "" : ProgramOf(file, ReadCmdline(pid));
+  // Empty during execve(2), which publishes it after the auxiliary vector.
+  const auto arguments = ReadCmdline(pid);
+  return file.empty() || arguments.empty() ? "" : ProgramOf(file, arguments);
 }
 
 std::string ShortProgram(const std::string& program) {

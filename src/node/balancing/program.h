@@ -18,7 +18,7 @@ std::uint64_t ExecIdOf(pid_t pid);
 
 // Returns a key that identifies runs of the same program: the executable's path
 // plus, for an interpreter, the first non-option argument. Empty if the process
-// is gone.
+// is gone or in the middle of an exec.
 std::string ProgramOf(pid_t pid);
 // `arguments` includes argv[0].
 std::string ProgramOf(const std::string& file,

@@ -1,10 +1,12 @@
 #include "node/balancing/job_trees.h"
 
 #include <signal.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <catch2/catch.hpp>
 
+#include "node/balancing/program.h"
 #include "support/child.h"
 
 namespace ssi {
@@ -60,6 +62,24 @@ TEST_CASE("a job's programs and their parents are found in /proc") {
         return trees.trees().empty();
       },
       10s));
+}
+
+TEST_CASE("a script is never taken for its interpreter during the exec") {
+  for (int run = 0; run < 100; ++run) {
+    const pid_t pid = ::fork();
+    REQUIRE(pid >= 0);
+    if (pid == 0) {
+      ::execlp("mawk", "mawk", "BEGIN {for (;;) s += 1}", nullptr);
+      ::_exit(1);
+    }
+    std::string program;
+    while (!program.contains("mawk") && test::StateOf(pid) != 'Z') {
+      program = ProgramOf(pid);
+    }
+    ::kill(pid, SIGKILL);
+    ::waitpid(pid, nullptr, 0);
+    REQUIRE_THAT(program, Catch::EndsWith("mawk BEGIN {for (;;) s += 1}"));
+  }
 }
 
 }  // namespace
