@@ -30,11 +30,12 @@ void Network::Run(const NamespaceHolder& keeper,
 }
 
 Network::Network(unsigned machines) {
+  unsigned holders = 0;  // each needs a file of its own to report readiness
   auto keep = [&](std::vector<std::string> command) {
     Spawn spawn;
     spawn.command = std::move(command);
     spawn.command.insert(spawn.command.end(), kStay.begin(), kStay.end());
-    spawn.out = directory_.path() + "/" + std::to_string(machines_.size());
+    spawn.out = directory_.path() + "/" + std::to_string(holders++);
     NamespaceHolder keeper;
     keeper.process = std::make_unique<Child>(spawn);
     keeper.pid = std::to_string(keeper.process->pid());
