@@ -22,6 +22,11 @@ int DescriptorOf(const LaidOutCall& call) {
   return static_cast<int>(call.args[0]);
 }
 
+bool IsShortWrite(const LaidOutCall& call, std::int64_t result) {
+  return (call.nr == SYS_write || call.nr == SYS_writev) && result > 0 &&
+         call.buffer_count > 0 && result < call.buffers[0].length;
+}
+
 }  // namespace
 
 std::optional<std::int64_t> RefusedByDescriptor(HostPid process, HostPid caller,
@@ -40,10 +45,12 @@ std::optional<std::int64_t> RefusedByDescriptor(HostPid process, HostPid caller,
 
 std::uint8_t ReplyFlagsOf(HostPid caller, const LaidOutCall& call,
                           std::int64_t result) {
-  // Only a read that filled the whole buffer is continued.
+  // After a full piece the remote asks for the next one (pieces.h). A short
+  // write to a file is final: resuming it after a migration would raise
+  // SIGXFSZ.
   bool full = result == static_cast<std::int64_t>(supervisor::kMaxCallData);
-  // The remote then asks for the next piece (pieces.h).
-  if (full && NeverWaits(caller, DescriptorOf(call))) {
+  if ((full || IsShortWrite(call, result)) &&
+      NeverWaits(caller, DescriptorOf(call))) {
     return supervisor::kRegularFile;
   }
   bool receives_all = result > 0 &&

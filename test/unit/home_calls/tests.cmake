@@ -1,5 +1,6 @@
 ssi_test(home_calls_unit_test LABEL unit
-  SOURCES unit/home_calls/call_server_test.cc
+  SOURCES unit/home_calls/call_descriptor_test.cc
+          unit/home_calls/call_server_test.cc
           unit/home_calls/child_usage_test.cc
           unit/home_calls/cpu_timer_deadlines_test.cc
           unit/home_calls/fake_stand_in.cc

@@ -99,6 +99,12 @@ TEST_CASE("a cancelled transfer stops early, except on a regular file",
     CHECK(away.results == std::vector<std::int64_t>{kRestartNoIntr});
     CHECK_FALSE(away.forwarder.cut());
   }
+  SECTION("a file that reaches its size limit") {
+    REQUIRE(away.Reply(first.id, 10, {}, kRegularFile));
+    CHECK(away.results == std::vector<std::int64_t>{10});
+    CHECK(away.sent.empty());
+    CHECK_FALSE(away.forwarder.cut());
+  }
   SECTION("a file, of which the second piece is called off once") {
     REQUIRE(away.Reply(first.id, kPiece, {}, kRegularFile));
     auto second = away.Next();
