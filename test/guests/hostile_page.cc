@@ -39,12 +39,20 @@ int number = 0;
 std::uint64_t start = 0x300000000000;
 std::string mode;
 
-// The same call from the program's own text. The descriptors that it may have
-// made are closed again, so that the next one finds the same numbers.
+// Frees what a call may have allocated, so that the next one gets the same
+// result.
+void Release(long result) {
+  syscall(SYS_close_range, 3, ~0U, 0);
+  if (number == SYS_pkey_alloc && result > 0) {
+    syscall(SYS_pkey_free, result);
+  }
+}
+
+// The same call from the program's own text.
 long Ordinary() {
   const long result = syscall(number, 0, 0, 0, 0, 0, 0);
   const long value = result == -1 ? -errno : result;
-  syscall(SYS_close_range, 3, ~0U, 0);
+  Release(value);
   return value;
 }
 
@@ -69,7 +77,7 @@ bool CallFrom(std::uint64_t address, long want) {
   memcpy(at, kCode, sizeof kCode);
   SSI_OK(mprotect(at, kPage, PROT_READ | PROT_EXEC));
   const long got = reinterpret_cast<long (*)(int)>(at)(number);
-  syscall(SYS_close_range, 3, ~0U, 0);
+  Release(got);
   if (!Alike(got, want)) {
     SSI_EQ(got, want);
   }
