@@ -85,8 +85,10 @@ TEST_CASE("ffmpeg decodes and encodes") {
   });
 }
 
+// R's libraries can be large enough for pre-copy, during which it computes at
+// home. The run must be long in comparison.
 TEST_CASE("R reads a large table") {
-  CheckWhereverItIs({}, [](double scale) {
+  CheckWhereverItIs({.least_seconds = 15}, [](double scale) {
     return Program{
         .name = "R",
         .setup = Words(scale, 60000),
