@@ -20,6 +20,13 @@ function(ssi_program name)
   target_link_libraries(${name} PRIVATE ssi_flags ssi_sanitize ${arg_DEPS})
   if(SSI_STATIC)
     target_link_options(${name} PRIVATE -static)
+  else()
+    # `ssictl up` copies the libraries to the first, and an installation to the
+    # second. CMake would pad a separate build RPATH with empty entries, which
+    # make the loader search the working directory.
+    set_target_properties(${name} PROPERTIES
+      INSTALL_RPATH "$ORIGIN/lib;$ORIGIN/../lib/ssi/lib"
+      INSTALL_RPATH_USE_LINK_PATH ON BUILD_WITH_INSTALL_RPATH ON)
   endif()
   if(arg_SMALL)
     set_target_properties(${name} PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
@@ -40,7 +47,8 @@ function(ssi_program name)
     ssi_cold(${name})
     set_target_properties(${name} PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
   endif()
-  install(TARGETS ${name} RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
+  install(TARGETS ${name} RUNTIME_DEPENDENCY_SET libraries
+          RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 endfunction()
 
 ssi_program(ssid DEPS ssi::node ssi::mfs ssi::relay ssi::up)
@@ -68,3 +76,10 @@ set_source_files_properties(ssictl_get_criu_blob.S PROPERTIES
   OBJECT_DEPENDS "${scripts}/packages;${scripts}/get-criu")
 ssi_program(ssimon DEPS ssi::monitor ssi::node)
 ssi_program(ssi-compat DEPS ssi::compat ssi::node)
+
+if(SSI_BUNDLE_LIBRARIES)
+  install(RUNTIME_DEPENDENCY_SET libraries DESTINATION lib/ssi/lib
+    DIRECTORIES ${SSI_BUNDLE_LIBRARIES}
+    PRE_EXCLUDE_REGEXES "^(ld-linux-x86-64|lib(c|dl|m|pthread|resolv|rt|util))[.]so"
+    POST_INCLUDE_REGEXES "^${SSI_BUNDLE_LIBRARIES}/" POST_EXCLUDE_REGEXES ".")
+endif()

@@ -1,6 +1,7 @@
 #include "node/local_view.h"
 
 #include <fcntl.h>
+#include <link.h>
 #include <sched.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
@@ -9,14 +10,12 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <filesystem>
 
 #include "base/files.h"
+#include "base/paths.h"
 #include "base/unique_fd.h"
 #include "base/user_namespace.h"
-
-#ifndef CLONE_NEWTIME
-#define CLONE_NEWTIME 0x00000080  // NOLINT: the kernel's name
-#endif
 
 namespace ssi {
 
@@ -36,10 +35,27 @@ Status MakeDirectories(const std::string& path) {
   }
 }
 
+// Adds the directories that a dynamically linked build needs to execute ssid:
+// those of its libraries, and its own, to which its RPATH is relative.
+void AddLibraryDirectories(std::vector<std::string>& keep) {
+  const auto add = [](dl_phdr_info* library, std::size_t /*size*/, void* to) {
+    const std::filesystem::path path = library->dlpi_name;
+    if (path.is_absolute()) {  // not the program or the vDSO
+      auto& directories = *static_cast<std::vector<std::string>*>(to);
+      directories.push_back(path.parent_path().lexically_normal());
+      directories.push_back(ProgramDirectory());
+    }
+    return 0;
+  };
+  ::dl_iterate_phdr(add, &keep);
+}
+
 Status HideDirectories(std::vector<std::string> keep) {
+  AddLibraryDirectories(keep);
   // Outer directories first: the mount point of an inner one would otherwise
   // make the outer one look as if it had never been hidden.
   std::ranges::sort(keep);
+  keep.erase(std::ranges::unique(keep).begin(), keep.end());
   struct Kept {
     std::string path;
     UniqueFd directory;

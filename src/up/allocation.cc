@@ -7,6 +7,8 @@
 #include <cstdlib>
 #include <set>
 
+#include <fmt/ranges.h>
+
 #include "base/cpus.h"
 #include "base/files.h"
 #include "node/hosting/cgroup_limits.h"

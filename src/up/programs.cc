@@ -124,28 +124,40 @@ Result<std::string> Unpack(std::string_view first, std::string_view packed,
   return whole;
 }
 
+// Returns the program headers of the ELF file that starts with `begin`, or none
+// for other file formats.
+std::vector<Elf64_Phdr> SegmentsOf(std::string_view begin) {
+  Elf64_Ehdr header{};
+  if (begin.size() < sizeof header) {
+    return {};
+  }
+  std::memcpy(&header, begin.data(), sizeof header);
+  const std::size_t size = std::size_t{header.e_phnum} * sizeof(Elf64_Phdr);
+  if (std::memcmp(header.e_ident, ELFMAG, SELFMAG) != 0 ||
+      header.e_ident[EI_CLASS] != ELFCLASS64 ||
+      header.e_phentsize != sizeof(Elf64_Phdr) || size == 0 ||
+      header.e_phoff + size > begin.size()) {
+    return {};
+  }
+  std::vector<Elf64_Phdr> segments(header.e_phnum);
+  std::memcpy(segments.data(), begin.data() + header.e_phoff, size);
+  return segments;
+}
+
 // Returns the end of an ELF file's last segment; the kernel loads nothing
 // beyond it. `begin` holds the headers. Returns `size` for other file formats.
 std::size_t LoadedSize(std::string_view begin, std::size_t size) {
-  Elf64_Ehdr header{};
-  if (begin.size() < sizeof header) {
-    return size;
-  }
-  std::memcpy(&header, begin.data(), sizeof header);
-  std::uint64_t end =
-      header.e_phoff + std::uint64_t{header.e_phnum} * sizeof(Elf64_Phdr);
-  if (std::memcmp(header.e_ident, ELFMAG, SELFMAG) != 0 ||
-      header.e_ident[EI_CLASS] != ELFCLASS64 ||
-      header.e_phentsize != sizeof(Elf64_Phdr) || end > begin.size()) {
-    return size;
-  }
-  for (unsigned i = 0; i < header.e_phnum; ++i) {
-    Elf64_Phdr segment{};
-    std::memcpy(&segment, begin.data() + header.e_phoff + i * sizeof segment,
-                sizeof segment);
+  std::uint64_t end = 0;
+  for (const auto& segment : SegmentsOf(begin)) {
     end = std::max(end, segment.p_offset + segment.p_filesz);
   }
-  return std::min<std::size_t>(end, size);
+  return end == 0 ? size : std::min<std::size_t>(end, size);
+}
+
+bool IsDynamicallyLinked(std::string_view program) {
+  return std::ranges::any_of(SegmentsOf(program), [](const Elf64_Phdr& each) {
+    return each.p_type == PT_INTERP;
+  });
 }
 
 Result<std::string> ReadProgram(const std::string& path) {
@@ -194,9 +206,19 @@ Result<Programs> Programs::Here() {
 Result<Programs> Programs::In(const std::string& directory) {
   Programs programs;
   std::vector<std::string_view> texts;
+  Libraries paths;
   for (const char* name : kNames) {
-    SSI_ASSIGN(std::string bytes, ReadProgram(directory + "/" + name));
+    const std::string path = directory + "/" + name;
+    SSI_ASSIGN(std::string bytes, ReadProgram(path));
+    if (IsDynamicallyLinked(bytes)) {
+      SSI_ASSIGN(Libraries more, LibrariesOf(path));
+      paths.merge(more);
+    }
     programs.all_.push_back({name, std::move(bytes)});
+  }
+  for (const auto& [soname, path] : paths) {
+    SSI_ASSIGN(programs.libraries_[soname], ReadProgram(path));
+    texts.push_back(programs.libraries_[soname]);
   }
   SSI_ASSIGN(const auto criu_files, BundledCriuFiles(directory));
   for (const auto& file : criu_files) {
@@ -243,6 +265,9 @@ Result<std::shared_ptr<const std::string>> Programs::Archive() {
   std::string parcel = all_[0].bytes;
   parcel += packed;
   parcel += BytesOf(trailer);
+  if (!libraries_.empty()) {
+    parcel = WrapWithLibraries(parcel, libraries_);
+  }
   archive_ = std::make_shared<const std::string>(std::move(parcel));
   return archive_;
 }

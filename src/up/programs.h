@@ -11,14 +11,15 @@
 #include <vector>
 
 #include "base/result.h"
+#include "up/shared_libraries.h"
 
 namespace ssi::up {
 
 // The executables to copy.
 class Programs {
  public:
-  // Loads the executables in `directory`, without their debug information, and
-  // the CRIU that is bundled with them.
+  // Loads the executables in `directory`, without their debug information, the
+  // CRIU that is bundled with them, and their shared libraries, if any.
   static Result<Programs> In(const std::string& directory);
   static Result<Programs> Here();  // from this program's directory
 
@@ -26,7 +27,7 @@ class Programs {
   [[nodiscard]] const std::string& name() const { return name_; }
   // Returns the archive, building it on first use. It is a single file that
   // `cat` can receive: a runnable ssictl with the other programs appended (see
-  // UnpackPrograms).
+  // UnpackPrograms), wrapped with the libraries if ssictl needs them.
   Result<std::shared_ptr<const std::string>> Archive();
 
  private:
@@ -36,6 +37,7 @@ class Programs {
   };
   std::string name_;
   std::vector<Program> all_;  // ssictl first
+  Libraries libraries_;       // their contents
   std::shared_ptr<const std::string> archive_;
 };
 

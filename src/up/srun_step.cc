@@ -10,6 +10,8 @@
 #include <array>
 #include <cerrno>
 
+#include <fmt/ranges.h>
+
 #include "base/spawn.h"
 #include "up/allocation.h"
 

@@ -27,7 +27,11 @@ TEST_CASE("the programs sent to a machine run there", "[up]") {
   auto parcel = programs->Archive();
   REQUIRE(parcel);
   Write(directory.path() + "/new/ssictl", **parcel);
-  REQUIRE(UnpackPrograms(directory.path() + "/new", directory.path() + "/it"));
+  fs::permissions(directory.path() + "/new/ssictl", fs::perms::owner_all);
+  test::Spawn unpack;
+  unpack.command = {directory.path() + "/new/ssictl", "node", "unpack",
+                    directory.path() + "/new", directory.path() + "/it"};
+  REQUIRE(test::Describe(test::RunToEnd(unpack).status) == "exit 0");
   CHECK_FALSE(fs::exists(directory.path() + "/new"));
   for (const std::string name : kPrograms) {
     test::Spawn spawn;

@@ -6,5 +6,6 @@ ssi_test(up_test LABEL unit
 # With real shells.
 ssi_test(node_script_test LABEL unit
   SOURCES unit/up/node_script_test.cc unit/up/programs_test.cc
+          unit/up/shared_libraries_test.cc
   DEPS ssi::up ssi_test_support)
 add_dependencies(node_script_test ssid ssirun ssictl ssimon)
