@@ -41,41 +41,8 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_COMPILE_WARNING_AS_ERROR ${SSI_WERROR})
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 
-include(CheckCXXSourceCompiles)
-check_cxx_source_compiles("#include <expected>
-  #include <functional>
-  std::expected<std::move_only_function<void()>, int> both;
-  int main() {}" SSI_COMPILER_CAN)
-if(NOT SSI_COMPILER_CAN)
-  unset(SSI_COMPILER_CAN CACHE)
-  # The leading space keeps CMake from wrapping the message.
-  message(FATAL_ERROR " ${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION} "
-    "cannot build ssi: name g++ 12 or clang 19, or a newer one, in CXX")
-endif()
-
-# With static linking, one build runs on every distribution, and startup skips
-# the dynamic loader.
-option(SSI_STATIC "Link the programs statically" ON)
-if(SSI_SANITIZE)
-  set(SSI_STATIC OFF)   # a sanitizer's runtime is a shared library
-endif()
-set(CMAKE_FIND_LIBRARY_SUFFIXES .a .so)
-set(Protobuf_USE_STATIC_LIBS ON)
-set(OPENSSL_USE_STATIC_LIBS ON)
-
-find_package(Threads REQUIRED)
-find_package(Boost 1.74 REQUIRED)    # Asio; compiled once, in src/base
-find_package(Protobuf REQUIRED)
-find_package(spdlog REQUIRED)        # headers only, like fmt
-find_package(fmt REQUIRED)
-find_package(OpenSSL 3.0 REQUIRED)
-find_package(CLI11 REQUIRED)
-find_package(PkgConfig REQUIRED)
-pkg_check_modules(libseccomp REQUIRED IMPORTED_TARGET libseccomp)
-pkg_check_modules(fuse3 REQUIRED IMPORTED_TARGET fuse3)
-pkg_check_modules(libxxhash REQUIRED IMPORTED_TARGET libxxhash)
-pkg_check_modules(libzstd REQUIRED IMPORTED_TARGET libzstd)
-pkg_check_modules(ncursesw REQUIRED ncursesw tinfo)
+include(cmake/toolchain.cmake)
+include(cmake/libraries.cmake)
 
 # ---- flags for all targets except generated code ----------------------------
 add_library(ssi_flags INTERFACE)
@@ -86,7 +53,9 @@ target_compile_options(ssi_flags INTERFACE
   $<$<COMPILE_LANGUAGE:CXX>:-Wimplicit-fallthrough>
   $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-Wduplicated-cond;-Wlogical-op>)
 target_compile_definitions(ssi_flags INTERFACE
-  _GNU_SOURCE BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED)
+  _GNU_SOURCE BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED
+  # The precompiled header includes protobuf, so all its users need the same macros.
+  $<TARGET_PROPERTY:protobuf::libprotobuf,INTERFACE_COMPILE_DEFINITIONS>)
 target_include_directories(ssi_flags INTERFACE ${PROJECT_SOURCE_DIR}/src)
 
 add_library(ssi_sanitize INTERFACE)

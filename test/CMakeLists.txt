@@ -1,3 +1,7 @@
+if(POLICY CMP0174)
+  cmake_policy(SET CMP0174 NEW)   # a keyword without a value is no error
+endif()
+
 find_package(Catch2 REQUIRED)   # Debian 12: version 2, own main below
 if(Catch2_VERSION VERSION_GREATER_EQUAL 3)
   target_include_directories(Catch2::Catch2 SYSTEM INTERFACE

@@ -28,8 +28,12 @@ template auto dragonbox::to_decimal(double) noexcept
     -> dragonbox::decimal_fp<double>;
 template auto thousands_sep_impl(locale_ref) -> thousands_sep_result<char>;
 template auto decimal_point_impl(locale_ref) -> char;
-template auto locale_ref::get<std::locale>() const -> std::locale;
 }  // namespace fmt::detail
+#if FMT_VERSION < 120000
+template std::locale fmt::detail::locale_ref::get<std::locale>() const;
+#else
+template std::locale fmt::locale_ref::get<std::locale>() const;
+#endif
 template class spdlog::sinks::base_sink<spdlog::details::null_mutex>;
 template class spdlog::sinks::stdout_sink_base<
     spdlog::details::console_nullmutex>;

@@ -13,6 +13,7 @@
 #include <numeric>
 #include <set>
 
+#include <fmt/ranges.h>
 #include <spdlog/spdlog.h>
 
 #include "base/clock.h"

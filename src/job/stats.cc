@@ -1,6 +1,7 @@
 #include "job/stats.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <google/protobuf/util/json_util.h>
 
 #include "base/unique_fd.h"
@@ -10,6 +11,7 @@
 #include "process/procfs/stat_fields.h"
 #include "process/time/cpu_time.h"
 #include "proto/message.h"
+#include "proto/protobuf_versions.h"
 #include "supervisor/call_table.h"
 #include "supervisor/shared_memory.h"
 
@@ -163,10 +165,7 @@ std::string Joined(const std::vector<std::string>& words) {
 Status WriteStats(const wire::JobStats& stats, int fd) {
   wire::JobStats valid;
   (void)valid.ParseFromString(proto::Serialize(stats));
-  google::protobuf::util::JsonPrintOptions options;
-  options.add_whitespace = true;
-  options.always_print_primitive_fields = true;
-  options.preserve_proto_field_names = true;
+  const auto options = proto::JsonOptions(/*whitespace=*/true);
   std::string text;
   auto status =
       google::protobuf::util::MessageToJsonString(valid, &text, options);

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -233,7 +234,7 @@ static int choose(const char *node) {
   if (node != NULL) {
     put_bytes(&what, kMoveNode, node, strlen(node));
   }
-  put_number(&what, kMoveNextProgramOf, (uint64_t)gettid());
+  put_number(&what, kMoveNextProgramOf, (uint64_t)syscall(SYS_gettid));
   return call(kRequestMove, &what, &answer, &response);
 }
 

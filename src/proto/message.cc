@@ -3,9 +3,9 @@
 #include <memory>
 
 #include <google/protobuf/message.h>
-#include <google/protobuf/stubs/logging.h>
 
 #include "base/utf8.h"
+#include "proto/protobuf_versions.h"
 
 namespace ssi::proto {
 
@@ -53,7 +53,7 @@ void RepairTexts(Message& top) {
 
 // The first use of reflection takes milliseconds, so a trial parse comes first.
 std::string Serialize(const google::protobuf::MessageLite& message) {
-  const google::protobuf::LogSilencer quiet;
+  const LogSilencer quiet;
   std::string bytes = message.SerializeAsString();
   const std::unique_ptr<google::protobuf::MessageLite> copy(message.New());
   auto* repaired = dynamic_cast<Message*>(copy.get());

@@ -10,6 +10,8 @@
 #include <cerrno>
 #include <iterator>
 
+#include <fmt/ranges.h>
+
 #include "base/files.h"
 #include "base/shell_quote.h"
 #include "checkpoint/files/job_files.h"

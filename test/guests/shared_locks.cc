@@ -16,13 +16,25 @@ long Milliseconds(const timespec& time) {
   return time.tv_sec * 1000 + time.tv_nsec / 1000000;
 }
 
+#if __GLIBC_PREREQ(2, 30)
+constexpr clockid_t kWaitClock = CLOCK_MONOTONIC;
+int WaitUntil(sem_t* semaphore, const timespec& until) {
+  return sem_clockwait(semaphore, kWaitClock, &until);
+}
+#else
+constexpr clockid_t kWaitClock = CLOCK_REALTIME;
+int WaitUntil(sem_t* semaphore, const timespec& until) {
+  return sem_timedwait(semaphore, &until);
+}
+#endif
+
 void WaitsItsTime(sem_t* semaphore) {
   timespec until{};
-  SSI_OK(clock_gettime(CLOCK_MONOTONIC, &until));
+  SSI_OK(clock_gettime(kWaitClock, &until));
   ++until.tv_sec;
-  SSI_FAILS(sem_clockwait(semaphore, CLOCK_MONOTONIC, &until), ETIMEDOUT);
+  SSI_FAILS(WaitUntil(semaphore, until), ETIMEDOUT);
   timespec now{};
-  SSI_OK(clock_gettime(CLOCK_MONOTONIC, &now));
+  SSI_OK(clock_gettime(kWaitClock, &now));
   SSI_EQ(Milliseconds(now) >= Milliseconds(until), true);
 }
 

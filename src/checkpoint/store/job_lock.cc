@@ -8,6 +8,7 @@
 #include <array>
 #include <cerrno>
 #include <chrono>
+#include <ctime>
 #include <thread>
 
 #include <fmt/chrono.h>
@@ -29,10 +30,14 @@ std::optional<JobLockHolder> ReadJobLockHolder(int fd) {
 }
 
 std::string Describe(const std::optional<JobLockHolder>& runner) {
-  return runner
-             ? fmt::format("on {} as process {}, since {:%F %T}", runner->node,
-                           runner->pid, fmt::localtime(runner->started_at))
-             : "elsewhere";
+  if (!runner) {
+    return "elsewhere";
+  }
+  const std::time_t started_at = runner->started_at;
+  std::tm local{};
+  ::localtime_r(&started_at, &local);
+  return fmt::format("on {} as process {}, since {:%F %T}", runner->node,
+                     runner->pid, local);
 }
 
 // A job that has just been killed holds the lock until all of it has exited.

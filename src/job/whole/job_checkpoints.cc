@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include <fmt/ranges.h>
 #include <spdlog/spdlog.h>
 
 #include "checkpoint/files/directory_prescan.h"

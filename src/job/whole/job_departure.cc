@@ -9,6 +9,7 @@
 #include <span>
 #include <utility>
 
+#include <fmt/ranges.h>
 #include <spdlog/spdlog.h>
 
 #include "base/version.h"

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <google/protobuf/util/json_util.h>
 
 #include "base/files.h"
@@ -17,6 +18,7 @@
 #include "node/membership/reachable_address.h"
 #include "node/membership/self.h"
 #include "node/options.h"
+#include "proto/protobuf_versions.h"
 
 namespace ssi {
 
@@ -161,10 +163,7 @@ std::string StatsText(const wire::ProcessStatus& process) {
 namespace {
 
 std::string AsJson(const google::protobuf::Message& message, bool whitespace) {
-  google::protobuf::util::JsonPrintOptions options;
-  options.add_whitespace = whitespace;
-  options.always_print_primitive_fields = true;
-  options.preserve_proto_field_names = true;
+  const auto options = proto::JsonOptions(whitespace);
   std::string text;
   (void)google::protobuf::util::MessageToJsonString(message, &text, options);
   return text;

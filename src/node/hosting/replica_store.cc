@@ -7,6 +7,8 @@
 #include <cerrno>
 #include <filesystem>
 
+#include <fmt/ranges.h>
+
 #include "base/clock.h"
 #include "base/files.h"
 #include "base/paths.h"

@@ -1,6 +1,7 @@
 #include "checkpoint/sockets/connections.h"
 
 #include <catch2/catch.hpp>
+#include <fmt/ranges.h>
 
 namespace ssi::checkpoint {
 namespace {

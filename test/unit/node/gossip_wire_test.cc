@@ -7,11 +7,11 @@
 #include <random>
 
 #include <catch2/catch.hpp>
-#include <google/protobuf/stubs/logging.h>
 
 #include "proto/datagram.h"
 #include "proto/gossip.pb.h"
 #include "proto/message.h"
+#include "proto/protobuf_versions.h"
 
 namespace ssi {
 namespace {
@@ -180,7 +180,7 @@ TEST_CASE("an invalid datagram is rejected", "[node]") {
 }
 
 TEST_CASE("random bytes and changed datagrams do no harm", "[node]") {
-  google::protobuf::LogSilencer protobuf_says_a_lot;
+  const proto::LogSilencer quiet;
   std::mt19937_64 random(11);
   Names nodes;
   auto good = EncodeGossip(FullDatagram(nodes, 12, 20), nodes.Look(), kLimit);
