@@ -1,0 +1,45 @@
+# The build and test environment for users who cannot install system packages.
+# scripts/environment creates it in build/env.
+channels:
+  - conda-forge
+  - nodefaults
+dependencies:
+  # Toolchain. Programs built against this sysroot run on glibc 2.28 and newer.
+  - gcc 14.*
+  - gxx 14.*
+  - binutils
+  - sysroot_linux-64 2.28.*
+  - cmake >=3.25
+  - ninja
+  - make
+  - pkg-config
+  - ccache
+  # Libraries of ssi
+  - cli11
+  - fmt
+  - libboost-headers
+  - libfuse3
+  - libprotobuf
+  - libseccomp >=2.5
+  - ncurses
+  - openssl >=3
+  - spdlog >=1.14  # the solver would pair older ones with an incompatible fmt
+  - xxhash
+  - zstd
+  # To build CRIU
+  - libcap
+  - libnl
+  - libuuid
+  - protobuf-c
+  - xz
+  # To run the tests
+  - catch2
+  - procps-ng
+  - python
+  # Programs that the tests migrate or use
+  - bc
+  - bzip2
+  - gawk
+  - jq
+  - sqlite
+  - strace
