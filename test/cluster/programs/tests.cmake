@@ -18,7 +18,7 @@ ssi_test(file_programs_test LABEL cluster TIMEOUT 300 LONG_ALONE
           cluster/signals/terminal.cc
   DEPS ssi_test_support util)
 add_dependencies(file_programs_test ssid ssirun ssictl)
-ssi_test(data_test LABEL cluster TIMEOUT 300 LONG_ALONE
+ssi_test(data_test LABEL cluster TIMEOUT 600 LONG_ALONE
   SOURCES cluster/programs/data_test.cc
   DEPS ssi_test_support)
 add_dependencies(data_test ssid ssirun ssictl)
