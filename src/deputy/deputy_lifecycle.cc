@@ -18,6 +18,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "base/fault.h"
 #include "base/fd_reserve.h"
 #include "deputy/deputy.h"
 #include "home_calls/lifecycle_jobs.h"
@@ -74,8 +75,7 @@ Status Deputy::OnLifecycleRequest(std::span<const std::byte> payload) {
         AnswerComeHome(request.id(), room.error().message);
         return {};
       }
-      SSI_TRY(BeginProcess(*thread, request));
-      break;
+      return BeginProcess(*thread, request);
     case wire::LifeRequest::kEndUnborn:
       SSI_TRY(EndUnborn(*thread, request));
       break;
@@ -155,6 +155,10 @@ Status Deputy::BeginProcess(HomeThread& by, const wire::LifeRequest& request) {
       return;
     }
     const HostPid child{static_cast<pid_t>(result)};
+    if (placement_.IsOver() || !process_.session || !process_.session->Open()) {
+      DiscardNewChild(child);  // the guest is gone, and cannot fork any more
+      return;
+    }
     parent.child_pid_fd = pid_fd;
     const Status born = hooks_.born(child).InitAsChild(
         *this, {id, flags, parent.signals.mask, pid_fd});
@@ -167,6 +171,8 @@ Status Deputy::BeginProcess(HomeThread& by, const wire::LifeRequest& request) {
   };
   by.life = NewTaskJob({wanted.flags(), wanted.exit_signal()}, by.signals,
                        std::move(made));
+  by.executor.Submit(*by.life);
+  (void)fault::Hit("home.cloning");
   return {};
 }
 

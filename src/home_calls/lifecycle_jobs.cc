@@ -1,7 +1,9 @@
 #include "home_calls/lifecycle_jobs.h"
 
 #include <linux/sched.h>
+#include <signal.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 
 #include <algorithm>
 #include <array>
@@ -33,6 +35,20 @@ class NewTask final : public AgentJob {
   NewTask(const NewTaskCall& call, const ThreadSignals& signals,
           NewTaskDone made)
       : call_(call), signals_(signals), made_(std::move(made)) {}
+  NewTask(const NewTask&) = delete;
+  NewTask& operator=(const NewTask&) = delete;
+  NewTask(NewTask&&) = delete;
+  NewTask& operator=(NewTask&&) = delete;
+
+  // A thread that is killed inside clone3 reports neither a ptrace event nor a
+  // result, but the kernel has stored the pid of its child.
+  ~NewTask() override {
+    if (running_in_ != nullptr && (call_.flags & CLONE_THREAD) == 0) {
+      if (const pid_t child = DataIn(*running_in_).child; child > 0) {
+        DiscardNewChild(HostPid{child});
+      }
+    }
+  }
 
   // No stack is needed: the new task stops before its first instruction, and
   // the agent uses none.
@@ -40,7 +56,8 @@ class NewTask final : public AgentJob {
     const std::uint64_t at = Raw(window.remote_data());
     Data placed;
     placed.masks = {kAllSignals, signals_.mask};
-    placed.args.flags = call_.flags;
+    placed.args.flags = call_.flags | CLONE_PARENT_SETTID;
+    placed.args.parent_tid = at + offsetof(Data, child);
     placed.args.exit_signal = static_cast<unsigned>(call_.exit_signal);
     if ((call_.flags & CLONE_PIDFD) != 0) {
       placed.args.pidfd = at + offsetof(Data, pid_fd);
@@ -50,14 +67,14 @@ class NewTask final : public AgentJob {
     calls[0] = SetMask(at + offsetof(Data, masks));
     calls[1] = {SYS_clone3, {at + offsetof(Data, args), sizeof placed.args}, 0};
     calls[2] = SetMask(at + offsetof(Data, masks) + offsetof(Masks, before));
+    running_in_ = &window;
     return 3;
   }
 
   void Finished(AgentWindow& window) override {
-    Data data{};
-    std::memcpy(&data, window.data().data(), sizeof data);
+    running_in_ = nullptr;
     auto made = std::move(made_);  // may destroy this
-    made(window.calls()[1].result, data.pid_fd);
+    made(window.calls()[1].result, DataIn(window).pid_fd);
   }
 
  private:
@@ -65,7 +82,16 @@ class NewTask final : public AgentJob {
     Masks masks{};
     clone_args args{};
     int pid_fd = -1;
+    pid_t child = 0;
   };
+
+  static Data DataIn(AgentWindow& window) {
+    Data data{};
+    std::memcpy(&data, window.data().data(), sizeof data);
+    return data;
+  }
+
+  AgentWindow* running_in_ = nullptr;
   NewTaskCall call_;
   const ThreadSignals& signals_;
   NewTaskDone made_;
@@ -189,6 +215,20 @@ class Execute final : public AgentJob {
 };
 
 }  // namespace
+
+void DiscardNewChild(HostPid child) {
+  const Tracee tracee(child);
+  if (!tracee.WaitFor(Nanos(0))) {
+    return;  // already reaped, so the pid may be in use again
+  }
+  ::kill(Raw(child), SIGKILL);
+  // It may have inherited PTRACE_O_TRACEEXIT, and may be in that stop already.
+  (void)tracee.Continue();
+  int status = 0;
+  while (::waitpid(Raw(child), &status, __WALL) > 0 && WIFSTOPPED(status)) {
+    (void)tracee.Continue();
+  }
+}
 
 std::unique_ptr<AgentJob> NewTaskJob(const NewTaskCall& call,
                                      const ThreadSignals& signals,

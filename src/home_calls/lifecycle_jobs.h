@@ -34,6 +34,10 @@ std::unique_ptr<AgentJob> NewTaskJob(const NewTaskCall& call,
                                      const ThreadSignals& signals,
                                      NewTaskDone made);
 
+// Kills and reaps a child from NewTaskJob() that the program will never see. It
+// would otherwise stay in its first ptrace stop, with its parent's files open.
+void DiscardNewChild(HostPid child);
+
 // Returns a job that makes the thread exit.
 std::unique_ptr<AgentJob> EndThreadJob(int code);
 

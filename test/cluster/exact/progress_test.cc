@@ -206,6 +206,49 @@ stage("done"))"),
   run.FinishOnN2();
 }
 
+// Returns 0 if there is none.
+pid_t ChildOfAnyThread(pid_t pid) {
+  for (const auto& task : std::filesystem::directory_iterator(
+           "/proc/" + std::to_string(pid) + "/task")) {
+    const auto children = ChildrenOf(std::stoi(task.path().filename()));
+    if (!children.empty()) {
+      return children[0];
+    }
+  }
+  return 0;
+}
+
+TEST_CASE("a process that is killed in a fork leaves no child", "[sample]") {
+  const Cluster cluster;
+  auto launcher = StagedRun::Ssirun();
+  launcher.insert(launcher.begin(), {"env", "SSI_FAULT=home.cloning=stop"});
+  const std::string forker = GENERATE("leader", "thread");
+  const auto command = Python(R"(
+import threading, warnings
+warnings.simplefilter("ignore")
+def fork():
+    if os.fork() == 0: os._exit(0)
+stage("ready")
+fork() if sys.argv[1] == "leader" else threading.Thread(target=fork).start()
+stage("done"))",
+                              forker);
+  const StagedRun run(cluster, command, launcher);
+  run.MoveTo("n2");
+  const pid_t supervisor = ChildrenOf(run.pid()).at(0);
+  const pid_t parent = ChildrenOf(supervisor).at(0);
+  run.Release("ready");
+  REQUIRE(Eventually(
+      [&] {
+        return StateOf(supervisor) == 'T' && ChildOfAnyThread(parent) > 0;
+      },
+      60s));
+  const pid_t child = ChildOfAnyThread(parent);
+  ::kill(parent, SIGKILL);
+  ::kill(supervisor, SIGCONT);
+  CHECK(Eventually([&] { return StateOf(child) == '-'; }, 30s));
+  CHECK(Eventually([&] { return StateOf(run.pid()) == 'Z'; }, 30s));
+}
+
 TEST_CASE("a program whose name is not UTF-8 can be asked about", "[sample]") {
   const Cluster cluster(2, {"--balance"});
   const std::string program = cluster.directory() + "/caf\xe9";
