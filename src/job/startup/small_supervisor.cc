@@ -20,6 +20,7 @@
 #include "base/clock.h"
 #include "base/cpus.h"
 #include "base/exit_status.h"
+#include "base/fd_reserve.h"
 #include "base/unix_socket.h"
 #include "base/version.h"
 #include "job/front/front.h"
@@ -157,23 +158,24 @@ bool IsAlone(pid_t command) {
          fmt::format("{} ", command) == children.data();
 }
 
-// If CMD has exited and left no process behind, reaps it, reports its status to
-// the front end and returns true.
-bool HasEnded(pid_t command, const UniqueFd& front) {
+bool IsZombie(pid_t command) {
   siginfo_t info{};
+  return ::waitid(P_PID, static_cast<id_t>(command), &info,
+                  WEXITED | WNOHANG | WNOWAIT) == 0 &&
+         info.si_pid == command;
+}
+
+// Reaps CMD and sends its status to the front end.
+void ReportEnd(pid_t command, const UniqueFd& front) {
   int status = 0;
-  if (::waitid(P_PID, static_cast<id_t>(command), &info,
-               WEXITED | WNOHANG | WNOWAIT) != 0 ||
-      info.si_pid != command || !IsAlone(command) ||
-      ::waitpid(command, &status, 0) != command) {
-    return false;
+  if (::waitpid(command, &status, 0) != command) {
+    return;
   }
   if (WIFSIGNALED(status)) {
     SendToFront(front, FrontMessage::Kind::kKilled, WTERMSIG(status));
   } else {
     SendToFront(front, FrontMessage::Kind::kExited, WEXITSTATUS(status));
   }
-  return true;
 }
 
 int FailStart(const UniqueFd& front, const std::string& reason, int status) {
@@ -182,20 +184,63 @@ int FailStart(const UniqueFd& front, const std::string& reason, int status) {
   return status;
 }
 
-// Waits for CMD to exit, or executes ssi-job.
-void AwaitEnd(const SmallJob& job, const Handover& state,
-              const UniqueFd& front) {
+// ---- the handover -----------------------------------------------------------
+
+// Waits for a message or SIGCHLD, at most until ssi-job is worth loading.
+void AwaitFirstEvent(const Handover& state) {
   sigset_t children;
   sigemptyset(&children);
   sigaddset(&children, SIGCHLD);
   const UniqueFd signals(::signalfd(-1, &children, SFD_CLOEXEC));
-  std::array<pollfd, 3> ready = {pollfd{front.get(), POLLIN, 0},
+  std::array<pollfd, 3> ready = {pollfd{state.front_socket, POLLIN, 0},
                                  pollfd{state.daemon, POLLIN, 0},
                                  pollfd{signals.get(), POLLIN, 0}};
   (void)::poll(ready.data(), ready.size(), kHandoverDelayMs);
-  while (!HasEnded(state.command, front)) {
-    // Retry if the exec fails, since a shortage of resources will pass.
-    (void)HandOver(state, job.program, job.arguments);
+}
+
+// Makes ssid fail its requests to this job. ssi-job registers again, as it does
+// after the loss of a daemon.
+void Unregister(int daemon) {
+  ::shutdown(daemon, SHUT_RDWR);
+  for (char unused = 0; ::recv(daemon, &unused, 1, MSG_DONTWAIT) > 0;) {
+  }
+}
+
+// Passes the front end's signals on to CMD. Returns false if it has died.
+bool ForwardSignals(const Handover& state) {
+  FrontMessage message;
+  ssize_t size = 0;
+  while ((size = ::recv(state.front_socket, &message, sizeof message,
+                        MSG_DONTWAIT)) > 0) {
+    if (message.kind == FrontMessage::Kind::kSignal ||
+        message.kind == FrontMessage::Kind::kGroupSignal) {
+      ::kill(state.command, message.value);
+    }
+  }
+  return size < 0 && errno == EAGAIN;
+}
+
+// Executes ssi-job, and retries because a shortage of resources may pass.
+// Returns only when CMD has ended.
+void HandOverWhileRunning(const SmallJob& job, const Handover& state,
+                          const UniqueFd& front) {
+  constexpr std::uint64_t kSilentTries = 10;
+  for (std::uint64_t tries = 1;; ++tries) {
+    RaiseFileLimit();  // CMD keeps its limit
+    const Error error = HandOver(state, job.program, job.arguments);
+    if (IsZombie(state.command)) {
+      return;
+    }
+    if (tries == kSilentTries) {
+      Unregister(state.daemon);
+      PrintViaFront(front, fmt::format("ssirun: {}; the job stays on this node "
+                                       "until that succeeds\n",
+                                       error.message));
+    }
+    if (!ForwardSignals(state)) {
+      KillDescendants();
+      return;
+    }
     (void)::poll(nullptr, 0, kHandoverDelayMs);
   }
 }
@@ -237,7 +282,11 @@ int RunSmallSupervisor(const SmallJob& job, UniqueFd front,
   CloseInheritedFds({front.get(), state.daemon, job.program}, Stderr::kLetGo);
   SendToFront(front, FrontMessage::Kind::kStarted, state.command);
 
-  AwaitEnd(job, state, front);
+  AwaitFirstEvent(state);
+  if (!IsZombie(state.command) || !IsAlone(state.command)) {
+    HandOverWhileRunning(job, state, front);
+  }
+  ReportEnd(state.command, front);
   return 0;
 }
 

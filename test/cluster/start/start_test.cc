@@ -219,6 +219,35 @@ TEST_CASE("ssirun finds ssi-job next to itself or reports the missing path",
             "/ssi-job, a part of it: No such file or directory\n");
 }
 
+TEST_CASE("a job whose ssi-job cannot be executed runs on and says so",
+          "[sample]") {
+  const Cluster cluster;
+  auto spawn = cluster.Ours({});
+  spawn.directory = cluster.directory();
+  spawn.err = cluster.directory() + "/err";
+  Child job(
+      Shell("cp $(command -v ssirun) $(command -v ssi-job) . "
+            "&& chmod -x ssi-job && exec ./ssirun sleep 1000",
+            spawn));
+  REQUIRE(Eventually(
+      [&] { return ReadAllOf(spawn.err).contains("stays on this node"); },
+      60s));
+  SECTION("it can migrate once the cause is gone") {
+    std::filesystem::permissions(cluster.directory() + "/ssi-job",
+                                 std::filesystem::perms::owner_all);
+    const std::string pid = std::to_string(job.pid());
+    CHECK(Eventually(
+        [&] {
+          return cluster.Ssictl({"migrate", pid, "n2"}).status == 0;
+        },
+        60s));
+    CHECK(cluster.WaitForBodies("n2", 1));
+  }
+  SECTION("it gets signals meanwhile") {}
+  job.Kill(SIGTERM);
+  CHECK(Describe(job.Wait(60s)) == "signal 15");
+}
+
 TEST_CASE("migrating a process to its current node succeeds", "[sample]") {
   Cluster cluster;
   Job job(cluster, {"--on", "n2"}, {"sleep", "1000"});
