@@ -2,6 +2,7 @@
 // clone and clone3; and who is there by /proc and by tgkill. Argument: SECONDS.
 #include <dirent.h>
 #include <linux/futex.h>
+#include <pthread.h>
 #include <sched.h>
 #include <signal.h>
 #include <sys/mman.h>
@@ -65,13 +66,30 @@ void Numbers() {
   }
 }
 
+// pthread_detach can crash if the thread exits meanwhile (glibc bug 19951).
+void StartDetached(void* (*function)(void*), void* argument) {
+  pthread_attr_t attributes;
+  pthread_attr_init(&attributes);
+  pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
+  pthread_t unused{};
+  SSI_EQ(pthread_create(&unused, &attributes, function, argument), 0);
+  pthread_attr_destroy(&attributes);
+}
+
+void* Count(void* counter) {
+  ++*static_cast<std::atomic<int>*>(counter);
+  return nullptr;
+}
+
+void* StartAnotherAndCount(void* counter) {
+  StartDetached(Count, counter);
+  return Count(counter);
+}
+
 void Detached() {
   std::atomic<int> done = 0;
   for (int i = 0; i < 20; ++i) {
-    std::thread([&done] {
-      std::thread([&done] { ++done; }).detach();
-      ++done;
-    }).detach();
+    StartDetached(StartAnotherAndCount, &done);
   }
   while (done < 40) {
     guest::Pace(1);
