@@ -125,7 +125,10 @@ void Look() {
           faccessat(directory, name.c_str(), static_cast<int>(Random(8)), 0));
       return;
     default: {
-      const int result = fstat(directory, &info);
+      // glibc's fstat rejects a negative fd without asking the kernel.
+      const int result =
+          directory < 0 ? static_cast<int>(syscall(SYS_fstat, directory, &info))
+                        : fstat(directory, &info);
       Say("fstat", std::to_string(directory), result, Seen(info));
       return;
     }

@@ -98,6 +98,9 @@ std::optional<Place> PathCallDecoder::Name(int directory,
 }
 
 std::optional<Place> PathCallDecoder::File(int fd) const {
+  if (fd < 0) {
+    return std::nullopt;  // AT_FDCWD is no fd for fstat, fchmod and the like
+  }
   if (const auto found =
           deferred_.IsFile(fd) ? deferred_.Find(fd) : std::nullopt) {
     return names_.FindOpen(found->file.path, found->opened);
