@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <cstring>
 #include <string>
 #include <string_view>
@@ -218,7 +219,7 @@ class Execute final : public AgentJob {
 
 void DiscardNewChild(HostPid child) {
   const Tracee tracee(child);
-  if (!tracee.WaitFor(Nanos(0))) {
+  if (!tracee.WaitFor(std::chrono::nanoseconds(0))) {
     return;  // already reaped, so the pid may be in use again
   }
   ::kill(Raw(child), SIGKILL);

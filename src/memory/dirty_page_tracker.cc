@@ -232,7 +232,8 @@ void DirtyPageTracker::AddPossiblyDirty(const Vma& area,
       !ScanEach(pagemap->get(), scan, [&found](const PageRegion& region) {
         Append(region, found);
       })) {
-    found = {{area.start, area.size()}};
+    runs.push_back({area.start, area.size()});
+    return;
   }
   runs.insert(runs.end(), found.begin(), found.end());
 }
