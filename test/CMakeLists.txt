@@ -193,7 +193,8 @@ function(ssi_discover name label timeout)
   if(arg_ENVIRONMENT)
     list(APPEND properties ENVIRONMENT ${arg_ENVIRONMENT})
   endif()
-  catch_discover_tests(${name} TEST_PREFIX "${arg_PREFIX}"
+  # SKIP_IS_FAILURE keeps Catch2 3.7 and later from replacing SKIP_RETURN_CODE.
+  catch_discover_tests(${name} SKIP_IS_FAILURE TEST_PREFIX "${arg_PREFIX}"
                        TEST_SPEC ${arg_SPEC} EXTRA_ARGS ${arg_ARGUMENTS}
                        PROPERTIES ${properties})
 endfunction()

@@ -35,11 +35,13 @@ dependencies:
   # To run the tests
   - catch2
   - procps-ng
-  - python
+  - python 3.11.*  # also a workload: newer ones fork and warn differently
   # Programs that the tests migrate or use
   - bc
   - bzip2
   - gawk
+  - glpk
   - jq
-  - sqlite
+  - numpy
+  - sqlite >=3.40  # older ones overwrite the library that Python needs
   - strace

@@ -8,6 +8,7 @@
 
 #include "cluster/adopt/unmanaged_process.h"
 #include "cluster/signals/terminal.h"
+#include "support/search_path.h"
 
 namespace ssi::test {
 namespace {
@@ -19,7 +20,7 @@ std::map<std::string, std::string> OfLogin(const Cluster& cluster) {
   environment.insert({{"TERM", "dumb"},
                       {"HOME", cluster.directory()},
                       {"SHELL", "/bin/dash"},
-                      {"PATH", std::string(SSI_BIN_DIR) + ":/usr/bin:/bin"}});
+                      {"PATH", PathStartingWith(SSI_BIN_DIR)}});
   return environment;
 }
 

@@ -42,7 +42,7 @@ const char* const kReader =
 Spawn TwoReaders(const Cluster& cluster, int rounds,
                  std::vector<std::string> before) {
   Spawn spawn = cluster.Ours(std::move(before));
-  std::string one = "/usr/bin/python3 -c \"$0\" " + std::to_string(rounds);
+  std::string one = "python3 -c \"$0\" " + std::to_string(rounds);
   spawn.command.insert(
       spawn.command.end(),
       {"sh", "-c", one + " >a & a=$!; " + one + " >b & wait $a; wait",
@@ -54,8 +54,7 @@ Spawn TwoReaders(const Cluster& cluster, int rounds,
 double Evaluate(const Cluster& cluster, const std::string& stats,
                 const std::string& script) {
   Spawn spawn;
-  spawn.command = {"/usr/bin/python3", "-c", script,
-                   cluster.directory() + "/" + stats};
+  spawn.command = {"python3", "-c", script, cluster.directory() + "/" + stats};
   auto run = RunToEnd(spawn);
   INFO(run.err);
   REQUIRE(Describe(run.status) == "exit 0");
@@ -125,7 +124,7 @@ TEST_CASE("a remote process that mostly waits for home soon returns for good") {
   INFO(delay << " us one way");
   SlowLink way(delay);
   Cluster cluster(2, {"--balance"});
-  Job job(cluster, {}, {"/usr/bin/python3", "-c", kReader, "100000000"});
+  Job job(cluster, {}, {"python3", "-c", kReader, "100000000"});
   REQUIRE(job.CommandPid() > 0);
   REQUIRE(job.MoveTo("n2"));
   std::string pid = std::to_string(job.CommandPid());

@@ -35,7 +35,7 @@ with ThreadPoolExecutor(3) as pool:
     for line in pool.map(work, range(24)):
         print(line, flush=True)
 END
-/usr/bin/python3 job.py)";
+python3 job.py)";
 
 constexpr const char* kR = R"(
 cat >job.R <<'END'
@@ -71,7 +71,7 @@ if __name__ == '__main__':
     print(sum(parts), total.value, sum(parts) == total.value)
     raise SystemExit(3)
 END
-/usr/bin/python3 job.py)";
+python3 job.py)";
 
 constexpr const char* kMake = R"(
 for i in 1 2 3 4; do
@@ -180,7 +180,7 @@ print([os.wait()[1] for _ in range(3)])
 for who in range(3):
     print(open(f"sum{who}").read())
 END
-/usr/bin/python3 job.py)";
+python3 job.py)";
 
 constexpr const char* kMpi = R"(
 cat >job.py <<'END'
@@ -211,7 +211,7 @@ mpi.MPI_Finalize()
 sys.exit(0)
 END
 export OMPI_ALLOW_RUN_AS_ROOT=1 OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1
-mpirun --oversubscribe -np 2 /usr/bin/python3 job.py)";
+mpirun --oversubscribe -np 2 python3 job.py)";
 
 constexpr const char* kRCluster = R"(
 cat >job.R <<'END'
@@ -232,16 +232,16 @@ const std::vector<BatchJob>& BatchJobs() {
   static const std::vector<BatchJob> jobs = {
       {"sort", "true", kSort},
       {"xz", "xz --version", kXz},
-      {"numpy", "/usr/bin/python3 -c 'import numpy'", kNumpy},
+      {"numpy", "python3 -c 'import numpy'", kNumpy},
       {"R", "R --version", kR, true},
       {"pipeline", "true", kPipeline},
-      {"pool", "/usr/bin/python3 -c ''", kPool},
+      {"pool", "python3 -c ''", kPool},
       {"make", "make --version && g++ --version", kMake},
       {"sqlite3", "sqlite3 --version", kSqlite},
       {"script", "true", kScript},
       {"in place", "perl -e ''", kInPlace},
-      {"http", "/usr/bin/python3 -c ''", kHttp},
-      {"mpirun", "mpirun --version && /usr/bin/python3 -c ''", kMpi, true},
+      {"http", "python3 -c ''", kHttp},
+      {"mpirun", "mpirun --version && python3 -c ''", kMpi, true},
       {"R cluster", "R --version", kRCluster, true},
   };
   return jobs;
@@ -253,14 +253,14 @@ bool IsAvailable(const BatchJob& job) {
   return Describe(RunToEnd(spawn).status) == "exit 0";
 }
 
-const BatchJob& BatchJobOrSkip(const std::string& name) {
+const BatchJob& BatchJobOrSkip(std::string_view name) {
   const auto& jobs = BatchJobs();
   auto found = std::find_if(jobs.begin(), jobs.end(), [&](const BatchJob& job) {
     return job.name == name;
   });
   REQUIRE(found != jobs.end());
   if (!IsAvailable(*found)) {
-    SkipTest("this machine has no programs for " + name);
+    SkipTest("this machine has no programs for " + found->name);
   }
   return *found;
 }

@@ -5,6 +5,7 @@
 #define SSI_TEST_CLUSTER_CHECKPOINT_BATCH_JOBS_H_
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace ssi::test {
@@ -21,7 +22,7 @@ struct BatchJob {
 
 const std::vector<BatchJob>& BatchJobs();
 // Skips the test if the job's programs are missing.
-const BatchJob& BatchJobOrSkip(const std::string& name);
+const BatchJob& BatchJobOrSkip(std::string_view name);
 bool IsAvailable(const BatchJob& job);
 
 }  // namespace ssi::test

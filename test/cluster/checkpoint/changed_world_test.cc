@@ -208,7 +208,7 @@ TEST_CASE("a restart with changed attributes", "[sample]") {
        .notice = "the hard limit here is 600",
        .check = "grep -x 600 ../out"},
       {.name = "clocks and counters",
-       .job = R"sh(export -f pause await; /usr/bin/python3 -c 'if True:
+       .job = R"sh(export -f pause await; python3 -c 'if True:
            import os, resource, subprocess, time
            def read(): return (time.monotonic(), time.process_time(),
              time.thread_time(), sum(resource.getrusage(0)[:2]),
@@ -217,7 +217,7 @@ TEST_CASE("a restart with changed attributes", "[sample]") {
            before = read(); subprocess.run(["bash", "-c", "pause"])
            print([0 <= b - a < 60 for a, b in zip(before, read())])')sh"},
       {.name = "sockets whose names were removed",
-       .job = R"sh(export -f pause await; /usr/bin/python3 -c 'if True:
+       .job = R"sh(export -f pause await; python3 -c 'if True:
            import os, subprocess; from socket import *
            ends = []
            for name in os.environ["ROOT"] + "/s", os.getcwd() + "/s":

@@ -55,7 +55,7 @@ TEST_CASE("a job is saved while its threads wait", "[sample]") {
                    "checkpoints",
                    "--every",
                    "0",
-                   "/usr/bin/python3",
+                   "python3",
                    "waits.py"};
   Child front(spawn);
   REQUIRE(Eventually(

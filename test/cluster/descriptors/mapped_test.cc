@@ -60,7 +60,7 @@ TEST_CASE("a mapped file is sent page by page with its current contents",
   };
 
   Job job(cluster, {"--stats", spawn.directory + "/stats"},
-          {"/usr/bin/python3", "-I", "-c", kProgram}, spawn);
+          {"python3", "-I", "-c", kProgram}, spawn);
   REQUIRE(Eventually([&] { return ReadAllOf(spawn.out) == said; }, 20s));
   REQUIRE(job.CommandPid() > 0);
   const bool away = job.MoveTo("n2");

@@ -244,13 +244,12 @@ print syscall(8, $copy, 0, 1);  # lseek
 
 TEST_CASE("a file that a program is sending to itself keeps one position",
           "[sample]") {
-  SkipTestWithout("/usr/bin/python3");
   const ClusterWithDirectory shared;
   Spawn spawn;
   spawn.directory = shared.directory.path();
   spawn.out = spawn.directory + "/out";
   std::ofstream(spawn.directory + "/in") << std::string(100, 'x');
-  Job job(shared.cluster, {}, {"/usr/bin/python3", "-c", R"(
+  Job job(shared.cluster, {}, {"python3", "-c", R"(
 import os, socket, time
 file = os.open('in', os.O_RDONLY)
 one, other = socket.socketpair()

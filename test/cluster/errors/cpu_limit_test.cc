@@ -13,7 +13,7 @@ using Catch::Contains;
 
 // Limits itself, computes, and tells the CPU time at each SIGXCPU.
 CommandLine Limited(int soft, int hard) {
-  return {"/usr/bin/python3", "-c",
+  return {"python3", "-c",
           "import resource, signal, sys, time\n"
           "def told(number, frame):\n"
           "    print('signal at', round(time.process_time(), 2), flush=True)\n"

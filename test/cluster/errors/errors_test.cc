@@ -114,7 +114,7 @@ TEST_CASE("ssictl why gives the same reason as a refused migration",
   Spawn spawn;
   spawn.out = cluster.directory() + "/out";
   Job job(cluster, {},
-          {"/usr/bin/python3", "-c",
+          {"python3", "-c",
            "import mmap, time\n"
            "shared = mmap.mmap(-1, 4096, prot=7)\n"
            "print('ready', flush=True)\n"
@@ -139,7 +139,7 @@ TEST_CASE("a process that dispatches its own calls stays at home",
   spawn.out = cluster.directory() + "/out";
   spawn.directory = cluster.directory();
   Job job(cluster, {},
-          {"/usr/bin/python3", "-c",
+          {"python3", "-c",
            "import ctypes, os, time\n"
            "libc = ctypes.CDLL(None)\n"
            "allow = ctypes.c_char(0)\n"
@@ -217,7 +217,7 @@ TEST_CASE("garbage on the port changes nothing", "[sample][errors]") {
   std::string port = address.substr(address.rfind(':') + 1);
   Spawn garbage;
   garbage.command = {
-      "/usr/bin/python3", "-c",
+      "python3", "-c",
       "import socket, os, random, sys\n"
       "random.seed(5)\n"
       "for i in range(60):\n"
@@ -333,8 +333,7 @@ void CheckStays(const std::string& forbid, const std::string& allow,
   Cluster cluster;
   Spawn spawn;
   spawn.out = cluster.directory() + "/out";
-  Job job(cluster, {}, {"/usr/bin/python3", "-c", kInTwoSteps, forbid, allow},
-          spawn);
+  Job job(cluster, {}, {"python3", "-c", kInTwoSteps, forbid, allow}, spawn);
   auto said = [&](const std::string& text) {
     return Eventually([&] { return ReadAllOf(spawn.out) == text; }, 10s);
   };

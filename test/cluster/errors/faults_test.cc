@@ -275,7 +275,7 @@ TEST_CASE("a poll continues after an aborted migration home",
   REQUIRE(::mkfifo(spawn.in.c_str(), 0600) == 0);
   UniqueFd writer(::open(spawn.in.c_str(), O_RDWR | O_CLOEXEC));
   Job job(cluster, {},
-          {"/usr/bin/python3", "-c",
+          {"python3", "-c",
            "import select\n"
            "waits = select.poll()\n"
            "waits.register(0, select.POLLIN)\n"

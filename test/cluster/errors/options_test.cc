@@ -71,12 +71,13 @@ TEST_CASE("on a kernel that is too old each program says so in one line",
                    std::string(SSI_BIN_DIR) + "/" + program, "nodes"};
   const auto run = RunToEnd(spawn);
   CHECK(Describe(run.status) == (program == "ssirun" ? "exit 125" : "exit 1"));
-  CHECK_THAT(run.err, Catch::Matches(
+  CHECK_THAT(run.err, Catch::Matchers::Matches(
                           program +
                           ": Linux 2\\.6\\S* is too old: ssi needs 5.14 .*\n"));
   spawn.command.back() = "--version";
-  CHECK_THAT(RunToEnd(spawn).out,
-             Catch::Matches(program + " [0-9.]+ \\(commit \\S+\\)\n"));
+  CHECK_THAT(
+      RunToEnd(spawn).out,
+      Catch::Matchers::Matches(program + " [0-9.]+ \\(commit \\S+\\)\n"));
 }
 
 TEST_CASE("ssid says what to do where its port is in use", "[sample][errors]") {

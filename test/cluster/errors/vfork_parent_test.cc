@@ -19,7 +19,7 @@ using Catch::Contains;
 // Before it executes true, the child opens a fifo, which waits for a writer.
 // What follows takes as long as the file `over` is not there.
 const CommandLine kSpawning = {
-    "/usr/bin/python3", "-c",
+    "python3", "-c",
     "import os, signal, sys, time\n"
     "signal.signal(signal.SIGUSR1, lambda *_: print('signal', flush=True))\n"
     "fifo = [(os.POSIX_SPAWN_OPEN, 0, 'fifo', os.O_RDONLY, 0)]\n"

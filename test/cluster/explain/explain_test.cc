@@ -205,7 +205,7 @@ TEST_CASE("explain: perl with files and signals") {
 
 TEST_CASE("explain: python3 with threads", "[sample]") {
   CheckSubject(
-      {.command = {"/usr/bin/python3", "-I", "-c",
+      {.command = {"python3", "-I", "-c",
                    "import os, threading\n"
                    "done = [0] * 4\n"
                    "def work(k):\n"
@@ -316,7 +316,7 @@ TEST_CASE("explain: the text report uses the figures of --assume", "[sample]") {
   TemporaryDirectory directory;
   Spawn spawn;
   // mmap and ioctl, of which the table has several rows of one class.
-  spawn.command = {"/usr/bin/python3", "-I", "-c",
+  spawn.command = {"python3", "-I", "-c",
                    "import ctypes, os; ctypes.CDLL(None).ptrace(17, 0, 0, 0); "
                    "os.system('ls /'); exit(6)"};
   auto run = RunToEnd(

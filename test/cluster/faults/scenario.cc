@@ -72,7 +72,7 @@ std::span<const FaultProgram> FaultPrograms() {
         "BEGIN {for (i = 0; i < 1500000; i++) {s = (s * 31 + i) % 1000003; "
         "if (i % 10000 == 0) {print i; fflush()}} "
         "while ((getline line) > 0) n++; print n + 0, s}"}},
-      {"python3 threads", {"/usr/bin/python3", "-c", R"(
+      {"python3 threads", {"python3", "-c", R"(
 import hashlib, sys, threading
 turn = 0
 turns = threading.Condition()

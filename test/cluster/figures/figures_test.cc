@@ -313,7 +313,7 @@ TEST_CASE("a call that is notified and then comes home", "[sample]") {
   Cluster cluster;
   std::string stats = cluster.directory() + "/stats";
   Job job(cluster, {"--stats", stats, "--on", "n2"},
-          {"/usr/bin/python3", "-I", "-c",
+          {"python3", "-I", "-c",
            "import mmap, os\n"
            "f = os.open('f', os.O_RDWR | os.O_CREAT)\n"
            "os.ftruncate(f, 4096)\n"

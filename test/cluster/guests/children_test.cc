@@ -115,14 +115,14 @@ TEST_CASE("a program executed by a remote child starts at home", "[sample]") {
 TEST_CASE("a parent at home can reap a child as soon as its pidfd is ready",
           "[sample]") {
   const std::string parent = R"(
-import os, select, signal, time
+import ctypes, os, select, signal, time
 poll, children = select.poll(), {}
 for i in range(6):
     pid = os.fork()
     while pid == 0:
         if os.path.exists('end') and i % 2:
             os._exit(i)
-    fd = os.pidfd_open(pid)
+    fd = ctypes.CDLL(None).syscall(434, pid, 0)  # conda's Python has no pidfd_open
     children[fd] = (pid, i)
     poll.register(fd, select.POLLIN)
     print(pid, flush=True)
@@ -140,7 +140,7 @@ while children:
 )";
   Cluster cluster;
   Spawn spawn = Family::Output(cluster);
-  Job job(cluster, {}, {"/usr/bin/python3", "-c", parent}, spawn);
+  Job job(cluster, {}, {"python3", "-c", parent}, spawn);
   REQUIRE(Eventually([&] { return NumbersIn(spawn.out).size() == 6; }, 20s));
   for (pid_t child : NumbersIn(spawn.out)) {
     CHECK(cluster.Ssictl({"migrate", std::to_string(child), "n2"}).status == 0);

@@ -45,7 +45,7 @@ TEST_CASE("a thread whose tid a node cannot provide is created at home",
   spawn.err = cluster.directory() + "/err";
   Job job(
       cluster, {},
-      {"/usr/bin/python3", "-c",
+      {"python3", "-c",
        "import os, threading, time\n"
        "print('begins', flush=True)\n"
        "while not os.path.exists('" +

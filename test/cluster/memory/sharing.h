@@ -18,7 +18,7 @@ inline const std::string kTouches =
     std::string(SSI_GUEST_DIR) + "/shared_touches";
 inline const std::string kLitmus =
     std::string(SSI_GUEST_DIR) + "/shared_litmus";
-inline constexpr const char* kPython = "/usr/bin/python3";
+inline constexpr const char* kPython = "python3";
 // The file that a remote node maps in place of home's shared memory.
 inline constexpr const char* kFollowed = "/memfd:ssi-shared";
 

@@ -93,7 +93,7 @@ void CheckSharing(const Sharing& program) {
 
 // `step()` gives the same each time.
 Sharing Python(const std::string& modules, const std::string& text) {
-  return {"/usr/bin/python3 -c 'import " + modules + "'",
+  return {"python3 -c 'import " + modules + "'",
           "cat >job.py <<'END'\nimport os, " + modules + R"(
 def work(n): return sum(i * i for i in range(n, n + 200000))
 def repeat(step):
@@ -101,7 +101,7 @@ def repeat(step):
     open('begun', 'w').close()
     while not os.path.exists('seen'): assert step() == first
     print(first, step())
-)" + text + "\nEND\nexec /usr/bin/python3 job.py",
+)" + text + "\nEND\nexec python3 job.py",
           "python3", false};
 }
 

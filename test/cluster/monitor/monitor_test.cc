@@ -5,6 +5,7 @@
 
 #include "cluster/signals/terminal.h"
 #include "support/cluster.h"
+#include "support/search_path.h"
 
 namespace ssi::test {
 namespace {
@@ -15,7 +16,7 @@ std::map<std::string, std::string> OnTerminal(const Cluster& cluster) {
   auto environment = cluster.environment();
   environment["TERM"] = "xterm";
   environment["LC_ALL"] = "C";
-  environment["PATH"] = std::string(SSI_BIN_DIR) + ":/usr/bin:/bin";
+  environment["PATH"] = PathStartingWith(SSI_BIN_DIR);
   return environment;
 }
 

@@ -187,11 +187,11 @@ TEST_CASE("sqlite3 shares a database with a writer outside the job") {
 
 // Each of its two children maps a file without a name, alike but for its bytes.
 constexpr const char* kAlike = R"(
-import mmap, os, sys, time
+import ctypes, mmap, os, sys, time
 size = 1 << 20
 def compare(number):
     data = bytes([number]) * size
-    fd = os.memfd_create('buf')
+    fd = ctypes.CDLL(None).memfd_create(b'buf', 1)
     os.write(fd, data)
     mapped = mmap.mmap(fd, size, mmap.MAP_PRIVATE, mmap.PROT_READ)
     print('mapped', flush=True)
@@ -209,7 +209,7 @@ TEST_CASE("processes of a job map files that differ in their bytes alone",
   Cluster cluster;
   Spawn spawn;
   spawn.out = cluster.directory() + "/out";
-  Job job(cluster, {}, {"/usr/bin/python3", "-c", kAlike}, spawn);
+  Job job(cluster, {}, {"python3", "-c", kAlike}, spawn);
   REQUIRE(job.CommandPid() > 0);
   REQUIRE(Eventually([&] { return ReadAllOf(spawn.out) == "mapped\nmapped\n"; },
                      10s));
@@ -268,8 +268,7 @@ TEST_CASE("a remote program maps more files than RLIMIT_NOFILE") {
   Spawn spawn;
   spawn.out = cluster.directory() + "/out";
   spawn.err = cluster.directory() + "/err";
-  Job job(cluster, {"--on", "n2"}, {"/usr/bin/python3", "-c", kManyMapped},
-          spawn);
+  Job job(cluster, {"--on", "n2"}, {"python3", "-c", kManyMapped}, spawn);
   auto said = [&](const std::string& text) {
     (void)Eventually(
         [&] { return ReadAllOf(spawn.out) == text || !job.front().Runs(); },

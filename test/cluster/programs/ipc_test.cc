@@ -43,7 +43,7 @@ semctl($set, 0, IPC_RMID, 0);
 // Real time goes on at home, CPU time wherever it is used.
 TEST_CASE("python3: interval timers") {
   CheckInAllModes([](double scale) {
-    return Program{.name = "python3", .command = {"/usr/bin/python3", "-c", R"(
+    return Program{.name = "python3", .command = {"python3", "-c", R"(
 import signal, time
 seen = {}
 def handler(number, frame):

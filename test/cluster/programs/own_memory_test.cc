@@ -45,9 +45,8 @@ print(total, *first, sep='\n')
 
 TEST_CASE("python3 looks at its own memory") {
   CheckInAllModes([](double scale) {
-    return Program{
-        .name = "own_memory",
-        .command = {"/usr/bin/python3", "-I", "-c", kLook, Count(scale, 20)}};
+    return Program{.name = "own_memory",
+                   .command = {"python3", "-I", "-c", kLook, Count(scale, 20)}};
   });
 }
 

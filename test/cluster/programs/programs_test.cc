@@ -147,7 +147,7 @@ TEST_CASE("python3: hashing, files, select, signals") {
   CheckInAllModes([](double scale) {
     return Program{.name = "python3",
                    .setup = Words(scale, 330000),
-                   .command = {"/usr/bin/python3", "-c", R"(
+                   .command = {"python3", "-c", R"(
 import hashlib, os, select, signal, time
 seen = 0
 def handler(number, frame):

@@ -161,7 +161,7 @@ TEST_CASE("redis migrates under load") {
 }
 
 // Says and hears the memcached protocol: 4 connections in turn.
-const std::string kMemcachedClient = R"(/usr/bin/python3 -c '
+const std::string kMemcachedClient = R"(python3 -c '
 import hashlib, socket
 def ask(line, c, end):
     c[0].sendall(line)

@@ -10,7 +10,7 @@ namespace {
 
 using Kind = Program::Kind;
 
-const std::string kPython = "/usr/bin/python3";
+const std::string kPython = "python3";
 
 // Makes the file `name`.
 std::string File(const std::string& name, const std::string& text) {

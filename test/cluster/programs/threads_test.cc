@@ -36,7 +36,7 @@ TEST_CASE("sort --parallel=4") {
 TEST_CASE("python3: threads, locks, queues, timers") {
   CheckInAllModes(kQuick, [](double scale) {
     return Program{.name = "python3",
-                   .command = {"/usr/bin/python3", "-c", R"(
+                   .command = {"python3", "-c", R"(
 import hashlib, queue, sys, threading
 jobs = queue.Queue(8)
 found = {}

@@ -167,7 +167,7 @@ void CheckFaults(const std::vector<std::string>& kinds) {
   Cluster cluster;
   for (const auto& what : kinds) {
     const std::vector<std::string> kRaise = {
-        "/usr/bin/python3", "-c",
+        "python3", "-c",
         "import ctypes, faulthandler, mmap, os, sys, tempfile\n"
         "what = sys.argv[1]\n"
         "sum(range(5000000))\n"  // to be seen
@@ -293,8 +293,7 @@ for i in range(5):
     spawn.out = directory.path() + "/out";
     std::optional<Job> job;
     std::optional<Child> native;
-    const std::vector<std::string> kCommand = {"/usr/bin/python3", "-c",
-                                               kParent};
+    const std::vector<std::string> kCommand = {"python3", "-c", kParent};
     if (mode == Mode::kNative) {
       spawn.command = kCommand;
       native.emplace(spawn);

@@ -15,7 +15,7 @@ namespace {
 using namespace std::chrono_literals;
 
 std::vector<std::string> Python(const std::string& script) {
-  return {"/usr/bin/python3", "-c",
+  return {"python3", "-c",
           "import ctypes, os, select, signal, sys, time\n"
           "def say(*what): print(*what, flush=True)\n" +
               script};

@@ -10,6 +10,7 @@
 #include "cluster/signals/terminal.h"
 #include "support/cluster.h"
 #include "support/criu.h"
+#include "support/search_path.h"
 
 namespace ssi::test {
 namespace {
@@ -124,7 +125,7 @@ TEST_CASE("keys of a terminal, with a shell and without", "[sample]") {
   Cluster cluster;
   for (const std::string shell : {"", "bash"}) {
     auto environment = cluster.environment();
-    environment["PATH"] = std::string(SSI_BIN_DIR) + ":/usr/bin:/bin";
+    environment["PATH"] = PathStartingWith(SSI_BIN_DIR);
     Terminal terminal(
         shell.empty() ? std::vector<std::string>{kSsirun, kGuest}
                       : std::vector<std::string>{"/bin/bash", "--norc", "-i"},

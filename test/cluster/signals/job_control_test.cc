@@ -11,6 +11,7 @@
 
 #include "cluster/signals/terminal.h"
 #include "support/cluster.h"
+#include "support/search_path.h"
 
 namespace ssi::test {
 namespace {
@@ -123,7 +124,7 @@ class Shell {
         {"HOME", home},
         {"HISTFILE", home + "/history"},
         {"LC_ALL", "C"},
-        {"PATH", std::string(SSI_BIN_DIR) + ":/usr/bin:/bin"}};
+        {"PATH", PathStartingWith(SSI_BIN_DIR)}};
     if (cluster != nullptr) {
       environment.merge(cluster->environment());
     }

@@ -8,6 +8,7 @@
 
 #include "cluster/signals/terminal.h"
 #include "support/cluster.h"
+#include "support/search_path.h"
 
 namespace ssi::test {
 namespace {
@@ -33,7 +34,7 @@ std::string OnTerminal(const Run& run, const std::string& script,
   std::map<std::string, std::string> environment = {
       {"LC_ALL", "C"},
       {"TERM", "dumb"},
-      {"PATH", std::string(SSI_BIN_DIR) + ":/usr/bin:/bin"}};
+      {"PATH", PathStartingWith(SSI_BIN_DIR)}};
   if (run.cluster != nullptr) {
     environment.merge(run.cluster->environment());
   }

@@ -10,6 +10,7 @@
 
 #include "cluster/signals/subject.h"
 #include "cluster/signals/terminal.h"
+#include "support/search_path.h"
 
 namespace ssi::test {
 namespace {
@@ -26,7 +27,7 @@ std::map<std::string, std::string> OnTerminal(const Cluster& cluster) {
   auto environment = cluster.environment();
   environment["TERM"] = "vt100";
   environment["LC_ALL"] = "C";
-  environment["PATH"] = std::string(SSI_BIN_DIR) + ":/usr/bin:/bin";
+  environment["PATH"] = PathStartingWith(SSI_BIN_DIR);
   return environment;
 }
 
@@ -166,7 +167,7 @@ TEST_CASE("by default a program at home is not traced", "[sample]") {
 TEST_CASE("raw keys and terminal settings work remotely", "[sample]") {
   Cluster cluster;
   TemporaryDirectory directory;
-  Terminal terminal({"ssirun", "--on", "n2", "/usr/bin/python3", "-c", R"(
+  Terminal terminal({"ssirun", "--on", "n2", "python3", "-c", R"(
 import os, sys, termios, tty
 old = termios.tcgetattr(0)
 tty.setraw(0)

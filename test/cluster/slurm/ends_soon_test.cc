@@ -51,7 +51,7 @@ TEST_CASE("a stopped guest leaves a node that ends, and stays stopped",
   Cluster cluster;
   const std::string ready = cluster.directory() + "/ready";
   Job job(cluster, {"--on", "n2"},
-          {"/usr/bin/python3", "-c",
+          {"python3", "-c",
            "import os, select, signal, sys, threading, time\n"
            "signal.signal(signal.SIGHUP, lambda *_: os._exit(7))\n"
            "signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGHUP])\n"

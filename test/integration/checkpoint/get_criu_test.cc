@@ -9,6 +9,7 @@
 #include <catch2/catch.hpp>
 
 #include "support/child.h"
+#include "support/search_path.h"
 
 namespace ssi::test {
 namespace {
@@ -164,7 +165,7 @@ class Machine {
   fs::path root_;
   Child server_;
   std::string url_;
-  std::string path_ = (root_ / "bin").string() + ":/usr/bin:/bin";
+  std::string path_ = PathStartingWith(root_ / "bin");
 };
 
 void NeedTools() {

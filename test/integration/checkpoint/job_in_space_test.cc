@@ -12,6 +12,7 @@
 #include "cluster/signals/terminal.h"
 #include "support/child.h"
 #include "support/criu.h"
+#include "support/search_path.h"
 
 namespace ssi::test {
 namespace {
@@ -207,7 +208,7 @@ class Shell {
                    {"LC_ALL", "C"},
                    {"SSI_CRIU", CriuOrSkip()},
                    {"SSI_RUNTIME_DIR", directory_.path() + "/run"},
-                   {"PATH", std::string(SSI_BIN_DIR) + ":/usr/bin:/bin"}},
+                   {"PATH", PathStartingWith(SSI_BIN_DIR)}},
                   directory_.path()) {
     Line("PS1='ready> '; run='ssirun --checkpoint checkpoints'; echo be''gun");
     Sees("begun\r\n");

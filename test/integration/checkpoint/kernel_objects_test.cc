@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 
 // The same each time; it makes the file "begun", and waits for $SAVED then.
 void CheckSaved(const std::string& script) {
-  SavedJob job("cat >job.py; exec /usr/bin/python3 job.py", R"(
+  SavedJob job("cat >job.py; exec python3 job.py", R"(
 import ctypes, fcntl, mmap, os, pty, signal, sys, threading, time
 def await_saved():
     open('begun', 'w').close()
@@ -225,7 +225,7 @@ size = 4 * 4096
 libc = ctypes.CDLL(None, use_errno=True)
 libc.mmap.restype = ctypes.c_void_p
 libc.mmap.argtypes = [ctypes.c_void_p, ctypes.c_size_t] + 3 * [ctypes.c_int] + [ctypes.c_long]
-file = os.memfd_create('x')
+file = libc.memfd_create(b'x', 1)
 os.write(file, b'a' * size)
 at = libc.mmap(None, size, 3, mmap.MAP_PRIVATE, file, 0)
 own = (ctypes.c_char * size).from_address(at)
@@ -238,7 +238,7 @@ print(own[0], own[4096], own[4097], own[size - 1], 'right')
 
 // Saved again after it was made again.
 TEST_CASE("the exit status of a zombie is preserved") {
-  SavedJob job(R"(exec /usr/bin/python3 -c "
+  SavedJob job(R"(exec python3 -c "
 import os, time
 ends = 9, 15, 0, 3 << 8
 children = []

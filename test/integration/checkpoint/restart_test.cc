@@ -79,8 +79,8 @@ END)");
 // One of them in a session whose leader has ended, too.
 TEST_CASE("a large job with a memfd open") {
   SaveKillAndRestart(R"(python3 - <<'END'
-import hashlib, os
-kept = os.memfd_create("kept")
+import ctypes, hashlib, os
+kept = ctypes.CDLL(None).memfd_create(b"kept", 1)
 os.write(kept, b"inside")
 memory = bytearray(40 << 20)
 for i in range(200):
@@ -149,10 +149,10 @@ TEST_CASE("processes keep to the CPUs that they have chosen") {
 
 // Two processes share 200 MB, of which they use little: without a name, and of
 // a memfd that stays open. Each counts in both, in turn.
-constexpr const char* kSparse = R"(/usr/bin/python3 -c "
-import mmap, os, time
+constexpr const char* kSparse = R"(python3 -c "
+import ctypes, mmap, os, time
 size = 200 << 20
-fd = os.memfd_create('x')
+fd = ctypes.CDLL(None).memfd_create(b'x', 1)
 os.ftruncate(fd, size)
 both = [mmap.mmap(-1, size), mmap.mmap(fd, size)]
 for m in both:
@@ -221,6 +221,7 @@ TEST_CASE("a job continues when the disk is too small for a checkpoint") {
 
 TEST_CASE("a job restarts with its original executable after that was changed",
           "[long]") {
+  SkipTestWithout("/usr/bin/gawk");
   TemporaryDirectory programs;
   const std::string program = programs.path() + "/counter";
   std::filesystem::copy_file("/usr/bin/gawk", program);
@@ -243,7 +244,7 @@ TEST_CASE("large data that a job has mapped must be there as it was") {
   // More than any program of ours has.
   constexpr std::size_t kSize = std::size_t{64} << 20;
   std::ofstream(data) << std::string(kSize, 'x');
-  SavedJob job("/usr/bin/python3 -c \"import mmap, time; f = open('" + data +
+  SavedJob job("python3 -c \"import mmap, time; f = open('" + data +
                "'); m = mmap.mmap(f.fileno(), 0, access=mmap.ACCESS_COPY); "
                "f.close(); open('begun', 'w'); time.sleep(1); print(m[-1])\"");
   REQUIRE(job.SaveAndKill("begun", 0ms) == "saved");

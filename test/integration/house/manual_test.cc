@@ -121,6 +121,7 @@ TEST_CASE("subcommands of ssictl and their options are those of its man page",
 }
 
 TEST_CASE("the man pages have no mistakes that groff finds", "[house]") {
+  SkipTestWithout("groff");
   for (const char* page :
        {"ssid.1", "ssirun.1", "ssictl.1", "ssimon.1", "ssi.3"}) {
     Spawn groff;

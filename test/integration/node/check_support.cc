@@ -25,7 +25,7 @@ ScopedProbeOverride::~ScopedProbeOverride() {
 }
 
 const CheckResult& Find(const std::vector<CheckResult>& results,
-                        const std::string& id) {
+                        std::string_view id) {
   for (const auto& result : results) {
     if (result.id == id) {
       return result;

@@ -8,6 +8,7 @@
 #include <functional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "node/check/check.h"
@@ -27,7 +28,7 @@ class ScopedProbeOverride {
 
 // Returns the result with this id. Fails the test if there is none.
 const CheckResult& Find(const std::vector<CheckResult>& results,
-                        const std::string& id);
+                        std::string_view id);
 // Describes the results that are unexpected on a test machine, or returns "".
 std::string NotOk(const std::vector<CheckResult>& results);
 std::set<pid_t> Children();
