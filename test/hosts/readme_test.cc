@@ -31,9 +31,10 @@ TEST_CASE("the README's examples run as typed", "[hosts][sample]") {
   CHECK_THAT(run.out, Catch::Contains(" is on n2 "));
   CHECK_THAT(run.out, Catch::Contains("\nidentical\n"));
   CHECK_THAT(run.out, Catch::Contains("\nidentical again\n"));
-  CHECK_THAT(run.out, Catch::Contains(hosts.Must("a", "sha256sum numbers")));
+  CHECK_THAT(run.out, Catch::Contains(hosts.Must(
+                          "a", "cd ssi-example && sha256sum numbers")));
   CHECK_THAT(run.err, !Catch::Contains("runs at home"));
-  hosts.Must("a", "zcat part.*.gz | cmp - numbers");
+  hosts.Must("a", "cd ssi-example && zcat part.*.gz | cmp - numbers");
   CHECK(hosts.SsidOf("b") == 0);
 }
 
