@@ -85,7 +85,9 @@ bool JobRequests::IsNew(std::int32_t pid) const {
   using namespace std::chrono_literals;
   auto stat = StatFields::Read(HostPid{pid});
   auto started = stat ? stat->started() : std::nullopt;
-  if (!started || clock_.Boot() - *started >= 1s) {
+  // ssirun takes longer when it creates a checkpoint directory on NFS.
+  if (!started ||
+      clock_.Boot() - *started >= (stat->name() == kFrontName ? 10s : 1s)) {
     return false;
   }
   constexpr std::uint64_t kNotExecuted = 0x40;  // PF_FORKNOEXEC
