@@ -1,7 +1,6 @@
 #include "checkpoint/checkpoint.h"
 
 #include <fcntl.h>
-#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -192,15 +191,6 @@ Status SyncFileSystemsOf(const Manifest& manifest) {
   return {};
 }
 
-// Lowers this thread's priority so that a job that needs all CPUs comes first.
-// Skips the main thread, which has other work later and could not undo it.
-void LowerThreadPriority() {
-  constexpr int kNice = 10;
-  if (::gettid() != ::getpid()) {
-    ::setpriority(PRIO_PROCESS, 0, kNice);  // per thread on Linux
-  }
-}
-
 // Writes the pages first: the fork snapshots use extra memory until then.
 Status Write(Store& store, TakenCheckpoint taken) {
   if (taken.pages) {
@@ -296,7 +286,6 @@ Result<TakenCheckpoint> TakeCheckpoint(Store& store, BegunCheckpoint begun,
 }
 
 Status FinishCheckpoint(Store& store, TakenCheckpoint taken, unsigned keep) {
-  LowerThreadPriority();
   auto written = Write(store, std::move(taken));
   if (!written && written.error().sys_errno == ENOSPC) {
     return Fail(ErrorCode::kSystem, "the checkpoint disk is full ({})",

@@ -1,5 +1,8 @@
 #include "job/whole/job_checkpoints.h"
 
+#include <sys/resource.h>
+#include <unistd.h>
+
 #include <utility>
 
 #include <fmt/ranges.h>
@@ -11,6 +14,19 @@
 #include "checkpoint/processes/timed_waits.h"
 
 namespace ssi {
+
+namespace {
+
+// Lowers this thread's priority so that a job that needs all CPUs comes first.
+// Skips the main thread, which has other work later and could not undo it.
+void LowerThreadPriority() {
+  constexpr int kNice = 10;
+  if (::gettid() != ::getpid()) {
+    ::setpriority(PRIO_PROCESS, 0, kNice);  // per thread on Linux
+  }
+}
+
+}  // namespace
 
 Result<std::unique_ptr<JobCheckpoints>> JobCheckpoints::Begin(
     Loop& loop, const Clock& clock, Plan plan, JobQuiescer& halt,
@@ -42,7 +58,7 @@ JobCheckpoints::JobCheckpoints(Loop& loop, const Clock& clock, Plan plan,
 
 void JobCheckpoints::WaitForNext() {
   if (const Nanos every(plan_.about.settings().every()); every > Nanos(0)) {
-    timer_.Start(every, [this] { Take([](const auto& /*taken*/) {}); });
+    timer_.Start(every, [this] { Take(nullptr); });
   }
 }
 
@@ -135,8 +151,13 @@ void JobCheckpoints::Copy(const Result<checkpoint::StoppedStreams>& streams) {
 
 void JobCheckpoints::Write() {
   WarnAboutUnsavedFiles(copied_->manifest);
+  // A requested checkpoint may have a deadline, such as an allocation's end.
+  const bool is_periodic = asked_.size() == 1 && !asked_.front();
   Work(
-      [this] {
+      [this, is_periodic] {
+        if (is_periodic) {
+          LowerThreadPriority();
+        }
         return checkpoint::FinishCheckpoint(
             store_, *std::exchange(copied_, std::nullopt),
             plan_.about.settings().keep());
@@ -190,7 +211,9 @@ void JobCheckpoints::End(const Status& status) {
                           : fmt::format("the latest is number {}", last));
   }
   for (const auto& taken : std::exchange(asked_, {})) {
-    taken(result);
+    if (taken) {
+      taken(result);
+    }
   }
   WaitForNext();
 }

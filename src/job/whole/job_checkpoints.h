@@ -74,6 +74,7 @@ class JobCheckpoints {
   JobCheckpoints& operator=(JobCheckpoints&&) = delete;
 
   // If a checkpoint is already in progress, `taken` gets its result.
+  // It is null for a periodic one, which is written at a lower priority.
   void Take(OnTaken taken);
   // A checkpoint is in progress.
   [[nodiscard]] bool busy() const { return !asked_.empty(); }
