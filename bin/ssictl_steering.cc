@@ -74,7 +74,8 @@ class MigrationWatcher {
     request.mutable_why()->set_pid(process.pid);
     const auto response = AskDaemon(ControlSocketPaths(), request);
     if (response && response->why().process().state() == "moving") {
-      (void)Complain(response->why().process().last());
+      const std::string& progress = response->why().process().last();
+      (void)Complain(progress.empty() ? "still migrating" : progress);
     }
   }
 
