@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdlib>
 
 #include <catch2/catch.hpp>
 
@@ -16,6 +17,11 @@ constexpr auto kMoveLimit = 60s;
 std::vector<std::string> WithShared(std::vector<std::string> options,
                                     const std::string& directory) {
   options.insert(options.end(), {"--shared", directory});
+  // A whole job starts its programs from the node's file system, and local
+  // nodes hide /home and /tmp.
+  if (const char* tools = std::getenv("SSI_TEST_TOOLS")) {
+    options.insert(options.end(), {"--shared", tools});
+  }
   return options;
 }
 
