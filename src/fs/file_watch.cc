@@ -23,7 +23,9 @@ Status FileWatch::Begin() {
     return FailErrno(errno, "inotify");
   }
   events_ = UniqueFd(made);
-  readable_.emplace(loop_, made, [this] { Look(); });
+  // Not Look(): removing the last watch queues IN_IGNORED, and the event loop
+  // spins until that is read.
+  readable_.emplace(loop_, made, [this] { ReadEvents(); });
   return {};
 }
 
@@ -54,9 +56,12 @@ void FileWatch::Prune() {
 }
 
 void FileWatch::Look() {
-  if (files_.empty()) {
-    return;
+  if (!files_.empty()) {
+    ReadEvents();
   }
+}
+
+void FileWatch::ReadEvents() {
   constexpr std::size_t kRoom = 4096;
   alignas(inotify_event) std::array<std::byte, kRoom> events;
   for (;;) {

@@ -40,6 +40,7 @@ class FileWatch {
 
  private:
   Status Begin();
+  void ReadEvents();
   void Hear(int file, std::uint32_t events);
 
   Loop& loop_;

@@ -117,6 +117,15 @@ TEST_CASE("the supervisor of an adopted process without a first thread ends",
   CHECK(Eventually([&] { return StateOf(supervisor) == '-'; }, 60s));
 }
 
+// Home stops watching the files that the guest has closed after a second.
+TEST_CASE("home is idle while its guest sleeps", "[sample]") {
+  const Cluster cluster;
+  Job job(cluster, {"--on", "n2"}, {"sleep", "4"});
+  REQUIRE(cluster.WaitForBodies("n2", 1));
+  REQUIRE(Describe(job.front().Wait(60s)) == "exit 0");
+  CHECK(job.front().cpu_seconds() < 0.5);
+}
+
 TEST_CASE("a home without futex_waitv sleeps while a call takes long",
           "[sample]") {
   const Cluster cluster;
