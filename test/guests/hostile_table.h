@@ -80,7 +80,7 @@ class State {
     SSI_EQ(lseek(directory_, 0, SEEK_SET), 0);
     int on = 1;
     SSI_OK(ioctl(reader_, FIONBIO, &on));
-    char bytes[128];
+    char bytes[128] = {};
     while (read(reader_, bytes, sizeof bytes) > 0) {
     }
     SSI_EQ(write(writer_, bytes, 64), 64);
