@@ -35,6 +35,30 @@ Status EditImage(const std::string& path, Edit edit) {
   return WriteAll(file.get(), edited.data(), edited.size());
 }
 
+// Calls `edit` for each living thread's core-TID.img.
+template <typename Edit>
+Status EditThreads(const std::string& images, Edit edit) {
+  constexpr std::string_view kPrefix = "core-";
+  SSI_ASSIGN(const auto names, FilesBelow(images));
+  for (const std::string& name : names) {
+    if (!name.starts_with(kPrefix)) {
+      continue;
+    }
+    const auto tid = ParseNumber<pid_t>(
+        name.substr(kPrefix.size(), name.find('.') - kPrefix.size()));
+    if (!tid) {
+      return UnknownImage();
+    }
+    SSI_TRY(EditImage<criu::CoreEntry>(fmt::format("{}/{}", images, name),
+                                       [&](criu::CoreEntry& core) {
+                                         if (core.has_thread()) {
+                                           edit(HostPid{*tid}, core);
+                                         }
+                                       }));
+  }
+  return {};
+}
+
 void AdaptFile(criu::NamedFile& file, const Manifest& manifest,
                const std::map<std::string, std::string>& substitutes) {
   if (const auto found = substitutes.find(file.path());
@@ -57,19 +81,12 @@ void AdaptFile(criu::NamedFile& file, const Manifest& manifest,
 
 Status AdaptImages(const std::string& images, const Manifest& manifest,
                    const std::map<std::string, std::string>& substitutes) {
-  SSI_ASSIGN(const auto names, FilesBelow(images));
-  for (const std::string& name : names) {
-    if (!name.starts_with("core-")) {
-      continue;
+  // Without a list CRIU leaves the inherited groups alone.
+  SSI_TRY(EditThreads(images, [](HostPid /*thread*/, criu::CoreEntry& core) {
+    if (core.thread().has_credentials()) {
+      core.mutable_thread()->mutable_credentials()->clear_groups();
     }
-    // Without a list CRIU leaves the inherited groups alone.
-    SSI_TRY(EditImage<criu::CoreEntry>(
-        fmt::format("{}/{}", images, name), [](criu::CoreEntry& core) {
-          if (core.thread().has_credentials()) {
-            core.mutable_thread()->mutable_credentials()->clear_groups();
-          }
-        }));
-  }
+  }));
   return EditImage<criu::FileEntry>(
       images + "/files.img", [&](criu::FileEntry& entry) {
         // CRIU 4.2 saves an uninitialised owner for these, and fails to restore
@@ -81,6 +98,21 @@ Status AdaptImages(const std::string& images, const Manifest& manifest,
           AdaptFile(*entry.mutable_named(), manifest, substitutes);
         }
       });
+}
+
+Result<SignalMasks> BlockSignalsInImages(const std::string& images,
+                                         std::uint64_t signals) {
+  SignalMasks masks;
+  SSI_TRY(EditThreads(images, [&](HostPid thread, criu::CoreEntry& core) {
+    if (core.has_task()) {
+      masks[thread] = core.task().blocked_signals();
+      core.mutable_task()->set_blocked_signals(masks[thread] | signals);
+    } else {
+      masks[thread] = core.thread().blocked_signals();
+      core.mutable_thread()->set_blocked_signals(masks[thread] | signals);
+    }
+  }));
+  return masks;
 }
 
 }  // namespace ssi::checkpoint

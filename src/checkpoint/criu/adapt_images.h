@@ -1,11 +1,13 @@
-// Edits CRIU's core-*.img and files.img so that a restore tolerates harmless
-// changes to the environment. Called by RestoreJob.
+// Edits CRIU's core-*.img and files.img before a restore. Called by RestoreJob
+// and PreparedRestore.
 #ifndef SSI_CHECKPOINT_CRIU_ADAPT_IMAGES_H_
 #define SSI_CHECKPOINT_CRIU_ADAPT_IMAGES_H_
 
+#include <cstdint>
 #include <map>
 #include <string>
 
+#include "base/ids.h"
 #include "base/result.h"
 #include "checkpoint/manifest.pb.h"
 
@@ -17,6 +19,13 @@ namespace ssi::checkpoint {
 // files to the paths to open instead.
 Status AdaptImages(const std::string& images, const Manifest& manifest,
                    const std::map<std::string, std::string>& substitutes);
+
+using SignalMasks = std::map<HostPid, std::uint64_t>;  // by thread
+
+// Makes CRIU restore every thread with `signals` blocked as well. Returns the
+// original masks.
+Result<SignalMasks> BlockSignalsInImages(const std::string& images,
+                                         std::uint64_t signals);
 
 }  // namespace ssi::checkpoint
 

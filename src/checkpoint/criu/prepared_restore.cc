@@ -1,13 +1,18 @@
 #include "checkpoint/criu/prepared_restore.h"
 
+#include <signal.h>
+
 #include <algorithm>
 #include <chrono>
 #include <iterator>
 #include <thread>
 
+#include "checkpoint/criu/adapt_images.h"
 #include "checkpoint/criu/kerndat_cache.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/stopped_job.h"
+#include "process/signals/signal_queues.h"
+#include "process/tracing/tracee.h"
 
 namespace ssi::checkpoint {
 
@@ -32,6 +37,15 @@ Status AwaitStop(HostPid root) {
   return {};
 }
 
+// The thread must be in a group stop, to which it returns by itself.
+Status SetMaskOfStopped(HostPid thread, std::uint64_t mask) {
+  const Tracee tracee(thread);
+  SSI_TRY(tracee.Seize(0));
+  SSI_TRY(tracee.Wait());
+  SSI_TRY(tracee.SetSignalMask(mask));
+  return tracee.Detach();
+}
+
 }  // namespace
 
 Result<std::unique_ptr<PreparedRestore>> PreparedRestore::Begin(
@@ -54,12 +68,22 @@ PreparedRestore::~PreparedRestore() {
 }
 
 Result<HostPid> PreparedRestore::Restore(const std::string& images) {
+  // The kernel may deliver other pending signals before CRIU's SIGSTOP. Their
+  // frames would be overwritten when the stacks' pages are installed later
+  // (InstallPages). CRIU sends SIGTSTP instead to a suspended process.
+  SSI_ASSIGN(const SignalMasks masks,
+             BlockSignalsInImages(images, ~SignalBit(SIGTSTP)));
   auto root = criu_->Restore(images, streams_);
   criu_.reset();
   place_.WaitForCriu();
-  if (root) {
-    SSI_TRY(AwaitStop(*root));
+  if (!root) {
+    return root;
   }
+  SSI_TRY(AwaitStop(*root));
+  for (const auto& [thread, mask] : masks) {
+    SSI_TRY(SetMaskOfStopped(thread, mask));
+  }
+  SSI_TRY(AwaitStop(*root));
   return root;
 }
 

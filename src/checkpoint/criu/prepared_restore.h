@@ -34,7 +34,9 @@ class PreparedRestore {
   PreparedRestore(PreparedRestore&&) = delete;
   PreparedRestore& operator=(PreparedRestore&&) = delete;
 
-  // Calls CriuClient::Restore and waits for CRIU to exit. Call only once.
+  // Calls CriuClient::Restore and waits for CRIU to exit. Afterwards the job
+  // is stopped, with its signals still pending. Modifies `images`. Call only
+  // once.
   Result<HostPid> Restore(const std::string& images);
 
  private:
