@@ -123,6 +123,24 @@ Status ResendData(const TcpSocket& to, const TcpSocket& from,
   return {};
 }
 
+Result<std::string> ReceiveUntilEof(const TcpSocket& to) {
+  const auto end = std::chrono::steady_clock::now() + kResendTimeout;
+  std::string data;
+  std::string chunk(kMoreRoom, '\0');
+  while (std::chrono::steady_clock::now() < end) {
+    const ssize_t n = ::recv(to.fd(), chunk.data(), chunk.size(), MSG_DONTWAIT);
+    if (n > 0) {
+      data.append(chunk, 0, static_cast<std::size_t>(n));
+    } else if (n == 0 || errno != EAGAIN) {
+      return data;
+    } else {
+      std::this_thread::sleep_for(kArrival);
+    }
+  }
+  return Fail(ErrorCode::kRetry, "a client of {} is still sending",
+              InWords(to.BoundAddress()));
+}
+
 Status AwaitPeerClose(const TcpSocket& to) {
   for (int i = 0; i < kTriesToFit; ++i) {
     const unsigned state = to.State();

@@ -22,6 +22,10 @@ Result<std::string> PeekInFlightData(const TcpSocket& to, const TcpSocket& from,
 Status ResendData(const TcpSocket& to, const TcpSocket& from,
                   std::string_view data);
 
+// Consumes all data of a peer that has shut down its side. Unlike peeking, this
+// works if the data exceeds the receive buffer.
+Result<std::string> ReceiveUntilEof(const TcpSocket& to);
+
 // Waits until all data and the FIN of a closed peer have arrived.
 Status AwaitPeerClose(const TcpSocket& to);
 

@@ -142,6 +142,10 @@ Status ConnectToListener(const TcpConnection& saved, std::string_view data,
   const ScopedNonBlocking now(client);
   SSI_TRY(BindAgain(client, AddressOf(one), keeps_port));
   const int refused = client.Connect(listener);
+  if (refused == EADDRNOTAVAIL && keeps_port) {
+    // The old connection lingers on this machine, with the same four-tuple.
+    return ConnectToListener(saved, data, false);
+  }
   if ((refused != 0 && refused != EINPROGRESS) || !AwaitConnected(client)) {
     return FailErrno(refused, "reconnect to {}", InWords(listener));
   }

@@ -258,7 +258,7 @@ Status Save::Accept(const HeldSocket& listener) {
   SSI_ASSIGN(TcpSocket accepted, listener.socket.Accept());
   const TcpAddress from = accepted.Peer();
   const TcpAddress at = accepted.BoundAddress();
-  TcpConnection& saved = *manifest_.add_connections();
+  TcpConnection saved;
   saved.set_kind(TcpConnection::NOT_ACCEPTED);
   SetAddress(at, *saved.mutable_other());
   TcpEnd& client = *saved.mutable_one();
@@ -270,19 +270,17 @@ Status Save::Accept(const HeldSocket& listener) {
   if (of_job == sockets_.end()) {
     SetAddress(from, client);
     client.set_sends_no_more(true);
-    if (auto ended = AwaitPeerClose(accepted); !ended) {
-      manifest_.mutable_connections()->RemoveLast();
-      return ended;
-    }
-    SSI_ASSIGN(std::string unread, accepted.Peek());
-    Add(unread, client);
-    return {};
+  } else {
+    Describe(of_job->second, client);
   }
-  Describe(of_job->second, client);
   SSI_ASSIGN(std::string unread,
-             PeekInFlightData(accepted, of_job->second.socket,
-                              client.sends_no_more()));
+             client.sends_no_more()
+                 ? ReceiveUntilEof(accepted)
+                 : PeekInFlightData(accepted, of_job->second.socket, false));
   Add(unread, client);
+  accepted.Disconnect();  // a reset leaves no TIME_WAIT on the client's port
+  // Only now: requeueing the connection without its data would hide the loss.
+  *manifest_.add_connections() = std::move(saved);
   return {};
 }
 

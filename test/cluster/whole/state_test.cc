@@ -151,6 +151,28 @@ TEST_CASE("pending connections migrate with their job exactly once",
   CheckSameMoved({{"perl", "-e", kNotAccepted}, "perl"});
 }
 
+// Each client sends more than the receive buffer holds, and then its FIN.
+constexpr const char* kFullBacklog = R"(
+import os, socket, time
+listener = socket.create_server(('127.0.0.1', 0))
+listener.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 16384)
+data = os.urandom(1 << 20)
+clients = [socket.create_connection(listener.getsockname()) for _ in range(2)]
+sent = [client.send(data, socket.MSG_DONTWAIT) for client in clients]
+clients[0].close()
+clients[1].shutdown(socket.SHUT_WR)
+open('ready', 'w').close()
+while not os.path.exists('go'):
+    time.sleep(0.02)
+for size in sent:
+    print(listener.accept()[0].makefile('rb').read() == data[:size])
+)";
+
+TEST_CASE("pending connections keep data that exceeds their receive buffer",
+          "[sample]") {
+  CheckSameMoved({{"python3", "-c", kFullBacklog}, "python3"});
+}
+
 // As a linker and the next line of a Makefile. On one machine the job that
 // leaves has the file open, too.
 constexpr const char* kWritesPrograms = R"(
@@ -167,6 +189,51 @@ until (-e 'go') {
 TEST_CASE("a program that a job was writing during migration can be executed",
           "[sample]") {
   CheckSameMoved({{"perl", "-e", kWritesPrograms}, "perl"});
+}
+
+// The timer is so fast that a signal is pending at every restore. Its frame
+// goes on a stack that, like a thread's, arrives apart from CRIU's images.
+constexpr const char* kFrequentSignals = R"(
+import ctypes, os, signal, struct, time
+stack = ctypes.create_string_buffer(4 << 20)
+assert ctypes.CDLL(None).sigaltstack(
+    struct.pack('PiN', ctypes.addressof(stack), 0, len(stack)), None) == 0
+signal.signal(signal.SIGALRM, lambda *_: None)
+signal.setitimer(signal.ITIMER_REAL, 0.01, 0.01)
+open('ready', 'w').close()
+while not os.path.exists('go'):
+    ctypes.memset(ctypes.addressof(stack) + len(stack) - 32768, 1, 32768)
+    time.sleep(0.001)
+signal.setitimer(signal.ITIMER_REAL, 0)
+)";
+
+TEST_CASE("a signal pending during whole-job migration leaves stacks intact",
+          "[sample]") {
+  CheckSameMoved({{"python3", "-c", kFrequentSignals}, "python3"});
+}
+
+constexpr const char* kSignalMasks = R"(
+import os, signal, threading, time
+masks = [[signal.SIGUSR1], [], [signal.SIGTRAP, signal.SIGRTMAX]]
+barrier = threading.Barrier(len(masks), lambda: open('ready', 'w').close())
+def work(i):
+    signal.pthread_sigmask(signal.SIG_SETMASK, masks[i])
+    barrier.wait()
+    while not os.path.exists('go'):
+        time.sleep(0.01)
+    masks[i] = sorted(signal.pthread_sigmask(signal.SIG_BLOCK, []))
+threads = [threading.Thread(target=work, args=[i]) for i in (1, 2)]
+for thread in threads:
+    thread.start()
+work(0)
+for thread in threads:
+    thread.join()
+print(masks)
+)";
+
+TEST_CASE("each thread keeps its signal mask in whole-job migration",
+          "[sample]") {
+  CheckSameMoved({{"python3", "-c", kSignalMasks}, "python3"});
 }
 
 // Threads write to memory all the time, and check it.
