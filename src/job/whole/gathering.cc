@@ -114,6 +114,7 @@ void Gathering::RestoreDeadlines(checkpoint::Manifest& about) const {
 
 void Gathering::LetGo() {
   state_ = State::kFree;
+  timer_.Stop();
   for (Deputy* deputy : deputies_()) {
     auto place = places_.find(deputy->pid());
     if (place != places_.end()) {

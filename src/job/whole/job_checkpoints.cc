@@ -210,12 +210,20 @@ void JobCheckpoints::End(const Status& status) {
                 last == 0 ? "there is none yet"
                           : fmt::format("the latest is number {}", last));
   }
+  Answer(result);
+  WaitForNext();
+}
+
+void JobCheckpoints::OnCommandExited() {
+  Answer(Fail(ErrorCode::kGone, "the job has ended"));
+}
+
+void JobCheckpoints::Answer(const Result<Taken>& result) {
   for (const auto& taken : std::exchange(asked_, {})) {
     if (taken) {
       taken(result);
     }
   }
-  WaitForNext();
 }
 
 }  // namespace ssi

@@ -76,6 +76,8 @@ class JobCheckpoints {
   // If a checkpoint is already in progress, `taken` gets its result.
   // It is null for a periodic one, which is written at a lower priority.
   void Take(OnTaken taken);
+  // Fails the outstanding requests. Destroy this object afterwards.
+  void OnCommandExited();
   // A checkpoint is in progress.
   [[nodiscard]] bool busy() const { return !asked_.empty(); }
 
@@ -101,6 +103,7 @@ class JobCheckpoints {
   void Copy(const Result<checkpoint::StoppedStreams>& streams);
   void Write();
   void End(const Status& status);
+  void Answer(const Result<Taken>& result);
   void WarnAboutClients();
   void WarnAboutUnsavedFiles(const checkpoint::Manifest& manifest);
 

@@ -29,6 +29,19 @@ void JobQuiescer::Begin(const std::string& reason,
                    [this](const Status& together) { StopAll(together); });
 }
 
+void JobQuiescer::Cancel() {
+  if (!std::exchange(then_, nullptr)) {
+    return;
+  }
+  prepare_ = nullptr;
+  timer_.Stop();
+  if (still_) {
+    End();
+  } else {
+    LetGo();
+  }
+}
+
 void JobQuiescer::StopAll(const Status& together) {
   if (!together) {
     LetGo();

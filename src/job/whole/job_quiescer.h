@@ -51,6 +51,8 @@ class JobQuiescer {
   // !Holds().
   void Begin(const std::string& reason, std::function<Status()> prepare,
              OnQuiesced then);
+  // Abandons a Begin() that has not called back yet, and resumes the job.
+  void Cancel();
   void RestoreDeadlines(checkpoint::Manifest& about) const {
     gathering_.RestoreDeadlines(about);
   }

@@ -150,6 +150,12 @@ void NamespacedJob::OnEnded(bool well) {
     request.mutable_copy()->set_directory(job_.options.checkpoints.directory);
     job_.link->Ask(std::move(request), [](const auto& /*response*/) {});
   }
+  if (quiescer_) {
+    quiescer_->Cancel();  // its callbacks point into the objects below
+  }
+  if (checkpoints_) {
+    checkpoints_->OnCommandExited();
+  }
   checkpoints_.reset();
   departure_.reset();
   on_settled_ = nullptr;

@@ -1,5 +1,7 @@
-// A refused migration leaves a thread traced while it is in a timed wait. A
-// checkpoint must not wait for that timeout.
+// Tests checkpoints that have to wait for the job's processes to come home or
+// to leave a system call.
+#include <signal.h>
+
 #include <algorithm>
 #include <chrono>
 #include <fstream>
@@ -39,6 +41,8 @@ for thread in threads:
 os._exit(5)
 )";
 
+// A refused migration leaves a thread traced while it is in a timed wait. A
+// checkpoint must not wait for that timeout.
 TEST_CASE("a job is saved while its threads wait", "[sample]") {
   const std::string criu = CriuOrSkip();
   Cluster cluster;
@@ -76,6 +80,62 @@ TEST_CASE("a job is saved while its threads wait", "[sample]") {
   const std::string out = ReadAllOf(spawn.out);
   CHECK_THAT(out,
              Catch::Contains("poll True") && Catch::Contains("epoll True"));
+}
+
+// Migrates the job's process of this name, and returns its pid.
+pid_t MoveNamed(const Cluster& cluster, const Child& front,
+                const std::string& name, const std::string& node) {
+  std::vector<pid_t> found;
+  REQUIRE(Eventually(
+      [&] {
+        found = DescendantsOf(front.pid());
+        std::erase_if(found, [&](pid_t pid) { return NameOf(pid) != name; });
+        return !found.empty() &&
+               cluster.Ssictl({"migrate", std::to_string(found[0]), node})
+                       .status == 0;
+      },
+      30s));
+  REQUIRE(cluster.SeenComputing(node));
+  return found[0];
+}
+
+constexpr const char* kExitsDuringRecall = R"sh(
+perl -e '1 until -e "end"; open(my $file, ">", "survived")' >/dev/null 2>&1 &
+exec python3 -c 'while True: pass'
+)sh";
+
+TEST_CASE("a command may exit while a checkpoint recalls its children",
+          "[sample]") {
+  const std::string criu = CriuOrSkip();
+  const Cluster cluster(3);
+  const TemporaryDirectory directory;
+  Spawn spawn =
+      cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "--checkpoint",
+                    "saved", "--every", "0", "sh", "-c", kExitsDuringRecall});
+  spawn.directory = directory.path();
+  spawn.environment["SSI_CRIU"] = criu;
+  spawn.environment["MALLOC_PERTURB_"] = "85";  // exposes use after free
+  Child front(spawn);
+  const pid_t command = MoveNamed(cluster, front, "python3", "n2");
+  MoveNamed(cluster, front, "perl", "n3");
+  const std::vector<pid_t> supervisors = ChildrenOf(cluster.daemon("n3"));
+  for (const pid_t supervisor : supervisors) {
+    ::kill(supervisor, SIGSTOP);
+  }
+  Child saving(cluster.Ours({std::string(SSI_BIN_DIR) + "/ssictl", "checkpoint",
+                             std::to_string(front.pid())}));
+  CHECK(cluster.WaitForBodies("n2", 0));
+  ::kill(command, SIGKILL);
+  CHECK(Eventually([&] { return ::kill(command, 0) != 0; }, 30s));
+  for (const pid_t supervisor : supervisors) {
+    ::kill(supervisor, SIGCONT);
+  }
+  CHECK(Describe(saving.Wait(30s)) == "exit 1");
+  std::ofstream(directory.path() + "/end") << "";
+  CHECK(Describe(front.Wait(30s)) == "signal 9");
+  CHECK(Eventually(
+      [&] { return std::ifstream(directory.path() + "/survived").good(); },
+      30s));
 }
 
 }  // namespace
