@@ -82,9 +82,10 @@ void CpuLimit::Reach(const rlimit& limit, Nanos used) {
     ::kill(Raw(pid_), SIGKILL);
     return;
   }
-  ::kill(Raw(pid_), SIGXCPU);
+  // The handler must see the raised limit.
   rlimit later{limit.rlim_cur + 1, limit.rlim_max};
   (void)::prlimit(Raw(pid_), RLIMIT_CPU, &later, nullptr);
+  ::kill(Raw(pid_), SIGXCPU);
   ScheduleCheck(kMinWait);
 }
 
