@@ -5,6 +5,7 @@
 //   SSI_TEST_SEED=N whole_moves_test
 #include <algorithm>
 #include <filesystem>
+#include <map>
 #include <memory>
 #include <random>
 
@@ -168,14 +169,15 @@ class Wanderers {
         jobs_, [&](const auto& job) { return job.get() == &one; });
     INFO((*its)->kind.name << ", last on " << (*its)->where);
     const auto end = (*its)->job.front().Wait(kJourneyLimit);
-    CheckSame(Undisturbed((*its)->kind).result,
-              ResultIn((*its)->directory, end));
+    const auto native = native_.try_emplace(one.kind.name, one.kind).first;
+    CheckSame(native->second.result, ResultIn((*its)->directory, end));
     jobs_.erase(its);
   }
 
   static constexpr unsigned kNodes = 4;
   std::mt19937& random_;
   std::vector<BatchJob> kinds_;
+  std::map<std::string, Undisturbed> native_;  // by kind
   SharedCluster cluster_{kNodes};
   std::vector<std::unique_ptr<One>> jobs_;
   std::size_t next_ = 0;
