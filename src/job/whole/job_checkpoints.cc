@@ -215,6 +215,7 @@ void JobCheckpoints::End(const Status& status) {
 }
 
 void JobCheckpoints::OnCommandExited() {
+  work_.reset();  // waits until the directory is no longer being written
   Answer(Fail(ErrorCode::kGone, "the job has ended"));
 }
 

@@ -98,6 +98,7 @@ bool InterruptedRun::SaveAndKill(std::chrono::milliseconds moment,
         cluster_.Ssictl({"checkpoint", std::to_string(front.pid())}, kLimit);
   } while (IsUnknown(saved) && front.Runs());  // its node hears of it soon
   if (IsUnknown(saved) || saved.err.ends_with(": the job has ended\n")) {
+    CHECK(front.Wait(kLimit));
     return false;
   }
   INFO("ssictl checkpoint: " << saved.out << saved.err);
