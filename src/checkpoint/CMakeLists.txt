@@ -91,6 +91,7 @@ ssi_library(checkpoint COLD
     files/renamed_files.cc
     processes/resource_limits.cc
     store/job_lock.cc
+    store/layout.cc
     files/save_files.cc
     streams/saved_streams.cc
     store/scratch_directory.cc

@@ -19,6 +19,7 @@
 #include "checkpoint/processes/timed_waits.h"
 #include "checkpoint/sockets/tcp_restore.h"
 #include "checkpoint/store/directories.h"
+#include "checkpoint/store/layout.h"
 #include "checkpoint/store/packing.h"
 #include "checkpoint/streams/pty_buffers.h"
 
@@ -31,9 +32,7 @@ class UnpackedImages {
  public:
   static Result<UnpackedImages> Make(const Store& store, unsigned number,
                                      const Manifest& manifest) {
-    // If this process is killed, Store::Begin removes names of this form.
-    UnpackedImages images(
-        fmt::format("{}/.{}.images", store.directory(), number));
+    UnpackedImages images(TemporaryPath(store.directory(), number, "images"));
     SSI_TRY(RemoveDirectory(images.directory_));
     if (::mkdir(images.directory_.c_str(), 0700) != 0) {
       return FailErrno(errno, "create {}", images.directory_);
@@ -70,7 +69,7 @@ class UnpackedImages {
 // Saves CRIU's log for debugging, since the image directory is about to be
 // removed. Returns a suffix for the error message.
 std::string KeepLog(const std::string& images, const Store& store) {
-  const std::string kept = store.directory() + "/restart.log";
+  const std::string kept = store.directory() + "/ssi-restart.log";
   ::unlink(kept.c_str());
   return CopyFile(images + "/restore.log", kept)
              ? fmt::format("; criu's log is {}", kept)

@@ -22,13 +22,14 @@
 #include "base/unix_socket.h"
 #include "checkpoint/criu/find_criu.h"
 #include "checkpoint/criu/kerndat_cache.h"
-#include "checkpoint/store/job_lock.h"
+#include "checkpoint/store/layout.h"
 #include "checkpoint/store/scratch_directory.h"
 #include "fs/file_stat.h"
 #include "job/startup/run_supervisor.h"
 #include "job/stats.h"
 #include "job/whole/directory_metadata.h"
 #include "relay/home_end.h"
+#include "relay/lock_checkpoints.h"
 #include "relay/memory_server.h"
 #include "relay/shared_log.h"
 
@@ -49,35 +50,6 @@ constexpr Nanos kYieldLimit = 10s;  // the kernel frees a job's memory
 int Milliseconds(Nanos time) {
   return static_cast<int>(
       std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
-}
-
-Result<std::optional<checkpoint::JobLock>> LockCheckpoints(
-    const CheckpointOptions& wanted) {
-  if (wanted.directory.empty()) {
-    return std::nullopt;
-  }
-  SSI_ASSIGN(auto copy, wanted.restart ? LockForRestart(wanted.directory)
-                                       : LockForNewJob(wanted.directory));
-  return std::optional(std::move(copy));
-}
-
-// Warns if the lock cannot rule out a second instance of the job.
-void WarnAboutLock(const checkpoint::JobLock& copy,
-                   const std::string& directory, const UniqueFd& front) {
-  if (!copy.is_locked()) {
-    PrintViaFront(
-        front, fmt::format(
-                   "ssirun: the file system of {} does not support locks: make "
-                   "sure that this job is not running on another machine\n",
-                   directory));
-  }
-  if (copy.before() && copy.before()->node != NodeName()) {
-    PrintViaFront(front,
-                  fmt::format("ssirun: the job last ran on {}, which has not "
-                              "recorded its exit{}\n",
-                              copy.before()->node,
-                              copy.is_locked() ? "; its lock is free" : ""));
-  }
 }
 
 std::string WithoutName(std::string_view line) {
@@ -153,10 +125,7 @@ Status Generations::Run(JobOptions options, const UniqueFd& front,
   SSI_ASSIGN(auto criu, checkpoint::FindCriu());  // fail early
   SSI_ASSIGN(UniqueFd proc, Open("/proc", O_RDONLY | O_DIRECTORY));
   options.node_proc = proc.get();
-  SSI_ASSIGN(auto copy, LockCheckpoints(options.checkpoints));
-  if (copy) {
-    WarnAboutLock(*copy, options.checkpoints.directory, front);
-  }
+  SSI_ASSIGN(const auto lock, LockCheckpoints(options.checkpoints, front));
   Generations generations(std::move(options), front, mask, criu.path);
   SSI_TRY(generations.Prepare());
   SSI_ASSIGN(Generation first, generations.StartLocal());
@@ -439,7 +408,7 @@ Result<std::optional<Generations::Generation>> Generations::RunOne(
     return next;
   }
   if (relay.ended_well() && !options_.checkpoints.directory.empty()) {
-    MarkJobFinished(options_.checkpoints.directory);
+    checkpoint::MarkJobFinished(options_.checkpoints.directory);
   }
   if (!relay.goes_back()) {
     return std::nullopt;

@@ -18,6 +18,7 @@
 #include "checkpoint/restart.h"
 #include "checkpoint/space/fork_into.h"
 #include "checkpoint/space/namespace_criu_launcher.h"
+#include "checkpoint/store/layout.h"
 #include "checkpoint/streams/saved_streams.h"
 #include "relay/file_plan.h"
 #include "relay/scratch.h"
@@ -33,11 +34,6 @@ checkpoint::JobLockHolder ThisLockHolder() {
   return {NodeName(), ::getppid(), ::time(nullptr)};  // the front end
 }
 
-// This file marks a successful exit; the checkpoints are then no longer needed.
-std::string FinishedMarkerPath(const std::string& directory) {
-  return directory + "/ended";
-}
-
 }  // namespace
 
 std::string NodeName() {
@@ -50,8 +46,7 @@ Result<checkpoint::JobLock> LockForNewJob(const std::string& directory) {
   SSI_ASSIGN(auto store, Store::OpenToWrite(directory));
   SSI_ASSIGN(auto copy, checkpoint::JobLock::Lock(directory, ThisLockHolder()));
   SSI_ASSIGN(auto numbers, store.Numbers());
-  if (!numbers.empty() &&
-      ::access(FinishedMarkerPath(directory).c_str(), F_OK) == 0) {
+  if (!numbers.empty() && checkpoint::IsJobFinished(directory)) {
     SSI_TRY(store.Prune(0));
   } else if (!numbers.empty()) {
     return Fail(
@@ -60,18 +55,14 @@ Result<checkpoint::JobLock> LockForNewJob(const std::string& directory) {
         "resumes that job; a new job needs its own directory",
         directory, ShellQuote(directory));
   }
-  ::unlink(FinishedMarkerPath(directory).c_str());
+  checkpoint::MarkJobUnfinished(directory);
   return copy;
-}
-
-void MarkJobFinished(const std::string& directory) {
-  (void)Open(FinishedMarkerPath(directory), O_WRONLY | O_CREAT, 0600);
 }
 
 Result<checkpoint::JobLock> LockForRestart(const std::string& directory) {
   SSI_TRY(Store::OpenToRead(directory));  // requires a checkpoint
   SSI_ASSIGN(auto copy, checkpoint::JobLock::Lock(directory, ThisLockHolder()));
-  ::unlink(FinishedMarkerPath(directory).c_str());
+  checkpoint::MarkJobUnfinished(directory);
   return copy;
 }
 

@@ -34,8 +34,6 @@ std::string NodeName();
 // removes. LockForRestart, for a restart, requires a checkpoint.
 Result<checkpoint::JobLock> LockForNewJob(const std::string& directory);
 Result<checkpoint::JobLock> LockForRestart(const std::string& directory);
-// Records that the job has exited with status 0.
-void MarkJobFinished(const std::string& directory);
 
 // The checkpoint is validated and prepared outside the job's namespaces, and
 // restored inside them.

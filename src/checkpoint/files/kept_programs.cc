@@ -44,6 +44,14 @@ std::string DraftOf(const std::string& path) {
   return path + ".new";
 }
 
+// Whether `name` is that of a copy or of its draft.
+bool IsNameOfCopy(const std::string& name) {
+  const std::string hash =
+      name.substr(0, name.find_first_not_of("0123456789abcdef"));
+  return hash.size() == 2 * kSha256Size &&
+         (name == hash || name == DraftOf(hash));
+}
+
 }  // namespace
 
 bool IsWorthKeeping(int fd, std::uint64_t size) {
@@ -125,14 +133,15 @@ std::string KeptPrograms::PathOf(const KeptProgram& program) const {
 }
 
 Status KeptPrograms::RemoveOthers(const std::set<std::string>& used) const {
-  std::set<std::string> names = {std::string(kHashesName)};
+  std::set<std::string> names;
   for (const auto& hash : used) {
     names.insert(ToHex(hash));
   }
   std::error_code error;
   for (const auto& entry :
        std::filesystem::directory_iterator(directory_, error)) {
-    if (!names.contains(entry.path().filename())) {
+    const std::string name = entry.path().filename();
+    if (IsNameOfCopy(name) && !names.contains(name)) {
       std::filesystem::remove(entry.path(), error);
     }
   }

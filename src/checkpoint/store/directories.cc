@@ -33,6 +33,19 @@ Status SyncDirectories(const std::string& directory) {
                : SyncPath(directory);
 }
 
+Result<std::vector<std::string>> NamesIn(const std::string& directory) {
+  std::vector<std::string> names;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(directory, error), end;
+       !error && at != end; at.increment(error)) {
+    names.push_back(at->path().filename());
+  }
+  if (error) {
+    return FailErrno(error.value(), "{}", directory);
+  }
+  return names;
+}
+
 Result<std::vector<std::string>> FilesBelow(const std::string& directory) {
   std::vector<std::string> files;
   std::error_code error;

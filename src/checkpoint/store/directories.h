@@ -16,6 +16,7 @@ namespace ssi::checkpoint {
 Status SyncPath(const std::string& path);
 // Syncs `directory` and its subdirectories, deepest first.
 Status SyncDirectories(const std::string& directory);
+Result<std::vector<std::string>> NamesIn(const std::string& directory);
 // Returns the sorted relative paths of all regular files under `directory`.
 Result<std::vector<std::string>> FilesBelow(const std::string& directory);
 // Whether `path`, received from another node, is relative and cannot escape its

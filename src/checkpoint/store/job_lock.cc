@@ -29,6 +29,13 @@ std::optional<JobLockHolder> ReadJobLockHolder(int fd) {
              : ParseJobLockHolder({text.data(), static_cast<std::size_t>(n)});
 }
 
+// Whether the file has contents that ssi did not write. A crash can leave
+// zeros.
+bool HasForeignText(int fd) {
+  char first = 0;
+  return ::pread(fd, &first, 1, 0) == 1 && first != 0 && !ReadJobLockHolder(fd);
+}
+
 std::string Describe(const std::optional<JobLockHolder>& runner) {
   if (!runner) {
     return "elsewhere";
@@ -89,6 +96,10 @@ Result<JobLock> JobLock::Lock(const std::string& directory,
     return Fail(ErrorCode::kDenied, "the job of {} is already running, {}",
                 directory, Describe(ReadJobLockHolder(file.get())));
   }
+  if (HasForeignText(file.get())) {
+    return Fail(ErrorCode::kInvalid, "{} is not ssi's lock file: move it aside",
+                path);
+  }
   auto before = ReadJobLockHolder(file.get());
   if (!is_locked && before && before->node == runner.node && before->pid > 0 &&
       before->pid != runner.pid && ::kill(before->pid, 0) == 0) {
@@ -107,7 +118,7 @@ Result<JobLock> JobLock::Lock(const std::string& directory,
 }
 
 JobLock::~JobLock() {
-  if (file_.valid()) {
+  if (file_.valid() && !HasForeignText(file_.get())) {
     (void)!::ftruncate(file_.get(), 0);
   }
 }

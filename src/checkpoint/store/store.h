@@ -18,7 +18,7 @@ namespace ssi::checkpoint {
 // The layout of the directory that the user has chosen:
 //
 //   12/          a complete checkpoint; the highest number is the newest
-//   .13.4711/    a checkpoint that process 4711 is writing
+//   .13.ssi-47/  a checkpoint that process 47 is writing
 //   kept/        the executables, libraries and inputs of all checkpoints
 //   lock         names the process that runs the job (job_lock.h)
 //   ended        exists once the job has exited with status 0
@@ -28,6 +28,7 @@ namespace ssi::checkpoint {
 // Threads:    one.
 // Invariants: a numbered directory is complete, unless damaged externally.
 //             Writing a checkpoint, successfully or not, never changes another.
+//             Entries that ssi did not create are left alone (layout.h).
 // Errors:     user-readable, naming the directory.
 class Store {
  public:

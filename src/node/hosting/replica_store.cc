@@ -15,6 +15,7 @@
 #include "checkpoint/manifest.h"
 #include "checkpoint/store/directories.h"
 #include "checkpoint/store/hex.h"
+#include "checkpoint/store/layout.h"
 #include "checkpoint/store/packing.h"
 #include "checkpoint/store/store.h"
 #include "fs/file_hash.h"
@@ -33,10 +34,10 @@ constexpr std::string_view kPrograms = "kept/";
 // Temporary paths, which the next writer removes if this one is killed
 // (checkpoint/store/store.h).
 std::string IncomingPath(const std::string& job, unsigned number) {
-  return fmt::format("{}/.{}.coming", job, number);
+  return checkpoint::TemporaryPath(job, number, "coming");
 }
 std::string IncomingProgramsPath(const std::string& job, unsigned number) {
-  return fmt::format("{}/.{}.programs", job, number);
+  return checkpoint::TemporaryPath(job, number, "programs");
 }
 
 Result<std::vector<std::string>> Begin(const std::string& job, unsigned number,

@@ -19,6 +19,11 @@ constexpr auto kLimit = 30s;
 constexpr const char* kFunctions = R"(
 await() { until [ -e "$ROOT/$1" ]; do sleep .02; done; }
 pause() { : >"$ROOT/paused"; await go; }
+unlocked() {
+  local store=$SAVED/.ssi-checkpoints
+  [ -d "$store" ] || store=$SAVED
+  flock "$store/lock" "$@"
+}
 list() {
   find . -printf '%p %y %m %n %l\n' | sort
   find . -type f -size -30M -exec cksum {} + | sort
@@ -54,10 +59,9 @@ class World {
                       (situation_.has_old_files ? 1100ms : 0ms);
     REQUIRE(Eventually([&] { return std::chrono::steady_clock::now() >= aged; },
                        kLimit));
-    Spawn spawn =
-        Bash(situation_.start,
-             {Ssirun(), "--on", "n2", "--checkpoint", root_ + "/saved",
-              "--every", "0", "bash", root_ + "/job"});
+    Spawn spawn = Bash(situation_.start,
+                       {Ssirun(), "--on", "n2", "--checkpoint", Checkpoints(),
+                        "--every", "0", "bash", root_ + "/job"});
     spawn.err = "/dev/null";
     Child job(spawn);
     REQUIRE(Eventually(
@@ -76,13 +80,13 @@ class World {
     job.Kill(SIGKILL);
     REQUIRE(job.Wait(kLimit));
     REQUIRE(cluster_.WaitForBodies("n2", 0));
-    Must("flock ../saved/lock touch ../go ../end");
+    Must("unlocked touch ../go ../end");
   }
 
   void Restart() const {
     Must(situation_.change);
     const std::vector<std::string> ssirun = {Ssirun(), "--restart",
-                                             root_ + "/saved"};
+                                             Checkpoints()};
     if (!situation_.refused.empty()) {
       const std::string before = Must("list; cat ../out");
       const Output refused = RunToEnd(Bash(situation_.refused, ssirun));
@@ -95,11 +99,14 @@ class World {
     CHECK(Describe(run.status) == "exit 7");
     CHECK_THAT(run.err, Catch::Contains(situation_.notice));
     Must(situation_.check);
-    Must("flock ../saved/lock chmod -R u+rwX $ROOT $NATIVE");
+    Must("unlocked chmod -R u+rwX $ROOT $NATIVE");
   }
 
  private:
   static std::string Ssirun() { return std::string(SSI_BIN_DIR) + "/ssirun"; }
+  [[nodiscard]] std::string Checkpoints() const {
+    return root_ + "/" + situation_.checkpoints;
+  }
 
   // `arguments` get /dev/null as standard output unless `command` says
   // otherwise.
@@ -111,6 +118,7 @@ class World {
     Spawn spawn = cluster_.Ours(std::move(arguments));
     spawn.directory = root_ + "/work";
     spawn.environment["ROOT"] = root_;
+    spawn.environment["SAVED"] = Checkpoints();
     spawn.environment["NATIVE"] = base_ + "/native";
     spawn.environment["TMPDIR"] = root_ + "/scratch/1";
     return spawn;

@@ -16,6 +16,7 @@ struct Situation {
   // The job is checkpointed where it calls `pause`. `list` prints everything in
   // its directory.
   std::string job;
+  std::string checkpoints = "saved";           // relative to $ROOT
   std::string start = R"(exec "$@" >../out)";  // with ssirun as "$@"
   bool has_old_files = false;  // files from `setup` predate the job
   bool runs_on = false;        // killed at its end, not in its pause

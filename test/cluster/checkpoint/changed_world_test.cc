@@ -287,6 +287,17 @@ TEST_CASE("a restart with another scratch directory", "[sample]") {
   });
 }
 
+TEST_CASE("checkpoints among the job's own files", "[sample]") {
+  CheckSituations({
+      {.name = "the job uses the same names in the same directory",
+       .job = R"sh(mkdir 100 kept; echo 1 | tee 100/U kept/U lock ended; pause
+         mkdir 1; echo 2 | tee -a 1/U 100/U; grep -r . *)sh",
+       .checkpoints = "work",
+       .runs_on = true,
+       .restart = kRollBack},
+  });
+}
+
 }  // namespace
 
 }  // namespace ssi::test

@@ -12,6 +12,7 @@
 
 #include "checkpoint/files/copy_file.h"
 #include "checkpoint/store/job_lock.h"
+#include "checkpoint/store/layout.h"
 #include "checkpoint/store/packing.h"
 #include "checkpoint/store/scratch_directory.h"
 #include "support/child.h"
@@ -139,7 +140,7 @@ TEST_CASE("a writer that is killed harms nothing, and the next one clears up") {
     ::kill(::getpid(), SIGKILL);
   }
   ::waitpid(child, nullptr, 0);
-  std::string left = fmt::format("{}/.2.{}", one.directory(), child);
+  std::string left = fmt::format("{}/.2.ssi-{}", one.directory(), child);
   REQUIRE(fs::exists(left + "/half"));
   CHECK(one.Numbers() == std::vector<unsigned>{1});
   REQUIRE(one.store().Begin());
@@ -269,6 +270,32 @@ TEST_CASE("without locks scratch directories work and none is removed") {
     REQUIRE(second);
     CHECK(::access(first->path().c_str(), F_OK) == 0);
   });
+}
+
+TEST_CASE("pruning leaves the user's entries in place") {
+  WithOne one;
+  const fs::path path =
+      fs::path(one.directory()) / GENERATE("1/U", "2", "2/U", "100/manifest",
+                                           "100/files/U", ".1.old/U", ".1.5/U",
+                                           ".1.images/U", ".3.swp", "kept/U");
+  fs::create_directories(path.parent_path());
+  WriteTo(path, "a result of the program");
+  REQUIRE(TakeOne(one.store(), "second"));
+  CHECK(one.Numbers().size() == 2);
+  REQUIRE(one.store().Prune(0));
+  CHECK(one.Numbers().empty());
+  CHECK(test::ReadAllOf(path) == "a result of the program");
+}
+
+TEST_CASE("the user's files are not taken for the lock or the end marker") {
+  const test::TemporaryDirectory directory;
+  const std::string path = directory.path() + GENERATE("/lock", "/ended");
+  CHECK(ChooseStore(directory.path(), {}) == directory.path());
+  WriteTo(path, "mine");
+  CHECK(ChooseStore(directory.path(), {}) != directory.path());
+  (void)JobLock::Lock(directory.path(), {"n1", 1, 1});
+  MarkJobUnfinished(directory.path());
+  CHECK(test::ReadAllOf(path) == "mine");
 }
 
 }  // namespace
