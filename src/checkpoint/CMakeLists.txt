@@ -40,6 +40,7 @@ ssi_library(checkpoint COLD
     memory/conversions.cc
     files/copy_file.cc
     files/compare_files.cc
+    files/store_paths.cc
     criu/criu_client.cc
     criu/adapt_images.cc
     criu/criu_messages.cc

@@ -92,6 +92,23 @@ void UseKeptCopies(const Store& store, const Manifest& manifest,
   });
 }
 
+// A rollback must not touch the checkpoints that it reads from.
+void OmitStore(const Store& store, const Manifest& manifest,
+               std::vector<Difference>& differences) {
+  if (differences.empty()) {
+    return;
+  }
+  const StorePaths paths(store.directory());
+  const std::set<std::string> listed = paths.ListedIn(manifest);
+  std::erase_if(differences, [&](const Difference& one) {
+    return (one.other_type != 0 && one.kind != Difference::Kind::kMode &&
+            paths.LeadsThere(one.path)) ||
+           std::ranges::any_of(listed, [&one](const std::string& path) {
+             return IsInOrBelow(one.path, path);
+           });
+  });
+}
+
 }  // namespace
 
 bool BeginsAsSaved(const Manifest& manifest, const std::string& path) {
@@ -136,6 +153,7 @@ Result<std::vector<Difference>> CompareFiles(const Store& store,
   FindRenames(manifest, now, differences);
   UseKeptCopies(store, manifest, differences);
   std::ranges::move(entries, std::back_inserter(differences));
+  OmitStore(store, manifest, differences);
   return differences;
 }
 

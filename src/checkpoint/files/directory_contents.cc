@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include <array>
@@ -14,7 +15,6 @@
 #include <climits>
 
 #include "base/unique_fd.h"
-#include "checkpoint/files/rollback_backup.h"
 #include "checkpoint/files/silly_name.h"
 #include "checkpoint/files/sparse_files.h"
 #include "fs/marker_files.h"
@@ -40,6 +40,12 @@ std::optional<struct statx> StatEntry(int directory, const char* name,
     return std::nullopt;
   }
   return info;
+}
+
+bool IsAmong(const StorePaths& store, const struct statx& info) {
+  return S_ISDIR(info.stx_mode) &&
+         store.HasInode(makedev(info.stx_dev_major, info.stx_dev_minor),
+                        info.stx_ino);
 }
 
 // Adds the entry `name` of `directory`; `path` is the entry's full path.
@@ -84,10 +90,7 @@ void RemoveBelow(const std::string& path, Entries& entries) {
 }  // namespace
 
 bool DirectoryWalk::SkipsPath(const std::string& path) const {
-  return IsSillyName(path.c_str()) ||
-         (!left_out_.empty() && path.starts_with(left_out_) &&
-          (IsInOrBelow(path, left_out_) ||
-           IsInOrBelow(path, RollbackBackup::RootFor(left_out_)))) ||
+  return IsSillyName(path.c_str()) || left_out_.HasName(path) ||
          std::string_view(path)
              .substr(path.rfind('/') + 1)
              .starts_with(kMarkerPrefix);
@@ -115,7 +118,7 @@ Status DirectoryWalk::AddDirectory(const std::string& directory, int flags,
     std::string path = directory == "/" ? "/" : directory + "/";
     path += name;
     auto info = SkipsPath(path) ? std::nullopt : StatEntry(at, entry->d_name);
-    if (!info) {
+    if (!info || IsAmong(left_out_, *info)) {
       continue;
     }
     AddEntry(at, entry->d_name, path, own->stx_mnt_id, *info, contents);
@@ -176,7 +179,7 @@ Status DirectoryWalk::RescanPath(const std::string& path,
   RemoveBelow(path, contents.others);
   auto info = StatEntry(AT_FDCWD, path.c_str());
   auto directory = StatEntry(AT_FDCWD, DirectoryOf(path).c_str(), 0);
-  if (!info || !directory) {
+  if (!info || !directory || IsAmong(left_out_, *info)) {
     return {};
   }
   AddEntry(AT_FDCWD, path.c_str(), path, directory->stx_mnt_id, *info,

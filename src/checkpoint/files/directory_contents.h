@@ -11,6 +11,7 @@
 
 #include "base/result.h"
 #include "checkpoint/files/job_files.h"
+#include "checkpoint/files/store_paths.h"
 #include "checkpoint/manifest.pb.h"
 
 namespace ssi::checkpoint {
@@ -52,7 +53,7 @@ class DirectoryWalk {
                       DirectoryContents& contents,
                       std::vector<std::string>& below) const;
 
-  std::string left_out_;
+  StorePaths left_out_;
   OnDirectory on_directory_;
 };
 

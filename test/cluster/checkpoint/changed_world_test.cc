@@ -295,6 +295,12 @@ TEST_CASE("checkpoints among the job's own files", "[sample]") {
        .checkpoints = "work",
        .runs_on = true,
        .restart = kRollBack},
+      {.name = "they are reached through a symbolic link",
+       .setup = "ln -s work ../link",
+       .job = "echo 1 >table; pause; echo 2 >>table; cat table",
+       .checkpoints = "link/saved",
+       .runs_on = true,
+       .restart = kRollBack},
   });
 }
 

@@ -35,16 +35,15 @@ class SavedDirectory {
   SavedDirectory(SavedDirectory&&) = delete;
   SavedDirectory& operator=(SavedDirectory&&) = delete;
 
-  void Take(std::uint64_t limit) {
+  void Take(std::uint64_t limit) { Take(limit, store_.directory()); }
+  void Take(std::uint64_t limit, const std::string& left_out) {
     auto draft = store_.Begin();
     REQUIRE(draft);
     Manifest manifest;
     const HostPid self{::getpid()};
-    REQUIRE(SaveFiles({{directory()},
-                       store_.directory(),
-                       SystemClock().Real().count(),
-                       limit},
-                      std::span(&self, 1), *draft, manifest));
+    REQUIRE(SaveFiles(
+        {{directory()}, left_out, SystemClock().Real().count(), limit},
+        std::span(&self, 1), *draft, manifest));
     REQUIRE(draft->Finish(manifest));
   }
   [[nodiscard]] const std::string& directory() const {
@@ -213,6 +212,12 @@ TEST_CASE("a file too large to save is named and cannot be rolled back") {
     REQUIRE(differences.size() == 1);
     CHECK_FALSE(differences[0].can_be_undone);
   }
+}
+
+TEST_CASE("checkpoints that a manifest lists are not the job's files") {
+  SavedDirectory saved;
+  saved.Take(1 << 20, "");
+  CHECK(saved.Compare().empty());
 }
 
 }  // namespace
