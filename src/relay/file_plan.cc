@@ -97,6 +97,13 @@ std::vector<Difference> MovedIn(const Manifest& manifest,
   });
 }
 
+// Another program may have reused the name, and a tmpfs can hold users' files.
+bool IsOwnSharedMemory(const Difference& difference) {
+  const auto now = checkpoint::StatRegularFile(difference.path);
+  return DirectoryOf(difference.path) == "/dev/shm" &&
+         (!now || now->inode == difference.inode_then);
+}
+
 // Removes from `differences` those that need no decision by the user.
 void PlanAlwaysRestored(const Manifest& manifest, ChangedFiles changed,
                         const checkpoint::OtherWriters& others,
@@ -107,15 +114,15 @@ void PlanAlwaysRestored(const Manifest& manifest, ChangedFiles changed,
         !manifest.temporary_directory().empty() &&
         IsInOrBelow(one.path, manifest.temporary_directory());
     const OutputAction output = ChooseOutputAction(manifest, one, others);
-    one.is_disposable =
-        is_temporary || (one.is_memory && checkpoint::IsOnTmpfs(one.path));
+    const bool is_in_ram = one.is_memory && checkpoint::IsOnTmpfs(one.path);
+    one.is_disposable = is_temporary || (is_in_ram && IsOwnSharedMemory(one));
     if (!is_temporary && output == OutputAction::kSettled) {
       continue;
     }
     if (!is_temporary && output == OutputAction::kNone &&
         others.AnyWritesTo(one.path)) {
       theirs.push_back(std::move(one));
-    } else if (one.is_disposable || output == OutputAction::kPutBack ||
+    } else if (is_temporary || is_in_ram || output == OutputAction::kPutBack ||
                (one.is_memory && changed != ChangedFiles::kAsIs)) {
       plan.always_restored.push_back(std::move(one));
     } else {

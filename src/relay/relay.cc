@@ -245,7 +245,11 @@ void Relay::OnSupervisor() {
 }
 
 void Relay::Forward() {
+  const bool is_due = pending_ && streams_.Reached(due_);
   for (auto& output : streams_.outputs()) {
+    if (is_due) {
+      output.Flush();
+    }
     if (output.TakeDifference()) {
       PrintViaFront(front_,
                     "ssirun: the job's output differs from what it wrote "
@@ -257,7 +261,7 @@ void Relay::Forward() {
     PrintViaFront(front_, fmt::format("ssirun: output of the job is lost: {}\n",
                                       failure->message));
   }
-  if (!pending_ || !streams_.Reached(due_)) {
+  if (!is_due) {
     return;
   }
   if (pending_->kind == FrontKind::kSettle) {

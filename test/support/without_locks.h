@@ -16,14 +16,14 @@
 
 namespace ssi::test {
 
-// Makes flock(2) fail with `error` in `action` and its children. A filter
+// Makes a system call fail with `error` in `action` and its children. A filter
 // cannot be removed, so `action` runs in its own thread.
 template <typename Action>
-auto WithoutLocks(unsigned error, Action action) {
+auto WithFailingCall(unsigned call, unsigned error, Action action) {
   auto filtered = [&] {
     std::array<sock_filter, 4> rules = {{
         {BPF_LD | BPF_W | BPF_ABS, 0, 0, offsetof(seccomp_data, nr)},
-        {BPF_JMP | BPF_JEQ | BPF_K, 0, 1, SYS_flock},
+        {BPF_JMP | BPF_JEQ | BPF_K, 0, 1, call},
         {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ERRNO | error},
         {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ALLOW},
     }};
@@ -33,6 +33,11 @@ auto WithoutLocks(unsigned error, Action action) {
     return action();
   };
   return std::async(std::launch::async, filtered).get();
+}
+
+template <typename Action>
+auto WithoutLocks(unsigned error, Action action) {
+  return WithFailingCall(SYS_flock, error, std::move(action));
 }
 
 }  // namespace ssi::test

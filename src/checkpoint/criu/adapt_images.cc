@@ -32,7 +32,8 @@ Status EditImage(const std::string& path, Edit edit) {
     AppendMessage(*entry, edited);
   }
   SSI_ASSIGN(const UniqueFd file, Open(path, O_WRONLY | O_TRUNC));
-  return WriteAll(file.get(), edited.data(), edited.size());
+  SSI_TRY(WriteAll(file.get(), edited.data(), edited.size()));
+  return FlushFile(file.get());
 }
 
 // Calls `edit` for each living thread's core-TID.img.

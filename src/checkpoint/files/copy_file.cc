@@ -11,6 +11,7 @@
 #include <cerrno>
 
 #include "base/unique_fd.h"
+#include "checkpoint/store/directories.h"
 
 namespace ssi::checkpoint {
 
@@ -77,9 +78,16 @@ Result<CopyMethod> CopyContents(int from, int to, off_t size,
   return CopyMethod::kCopied;
 }
 
+Status Commit(int file, Durability durability) {
+  if (durability == Durability::kSynced && ::fsync(file) != 0) {
+    return FailErrno(errno, "write");
+  }
+  return FlushFile(file);
+}
+
 // `to` is empty.
-Result<CopyMethod> CopyAll(const std::string& from, int to,
-                           CopyMethod at_most) {
+Result<CopyMethod> CopyAll(const std::string& from, int to, CopyMethod at_most,
+                           Durability durability) {
   SSI_ASSIGN(UniqueFd source, Open(from, O_RDONLY | O_NONBLOCK));
   struct stat info {};
   if (::fstat(source.get(), &info) != 0) {
@@ -90,6 +98,9 @@ Result<CopyMethod> CopyAll(const std::string& from, int to,
   }
   SSI_ASSIGN(CopyMethod method,
              CopyContents(source.get(), to, info.st_size, at_most));
+  // First the data: a failed copy with the right time would pass for a good
+  // one.
+  SSI_TRY(Commit(to, durability));
   const std::array times = {info.st_atim, info.st_mtim};
   if (::fchmod(to, info.st_mode & 07777) != 0 ||
       ::futimens(to, times.data()) != 0) {
@@ -106,9 +117,9 @@ Error InContext(const Error& error, const std::string& from,
 }  // namespace
 
 Result<CopyMethod> CopyFile(const std::string& from, const std::string& to,
-                            CopyMethod at_most) {
+                            CopyMethod at_most, Durability durability) {
   SSI_ASSIGN(UniqueFd copy, Open(to, O_WRONLY | O_CREAT | O_EXCL, 0600));
-  auto method = CopyAll(from, copy.get(), at_most);
+  auto method = CopyAll(from, copy.get(), at_most, durability);
   if (!method) {
     ::unlink(to.c_str());
     return std::unexpected(InContext(method.error(), from, to));
@@ -118,7 +129,8 @@ Result<CopyMethod> CopyFile(const std::string& from, const std::string& to,
 
 Status CopyOver(const std::string& from, const std::string& to) {
   SSI_ASSIGN(UniqueFd file, Open(to, O_WRONLY | O_TRUNC));
-  auto method = CopyAll(from, file.get(), CopyMethod::kCopied);
+  auto method =
+      CopyAll(from, file.get(), CopyMethod::kCopied, Durability::kSynced);
   return method ? Status()
                 : std::unexpected(InContext(method.error(), from, to));
 }

@@ -16,15 +16,21 @@ enum class CopyMethod : std::uint8_t {
   kCopied,
 };
 
+enum class Durability : std::uint8_t {
+  kFlushed,  // close(2) has succeeded; the caller syncs later, if at all
+  kSynced,
+};
+
 // Copies the regular file `from` to the new file `to`, preserving mode, times
 // and holes. Removes `to` on failure. If `at_most` is kShared and a reflink is
 // not possible, fails with kUnsupported.
 Result<CopyMethod> CopyFile(const std::string& from, const std::string& to,
-                            CopyMethod at_most = CopyMethod::kCopied);
+                            CopyMethod at_most = CopyMethod::kCopied,
+                            Durability durability = Durability::kFlushed);
 
 // Like CopyFile, but overwrites an existing file in place and so keeps its
 // inode (SQLite refuses to write if its open file has been replaced). After an
-// error the contents are undefined.
+// error the contents are undefined. Syncs the file.
 Status CopyOver(const std::string& from, const std::string& to);
 
 }  // namespace ssi::checkpoint

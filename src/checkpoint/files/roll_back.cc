@@ -85,6 +85,18 @@ class FileRollback {
                                     : aside_.Move(difference.path);
   }
 
+  // Preserves a symbolic link, or a file that has replaced an entry of another
+  // type, before RemoveEntries would delete it.
+  Status ClearEntry(const Difference& difference) {
+    struct stat now {};
+    const bool has_data = (difference.kind == Difference::Kind::kNew ||
+                           difference.kind == Difference::Kind::kChanged) &&
+                          ::lstat(difference.path.c_str(), &now) == 0 &&
+                          (S_ISREG(now.st_mode) || S_ISLNK(now.st_mode));
+    return has_data && !difference.is_disposable ? aside_.Move(difference.path)
+                                                 : Status();
+  }
+
   Status Restore(const Difference& difference) {
     if (difference.kind == Difference::Kind::kNew) {
       return {};
@@ -116,6 +128,11 @@ class FileRollback {
 
   Status RestoreContents(const Difference& difference) {
     const char* path = difference.path.c_str();
+    // The comparison may have missed it, e.g. in an unreadable directory.
+    if (difference.kind == Difference::Kind::kGone &&
+        !difference.is_disposable && StatRegularFile(difference.path)) {
+      SSI_TRY(aside_.Copy(difference.path));
+    }
     if (!difference.renamed_to.empty()) {
       return ::rename(difference.renamed_to.c_str(), path) == 0
                  ? Status()
@@ -131,7 +148,9 @@ class FileRollback {
     if (StatRegularFile(difference.path)) {
       return CopyOver(copy, difference.path);
     }
-    SSI_TRY(CopyFile(copy, difference.path));
+    SSI_TRY(CopyFile(
+        copy, difference.path, CopyMethod::kCopied,
+        difference.is_disposable ? Durability::kFlushed : Durability::kSynced));
     return {};
   }
 
@@ -183,7 +202,8 @@ Result<std::string> RollBack(const Store& store, unsigned number,
   // Remove conflicting entries first: a path may have changed its type.
   SSI_TRY(ParkRenamed(differences));
   for (const Difference& difference : differences) {
-    SSI_TRY(difference.other_type == 0 ? files.Clear(difference) : Status());
+    SSI_TRY(difference.other_type == 0 ? files.Clear(difference)
+                                       : files.ClearEntry(difference));
   }
   SSI_TRY(RemoveEntries(differences, Difference::Kind::kNew));
   SSI_TRY(RemoveEntries(differences, Difference::Kind::kChanged));

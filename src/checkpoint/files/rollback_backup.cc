@@ -9,6 +9,8 @@
 
 #include "base/paths.h"
 #include "checkpoint/files/copy_file.h"
+#include "checkpoint/store/directories.h"
+#include "fs/file_stat.h"
 #include "fs/same_file.h"
 
 namespace ssi::checkpoint {
@@ -54,15 +56,29 @@ Status RollbackBackup::Move(const std::string& path) {
       std::rename(path.c_str(), to.c_str()) == 0) {
     return {};
   }
-  SSI_TRY(CopyFile(path, to));
+  SSI_TRY(Copy(path));
   return ::unlink(path.c_str()) == 0 ? Status()
                                      : FailErrno(errno, "remove {}", path);
 }
 
 Status RollbackBackup::Copy(const std::string& path) {
   SSI_ASSIGN(const std::string to, BackupPathFor(path));
-  SSI_TRY(CopyFile(path, to));
-  return {};
+  if (const std::string target = TargetOf(path); target.empty()) {
+    SSI_TRY(CopyFile(path, to, CopyMethod::kCopied, Durability::kSynced));
+  } else if (::symlink(target.c_str(), to.c_str()) != 0) {
+    return FailErrno(errno, "create {}", to);
+  }
+  return SyncNameOf(to);
+}
+
+Status RollbackBackup::SyncNameOf(std::string copy) const {
+  const std::string root = DirectoryOf(directory_);
+  while (copy.size() > root.size()) {
+    copy = DirectoryOf(copy);
+    SSI_TRY(SyncPath(copy));
+  }
+  const Status synced = SyncPath(DirectoryOf(root));
+  return synced || synced.error().sys_errno == EACCES ? Status() : synced;
 }
 
 }  // namespace ssi::checkpoint

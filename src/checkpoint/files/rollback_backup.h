@@ -21,6 +21,8 @@ class RollbackBackup {
 
   // Returns an unused backup path for `path`, and creates its directory.
   Result<std::string> BackupPathFor(const std::string& path);
+  // These take a regular file or a symbolic link. A copy is on disk when they
+  // return.
   Status Move(const std::string& path);
   Status Copy(const std::string& path);
 
@@ -29,6 +31,8 @@ class RollbackBackup {
 
  private:
   Status MakeDirectory();
+  // Syncs the directories that lead to `copy`.
+  [[nodiscard]] Status SyncNameOf(std::string copy) const;
 
   std::string checkpoints_;
   std::string directory_;

@@ -21,6 +21,13 @@ Status SyncPath(const std::string& path) {
   return {};
 }
 
+Status FlushFile(int fd) {
+  SSI_ASSIGN(UniqueFd copy, Duplicate(fd));
+  return ::close(copy.Release()) == 0 || errno == EINTR
+             ? Status()
+             : FailErrno(errno, "write");
+}
+
 Status SyncDirectories(const std::string& directory) {
   std::error_code error;
   for (fs::directory_iterator at(directory, error), end; !error && at != end;

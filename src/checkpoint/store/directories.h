@@ -14,6 +14,9 @@ namespace ssi::checkpoint {
 // Calls fsync(2) on a file or directory; for a directory this syncs its
 // entries.
 Status SyncPath(const std::string& path);
+// Sends the file's dirty pages to its server, if any, and returns the error
+// that close(2) would. That is where NFS reports a full disk or quota.
+Status FlushFile(int fd);
 // Syncs `directory` and its subdirectories, deepest first.
 Status SyncDirectories(const std::string& directory);
 Result<std::vector<std::string>> NamesIn(const std::string& directory);

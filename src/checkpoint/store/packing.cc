@@ -1,7 +1,9 @@
 #include "checkpoint/store/packing.h"
 
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 #include <zstd.h>
 
@@ -15,6 +17,7 @@
 #include "checkpoint/files/copy_file.h"
 #include "checkpoint/files/sparse_files.h"
 #include "checkpoint/store/compressor.h"
+#include "checkpoint/store/directories.h"
 #include "checkpoint/store/draft.h"
 #include "fs/file_hash.h"
 
@@ -160,6 +163,11 @@ Result<StoredFile> Pack(const std::string& directory, const std::string& path,
     SSI_ASSIGN(*file.mutable_sha256(), HashOfAll(from.get(), file.packing()));
     return file;
   }
+  // CRIU ignores the errors that a file server reports at close(2).
+  if (struct statfs system{};
+      ::fstatfs(from.get(), &system) == 0 && system.f_type == NFS_SUPER_MAGIC) {
+    SSI_TRY(Sync(from.get()));
+  }
   auto hash = PackTo(from.get(), identity.size, directory + "/" + NameOf(file));
   if (!hash) {
     return std::unexpected(hash.error().WithContext(path));
@@ -200,6 +208,7 @@ Status Unpack(const std::string& directory, const StoredFile& file,
   SSI_ASSIGN(UniqueFd from, Open(name, O_RDONLY | O_NOFOLLOW));
   SSI_ASSIGN(UniqueFd out, Open(to, O_WRONLY | O_CREAT | O_EXCL, 0600));
   auto done = Decompress(from.get(), out.get());
+  done = done ? FlushFile(out.get()) : done;
   return done ? done : std::unexpected(done.error().WithContext(name));
 }
 

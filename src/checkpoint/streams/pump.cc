@@ -10,6 +10,8 @@
 #include <array>
 #include <cerrno>
 
+#include "checkpoint/store/directories.h"
+
 namespace ssi::checkpoint {
 
 namespace {
@@ -131,8 +133,17 @@ void Pump::Precede(const std::string& text, bool alone) {
   }
 }
 
+void Pump::Flush() {
+  if (IsA(to_.get(), S_IFREG)) {
+    if (auto flushed = FlushFile(to_.get()); !flushed) {
+      failure_ = flushed.error();
+    }
+  }
+}
+
 void Pump::CloseIfDone() {
   if (ended()) {
+    Flush();
     to_.Reset();
   }
 }

@@ -34,6 +34,8 @@ class Pump {
   void AddTo(std::vector<pollfd>& waits, bool reads = true) const;
   // Copies as much as is possible without blocking.
   void Run(bool reads = true);
+  // Records a write error that a file server has deferred.
+  void Flush();
   // Drops the unwritten data and closes both fds.
   void GiveUp();
   [[nodiscard]] bool ended() const { return !from_.valid() && text_.empty(); }

@@ -16,6 +16,7 @@
 #include "base/unique_fd.h"
 #include "checkpoint/files/save_files.h"
 #include "support/child.h"
+#include "support/without_locks.h"
 
 namespace ssi::checkpoint {
 namespace {
@@ -218,6 +219,39 @@ TEST_CASE("checkpoints that a manifest lists are not the job's files") {
   SavedDirectory saved;
   saved.Take(1 << 20, "");
   CHECK(saved.Compare().empty());
+}
+
+TEST_CASE("a roll-back notices a quota that is reported late") {
+  SavedDirectory saved;
+  SECTION("for a backup") {
+    saved.Write("out.log", "one\ntwo\n");
+  }
+  SECTION("for a restored file") {
+    std::filesystem::remove(saved.Path("removed"));
+  }
+  const std::string log = saved.Read("out.log");
+  const auto differences = saved.Compare();
+  const Manifest manifest = saved.manifest();
+  const auto roll_back = [&] {
+    return RollBack(saved.store(), 1, manifest, differences);
+  };
+  const auto failed = test::WithFailingCall(SYS_fsync, EDQUOT, roll_back);
+  REQUIRE_FALSE(failed);
+  CHECK(failed.error().sys_errno == EDQUOT);
+  CHECK(saved.Read("out.log") == log);
+  CHECK(saved.Compare().size() == 1);
+  REQUIRE(roll_back());
+  CHECK(saved.Compare().empty());
+}
+
+TEST_CASE("a roll-back keeps the symbolic links that it removes") {
+  SavedDirectory saved;
+  std::filesystem::create_symlink("run-17", saved.Path("best"));
+  const auto aside =
+      RollBack(saved.store(), 1, saved.manifest(), saved.Compare());
+  REQUIRE(aside);
+  CHECK(saved.Compare().empty());
+  CHECK(std::filesystem::read_symlink(*aside + saved.Path("best")) == "run-17");
 }
 
 }  // namespace
