@@ -41,6 +41,7 @@ ssi_library(checkpoint COLD
     files/copy_file.cc
     files/compare_files.cc
     files/store_paths.cc
+    files/saved_outputs.cc
     criu/criu_client.cc
     criu/adapt_images.cc
     criu/criu_messages.cc

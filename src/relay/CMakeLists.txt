@@ -4,6 +4,6 @@ ssi_library(relay COLD
           memory_server.cc relay.cc restarted_job.cc restarted_streams.cc
           restarted_input.cc file_plan.cc scratch.cc shared_log.cc
           generations_restart.cc run_relay.cc stream_log.cc stream_tunnel.cc
-          lock_checkpoints.cc
+          lock_checkpoints.cc output_plan.cc
   DEPS ssi::base ssi::checkpoint ssi::job ssi::migration ssi::process
        ssi::fs ssi::proto ssi::remote PkgConfig::libxxhash)

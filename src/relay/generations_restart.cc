@@ -10,6 +10,7 @@
 #include "fs/same_file.h"
 #include "relay/file_plan.h"
 #include "relay/generations.h"
+#include "relay/output_plan.h"
 #include "relay/scratch.h"
 #include "relay/shared_log.h"
 
@@ -79,6 +80,7 @@ Status Generations::SettleFiles(const NoticePrinter& tell) {
   SSI_ASSIGN(
       const FilePlan plan,
       PlanFiles(store, manifest, *options_.checkpoints.restart, others_));
+  SSI_ASSIGN(const OutputPlan outputs, PlanOutputs(manifest, plan, others_));
   SSI_TRY(CheckListeners(manifest));
   const bool new_input = std::exchange(options_.checkpoints.new_input, false);
   std::string input;
@@ -93,6 +95,8 @@ Status Generations::SettleFiles(const NoticePrinter& tell) {
   std::ranges::for_each(LimitWarnings(manifest), tell);
   // No user file has been changed up to this point.
   SSI_TRY(ApplyFilePlan(plan, store, restarted_->number(), manifest, tell));
+  SSI_TRY(
+      ApplyOutputPlan(outputs, store, restarted_->number(), manifest, tell));
   if (!input.empty()) {
     SSI_TRY(ResumeInputFile(manifest, input));
   }

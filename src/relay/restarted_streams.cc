@@ -8,10 +8,10 @@
 #include <cerrno>
 #include <filesystem>
 
-#include "base/files.h"
 #include "base/unique_fd.h"
 #include "checkpoint/files/compare_files.h"
 #include "checkpoint/files/find_files.h"
+#include "checkpoint/files/saved_outputs.h"
 #include "checkpoint/streams/saved_streams.h"
 #include "fs/file_stat.h"
 #include "relay/file_plan.h"
@@ -80,8 +80,7 @@ Status ResumeWithoutFile(const Manifest& manifest, const Stream& stream,
 // Reads at most as much as a log can plausibly have grown.
 Result<std::string> ReadTail(const Stream& stream) {
   constexpr std::uint64_t kMaxTailBytes = std::uint64_t{64} << 20;
-  const std::uint64_t from =
-      stream.has_size() ? stream.size() : stream.length();
+  const std::uint64_t from = SavedSizeOf(stream);
   SSI_ASSIGN(const UniqueFd file, Open(stream.path(), O_RDONLY | O_NONBLOCK));
   SSI_ASSIGN(const FileStat look, StatFile(file.get()));
   std::string tail(std::min(kMaxTailBytes, std::max(look.size, from) - from),
@@ -101,8 +100,7 @@ Result<bool> SeekToSavedOffset(const Stream& stream, bool is_others) {
   // A shell may have emptied it: "> FILE".
   const off_t there = info.st_size;
   const auto length = static_cast<off_t>(stream.length());
-  const auto size =
-      stream.has_size() ? static_cast<off_t>(stream.size()) : length;
+  const auto size = static_cast<off_t>(SavedSizeOf(stream));
   const bool cuts = stream.fd() != STDIN_FILENO && !is_others;
   const off_t at = is_others && stream.fd() != STDIN_FILENO ? there
                    : length > size                          ? length
@@ -170,6 +168,20 @@ bool IsUnredirected(int stream) {
           S_ISCHR(its.st_mode) && its.st_rdev == null.st_rdev);
 }
 
+std::vector<Stream> ResumedOutputs(const Manifest& manifest) {
+  std::vector<Stream> outputs;
+  for (const Stream& stream : manifest.streams()) {
+    const bool is_resumed = IsSameFile(stream.fd(), stream.path()) ||
+                            (IsUnredirected(stream.fd()) &&
+                             checkpoint::CanBeWritten(stream.path()));
+    if (stream.fd() != STDIN_FILENO && !stream.path().empty() && is_resumed &&
+        std::ranges::count(outputs, stream.path(), &Stream::path) == 0) {
+      outputs.push_back(stream);
+    }
+  }
+  return outputs;
+}
+
 const Stream* StreamOf(const Manifest& manifest, int fd) {
   for (const auto& stream : manifest.streams()) {
     if (stream.fd() == fd) {
@@ -218,7 +230,10 @@ OutputAction ChooseOutputAction(const Manifest& manifest,
   if (difference.can_be_undone && (has_grown || is_empty)) {
     return OutputAction::kPutBack;
   }
-  return has_grown ? OutputAction::kSettled : OutputAction::kNone;
+  // PlanOutputs deals with a shortened file that the user has named again.
+  return has_grown || IsSameFile(its->fd(), difference.path)
+             ? OutputAction::kSettled
+             : OutputAction::kNone;
 }
 
 Result<OutputTails> SecureTails(const Manifest& manifest,
@@ -226,15 +241,16 @@ Result<OutputTails> SecureTails(const Manifest& manifest,
                                 const checkpoint::OtherWriters& others,
                                 checkpoint::RollbackBackup& aside) {
   OutputTails logs;
-  for (const Stream& stream : manifest.streams()) {
-    if (stream.fd() == STDIN_FILENO || !ResumesInFile(stream) ||
+  for (const Stream& stream : ResumedOutputs(manifest)) {
+    const auto file = StatFile(stream.path());
+    if (!file && file.error().sys_errno != ENOENT) {
+      return std::unexpected(file.error());
+    }
+    if (!file || file->size <= SavedSizeOf(stream) ||
         others.NonAncestorsWriteTo(stream.path())) {
       continue;
     }
-    std::string tail = ReadTail(stream).value_or("");
-    if (tail.empty()) {
-      continue;
-    }
+    SSI_ASSIGN(std::string tail, ReadTail(stream));
     // A file is not a log if it is binary or the job has seeked backwards in
     // it.
     const bool is_at_end =
@@ -243,8 +259,7 @@ Result<OutputTails> SecureTails(const Manifest& manifest,
         std::ranges::count(settings.shared_logs(), stream.path()) > 0) {
       logs[stream.path()] = std::move(tail);
     } else {
-      SSI_ASSIGN(const std::string copy, aside.BackupPathFor(stream.path()));
-      SSI_TRY(WriteFileAtomically(copy, tail, 0600));
+      SSI_TRY(aside.CopyPart(stream.path(), SavedSizeOf(stream), file->size));
     }
   }
   return logs;

@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 #include "checkpoint/files/job_files.h"
@@ -26,6 +27,10 @@ const checkpoint::Stream* StreamOf(const checkpoint::Manifest& manifest,
 // Whether this process's `stream` is a terminal or /dev/null, i.e. the user has
 // not redirected it.
 bool IsUnredirected(int stream);
+
+// Returns the outputs that continue in their files, one for each file.
+std::vector<checkpoint::Stream> ResumedOutputs(
+    const checkpoint::Manifest& manifest);
 
 // Returns the streams that the job accessed directly as files.
 checkpoint::Streams::FdFlags FilesAmong(const checkpoint::Manifest& manifest);

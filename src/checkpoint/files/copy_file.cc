@@ -24,19 +24,19 @@ bool NeedsSendfile(int error) {
 }
 
 // Copies up to `size` bytes from offset `at`, and advances `at`.
-ssize_t CopySome(int from, int to, off_t& at, std::size_t size) {
-  off_t out = at;
+ssize_t CopySome(int from, int to, off_t& at, off_t out, std::size_t size) {
   ssize_t n = ::copy_file_range(from, &at, to, &out, size, 0);
-  if (n < 0 && NeedsSendfile(errno) && ::lseek(to, at, SEEK_SET) == at) {
+  if (n < 0 && NeedsSendfile(errno) && ::lseek(to, out, SEEK_SET) == out) {
     n = ::sendfile(to, from, &at, size);
   }
   return n;
 }
 
-// Copies the data extent [at, end).
-Status CopyRange(int from, int to, off_t at, off_t end) {
+// Copies the data extent [at, end) to offset `at + shift`.
+Status CopyRange(int from, int to, off_t at, off_t end, off_t shift = 0) {
   while (at < end) {
-    ssize_t n = CopySome(from, to, at, static_cast<std::size_t>(end - at));
+    ssize_t n =
+        CopySome(from, to, at, at + shift, static_cast<std::size_t>(end - at));
     if (n < 0 && errno != EINTR) {
       return FailErrno(errno, "copy");
     }
@@ -133,6 +133,19 @@ Status CopyOver(const std::string& from, const std::string& to) {
       CopyAll(from, file.get(), CopyMethod::kCopied, Durability::kSynced);
   return method ? Status()
                 : std::unexpected(InContext(method.error(), from, to));
+}
+
+Status AppendPart(const std::string& from, std::uint64_t at, std::uint64_t end,
+                  const std::string& to, Durability durability) {
+  SSI_ASSIGN(const UniqueFd source, Open(from, O_RDONLY | O_NONBLOCK));
+  SSI_ASSIGN(const UniqueFd file, Open(to, O_WRONLY | O_CREAT, 0600));
+  const off_t size = ::lseek(file.get(), 0, SEEK_END);
+  const auto begin = static_cast<off_t>(at);
+  Status done = size < 0 ? FailErrno(errno, "seek")
+                         : CopyRange(source.get(), file.get(), begin,
+                                     static_cast<off_t>(end), size - begin);
+  done = done ? Commit(file.get(), durability) : done;
+  return done ? done : std::unexpected(InContext(done.error(), from, to));
 }
 
 }  // namespace ssi::checkpoint

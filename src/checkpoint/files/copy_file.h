@@ -33,6 +33,10 @@ Result<CopyMethod> CopyFile(const std::string& from, const std::string& to,
 // error the contents are undefined. Syncs the file.
 Status CopyOver(const std::string& from, const std::string& to);
 
+// Appends the bytes [at, end) of `from` to `to`, which is created if needed.
+Status AppendPart(const std::string& from, std::uint64_t at, std::uint64_t end,
+                  const std::string& to, Durability durability);
+
 }  // namespace ssi::checkpoint
 
 #endif  // SSI_CHECKPOINT_FILES_COPY_FILE_H_

@@ -71,6 +71,13 @@ Status RollbackBackup::Copy(const std::string& path) {
   return SyncNameOf(to);
 }
 
+Status RollbackBackup::CopyPart(const std::string& path, std::uint64_t at,
+                                std::uint64_t end) {
+  SSI_ASSIGN(const std::string to, BackupPathFor(path));
+  SSI_TRY(AppendPart(path, at, end, to, Durability::kSynced));
+  return SyncNameOf(to);
+}
+
 Status RollbackBackup::SyncNameOf(std::string copy) const {
   const std::string root = DirectoryOf(directory_);
   while (copy.size() > root.size()) {

@@ -3,6 +3,7 @@
 #ifndef SSI_CHECKPOINT_FILES_ROLLBACK_BACKUP_H_
 #define SSI_CHECKPOINT_FILES_ROLLBACK_BACKUP_H_
 
+#include <cstdint>
 #include <string>
 #include <utility>
 
@@ -19,17 +20,19 @@ class RollbackBackup {
       : checkpoints_(std::move(checkpoints)) {}
   static std::string RootFor(const std::string& checkpoints);
 
-  // Returns an unused backup path for `path`, and creates its directory.
-  Result<std::string> BackupPathFor(const std::string& path);
   // These take a regular file or a symbolic link. A copy is on disk when they
   // return.
   Status Move(const std::string& path);
   Status Copy(const std::string& path);
+  // Copies the bytes [at, end) of a regular file.
+  Status CopyPart(const std::string& path, std::uint64_t at, std::uint64_t end);
 
   // Empty until the first file has been backed up.
   [[nodiscard]] const std::string& directory() const { return directory_; }
 
  private:
+  // Returns an unused backup path for `path`, and creates its directory.
+  Result<std::string> BackupPathFor(const std::string& path);
   Status MakeDirectory();
   // Syncs the directories that lead to `copy`.
   [[nodiscard]] Status SyncNameOf(std::string copy) const;

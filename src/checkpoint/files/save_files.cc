@@ -9,13 +9,14 @@
 #include "checkpoint/files/directory_contents.h"
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/files/job_files.h"
+#include "checkpoint/files/saved_outputs.h"
 #include "fs/file_stat.h"
 
 namespace ssi::checkpoint {
 
 namespace {
 
-// An append-only output needs no copy: a restart truncates it.
+// An append-only output is left to SaveOutputs: a restart truncates it.
 bool IsAppendOnlyOutput(const std::string& path, const Manifest& manifest) {
   return std::any_of(manifest.streams().begin(), manifest.streams().end(),
                      [&path](const Stream& stream) {
@@ -119,7 +120,8 @@ Status SaveFiles(const FilesToSave& what, std::span<const HostPid> processes,
   for (const auto& file : choice.left_out) {
     Note(file, manifest).set_copy(JobFile::LEFT_OUT);
   }
-  return {};
+  return what.include_open_files ? SaveOutputs(draft, what.limit, manifest)
+                                 : Status();
 }
 
 }  // namespace ssi::checkpoint

@@ -304,6 +304,56 @@ TEST_CASE("checkpoints among the job's own files", "[sample]") {
   });
 }
 
+TEST_CASE("a restart after its output was emptied", "[sample]") {
+  constexpr const char* kCount = "seq 3; pause; echo 4";
+  constexpr const char* kAppend = R"(exec "$@" >>../out)";
+  CheckSituations({
+      {.name = "as by a requeue",
+       .job = kCount,
+       .start = kAppend,
+       .change = ": >../out",
+       .restart = kAppend},
+      {.name = "only its end is lost",
+       .job = kCount,
+       .change = "truncate -s 3 ../out",
+       .restart = kAppend},
+      {.name = "the script has written more than was there",
+       .job = kCount,
+       .start = kAppend,
+       .change = "echo second attempt >../out",
+       .restart = kAppend,
+       .check = R"sh(test "$(xargs <../out)" = "1 2 3 second attempt 4")sh"},
+      {.name = "it was too large for a copy",
+       .job = "truncate -s 65M ../out; pause; echo 4",
+       .start = kAppend,
+       .change = ": >../out",
+       .refused = kRollBack,
+       .refusal = "--open-mode=append",
+       .restart = R"(exec "$@" --as-is)",
+       .notice = "continues without them",
+       .check = "echo 4 | cmp - ../out"},
+  });
+}
+
+TEST_CASE("a restart cuts no output without a backup", "[sample]") {
+  if (::geteuid() == 0) {
+    SkipTest("root can read any file");
+  }
+  CheckSituations({
+      {.name = "it cannot be read",
+       .job = "echo 1; pause; echo 2",
+       .start = R"(exec "$@" >>../out)",
+       .change = "echo other >>../out",
+       .refused = R"(trap 'chmod 600 ../out' EXIT; chmod 200 ../out; "$@")",
+       .refusal = "chmod u+r",
+       .check = "grep other ../out"},
+      {.name = "much was added",
+       .job = "echo 1; pause; echo 2",
+       .change = "truncate -s 65M ../out; echo other >>../out",
+       .check = "diff $NATIVE/out ../out; grep -rq other ../saved.rolled-back"},
+  });
+}
+
 }  // namespace
 
 }  // namespace ssi::test
