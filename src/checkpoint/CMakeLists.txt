@@ -42,6 +42,7 @@ ssi_library(checkpoint COLD
     files/compare_files.cc
     files/store_paths.cc
     files/saved_outputs.cc
+    files/client_caches.cc
     criu/criu_client.cc
     criu/adapt_images.cc
     criu/criu_messages.cc

@@ -22,6 +22,7 @@
 #include "base/unix_socket.h"
 #include "checkpoint/criu/find_criu.h"
 #include "checkpoint/criu/kerndat_cache.h"
+#include "checkpoint/files/client_caches.h"
 #include "checkpoint/store/layout.h"
 #include "checkpoint/store/scratch_directory.h"
 #include "fs/file_stat.h"
@@ -183,6 +184,8 @@ Result<checkpoint::Streams> Generations::MakeStreams() {
   auto files = OwnFiles();
   files[STDOUT_FILENO] &= log_of(STDOUT_FILENO) == logs.end();
   files[STDERR_FILENO] &= log_of(STDERR_FILENO) == logs.end();
+  checkpoint::RevalidateFile(STDOUT_FILENO);
+  checkpoint::RevalidateFile(STDERR_FILENO);
   SSI_ASSIGN(auto streams, checkpoint::Streams::Make(files));
   for (std::size_t i = 0; i < streams.outputs().size(); ++i) {
     if (const auto log = log_of(streams.StreamOf(i)); log != logs.end()) {

@@ -15,9 +15,11 @@
 
 #include "base/exit_status.h"
 #include "base/files.h"
+#include "checkpoint/files/client_caches.h"
 #include "checkpoint/store/store.h"
 #include "checkpoint/streams/settled_streams.h"
 #include "checkpoint/streams/streams.h"
+#include "fs/file_stat.h"
 #include "job/front/front_log.h"
 #include "job/processes.h"
 #include "job/whole/checkpoint_options.h"
@@ -106,6 +108,14 @@ void HomeEnd::TunnelStreams(Streams streams) {
       files_.at(i) = std::move(streams.at(i));
     }
   }
+  for (const int file :
+       {files_[STDOUT_FILENO].get(), files_[STDERR_FILENO].get()}) {
+    if (checkpoint::IsOnNetworkFileSystem(
+            fmt::format("/proc/self/fd/{}", file))) {
+      network_outputs_.push_back(file);
+    }
+  }
+  DropStalePages();
   UniqueFd& output = streams[STDOUT_FILENO];
   UniqueFd& error = streams[STDERR_FILENO];
   const bool one_output =
@@ -132,6 +142,22 @@ void HomeEnd::OnFileOffset(std::uint64_t stream,
     std::memcpy(&place, payload.data(), sizeof place);
     ::lseek(files_.at(stream).get(), place, SEEK_SET);
   }
+}
+
+// ssirun keeps the outputs open for writing, so an NFS client would pad its
+// stale last page with zeros for those who watch the file here.
+void HomeEnd::DropStalePages() {
+  constexpr std::chrono::milliseconds kInterval{250};
+  std::ranges::for_each(network_outputs_, checkpoint::DropCachedPages);
+  if (!network_outputs_.empty()) {
+    cache_timer_.Start(kInterval, [this] { DropStalePages(); });
+  }
+}
+
+// Lets ssirun's caller see what the job has written on the other node.
+void HomeEnd::RevalidateFiles() const {
+  std::ranges::for_each(network_outputs_, checkpoint::RevalidateFile);
+  checkpoint::RevalidatePaths({TargetOf("/proc/self/cwd"), job_.checkpoints});
 }
 
 void HomeEnd::SendWindowSize() {
@@ -215,6 +241,8 @@ void HomeEnd::OnMessage(std::string text) {
     streams_.Hold(true);  // the relay counts later input as unread
   } else if (kind == Kind::kResumed) {
     streams_.Hold(false);
+  } else if (IsEnd(kind)) {
+    RevalidateFiles();
   }
   messages_.push_back(std::move(text));
   Pass();
@@ -242,6 +270,10 @@ void HomeEnd::OnLost(const std::string& reason) {
     session_.reset();
     return;
   }
+  RevalidateFiles();
+  // The job's offsets are lost with it.
+  ::lseek(files_[STDOUT_FILENO].get(), 0, SEEK_END);
+  ::lseek(files_[STDERR_FILENO].get(), 0, SEEK_END);
   std::string loss =
       fmt::format("the job was lost with {}: {}", job_.where.node(), reason);
   unsigned last = 0;

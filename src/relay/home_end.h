@@ -62,6 +62,8 @@ class HomeEnd {
  private:
   void TunnelStreams(Streams streams);
   void OnFileOffset(std::uint64_t stream, std::span<const std::byte> payload);
+  void DropStalePages();
+  void RevalidateFiles() const;
   void Connect();
   void ConnectDaemon();
   void OnRelay(std::span<const std::byte> data,
@@ -91,6 +93,8 @@ class HomeEnd {
   StreamTunnel streams_;
   UniqueFd terminal_;  // valid if a stream is a terminal
   Streams files_;      // files that the remote job accesses directly
+  std::vector<int> network_outputs_;  // among files_
+  Timer cache_timer_{loop_};
   // Messages from the job host, held until the preceding output is delivered.
   std::vector<std::string> messages_;
   bool over_ = false;  // the job host will send nothing more

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "checkpoint/files/client_caches.h"
 #include "checkpoint/space/setup_report.h"
 #include "checkpoint/streams/saved_streams.h"
 #include "checkpoint/streams/streams.h"
@@ -60,6 +61,9 @@ Status HostStreams::OpenFiles(const checkpoint::Manifest& manifest) {
     SSI_ASSIGN(jobs_.at(at),
                again ? Duplicate(jobs_[STDOUT_FILENO].get())
                      : Open(stream.path(), static_cast<int>(stream.flags())));
+    if (at != STDIN_FILENO) {
+      checkpoint::RevalidateFile(jobs_.at(at).get());
+    }
     files_.at(at) = true;
     output = at == STDOUT_FILENO ? stream.key() : output;
     if (::lseek(jobs_.at(at).get(), static_cast<off_t>(stream.length()),
@@ -128,13 +132,13 @@ Result<std::string> HostStreams::Unread() const {
                               : checkpoint::PeekAt(jobs_[STDIN_FILENO]);
 }
 
-std::map<int, std::int64_t> HostStreams::FileOffsets() const {
+std::map<int, std::int64_t> HostStreams::FileOffsets() {
   std::map<int, std::int64_t> offsets;
   for (int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
     const int file = jobs_.at(At(stream)).get();
     if (files_.at(At(stream))) {
-      if (stream != STDIN_FILENO) {
-        ::fsync(file);  // flush to the file server
+      if (stream != STDIN_FILENO && ::fsync(file) != 0 && errno != EINVAL) {
+        failure_ = SystemError(errno, "write");
       }
       offsets[stream] = ::lseek(file, 0, SEEK_CUR);
     }
@@ -142,7 +146,7 @@ std::map<int, std::int64_t> HostStreams::FileOffsets() const {
   return offsets;
 }
 
-void HostStreams::Correct(checkpoint::SettledStreams& settled) const {
+void HostStreams::Correct(checkpoint::SettledStreams& settled) {
   settled.keys = keys_;
   const auto offsets = FileOffsets();
   for (auto& file : settled.files) {

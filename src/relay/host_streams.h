@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "base/result.h"
 #include "base/unique_fd.h"
@@ -44,10 +45,12 @@ class HostStreams {
 
   // Returns the offset of each file by fd, and syncs the outputs so that other
   // nodes see the data.
-  [[nodiscard]] std::map<int, std::int64_t> FileOffsets() const;
+  [[nodiscard]] std::map<int, std::int64_t> FileOffsets();
+  // The error of such a sync, which the job itself no longer gets.
+  [[nodiscard]] const std::optional<Error>& failure() const { return failure_; }
   // Updates home's report on the stopped job's streams with the local keys,
   // offsets and sizes.
-  void Correct(checkpoint::SettledStreams& settled) const;
+  void Correct(checkpoint::SettledStreams& settled);
 
   // CRIU's id for each stream: "pipe:[123]", "tty[8800:1a]" or "file[1d:7b]".
   [[nodiscard]] const std::array<std::string, 3>& keys() const { return keys_; }
@@ -70,6 +73,7 @@ class HostStreams {
   UniqueFd input_;
   std::map<int, UniqueFd> outputs_;
   std::array<std::string, 3> keys_;
+  std::optional<Error> failure_;
 };
 
 }  // namespace ssi

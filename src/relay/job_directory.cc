@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "base/paths.h"
+#include "checkpoint/files/client_caches.h"
 #include "checkpoint/store/directories.h"
 
 namespace ssi {
@@ -64,6 +65,12 @@ std::string JobDirectory::Parent() {
 void JobDirectory::KeepContents() {
   if (is_ours()) {
     ::rmdir(std::exchange(path_, "").c_str());
+  }
+}
+
+void JobDirectory::DisownIfShared() {
+  if (checkpoint::IsOnNetworkFileSystem(path_)) {
+    lock_.Reset();
   }
 }
 

@@ -40,6 +40,9 @@ class JobDirectory {
   [[nodiscard]] const std::string& path() const { return path_; }
   // Call after a refused restart, to keep the contents for the next attempt.
   void KeepContents();
+  // Leaves the directory to the job's home node if that may see it too. A lock
+  // cannot tell: on NFS, flock(2) of a directory is local to one client.
+  void DisownIfShared();
   // False if another relay, on a node that sees the same directory, holds the
   // lock. That relay then removes it.
   [[nodiscard]] bool is_ours() const { return lock_.valid(); }

@@ -302,6 +302,7 @@ Status JobHost::Begin() {
   SSI_TRY(job_->EnterWorkingDirectory());
   SSI_ASSIGN(temporary_, job_->MakeTemporaryDirectory());
   if (temporary_->is_ours()) {  // else both nodes share the directory
+    temporary_->DisownIfShared();
     SSI_TRY(RestoreDirectoryMetadata(
         temporary_->path(),
         fmt::format("{}/{}", arrival_->directory.path(), kMetadataFileName),

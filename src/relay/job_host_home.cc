@@ -9,6 +9,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "base/exit_status.h"
 #include "base/unique_fd.h"
 #include "base/unix_socket.h"
 #include "checkpoint/streams/settled_streams.h"
@@ -63,6 +64,15 @@ void JobHost::OnSupervisor(std::span<const std::byte> data) {
   } else if (message.kind == Kind::kSettle || IsEnd(message.kind)) {
     tunnel_.ReadAll();  // send pending output first
     SendFileOffsets();
+    if (const auto& failure = streams_->failure();
+        failure && IsEnd(message.kind)) {
+      const FrontMessage log{Kind::kLog, 0};
+      const std::string line = fmt::format(
+          "{}ssirun: output of the job is lost: {}\n",
+          TextOf(std::as_bytes(std::span(&log, 1))), failure->message);
+      Send(kTunnelMessage, 0, std::as_bytes(std::span(line)));
+      message = {Kind::kFailed, kOwnFailure};
+    }
   }
   std::vector<std::byte> whole(data.begin(), data.end());
   std::memcpy(whole.data(), &message, sizeof message);
@@ -208,7 +218,8 @@ void JobHost::OnMessage(std::span<const std::byte> payload) {
 void JobHost::OnSettled(const FrontMessage& message, std::string_view text) {
   auto settled = checkpoint::ParseSettledStreams(text);
   auto unread = streams_->Unread();
-  if (!settled || !unread) {
+  // A checkpoint or migration would forget that output was lost.
+  if (!settled || !unread || streams_->failure()) {
     return;  // the supervisor then gives up
   }
   *unread += tunnel_.Unwritten(STDIN_FILENO);

@@ -14,6 +14,7 @@
 
 #include "base/files.h"
 #include "base/shell_quote.h"
+#include "checkpoint/files/client_caches.h"
 #include "checkpoint/files/job_files.h"
 #include "checkpoint/restart.h"
 #include "checkpoint/space/fork_into.h"
@@ -86,6 +87,7 @@ Result<RestartedJob> RestartedJob::Choose(const std::string& directory) {
     return Fail(ErrorCode::kUnsupported, "the job cannot resume here:\n  {}",
                 fmt::join(*reasons, "\n  "));
   }
+  checkpoint::RevalidateJobFiles(*manifest);
   return RestartedJob(std::move(store), newest, *std::move(manifest));
 }
 

@@ -13,6 +13,7 @@
 #include <spdlog/spdlog.h>
 
 #include "base/version.h"
+#include "checkpoint/files/client_caches.h"
 #include "checkpoint/files/held_locks.h"
 #include "checkpoint/files/needed_files.h"
 #include "checkpoint/machine.h"
@@ -413,8 +414,9 @@ void JobDeparture::Send() {
                 "did not restore the job in time");
   Work(
       [image = image_, node = to_.node, terms = std::move(terms),
-       own = plan_.about.temporary_directory()](
+       processes = LivingOf(root_), own = plan_.about.temporary_directory()](
           proto::BulkStream& stream) -> Status {
+        SSI_TRY(checkpoint::FlushJobFiles(processes, image->taken->manifest));
         SSI_TRY(image->sender.SendRest(stream));
         SSI_TRY(checkpoint::FinishImage(
             image->store, *std::exchange(image->taken, std::nullopt)));
