@@ -349,6 +349,16 @@ void Generations::End(Generation& generation, Relay& relay) {
   }
 }
 
+void Generations::ReportMove(const Generation& next) const {
+  if (options_.verbose) {
+    const bool is_remote_file =
+        !next.space && next.streams.files()[STDERR_FILENO];
+    PrintViaFront(
+        is_remote_file ? next.socket : front_,
+        fmt::format("ssirun: {}\n", options_.history.lines().rbegin()->text()));
+  }
+}
+
 void Generations::ReportStats(wire::JobStats stats) const {
   if (options_.stats_fd < 0) {
     return;
@@ -394,11 +404,7 @@ Result<std::optional<Generations::Generation>> Generations::RunOne(
       relay.Run();
     } else {
       next.emplace(*std::move(there));
-      if (options_.verbose) {
-        PrintViaFront(front_,
-                      fmt::format("ssirun: {}\n",
-                                  options_.history.lines().rbegin()->text()));
-      }
+      ReportMove(*next);
       AwaitRegistered(*next);
       relay.Leave(kLeaveLimit);
     }

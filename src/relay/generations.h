@@ -80,6 +80,7 @@ class Generations {
   static void AwaitRegistered(const Generation& generation);
   // Terminates the generation and waits for its processes.
   static void End(Generation& generation, Relay& relay);
+  void ReportMove(const Generation& next) const;
   void ReportStats(wire::JobStats stats) const;
   // Runs a generation and returns its successor, if any.
   Result<std::optional<Generation>> RunOne(Generation generation);

@@ -74,6 +74,16 @@ void HomeEnd::SendToRelay(Kind kind, int value, std::string_view text) {
   (void)relay_.Send(std::as_bytes(std::span(message)));
 }
 
+void HomeEnd::Print(std::string_view line) {
+  if (files_[STDERR_FILENO].valid() && session_ && !over_) {
+    const std::string message = Joined({Kind::kLog, 0}, line);
+    session_->channel().Send(kTunnelMessage, 0, 0,
+                             std::as_bytes(std::span(message)));
+  } else {
+    SendToRelay(Kind::kLog, 0, line);
+  }
+}
+
 Status HomeEnd::Start(Streams streams) {
   ConnectDaemon();
   Connect();
@@ -270,6 +280,7 @@ void HomeEnd::OnLost(const std::string& reason) {
     session_.reset();
     return;
   }
+  over_ = true;
   RevalidateFiles();
   // The job's offsets are lost with it.
   ::lseek(files_[STDOUT_FILENO].get(), 0, SEEK_END);
@@ -290,7 +301,6 @@ void HomeEnd::OnLost(const std::string& reason) {
     spdlog::error("{}{}", loss, RestartHint(job_.checkpoints, last));
     SendToRelay(Kind::kFailed, kOwnFailure);
   }
-  over_ = true;
   session_.reset();
   Pass();
 }
@@ -343,9 +353,7 @@ int RunHomeEnd(MigratedJob job, UniqueFd relay) {
                               : job.verbose ? Verbosity::kVerbose
                                             : Verbosity::kNo;
   HomeEnd end(loop, std::move(job), std::move(relay));
-  LogToFront(
-      [&end](std::string_view line) { end.SendToRelay(Kind::kLog, 0, line); },
-      verbosity);
+  LogToFront([&end](std::string_view line) { end.Print(line); }, verbosity);
   if (auto started = end.Start(std::move(streams)); !started) {
     end.SendToRelay(Kind::kFailed, kOwnFailure, started.error().message);
   } else {

@@ -58,6 +58,9 @@ class HomeEnd {
   Status Start(Streams streams);
   void SendToRelay(FrontMessage::Kind kind, int value,
                    std::string_view text = {});
+  // Prints on standard error, through the job host if the job writes to that
+  // file directly.
+  void Print(std::string_view line);
 
  private:
   void TunnelStreams(Streams streams);

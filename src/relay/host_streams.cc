@@ -160,6 +160,11 @@ void HostStreams::Correct(checkpoint::SettledStreams& settled) {
   }
 }
 
+bool HostStreams::Print(std::string_view text) const {
+  return files_[STDERR_FILENO] &&
+         WriteAll(jobs_[STDERR_FILENO].get(), text.data(), text.size());
+}
+
 void HostStreams::SetWindow(const winsize& size) const {
   if (terminal_) {
     (void)::ioctl(terminal_->master().get(), TIOCSWINSZ, &size);

@@ -52,6 +52,10 @@ class HostStreams {
   // offsets and sizes.
   void Correct(checkpoint::SettledStreams& settled);
 
+  // Writes one of ssirun's messages if standard error is a file on this node,
+  // and returns whether it did. At home it would overwrite the job's output.
+  [[nodiscard]] bool Print(std::string_view text) const;
+
   // CRIU's id for each stream: "pipe:[123]", "tty[8800:1a]" or "file[1d:7b]".
   [[nodiscard]] const std::array<std::string, 3>& keys() const { return keys_; }
   // Returns the input that the job has not read yet.

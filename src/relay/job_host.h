@@ -93,6 +93,8 @@ class JobHost {
   void OnSettled(const FrontMessage& message, std::string_view text);
   void OnTyped(std::string_view typed);
   void Suspend();
+  // Returns false if the message is for home to print.
+  [[nodiscard]] bool PrintHere(std::string_view text) const;
   void SendFileOffsets();
   void WatchHome();
   void ExitIfFlushed();
@@ -125,6 +127,8 @@ class JobHost {
   // else until then.
   std::vector<std::string> early_;
   std::string unread_;  // unread input that is buffered at home
+  bool home_has_offsets_ =
+      false;  // its offsets in the output files are current
   StreamTunnel tunnel_;
   Timer timer_;
 };

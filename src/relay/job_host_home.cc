@@ -55,15 +55,21 @@ void JobHost::OnSupervisor(std::span<const std::byte> data) {
     }
     return;
   }
+  if (message.kind == Kind::kLog && PrintHere(text)) {
+    return;
+  }
   if (message.kind == Kind::kStarted) {
     if (auto* terminal = streams_->terminal();
         terminal != nullptr && terminal->SetGroup(message.value)) {
       Suspend();
     }
     message.value = 0;  // the pid is valid only on this node
+  } else if (message.kind == Kind::kResumed) {
+    home_has_offsets_ = false;
   } else if (message.kind == Kind::kSettle || IsEnd(message.kind)) {
     tunnel_.ReadAll();  // send pending output first
     SendFileOffsets();
+    home_has_offsets_ = true;
     if (const auto& failure = streams_->failure();
         failure && IsEnd(message.kind)) {
       const FrontMessage log{Kind::kLog, 0};
@@ -200,6 +206,12 @@ void JobHost::OnMessage(std::span<const std::byte> payload) {
     OnSettled(message, text);
     return;
   }
+  if (message.kind == Kind::kLog) {
+    if (!PrintHere(text)) {
+      Send(kTunnelMessage, 0, payload);
+    }
+    return;
+  }
   if (state_ == State::kStopped && message.kind != Kind::kGo) {
     early_.emplace_back(TextOf(payload));
     return;
@@ -236,6 +248,11 @@ void JobHost::OnSettled(const FrontMessage& message, std::string_view text) {
     fds.push_back(*std::move(file));
   }
   Tell(message, ToText(*settled), std::move(fds));
+}
+
+bool JobHost::PrintHere(std::string_view text) const {
+  return state_ == State::kRunning && !home_has_offsets_ &&
+         streams_->Print(text);
 }
 
 void JobHost::SendFileOffsets() {

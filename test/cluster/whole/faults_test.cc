@@ -283,5 +283,28 @@ TEST_CASE("a whole job whose node dies ends with a message or rolls back",
   job.CheckEnd();
 }
 
+TEST_CASE("ssirun's messages and a remote job's output share a file",
+          "[sample]") {
+  (void)CriuOrSkip();
+  const SharedCluster cluster(2);
+  Spawn spawn;
+  spawn.command = {
+      "bash", "-c",
+      "until test -e go; do sleep .01; done; seq 100 >&2; sleep 60"};
+  spawn.directory = cluster.directory();
+  spawn.err = cluster.directory() + "/err";
+  WholeJob job(*cluster, spawn, {"-v"});
+  REQUIRE(job.MoveTo("n2"));
+  CHECK(job.IsOn("n2", "bash"));
+  std::ofstream(cluster.directory() + "/go") << "\n";
+  REQUIRE(Eventually([&] { return ReadAllOf(spawn.err).contains("\n100\n"); },
+                     kLimit));
+  ::kill(cluster->daemon("n2"), SIGKILL);
+  CHECK(Describe(job.front().Wait(kLimit)) == "exit 125");
+  CHECK_THAT(ReadAllOf(spawn.err),
+             Contains("whole job moved") && Contains("lost with n2") &&
+                 Contains(RunToEnd(cluster->Ours({"seq", "100"})).out));
+}
+
 }  // namespace
 }  // namespace ssi::test
