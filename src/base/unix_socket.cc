@@ -138,6 +138,10 @@ Result<UniqueFd> ListenUnix(const std::string& path) {
   if (auto running = ConnectUnix(path)) {
     return Fail(ErrorCode::kDenied, "{} is in use by a running ssid", path);
   }
+  if (struct stat info{};
+      ::lstat(path.c_str(), &info) == 0 && !S_ISSOCK(info.st_mode)) {
+    return Fail(ErrorCode::kInvalid, "{} is not a socket: move it aside", path);
+  }
   ::unlink(path.c_str());
   UniqueFd fd(
       ::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));

@@ -129,7 +129,11 @@ Status Generations::Run(JobOptions options, const UniqueFd& front,
   SSI_ASSIGN(const auto lock, LockCheckpoints(options.checkpoints, front));
   Generations generations(std::move(options), front, mask, criu.path);
   SSI_TRY(generations.Prepare());
-  SSI_ASSIGN(Generation first, generations.StartLocal());
+  auto started = generations.StartLocal();
+  if (!started) {
+    generations.temporary_->KeepContents();
+  }
+  SSI_ASSIGN(Generation first, std::move(started));
   // A supervisor that starts CMD does not wait for kGo, and may have exited.
   if (generations.restarted_) {
     SSI_TRY(Go(first));

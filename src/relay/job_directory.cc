@@ -24,10 +24,19 @@ constexpr std::string_view kName = "ssi-job-";
 // Until then the user may still want to restart its job.
 constexpr time_t kOldEnough = time_t{7} * 86400;
 
+// The underscore tells ssi's directories from a user's "ssi-job-output".
+constexpr std::string_view kTemplate = "ssi-job-_XXXXXX";
+
+bool MatchesTemplate(const std::string& name) {
+  return name.size() == kTemplate.size() &&
+         name.starts_with(kTemplate.substr(0, kTemplate.find('X')));
+}
+
 void RemoveUnlocked(const std::string& directory) {
   struct stat info {};
   auto lock = Open(directory, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
   if (lock && ::fstat(lock->get(), &info) == 0 && info.st_uid == ::geteuid() &&
+      (info.st_mode & 0777) == S_IRWXU &&
       ::time(nullptr) - info.st_ctime > kOldEnough &&
       ::flock(lock->get(), LOCK_EX | LOCK_NB) == 0) {
     (void)checkpoint::RemoveDirectory(directory);
@@ -35,10 +44,13 @@ void RemoveUnlocked(const std::string& directory) {
 }
 
 void RemoveStaleDirectories(const std::string& beside) {
+  if (checkpoint::IsOnNetworkFileSystem(beside)) {
+    return;  // the locks of other machines may be invisible
+  }
   std::error_code error;
   for (std::filesystem::directory_iterator at(beside, error), end;
        !error && at != end; at.increment(error)) {
-    if (at->path().filename().native().starts_with(kName)) {
+    if (MatchesTemplate(at->path().filename())) {
       RemoveUnlocked(at->path());
     }
   }
@@ -77,7 +89,7 @@ void JobDirectory::DisownIfShared() {
 Result<JobDirectory> JobDirectory::Make() {
   std::string path = Parent();
   RemoveStaleDirectories(path);
-  path += fmt::format("/{}XXXXXX", kName);
+  path += fmt::format("/{}", kTemplate);
   if (::mkdtemp(path.data()) == nullptr) {
     return FailErrno(errno, "create the job's temporary directory {}", path);
   }

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include "base/paths.h"
-#include "checkpoint/store/directories.h"
 
 namespace ssi::checkpoint {
 
@@ -29,7 +28,14 @@ KerndatCache::KerndatCache() {
 }
 
 void KerndatCache::Forget() {
-  (void)RemoveDirectory(Directory());
+  // The user may have chosen the same name, e.g. for SSI_RUNTIME_DIR.
+  const std::string directory = Directory();
+  if (CheckPrivateDir(directory)) {
+    for (const char* name : {"/criu.kdat", "/.criu.kdat"}) {
+      ::unlink((directory + name).c_str());
+    }
+    ::rmdir(directory.c_str());
+  }
 }
 
 }  // namespace ssi::checkpoint

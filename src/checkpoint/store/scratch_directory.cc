@@ -47,6 +47,10 @@ UniqueFd LockOf(const std::string& path, Unlockable unlockable) {
 }  // namespace
 
 void ScratchDirectory::RemoveStale() {
+  // Anybody can create that name, e.g. as a link to the user's data.
+  if (!CheckPrivateDir(ScratchParent())) {
+    return;
+  }
   std::error_code error;
   for (fs::directory_iterator at(ScratchParent(), error), end;
        !error && at != end; at.increment(error)) {
