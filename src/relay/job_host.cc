@@ -288,11 +288,20 @@ void JobHost::KeepForRelay() {
 void JobHost::Make() {
   state_ = State::kMaking;
   link_.Join();  // forking requires a single thread
-  if (auto begun = Begin(); !begun) {
+  const Status locked = Lock();
+  if (auto begun = locked ? Begin() : locked; !begun) {
     wire::JobArrived arrived;
     arrived.set_error(begun.error().message);
     Answer(arrived);
   }
+}
+
+Status JobHost::Lock() {
+  if (const std::string& directory = arrival_->terms.checkpoints();
+      !directory.empty()) {
+    SSI_ASSIGN(lock_, checkpoint::HostLock::Lock(directory));
+  }
+  return {};
 }
 
 // The supervisor reports the outcome later.

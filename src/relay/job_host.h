@@ -72,6 +72,7 @@ class JobHost {
   // ---- receiving the job
   void Receive();
   void Make();
+  Status Lock();
   Status Begin();
   void Answer(const wire::JobArrived& arrived);
   void KeepForRelay();
@@ -114,6 +115,7 @@ class JobHost {
   std::unique_ptr<Watchdog> watchdog_;
   Nanos heard_{};  // last contact with home, CLOCK_BOOTTIME
 
+  std::optional<checkpoint::HostLock> lock_;  // if the job has checkpoints
   std::optional<RestartedJob> job_;
   std::optional<JobDirectory> temporary_;
   std::optional<HostStreams> streams_;

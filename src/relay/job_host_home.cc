@@ -174,6 +174,13 @@ void JobHost::WatchHome() {
     End("its home node is unreachable");
     return;
   }
+  if (lock_ && clock_.Boot() - heard_ > checkpoint::HostLock::kSilence &&
+      lock_->IsSuperseded()) {
+    spdlog::error("terminating job {}: its home node no longer holds its lock",
+                  setup_.job());
+    End("it has been superseded");
+    return;
+  }
   timer_.Start(kHomeCheckInterval, [this] { WatchHome(); });
 }
 

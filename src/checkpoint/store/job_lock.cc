@@ -16,6 +16,7 @@
 #include "base/files.h"
 #include "base/flock_support.h"
 #include "base/shell_quote.h"
+#include "checkpoint/store/directories.h"
 
 namespace ssi::checkpoint {
 
@@ -50,10 +51,10 @@ std::string Describe(const std::optional<JobLockHolder>& runner) {
 // A job that has just been killed holds the lock until all of it has exited.
 constexpr std::chrono::seconds kJobLockTimeout{3};
 
-// Retries flock(2) for up to kJobLockTimeout. Sets errno on failure.
-bool LockWithRetry(int fd) {
+// Retries flock(2) for up to `limit`. Sets errno on failure.
+bool LockWithRetry(int fd, std::chrono::seconds limit) {
   constexpr std::chrono::milliseconds kBetweenTries{20};
-  const auto end = std::chrono::steady_clock::now() + kJobLockTimeout;
+  const auto end = std::chrono::steady_clock::now() + limit;
   for (;;) {
     if (::flock(fd, LOCK_EX | LOCK_NB) == 0) {
       return true;
@@ -63,6 +64,36 @@ bool LockWithRetry(int fd) {
     }
     std::this_thread::sleep_for(kBetweenTries);
   }
+}
+
+std::string HostLockPath(const std::string& directory) {
+  return directory + "/.ssi-host-lock";
+}
+
+// Waits until no other node runs the job for an earlier holder of the JobLock.
+Status AwaitHosts(const std::string& directory, bool holder_died) {
+  constexpr std::chrono::seconds kLimit{15};
+  const std::string path = HostLockPath(directory);
+  (void)Open(directory, O_RDONLY | O_DIRECTORY);  // revalidates names on NFS
+  const auto file = Open(path, O_RDWR);
+  if (!file) {
+    return file.error().sys_errno == ENOENT ? Status()
+                                            : std::unexpected(file.error());
+  }
+  if (::flock(file->get(), LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) {
+    if (holder_died) {
+      // A node's lock may be invisible here: give it time to notice.
+      std::this_thread::sleep_for(2 * HostLock::kSilence);
+    }
+  } else if (!LockWithRetry(file->get(), kLimit)) {
+    return Fail(
+        ErrorCode::kDenied,
+        "the job of {} is already running, on the node that it migrated to: "
+        "try again in a minute; if that node is down: `rm {}`",
+        directory, ShellQuote(path));
+  }
+  ::unlink(path.c_str());
+  return {};
 }
 
 }  // namespace
@@ -88,7 +119,7 @@ Result<JobLock> JobLock::Lock(const std::string& directory,
                               const JobLockHolder& runner) {
   std::string path = directory + "/lock";
   SSI_ASSIGN(UniqueFd file, Open(path, O_RDWR | O_CREAT, 0600));
-  const bool is_locked = LockWithRetry(file.get());
+  const bool is_locked = LockWithRetry(file.get(), kJobLockTimeout);
   if (!is_locked && !IsFlockUnsupported(errno)) {
     if (errno != EWOULDBLOCK) {
       return FailErrno(errno, "lock {}", path);
@@ -114,7 +145,26 @@ Result<JobLock> JobLock::Lock(const std::string& directory,
     return FailErrno(errno, "write {}", path);
   }
   SSI_TRY(WriteAll(file.get(), text.data(), text.size()));
+  SSI_TRY(FlushFile(file.get()));  // other nodes read it
+  SSI_TRY(AwaitHosts(directory, before.has_value()));
   return JobLock(std::move(file), std::move(before), is_locked);
+}
+
+Result<HostLock> HostLock::Lock(const std::string& directory) {
+  HostLock lock;
+  const std::string path = HostLockPath(directory);
+  SSI_ASSIGN(lock.file_, Open(path, O_RDWR | O_CREAT, 0600));
+  if (::flock(lock.file_.get(), LOCK_SH | LOCK_NB) != 0 &&
+      !IsFlockUnsupported(errno)) {
+    return FailErrno(errno, "lock {}", path);
+  }
+  lock.job_lock_ = directory + "/lock";
+  SSI_ASSIGN(lock.holder_, ReadFile(lock.job_lock_));
+  return lock;
+}
+
+bool HostLock::IsSuperseded() const {
+  return ReadFile(job_lock_).value_or(holder_) != holder_;
 }
 
 JobLock::~JobLock() {

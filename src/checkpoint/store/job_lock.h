@@ -3,6 +3,7 @@
 #ifndef SSI_CHECKPOINT_STORE_JOB_LOCK_H_
 #define SSI_CHECKPOINT_STORE_JOB_LOCK_H_
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -55,6 +56,28 @@ class JobLock {
   UniqueFd file_;
   std::optional<JobLockHolder> before_;
   bool is_locked_;
+};
+
+// Held by a node that runs the whole job. That node outlives a dead home node
+// and its JobLock, so JobLock::Lock waits for this lock too. It is shared,
+// since two nodes hold it during a migration.
+//
+// Owner:   JobHost.
+// Threads: one.
+class HostLock {
+ public:
+  static Result<HostLock> Lock(const std::string& directory);
+  // Whether the JobLock has changed hands since. The job must then be killed.
+  // Poll this once home has been silent for kSilence.
+  [[nodiscard]] bool IsSuperseded() const;
+  static constexpr std::chrono::seconds kSilence{2};
+
+ private:
+  HostLock() = default;
+
+  UniqueFd file_;
+  std::string job_lock_;  // its path
+  std::string holder_;    // and its contents
 };
 
 // Parses "n1 4711 1790000000"; returns nullopt if the text is malformed.

@@ -52,9 +52,10 @@ class Counter {
     CHECK(Eventually([&] { return Lines().size() > before + 5; }, kLimit));
   }
   // To its end, with every number once and in order.
-  void CheckEnd() {
+  void CheckEnd() { CheckEndOf(job_.front()); }
+  void CheckEndOf(Child& front) const {
     std::ofstream(directory_ + "/end") << "\n";
-    CHECK(Describe(job_.front().Wait(kLimit)) == "exit 4");
+    CHECK(Describe(front.Wait(kLimit)) == "exit 4");
     auto lines = Lines();
     REQUIRE(lines.size() > 1);
     CHECK(lines.back() == "all " + std::to_string(lines.size() - 1));
@@ -304,6 +305,34 @@ TEST_CASE("ssirun's messages and a remote job's output share a file",
   CHECK_THAT(ReadAllOf(spawn.err),
              Contains("whole job moved") && Contains("lost with n2") &&
                  Contains(RunToEnd(cluster->Ours({"seq", "100"})).out));
+}
+
+TEST_CASE("a restart ends the remote copy of a job whose home has died",
+          "[sample]") {
+  (void)CriuOrSkip();
+  const SharedCluster cluster(2);
+  const std::string saved = cluster.directory() + "/saved";
+  Counter job(cluster, {"--checkpoint", saved, "--every", "0"});
+  REQUIRE(job->MoveTo("n2"));
+  REQUIRE(
+      Describe(cluster->Ssictl({"checkpoint", job->number()}, kLimit).status) ==
+      "exit 0");
+  auto home = DescendantsOf(job->front().pid());
+  home.push_back(job->front().pid());
+  home.push_back(cluster->daemon("n1"));
+  for (const int signal : {SIGSTOP, SIGKILL}) {
+    for (const pid_t pid : home) {
+      ::kill(pid, signal);
+    }
+  }
+  job.CheckGoesOn();
+  Child again(cluster->Ours({std::string(SSI_BIN_DIR) + "/ssirun", "--restart",
+                             saved, "--rollback"}));
+  REQUIRE(
+      Eventually([&] { return !Named("bash", again.pid()).empty(); }, kLimit));
+  CHECK(job->NamesOn("n2").empty());
+  job.CheckGoesOn();
+  job.CheckEndOf(again);
 }
 
 }  // namespace
