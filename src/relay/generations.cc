@@ -322,6 +322,18 @@ Result<Generations::Generation> Generations::Follow(
   return generation;
 }
 
+Result<Generations::Generation> Generations::FollowUnlessEnded(Relay& relay) {
+  SSI_ASSIGN(Generation there, Follow(*relay.moved()));
+  if (!relay.CommandHasEnded()) {
+    return there;
+  }
+  // A home end needs a moment to tell its node.
+  there.socket.Reset();
+  pollfd exited{there.process.get(), POLLIN, 0};
+  ::poll(&exited, 1, Milliseconds(kLeaveLimit));
+  return Fail(ErrorCode::kGone, "the job has ended");
+}
+
 Status Generations::Go(const Generation& generation) {
   const FrontMessage go{FrontMessage::Kind::kGo, 0};
   return SendWithFds(generation.socket.get(), std::as_bytes(std::span(&go, 1)),
@@ -397,7 +409,7 @@ Result<std::optional<Generations::Generation>> Generations::RunOne(
   std::optional<Generation> next;
   while (relay.moved() && !next) {
     relay.LendStreams();
-    auto there = Follow(*relay.moved());
+    auto there = FollowUnlessEnded(relay);
     const bool yields = there && relay.moved()->yields();
     if (yields) {
       relay.Yield(kYieldLimit);

@@ -74,6 +74,8 @@ class Generations {
   // Sets up the generation that has migrated as `moved` describes; it is
   // stopped.
   Result<Generation> Follow(const wire::JobMoved& moved);
+  // Discards that generation if CMD was killed on the source meanwhile.
+  Result<Generation> FollowUnlessEnded(Relay& relay);
   // Resumes the generation.
   static Status Go(const Generation& generation);
   // Waits until the generation has replaced its predecessor in the daemon.

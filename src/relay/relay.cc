@@ -355,6 +355,13 @@ void Relay::LendStreams() {
   streams_.RestoreUserStreams();
 }
 
+bool Relay::CommandHasEnded() {
+  while (SupervisorHasMessage()) {
+    OnSupervisor();
+  }
+  return pending_ && IsEnd(pending_->kind);
+}
+
 void Relay::AbortMigration(const std::string& reason) {
   streams_.LetGo();
   moved_.reset();

@@ -61,6 +61,9 @@ class Relay {
   }
   // Until then, reinstalls the user's streams as this process's fds 0, 1 and 2.
   void LendStreams();
+  // Whether the stopped CMD has been killed since; the migration must then be
+  // aborted.
+  bool CommandHasEnded();
   // Aborts the migration; call Run() again.
   void AbortMigration(const std::string& reason);
   // Before Leave(): kills the source copy and waits for that, at most `limit`.

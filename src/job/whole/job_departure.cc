@@ -5,7 +5,6 @@
 #include <sys/stat.h>
 
 #include <algorithm>
-#include <numeric>
 #include <span>
 #include <utility>
 
@@ -28,13 +27,10 @@
 #include "checkpoint/store/hex.h"
 #include "fs/same_file.h"
 #include "job/processes.h"
+#include "job/whole/departure_checks.h"
 #include "job/whole/directory_metadata.h"
 #include "job/whole/image_transfer.h"
 #include "migration/limits.h"
-#include "process/procfs/fd_info.h"
-#include "process/procfs/private_memory.h"
-#include "process/procfs/stat_fields.h"
-#include "process/procfs/threads.h"
 #include "proto/bulk_stream.h"
 
 namespace ssi {
@@ -47,51 +43,6 @@ using namespace std::chrono_literals;
 constexpr Nanos kAskLimit = 60s;
 // A node whose file system is slower than this is not a useful target.
 constexpr std::chrono::milliseconds kFilesLimit = 20s;
-
-std::uint64_t MemoryBelow(HostPid root) {
-  auto tree = checkpoint::TreeBelow(root);
-  return std::accumulate(tree.begin(), tree.end(), std::uint64_t{0},
-                         [](std::uint64_t sum, HostPid pid) {
-                           return sum + PrivateMemoryOf(pid);
-                         });
-}
-
-// Returns the process tree without zombies.
-std::vector<HostPid> LivingOf(HostPid root) {
-  auto processes = checkpoint::TreeBelow(root);
-  std::erase_if(processes, [](HostPid pid) { return HasExited(pid); });
-  return processes;
-}
-
-// A stopped job gains nothing from a migration.
-Status CheckNoneIsPaused(HostPid root) {
-  for (HostPid pid : LivingOf(root)) {
-    if (auto stat = StatFields::Read(pid); stat && stat->state() == 'T') {
-      return Fail(ErrorCode::kRetry,
-                  "{} is stopped: the job can migrate once it continues",
-                  CommandOf(Raw(pid)));
-    }
-  }
-  return {};
-}
-
-// Connections from outside the job would break.
-Status CheckNoneIsConnected(HostPid root) {
-  SSI_ASSIGN(auto clients, checkpoint::FindClients(LivingOf(root)));
-  return clients.empty() ? Status()
-                         : Fail(ErrorCode::kRetry,
-                                "it has connections from outside, which cannot "
-                                "be preserved: {}",
-                                fmt::join(clients, ", "));
-}
-
-bool WritesNamedFile(HostPid pid) {
-  auto files = checkpoint::ReadOpenFiles(pid);
-  return files && std::ranges::any_of(*files, [pid](const auto& file) {
-           return S_ISREG(file.mode) && !file.deleted &&
-                  FdInfo::Read(pid, file.fd).IsWritable();
-         });
-}
 
 // Sets `relayed` to the standard streams whose files the target cannot see.
 Status CompareFiles(const checkpoint::NeededFiles& needed,
@@ -149,6 +100,7 @@ struct JobDeparture::Image {
   std::optional<checkpoint::BegunCheckpoint> begun;
   std::optional<checkpoint::TakenCheckpoint> taken;
   std::optional<checkpoint::SharedPorts> ports;
+  PendingKills kills;  // before the dump
   std::uint64_t bytes = 0;
 };
 
@@ -334,6 +286,7 @@ void JobDeparture::Copy(const Result<checkpoint::StoppedStreams>& streams) {
     return;
   }
   stopped_since_ = clock_.Monotonic();
+  image_->kills = PendingKillsBelow(root_);
   checkpoint::FilesToSave files;
   files.directories = {plan_.about.temporary_directory()};
   files.limit = std::numeric_limits<std::uint64_t>::max();
@@ -435,6 +388,11 @@ void JobDeparture::Send() {
                           image->arrived.error());
       },
       [this, history] {
+        if (PendingKillsBelow(root_) != image_->kills) {
+          GiveUp(Error{ErrorCode::kRetry,
+                       "one of its processes got a signal meanwhile", 0});
+          return;
+        }
         timer_.Stop();
         state_ = State::kDeciding;
         wire::JobMoved moved;
@@ -457,10 +415,16 @@ void JobDeparture::GiveUp(const Error& error) {
   image_.reset();
   const bool still = state_ == State::kCopying || state_ == State::kDeciding;
   state_ = State::kFree;
-  if (still) {
+  if (still && quiescer_.Holds()) {
     quiescer_.End();
   }
   std::exchange(end_, nullptr)(std::unexpected(error));
+}
+
+void JobDeparture::OnCommandExited() {
+  if (state_ == State::kAsking || state_ == State::kCopying) {
+    GiveUp(Error{ErrorCode::kGone, "the job has ended", 0});
+  }
 }
 
 void JobDeparture::OnStays(const std::string& reason) {

@@ -68,6 +68,9 @@ class JobDeparture {
 
   // `end` is called once. After a success this process may simply exit.
   void Begin(Destination to, OnEnd end);
+  // Aborts a migration and resumes the remaining processes, unless the relay is
+  // already deciding which copy continues.
+  void OnCommandExited();
   // The relay's decisions.
   void OnStays(const std::string& reason);
   // Kills the local copy of the job and waits for its exit. OnLeft() follows.

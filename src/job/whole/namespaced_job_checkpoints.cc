@@ -48,7 +48,8 @@ Status NamespacedJob::Begin(std::function<void()> on_resumed) {
   };
   hooks.on_resumed = [this, on_resumed = std::move(on_resumed)] {
     job_.front->Tell(FrontMessage::Kind::kResumed, 0);
-    on_resumed();
+    // Posted: it may find that CMD has exited, which destroys the caller.
+    job_.loop.Post(on_resumed);
   };
   quiescer_ = std::make_unique<JobQuiescer>(
       job_.loop, job_.clock, job_.node(), HostPid{job_.main}, std::move(hooks));
@@ -157,7 +158,9 @@ void NamespacedJob::OnEnded(bool well) {
     checkpoints_->OnCommandExited();
   }
   checkpoints_.reset();
-  departure_.reset();
+  if (departure_) {
+    departure_->OnCommandExited();
+  }
   on_settled_ = nullptr;
 }
 

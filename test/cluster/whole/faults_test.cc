@@ -335,5 +335,41 @@ TEST_CASE("a restart ends the remote copy of a job whose home has died",
   job.CheckEndOf(again);
 }
 
+TEST_CASE("a signal during a whole-job migration takes effect", "[sample]") {
+  (void)CriuOrSkip();
+  const auto [victim, signal, status] = GENERATE(
+      table<std::string, int, std::string>({{"sh", SIGKILL, ""},
+                                            {"sleep", SIGKILL, "exit 137"},
+                                            {"sleep", SIGTERM, "exit 143"}}));
+  const SharedCluster cluster(2);
+  Spawn spawn;
+  spawn.command = {"sh", "-c", "sleep 100 & wait $!"};
+  spawn.directory = cluster.directory();
+  WholeJob job(*cluster, spawn);
+  REQUIRE(job.IsOn("n1", "sleep"));
+  const pid_t child = Named("sleep", job.front().pid()).at(0);
+  const pid_t target = Named(victim, job.front().pid()).at(0);
+  Child migrate(cluster->Ours(
+      {std::string(SSI_BIN_DIR) + "/ssictl", "migrate", job.number(), "n2"}));
+  // The job host forks once it has the image. A pause here could miss that.
+  std::vector<pid_t> hosts;
+  while (migrate.Runs() && (hosts.empty() || DescendantsOf(hosts[0]).empty())) {
+    hosts = Named("ssi-job-host", cluster->daemon("n2"));
+  }
+  ::kill(hosts.at(0), SIGSTOP);
+  ::kill(target, signal);
+  ::kill(hosts[0], SIGCONT);
+  CHECK(Describe(migrate.Wait(kLimit)) == "exit 1");
+  const std::string ended = Describe(job.front().Wait(kLimit));
+  if (target == child) {
+    CHECK(ended == status);
+  } else {
+    CHECK(ended == Describe(SIGKILL));
+    CHECK(Eventually([child] { return StateOf(child) == 'S'; }, kLimit));
+    ::kill(child, SIGKILL);
+  }
+  CHECK(Eventually([&] { return job.NamesOn("n2").empty(); }, kLimit));
+}
+
 }  // namespace
 }  // namespace ssi::test
