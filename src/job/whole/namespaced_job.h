@@ -67,6 +67,7 @@ class NamespacedJob {
                           const checkpoint::Manifest& about);
   void ReplicateCheckpoint();
 
+  void AnswerMove(const wire::Request& request, wire::Response response) const;
   void OpenSessionFor(const wire::Request& request);
   void Depart(const wire::Request& request);
   void NoteMove(const std::string& text);

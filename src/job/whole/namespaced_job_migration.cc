@@ -17,6 +17,24 @@
 
 namespace ssi {
 
+namespace {
+
+constexpr const char* kPlacementReason = "requested by the user";
+
+}  // namespace
+
+// Nobody waits for the answer to PlaceWhole's request.
+void NamespacedJob::AnswerMove(const wire::Request& request,
+                               wire::Response response) const {
+  if (request.id() == 0 && request.move().reason() == kPlacementReason &&
+      response.move().outcome() != wire::MoveResponse::MOVED &&
+      !job_.main_status) {
+    spdlog::warn("{} runs at home: {}", job_.options.command[0],
+                 response.move().reason());
+  }
+  job_.Respond(request, std::move(response));
+}
+
 bool NamespacedJob::IsWhole(const wire::MoveRequest& move) const {
   return job_.options.moves_whole && move.pid() == job_.options.front;
 }
@@ -28,7 +46,7 @@ void NamespacedJob::OnWholeMoveRequest(const wire::Request& request) {
     members_.Steer(job_.options.front);
   }
   if (!departure_ || job_.main_status) {
-    job_.Respond(
+    AnswerMove(
         request,
         MigrationRefusal(
             node, "it cannot be saved on this node: see its startup messages",
@@ -36,14 +54,14 @@ void NamespacedJob::OnWholeMoveRequest(const wire::Request& request) {
   } else if (departure_->busy()) {
     auto refused = MigrationRefusal(node, "it is already migrating", EBUSY);
     refused.mutable_move()->set_refusal(wire::REFUSAL_ANOTHER);
-    job_.Respond(request, std::move(refused));
+    AnswerMove(request, std::move(refused));
   } else if (node == job_.node()) {
-    job_.Respond(request,
-                 MigrationRefusal(node, "it is there already", EALREADY));
+    AnswerMove(request,
+               MigrationRefusal(node, "it is there already", EALREADY));
   } else if (move.has_to()) {
     Depart(request);
   } else if (!job_.options.away_from.empty()) {
-    job_.Respond(
+    AnswerMove(
         request,
         MigrationRefusal(node,
                          fmt::format("only its home node, {}, can migrate it",
@@ -57,8 +75,8 @@ void NamespacedJob::OnWholeMoveRequest(const wire::Request& request) {
 void NamespacedJob::OpenSessionFor(const wire::Request& request) {
   const std::string node = request.move().node();
   if (!job_.link) {
-    job_.Respond(request,
-                 MigrationRefusal(node, "this node's ssid is gone", EBUSY));
+    AnswerMove(request,
+               MigrationRefusal(node, "this node's ssid is gone", EBUSY));
     return;
   }
   OpenHost(*job_.link, job_.node(), job_.options.front, job_.options.command[0],
@@ -66,7 +84,7 @@ void NamespacedJob::OpenSessionFor(const wire::Request& request) {
              if (opened) {
                OnWholeMoveRequest(*opened);
              } else {
-               job_.Respond(request, std::move(opened.error()));
+               AnswerMove(request, std::move(opened.error()));
              }
            });
 }
@@ -87,8 +105,7 @@ void NamespacedJob::Depart(const wire::Request& request) {
     if (!moved) {
       NoteMove(fmt::format("not moved {} -> {}: {}", job_.node(), node,
                            moved.error().message));
-      job_.Respond(request,
-                   MigrationRefusal(node, moved.error().message, EBUSY));
+      AnswerMove(request, MigrationRefusal(node, moved.error().message, EBUSY));
       return;
     }
     wire::Response response;
@@ -98,7 +115,7 @@ void NamespacedJob::Depart(const wire::Request& request) {
     constexpr double kPerSecond = 1000;
     done.set_milliseconds(InSeconds(moved->whole) * kPerSecond);
     done.set_bytes(moved->bytes);
-    job_.Respond(request, std::move(response));
+    AnswerMove(request, std::move(response));
     // The local copy of the job is stopped, and dies with its pid namespace.
     job_.loop.Post([] { ::_exit(0); });
   });
@@ -106,7 +123,9 @@ void NamespacedJob::Depart(const wire::Request& request) {
 
 void NamespacedJob::PlaceWhole(const std::string& best) {
   const std::string node = job_.options.on.empty() ? best : job_.options.on;
-  if (!job_.options.moves_whole || job_.options.restore || node.empty() ||
+  const bool is_placed =
+      job_.options.restore && (job_.options.on.empty() || history_.moves() > 0);
+  if (!job_.options.moves_whole || is_placed || node.empty() ||
       node == job_.node()) {
     return;
   }
@@ -114,7 +133,7 @@ void NamespacedJob::PlaceWhole(const std::string& best) {
   auto& move = *request.mutable_move();
   move.set_pid(job_.options.front);
   move.set_node(node);
-  move.set_reason("requested by the user");
+  move.set_reason(kPlacementReason);
   if (!job_.options.on.empty()) {
     members_.Steer(job_.options.front);
   }

@@ -371,5 +371,24 @@ TEST_CASE("a signal during a whole-job migration takes effect", "[sample]") {
   CHECK(Eventually([&] { return job.NamesOn("n2").empty(); }, kLimit));
 }
 
+TEST_CASE("a whole job that --on cannot place gets a warning", "[sample]") {
+  (void)CriuOrSkip();
+  const Cluster cluster;
+  const TemporaryDirectory unshared;
+  Spawn spawn;
+  spawn.command = {"sleep", "60"};
+  spawn.directory = unshared.path();
+  spawn.err = unshared.path() + "/err";
+  WholeJob job(cluster, spawn, {"--on", "n2"});
+  CHECK(Eventually(
+      [&] {
+        return ReadAllOf(spawn.err).contains("runs at home: n2 does not see");
+      },
+      kLimit));
+  CHECK(job.IsOn("n1", "sleep"));
+  job.front().Kill(SIGTERM);
+  CHECK(job.front().Wait(kLimit));
+}
+
 }  // namespace
 }  // namespace ssi::test
