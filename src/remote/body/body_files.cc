@@ -8,6 +8,7 @@
 #include <cstring>
 #include <utility>
 
+#include "process/descriptors/fd_message.h"
 #include "process/tracing/call_runner.h"
 #include "remote/body/body.h"
 #include "remote/sandbox/sandbox_protocol.h"
@@ -16,36 +17,10 @@ namespace ssi {
 
 namespace {
 
-// An SCM_RIGHTS message with one fd, as laid out in a runner's scratch space.
-struct FileMessage {
-  msghdr message;
-  iovec vector;
-  alignas(cmsghdr) std::array<std::byte, sizeof(cmsghdr)> control;
-  int fd;
-  std::array<std::byte, 4> data;
-};
-static_assert(offsetof(FileMessage, fd) - offsetof(FileMessage, control) ==
-              CMSG_LEN(0));
-
 // Runs sendmsg or recvmsg on the file socket. Returns the fd in the message.
 Result<int> PassFile(CallRunner& runner, std::uint64_t call, int fd) {
   const std::uint64_t at = Raw(runner.space());
-  auto pointer = [at](std::size_t offset) {
-    return reinterpret_cast<void*>(at + offset);
-  };
-  FileMessage one{};
-  one.vector = {pointer(offsetof(FileMessage, data)), 1};
-  one.message.msg_iov =
-      static_cast<iovec*>(pointer(offsetof(FileMessage, vector)));
-  one.message.msg_iovlen = 1;
-  one.message.msg_control = pointer(offsetof(FileMessage, control));
-  one.message.msg_controllen = CMSG_LEN(sizeof fd);
-  cmsghdr header{};
-  header.cmsg_len = CMSG_LEN(sizeof fd);
-  header.cmsg_level = SOL_SOCKET;
-  header.cmsg_type = SCM_RIGHTS;
-  std::memcpy(one.control.data(), &header, sizeof header);
-  one.fd = fd;
+  FdMessage one = FdMessage::At(runner.space(), fd);
   SSI_TRY(runner.Put(0, std::as_bytes(std::span(&one, 1))));
   std::array<AgentCall, 1> calls = {AgentCall{call, {kFileSocket, at, 0}, 0}};
   SSI_TRY(runner.Run(calls));
