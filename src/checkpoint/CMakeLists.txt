@@ -59,6 +59,21 @@ ssi_library(checkpoint COLD
     criu/hidden_areas_blob.S
     processes/zombie_status.cc
     obstacles.cc
+    criu/orphans.cc
+    criu/expired_timers.cc
+    objects/event_fds.cc
+    objects/job_fds.cc
+    objects/kernel_objects.cc
+    objects/pipes.cc
+    objects/relinked_files.cc
+    objects/replace_description.cc
+    objects/system_v.cc
+    objects/timer_fds.cc
+    processes/sessions.cc
+    sockets/datagram_queue.cc
+    sockets/udp_queues.cc
+    sockets/unix_sockets.cc
+    sockets/unix_table.cc
     files/job_files.cc
     space/job_init_blob.S
     space/job_namespaces.cc

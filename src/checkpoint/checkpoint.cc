@@ -17,11 +17,16 @@
 
 #include "base/clock.h"
 #include "base/unique_fd.h"
+#include "checkpoint/criu/expired_timers.h"
+#include "checkpoint/criu/orphans.h"
 #include "checkpoint/files/keep_inputs.h"
 #include "checkpoint/files/silly_name.h"
 #include "checkpoint/files/suspended_leases.h"
 #include "checkpoint/machine.h"
 #include "checkpoint/memory/conversions.h"
+#include "checkpoint/objects/kernel_objects.h"
+#include "checkpoint/objects/system_v.h"
+#include "checkpoint/objects/timer_fds.h"
 #include "checkpoint/obstacles.h"
 #include "checkpoint/processes/cpu_use.h"
 #include "checkpoint/processes/process_tree.h"
@@ -94,8 +99,8 @@ std::uint64_t MemoryOf(const std::vector<ProcessFacts>& job) {
                          });
 }
 
-std::vector<std::string> ExternalStreamKeys(const Manifest& manifest) {
-  std::vector<std::string> keys;
+std::vector<std::string> ExternalKeys(const Manifest& manifest) {
+  std::vector<std::string> keys = ExternalSocketKeys(manifest.objects());
   for (const auto& stream : manifest.streams()) {
     if (IsFromOutside(stream)) {
       keys.push_back(stream.key());
@@ -155,13 +160,57 @@ Result<std::optional<SnapshotPages>> SaveMemory(
   auto dumped = converted ? dump_it() : std::unexpected(converted.error());
   auto repaired = MakeRepairs(manifest.repairs());
   auto given = RestorePtyBuffers(manifest);
-  auto renewed = RenewWaits(manifest, SystemClock().Monotonic());
   if (dumped) {
     SSI_TRY(repaired);
     SSI_TRY(given);
-    SSI_TRY(renewed);
+    RecountTimerFdTicks(*manifest.mutable_objects());
+    // The job's clocks continue from before the dump, and no timer may be
+    // early.
+    const Nanos saved(static_cast<std::int64_t>(manifest.clocks().monotonic()));
+    SSI_TRY(RearmExpiredTimers(dump.images(), PidsOf(job),
+                               SystemClock().Monotonic() - saved));
   }
   return dumped;
+}
+
+Result<std::optional<SnapshotPages>> SaveStoppedJob(
+    Store& store, BegunCheckpoint& begun, const std::vector<HostPid>& tree,
+    const FilesToSave& files, Manifest& about) {
+  auto& [draft, dump, sender] = begun;
+  const SystemClock clock;
+  ReplaceStopNotices(tree);
+  SaveOrphans(tree, about);
+  SSI_TRY(SaveKernelObjects(tree, about));
+  SSI_TRY(dump->JobIsStopped(ExternalKeys(about)));
+  // `job` omits zombies, which have a pid and nothing else.
+  SSI_ASSIGN(auto job, ReadStoppedJob(tree));
+  const std::vector<HostPid> processes = PidsOf(job);
+  FindOpenTwice(processes, about);
+  about.set_taken_at(static_cast<std::uint64_t>(clock.Real().count()));
+  about.mutable_clocks()->set_monotonic(
+      static_cast<std::uint64_t>(clock.Monotonic().count()));
+  about.mutable_clocks()->set_boottime(
+      static_cast<std::uint64_t>(clock.Boot().count()));
+  for (HostPid pid : tree) {
+    SSI_ASSIGN(auto threads, ThreadsOf(pid));
+    for (HostPid thread : threads) {
+      about.add_numbers(Raw(thread));
+    }
+  }
+  about.set_job_started_at(files.job_started_at);
+  DescribeMachine(about);
+  SaveLimits(processes, about);
+  SaveCpuUse(processes, about);
+  SSI_TRY(KeepProgramsOf(job, store, about));
+  SSI_TRY(RemapByPath(PlanConversions(job).renamed));
+  const SuspendedLeases leases(processes);
+  *about.mutable_leases() = leases.all();
+  SSI_TRY(SaveFiles(files, processes, draft, about));
+  if (files.include_open_files) {
+    SSI_TRY(KeepInputs(job, store.programs(), about));
+  }
+  SSI_TRY(SaveConnections(processes, dump->images(), about));
+  return SaveMemory(job, *dump, sender, about);
 }
 
 // Ensures that the job's writes reach the disk before the checkpoint does.
@@ -216,6 +265,8 @@ Status PrepareCheckpoint(Store& store, HostPid root, Manifest& about) {
   if (!obstacles.empty()) {
     return Fail(ErrorCode::kUnsupported, "{}", fmt::join(obstacles, "\n"));
   }
+  // Also while the job runs, because a stop makes semop(2) fail with EINTR.
+  SSI_TRY(CheckUsesNoSystemV(processes));
   SSI_ASSIGN(auto job, ReadJobFacts(processes));
   SSI_TRY(KeepProgramsOf(job, store, about));
   return store.programs().Settle();
@@ -228,7 +279,7 @@ Result<BegunCheckpoint> BeginCheckpoint(const Store& store, CriuLauncher& place,
   SaveStreams(root, {}, now);
   SSI_ASSIGN(std::string images, draft.Subdirectory(kImagesName));
   SSI_ASSIGN(auto dump, PreparedDump::Begin(place, root, std::move(images),
-                                            ExternalStreamKeys(now)));
+                                            ExternalKeys(now)));
   return BegunCheckpoint{std::move(draft), std::move(dump), nullptr};
 }
 
@@ -245,44 +296,20 @@ Result<TakenCheckpoint> TakeCheckpoint(Store& store, BegunCheckpoint begun,
                                        HostPid root, const FilesToSave& files,
                                        const StoppedStreams& streams,
                                        Manifest about) {
-  auto& [draft, dump, sender] = begun;
   SaveStreams(root, streams, about);
   const std::vector<HostPid> tree = TreeBelow(root);
   SystemClock clock;
   // Must precede any ptrace attach, which would count as an additional sleep.
   SSI_TRY(FindWaits(tree, NewestManifest(store), clock.Monotonic(), about));
-  ReplaceStopNotices(tree);
-  SSI_TRY(dump->JobIsStopped(ExternalStreamKeys(about)));
-  // `job` omits zombies, which have a pid and nothing else.
-  SSI_ASSIGN(auto job, ReadStoppedJob(tree));
-  const std::vector<HostPid> processes = PidsOf(job);
-  FindOpenTwice(processes, about);
-  about.set_taken_at(static_cast<std::uint64_t>(clock.Real().count()));
-  about.mutable_clocks()->set_monotonic(
-      static_cast<std::uint64_t>(clock.Monotonic().count()));
-  about.mutable_clocks()->set_boottime(
-      static_cast<std::uint64_t>(clock.Boot().count()));
-  for (HostPid pid : tree) {
-    SSI_ASSIGN(auto threads, ThreadsOf(pid));
-    for (HostPid thread : threads) {
-      about.add_numbers(Raw(thread));
-    }
+  auto pages = SaveStoppedJob(store, begun, tree, files, about);
+  // After a refusal too, or the job would see its waits interrupted.
+  const Status renewed = RenewWaits(about, clock.Monotonic());
+  if (!pages) {
+    return std::unexpected(pages.error());
   }
-  about.set_job_started_at(files.job_started_at);
-  DescribeMachine(about);
-  SaveLimits(processes, about);
-  SaveCpuUse(processes, about);
-  SSI_TRY(KeepProgramsOf(job, store, about));
-  SSI_TRY(RemapByPath(PlanConversions(job).renamed));
-  const SuspendedLeases leases(processes);
-  *about.mutable_leases() = leases.all();
-  SSI_TRY(SaveFiles(files, processes, draft, about));
-  if (files.include_open_files) {
-    SSI_TRY(KeepInputs(job, store.programs(), about));
-  }
-  SSI_TRY(SaveConnections(processes, dump->images(), about));
-  SSI_ASSIGN(auto pages, SaveMemory(job, *dump, sender, about));
-  return TakenCheckpoint{std::move(draft), std::move(about), std::move(pages)};
+  SSI_TRY(renewed);
+  return TakenCheckpoint{std::move(begun.draft), std::move(about),
+                         *std::move(pages)};
 }
 
 Status FinishCheckpoint(Store& store, TakenCheckpoint taken, unsigned keep) {

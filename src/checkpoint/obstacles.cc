@@ -94,11 +94,9 @@ class Search {
       return "uses MPTCP, which cannot be saved (GODEBUG=multipathtcp=0 "
              "disables it in Go programs)";
     }
-    auto local = connections_.local.find(inode);
-    if (local != connections_.local.end() &&
-        !sockets_.contains(local->second)) {
-      return "has a connection to a process outside of the job, which cannot "
-             "be preserved";
+    if (ClassifyUnixPeer(connections_.local, sockets_, inode) ==
+        UnixPeer::kOutside) {
+      return DescribeOutsidePeer(connections_.local, inode);
     }
     return std::nullopt;
   }

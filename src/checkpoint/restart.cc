@@ -7,13 +7,17 @@
 #include <filesystem>
 
 #include "base/clock.h"
+#include "base/fd_reserve.h"
 #include "checkpoint/criu/adapt_images.h"
+#include "checkpoint/criu/orphans.h"
 #include "checkpoint/criu/prepared_restore.h"
 #include "checkpoint/files/copy_file.h"
 #include "checkpoint/files/restore_programs.h"
 #include "checkpoint/files/suspended_leases.h"
 #include "checkpoint/machine.h"
 #include "checkpoint/memory/conversions.h"
+#include "checkpoint/objects/kernel_objects.h"
+#include "checkpoint/objects/pipes.h"
 #include "checkpoint/processes/cpu_use.h"
 #include "checkpoint/processes/resource_limits.h"
 #include "checkpoint/processes/timed_waits.h"
@@ -94,21 +98,33 @@ Result<std::vector<std::string>> CheckRestart(const Store& store,
 Result<HostPid> RestoreJob(Store& store, unsigned number,
                            const Manifest& manifest, CriuLauncher& place,
                            const std::vector<InheritedStream>& streams) {
+  // CRIU inherits the limit, and the job may have raised its own.
+  RaiseFileLimit();
   SSI_TRY(CheckListeners(manifest));
+  SSI_TRY(CheckNamedPipesAreUnused(manifest.objects()));
   SSI_ASSIGN(const auto substitutes, RestorePrograms(store, manifest, place));
   SSI_ASSIGN(auto images, UnpackedImages::Make(store, number, manifest));
   SSI_TRY(AdaptImages(images.directory(), manifest, substitutes));
-  SSI_ASSIGN(auto criu, PreparedRestore::Begin(place, streams,
-                                               {manifest.numbers().begin(),
-                                                manifest.numbers().end()}));
+  SSI_ASSIGN(const auto zombie,
+             AddParentOfOrphans(images.directory(), manifest));
+  std::vector<pid_t> taken(manifest.numbers().begin(),
+                           manifest.numbers().end());
+  if (zombie) {
+    taken.push_back(Raw(*zombie));
+  }
+  SSI_ASSIGN(const auto high_exits, FindHighExitStatuses(images.directory()));
+  SSI_ASSIGN(auto criu,
+             PreparedRestore::Begin(place, streams, taken, high_exits));
   auto root = criu->Restore(images.directory());
   if (!root) {
     return Fail(root.error().code, "{}{}", root.error().message,
                 KeepLog(images.directory(), store));
   }
+  SSI_TRY(zombie ? ReapParentOfOrphans(*root, *zombie) : Status());
   SSI_TRY(RestoreConnections(manifest, images.directory()));
   RestoreCpuAffinity(manifest);
   RestoreCpuUse(manifest);
+  SSI_TRY(RestoreKernelObjects(*root, manifest.objects()));
   SSI_TRY(RestoreLimits(manifest));
   SSI_TRY(MakeRepairs(manifest.repairs()));
   SSI_TRY(RestorePtyBuffers(manifest));

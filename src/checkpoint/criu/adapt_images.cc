@@ -1,40 +1,20 @@
 #include "checkpoint/criu/adapt_images.h"
 
-#include <fcntl.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <fmt/format.h>
 
 #include "base/files.h"
-#include "base/unique_fd.h"
-#include "checkpoint/criu/image_file.h"
+#include "checkpoint/criu/edit_image.h"
 #include "checkpoint/criu_images.pb.h"
 #include "checkpoint/store/directories.h"
 
 namespace ssi::checkpoint {
 namespace {
-
-template <typename Entry, typename Edit>
-Status EditImage(const std::string& path, Edit edit) {
-  SSI_ASSIGN(const std::string image, ReadFile(path));
-  ImageReader reader(image);
-  if (reader.Number() != kImageMagic || !reader.Number()) {
-    return UnknownImage();
-  }
-  std::string edited = image.substr(0, 2 * sizeof kImageMagic);
-  while (!reader.AtEnd()) {
-    auto entry = reader.Next<Entry>();
-    if (!entry) {
-      return UnknownImage();
-    }
-    edit(*entry);
-    AppendMessage(*entry, edited);
-  }
-  SSI_ASSIGN(const UniqueFd file, Open(path, O_WRONLY | O_TRUNC));
-  SSI_TRY(WriteAll(file.get(), edited.data(), edited.size()));
-  return FlushFile(file.get());
-}
 
 // Calls `edit` for each living thread's core-TID.img.
 template <typename Edit>
@@ -78,6 +58,33 @@ void AdaptFile(criu::NamedFile& file, const Manifest& manifest,
   }
 }
 
+void AdaptSocketName(criu::UnixSocket& socket) {
+  // CRIU 4.2 saves an uninitialised owner for these, and fails to restore it.
+  if (socket.is_unlinked()) {
+    socket.clear_permissions();
+  }
+  // CRIU does not bind a connected socket. Yet it removes the path, which may
+  // be another listener's by now, and crashes if path and peer are gone.
+  if (socket.type() != SOCK_DGRAM && socket.state() == TCP_ESTABLISHED) {
+    socket.set_name("");
+    socket.clear_directory();
+    socket.clear_is_unlinked();
+  }
+}
+
+// Makes CRIU restore the socket as if its peer had closed.
+void DetachSocket(criu::UnixSocket& socket, const KernelObjects& objects) {
+  constexpr unsigned kBothDirections = 3;
+  for (const DetachedSocket& saved : objects.detached_sockets()) {
+    if (saved.inode() == socket.inode()) {
+      socket.set_peer(0);
+      if (saved.kind() == DetachedSocket::NAME_SERVICE) {
+        socket.set_shutdown(kBothDirections);
+      }
+    }
+  }
+}
+
 }  // namespace
 
 Status AdaptImages(const std::string& images, const Manifest& manifest,
@@ -90,15 +97,30 @@ Status AdaptImages(const std::string& images, const Manifest& manifest,
   }));
   return EditImage<criu::FileEntry>(
       images + "/files.img", [&](criu::FileEntry& entry) {
-        // CRIU 4.2 saves an uninitialised owner for these, and fails to restore
-        // it.
-        if (entry.socket().is_unlinked()) {
-          entry.mutable_socket()->clear_permissions();
+        if (entry.has_socket()) {
+          AdaptSocketName(*entry.mutable_socket());
+          DetachSocket(*entry.mutable_socket(), manifest.objects());
         }
         if (entry.has_named()) {
           AdaptFile(*entry.mutable_named(), manifest, substitutes);
         }
       });
+}
+
+Result<std::vector<pid_t>> FindHighExitStatuses(const std::string& images) {
+  SSI_ASSIGN(const auto tree,
+             ReadImage<criu::TreeEntry>(images + "/pstree.img"));
+  std::vector<pid_t> zombies;
+  for (const criu::TreeEntry& process : tree.entries) {
+    SSI_ASSIGN(const auto image, ReadImage<criu::CoreEntry>(fmt::format(
+                                     "{}/core-{}.img", images, process.pid())));
+    for (const criu::CoreEntry& core : image.entries) {
+      if (!core.has_thread() && WEXITSTATUS(core.task().wait_status()) >= 128) {
+        zombies.push_back(process.pid());
+      }
+    }
+  }
+  return zombies;
 }
 
 Result<SignalMasks> BlockSignalsInImages(const std::string& images,

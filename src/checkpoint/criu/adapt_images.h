@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "base/ids.h"
 #include "base/result.h"
@@ -19,6 +20,9 @@ namespace ssi::checkpoint {
 // files to the paths to open instead.
 Status AdaptImages(const std::string& images, const Manifest& manifest,
                    const std::map<std::string, std::string>& substitutes);
+
+// Returns the zombies whose exit status is 128 or more. CRIU drops that bit.
+Result<std::vector<pid_t>> FindHighExitStatuses(const std::string& images);
 
 using SignalMasks = std::map<HostPid, std::uint64_t>;  // by thread
 

@@ -118,7 +118,7 @@ CriuClient::~CriuClient() {
 }
 
 Status CriuClient::PrepareDump(HostPid root, std::string images,
-                               const std::vector<std::string>& terminals) {
+                               const std::vector<std::string>& externals) {
   images_ = std::move(images);
   criu::Request request = MakeRequest(criu::DUMP, images_, kDumpLog);
   request.mutable_options()->set_pid(Raw(root));
@@ -126,8 +126,8 @@ Status CriuClient::PrepareDump(HostPid root, std::string images,
   // CRIU sends a notification before it touches the first process, and waits
   // for the acknowledgement.
   request.mutable_options()->set_notify(true);
-  for (const auto& terminal : terminals) {
-    request.mutable_options()->add_external(terminal);
+  for (const auto& external : externals) {
+    request.mutable_options()->add_external(external);
   }
   return Send(socket_.get(), request);
 }

@@ -41,11 +41,11 @@ class CriuClient {
   CriuClient& operator=(CriuClient&&) = delete;
 
   // Requests a dump of the tree at `root` into the directory `images` and
-  // returns immediately. CRIU touches no process until Dump(). `terminals`
+  // returns immediately. CRIU touches no process until Dump(). `externals`
   // lists the job's terminals that were opened outside its namespaces, e.g.
   // "tty[8800:1a]".
   Status PrepareDump(HostPid root, std::string images,
-                     const std::vector<std::string>& terminals);
+                     const std::vector<std::string>& externals);
   // Blocks until CRIU is ready to dump.
   Status AwaitReady();
   // Writes the images. The processes must be stopped and remain so.

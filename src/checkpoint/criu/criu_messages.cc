@@ -43,6 +43,13 @@ constexpr std::array kMeanings = {
     Meaning{"Can't dump file",
             "a process has something open that criu cannot "
             "save"},
+    Meaning{"Dump eventpoll",
+            "an epoll instance watches a file that its process has closed"},
+    Meaning{"Can't create link remap",
+            "a process has a file open under a removed name"},
+    Meaning{"Control messages in queue",
+            "a Unix socket has unread ancillary data"},
+    Meaning{"OOM storing pipe", "the job has more than 1,024 pipes"},
     Meaning{"Can't setgroups",
             "this login's groups differ from those of the checkpoint"},
     Meaning{"bad size", "a file of the job has changed size"},

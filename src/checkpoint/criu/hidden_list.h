@@ -21,6 +21,8 @@ struct HiddenList {
 
 // The environment variable that holds the fd of that memory.
 inline constexpr const char* kHiddenListVariable = "SSI_HIDDEN_AREAS";
+// For a restore: the zombies whose exit status is 128 or more, as ",17,23,".
+inline constexpr const char* kHighExitsVariable = "SSI_HIGH_EXITS";
 
 }  // namespace ssi::checkpoint
 

@@ -1,4 +1,4 @@
-// Reads and writes the framing of CRIU's image files. Used by adapt_images.cc
+// Reads and writes the framing of CRIU's image files. Used by edit_image.h
 // and pagemap.cc.
 #ifndef SSI_CHECKPOINT_CRIU_IMAGE_FILE_H_
 #define SSI_CHECKPOINT_CRIU_IMAGE_FILE_H_

@@ -28,11 +28,12 @@ namespace ssi::checkpoint {
 class PreparedDump {
  public:
   // The job may still be running. `images` is an existing directory.
-  // `terminals` has the keys (saved_streams.h) of the terminals and files that
-  // were opened outside the job's namespaces.
+  // `externals` has the keys (saved_streams.h) of the terminals and files that
+  // were opened outside the job's namespaces, and of sockets whose peers are
+  // outside.
   static Result<std::unique_ptr<PreparedDump>> Begin(
       CriuLauncher& place, HostPid root, std::string images,
-      std::vector<std::string> terminals);
+      std::vector<std::string> externals);
   ~PreparedDump();
   PreparedDump(const PreparedDump&) = delete;
   PreparedDump& operator=(const PreparedDump&) = delete;
@@ -42,7 +43,7 @@ class PreparedDump {
   [[nodiscard]] const std::string& images() const { return images_; }
   // Call once the job is stopped. Restarts CRIU if the information that it was
   // started with is out of date.
-  Status JobIsStopped(const std::vector<std::string>& terminals);
+  Status JobIsStopped(const std::vector<std::string>& externals);
   // Omits these pages of `process` from the images (hidden_areas.h).
   void Hide(HostPid process, const std::vector<MemoryRun>& runs) {
     hidden_.Hide(process, runs);
@@ -59,14 +60,14 @@ class PreparedDump {
         root_(root),
         images_(std::move(images)),
         hidden_(std::move(hidden)) {}
-  Status Start(std::vector<std::string> terminals);
+  Status Start(std::vector<std::string> externals);
 
   CriuLauncher& place_;
   HostPid root_;
   std::string images_;
   HiddenAreas hidden_;
   std::optional<CriuClient> criu_;
-  std::vector<std::string> terminals_;
+  std::vector<std::string> externals_;
 };
 
 }  // namespace ssi::checkpoint

@@ -7,7 +7,10 @@
 #include <iterator>
 #include <thread>
 
+#include <fmt/ranges.h>
+
 #include "checkpoint/criu/adapt_images.h"
+#include "checkpoint/criu/hidden_areas.h"
 #include "checkpoint/criu/kerndat_cache.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/stopped_job.h"
@@ -50,14 +53,22 @@ Status SetMaskOfStopped(HostPid thread, std::uint64_t mask) {
 
 Result<std::unique_ptr<PreparedRestore>> PreparedRestore::Begin(
     CriuLauncher& place, std::vector<InheritedStream> streams,
-    const std::vector<pid_t>& taken) {
+    const std::vector<pid_t>& taken, const std::vector<pid_t>& high_exits) {
   std::vector<int> inherited;
   std::ranges::transform(streams, std::back_inserter(inherited),
                          &InheritedStream::fd);
   std::unique_ptr<PreparedRestore> restore(
       new PreparedRestore(place, std::move(streams)));
   const KerndatCache answers;
-  SSI_ASSIGN(UniqueFd socket, place.StartCriu(inherited, taken));
+  SSI_ASSIGN(const HiddenAreas library, HiddenAreas::Make());
+  const ScopedEnvVar zombies(kHighExitsVariable,
+                             fmt::format(",{},", fmt::join(high_exits, ",")));
+  std::optional<ScopedEnvVar> preload;
+  if (!high_exits.empty()) {
+    preload.emplace("LD_PRELOAD", library.module());
+    inherited.push_back(library.descriptors()[0]);
+  }
+  SSI_ASSIGN(UniqueFd socket, place.StartCriu(inherited, taken, std::nullopt));
   restore->criu_.emplace(std::move(socket));
   return restore;
 }

@@ -24,10 +24,12 @@ namespace ssi::checkpoint {
 class PreparedRestore {
  public:
   // `taken` lists the job's pids and tids. They must come from the stopped job,
-  // since a running one allocates more.
+  // since a running one allocates more. `high_exits` is the result of
+  // FindHighExitStatuses.
   static Result<std::unique_ptr<PreparedRestore>> Begin(
       CriuLauncher& place, std::vector<InheritedStream> streams,
-      const std::vector<pid_t>& taken);
+      const std::vector<pid_t>& taken,
+      const std::vector<pid_t>& high_exits = {});
   ~PreparedRestore();
   PreparedRestore(const PreparedRestore&) = delete;
   PreparedRestore& operator=(const PreparedRestore&) = delete;

@@ -12,6 +12,7 @@
 #include <thread>
 
 #include "checkpoint/files/kept_programs.h"
+#include "checkpoint/objects/relinked_files.h"
 #include "fs/mounts.h"
 #include "fs/same_file.h"
 #include "fs/with_timeout.h"
@@ -94,7 +95,7 @@ class FileSearch {
         const FdInfo info = FdInfo::Read(pid, file.fd);
         if (auto need = NeedOf(file, info)) {
           user_.only_stream = S_ISREG(file.mode) && IsFromOutside(info);
-          Add(file.name, *need);
+          Add(FindRemainingLink(pid, file).value_or(file.name), *need);
           user_.only_stream = false;
         }
       }

@@ -74,6 +74,7 @@ Status ProcOverlay::Adopt(HostPid orphan, HostPid root) {
 }
 
 Result<ProcOverlay> ProcOverlay::Show(HostPid guardian,
+                                      std::optional<HostPid> root,
                                       const std::map<HostPid, int>& ends) {
   ProcOverlay adopted;
   for (const auto& [pid, end] : ends) {
@@ -82,15 +83,16 @@ Result<ProcOverlay> ProcOverlay::Show(HostPid guardian,
     SSI_TRY(adopted.Cover(path, WithEnd(stat, end)));
   }
   const std::vector<HostPid> trees = JobTreesOf(guardian);
-  if (trees.size() < 2) {
+  if (!root || trees.size() < 2) {
     return adopted;
   }
-  const HostPid root = trees.front();
-  const std::string children = ChildrenFile(root);
+  const std::string children = ChildrenFile(*root);
   SSI_ASSIGN(std::string all, ReadFile(children));
-  for (auto orphan = trees.begin() + 1; orphan != trees.end(); ++orphan) {
-    SSI_TRY(adopted.Adopt(*orphan, root));
-    all += fmt::format("{} ", Raw(*orphan));
+  for (const HostPid orphan : trees) {
+    if (orphan != *root) {
+      SSI_TRY(adopted.Adopt(orphan, *root));
+      all += fmt::format("{} ", Raw(orphan));
+    }
   }
   SSI_TRY(adopted.Cover(children, all));
   return adopted;

@@ -5,6 +5,7 @@
 #define SSI_CHECKPOINT_PROCESSES_PROC_OVERLAY_H_
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,7 +15,7 @@
 namespace ssi::checkpoint {
 
 // While this object exists, the job's /proc shows orphans as children of the
-// job's first process, which they really become after a restart. It also shows
+// job's first process (see criu/orphans.h). It also shows
 // the exit statuses that the kernel hides (zombie_status.h).
 //
 // Owner:      CRIU's parent, which may mount in the job's namespaces.
@@ -26,7 +27,7 @@ class ProcOverlay {
  public:
   // `guardian` is the job's subreaper, as for JobTreesOf. `ends` is the result
   // of HiddenExitStatuses.
-  static Result<ProcOverlay> Show(HostPid guardian,
+  static Result<ProcOverlay> Show(HostPid guardian, std::optional<HostPid> root,
                                   const std::map<HostPid, int>& ends);
   ~ProcOverlay();
   ProcOverlay(ProcOverlay&& other) noexcept = default;

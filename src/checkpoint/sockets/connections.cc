@@ -1,24 +1,18 @@
 #include "checkpoint/sockets/connections.h"
 
 #include <arpa/inet.h>
-#include <linux/netlink.h>
-#include <linux/rtnetlink.h>
-#include <linux/sock_diag.h>
-#include <linux/unix_diag.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <sys/xattr.h>
 
 #include <algorithm>
 #include <array>
-#include <cerrno>
 #include <cstring>
 #include <iterator>
 #include <sstream>
 #include <utility>
 
 #include "base/files.h"
-#include "base/unique_fd.h"
 #include "process/procfs/proc_files.h"
 
 namespace ssi::checkpoint {
@@ -59,81 +53,6 @@ bool IsAny(const TcpAddress& address) {
 bool ListensAt(const TcpLine& listener, const TcpAddress& address) {
   return listener.state == TCP_LISTEN && listener.own.port == address.port &&
          (IsAny(listener.own) || listener.own.host == address.host);
-}
-
-// Documented in sock_diag(7), not in unix(7).
-struct UnixQuestion {
-  nlmsghdr header;
-  unix_diag_req request;
-};
-
-Status AskForUnixSockets(int netlink) {
-  UnixQuestion question{};
-  question.header.nlmsg_len = sizeof(question);
-  question.header.nlmsg_type = SOCK_DIAG_BY_FAMILY;
-  question.header.nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
-  question.request.sdiag_family = AF_UNIX;
-  question.request.udiag_states = ~0U;
-  question.request.udiag_show = UDIAG_SHOW_PEER;
-  if (::send(netlink, &question, sizeof(question), 0) < 0) {
-    return FailErrno(errno, "query Unix sockets");
-  }
-  return {};
-}
-
-void TakeUnixSocket(const nlmsghdr* header, Connections& connections) {
-  if (header->nlmsg_len < NLMSG_LENGTH(sizeof(unix_diag_msg))) {
-    return;
-  }
-  const auto* socket = static_cast<const unix_diag_msg*>(NLMSG_DATA(header));
-  if (socket->udiag_type == SOCK_DGRAM) {
-    return;  // restored without its peer
-  }
-  const auto* attribute = reinterpret_cast<const rtattr*>(socket + 1);
-  auto left = header->nlmsg_len - NLMSG_LENGTH(sizeof(unix_diag_msg));
-  for (; RTA_OK(attribute, left); attribute = RTA_NEXT(attribute, left)) {
-    if (attribute->rta_type == UNIX_DIAG_PEER) {
-      std::uint32_t peer = 0;
-      std::memcpy(&peer, RTA_DATA(attribute), sizeof(peer));
-      connections.local[socket->udiag_ino] = peer;
-    }
-  }
-}
-
-// Returns true after the last message.
-Result<bool> TakeAnswer(const char* data, std::size_t size,
-                        Connections& connections) {
-  const auto* header = reinterpret_cast<const nlmsghdr*>(data);
-  for (; NLMSG_OK(header, size); header = NLMSG_NEXT(header, size)) {
-    if (header->nlmsg_type == NLMSG_DONE) {
-      return true;
-    }
-    if (header->nlmsg_type == NLMSG_ERROR) {
-      return Fail(ErrorCode::kUnsupported,
-                  "the kernel does not list Unix sockets");
-    }
-    TakeUnixSocket(header, connections);
-  }
-  return false;
-}
-
-Status ReadUnixSockets(Connections& connections) {
-  UniqueFd netlink(
-      ::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG));
-  if (!netlink.valid()) {
-    return FailErrno(errno, "socket");
-  }
-  SSI_TRY(AskForUnixSockets(netlink.get()));
-  alignas(nlmsghdr) std::array<char, 32768> buffer;
-  for (bool done = false; !done;) {
-    ssize_t n = ::recv(netlink.get(), buffer.data(), buffer.size(), 0);
-    if (n <= 0) {
-      return FailErrno(errno, "read the list of Unix sockets");
-    }
-    SSI_ASSIGN(done, TakeAnswer(buffer.data(), static_cast<std::size_t>(n),
-                                connections));
-  }
-  return {};
 }
 
 // Checks the socket's protocol name, since no table lists MPTCP sockets.
@@ -333,7 +252,7 @@ Result<Connections> ReadConnections(const std::vector<ProcessFacts>& job) {
       }
     }
   }
-  SSI_TRY(ReadUnixSockets(connections));
+  SSI_ASSIGN(connections.local, ReadUnixTable());
   return connections;
 }
 

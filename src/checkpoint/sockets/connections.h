@@ -1,6 +1,5 @@
-// Finds and classifies the peers of a job's TCP and Unix sockets, using
-// /proc/net/tcp and sock_diag(7). Used by obstacles.cc and by the code that
-// saves and restores TCP connections.
+// Finds and classifies the peers of a job's TCP sockets, using /proc/net/tcp.
+// Used by obstacles.cc and by the code that saves and restores TCP connections.
 #ifndef SSI_CHECKPOINT_SOCKETS_CONNECTIONS_H_
 #define SSI_CHECKPOINT_SOCKETS_CONNECTIONS_H_
 
@@ -17,6 +16,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "checkpoint/processes/process_facts.h"
+#include "checkpoint/sockets/unix_table.h"
 
 namespace ssi::checkpoint {
 
@@ -46,8 +46,7 @@ struct Connections {
   std::vector<TcpLine> tcp;
   // Inodes of MPTCP sockets, which `tcp` does not list.
   std::set<std::uint64_t> multipath;
-  // Maps the inode of each connected Unix socket to that of its peer.
-  std::map<std::uint64_t, std::uint64_t> local;
+  UnixTable local;
 };
 
 // Reads the TCP sockets from the network namespace of the job's first process,

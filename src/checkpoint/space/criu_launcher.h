@@ -7,10 +7,12 @@
 
 #include <sys/types.h>
 
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
+#include "base/ids.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
 
@@ -22,9 +24,10 @@ class CriuLauncher {
   virtual ~CriuLauncher() = default;
   // Starts `criu swrk` in its own session, passing the fds `inherited` under
   // the same numbers. CRIU uses no pid in `taken`. Returns the SOCK_SEQPACKET
-  // socket connected to it.
+  // socket connected to it. `root` is the job's first process, for a dump.
   virtual Result<UniqueFd> StartCriu(std::span<const int> inherited,
-                                     const std::vector<pid_t>& taken) = 0;
+                                     const std::vector<pid_t>& taken,
+                                     std::optional<HostPid> root) = 0;
   // Waits for CRIU to exit. A restored job is then a child of the subreaper.
   virtual void WaitForCriu() = 0;
   // Makes the file `contents` appear at `path` for the job.

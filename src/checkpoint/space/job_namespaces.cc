@@ -16,7 +16,9 @@
 #include <utility>
 
 #include "base/files.h"
+#include "base/spawn.h"
 #include "base/user_namespace.h"
+#include "checkpoint/objects/system_v.h"
 #include "checkpoint/space/setup_report.h"
 #include "process/procfs/proc_files.h"
 
@@ -55,6 +57,7 @@ struct Plan {
   std::string terminal;
   std::optional<Graft> graft;
   UniqueFd program;  // of init
+  std::vector<std::string> environment;
   Pipe reports;
   Pipe mapped;  // a byte once the id maps are written, else EOF
 };
@@ -90,9 +93,8 @@ void MountTerminals(const std::string& given) {
   (void)::chdir("/");
   ::close_range(0, ~0U, CLOSE_RANGE_CLOEXEC);
   const char* const arguments[] = {"ssi-space", nullptr};
-  const char* const environment[] = {nullptr};
-  ::syscall(SYS_execveat, plan.program.get(), "", arguments, environment,
-            AT_EMPTY_PATH);
+  ::syscall(SYS_execveat, plan.program.get(), "", arguments,
+            ArgumentsOf(plan.environment).data(), AT_EMPTY_PATH);
   GiveUp(pipe, SetupStep::kExecute, errno);
 }
 
@@ -225,6 +227,7 @@ Result<JobNamespaces> JobNamespaces::Make(std::optional<ClockTimes> clocks,
   Plan plan;
   plan.graft = graft;
   plan.clocks = clocks;
+  plan.environment = ListSystemVObjects();
   std::array<char, 64> name{};
   if (terminal != nullptr &&
       ::ttyname_r(terminal->slave().get(), name.data(), name.size()) == 0) {

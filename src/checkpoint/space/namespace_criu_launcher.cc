@@ -26,9 +26,9 @@ namespace {
 
 // Waits for CRIU, so that it and its helpers get separate pids until it exits.
 int RunCriu(const std::string& program, HostPid guardian,
-            const std::map<HostPid, int>& ends, int socket,
-            std::span<const int> inherited) {
-  auto strays = ProcOverlay::Show(guardian, ends);
+            std::optional<HostPid> root, const std::map<HostPid, int>& ends,
+            int socket, std::span<const int> inherited) {
+  auto strays = ProcOverlay::Show(guardian, root, ends);
   if (!strays) {
     return 1;
   }
@@ -66,7 +66,8 @@ void NamespaceCriuLauncher::WaitForCriu() {
 }
 
 Result<UniqueFd> NamespaceCriuLauncher::StartCriu(
-    std::span<const int> inherited, const std::vector<pid_t>& taken) {
+    std::span<const int> inherited, const std::vector<pid_t>& taken,
+    std::optional<HostPid> root) {
   WaitForCriu();
   std::array<int, 2> pair{};
   if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair.data()) !=
@@ -80,7 +81,7 @@ Result<UniqueFd> NamespaceCriuLauncher::StartCriu(
   SSI_ASSIGN(const auto ends, HiddenExitStatuses(guardian));
   auto run = [&] {
     ours.Reset();
-    return RunCriu(criu_, guardian, ends, theirs.Release(), inherited);
+    return RunCriu(criu_, guardian, root, ends, theirs.Release(), inherited);
   };
   SSI_ASSIGN(running_, ForkInto(kInit, Numbers::kApart, run, taken));
   return ours;

@@ -26,7 +26,8 @@ class NamespaceCriuLauncher final : public CriuLauncher {
   NamespaceCriuLauncher& operator=(NamespaceCriuLauncher&&) = delete;
 
   Result<UniqueFd> StartCriu(std::span<const int> inherited,
-                             const std::vector<pid_t>& taken) override;
+                             const std::vector<pid_t>& taken,
+                             std::optional<HostPid> root) override;
   Status Show(const std::string& contents, const std::string& path) override;
   // Waits for CRIU to exit. A restored job is then a child of this process.
   void WaitForCriu() override;

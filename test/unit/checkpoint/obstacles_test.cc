@@ -6,6 +6,7 @@
 
 #include "checkpoint/criu/criu_messages.h"
 #include "checkpoint/machine.h"
+#include "checkpoint/processes/sessions.h"
 
 namespace ssi::checkpoint {
 namespace {
@@ -101,12 +102,45 @@ TEST_CASE("a connection to outside the job is an obstacle") {
 
 TEST_CASE("a Unix socket may be connected within the job") {
   Connections connections;
-  connections.local = {{5, 8}, {8, 5}};
+  connections.local = {{5, {.peer = 8}}, {8, {.peer = 5}}};
   ProcessFacts one = WithFile("socket:[5]", S_IFSOCK, 5);
   ProcessFacts other = WithFile("socket:[8]", S_IFSOCK, 8);
   CHECK(ObstaclesIn({one, other}, connections, kUs).empty());
   CHECK_THAT(Only(ObstaclesIn({one}, connections, kUs)),
              Contains("a process outside of the job"));
+}
+
+TEST_CASE("the peer of a Unix socket is classified") {
+  const UnixTable table = {
+      {1, {.peer = 0}},
+      {2, {.peer = 0}},
+      {3, {.peer = 13}},
+      {4, {.peer = 14}},
+      {5, {.type = SOCK_DGRAM, .peer = 15}},
+      {12, {.name = "/run/server", .clients = {2}}},
+      {13, {.peer = 3, .name = "/var/lib/sss/pipes/nss"}},
+      {14, {.peer = 4, .name = "/var/lib/sss/pipes/pam"}},
+      {15, {.type = SOCK_DGRAM, .name = "/dev/log"}},
+  };
+  CHECK(ClassifyUnixPeer(table, {1}, 1) == UnixPeer::kClosed);
+  CHECK(ClassifyUnixPeer(table, {2, 12}, 2) == UnixPeer::kNotAccepted);
+  CHECK(ClassifyUnixPeer(table, {2}, 2) == UnixPeer::kOutside);
+  CHECK_THAT(DescribeOutsidePeer(table, 2), Contains("(/run/server)"));
+  CHECK(ClassifyUnixPeer(table, {3}, 3) == UnixPeer::kNameService);
+  CHECK(ClassifyUnixPeer(table, {4}, 4) == UnixPeer::kOutside);
+  CHECK(ClassifyUnixPeer(table, {5}, 5) == UnixPeer::kNamedReceiver);
+}
+
+TEST_CASE("a session must be inherited from an ancestor") {
+  auto find = [](std::map<pid_t, SessionMember> tree) {
+    tree[10] = {kUs, 10};
+    return FindUninheritedSession(tree, 10).value_or(0);
+  };
+  CHECK(find({{11, {10, 11}}, {12, {11, 11}}}) == 0);
+  CHECK(find({{11, {10, 11}}, {12, {11, 10}}}) == 0);   // forked before setsid
+  CHECK(find({{12, {kUs, 11}}, {13, {12, 11}}}) == 0);  // an orphan
+  CHECK(find({{11, {10, 10}}, {13, {11, 12}}}) == 13);
+  CHECK(find({{11, {10, 11}}, {13, {11, 12}}}) == 13);
 }
 
 TEST_CASE("criu's first real error is found and explained") {

@@ -1,0 +1,26 @@
+// Finds the System V objects (sysvipc(7)) that a job uses. They belong to the
+// machine, so no image contains them, and no fd ties them to a process. But
+// /proc/sysvipc shows their last users, with pid 0 for those outside of the
+// reader's pid namespace. Called before each dump, and by JobNamespaces.
+#ifndef SSI_CHECKPOINT_OBJECTS_SYSTEM_V_H_
+#define SSI_CHECKPOINT_OBJECTS_SYSTEM_V_H_
+
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/result.h"
+
+namespace ssi::checkpoint {
+
+// Names the user's existing objects, as environment entries for the init of a
+// new job. An object that nobody has used yet is the job's unless listed there.
+std::vector<std::string> ListSystemVObjects();
+
+// Call inside the job's namespaces.
+Status CheckUsesNoSystemV(std::span<const HostPid> processes);
+
+}  // namespace ssi::checkpoint
+
+#endif  // SSI_CHECKPOINT_OBJECTS_SYSTEM_V_H_
