@@ -8,3 +8,7 @@ ssi_test(hosts_test LABEL cluster TIMEOUT 400
           hosts/adopt_test.cc hosts/logins_test.cc hosts/host_job.cc hosts/hosts.cc
   DEPS ssi_test_support ssi::base)
 add_dependencies(hosts_test ssid ssirun ssictl hosts_switch ssid_of_next_protocol)
+ssi_test(restart_objects_test LABEL cluster TIMEOUT 400
+  SOURCES hosts/restart_objects_test.cc hosts/hosts.cc
+  DEPS ssi_test_support ssi::base)
+add_dependencies(restart_objects_test ssid ssirun ssictl hosts_switch)
