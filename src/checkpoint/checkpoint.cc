@@ -25,6 +25,7 @@
 #include "checkpoint/machine.h"
 #include "checkpoint/memory/conversions.h"
 #include "checkpoint/objects/kernel_objects.h"
+#include "checkpoint/objects/pipes.h"
 #include "checkpoint/objects/system_v.h"
 #include "checkpoint/objects/timer_fds.h"
 #include "checkpoint/obstacles.h"
@@ -301,7 +302,9 @@ Result<TakenCheckpoint> TakeCheckpoint(Store& store, BegunCheckpoint begun,
   SystemClock clock;
   // Must precede any ptrace attach, which would count as an additional sleep.
   SSI_TRY(FindWaits(tree, NewestManifest(store), clock.Monotonic(), about));
-  auto pages = SaveStoppedJob(store, begun, tree, files, about);
+  const std::string& pipe = streams.streams.shared_pipe;
+  auto pages = pipe.empty() ? SaveStoppedJob(store, begun, tree, files, about)
+                            : RefuseSharedPipe(pipe);
   // After a refusal too, or the job would see its waits interrupted.
   const Status renewed = RenewWaits(about, clock.Monotonic());
   if (!pages) {

@@ -12,6 +12,7 @@
 #include "base/exit_status.h"
 #include "base/unique_fd.h"
 #include "base/unix_socket.h"
+#include "checkpoint/files/other_writers.h"
 #include "checkpoint/streams/settled_streams.h"
 #include "migration/limits.h"
 #include "relay/job_host.h"
@@ -254,6 +255,7 @@ void JobHost::OnSettled(const FrontMessage& message, std::string_view text) {
       file && WriteAll(file->get(), unread->data(), unread->size())) {
     fds.push_back(*std::move(file));
   }
+  settled->shared_pipe = checkpoint::FindSharedNamedPipe();
   Tell(message, ToText(*settled), std::move(fds));
 }
 

@@ -9,6 +9,7 @@
 
 #include "base/exit_status.h"
 #include "base/unix_socket.h"
+#include "checkpoint/files/other_writers.h"
 
 namespace ssi {
 
@@ -292,6 +293,7 @@ void Relay::SendSettled(std::int32_t number) {
   if (input_digest != nullptr && !streams_.InputIsFile()) {
     settled.taken = input_digest->Taken();
   }
+  settled.shared_pipe = checkpoint::FindSharedNamedPipe();
   text += ToText(settled);
   (void)SendWithFds(supervisor_.get(), std::as_bytes(std::span(text)), files);
 }

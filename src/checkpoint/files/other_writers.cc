@@ -11,6 +11,7 @@
 
 #include "base/files.h"
 #include "checkpoint/files/find_files.h"
+#include "checkpoint/processes/process_facts.h"
 #include "process/memory/vmas.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
@@ -143,6 +144,38 @@ bool OtherWriters::AnyWritesTo(const std::string& path) const {
 bool OtherWriters::NonAncestorsWriteTo(const std::string& path) const {
   auto its = names_.find(RealName(path));
   return its != names_.end() && !its->second;
+}
+
+std::string FindSharedNamedPipe() {
+  const std::string own = NamespaceOf(HostPid{::getpid()});
+  std::vector<pid_t> below = ChildrenOf(::getpid());
+  std::set<std::string> pipes;
+  for (std::size_t i = 0; i < below.size(); ++i) {
+    const HostPid pid{below[i]};
+    std::ranges::copy(ChildrenOf(Raw(pid)), std::back_inserter(below));
+    if (NamespaceOf(pid) == own) {
+      continue;
+    }
+    for (const auto& file :
+         ReadOpenFiles(pid).value_or(std::vector<OpenFile>())) {
+      if (S_ISFIFO(file.mode) && !file.deleted && file.name.starts_with('/')) {
+        pipes.insert(file.name);
+      }
+    }
+  }
+  for (const HostPid pid :
+       pipes.empty() ? std::vector<HostPid>() : AllProcesses()) {
+    // Another namespace may hold a dying copy of this job.
+    if (NamespaceOf(pid) != own) {
+      continue;
+    }
+    for (const FdLink& link : FdLinksOf(pid).value_or(FdLinks())) {
+      if (pipes.contains(link.target)) {
+        return link.target;
+      }
+    }
+  }
+  return "";
 }
 
 bool IsOpenInScript(const std::string& path) {

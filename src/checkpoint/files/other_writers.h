@@ -43,6 +43,10 @@ class OtherWriters {
 // ancestors and its job. Fast enough to call while the job is stopped.
 bool IsOpenElsewhere(const std::string& path);
 
+// Returns the path of a named pipe that both the job below this process and
+// another process have open, or "".
+std::string FindSharedNamedPipe();
+
 // Whether a script that started this process has `path` open, and so may write
 // to it before and after. A wrapper such as timeout(1) does not count.
 bool IsOpenInScript(const std::string& path);

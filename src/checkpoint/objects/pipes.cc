@@ -42,18 +42,10 @@ Result<bool> PipeHasWriter(const UniqueFd& reader) {
          !HasPollEvent(reader, POLLHUP);
 }
 
-std::unexpected<Error> RefuseSharedPipe(const JobFd& fd) {
-  return RefuseProcess(
-      fd.pid,
-      fmt::format("shares the named pipe {} with a process outside of the job: "
-                  "start both under the same ssirun, or use a standard stream",
-                  fd.file.name));
-}
-
 Status CheckPipeWithoutReader(const JobFd& writer) {
   SSI_ASSIGN(const UniqueFd pipe, DuplicateJobFd(writer.Location()));
   if (!HasPollEvent(pipe, POLLERR)) {
-    return RefuseSharedPipe(writer);
+    return RefuseSharedPipe(writer.file.name);
   }
   // CRIU saves the data only through a reader.
   if (PipeHasData(pipe)) {
@@ -81,7 +73,7 @@ Status SaveNamedPipe(const PipeEnds& ends, KernelObjects& objects) {
     SSI_ASSIGN(const UniqueFd pipe, DuplicateJobFd(reader.Location()));
     SSI_ASSIGN(const bool has_writer, PipeHasWriter(pipe));
     if (has_writer) {
-      return RefuseSharedPipe(reader);
+      return RefuseSharedPipe(reader.file.name);
     }
     if (!HasPollEvent(pipe, POLLHUP)) {
       *saved.add_early_readers() = reader.Location();
@@ -106,6 +98,13 @@ Status SavePipe(const PipeEnds& ends, KernelObjects& objects) {
 }
 
 }  // namespace
+
+std::unexpected<Error> RefuseSharedPipe(const std::string& path) {
+  return Fail(ErrorCode::kUnsupported,
+              "the job shares the named pipe {} with a process outside of it: "
+              "start both under the same ssirun, or use a standard stream",
+              path);
+}
 
 Status SavePipes(const JobFds& fds, KernelObjects& objects) {
   std::map<std::pair<dev_t, std::uint64_t>, PipeEnds> pipes;

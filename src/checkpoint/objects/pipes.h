@@ -12,6 +12,9 @@ namespace ssi::checkpoint {
 // The job must be stopped: a process that is blocked in open(2) would count as
 // an end of the pipe without having an fd.
 Status SavePipes(const JobFds& fds, KernelObjects& objects);
+// SavePipes cannot see outside processes if the job holds both ends. The relay
+// can (FindSharedNamedPipe).
+std::unexpected<Error> RefuseSharedPipe(const std::string& path);
 // Fails if the restored job would read data that is not its own.
 Status CheckNamedPipesAreUnused(const KernelObjects& objects);
 Status RestoreNamedPipes(const JobFds& fds, const KernelObjects& objects);

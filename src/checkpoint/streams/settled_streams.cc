@@ -82,7 +82,7 @@ std::string ToText(const SettledStreams& streams) {
                         file.flags, file.is_shared, file.path) +
             '\0';
   }
-  return text;
+  return streams.shared_pipe.empty() ? text : text + streams.shared_pipe + '\0';
 }
 
 Result<SettledStreams> ParseSettledStreams(std::string_view text) {
@@ -101,6 +101,10 @@ Result<SettledStreams> ParseSettledStreams(std::string_view text) {
   }
   while (!text.empty()) {
     auto line = Take(text, '\0');
+    if (line.starts_with('/')) {
+      streams.shared_pipe = line;
+      continue;
+    }
     auto stream = ParseNumber<int>(Take(line, ' '));
     auto at = ParseNumber<std::uint64_t>(Take(line, ' '));
     auto size = ParseNumber<std::uint64_t>(Take(line, ' '));

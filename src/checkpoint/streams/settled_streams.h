@@ -44,6 +44,8 @@ struct SettledStreams {
   // or "file[1d:7b]". The first process may currently have redirected its fds.
   std::array<std::string, 3> keys{};
   std::optional<TakenInput> taken{};
+  // A named pipe of the job that a process outside of it has open too.
+  std::string shared_pipe{};
 
   bool operator==(const SettledStreams&) const = default;
 };
