@@ -11,7 +11,7 @@ ssi_library(node COLD
           hosting/cgroup_limits.cc hosting/guest_hosts.cc check/obstacles.cc
           balancing/home_counters.cc balancing/home_affinity.cc
           hosting/hosting.cc hosting/hours.cc balancing/job_hints.cc
-          hosting/job_hosts.cc control/job_requests.cc balancing/job_trees.cc
+          hosting/job_hosts.cc control/job_router.cc balancing/job_trees.cc
           membership/links.cc hosting/load_meter.cc local_cluster.cc
           local_view.cc balancing/migration_log_file.cc
           balancing/migration_log.cc options.cc membership/peers.cc

@@ -90,8 +90,8 @@ Status Daemon::Start() {
   adoptions_ = std::make_unique<Adoptions>(
       loop_, clock_, options_.name, *control_,
       [this] { return (steering_->switches() & balancer::kAdopt) != 0; });
-  requests_ = std::make_unique<JobRequests>(loop_, clock_, *control_,
-                                            *adoptions_, *guests_, *job_hosts_);
+  requests_ = std::make_unique<JobRouter>(loop_, clock_, *control_, *adoptions_,
+                                          *guests_, *job_hosts_);
   replicas_ = std::make_unique<Replicas>(loop_, options_.name, *peers_);
   cluster_ = std::make_unique<ClusterRequests>(
       loop_, *peers_, options_.name,

@@ -23,7 +23,7 @@
 #include "node/control/batch_list.h"
 #include "node/control/cluster_requests.h"
 #include "node/control/control_server.h"
-#include "node/control/job_requests.h"
+#include "node/control/job_router.h"
 #include "node/control/steering.h"
 #include "node/hosting/guest_hosts.h"
 #include "node/hosting/hosting.h"
@@ -114,7 +114,7 @@ class Daemon {
   std::unique_ptr<Discovery> discovery_;
   std::unique_ptr<ControlServer> control_;
   std::unique_ptr<Adoptions> adoptions_;
-  std::unique_ptr<JobRequests> requests_;
+  std::unique_ptr<JobRouter> requests_;
   std::unique_ptr<Steering> steering_;
   std::unique_ptr<PreemptionHandler> preemption_;
   std::unique_ptr<Hosting> hosting_;

@@ -13,7 +13,7 @@
 #include "job/stats.h"
 #include "job/whole/open_host.h"
 #include "node/adopting/process_origin.h"
-#include "node/control/job_requests.h"
+#include "node/control/job_router.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/threads.h"
 #include "stand_in/movable.h"

@@ -1,6 +1,6 @@
 // The daemon's registry of adopted processes: those that it manages although
 // ssirun did not start them. Adopts on request or automatically by CPU usage.
-// JobRequests forwards the requests about such processes here.
+// JobRouter forwards the requests about such processes here.
 #ifndef SSI_NODE_ADOPTING_ADOPTIONS_H_
 #define SSI_NODE_ADOPTING_ADOPTIONS_H_
 

@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-#include "node/control/job_requests.h"
+#include "node/control/job_router.h"
 
 namespace ssi {
 

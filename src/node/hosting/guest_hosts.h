@@ -1,6 +1,6 @@
 // Starts and controls this node's guest supervisors, one per job with processes
 // here. Admits guests and hands their connections to the supervisors over Unix
-// sockets. Used by the daemon, Hosting and JobRequests.
+// sockets. Used by the daemon, Hosting and JobRouter.
 #ifndef SSI_NODE_HOSTING_GUEST_HOSTS_H_
 #define SSI_NODE_HOSTING_GUEST_HOSTS_H_
 

@@ -14,7 +14,7 @@
 #include "checkpoint/files/sparse_files.h"
 #include "checkpoint/store/directories.h"
 #include "checkpoint/store/store.h"
-#include "node/control/job_requests.h"
+#include "node/control/job_router.h"
 
 namespace ssi {
 

@@ -20,7 +20,7 @@
 #include "checkpoint/store/store.h"
 #include "fs/file_hash.h"
 #include "job/processes.h"
-#include "node/control/job_requests.h"
+#include "node/control/job_router.h"
 
 namespace ssi {
 

@@ -1,4 +1,4 @@
-#include "node/control/job_requests.h"
+#include "node/control/job_router.h"
 
 #include <algorithm>
 #include <cerrno>
@@ -25,8 +25,8 @@ wire::Response NoSuchProcess(std::int32_t pid) {
                        ESRCH);
 }
 
-void JobRequests::AskAll(const wire::Request& request, wire::Response response,
-                         Respond respond) {
+void JobRouter::AskAll(const wire::Request& request, wire::Response response,
+                       Respond respond) {
   struct Gathering {
     wire::Response response;
     std::size_t missing = 0;
@@ -53,7 +53,7 @@ void JobRequests::AskAll(const wire::Request& request, wire::Response response,
   }
 }
 
-void JobRequests::List(const wire::ProcessesRequest& wanted, Respond respond) {
+void JobRouter::List(const wire::ProcessesRequest& wanted, Respond respond) {
   wire::Response guests;
   guests_.List(*guests.mutable_processes());
   hosts_.List(*guests.mutable_processes());
@@ -70,7 +70,7 @@ void JobRequests::List(const wire::ProcessesRequest& wanted, Respond respond) {
          });
 }
 
-void JobRequests::ListJobs(Respond respond) {
+void JobRouter::ListJobs(Respond respond) {
   wire::Request request;
   request.mutable_jobs();
   wire::Response none;
@@ -81,7 +81,7 @@ void JobRequests::ListJobs(Respond respond) {
 // Returns whether `pid` may be an ssirun that has yet to register or even to
 // exec (`ssirun CMD & ssictl migrate $! n2`). Another program that is already
 // sleeping or using CPU time will not become one.
-bool JobRequests::IsNew(std::int32_t pid) const {
+bool JobRouter::IsNew(std::int32_t pid) const {
   using namespace std::chrono_literals;
   auto stat = StatFields::Read(HostPid{pid});
   auto started = stat ? stat->started() : std::nullopt;
@@ -96,8 +96,8 @@ bool JobRequests::IsNew(std::int32_t pid) const {
          (stat->state() != 'S' && stat->user_time() < kTimeOfStart);
 }
 
-void JobRequests::Ask(std::int32_t pid, const wire::Request& request,
-                      Respond respond) {
+void JobRouter::Ask(std::int32_t pid, const wire::Request& request,
+                    Respond respond) {
   std::string job = jobs_.JobOf(pid);
   const bool by_person = request.move().asker() == wire::MoveRequest::PERSON;
   if (job.empty() && by_person && IsNew(pid)) {

@@ -1,8 +1,8 @@
 // Routes requests about processes to the home supervisor of their job, and
 // merges listings from all jobs and guests. The daemon calls it on behalf of
 // users, programs and the balancer.
-#ifndef SSI_NODE_CONTROL_JOB_REQUESTS_H_
-#define SSI_NODE_CONTROL_JOB_REQUESTS_H_
+#ifndef SSI_NODE_CONTROL_JOB_ROUTER_H_
+#define SSI_NODE_CONTROL_JOB_ROUTER_H_
 
 #include <cstdint>
 #include <functional>
@@ -25,12 +25,12 @@ wire::Response NoSuchProcess(std::int32_t pid);
 
 // Owner:   the daemon.
 // Threads: event loop thread only.
-class JobRequests {
+class JobRouter {
  public:
   using Respond = std::function<void(wire::Response)>;
 
-  JobRequests(Loop& loop, const Clock& clock, ControlServer& jobs,
-              Adoptions& adoptions, GuestHosts& guests, JobHosts& hosts)
+  JobRouter(Loop& loop, const Clock& clock, ControlServer& jobs,
+            Adoptions& adoptions, GuestHosts& guests, JobHosts& hosts)
       : loop_(loop),
         clock_(clock),
         jobs_(jobs),
@@ -62,4 +62,4 @@ class JobRequests {
 
 }  // namespace ssi
 
-#endif  // SSI_NODE_CONTROL_JOB_REQUESTS_H_
+#endif  // SSI_NODE_CONTROL_JOB_ROUTER_H_
