@@ -101,7 +101,7 @@ void AddClusterUp(CLI::App& app, int& status) {
   command
       ->add_option(
           "--ssid", *more,
-          "More options for the ssid of each host, like \"dfsa=/scratch "
+          "More options for the ssid of these hosts, like \"dfsa=/scratch "
           "owner=share\"")
       ->type_name("OPTIONS");
   auto patience = std::make_shared<long>(options->patience.count());
@@ -170,6 +170,7 @@ void AddNode(CLI::App& app, int& status) {
   begin->add_option("--home", start->home, "Node that is to see it");
   begin->add_option("--home-started", start->home_started, "Its incarnation");
   begin->add_option("--known", start->is_known, "Whether that node started it");
+  begin->add_option("--saved", start->saved, "Number of saved OPTIONS");
   begin->add_option("--limit", start->limit_seconds, "Seconds for that");
   begin->add_option("OPTIONS", start->ssid, "For ssid");
   begin->callback([start, &status] { status = up::RunNodeStart(*start); });

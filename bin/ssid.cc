@@ -23,6 +23,7 @@
 #include "relay/job_host.h"
 #include "remote/guest_supervisor.h"
 #include "up/host_list.h"
+#include "up/start_ssid.h"
 
 namespace {
 
@@ -309,6 +310,9 @@ int main(int argc, char** argv) {
   app.add_option("--ready-fd", options.ready_fd,
                  "Write \"PID ADDRESS\" to this descriptor when ready")
       ->type_name("FD");
+  bool only_check = false;
+  app.add_flag("--check-options", only_check,
+               "Check the options and the --config file, then exit");
   app.set_version_flag("--version", ssi::VersionLine("ssid"));
   auto ends = ssi::ParseCommandLine(app, [&] {
     config->ParseAndLocate({argv + 1, argv + argc},
@@ -318,6 +322,9 @@ int main(int argc, char** argv) {
     return *ends;
   }
   Take(resources, options);
+  if (only_check) {
+    return std::puts(ssi::up::kOptionsAreValid) < 0 ? 1 : 0;
+  }
   options.grace = std::chrono::seconds(static_cast<long>(grace));
   options.accept_guests = !no_guests;
   options.balance = !no_balance;

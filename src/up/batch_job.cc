@@ -1,8 +1,11 @@
 #include "up/batch_job.h"
 
+#include <algorithm>
+
 #include "up/allocation.h"
 #include "up/saved_cluster.h"
 #include "up/slurm_up.h"
+#include "up/start_ssid.h"
 
 namespace ssi::up {
 
@@ -15,6 +18,12 @@ UpOptions ForHosts(const Allocation& allocation, UpOptions options) {
       options.hosts.push_back({{}, node.name, 0, node.cpus});
     }
   }
+  // A repeated command without --ssid keeps the options of the first.
+  const auto saved = LoadCluster();
+  if (options.ssid.empty() && saved && saved->is_up &&
+      std::ranges::count(saved->defaults.options, "--ends-with") != 0) {
+    return options;
+  }
   options.ssid.insert(options.ssid.begin(),
                       {"--owner", "share", "--ends-with", allocation.Names()});
   return options;
@@ -23,8 +32,10 @@ UpOptions ForHosts(const Allocation& allocation, UpOptions options) {
 // Handles a job whose only machine is this one.
 Result<bool> BringUpAlone(const UpOptions& options, Report& report) {
   SSI_ASSIGN(proto::Key key, EnsureKey(report));
-  SSI_TRY(
-      EnsureHome(key, options.port, options.ssid, Outdated::kReplace, report));
+  SSI_TRY(EnsureHome(
+      key, options.settings(),
+      options.ssid.empty() ? OptionSource::kSaved : OptionSource::kGiven,
+      Outdated::kReplace, report));
   SavedCluster cluster;
   cluster.is_up = true;
   SSI_TRY(SaveCluster(cluster));  // for BringDown
@@ -34,6 +45,13 @@ Result<bool> BringUpAlone(const UpOptions& options, Report& report) {
 }  // namespace
 
 Result<bool> BringUpHere(const UpOptions& options, Report& report) {
+  if (!options.ssid.empty()) {
+    if (auto valid = CheckSsidOptions(WithoutConfigFile(options.ssid));
+        !valid) {
+      return std::unexpected(
+          valid.error().WithContext("nothing was changed: --ssid"));
+    }
+  }
   SSI_ASSIGN(auto allocation, FindAllocation(CurrentBatchEnvironment()));
   if (!allocation || !options.hosts.empty()) {
     return BringUp(options, report);

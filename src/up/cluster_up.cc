@@ -11,9 +11,12 @@
 #include "node/membership/reachable_address.h"
 #include "node/membership/self.h"
 #include "proto/control_link.h"
+#include "up/cluster_plan.h"
 #include "up/fan_out.h"
 #include "up/host_errors.h"
+#include "up/placements.h"
 #include "up/programs.h"
+#include "up/start_ssid.h"
 
 namespace ssi::up {
 
@@ -35,13 +38,11 @@ std::set<std::string> NamesTaken() {
   return names;
 }
 
-// `before` is the host's previous record, or null.
-SavedCluster::State StateAfterFailure(const Outcome& outcome,
-                                      const SavedCluster::Node* before) {
-  using State = SavedCluster::State;
-  const State known = before == nullptr ? State::kNothing : before->state;
-  // A script that reports failure has left nothing running.
-  return outcome.began && !outcome.line ? State::kMaybe : known;
+// Whether the host has tried the options of its ssid, and they have failed.
+bool RejectsOptions(const Outcome& outcome) {
+  return outcome.line && !outcome.line->rest.empty() &&
+         (outcome.line->rest[0] == "start" || outcome.line->rest[0] == "kept" ||
+          outcome.line->rest[0] == "replace");
 }
 
 // The part of `ssictl up` that logs in to the hosts.
@@ -51,12 +52,12 @@ SavedCluster::State StateAfterFailure(const Outcome& outcome,
 class ClusterStartup {
  public:
   ClusterStartup(const UpOptions& options, const proto::Key& key, Home home,
-                 SavedCluster& cluster, Report& report)
+                 ClusterPlan& plan, Report& report)
       : options_(options),
         key_(key),
         home_(std::move(home)),
-        before_(cluster),
-        cluster_(cluster),
+        plan_(plan),
+        cluster_(plan.cluster()),
         report_(report),
         taken_(NamesTaken()),
         link_(loop_, ControlSocketPaths()),
@@ -108,7 +109,8 @@ class ClusterStartup {
       node.name = ChooseNodeName(hello, host, NamesOfOthers(host));
     }
     taken_.insert(node.name);
-    return FirstLine(key_, OptionsFor(cluster_, node, hello, home_));
+    return FirstLine(key_,
+                     OptionsFor(node, plan_.SourceFor(host), hello, home_));
   }
 
   // Reserves the user-given names of the other hosts, whichever answers first.
@@ -141,7 +143,12 @@ class ClusterStartup {
     SavedCluster::Node& node = *cluster_.Find(host);
     if (!is_up) {
       ++failed_;
-      node.state = StateAfterFailure(outcome, before_.Find(host));
+      // A script that reports failure has left nothing new running.
+      if (outcome.began && !outcome.line) {
+        node.state = SavedCluster::State::kMaybe;
+      } else if (RejectsOptions(outcome)) {
+        plan_.Reject(host);
+      }
       report_.Failure(
           fmt::format("{}: {}", FormatHost(host), ExplainFailure(outcome)));
       return;
@@ -164,6 +171,12 @@ class ClusterStartup {
       what = "is up; it is the same machine as " + first->second;
     }
     report_.Line(fmt::format("{}: node {} {}", FormatHost(host), name, what));
+    if (how == "by-hand" && plan_.SourceFor(host) == OptionSource::kGiven) {
+      report_.Failure(
+          fmt::format("{}: --ssid has no effect on an ssid that was started by "
+                      "hand; stop it there first (`{} leave`)",
+                      FormatHost(host), outcome.ssictl));
+    }
     if (const auto lack = outcome.line->Rest(3); !lack.empty()) {
       report_.Failure(
           fmt::format("{}: it takes no guests, because it lacks: {}; run `{} "
@@ -192,7 +205,7 @@ class ClusterStartup {
   const UpOptions& options_;
   const proto::Key& key_;
   const Home home_;
-  SavedCluster before_;
+  ClusterPlan& plan_;
   SavedCluster& cluster_;
   Report& report_;
   std::set<std::string> taken_;
@@ -208,53 +221,67 @@ class ClusterStartup {
   std::optional<FanOut> fan_out_;
 };
 
-// Returns the desired cluster: the saved one merged with `options`.
-Result<SavedCluster> ClusterFor(const UpOptions& options) {
-  SSI_ASSIGN(SavedCluster cluster, LoadCluster());
-  if (!options.hosts.empty()) {
-    // A cluster that is down is replaced rather than extended.
-    cluster = cluster.is_up ? std::move(cluster) : SavedCluster();
-    cluster.DropFailed(options.hosts);
+// Starts or replaces the ssid of each host. Returns true if all are up.
+Result<bool> StartHosts(const UpOptions& options, const proto::Key& key,
+                        const Home& home, ClusterPlan& plan, Report& report) {
+  std::size_t failed = 0;
+  if (plan.cluster().nodes.empty()) {
+    report.Line(
+        fmt::format("add hosts with `ssictl up HOST...`, or join from another "
+                    "machine with `ssid --join {}`",
+                    Reachable(home.address, HostName())));
+    if (ClusterWideOptions(options.ssid) != options.ssid) {
+      report.Failure(
+          "some options of --ssid have no effect on this machine, only on "
+          "hosts that you add; see ssictl(1)");
+    }
+  } else {
+    SSI_TRY(SaveCluster(plan.Provisional()));
+    SSI_ASSIGN(failed, ClusterStartup(options, key, home, plan, report).Run());
   }
-  cluster.Add(options.hosts);
-  cluster.is_up = true;
-  if (options.port != 0) {
-    cluster.port = options.port;
+  SSI_TRY(SaveCluster(plan.cluster()));
+  if (plan.LeavesHomeBehind()) {
+    report.Failure(
+        "--ssid has no effect on this machine, because it is for some hosts "
+        "only; without hosts, `ssictl up --ssid` changes all nodes");
   }
-  if (!options.ssid.empty()) {
-    cluster.options = options.ssid;
-  }
-  return cluster;
+  return failed == 0;
+}
+
+std::optional<pid_t> PidOfSsid() {
+  const auto ssid = FindSsid();
+  return ssid && *ssid ? std::optional((*ssid)->pid) : std::nullopt;
+}
+
+Result<bool> StartAll(const UpOptions& options, const SavedCluster& saved,
+                      Report& report) {
+  ClusterPlan plan(saved, options.hosts, options.settings());
+  SSI_ASSIGN(const proto::Key key, EnsureKey(report));
+  SSI_ASSIGN(const Home home,
+             EnsureHome(key, plan.cluster().home, plan.source_for_home(),
+                        Outdated::kReplace, report));
+  return StartHosts(options, key, home, plan, report);
 }
 
 }  // namespace
 
 Result<bool> BringUp(const UpOptions& options, Report& report) {
   SSI_ASSIGN(UniqueFd lock, LockCluster(report));
-  SSI_ASSIGN(SavedCluster cluster, ClusterFor(options));
-  SSI_ASSIGN(proto::Key key, EnsureKey(report));
-  SSI_ASSIGN(Home home, EnsureHome(key, cluster.port, cluster.options,
-                                   Outdated::kReplace, report));
-  if (cluster.nodes.empty()) {
-    report.Line(
-        fmt::format("add hosts with `ssictl up HOST...`, or join from another "
-                    "machine with `ssid --join {}`",
-                    Reachable(home.address, HostName())));
-    SSI_TRY(SaveCluster(cluster));
-    return true;
+  SSI_ASSIGN(const SavedCluster saved, LoadCluster());
+  const Placements placements = Placements::Record();
+  const auto ssid_before = PidOfSsid();
+  auto all_up = StartAll(options, saved, report);
+  if (const auto ssid = PidOfSsid();
+      !all_up && ssid_before && ssid && ssid != ssid_before) {
+    // The local ssid was started again as before, and the hosts must rejoin it.
+    (void)StartAll({.hosts = {},
+                    .ssid = {},
+                    .patience = options.patience,
+                    .can_ask = options.can_ask},
+                   saved, report);
   }
-  // Save first, so that `ssictl down` can clean up after an interrupted run.
-  SavedCluster begun = cluster;
-  for (auto& node : begun.nodes) {
-    if (node.state == SavedCluster::State::kNothing) {
-      node.state = SavedCluster::State::kMaybe;
-    }
-  }
-  SSI_TRY(SaveCluster(begun));
-  SSI_ASSIGN(std::size_t failed,
-             ClusterStartup(options, key, home, cluster, report).Run());
-  SSI_TRY(SaveCluster(cluster));
-  return failed == 0;
+  placements.Restore(report);
+  return all_up;
 }
 
 }  // namespace ssi::up

@@ -18,10 +18,12 @@ namespace ssi::up {
 
 struct UpOptions {
   std::vector<Host> hosts;        // in addition to the saved hosts
-  std::uint16_t port = 0;         // port of each ssid; 0: any free port
-  std::vector<std::string> ssid;  // extra options for each ssid
+  std::uint16_t port = 0;         // for the hosts; 0: any free port
+  std::vector<std::string> ssid;  // extra options for their ssid
   std::chrono::seconds patience{30};
   bool can_ask = false;  // a terminal is available for prompts
+
+  [[nodiscard]] DaemonSettings settings() const { return {port, ssid}; }
 };
 
 // Forms a cluster of this machine and the hosts, or starts its missing nodes.
@@ -29,13 +31,12 @@ struct UpOptions {
 Result<bool> BringUp(const UpOptions& options, Report& report);
 
 // EnsureKey creates the cluster key if it is missing, and EnsureHome starts the
-// local ssid if none runs, with those `options` that concern the whole cluster.
+// local ssid if none runs, with those options that concern the whole cluster.
 // Both report their actions.
 enum class Outdated : std::uint8_t { kKeep, kReplace };
 Result<proto::Key> EnsureKey(Report& report);
-Result<Home> EnsureHome(const proto::Key& key, std::uint16_t port,
-                        const std::vector<std::string>& options,
-                        Outdated outdated, Report& report);
+Result<Home> EnsureHome(const proto::Key& key, const DaemonSettings& settings,
+                        OptionSource source, Outdated outdated, Report& report);
 
 }  // namespace ssi::up
 

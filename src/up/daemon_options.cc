@@ -69,6 +69,34 @@ std::vector<std::string> ClusterWideOptions(
   return selected;
 }
 
+std::vector<std::string> WithoutConfigFile(std::vector<std::string> options) {
+  std::vector<std::string> rest;
+  for (std::size_t i = 0; i < options.size(); ++i) {
+    if (options[i] == "--config" && i + 1 < options.size()) {
+      ++i;
+    } else if (!options[i].starts_with("--config=")) {
+      rest.push_back(std::move(options[i]));
+    }
+  }
+  return rest;
+}
+
+std::vector<std::string> WithUserOptionsOf(
+    const std::vector<std::string>& running,
+    std::vector<std::string> generated) {
+  // In every release the generated arguments end with these, in this order.
+  auto at = std::ranges::find(running, "--listen");
+  for (const std::string name :
+       {"--listen", "--accept-jobs", "--join", "--max-guests"}) {
+    if (at != running.end() && *at == name &&
+        std::ranges::count(generated, name) != 0) {
+      std::ranges::advance(at, TakesNextWord(name) ? 2 : 1, running.end());
+    }
+  }
+  generated.insert(generated.end(), at, running.end());
+  return generated;
+}
+
 std::string EncodeWord(const std::string& argument) {
   std::string word;
   for (const char c : argument) {

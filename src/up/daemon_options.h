@@ -4,10 +4,15 @@
 #ifndef SSI_UP_DAEMON_OPTIONS_H_
 #define SSI_UP_DAEMON_OPTIONS_H_
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
 namespace ssi::up {
+
+// Saved options yield to those of a running daemon: the state of release 0.1
+// has only the last --ssid for all hosts.
+enum class OptionSource : std::uint8_t { kGiven, kSaved };
 
 // Splits `text` into arguments at blanks outside quotes. Options may omit their
 // dashes, as in "no-guests owner=share". A word is a value if the previous word
@@ -18,6 +23,15 @@ std::vector<std::string> DaemonArguments(const std::string& text);
 // resources of a host, and do not apply to the local node.
 std::vector<std::string> ClusterWideOptions(
     const std::vector<std::string>& options);
+
+// Returns `options` without --config, whose file may exist only on the hosts.
+std::vector<std::string> WithoutConfigFile(std::vector<std::string> options);
+
+// Returns the arguments that `ssictl up` has `generated` for a daemon, followed
+// by those on the command line `running` that came from --ssid.
+std::vector<std::string> WithUserOptionsOf(
+    const std::vector<std::string>& running,
+    std::vector<std::string> generated);
 
 // Percent-encodes white space and "%", so that an argument is one word.
 std::string EncodeWord(const std::string& argument);

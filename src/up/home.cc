@@ -46,6 +46,19 @@ Result<std::string> CheckRunningHome(const RunningSsid& ssid,
                        "the outdated ssid of this machine keeps running"));
 }
 
+std::vector<std::string> HomeArguments(
+    const DaemonSettings& settings, OptionSource source,
+    const std::vector<std::string>& running) {
+  std::vector<std::string> own = {
+      "--listen", fmt::format("0.0.0.0:{}", settings.port), "--accept-jobs"};
+  if (source == OptionSource::kSaved && !running.empty()) {
+    return WithUserOptionsOf(running, own);
+  }
+  const auto given = ClusterWideOptions(settings.options);
+  own.insert(own.end(), given.begin(), given.end());
+  return own;
+}
+
 }  // namespace
 
 Result<proto::Key> EnsureKey(Report& report) {
@@ -63,24 +76,29 @@ Result<proto::Key> EnsureKey(Report& report) {
   return key;
 }
 
-Result<Home> EnsureHome(const proto::Key& key, std::uint16_t port,
-                        const std::vector<std::string>& options,
-                        Outdated outdated, Report& report) {
-  std::vector<std::string> own = ClusterWideOptions(options);
-  own.insert(own.begin(),
-             {"--listen", fmt::format("0.0.0.0:{}", port), "--accept-jobs"});
+Result<Home> EnsureHome(const proto::Key& key, const DaemonSettings& settings,
+                        OptionSource source, Outdated outdated,
+                        Report& report) {
   FileLockHooks hooks;
   hooks.on_no_locks = [&report](const std::string& path) {
     report.NoLocks(path);
   };
   SSI_ASSIGN(UniqueFd lock, LockStart(hooks));
   SSI_ASSIGN(auto ssid, FindSsid());
+  const auto previous = ssid ? OptionsOf(*ssid) : std::vector<std::string>();
+  const auto own = HomeArguments(settings, source, previous);
   SSI_ASSIGN(const std::string replaced,
              ssid ? CheckRunningHome(*ssid, key, own, outdated, report) : "");
   const bool was_there = ssid && replaced.empty();
   if (!was_there) {
     const Logout logout = QueryLogoutPolicy();
-    SSI_TRY(StartSsid(key, own, logout));
+    if (const Status started = StartSsid(key, own, logout); !started) {
+      return std::unexpected(
+          StartAsBefore(key, previous)
+              ? started.error().WithContext(
+                    "the ssid of this machine keeps its previous options")
+              : started.error());
+    }
     if (logout == Logout::kKillsAll) {
       report.Line(
           "this machine: its ssid will be killed when you last log out "

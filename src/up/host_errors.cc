@@ -45,6 +45,9 @@ constexpr std::array kScriptFailures = {
     ScriptFailure{"replace",
                   "its outdated ssid keeps running, because {0}: run `ssictl "
                   "up` again later"},
+    ScriptFailure{
+        "kept",
+        "its ssid keeps its previous options, because the new ones fail: {0}"},
     ScriptFailure{"end", "its ssid could not be stopped: {0}"},
     ScriptFailure{"purge", "the programs could not be removed: {0}"},
 };

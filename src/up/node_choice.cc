@@ -40,9 +40,9 @@ std::string ChooseNodeName(const NodeLine& hello, const Host& host,
   }
 }
 
-std::vector<std::string> OptionsFor(const SavedCluster& cluster,
-                                    const SavedCluster::Node& node,
-                                    const NodeLine& hello, const Home& home) {
+std::vector<std::string> OptionsFor(const SavedCluster::Node& node,
+                                    OptionSource source, const NodeLine& hello,
+                                    const Home& home) {
   const LoginEndpoints endpoints = EndpointsOf(hello);
   std::vector<std::string> options = {
       "--known",
@@ -56,7 +56,7 @@ std::vector<std::string> OptionsFor(const SavedCluster& cluster,
       node.name,
       "--listen",
       fmt::format("{}:{}", endpoints.to.starts_with('[') ? "[::]" : "0.0.0.0",
-                  cluster.port),
+                  node.settings.port),
       "--accept-jobs"};
   if (!endpoints.from.empty()) {
     options.insert(options.end(),
@@ -66,7 +66,12 @@ std::vector<std::string> OptionsFor(const SavedCluster& cluster,
     options.insert(options.end(),
                    {"--max-guests", std::to_string(node.host.slots)});
   }
-  options.insert(options.end(), cluster.options.begin(), cluster.options.end());
+  options.insert(options.end(), node.settings.options.begin(),
+                 node.settings.options.end());
+  if (source == OptionSource::kSaved) {
+    options.insert(options.begin(),
+                   {"--saved", std::to_string(node.settings.options.size())});
+  }
   return options;
 }
 

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "up/daemon_options.h"
 #include "up/node_script.h"
 #include "up/saved_cluster.h"
 
@@ -33,9 +34,9 @@ struct Home {
   std::string address{};  // where its ssid listens
 };
 // Returns the options for `ssictl node start` and for ssid on the host.
-std::vector<std::string> OptionsFor(const SavedCluster& cluster,
-                                    const SavedCluster::Node& node,
-                                    const NodeLine& hello, const Home& home);
+std::vector<std::string> OptionsFor(const SavedCluster::Node& node,
+                                    OptionSource source, const NodeLine& hello,
+                                    const Home& home);
 
 }  // namespace ssi::up
 

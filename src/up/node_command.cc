@@ -53,9 +53,8 @@ int PrintFailed(const char* kind, const std::string& text) {
   return 1;
 }
 
-int PrintJoinFailed(const std::string& trouble) {
-  return PrintFailed(trouble.contains("the same release") ? "release" : "join",
-                     trouble);
+const char* KindOfJoinFailure(const std::string& trouble) {
+  return trouble.contains("the same release") ? "release" : "join";
 }
 
 // Returns the --join addresses among ssid's options.
@@ -144,22 +143,75 @@ std::string MissingGuestFeature(const wire::NodeInfo& self) {
   return lack == results.end() ? "" : lack->what;
 }
 
-// Finishes bringing up a newly started ssid.
-int ComeUp(const NodeStart& start, const char* how = "started") {
+struct StartFailure {
+  const char* kind = "start";
+  std::string text{};
+};
+
+// Waits until a newly started ssid sees home, and stops it if it does not.
+std::expected<wire::NodeInfo, StartFailure> AwaitUp(const NodeStart& start) {
   auto ssid = FindSsid();
   if (!ssid || !*ssid) {
-    return PrintFailed("start", "ssid exited immediately; see its log");
+    return std::unexpected(
+        StartFailure{.text = "ssid exited immediately; see its log"});
   }
   auto self = QueryNodeInfo(**ssid);
   if (!self) {
-    return PrintFailed("start", self.error().message);
+    return std::unexpected(StartFailure{.text = self.error().message});
   }
-  HomeStatus sight = AwaitHome(start, *self);
+  const HomeStatus sight = AwaitHome(start, *self);
   if (!sight.up) {
     (void)EndSsid(**ssid, 1);  // do not leave an orphaned node
-    return PrintJoinFailed(sight.trouble);
+    return std::unexpected(
+        StartFailure{KindOfJoinFailure(sight.trouble), sight.trouble});
   }
-  return PrintUp(*self, how, MissingGuestFeature(*self));
+  return *self;
+}
+
+int PrintStart(const std::expected<wire::NodeInfo, StartFailure>& self,
+               const char* how) {
+  return self ? PrintUp(*self, how, MissingGuestFeature(*self))
+              : PrintFailed(self.error().kind, self.error().text);
+}
+
+// The ssid of home may be new, and have another address.
+void JoinMembers(const NodeStart& start) {
+  for (const auto& member : MembersOf(start.ssid)) {
+    wire::Request request;
+    request.mutable_join()->set_address(member);
+    (void)AskDaemon(ControlSocketPaths(), request);  // AwaitHome checks
+  }
+}
+
+// Reports that the ssid here runs with its previous options.
+int PrintKept(const NodeStart& start, const std::string& why) {
+  if (const auto ssid = FindSsid();
+      ssid && *ssid && !QueryHomeStatus(start).up) {
+    JoinMembers(start);
+    (void)AwaitHome(start, QueryNodeInfo(**ssid).value_or(wire::NodeInfo()));
+  }
+  return PrintFailed("kept", why);
+}
+
+// `previous` has the options of the ssid that was stopped for this one, if any.
+int StartDaemon(const NodeStart& start, const proto::Key& key,
+                const std::vector<std::string>& previous, const char* how,
+                UniqueFd& lock) {
+  const Logout logout = QueryLogoutPolicy();
+  if (logout == Logout::kKillsAll) {
+    return PrintFailed("logout", "KillUserProcesses");  // would die at logout
+  }
+  const Status started = StartSsid(key, start.ssid, logout);
+  lock.Reset();
+  const auto self =
+      started ? AwaitUp(start)
+              : std::unexpected(StartFailure{.text = started.error().message});
+  if (!self && !AreSameOptions(previous, start.ssid) &&
+      StartAsBefore(key, previous)) {
+    return PrintKept(start, (started ? "it does not join the cluster: " : "") +
+                                self.error().text);
+  }
+  return PrintStart(self, how);
 }
 
 int ReuseRunningSsid(const NodeStart& start, const RunningSsid& ssid,
@@ -182,17 +234,16 @@ int ReuseRunningSsid(const NodeStart& start, const RunningSsid& ssid,
     return PrintFailed("cluster", fmt::format("an ssid of ssi {} runs there",
                                               self->version()));
   }
-  for (const auto& member : MembersOf(start.ssid)) {
-    wire::Request request;
-    request.mutable_join()->set_address(member);
-    (void)AskDaemon(ControlSocketPaths(), request);  // AwaitHome checks
-  }
+  JoinMembers(start);
   HomeStatus sight = AwaitHome(start, *self);
-  return sight.up ? PrintUp(*self, how) : PrintJoinFailed(sight.trouble);
+  return sight.up
+             ? PrintUp(*self, how)
+             : PrintFailed(KindOfJoinFailure(sight.trouble), sight.trouble);
 }
 
 // Stops `ssid` if it belongs to this cluster and is outdated. Returns the word
-// for the `up` line of its successor, or "" if it stays.
+// for the `up` line of its successor, or "" if it stays. Fails with kInvalid if
+// the successor would reject its options.
 Result<std::string> StopIfOutdated(const NodeStart& start,
                                    const RunningSsid& ssid,
                                    const proto::Key& key) {
@@ -209,6 +260,9 @@ Result<std::string> StopIfOutdated(const NodeStart& start,
       !(same_key ||
         (start.is_known && same_key.error().code == ErrorCode::kUnsupported))) {
     return "";
+  }
+  if (const Status valid = CheckSsidOptions(start.ssid); !valid) {
+    return Fail(ErrorCode::kInvalid, "{}", valid.error().message);
   }
   SSI_TRY(DrainAndStop(ssid, [](const std::string& text) {
     PrintNodeLine(NodeLine::Word::kBusy, {text});
@@ -231,7 +285,7 @@ void ReportWhenUp(const NodeStart& start, Pipe& ready, UniqueFd& lock) {
     while (::read(ready.out.get(), &byte, 1) == 1 && byte != '\n') {
     }
     lock.Reset();
-    (void)(byte == '\n' ? ComeUp(start)
+    (void)(byte == '\n' ? PrintStart(AwaitUp(start), "started")
                         : PrintFailed("start", "ssid has not started"));
   }
   ::_exit(0);
@@ -272,10 +326,19 @@ int RunNodeStart(NodeStart start) {
   if (!running) {
     return PrintFailed("start", running.error().message);
   }
+  const auto previous =
+      *running ? OptionsOf(**running) : std::vector<std::string>();
+  if (start.saved && !previous.empty() && IsStartedHere(**running)) {
+    start.ssid.resize(start.ssid.size() -
+                      std::min(*start.saved, start.ssid.size()));
+    start.ssid = WithUserOptionsOf(previous, start.ssid);
+  }
   const auto how =
       *running ? StopIfOutdated(start, **running, *key) : "started";
   if (!how) {
-    return PrintFailed("replace", how.error().message);
+    return how.error().code == ErrorCode::kInvalid
+               ? PrintKept(start, how.error().message)
+               : PrintFailed("replace", how.error().message);
   }
   if (how->empty()) {
     lock->Reset();
@@ -284,15 +347,7 @@ int RunNodeStart(NodeStart start) {
   if (start.foreground) {
     return StartInForeground(start, *key, *lock);
   }
-  const Logout logout = QueryLogoutPolicy();
-  if (logout == Logout::kKillsAll) {
-    return PrintFailed("logout", "KillUserProcesses");  // would die at logout
-  }
-  if (auto started = StartSsid(*key, start.ssid, logout); !started) {
-    return PrintFailed("start", started.error().message);
-  }
-  lock->Reset();
-  return ComeUp(start, how->c_str());
+  return StartDaemon(start, *key, previous, how->c_str(), *lock);
 }
 
 int RunNodeEnd(double limit_seconds) {

@@ -4,6 +4,8 @@
 #ifndef SSI_UP_NODE_COMMAND_H_
 #define SSI_UP_NODE_COMMAND_H_
 
+#include <cstddef>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,6 +24,8 @@ struct NodeStart {
   bool is_known = false;
   double limit_seconds = 15;      // timeout for seeing that node
   std::vector<std::string> ssid;  // options
+  // If set, this many words at the end of `ssid` are OptionSource::kSaved.
+  std::optional<std::size_t> saved;
 };
 // Reads the key from stdin. An ssid that is already running is replaced if it
 // is outdated (replace_ssid.h), and otherwise joined to home's cluster.

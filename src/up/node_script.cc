@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::string_view kMark = "ssi-node ";
 // Increment when the input or output of `ssictl node` changes.
-constexpr int kNodeVersion = 3;
+constexpr int kNodeVersion = 4;
 
 constexpr std::array<std::pair<NodeLine::Word, std::string_view>, 7> kWords = {{
     {NodeLine::Word::kHello, "hello"},

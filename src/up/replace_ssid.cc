@@ -21,17 +21,6 @@ using namespace std::chrono_literals;
 constexpr Nanos kStallLimit = 10min;
 constexpr std::chrono::seconds kReportEvery{2};
 
-// Empty if the command line is unreadable (hidepid in proc(5)).
-std::vector<std::string> OptionsOf(const RunningSsid& ssid) {
-  std::istringstream line(ReadProc(HostPid{ssid.pid}, "cmdline").value_or(""));
-  std::vector<std::string> options;
-  std::string word;
-  for (std::getline(line, word, '\0'); std::getline(line, word, '\0');) {
-    options.push_back(word);
-  }
-  return options;
-}
-
 std::vector<std::string> LastingOptions(const std::vector<std::string>& all) {
   std::vector<std::string> lasting;
   for (std::size_t i = 0; i < all.size(); ++i) {
@@ -98,6 +87,16 @@ Result<std::uint32_t> OwnSwitches() {
 
 }  // namespace
 
+std::vector<std::string> OptionsOf(const RunningSsid& ssid) {
+  std::istringstream line(ReadProc(HostPid{ssid.pid}, "cmdline").value_or(""));
+  std::vector<std::string> options;
+  std::string word;
+  for (std::getline(line, word, '\0'); std::getline(line, word, '\0');) {
+    options.push_back(word);
+  }
+  return options;
+}
+
 bool AreSameOptions(const std::vector<std::string>& one,
                     const std::vector<std::string>& other) {
   return LastingOptions(one) == LastingOptions(other);
@@ -116,6 +115,14 @@ std::string WhatIsOutdated(const RunningSsid& ssid, const wire::NodeInfo& info,
   return running.empty() || AreSameOptions(running, options)
              ? ""
              : "with other options";
+}
+
+bool StartAsBefore(const proto::Key& key, std::vector<std::string> previous) {
+  if (previous.size() < 2) {
+    return false;
+  }
+  previous.erase(previous.begin(), previous.begin() + 2);  // "--key -"
+  return StartSsid(key, previous, QueryLogoutPolicy()).has_value();
 }
 
 Status DrainAndStop(const RunningSsid& ssid,

@@ -12,6 +12,9 @@
 
 namespace ssi::up {
 
+// Empty if the command line is unreadable (hidepid in proc(5)).
+std::vector<std::string> OptionsOf(const RunningSsid& ssid);
+
 // Compares two command lines of ssid, without what depends on the login through
 // which it was started, such as --join. Pure.
 bool AreSameOptions(const std::vector<std::string>& one,
@@ -30,6 +33,10 @@ std::string WhatIsOutdated(const RunningSsid& ssid, const wire::NodeInfo& info,
 // seconds until then. If a process does not get home, it leaves `ssid` running.
 Status DrainAndStop(const RunningSsid& ssid,
                     const std::function<void(const std::string&)>& on_wait);
+
+// Starts an ssid with the OptionsOf() one whose successor has failed. Returns
+// whether it runs.
+bool StartAsBefore(const proto::Key& key, std::vector<std::string> previous);
 
 }  // namespace ssi::up
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <optional>
 #include <sstream>
 
 #include "base/files.h"
@@ -28,7 +29,26 @@ constexpr std::array<std::pair<State, std::string_view>, 4> kStates = {{
     {State::kByHand, "by-hand"},
 }};
 
-Result<SavedCluster::Node> ParseNode(std::istringstream& words) {
+// Settings that differ from the defaults are "port=N option=WORD...".
+std::string FormatSettings(const DaemonSettings& settings) {
+  std::string text = fmt::format(" port={}", settings.port);
+  for (const std::string& option : settings.options) {
+    text += " option=" + EncodeWord(option);
+  }
+  return text;
+}
+
+void ParseSetting(const std::string& word, DaemonSettings& settings) {
+  const std::string value = word.substr(word.find('=') + 1);
+  if (word.starts_with("port=")) {
+    settings = {ParseNumber<std::uint16_t>(value).value_or(0), {}};
+  } else if (word.starts_with("option=")) {
+    settings.options.push_back(DecodeWord(value));
+  }
+}
+
+Result<SavedCluster::Node> ParseNode(std::istringstream& words,
+                                     const DaemonSettings& defaults) {
   std::string word;
   words >> word;
   SSI_ASSIGN(auto hosts, ParseHosts(word));
@@ -37,6 +57,7 @@ Result<SavedCluster::Node> ParseNode(std::istringstream& words) {
   }
   SavedCluster::Node node;
   node.host = hosts[0];
+  node.settings = defaults;
   while (words >> word) {
     auto value = word.substr(std::min(word.find('='), word.size() - 1) + 1);
     if (word.starts_with("node=")) {
@@ -47,6 +68,8 @@ Result<SavedCluster::Node> ParseNode(std::istringstream& words) {
       const auto* known = std::ranges::find(
           kStates, value, &std::pair<State, std::string_view>::second);
       node.state = known == kStates.end() ? State::kMaybe : known->first;
+    } else {
+      ParseSetting(word, node.settings);
     }
   }
   return node;
@@ -74,7 +97,7 @@ void SavedCluster::Add(const std::vector<Host>& more) {
     if (Node* known = Find(host)) {
       known->host.slots = host.slots != 0 ? host.slots : known->host.slots;
     } else {
-      nodes.push_back({host});
+      nodes.push_back({.host = host, .settings = defaults});
     }
   }
 }
@@ -90,15 +113,18 @@ void SavedCluster::DropFailed(const std::vector<Host>& but) {
 std::string FormatCluster(const SavedCluster& cluster) {
   std::string text = fmt::format("{}{}\nstate {}\n", kFirstWords, kForm,
                                  cluster.is_up ? "up" : "down");
-  if (cluster.port != 0) {
-    text += fmt::format("port {}\n", cluster.port);
+  if (cluster.defaults.port != 0) {
+    text += fmt::format("port {}\n", cluster.defaults.port);
   }
-  if (!cluster.options.empty()) {
+  if (!cluster.defaults.options.empty()) {
     text += "options";
-    for (const std::string& option : cluster.options) {
+    for (const std::string& option : cluster.defaults.options) {
       text += " " + EncodeWord(option);
     }
     text += "\n";
+  }
+  if (cluster.home != cluster.defaults) {
+    text += "home" + FormatSettings(cluster.home) + "\n";
   }
   for (const auto& node : cluster.nodes) {
     text += "host " + FormatHost(node.host);
@@ -110,7 +136,9 @@ std::string FormatCluster(const SavedCluster& cluster) {
     }
     const auto* known = std::ranges::find(
         kStates, node.state, &std::pair<State, std::string_view>::first);
-    text += fmt::format(" state={}\n", known->second);
+    text += fmt::format(
+        " state={}{}\n", known->second,
+        node.settings == cluster.defaults ? "" : FormatSettings(node.settings));
   }
   return text;
 }
@@ -129,6 +157,7 @@ Result<SavedCluster> ParseCluster(std::string_view text) {
                      : "it is not a cluster file");
   }
   SavedCluster cluster;
+  std::optional<DaemonSettings> home;
   while (std::getline(lines, line)) {
     std::istringstream words(line);
     std::string word;
@@ -137,16 +166,21 @@ Result<SavedCluster> ParseCluster(std::string_view text) {
       words >> word;
       cluster.is_up = word == "up";
     } else if (word == "port") {
-      words >> cluster.port;
+      words >> cluster.defaults.port;
     } else if (word == "options") {
       while (words >> word) {
-        cluster.options.push_back(DecodeWord(word));
+        cluster.defaults.options.push_back(DecodeWord(word));
+      }
+    } else if (word == "home") {
+      for (home.emplace(); words >> word;) {
+        ParseSetting(word, *home);
       }
     } else if (word == "host") {
-      SSI_ASSIGN(auto node, ParseNode(words));
+      SSI_ASSIGN(auto node, ParseNode(words, cluster.defaults));
       cluster.nodes.push_back(std::move(node));
     }
   }
+  cluster.home = home.value_or(cluster.defaults);
   return cluster;
 }
 

@@ -16,6 +16,14 @@
 
 namespace ssi::up {
 
+// The values of --port and --ssid for one daemon.
+struct DaemonSettings {
+  std::uint16_t port = 0;  // 0: any free port
+  std::vector<std::string> options{};
+
+  bool operator==(const DaemonSettings&) const = default;
+};
+
 struct SavedCluster {
   // Whether an ssid runs on a host.
   enum class State : std::uint8_t {
@@ -28,16 +36,18 @@ struct SavedCluster {
     Host host{};
     std::string name{};  // node name, reused on restart
     State state = State::kNothing;
+    DaemonSettings settings{};
   };
 
-  bool is_up = false;  // cleared by `ssictl down`
-  std::uint16_t port = 0;
-  std::vector<std::string> options{};  // for each ssid
+  bool is_up = false;         // cleared by `ssictl down`
+  DaemonSettings defaults{};  // for hosts that are added later
+  DaemonSettings home{};  // of its options, only the cluster-wide ones apply
   std::vector<Node> nodes{};
 
   [[nodiscard]] Node* Find(const Host& host);
   [[nodiscard]] std::vector<Host> hosts() const;
-  // Adds new hosts. For known hosts, updates the slot count if one is given.
+  // Adds new hosts, with the default settings. For known hosts, updates the
+  // slot count if one is given.
   void Add(const std::vector<Host>& more);
   // Removes hosts that are not running and not in `but`, so that a mistyped
   // name is not retried forever.

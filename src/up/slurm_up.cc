@@ -45,12 +45,18 @@ class SlurmStartup {
     SSI_ASSIGN(programs_, Programs::Here());
     SSI_TRY(MakePrivateDir(RuntimeDir()));
     SSI_ASSIGN(auto running, FindSsid());
+    if (running && options_.settings() != DaemonSettings()) {
+      report_.Failure(
+          "in a Slurm job, --ssid and --port have no effect on nodes that are "
+          "up already; run `ssictl down` first to change them");
+    }
     if (!allocation_.here.empty() && !running &&
         !StartNodes({allocation_.here})) {
       return false;
     }
-    SSI_ASSIGN(home_, EnsureHome(key_, options_.port, options_.ssid,
-                                 Outdated::kKeep, report_));
+    SSI_ASSIGN(home_,
+               EnsureHome(key_, options_.settings(), OptionSource::kGiven,
+                          Outdated::kKeep, report_));
     SSI_ASSIGN(auto missing, Missing());
     bool all = true;
     for (const auto& [component, nodes] : missing) {

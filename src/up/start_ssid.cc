@@ -54,6 +54,26 @@ std::string LastLine(int file) {
   return text.starts_with(kName) ? text.substr(kName.size()) : text;
 }
 
+// Waits until ssid exits or daemonizes. Its last line is the result or the
+// error.
+Result<std::string> RunSsid(const std::string& program,
+                            const std::vector<std::string>& words,
+                            const UniqueFd& input) {
+  SSI_ASSIGN(UniqueFd said, MakeMemFd("ssid"));
+  SSI_ASSIGN(pid_t child,
+             Spawn(words, {.streams = {input.get(), said.get(), said.get()},
+                           .program = program}));
+  int status = 0;
+  while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
+  }
+  std::string text = LastLine(said.get());
+  if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
+    return Fail(ErrorCode::kSystem, "{}",
+                text.empty() ? "ssid exited without a message" : text);
+  }
+  return text;
+}
+
 }  // namespace
 
 Result<std::optional<RunningSsid>> FindSsid() {
@@ -94,7 +114,6 @@ Result<UniqueFd> LockStart(const FileLockHooks& hooks) {
 Status StartSsid(const proto::Key& key, const std::vector<std::string>& options,
                  Logout logout) {
   SSI_ASSIGN(UniqueFd input, PipeWith(key));
-  SSI_ASSIGN(UniqueFd said, MakeMemFd("ssid"));
   std::string program = PathOfSsid();
   std::vector<std::string> words = {"ssid"};
   if (logout != Logout::kKillsNothing) {
@@ -103,18 +122,20 @@ Status StartSsid(const proto::Key& key, const std::vector<std::string>& options,
   }
   words.insert(words.end(), {"--key", "-"});
   words.insert(words.end(), options.begin(), options.end());
-  SSI_ASSIGN(pid_t child,
-             Spawn(words, {.streams = {input.get(), said.get(), said.get()},
-                           .program = program}));
-  int status = 0;
-  while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
-  }
-  if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
-    std::string text = LastLine(said.get());
-    return Fail(ErrorCode::kSystem, "{}",
-                text.empty() ? "ssid exited without a message" : text);
-  }
+  SSI_TRY(RunSsid(program, words, input));
   return {};
+}
+
+Status CheckSsidOptions(const std::vector<std::string>& options) {
+  SSI_ASSIGN(const UniqueFd input, Open("/dev/null", O_RDONLY));
+  std::vector<std::string> words = {"ssid", "--check-options"};
+  words.insert(words.end(), options.begin(), options.end());
+  SSI_ASSIGN(const std::string said,
+             RunSsid(ProgramDirectory() + "/ssid", words, input));
+  return said == kOptionsAreValid
+             ? Status()
+             : Fail(ErrorCode::kInvalid,
+                    "--help and --version start no daemon");
 }
 
 Error ExecSsid(const proto::Key& key, const std::vector<std::string>& options,

@@ -18,6 +18,9 @@
 
 namespace ssi::up {
 
+// The output of `ssid --check-options`.
+inline constexpr const char* kOptionsAreValid = "the options are valid";
+
 struct RunningSsid {
   pid_t pid = -1;
   UniqueFd process{};  // pidfd
@@ -33,6 +36,9 @@ Result<wire::NodeInfo> QueryNodeInfo(const RunningSsid& ssid);
 // Serializes starts of ssid, so that concurrent logins to one machine under two
 // names create only one node.
 Result<UniqueFd> LockStart(const FileLockHooks& hooks = {});
+
+// Lets ssid parse `options` without starting. Errors carry its own message.
+Status CheckSsidOptions(const std::vector<std::string>& options);
 
 // Starts the ssid from this program's directory as a daemon, with the key on
 // stdin, and waits until it is serving. Errors carry ssid's own message. If

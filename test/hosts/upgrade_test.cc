@@ -3,6 +3,7 @@
 
 #include "hosts/host_job.h"
 #include "hosts/hosts.h"
+#include "support/criu.h"
 
 namespace ssi::test {
 namespace {
@@ -47,11 +48,80 @@ TEST_CASE("a job survives an upgrade, and can still migrate",
   const std::string back = hosts.Must("a", "ssictl up");
   CHECK_THAT(back, Contains("it replaced an ssid of ssi 99.9") &&
                        Contains("it replaced an ssid of another release"));
+  CHECK(hosts.IsOn("b", "mawk"));
   CHECK_THAT(hosts.Must("a", "ssictl up"),
              Contains("b: node b is up already") && !Contains("replaced"));
   hosts.Must("a",
              "until ssictl jobs | grep -q $(cat job/pid); do sleep 0.1; done");
   CHECK(job.MoveTo("b"));
+  CHECK(job.End(60s) == "right");
+}
+
+TEST_CASE("options for one host leave the other nodes alone",
+          "[hosts][sample]") {
+  const Hosts hosts({"a", "b", "c"});
+  hosts.Must("a", "ssictl up b --ssid 'no-guests no-balance'");
+  const auto daemons = std::pair(hosts.SsidOf("a"), hosts.SsidOf("b"));
+  hosts.Must("a", "ssictl up c --ssid owner=share && ssictl up");
+  CHECK(std::pair(hosts.SsidOf("a"), hosts.SsidOf("b")) == daemons);
+
+  hosts.Must("a", "ssictl down && ssictl up");
+  CHECK_THAT(hosts.Must("b", "pgrep -ax ssid"), Contains("--no-guests"));
+  CHECK_THAT(hosts.Must("c", "pgrep -ax ssid"),
+             Contains("--owner=share") && !Contains("--no-guests"));
+
+  // Release 0.1 saved only the last options. Another port replaces the daemon.
+  hosts.Must("a",
+             "sed -i 's/ port=.*//' .local/state/ssi/cluster-a && ssictl up b "
+             "--port 7500");
+  CHECK_THAT(hosts.Must("b", "pgrep -ax ssid"),
+             Contains(":7500") && Contains("--no-guests"));
+}
+
+TEST_CASE("options that fail leave the cluster and its guests in place",
+          "[hosts][sample]") {
+  const Hosts hosts({"a", "b"});
+  hosts.Must("a", "ssictl up b --ssid 'owner=share no-balance'");
+  HostJob job(hosts, "a", "job", kReadsAndWrites);
+  REQUIRE(job.MoveTo("b"));
+  const std::string state = "cat .local/state/ssi/cluster-a";
+  const std::string saved = hosts.Must("a", state);
+  auto refuse = [&](const std::string& arguments, const std::string& why) {
+    INFO(arguments);
+    const auto up = hosts.Run("a", "ssictl up " + arguments);
+    CHECK(Describe(up.status) == "exit 1");
+    CHECK_THAT(up.err, Contains(why));
+    CHECK(hosts.IsOn("b", "mawk"));
+    CHECK(hosts.Must("a", state) == saved);
+  };
+  const auto daemons = std::pair(hosts.SsidOf("a"), hosts.SsidOf("b"));
+  refuse("--ssid max_guests=2", "max_guests");
+  refuse("--ssid grace=1", "--grace");
+  refuse("--ssid help", "--help");
+  refuse("b --ssid config=/missing", "/missing");
+  CHECK(std::pair(hosts.SsidOf("a"), hosts.SsidOf("b")) == daemons);
+  // These fail only when the new daemon starts.
+  refuse("b --ssid log-moves=/missing/log", "keeps its previous options");
+  refuse("--port 22", "keeps its previous options");
+  CHECK_THAT(hosts.Must("a", "ssictl up"), !Contains("replaced"));
+  CHECK(job.End(60s) == "right");
+}
+
+TEST_CASE("a placed job returns to its node when the daemons are replaced",
+          "[hosts][sample]") {
+  const std::string engine = GENERATE("home", "criu");
+  if (engine == "criu") {
+    (void)CriuOrSkip();
+  }
+  const Hosts hosts({"a", "b"});
+  hosts.Must("a", "ssictl up b --ssid 'owner=share no-balance'");
+  HostJob job(hosts, "a", "/srv/job", kReadsAndWrites,
+              "--on b --engine " + engine);
+  hosts.Must("a", "until ssictl ps | grep -q ' away '; do sleep 0.1; done");
+  const pid_t old_ssid = hosts.SsidOf("b");
+  hosts.Must("a", "ssictl up --ssid 'owner=share no-balance grace=70'");
+  CHECK(hosts.SsidOf("b") != old_ssid);
+  CHECK(hosts.IsOn("b", "mawk"));
   CHECK(job.End(60s) == "right");
 }
 

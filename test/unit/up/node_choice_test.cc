@@ -27,11 +27,10 @@ TEST_CASE("hosts with the same host name get distinct node names", "[up]") {
 }
 
 TEST_CASE("a node joins through the address that the login came from", "[up]") {
-  SavedCluster cluster;
   const SavedCluster::Node node{.host = {.name = "b"}, .name = "b"};
   const Home home{"a", 77, "0.0.0.0:7421"};
-  auto options =
-      OptionsFor(cluster, node, Hello("10.0.0.1 4 10.0.0.2 22"), home);
+  auto options = OptionsFor(node, OptionSource::kGiven,
+                            Hello("10.0.0.1 4 10.0.0.2 22"), home);
   CHECK(ValueOf(options, "--home") == "a");
   CHECK(ValueOf(options, "--home-started") == "77");
   CHECK(ValueOf(options, "--name") == "b");
@@ -39,26 +38,28 @@ TEST_CASE("a node joins through the address that the login came from", "[up]") {
   CHECK(ValueOf(options, "--listen") == "0.0.0.0:0");
   CHECK(ValueOf(options, "--max-guests") == "-");
 
-  options = OptionsFor(cluster, node, Hello("fd00::1 4 fd00::2 22"), home);
+  options = OptionsFor(node, OptionSource::kGiven,
+                       Hello("fd00::1 4 fd00::2 22"), home);
   CHECK(ValueOf(options, "--listen") == "[::]:0");
 
   // One that listens at one address only is reached nowhere else.
-  options = OptionsFor(cluster, node, Hello("10.0.0.1 4 10.0.0.2 22"),
-                       {"a", 77, "10.1.0.1:7421"});
+  options =
+      OptionsFor(node, OptionSource::kGiven, Hello("10.0.0.1 4 10.0.0.2 22"),
+                 {"a", 77, "10.1.0.1:7421"});
   CHECK(ValueOf(options, "--join") == "10.1.0.1:7421");
 
   // A login that does not tell its way.
-  options = OptionsFor(cluster, node, Hello(""), home);
+  options = OptionsFor(node, OptionSource::kGiven, Hello(""), home);
   CHECK(ValueOf(options, "--join") == "-");
 }
 
 TEST_CASE("slots, port and more options reach ssid", "[up]") {
-  SavedCluster cluster;
-  cluster.port = 7500;
-  cluster.options = {"--owner", "share"};
-  const SavedCluster::Node node{.host = {.name = "b", .slots = 4}, .name = "b"};
-  auto options = OptionsFor(cluster, node, Hello("10.0.0.1 4 10.0.0.2 22"),
-                            {"a", 77, "0.0.0.0:7500"});
+  const SavedCluster::Node node{.host = {.name = "b", .slots = 4},
+                                .name = "b",
+                                .settings = {7500, {"--owner", "share"}}};
+  auto options =
+      OptionsFor(node, OptionSource::kGiven, Hello("10.0.0.1 4 10.0.0.2 22"),
+                 {"a", 77, "0.0.0.0:7500"});
   CHECK(ValueOf(options, "--max-guests") == "4");
   CHECK(ValueOf(options, "--listen") == "0.0.0.0:7500");
   CHECK(ValueOf(options, "--owner") == "share");

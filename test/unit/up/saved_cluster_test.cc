@@ -20,8 +20,8 @@ TEST_CASE("saved cluster state is read back", "[up]") {
   auto cluster = ParseCluster(kFormOne);
   REQUIRE(cluster);
   CHECK(cluster->is_up);
-  CHECK(cluster->port == 7500);
-  CHECK(cluster->options ==
+  CHECK(cluster->defaults.port == 7500);
+  CHECK(cluster->defaults.options ==
         std::vector<std::string>{"--accept-jobs", "--owner", "share"});
   REQUIRE(cluster->nodes.size() == 4);
   CHECK(cluster->nodes[1].host.user == "me");
@@ -31,6 +31,8 @@ TEST_CASE("saved cluster state is read back", "[up]") {
   CHECK(cluster->nodes[1].state == SavedCluster::State::kMaybe);
   CHECK(cluster->nodes[2].state == SavedCluster::State::kByHand);
   CHECK(cluster->nodes[3].name.empty());
+  CHECK(cluster->nodes[1].settings == cluster->defaults);
+  CHECK(cluster->home == cluster->defaults);
   CHECK(FormatCluster(*cluster) == kFormOne);
 }
 
