@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <cctype>
 #include <cerrno>
 
 #include "base/fd_reserve.h"
@@ -67,22 +68,48 @@ Status WriteProcFile(const std::string& path, std::string_view contents) {
   return {};
 }
 
-std::optional<std::uint64_t> ParseSize(std::string_view text) {
-  int shift = 0;
-  if (!text.empty()) {
-    constexpr std::string_view kUnits = "KMGT";
-    char last =
-        text.back() >= 'a' ? static_cast<char>(text.back() - 32) : text.back();
-    if (auto at = kUnits.find(last); at != std::string_view::npos) {
-      shift = 10 * (static_cast<int>(at) + 1);
-      text.remove_suffix(1);
-    }
+namespace {
+
+// Returns the bytes in a unit such as "G", "GB" or "GiB", in either case.
+std::optional<std::uint64_t> BytesInUnit(std::string unit) {
+  for (char& c : unit) {
+    c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
   }
-  auto number = ParseNumber<std::uint64_t>(text);
-  if (!number || (*number << shift) >> shift != *number) {
+  if (unit.empty() || unit == "B") {
+    return 1;
+  }
+  const auto power = std::string_view("KMGT").find(unit[0]);
+  unit.erase(0, 1);
+  if (power == std::string_view::npos ||
+      !(unit.empty() || unit == "B" || unit == "IB")) {
     return std::nullopt;
   }
-  return *number << shift;
+  return std::uint64_t{1024} << (10 * power);
+}
+
+}  // namespace
+
+// A fraction is rounded up, because 0 often means "no limit".
+std::optional<std::uint64_t> ParseSize(std::string_view text) {
+  std::string digits(text.substr(0, text.find_first_not_of("0123456789.")));
+  text.remove_prefix(digits.size());
+  const auto unit =
+      BytesInUnit(std::string(text.substr(text.starts_with(' ') ? 1 : 0)));
+  std::size_t decimals = 0;
+  if (const auto point = digits.find('.'); point != std::string::npos) {
+    digits.erase(point, 1);
+    decimals = digits.size() - point;
+  }
+  const auto number = ParseNumber<std::uint64_t>(digits);
+  if (!number || !unit || (decimals > 0 && *unit == 1)) {
+    return std::nullopt;
+  }
+  __uint128_t bytes = __uint128_t{*number} * *unit;
+  for (; decimals > 0; --decimals) {
+    bytes = (bytes + 9) / 10;
+  }
+  return bytes > UINT64_MAX ? std::nullopt
+                            : std::optional(static_cast<std::uint64_t>(bytes));
 }
 
 std::string FormatSize(std::uint64_t bytes) {

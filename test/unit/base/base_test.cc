@@ -41,6 +41,14 @@ TEST_CASE("sizes are read and written for people", "[base]") {
   CHECK(ParseSize("512") == 512U);
   CHECK(ParseSize("2k") == 2048U);
   CHECK(ParseSize("1G") == 1U << 30);
+  for (const char* text : {"1.5G", "1.5GB", "1536mb", "1.50 GiB"}) {
+    CHECK(ParseSize(text) == 3U << 29);
+  }
+  CHECK(ParseSize("0.0001K") == 1U);
+  for (const char* text :
+       {"1.5", "1,5G", "1.2.3G", ".G", "-1G", "4GG", "4iB"}) {
+    CHECK_FALSE(ParseSize(text));
+  }
   CHECK_FALSE(ParseSize(""));
   CHECK_FALSE(ParseSize("K"));
   CHECK_FALSE(ParseSize("12x"));
