@@ -31,7 +31,11 @@ class ConfigFile final : public CLI::ConfigTOML {
       throw CLI::ConfigError(Path() + ": " + text.error().message);
     }
     FindKeys(*text);
-    std::istringstream lines(*text);
+    std::istringstream written(*text);
+    std::stringstream lines;
+    for (std::string line; std::getline(written, line);) {
+      lines << WithValueQuoted(line) << '\n';
+    }
     auto parsed = CLI::ConfigTOML::from_config(lines);
     for (CLI::ConfigItem& item : parsed) {
       Check(item);
@@ -85,6 +89,35 @@ class ConfigFile final : public CLI::ConfigTOML {
                                    : line.substr(0, line.find_first_of("= \t"))]
           .push_back(++number);
     }
+  }
+
+  // The parser splits an unquoted value at blanks, which suits only lists.
+  [[nodiscard]] std::string WithValueQuoted(const std::string& line) const {
+    const auto equals = line.find('=');
+    const auto comment = line.find('#');
+    if (equals >= comment) {
+      return line;
+    }
+    const std::string key = CLI::detail::trim_copy(line.substr(0, equals));
+    const std::string value =
+        CLI::detail::trim_copy(line.substr(equals + 1, comment - equals - 1));
+    if (!value.contains(' ') || value.find_first_of("\"'`[") == 0 ||
+        IsList(key, value)) {
+      return line;
+    }
+    if (value.contains('"') && value.contains('\'')) {
+      Reject(key, "a value with blanks cannot contain both kinds of quotes");
+    }
+    return fmt::format("{0}={1}{2}{1}", key, value.contains('"') ? '\'' : '"',
+                       value);
+  }
+
+  static bool IsList(const std::string& key, const std::string& value) {
+    if (key.starts_with("dfsa")) {  // "/a /b", but not "/my data"
+      return value.contains(',') || value.contains(" /") ||
+             value.contains(" \"/") || value.contains(" '/");
+    }
+    return key.ends_with("cpus") || key == "ends-with" || key == "join";
   }
 
   void Check(CLI::ConfigItem& item) const {

@@ -52,6 +52,7 @@ TEST_CASE("an error in ssid's file names the line", "[sample][errors]") {
       {{"memory=1,5G", "--memory: 1,5G is not a size"},
        {"max_guests=3", "there is no option max_guests; write max-guests"},
        {"max-guests=few", "few"},
+       {"name=my node", "\"my node\" is no name"},
        {"grace=1", "--grace"},
        {"[ssid]", "sections are not used"}}));
   TemporaryDirectory directory;
@@ -60,6 +61,18 @@ TEST_CASE("an error in ssid's file names the line", "[sample][errors]") {
   const auto run = Ssid(directory, {"--config", file});
   CHECK(Describe(run.status) == "exit 2");
   CHECK_THAT(run.err, Contains(file + ":3: ") && Contains(why));
+}
+
+TEST_CASE("a blank in ssid's file belongs to the value, except in a list",
+          "[sample][errors]") {
+  TemporaryDirectory directory;
+  const std::string file = directory.path() + "/ssid.conf";
+  const std::string log = directory.path() + "/no such/moves, all.json";
+  std::ofstream(file) << "listen=127.0.0.1:0\ncpus=0 1\nmemory = 1.5 GB\n"
+                      << "dfsa=/my data\nlog-moves = " << log << " # why\n";
+  const auto run = Ssid(directory, {"--config", file});
+  CHECK(Describe(run.status) == "exit 1");
+  CHECK_THAT(run.err, Contains(log + ":"));
 }
 
 // UNAME26 (personality(2)) makes the kernel call itself 2.6.
