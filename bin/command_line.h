@@ -42,6 +42,12 @@ inline bool PrintText(const std::string& program, const std::string& text) {
   return written.has_value();
 }
 
+inline void WarnOfNoEffect(const char* program, const std::string& option,
+                           const std::string& why) {
+  (void)std::fprintf(stderr, "%s: %s has no effect %s\n", program,
+                     option.c_str(), why.c_str());
+}
+
 // Runs `parse`. Returns an exit status if the program should exit now: after
 // printing help, or `failure` after a usage error.
 template <typename Parse>

@@ -37,6 +37,7 @@
 #include "libssi/ssi.h"
 #include "relay/run_relay.h"
 #include "ssirun_checkpoints.h"
+#include "ssirun_warnings.h"
 
 namespace {
 
@@ -191,9 +192,11 @@ void AddOptions(CLI::App& app, CommandLine& line) {
 // an ssirun with these options.
 std::vector<std::string> OptionsOfJobs(const CLI::App& app,
                                        const CommandLine& line) {
+  const auto ineffective = ssi::IneffectiveOptions(app);  // reported once
   std::vector<std::string> words;
   for (const auto* option : app.get_options()) {
-    if (option->get_positional() || line.batch_options.contains(option)) {
+    if (option->get_positional() || line.batch_options.contains(option) ||
+        ineffective.contains(option->get_name())) {
       continue;
     }
     const std::string name = "--" + option->get_lnames().at(0);
@@ -455,14 +458,7 @@ int main(int argc, char** argv) {
   if (auto ends = Settle(line)) {
     return *ends;
   }
-  // The first thing that many users try.
-  if (!line.job.on.empty() &&
-      line.job.command == std::vector<std::string>{"hostname"} &&
-      ::isatty(STDERR_FILENO) != 0) {
-    (void)Complain(
-        "a migrated process keeps the host name of its home node; `ssirun -v` "
-        "shows where it runs");
-  }
+  ssi::WarnOfCommandLine(app, line.job.command);
   if (line.adopt > 0) {
     return line.beside ? ssi::SuperviseAsNonAncestor(line.job, line.adopt)
                        : ssi::SuperviseAsAncestor(line.job, line.adopt);

@@ -1,12 +1,14 @@
 // ssid: the daemon of one node.
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <memory>
 #include <string_view>
 
 #include <CLI/CLI.hpp>
 
+#include "base/cpus.h"
 #include "base/files.h"
 #include "base/standard_streams.h"
 #include "command_line.h"
@@ -195,6 +197,27 @@ void Take(const Resources& resources, ssi::DaemonOptions& options) {
                         options.static_directories.end());
 }
 
+void WarnOfIneffectiveOptions(const CLI::App& app,
+                              const ssi::DaemonOptions& options) {
+  const auto allowed = ssi::AllowedCpus();
+  if (!options.cpus.empty() &&
+      std::ranges::find_first_of(options.cpus, allowed) == options.cpus.end()) {
+    ssi::WarnOfNoEffect("ssid", "--cpus",
+                        "on where guests run: the CPUs available are " +
+                            ssi::FormatCpuList(allowed));
+  }
+  if (options.adopt && !options.balance) {
+    ssi::WarnOfNoEffect("ssid", "--adopt", "with --no-balance");
+  }
+  for (const char* limit :
+       {"--max-guests", "--memory", "--guest-memory", "--hours"}) {
+    if (!options.accept_guests && app.count(limit) > 0) {
+      ssi::WarnOfNoEffect("ssid", limit,
+                          "with --no-guests, until `ssictl noblock`");
+    }
+  }
+}
+
 // ssid re-executes itself, passing a socket, to run a guest supervisor, a job
 // host or a file host. Returns nullopt for any other command line.
 std::optional<int> RunRole(int argc, char** argv) {
@@ -322,12 +345,13 @@ int main(int argc, char** argv) {
     return *ends;
   }
   Take(resources, options);
-  if (only_check) {
-    return std::puts(ssi::up::kOptionsAreValid) < 0 ? 1 : 0;
-  }
   options.grace = std::chrono::seconds(static_cast<long>(grace));
   options.accept_guests = !no_guests;
   options.balance = !no_balance;
   options.accept_jobs = options.accept_jobs && !refuses_jobs;
+  WarnOfIneffectiveOptions(app, options);
+  if (only_check) {
+    return std::puts(ssi::up::kOptionsAreValid) < 0 ? 1 : 0;
+  }
   return ssi::RunDaemon(std::move(options));
 }

@@ -81,6 +81,10 @@ int main(int argc, char** argv) {
     return *ends;
   }
   if (once || json) {
+    if (app.count("--interval") > 0) {
+      ssi::WarnOfNoEffect("ssimon", "--interval",
+                          "with --once or --json, which print one snapshot");
+    }
     return PrintOnce(json, all);
   }
   return ssi::monitor::Watch(
