@@ -16,6 +16,7 @@
 #include "checkpoint/criu/find_criu.h"
 #include "command_line.h"
 #include "help_formatter.h"
+#include "job/processes.h"
 #include "node/check/check.h"
 #include "node/control/control_client.h"
 #include "node/control/printing.h"
@@ -218,6 +219,13 @@ void AddProcessList(CLI::App& app, int& status) {
   });
 }
 
+// Whether the pid, which ssid knows under another number, is not an ssirun but
+// from the pid namespace of the caller's job.
+bool IsOwnPid(const ssi::NamedProcess& process) {
+  return process.node.empty() && ssi::ProcessIdentity(process.pid).Lives() &&
+         !ssi::IsOurs(process.pid);
+}
+
 void AddWhy(CLI::App& app, int& status) {
   auto json = std::make_shared<bool>(false);
   auto* why = app.add_subcommand(
@@ -236,7 +244,8 @@ void AddWhy(CLI::App& app, int& status) {
       const std::string alias =
           shown == process->pid
               ? ""
-              : fmt::format("({} is the ssirun of process {})\n", process->pid,
+              : fmt::format("({} is the {} of process {})\n", process->pid,
+                            IsOwnPid(*process) ? "job's own pid" : "ssirun",
                             shown);
       return PrintText(
           *json ? ssi::AsJson(response.why())

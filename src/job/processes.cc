@@ -158,9 +158,15 @@ pid_t NodePids::FromNode(pid_t node_pid) {
     return node_pid;
   }
   auto status = ReadBelow(proc_, fmt::format("{}/status", node_pid));
-  auto numbers = StatusField(status, "NSpid");
-  auto pid = ParseNumber<pid_t>(numbers.substr(numbers.rfind('\t') + 1));
-  return pid && ToNode(*pid) == node_pid ? *pid : -1;
+  auto innermost = [&status](std::string_view field) {
+    const auto numbers = StatusField(status, field);
+    return ParseNumber<pid_t>(numbers.substr(numbers.rfind('\t') + 1))
+        .value_or(-1);
+  };
+  const auto process = StatusNumber(status, "Tgid");
+  return process && ToNode(innermost("NStgid")) == static_cast<pid_t>(*process)
+             ? innermost("NSpid")
+             : -1;
 }
 
 }  // namespace ssi

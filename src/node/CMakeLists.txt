@@ -27,7 +27,7 @@ ssi_library(node COLD
           check/probe_criu.cc adopting/adoption_history.cc
           adopting/supervisor_launcher.cc adopting/adoptions.cc
           adopting/process_origin.cc adopting/active_processes.cc
-          hosting/releases.cc control/status_summary.cc
+          hosting/releases.cc control/status_summary.cc control/client_pids.cc
   ALONE membership/links.cc membership/self.cc
   DEPS ssi::balancer ssi::base ssi::checkpoint ssi::fs ssi::migration ssi::process ssi::proto
        ssi::supervisor ssi::remote ssi::job ssi::web)

@@ -11,6 +11,8 @@
 #include <spdlog/spdlog.h>
 
 #include "base/unix_socket.h"
+#include "job/processes.h"
+#include "node/control/client_pids.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"
@@ -40,6 +42,7 @@ void ControlServer::OnConnection(UniqueFd socket) {
     return;
   }
   auto client = std::make_shared<Client>();
+  client->pid = peer->pid;
   std::weak_ptr<Client> weak = client;
   client->socket = std::make_unique<MessageSocket>(
       loop_, std::move(socket),
@@ -59,6 +62,22 @@ void ControlServer::OnConnection(UniqueFd socket) {
 
 void ControlServer::Send(Client& client, const wire::JobMessage& message) {
   (void)proto::SendControl(*client.socket, message);
+}
+
+// Supervisors translate by themselves, and PID@NODE is that node's pid.
+void ControlServer::ToNodePids(const Client& client,
+                               wire::Request& request) const {
+  if (!client.job.empty() || !request.at().empty()) {
+    return;
+  }
+  TranslatePids(request, [this, &client](pid_t pid) {
+    const pid_t translated = PidFromClient(client.pid, pid);
+    // A nested job is known by the pid with which it has registered.
+    const bool is_nested_job = translated != pid &&
+                               SupervisorFor(pid) != nullptr &&
+                               IsOurs(translated);
+    return is_nested_job ? pid : translated;
+  });
 }
 
 void ControlServer::OnMessage(const std::shared_ptr<Client>& client,
@@ -87,7 +106,8 @@ void ControlServer::OnMessage(const std::shared_ptr<Client>& client,
     }
     Send(*client, answer);
   } else if (message.has_request()) {
-    const wire::Request& request = message.request();
+    wire::Request& request = *message.mutable_request();
+    ToNodePids(*client, request);
     hooks_.on_request(request, [weak = std::weak_ptr(client),
                                 id = request.id()](wire::Response response) {
       if (auto strong = weak.lock()) {

@@ -65,6 +65,7 @@ class ControlServer {
   struct Client {
     std::unique_ptr<MessageSocket> socket;
     proto::ControlReader reader;
+    pid_t pid = 0;
     std::string job;  // empty if the client is not a job
     wire::RegisterJob registration;
     // Request id of its event subscription, or 0.
@@ -73,6 +74,7 @@ class ControlServer {
 
   ControlServer(Loop& loop, Hooks hooks);
   void OnConnection(UniqueFd socket);
+  void ToNodePids(const Client& client, wire::Request& request) const;
   void OnMessage(const std::shared_ptr<Client>& client,
                  std::span<const std::byte> data);
   void OnClosed(const std::shared_ptr<Client>& client);
