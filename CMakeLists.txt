@@ -194,6 +194,10 @@ install(FILES share/examples/ssi.sbatch share/examples/ssi.pbs
 install(DIRECTORY ${PROJECT_BINARY_DIR}/criu DESTINATION lib/ssi
         USE_SOURCE_PERMISSIONS OPTIONAL)
 
+# From scripts/collect-notices.
+install(DIRECTORY ${PROJECT_BINARY_DIR}/notices DESTINATION ${CMAKE_INSTALL_DOCDIR}
+        OPTIONAL)
+
 # For machines where AppArmor restricts unprivileged user namespaces.
 install(FILES share/apparmor/ssi
         DESTINATION ${CMAKE_INSTALL_DATADIR}/ssi/apparmor)
