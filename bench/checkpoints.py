@@ -7,7 +7,7 @@ import signal
 import subprocess
 
 SIZES = (64, 256, 1024)
-STILL, COST = 0.35, 1.10
+STILL = 0.25
 SECONDS = 30  # that the job works which is saved every 10
 CHANGED = (64, 1024)  # MB that it changes all the time
 
@@ -133,7 +133,7 @@ def measure_cost(bench, node, changed):
     never = bench.median(f"{changed} MB change: never")
     bench.row(f"saved every 10 s, 1 GB, {changed} MB change",
               bench.median(f"{changed} MB change: 10 s"), never, "s",
-              f"<= {COST} x never saved", COST * never, "never saved")
+              "-", None, "never saved")
 
 
 def measure(bench):

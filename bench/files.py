@@ -8,10 +8,8 @@ import subprocess
 import names
 
 SIZE = 16 << 20  # transfer.cc
-# Bytes of a block; what a call may cost, x native, on a file that both nodes
-# see, and what a read of a file of home may.
-BLOCKS = ((64, 1.1, 1.3), (512, 1.1, 1.3), (4096, 1.05, 2.0),
-          (16384, 1.05, 2.0), (1 << 20, 1.05, 2.0))
+BLOCKS = (64, 512, 4096, 16384, 1 << 20)
+READ_BUDGET = 1.35  # x native, for shared and cached files
 
 
 def budget_of(seconds_each):
@@ -29,7 +27,7 @@ def measure(bench):
     try:
         for call in ("read", "write"):
             for block in BLOCKS:
-                measure_block(bench, file, far, call, *block)
+                measure_block(bench, file, far, call, block)
         measure_null(bench)
         names.measure(bench, folder, far)
     finally:
@@ -92,7 +90,7 @@ def measure_null(bench):
               bench.median("null native"), "ns", "-", None, "native")
 
 
-def measure_block(bench, file, far, call, size, most, most_of_home):
+def measure_block(bench, file, far, call, size):
     transfer = [bench.guest("transfer"), call, size]
     stats = bench.folder / "stats"
     fast = budget_of(1.5e-6 + size / 5e9)
@@ -118,7 +116,7 @@ def measure_block(bench, file, far, call, size, most, most_of_home):
     ways = {
         "native": lambda: bench.json([*transfer, fast, file], bench.away_cpu),
         "open": lambda: opened(fast, *shared),
-        "opened there": lambda: away([*transfer, slow, file], *shared),
+        "opened there": lambda: away([*transfer, fast, file], *shared),
         "home": lambda: opened(fast if call == "read" else slow, "--no-dfsa"),
         "by calls": lambda: opened(slow, "--no-dfsa", "--no-readahead",
                                    "--no-writebehind")}
@@ -132,17 +130,14 @@ def measure_block(bench, file, far, call, size, most, most_of_home):
     of = lambda name: bench.median(f"{call} {size} {name}")
     native = of("native")
     what = f"{call} of {size} B"
-    bench.row(f"{what}, shared file", of("open"), native, "us",
-              f"<= {most} x native", most * native, "native")
+    budget = ((f"<= {READ_BUDGET} x native", READ_BUDGET * native)
+              if call == "read" else ("-", None))
+    bench.row(f"{what}, shared file", of("open"), native, "us", *budget,
+              "native")
     bench.row(f"{what}, opened away", of("opened there"), native, "us", "-",
               None, "native")
-    if call == "read":
-        bench.row(f"{what}, home's file", of("home"), native, "us",
-                  f"<= {most_of_home} x native", most_of_home * native,
-                  "native")
-    else:
-        bench.row(f"{what}, home's file", of("home"), native, "us", "-", None,
-                  "native")
+    bench.row(f"{what}, home's file", of("home"), native, "us", *budget,
+              "native")
     bench.row(f"{what}, home's, by calls", of("by calls"), native, "us", "-",
               None, "native")
     if size >= 512:

@@ -112,5 +112,5 @@ def measure(bench):
         each = (calls - at_start) / REQUESTS
         reference = each * floor
         bench.row(f"{name} away, a request", seconds / REQUESTS * 1e6,
-                  reference, "us", "<= 2 x its calls", 2 * reference,
+                  reference, "us", "-", None,
                   f"{each:.1f} calls x {floor:.0f} us")

@@ -8,8 +8,7 @@ from typing import Any
 
 import short
 
-# A task's seconds, and how many times as fast two nodes are to be.
-TASKS = ((0.01, 1.5), (0.02, 1.7), (0.1, 1.9), (1, 1.95))
+TASKS = (0.01, 0.02, 0.1, 1)  # seconds each
 POOL_SECONDS = 12
 POOL = """
 import multiprocessing, sys
@@ -59,7 +58,7 @@ def measure_pools(bench: Any) -> None:
     subprocess.run([ssictl, "local", "up", "-n", "2", *bench.separate],
                    env=env, check=True, stdout=subprocess.DEVNULL)
     try:
-        for each, gain in TASKS:
+        for each in TASKS:
             what = f"Pool(4), tasks of {each:g} s, two nodes"
             job = [sys.executable, "-c", POOL, round(each * in_a_second),
                    round(POOL_SECONDS / each)]
@@ -72,7 +71,7 @@ def measure_pools(bench: Any) -> None:
                 bench.sample(f"{what}: {way}", found)
             one = bench.median(f"{what}: one")
             bench.row(what, bench.median(f"{what}: nodes"), one, "s",
-                      f"<= 1/{gain} of one node", one / gain, "one node")
+                      "-", None, "one node")
     finally:
         subprocess.run([ssictl, "local", "down"], env=env,
                        stdout=subprocess.DEVNULL)

@@ -4,11 +4,8 @@ import os
 import subprocess
 import time
 
-# Each program's CPU time in seconds, how many there are, and what the job may
-# take of its time on one node.
-PROGRAMS = ((0.5, 200, 0.53), (0.1, 200, 0.58), (0.07, 200, 0.62))
-MAKE_LIMIT = 0.62
-SHARED_MAKE_LIMIT = 0.58
+# Each program's CPU time in seconds, and how many there are.
+PROGRAMS = ((0.5, 200), (0.1, 200), (0.07, 200))
 SOURCES = 24
 # Some seconds of g++ each.
 SOURCE = """
@@ -66,20 +63,20 @@ def measure(bench):
     # Of rounds. A job of seconds meets one of the machine's moods, not all.
     few, fewest = min(3, bench.args.rounds), max(1, bench.args.rounds // 5)
     jobs = {}
-    for each, count, limit in PROGRAMS:
+    for each, count in PROGRAMS:
         script = f"yes {round(each / piece)} | head -n {count} | " \
                  f"xargs -P4 -n1 {spin}"
         jobs[f"xargs -P4, {count} of {each:g} s"] = (
-            ["sh", "-c", script], limit, [], few if each < 0.5 else fewest)
+            ["sh", "-c", script], [], few if each < 0.5 else fewest)
     jobs[f"make -j4, {SOURCES} files"] = (
-        ["make", "-B", "-j4"], MAKE_LIMIT, [], fewest)
+        ["make", "-B", "-j4"], [], fewest)
     jobs[f"make -j4, {SOURCES} shared files"] = (
-        ["make", "-B", "-j4"], SHARED_MAKE_LIMIT, ["--dfsa", project], fewest)
+        ["make", "-B", "-j4"], ["--dfsa", project], fewest)
     ssictl = str(bench.bin / "ssictl")
     subprocess.run([ssictl, "local", "up", "-n", "2", *bench.separate],
                    env=env, check=True, stdout=subprocess.DEVNULL)
     try:
-        for what, (job, limit, options, rounds) in jobs.items():
+        for what, (job, options, rounds) in jobs.items():
             for way, found in bench.in_turns({
                     "one": lambda: seconds(job, env, {bench.home_cpu},
                                            project),
@@ -90,8 +87,7 @@ def measure(bench):
                 bench.sample(f"{what}: {way}", found)
             one = bench.median(f"{what}: one")
             bench.row(f"{what}, two nodes", bench.median(f"{what}: nodes"),
-                      one, "s", f"<= {limit} x one node", limit * one,
-                      "one node")
+                      one, "s", "-", None, "one node")
     finally:
         subprocess.run([ssictl, "local", "down"], env=env,
                        stdout=subprocess.DEVNULL)

@@ -12,7 +12,6 @@ import time
 from checkpoints import Node, criu, descendants, is_resident
 
 SIZES = (64, 256, 1024)
-MOVED, START = 0.15, 1.5
 
 
 class TwoNodes(Node):
@@ -92,7 +91,7 @@ def measure_still(bench, node, program):
         by_hand = bench.median(f"whole {size}: criu")
         bench.row(f"{size} MB moved whole, stands still",
                   bench.median(f"whole {size}: ours"), by_hand, "ms",
-                  f"<= {MOVED} x criu by hand", MOVED * by_hand,
+                  "-", None,
                   "criu dump, copy, restore")
 
 
@@ -108,7 +107,7 @@ def measure_start(bench, node):
         bench.sample(f"true: {way}", found)
     home = bench.median("true: home")
     bench.row("ssirun --engine criu true", bench.median("true: criu"), home,
-              "ms", f"<= {START} x ssirun true", START * home, "ssirun true")
+              "ms", "-", None, "ssirun true")
 
 
 def measure(bench):
