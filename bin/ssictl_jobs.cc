@@ -11,6 +11,7 @@
 
 #include "base/paths.h"
 #include "command_line.h"
+#include "job/processes.h"
 #include "node/control/control_client.h"
 #include "node/control/printing.h"
 #include "ssictl_ask.h"
@@ -40,10 +41,15 @@ int Save(const NamedProcess& process) {
   wire::Request request;
   request.set_at(process.node);
   request.mutable_checkpoint()->set_pid(process.pid);
+  const ProcessIdentity self(::getpid());
   auto response = [&request] {
     const std::jthread progress(ShowElapsedTime);
     return AskDaemon(ControlSocketPaths(), request, kSlowRequestTimeout);
   }();
+  // A job that saves itself resumes here, in a process with another start time.
+  if (!response && !self.Lives()) {
+    return PrintLine("the job was restarted from this checkpoint");
+  }
   if (!response) {
     return Complain(response.error().message);
   }

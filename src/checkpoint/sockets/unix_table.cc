@@ -11,6 +11,7 @@
 #include <cstring>
 #include <string_view>
 
+#include "base/paths.h"
 #include "base/unique_fd.h"
 
 namespace ssi::checkpoint {
@@ -155,6 +156,9 @@ UnixPeer ClassifyUnixPeer(const UnixTable& table,
   const std::string name = PeerNameOf(table, inode);
   if (own->second.type == SOCK_DGRAM) {
     return name.empty() ? UnixPeer::kOutside : UnixPeer::kNamedReceiver;
+  }
+  if (std::ranges::count(ControlSocketPaths(), name) != 0) {
+    return UnixPeer::kNameService;
   }
   return std::ranges::any_of(
              kNameServiceSuffixes,

@@ -42,12 +42,13 @@ enum class UnixPeer {
   kClosed,
   kNamedReceiver,  // a datagram socket outside of the job, such as /dev/log
   // SSSD or Winbind. Their client libraries keep a connection between lookups
-  // of users and groups, and reconnect if they find it closed.
+  // of users and groups, and reconnect if they find it closed. Also ssid, for
+  // whose answer `ssictl checkpoint self` is waiting.
   kNameService,
   kOutside,
 };
 
-// `job` has the inodes of the job's sockets. Pure.
+// `job` has the inodes of the job's sockets.
 UnixPeer ClassifyUnixPeer(const UnixTable& table,
                           const std::set<std::uint64_t>& job,
                           std::uint64_t inode);

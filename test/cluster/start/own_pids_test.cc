@@ -31,5 +31,19 @@ TEST_CASE("a job with checkpoints steers itself by its own pids", "[sample]") {
   CHECK(ReadAllOf(spawn.out) == "n2\nn1\nn2\n143\n");
 }
 
+TEST_CASE("a job saves itself, and resumes after that command", "[sample]") {
+  CriuOrSkip();
+  const Cluster cluster;
+  constexpr const char* kScript = R"(PATH=$0:$PATH; mkdir $1/job; cd $1/job
+    ssirun --checkpoint ../saved --every 0 bash -c '
+      echo step >>../steps
+      ssictl checkpoint self >/dev/null; echo saved $? >>../steps; exit 3'
+    echo $?; ssirun --restart ../saved --as-is; echo $?; cat ../steps)";
+  const auto run = RunToEnd(
+      cluster.Ours({"sh", "-c", kScript, SSI_BIN_DIR, cluster.directory()}));
+  INFO(run.err);
+  CHECK(run.out == "3\n3\nstep\nsaved 0\nsaved 0\n");
+}
+
 }  // namespace
 }  // namespace ssi::test
