@@ -26,6 +26,9 @@ namespace {
 // Interval at which PTRACE_INTERRUPT is repeated.
 constexpr std::chrono::nanoseconds kSlice = std::chrono::milliseconds(20);
 
+// Bounds the pursuit of threads that start a successor and exit.
+constexpr int kMaxFreezeRounds = 10'000;
+
 constexpr std::string_view kRunnable = "is running";
 
 // For the message about a thread that does not stop.
@@ -79,13 +82,11 @@ class Freezer {
 
   // Interrupts all threads before waiting for any: one at a time would take a
   // hundred times as long if they are CPU-bound. Repeats, since a thread may
-  // have created others before it stopped.
+  // have created others before it stopped or exited.
   Status StopAll() {
-    for (;;) {
-      SSI_ASSIGN(bool more, InterruptNewThreads());
-      if (!more) {
-        break;
-      }
+    for (int round = 0; round < kMaxFreezeRounds; ++round) {
+      SSI_ASSIGN(const auto listed, ThreadsOf(pid_));
+      SSI_TRY(InterruptNewThreads(listed));
       for (std::size_t i = 0; i < threads_.size();) {
         SSI_ASSIGN(bool ended, Await(threads_[i]));
         if (ended) {
@@ -94,17 +95,20 @@ class Freezer {
           ++i;
         }
       }
+      if (HasOnlyThreads(pid_, listed)) {
+        return threads_.empty() ? Gone() : Status();
+      }
     }
-    return threads_.empty() ? Gone() : Status();
+    return Fail(ErrorCode::kRetry,
+                "process {} starts threads faster than they can be stopped",
+                Raw(pid_));
   }
 
   Status Gone() const {
     return Fail(ErrorCode::kGone, "process {} ended", Raw(pid_));
   }
 
-  Result<bool> InterruptNewThreads() {
-    bool some = false;
-    SSI_ASSIGN(auto there, ThreadsOf(pid_));
+  Status InterruptNewThreads(std::vector<HostPid> there) {
     std::erase_if(there, [this](HostPid thread) { return Known(thread); });
     std::vector<FreezingThread> ones;
     for (HostPid thread : there) {
@@ -119,9 +123,8 @@ class Freezer {
       SSI_TRY(begun);
       one.used = TimeOnCpu(one.tracee.pid());
       threads_.push_back(std::move(one));
-      some = true;
     }
-    return some;
+    return {};
   }
 
   [[nodiscard]] FreezingThread SampleThread(HostPid thread) const {

@@ -88,8 +88,8 @@ Status AwaitGroupStop(HostPid process) {
 
 bool IsStoppedOrGone(HostPid process) {
   auto threads = ThreadsOf(process);
-  return !threads ||
-         std::all_of(threads->begin(), threads->end(), ThreadIsStoppedOrGone);
+  return !threads || (std::ranges::all_of(*threads, ThreadIsStoppedOrGone) &&
+                      HasOnlyThreads(process, *threads));
 }
 
 bool StoppedJob::StopMore(HostPid root) {

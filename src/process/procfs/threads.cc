@@ -31,6 +31,19 @@ Result<std::vector<HostPid>> ThreadsOf(HostPid pid) {
   return found;
 }
 
+// The kernel's count is atomic, and includes every known thread that still
+// exists after it was read.
+bool HasOnlyThreads(HostPid pid, std::span<const HostPid> threads) {
+  constexpr std::size_t kThreadCountField = 20;
+  auto exists = [](HostPid thread) {
+    return ::kill(Raw(thread), 0) == 0 || errno == EPERM;
+  };
+  const auto stat = StatFields::ReadThread(pid);
+  return stat ? stat->Number(kThreadCountField).value_or(0) <=
+                    std::ranges::count_if(threads, exists)
+              : !exists(pid);
+}
+
 std::vector<pid_t> ChildrenOf(pid_t pid) {
   std::vector<pid_t> children;
   // Each thread has its own list of children.

@@ -3,6 +3,7 @@
 #ifndef SSI_PROCESS_PROCFS_THREADS_H_
 #define SSI_PROCESS_PROCFS_THREADS_H_
 
+#include <span>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,10 @@ namespace ssi {
 // Returns the threads of a process, including zombies: the leader first, then
 // in order of tid. The list is racy unless all threads are stopped.
 Result<std::vector<HostPid>> ThreadsOf(HostPid pid);
+
+// Returns true if the process has no thread outside `threads`, or is gone. A
+// listing cannot show that: it misses threads while others start and exit.
+bool HasOnlyThreads(HostPid pid, std::span<const HostPid> threads);
 
 // Returns the children of all its threads; empty if the process is gone.
 std::vector<pid_t> ChildrenOf(pid_t pid);

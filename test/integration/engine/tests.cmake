@@ -7,3 +7,6 @@ ssi_test(engine_test LABEL integration
           integration/engine/signal_origins_test.cc
   DEPS ssi::deputy ssi::remote ssi_test_support
   GUESTS checksum checksum_static)
+ssi_test(freeze_test LABEL integration
+  SOURCES integration/engine/freeze_test.cc
+  DEPS ssi::checkpoint ssi::deputy ssi_test_support)
