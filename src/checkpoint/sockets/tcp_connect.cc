@@ -93,6 +93,29 @@ Status BindAgain(const TcpSocket& socket, const TcpAddress& address,
   return bound;
 }
 
+// A SYN from the old peer is answered with the old connection's ACK. The kernel
+// replies to that with RST, which ends TIME_WAIT (RFC 1337).
+void EndTimeWait(const TcpAddress& address, const TcpAddress& peer) {
+  auto bound_to = [](const TcpAddress& at) -> Result<TcpSocket> {
+    SSI_ASSIGN(TcpSocket socket, TcpSocket::Make(at.IsIpv4()));
+    socket.Set(kReuseAddress, 1);
+    socket.Set(kReusePort, 1);
+    SSI_TRY(socket.Bind(at));
+    return socket;
+  };
+  if (bound_to(address)) {
+    return;
+  }
+  const auto old_peer = bound_to(peer);
+  if (!old_peer || old_peer->Connect(address) != EINPROGRESS) {
+    return;
+  }
+  const auto end = std::chrono::steady_clock::now() + kHandshakeTimeout;
+  while (!bound_to(address) && std::chrono::steady_clock::now() < end) {
+    std::this_thread::sleep_for(kStatePollInterval);
+  }
+}
+
 // The server connects first. The client's port has no listener, so the kernel
 // replies with RST, but the server requires a TTL of 255, drops the RST and
 // stays in SYN_SENT. The client's SYN has that TTL, and matches the waiting

@@ -33,6 +33,10 @@ class ScopedNonBlocking {
 Status BindAgain(const TcpSocket& socket, const TcpAddress& address,
                  bool keeps_port);
 
+// Ends the TIME_WAIT state that the job's connection with `peer` has left at
+// `address` on this machine, if that state keeps sockets from binding there.
+void EndTimeWait(const TcpAddress& address, const TcpAddress& peer);
+
 // Connects two bound sockets by a simultaneous open (RFC 9293, 3.5), which
 // needs no accept(2), so both keep their open file descriptions. There must be
 // no listener at the client's address.

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
+#include <span>
 #include <string_view>
 #include <thread>
 #include <utility>
@@ -51,6 +52,22 @@ bool IsUsed(const TcpAddress& address) {
   return std::ranges::any_of(lines, [&address](const TcpLine& line) {
     return line.own.port == address.port && line.inode != 0;
   });
+}
+
+// Frees the port of an end that was closed before the checkpoint could set
+// SO_REUSEADDR on it. A port that any program has open is left alone.
+void FreeOldPort(std::span<const TcpLine> lines, const TcpAddress& own,
+                 const TcpAddress& peer) {
+  const bool lingers = std::ranges::any_of(lines, [&](const TcpLine& line) {
+    return line.own == own && line.peer == peer &&
+           (line.state == TCP_TIME_WAIT || line.state == TCP_FIN_WAIT2);
+  });
+  const bool is_open = std::ranges::any_of(lines, [&](const TcpLine& line) {
+    return line.own.port == own.port && line.inode != 0;
+  });
+  if (lingers && !is_open) {
+    EndTimeWait(own, peer);
+  }
 }
 
 // A socket of the job, or a temporary one that replaces a closed peer.
@@ -238,6 +255,8 @@ Status TcpRestorer::Take(const TcpConnection& connection) {
 Status TcpRestorer::Bind(const RestoredPair& pair) const {
   const TcpAddress server = AddressOf(*pair.server.saved);
   const TcpAddress client = AddressOf(*pair.client.saved);
+  FreeOldPort(lines_, server, client);
+  FreeOldPort(lines_, client, server);
   pair.server.socket.Set(kReusePort, 1);
   pair.client.socket.Set(kReusePort, 1);
   SSI_TRY(BindAgain(pair.server.socket, server, true));

@@ -222,15 +222,17 @@ Status Save::Left(const HeldSocket& held, const TcpPeer* other) {
   }
   const bool reset = (held.socket.Events() & POLLERR) != 0;
   SSI_ASSIGN(std::string unread, held.socket.Peek());
-  if (other == nullptr && unread.empty() && !reset) {
+  TcpAddress peer = other == nullptr ? held.socket.LastPeer() : other->own.peer;
+  if (peer.port == 0 && unread.empty() && !reset) {
     return {};
   }
   TcpConnection& saved = *manifest_.add_connections();
   saved.set_kind(reset ? TcpConnection::RESET : TcpConnection::ENDED);
   Add(unread, Describe(held, *saved.mutable_one()));
-  TcpAddress peer = held.socket.BoundAddress();
-  peer.port = 0;  // any port, if the peer is unknown
-  SetAddress(other == nullptr ? peer : other->own.peer, *saved.mutable_other());
+  if (peer.port == 0) {  // unknown: any port
+    peer.host = held.socket.BoundAddress().host;
+  }
+  SetAddress(peer, *saved.mutable_other());
   return {};
 }
 

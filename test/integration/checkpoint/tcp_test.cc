@@ -234,6 +234,44 @@ print(one.getsockopt(socket.SOL_SOCKET, 28, 16) == peer, one.recv(1) == b"")')")
   CHECK(job.Restart() == "exit 0\nTrue True\n");
 }
 
+// No socket has SO_REUSEADDR, so each TIME_WAIT state blocks its port.
+constexpr const char* kAddresses = R"(exec python3 -c '
+import os, struct, time
+from socket import *
+def shut(s): s.shutdown(SHUT_WR)
+def reset(s): s.setsockopt(SOL_SOCKET, SO_LINGER, struct.pack("ii", 1, 0)); s.close()
+def keep(s): pass
+def attempt(call, *arguments):
+    try: return call(*arguments)
+    except OSError as error: return error.strerror
+def addresses(s): return s.getsockname(), attempt(s.getpeername)
+sockets = []
+for family, host in (AF_INET, "127.0.0.1"), (AF_INET6, "::1"):
+    bound = socket(family); bound.bind((host, 0))
+    sockets.append((host + " bound", bound))
+    for steps in ((keep, keep), (shut, keep), (shut, shut), (shut, socket.close),
+                  (socket.close, keep), (socket.close, shut), (reset, keep)):
+        for order in 1, -1:
+            with socket(family) as listener:
+                listener.bind((host, 0)); listener.listen()
+                ends = create_connection(listener.getsockname()[:2]), listener.accept()[0]
+            for step, s in zip(steps, ends[::order]): step(s)
+            name = host, order, [step.__name__ for step in steps]
+            sockets += [(name, s) for s in ends if s.fileno() >= 0]
+before = [addresses(s) for name, s in sockets]
+open("begun", "w").close()
+while not os.path.exists(os.environ["SAVED"]): time.sleep(0.01)
+for (name, s), old in zip(sockets, before):
+    print(name, addresses(s) == old or (old, addresses(s)), attempt(s.recv, 1, MSG_DONTWAIT))')";
+
+TEST_CASE("TCP sockets keep their addresses in every state") {
+  SavedJob job(kAddresses);
+  const std::string expected = job.Undisturbed();
+  REQUIRE_THAT(expected, Catch::StartsWith("exit 0\n"));
+  REQUIRE(job.SaveAndKill("begun", 0ms) == "saved");
+  CHECK(job.Restart() == expected);
+}
+
 TEST_CASE("a checkpoint leaves all bytes in a connection with fixed buffers") {
   SavedJob job(R"(exec python3 -c '
 import os, select, socket, time
