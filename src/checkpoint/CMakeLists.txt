@@ -121,8 +121,11 @@ ssi_library(checkpoint COLD
     processes/stop_notices.cc
     store/store.cc
     streams/streams.cc
+    sockets/tcp_backlog.cc
     sockets/tcp_bytes.cc
     sockets/tcp_connect.cc
+    sockets/tcp_delivery.cc
+    sockets/tcp_senders.cc
     sockets/tcp_restore.cc
     sockets/tcp_ports.cc
     sockets/tcp_save.cc

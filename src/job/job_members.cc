@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/after.h"
+#include "checkpoint/sockets/tcp_delivery.h"
 #include "job/stats.h"
 #include "process/procfs/threads.h"
 #include "process/time/cpu_time.h"
@@ -13,8 +14,14 @@
 namespace ssi {
 
 std::vector<pid_t> JobMembers::All() const {
-  return job_.options.adopted ? AdoptedMembers()
-                              : WithDescendants(ChildrenOf(::getpid()));
+  if (job_.options.adopted) {
+    return AdoptedMembers();
+  }
+  std::vector<pid_t> children = ChildrenOf(::getpid());
+  std::erase_if(children, [](pid_t pid) {
+    return checkpoint::IsTcpDelivery(HostPid{pid});
+  });
+  return WithDescendants(std::move(children));
 }
 
 bool JobMembers::Has(pid_t pid) const {

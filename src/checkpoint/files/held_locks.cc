@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "checkpoint/processes/stopped_job.h"
+#include "checkpoint/sockets/tcp_delivery.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/threads.h"
@@ -113,7 +114,7 @@ std::optional<std::string> WaitForLocks(std::span<const HostPid> processes,
                                         std::chrono::milliseconds limit) {
   const auto end = Clock::now() + limit;
   auto lock = FindLock(processes);
-  while (lock && Clock::now() < end) {
+  while (lock && HeldTcpBacklogs().empty() && Clock::now() < end) {
     auto threads = ThreadsOf(lock->holder);
     (threads && threads->size() == 1 ? StepUntilUnlocked : PollUntilUnlocked)(
         *lock, end);

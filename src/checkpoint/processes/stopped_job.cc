@@ -7,10 +7,12 @@
 
 #include <algorithm>
 #include <thread>
+#include <utility>
 
 #include "checkpoint/processes/held_process.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/stop_notices.h"
+#include "checkpoint/sockets/tcp_delivery.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"
@@ -26,7 +28,8 @@ constexpr std::chrono::microseconds kStopPollInterval{200};
 bool ThreadIsStoppedOrGone(HostPid thread) {
   auto stat = StatFields::ReadThread(thread);
   return !stat || stat->state() == 'T' || stat->state() == 'Z' ||
-         stat->state() == 'X';
+         stat->state() == 'X' ||
+         (stat->state() == 't' && IsStoppedTcpSender(thread));
 }
 
 bool WaitsInKernel(HostPid thread) {
@@ -63,11 +66,13 @@ void Continue(HostPid process) {
 }
 
 // `processes`: parents first.
-void ContinueAll(const std::vector<HostPid>& processes) {
+void ContinueAll(HostPid root, const std::vector<HostPid>& processes) {
   ReplaceStopNotices(processes);
+  StartTcpDelivery(root);
   for (auto at = processes.rbegin(); at != processes.rend(); ++at) {
     Continue(*at);
   }
+  AwaitTcpDeliveryBriefly();
 }
 
 // After a restore, some processes take a moment to stop or, if they were
@@ -115,9 +120,9 @@ bool StoppedJob::StopMore(HostPid root) {
 }
 
 Result<StoppedJob> StoppedJob::Stop(HostPid root, std::chrono::seconds limit) {
-  StoppedJob job;
+  StoppedJob job(root);
   auto end = std::chrono::steady_clock::now() + limit;
-  while (job.StopMore(root)) {
+  while (job.StopMore(root) || SuspendTcpDelivery(root)) {
     if (std::chrono::steady_clock::now() > end) {
       return Fail(ErrorCode::kRetry,
                   "a process of the job is blocked in the kernel and cannot be "
@@ -128,8 +133,14 @@ Result<StoppedJob> StoppedJob::Stop(HostPid root, std::chrono::seconds limit) {
   return job;
 }
 
+StoppedJob::StoppedJob(StoppedJob&& other) noexcept
+    : root_(std::exchange(other.root_, std::nullopt)),
+      stopped_(std::move(other.stopped_)) {}
+
 StoppedJob::~StoppedJob() {
-  ContinueAll(stopped_);
+  if (root_) {
+    ContinueAll(*root_, stopped_);
+  }
 }
 
 // Marks the process with a second SIGSTOP (CRIU's is the first). It stays
@@ -145,7 +156,7 @@ bool ResumeRestoredJob(HostPid root) {
   std::erase_if(processes, [](HostPid pid) {
     return AwaitGroupStop(pid) && IsIn("ShdPnd", SIGSTOP, pid);
   });
-  ContinueAll(processes);
+  ContinueAll(root, processes);
   return std::ranges::count(processes, root) > 0;
 }
 

@@ -5,6 +5,7 @@
 #define SSI_CHECKPOINT_PROCESSES_STOPPED_JOB_H_
 
 #include <chrono>
+#include <optional>
 #include <vector>
 
 #include "base/ids.h"
@@ -24,16 +25,17 @@ class StoppedJob {
   static Result<StoppedJob> Stop(HostPid root, std::chrono::seconds limit);
   // Resumes the processes, children first.
   ~StoppedJob();
-  StoppedJob(StoppedJob&& other) noexcept = default;
+  StoppedJob(StoppedJob&& other) noexcept;
   StoppedJob& operator=(StoppedJob&&) = delete;
   StoppedJob(const StoppedJob&) = delete;
   StoppedJob& operator=(const StoppedJob&) = delete;
 
  private:
-  StoppedJob() = default;
+  explicit StoppedJob(HostPid root) : root_(root) {}
   // Returns true if it found a process that was not stopped yet.
   bool StopMore(HostPid root);
 
+  std::optional<HostPid> root_;   // nullopt: moved from
   std::vector<HostPid> stopped_;  // by us, parents first
 };
 

@@ -4,10 +4,12 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <thread>
+#include <utility>
+
+#include "checkpoint/sockets/tcp_delivery.h"
 
 namespace ssi::checkpoint {
 
@@ -59,67 +61,78 @@ Result<std::string> MakeFit(const TcpSocket& to, const TcpSocket& from) {
   return std::unexpected(TooMuch().error());
 }
 
-// Drains the connection for as long as the kernel keeps sending. Resending any
-// data before that would reorder it.
-std::string ReceiveAll(const TcpSocket& to, const TcpSocket& from) {
-  std::string data;
-  while (from.State() != TCP_CLOSE &&
-         (FlushConnection(to, from) > 0 || to.Unread() > 0)) {
-    const std::size_t before = data.size();
-    data.resize(before + to.Unread());
-    const ssize_t n = ::recv(to.fd(), data.data() + before,
-                             data.size() - before, MSG_DONTWAIT);
-    data.resize(before + static_cast<std::size_t>(std::max<ssize_t>(n, 0)));
-    if (n <= 0) {
-      std::this_thread::sleep_for(kArrival);
+bool HasSentFin(const TcpSocket& socket) {
+  const unsigned state = socket.State();
+  return state == TCP_FIN_WAIT1 || state == TCP_FIN_WAIT2 ||
+         state == TCP_CLOSING || state == TCP_LAST_ACK || state == TCP_CLOSE;
+}
+
+void SendOrHold(const TcpSocket& to, TcpBacklog backlog) {
+  constexpr std::size_t kMaxStalls = 10;
+  for (std::size_t stalls = 0; stalls < kMaxStalls;) {
+    const std::size_t before = backlog.sent;
+    if (backlog.Flush()) {
+      return;
     }
+    stalls += backlog.sent == before ? 1 : 0;
+    to.GrowReceiveBuffer(backlog.data.size() + kMoreRoom * (stalls + 1));
+    FlushConnection(to, backlog.socket);
+    std::this_thread::sleep_for(kArrival);
   }
-  return data;
+  const std::uint64_t inode = backlog.socket.Inode();
+  HeldTcpBacklogs().emplace(inode, std::move(backlog));
 }
 
 }  // namespace
 
-Result<std::string> PeekInFlightData(const TcpSocket& to, const TcpSocket& from,
-                                     bool ended) {
-  if (FlushConnection(to, from) == 0) {
+bool SendsNoMore(const TcpSocket& socket) {
+  const auto held = HeldTcpBacklogs().find(socket.Inode());
+  return HasSentFin(socket) || (held != HeldTcpBacklogs().end() &&
+                                held->second.ending != TcpEnding::kNone);
+}
+
+Result<std::string> PeekInFlightData(const TcpSocket& to,
+                                     const TcpSocket& from) {
+  if (FlushConnection(to, from) == 0 &&
+      !HeldTcpBacklogs().contains(from.Inode())) {
     return to.Peek();
   }
-  if (ended) {
+  if (HasSentFin(from)) {
     return MakeFit(to, from);
   }
   // The send queue cannot be read. So receive everything and send it again: the
-  // same bytes in the same order on the same connection.
-  std::string data = ReceiveAll(to, from);
-  if (const Status given = ResendData(to, from, data); !given) {
-    from.Disconnect();  // a reset is better than silent data loss
-    return std::unexpected(given.error());
+  // same bytes in the same order on the same connection. Nothing may fail in
+  // between.
+  SSI_ASSIGN(UniqueFd sender, Duplicate(from.fd()));
+  const auto ending =
+      SendsNoMore(from) ? TcpEnding::kShutdown : TcpEnding::kNone;
+  std::string data = TakeInFlightData(to, from);
+  SendOrHold(to, {TcpSocket(std::move(sender)), data, ending});
+  return data;
+}
+
+// Drains the connection for as long as the kernel keeps sending. Resending any
+// data before that would reorder it.
+std::string TakeInFlightData(const TcpSocket& to, const TcpSocket& from) {
+  std::string data;
+  while (from.State() != TCP_CLOSE &&
+         (FlushConnection(to, from) > 0 || to.Unread() > 0)) {
+    const std::string more = to.Receive();
+    data += more;
+    if (more.empty()) {
+      std::this_thread::sleep_for(kArrival);
+    }
+  }
+  if (const auto held = HeldTcpBacklogs().extract(from.Inode())) {
+    data += held.mapped().Unsent();
   }
   return data;
 }
 
 Status ResendData(const TcpSocket& to, const TcpSocket& from,
-                  std::string_view data) {
-  const std::size_t total = data.size();
-  const auto end = std::chrono::steady_clock::now() + kResendTimeout;
-  for (std::size_t tries = 1; !data.empty(); ++tries) {
-    const ssize_t n = ::send(from.fd(), data.data(), data.size(),
-                             MSG_DONTWAIT | MSG_NOSIGNAL);
-    if (n > 0) {
-      data.remove_prefix(static_cast<std::size_t>(n));
-      continue;
-    }
-    if (n < 0 && errno != EAGAIN) {
-      return FailErrno(errno, "send to {}", InWords(to.BoundAddress()));
-    }
-    if (std::chrono::steady_clock::now() > end) {
-      return Fail(
-          ErrorCode::kSystem,
-          "{} of {} bytes in flight to {} do not fit in the socket buffer",
-          data.size(), total, InWords(to.BoundAddress()));
-    }
-    to.GrowReceiveBuffer(total + kMoreRoom * tries);
-    std::this_thread::sleep_for(kArrival);
-  }
+                  std::string_view data, TcpEnding ending) {
+  SSI_ASSIGN(UniqueFd sender, Duplicate(from.fd()));
+  SendOrHold(to, {TcpSocket(std::move(sender)), std::string(data), ending});
   return {};
 }
 

@@ -8,19 +8,25 @@
 #include <string_view>
 
 #include "base/result.h"
+#include "checkpoint/sockets/tcp_backlog.h"
 #include "checkpoint/sockets/tcp_socket.h"
 
 namespace ssi::checkpoint {
 
-// Returns all data that `from` has sent and `to` has not read, and leaves it
-// queued. `ended` means that `from` can no longer send. Fails with kRetry if
-// the data does not arrive in time.
-Result<std::string> PeekInFlightData(const TcpSocket& to, const TcpSocket& from,
-                                     bool ended);
+// Whether the job has shut down the socket for sending, or it is closed.
+bool SendsNoMore(const TcpSocket& socket);
 
-// Sends all of `data` through `from`, for `to` to read, or fails.
+// Returns all data that `from` has sent and `to` has not read, and leaves it in
+// flight. Fails with kRetry if the data does not arrive in time.
+Result<std::string> PeekInFlightData(const TcpSocket& to,
+                                     const TcpSocket& from);
+// Consumes that data instead.
+std::string TakeInFlightData(const TcpSocket& to, const TcpSocket& from);
+
+// Sends `data` and then `ending` through `from`, for `to` to read. The part
+// that does not fit becomes the socket's backlog (tcp_delivery.h).
 Status ResendData(const TcpSocket& to, const TcpSocket& from,
-                  std::string_view data);
+                  std::string_view data, TcpEnding ending);
 
 // Consumes all data of a peer that has shut down its side. Unlike peeking, this
 // works if the data exceeds the receive buffer.

@@ -173,11 +173,9 @@ Status ConnectToListener(const TcpConnection& saved, std::string_view data,
     return FailErrno(refused, "reconnect to {}", InWords(listener));
   }
   (void)client.Connect(listener);
-  SSI_TRY(ResendData(client, client, data));
-  if (one.sends_no_more()) {
-    ::shutdown(client.fd(), SHUT_WR);
-  }
-  return {};
+  return ResendData(
+      client, client, data,
+      one.sends_no_more() ? TcpEnding::kShutdown : TcpEnding::kNone);
 }
 
 }  // namespace ssi::checkpoint

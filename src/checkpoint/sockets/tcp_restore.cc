@@ -98,33 +98,26 @@ void SetOptions(const RestoredEnd& end) {
   end.socket.SetCongestion(end.saved->congestion());
 }
 
-// Closes the temporary socket as the original peer did, with RST or FIN.
-void EndAsBefore(const RestoredEnd& gone, TcpConnection::Kind kind) {
+// A temporary socket ends as the original peer did, with RST or FIN.
+TcpEnding EndingOf(const RestoredEnd& end, TcpConnection::Kind kind) {
   if (kind == TcpConnection::RESET) {
-    const linger at_once{1, 0};
-    ::setsockopt(gone.socket.fd(), SOL_SOCKET, SO_LINGER, &at_once,
-                 sizeof at_once);
-  } else {
-    ::shutdown(gone.socket.fd(), SHUT_WR);
+    return end.IsOfJob() ? TcpEnding::kNone : TcpEnding::kReset;
   }
+  return end.IsOfJob() && !end.saved->sends_no_more() ? TcpEnding::kNone
+                                                      : TcpEnding::kShutdown;
 }
 
 Status Connect(const RestoredPair& pair) {
   SSI_TRY(SimultaneousOpen(pair.server.socket, pair.client.socket));
-  SSI_TRY(
-      ResendData(pair.server.socket, pair.client.socket, pair.server.unread));
-  SSI_TRY(
-      ResendData(pair.client.socket, pair.server.socket, pair.client.unread));
-  for (const RestoredEnd* end : {&pair.server, &pair.client}) {
-    if (!end->IsOfJob()) {
-      EndAsBefore(*end, pair.kind);
-    }
-  }
-  for (const RestoredEnd* end : {&pair.server, &pair.client}) {
+  // The end that closes first is left with TIME_WAIT.
+  const RestoredEnd& first = pair.client.IsOfJob() ? pair.server : pair.client;
+  const RestoredEnd& second = pair.client.IsOfJob() ? pair.client : pair.server;
+  SSI_TRY(ResendData(second.socket, first.socket, second.unread,
+                     EndingOf(first, pair.kind)));
+  SSI_TRY(ResendData(first.socket, second.socket, first.unread,
+                     EndingOf(second, pair.kind)));
+  for (const RestoredEnd* end : {&first, &second}) {
     if (end->IsOfJob()) {
-      if (end->saved->sends_no_more() && pair.kind != TcpConnection::RESET) {
-        ::shutdown(end->socket.fd(), SHUT_WR);
-      }
       SetOptions(*end);
     }
   }

@@ -17,6 +17,7 @@
 #include "checkpoint/sockets/connections.h"
 #include "checkpoint/sockets/tcp_bytes.h"
 #include "checkpoint/sockets/tcp_connect.h"
+#include "checkpoint/sockets/tcp_delivery.h"
 #include "checkpoint/sockets/tcp_socket.h"
 #include "process/procfs/threads.h"
 
@@ -58,10 +59,17 @@ Result<HeldSockets> TcpSocketsOf(std::span<const HostPid> processes) {
   return found;
 }
 
-// Whether the socket has sent a FIN or is closed.
-bool SendsNoMore(unsigned state) {
-  return state == TCP_FIN_WAIT1 || state == TCP_FIN_WAIT2 ||
-         state == TCP_CLOSING || state == TCP_LAST_ACK || state == TCP_CLOSE;
+// A socket that only its backlog keeps open would pass for an outside program.
+Status CheckBacklogsAreOfJob(const HeldSockets& sockets) {
+  for (const auto& [inode, backlog] : HeldTcpBacklogs()) {
+    if (!sockets.contains(inode)) {
+      return Fail(ErrorCode::kRetry,
+                  "too much data is in flight to {} from a program that has "
+                  "closed its connection",
+                  InWords(backlog.socket.Peer()));
+    }
+  }
+  return {};
 }
 
 std::string NameOf(HostPid pid) {
@@ -72,7 +80,7 @@ TcpEnd& Describe(const HeldSocket& held, TcpEnd& end) {
   end.set_pid(Raw(held.pid));
   end.set_fd(held.fd);
   SetAddress(held.socket.BoundAddress(), end);
-  end.set_sends_no_more(SendsNoMore(held.socket.State()));
+  end.set_sends_no_more(SendsNoMore(held.socket));
   for (const auto& option : kKeptOptions) {
     TcpOption& kept = *end.add_options();
     kept.set_level(option.level);
@@ -186,11 +194,9 @@ Status Save::OfJob(const HeldSocket& one, const HeldSocket& other) {
   TcpConnection& saved = *manifest_.add_connections();
   TcpEnd& first = Describe(one, *saved.mutable_one());
   TcpEnd& second = Describe(other, *saved.mutable_other());
-  SSI_ASSIGN(std::string to_one, PeekInFlightData(one.socket, other.socket,
-                                                  second.sends_no_more()));
+  SSI_ASSIGN(std::string to_one, PeekInFlightData(one.socket, other.socket));
   Add(to_one, first);
-  SSI_ASSIGN(std::string to_other,
-             PeekInFlightData(other.socket, one.socket, first.sends_no_more()));
+  SSI_ASSIGN(std::string to_other, PeekInFlightData(other.socket, one.socket));
   Add(to_other, second);
   return {};
 }
@@ -276,9 +282,9 @@ Status Save::Accept(const HeldSocket& listener) {
     Describe(of_job->second, client);
   }
   SSI_ASSIGN(std::string unread,
-             client.sends_no_more()
+             of_job == sockets_.end()
                  ? ReceiveUntilEof(accepted)
-                 : PeekInFlightData(accepted, of_job->second.socket, false));
+                 : TakeInFlightData(accepted, of_job->second.socket));
   Add(unread, client);
   accepted.Disconnect();  // a reset leaves no TIME_WAIT on the client's port
   // Only now: requeueing the connection without its data would hide the loss.
@@ -294,6 +300,7 @@ Status SaveConnections(std::span<const HostPid> processes,
   if (sockets.empty()) {
     return {};
   }
+  SSI_TRY(CheckBacklogsAreOfJob(sockets));
   Save save(sockets, manifest);
   SSI_TRY(save.All(processes.front()));
   if (save.bytes().empty()) {

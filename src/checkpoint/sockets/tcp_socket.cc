@@ -7,10 +7,14 @@
 #include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
+
+#include "base/disabled_features.h"
 
 namespace ssi::checkpoint {
 
@@ -85,6 +89,12 @@ Result<TcpSocket> TcpSocket::Make(bool is_ipv4) {
                        SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   return fd.valid() ? Result<TcpSocket>(TcpSocket(std::move(fd)))
                     : FailErrno(errno, "create a socket");
+}
+
+std::uint64_t TcpSocket::Inode() const {
+  struct stat info {};
+  ::fstat(fd(), &info);
+  return info.st_ino;
 }
 
 bool TcpSocket::IsTcp() const {
@@ -194,6 +204,26 @@ Result<std::string> TcpSocket::Peek() const {
   return data;
 }
 
+std::string TcpSocket::Receive() const {
+  std::string data(Unread(), '\0');
+  const ssize_t n = ::recv(fd(), data.data(), data.size(), MSG_DONTWAIT);
+  data.resize(static_cast<std::size_t>(std::max<ssize_t>(n, 0)));
+  return data;
+}
+
+std::size_t TcpSocket::Send(std::string_view data) const {
+  std::size_t sent = 0;
+  while (sent < data.size()) {
+    const ssize_t n = ::send(fd(), data.data() + sent, data.size() - sent,
+                             MSG_DONTWAIT | MSG_NOSIGNAL);
+    if (n <= 0) {
+      break;
+    }
+    sent += static_cast<std::size_t>(n);
+  }
+  return sent;
+}
+
 // Raising SO_RCVLOWAT grows the buffer beyond the limit for SO_RCVBUF. The peek
 // triggers a window update.
 void TcpSocket::GrowReceiveBuffer(std::size_t size) const {
@@ -204,7 +234,9 @@ void TcpSocket::GrowReceiveBuffer(std::size_t size) const {
   constexpr SocketOption kBufferLock{SOL_SOCKET,
                                      72};  // SO_BUF_LOCK, Linux 5.15
   const int locks = Get(kBufferLock);
-  Set(kBufferLock, 0);
+  if (!IsFeatureDisabled("so_buf_lock")) {
+    Set(kBufferLock, 0);
+  }
   Set(kLeast, static_cast<int>(size));
   Set(kLeast, before);
   Set(kBufferLock, locks);

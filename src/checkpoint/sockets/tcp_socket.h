@@ -6,8 +6,10 @@
 #include <sys/socket.h>
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "base/ids.h"
 #include "base/result.h"
@@ -30,10 +32,12 @@ inline constexpr SocketOption kReusePort{SOL_SOCKET, SO_REUSEPORT};
 // Errors:     user-readable, with the addresses.
 class TcpSocket {
  public:
+  explicit TcpSocket(UniqueFd fd) : fd_(std::move(fd)) {}
   static Result<TcpSocket> Take(HostPid process, int fd);
   static Result<TcpSocket> Make(bool is_ipv4);  // IPv4
 
   [[nodiscard]] int fd() const { return fd_.get(); }
+  [[nodiscard]] std::uint64_t Inode() const;
   // The methods below are valid only if this returns true.
   [[nodiscard]] bool IsTcp() const;
   [[nodiscard]] bool IsIpv4() const;     // IPv4
@@ -58,6 +62,10 @@ class TcpSocket {
 
   // Returns the receive queue without consuming it.
   [[nodiscard]] Result<std::string> Peek() const;
+  // Consumes the receive queue.
+  [[nodiscard]] std::string Receive() const;
+  // Sends as much as fits without blocking, and returns its size.
+  [[nodiscard]] std::size_t Send(std::string_view data) const;
   // Grows the receive buffer to hold `size` bytes.
   void GrowReceiveBuffer(std::size_t size) const;
 
@@ -73,7 +81,6 @@ class TcpSocket {
   [[nodiscard]] int Connect(const TcpAddress& address) const;
 
  private:
-  explicit TcpSocket(UniqueFd fd) : fd_(std::move(fd)) {}
   UniqueFd fd_;
 };
 

@@ -11,6 +11,7 @@
 #include "base/exit_status.h"
 #include "base/fd_reserve.h"
 #include "base/unix_socket.h"
+#include "checkpoint/sockets/tcp_delivery.h"
 #include "job/front/front_log.h"
 #include "job/home_supervisor.h"
 #include "job/processes.h"
@@ -69,7 +70,8 @@ int RunHomeSupervisor(JobOptions options, UniqueFd front,
     LeaveGroup(ParentOf(HostPid{options.front}));
   }
   ::prctl(PR_SET_NAME, kSupervisorName);
-  std::vector<int> keep = {front.get()};
+  std::vector<int> keep = checkpoint::HeldTcpFds();
+  keep.push_back(front.get());
   if (options.stats_fd >= 0) {
     keep.push_back(options.stats_fd);
   }

@@ -19,3 +19,7 @@ foreach(test random_moments_test terminal_job_test job_files_test
              waiting_job_test changed_world_test)
   add_dependencies(${test} ssid ssirun ssictl)
 endforeach()
+ssi_test(full_connections_test LABEL cluster TIMEOUT 180 ALL_SAMPLE
+  SOURCES cluster/checkpoint/full_connections_test.cc cluster/whole/whole_job.cc
+  DEPS ssi_test_support)
+add_dependencies(full_connections_test ssid ssirun ssictl)

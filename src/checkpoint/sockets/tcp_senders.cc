@@ -1,0 +1,306 @@
+#include "checkpoint/sockets/tcp_senders.h"
+
+#include <fcntl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <utility>
+#include <vector>
+
+#include "checkpoint/processes/process_facts.h"
+#include "process/memory/memory.h"
+#include "process/procfs/proc_files.h"
+#include "process/procfs/threads.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+constexpr unsigned long kSenderOptions =
+    PTRACE_O_EXITKILL | PTRACE_O_TRACESYSGOOD | PTRACE_O_TRACECLONE |
+    PTRACE_O_TRACEFORK | PTRACE_O_TRACEVFORK | PTRACE_O_TRACEEXEC |
+    PTRACE_O_TRACEEXIT;
+
+// These fail with EINTR when ptrace wakes the thread, even if no signal handler
+// runs (signal(7)); those on sockets only if the socket has a timeout.
+constexpr auto kFailWhenWoken = std::to_array<std::uint64_t>(
+    {SYS_epoll_wait, SYS_epoll_pwait, SYS_epoll_pwait2, SYS_rt_sigtimedwait,
+     SYS_semop, SYS_semtimedop, SYS_io_getevents, SYS_accept, SYS_accept4,
+     SYS_read, SYS_readv, SYS_recvfrom, SYS_recvmsg, SYS_recvmmsg, SYS_write,
+     SYS_writev, SYS_sendto, SYS_sendmsg, SYS_sendmmsg});
+
+struct SendingCall {
+  int fd = -1;
+  std::uint64_t flags = 0;  // as for send(2)
+};
+
+// Returns nullopt unless the call can send data or a FIN.
+std::optional<SendingCall> AsSendingCall(const Registers& registers) {
+  const CallArgs args = registers.args();
+  const auto fd = static_cast<int>(args[0]);
+  switch (registers.call_number()) {
+    case SYS_write:
+    case SYS_writev:
+    case SYS_sendfile:
+      return SendingCall{fd};
+    case SYS_pwritev2:
+      return (args[5] & RWF_NOWAIT) != 0 ? SendingCall{fd, MSG_DONTWAIT}
+                                         : SendingCall{fd};
+    case SYS_sendto:
+    case SYS_sendmmsg:
+      return SendingCall{fd, args[3]};
+    case SYS_sendmsg:
+      return SendingCall{fd, args[2]};
+    case SYS_splice:
+      return SendingCall{static_cast<int>(args[2])};
+    case SYS_shutdown: {
+      const auto how = static_cast<int>(args[1]);
+      return how == SHUT_WR || how == SHUT_RDWR ? std::optional(SendingCall{fd})
+                                                : std::nullopt;
+    }
+    default:
+      return std::nullopt;
+  }
+}
+
+// Returns the fds that the call passes to another process with SCM_RIGHTS.
+std::vector<int> FdsPassedBy(HostPid thread, const Registers& registers) {
+  constexpr std::size_t kMaxControlBytes = 4096;
+  if (registers.call_number() != SYS_sendmsg) {
+    return {};
+  }
+  msghdr message = ReadObject<msghdr>(thread, RemoteAddr{registers.args()[1]})
+                       .value_or(msghdr{});
+  std::vector<std::byte> control(
+      std::min(message.msg_controllen, kMaxControlBytes));
+  const RemoteAddr at{reinterpret_cast<std::uint64_t>(message.msg_control)};
+  if (control.empty() || !ReadMemory(thread, at, control)) {
+    return {};
+  }
+  message.msg_control = control.data();
+  message.msg_controllen = control.size();
+  std::vector<int> fds;
+  for (cmsghdr* header = CMSG_FIRSTHDR(&message); header != nullptr;
+       header = CMSG_NXTHDR(&message, header)) {
+    const auto room = static_cast<std::size_t>(
+        control.data() + control.size() - reinterpret_cast<std::byte*>(header));
+    if (header->cmsg_level == SOL_SOCKET && header->cmsg_type == SCM_RIGHTS &&
+        header->cmsg_len >= CMSG_LEN(0) && header->cmsg_len <= room) {
+      const auto* first = reinterpret_cast<const int*>(CMSG_DATA(header));
+      const std::size_t count = (header->cmsg_len - CMSG_LEN(0)) / sizeof(int);
+      fds.insert(fds.end(), first, first + count);
+    }
+  }
+  return fds;
+}
+
+// In doubt, a process that is alive counts as having such a socket.
+template <typename Predicate>
+bool HasSocketWith(HostPid process, Predicate matches_inode) {
+  const HostPid thread = LivingThread(process);
+  const auto files = ReadOpenFiles(thread);
+  if (!files) {
+    return !HasExited(LivingThread(process));
+  }
+  return std::ranges::any_of(*files, [&](const OpenFile& file) {
+    return S_ISSOCK(file.mode) && matches_inode(file.inode);
+  });
+}
+
+std::optional<Nanos> SendDeadlineOf(const TcpSocket& socket) {
+  timeval time{};
+  socklen_t size = sizeof time;
+  ::getsockopt(socket.fd(), SOL_SOCKET, SO_SNDTIMEO, &time, &size);
+  const Nanos limit = std::chrono::seconds(time.tv_sec) +
+                      std::chrono::microseconds(time.tv_usec);
+  return limit > Nanos(0) ? std::optional(SystemClock().Monotonic() + limit)
+                          : std::nullopt;
+}
+
+}  // namespace
+
+Status TcpSenders::Attach(std::span<const HostPid> processes) {
+  for (const HostPid pid : processes) {
+    if (!HasSocketWith(pid, [this](std::uint64_t inode) {
+          return backlogs_.contains(inode);
+        })) {
+      continue;
+    }
+    not_resumed_.insert(pid);
+    for (const HostPid tid : ThreadsOf(pid).value_or(std::vector<HostPid>())) {
+      if (Status seized = Tracee(tid).Seize(kSenderOptions)) {
+        threads_.try_emplace(tid);
+      } else if (!HasExited(tid)) {
+        return seized;
+      }
+    }
+  }
+  return {};
+}
+
+void TcpSenders::Poll() {
+  // Bounded, so that busy senders do not starve the delivery.
+  for (std::size_t left = threads_.size() + 1;
+       left > 0 && HandleNextStop(WNOHANG); --left) {
+  }
+  for (const auto& [tid, thread] : threads_) {
+    if (thread.blocked && (!backlogs_.contains(thread.blocked->inode) ||
+                           thread.blocked->TimedOut())) {
+      (void)Tracee(tid).Interrupt();
+    }
+  }
+}
+
+void TcpSenders::Detach() {
+  phase_ = Phase::kDetaching;
+  for (const auto& [tid, thread] : threads_) {
+    (void)Tracee(tid).Interrupt();
+  }
+  while (HandleNextStop(0)) {
+  }
+}
+
+bool TcpSenders::IsStopped(HostPid thread) const {
+  const auto found = threads_.find(thread);
+  return found != threads_.end() &&
+         found->second.last_stop == Stop::Kind::kGroupStop;
+}
+
+bool TcpSenders::HaveOpen(std::uint64_t inode) const {
+  return std::ranges::any_of(threads_, [inode](const auto& thread) {
+    return HasSocketWith(thread.first,
+                         [inode](std::uint64_t its) { return its == inode; });
+  });
+}
+
+bool TcpSenders::HandleNextStop(int wait_flags) {
+  int status = 0;
+  const pid_t tid = ::waitpid(-1, &status, __WALL | wait_flags);
+  if (tid <= 0) {
+    return false;
+  }
+  const Tracee tracee(HostPid{tid});
+  const Stop stop = DecodeWaitStatus(status);
+  const int signal = OnStop(tracee, stop);
+  // A leader that exits before its threads could not be detached later.
+  if (phase_ == Phase::kDetaching || stop.Dead() ||
+      stop.kind == Stop::Kind::kExiting) {
+    threads_.erase(tracee.pid());
+    (void)tracee.Detach(signal);
+  } else if (stop.kind == Stop::Kind::kGroupStop) {
+    (void)tracee.Listen();
+  } else {
+    (void)tracee.StepToSyscall(signal);
+  }
+  return true;
+}
+
+int TcpSenders::OnStop(const Tracee& tracee, const Stop& stop) {
+  threads_[tracee.pid()].last_stop = stop.kind;
+  switch (stop.kind) {
+    case Stop::Kind::kSyscall:
+      (void)OnSyscall(tracee);
+      return 0;
+    case Stop::Kind::kFork:
+    case Stop::Kind::kVfork:
+    case Stop::Kind::kClone:
+      // The parent may close the socket before the child's first stop.
+      if (const auto child = tracee.GetEventMessage()) {
+        threads_.try_emplace(HostPid{static_cast<pid_t>(*child)});
+      }
+      return 0;
+    case Stop::Kind::kSignal:
+      return stop.value == SIGCONT &&
+                     not_resumed_.erase(ProcessOf(tracee.pid())) > 0
+                 ? 0
+                 : stop.value;
+    default:
+      return 0;
+  }
+}
+
+Status TcpSenders::OnSyscall(const Tracee& tracee) {
+  SSI_ASSIGN(const auto call, tracee.GetCallInfo());
+  SSI_ASSIGN(Registers registers, tracee.GetRegisters());
+  if (call.op != PTRACE_SYSCALL_INFO_ENTRY) {
+    OnExit(tracee.pid(), registers);
+  } else if (phase_ == Phase::kTracing) {
+    OnEntry(tracee.pid(), registers);
+  } else {
+    // The pending PTRACE_INTERRUPT would cut the call short.
+    registers.RewindCall(registers.call_number());
+  }
+  return tracee.SetRegisters(registers);
+}
+
+void TcpSenders::OnEntry(HostPid thread, Registers& registers) {
+  // The process that receives the socket may not be traced.
+  for (const int fd : FdsPassedBy(thread, registers)) {
+    if (const TcpBacklog* passed = BacklogOf(thread, fd)) {
+      Block(thread, passed->socket, registers);
+      return;
+    }
+  }
+  const auto call = AsSendingCall(registers);
+  TcpBacklog* backlog = call ? BacklogOf(thread, call->fd) : nullptr;
+  if (backlog == nullptr) {
+    return;
+  }
+  if (registers.call_number() == SYS_shutdown) {
+    backlog->ending = TcpEnding::kShutdown;
+    if (static_cast<int>(registers.args()[1]) == SHUT_RDWR) {
+      ::shutdown(backlog->socket.fd(), SHUT_RD);
+    }
+    registers.SkipCall(0);
+  } else if (backlog->ending == TcpEnding::kShutdown) {
+    if ((call->flags & MSG_NOSIGNAL) == 0) {
+      ::tgkill(Raw(ProcessOf(thread)), Raw(thread), SIGPIPE);
+    }
+    registers.SkipCall(-EPIPE);
+  } else if ((call->flags & MSG_DONTWAIT) != 0 ||
+             (::fcntl(backlog->socket.fd(), F_GETFL) & O_NONBLOCK) != 0) {
+    // BacklogOf has just got EAGAIN, so edge-triggered epoll will report room.
+    registers.SkipCall(-EAGAIN);
+  } else {
+    Block(thread, backlog->socket, registers);
+  }
+}
+
+void TcpSenders::OnExit(HostPid thread, Registers& registers) {
+  if (const auto call = std::exchange(threads_[thread].blocked, std::nullopt)) {
+    // With a timeout, SA_RESTART does not apply (signal(7)).
+    const std::int64_t restart = call->deadline ? kRestartNoHand : kRestartSys;
+    registers.SetInterrupted(call->number,
+                             call->TimedOut() ? -EAGAIN : restart);
+  } else if (registers.result() == -EINTR &&
+             std::ranges::count(kFailWhenWoken, registers.call_number()) > 0) {
+    registers.SetInterrupted(registers.call_number(), kRestartNoHand);
+  }
+}
+
+TcpBacklog* TcpSenders::BacklogOf(HostPid thread, int fd) {
+  struct stat info {};
+  if (::stat(FdPath(thread, fd).c_str(), &info) != 0 ||
+      !S_ISSOCK(info.st_mode)) {
+    return nullptr;
+  }
+  const auto found = backlogs_.find(info.st_ino);
+  return found == backlogs_.end() || found->second.Flush() ? nullptr
+                                                           : &found->second;
+}
+
+void TcpSenders::Block(HostPid thread, const TcpSocket& socket,
+                       Registers& registers) {
+  threads_[thread].blocked = BlockedCall{
+      registers.call_number(), socket.Inode(), SendDeadlineOf(socket)};
+  registers.ReplaceCall(SYS_pause, registers.args());
+}
+
+}  // namespace ssi::checkpoint
