@@ -32,6 +32,7 @@
 #include "relay/home_end.h"
 #include "relay/lock_checkpoints.h"
 #include "relay/memory_server.h"
+#include "relay/restart_cpu.h"
 #include "relay/shared_log.h"
 
 namespace ssi {
@@ -398,6 +399,10 @@ Result<std::optional<Generations::Generation>> Generations::RunOne(
   relay.input_digest = input_digest_ ? &*input_digest_ : nullptr;
   relay.on_stats = [this](wire::JobStats stats) {
     ReportStats(std::move(stats));
+  };
+  relay.on_end = [this](const FrontMessage& end) {
+    ExplainCpuFault(end, options_.saving, options_.checkpoints.directory,
+                    front_);
   };
   relay.on_saved = [this, &generation] {
     if (options_.saving.goes_back()) {

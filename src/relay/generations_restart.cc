@@ -4,13 +4,13 @@
 
 #include <fmt/format.h>
 
-#include "checkpoint/machine.h"
 #include "checkpoint/processes/resource_limits.h"
 #include "checkpoint/sockets/tcp_restore.h"
 #include "fs/same_file.h"
 #include "relay/file_plan.h"
 #include "relay/generations.h"
 #include "relay/output_plan.h"
+#include "relay/restart_cpu.h"
 #include "relay/scratch.h"
 #include "relay/shared_log.h"
 
@@ -20,18 +20,13 @@ namespace ssi {
 Status Generations::PrepareNext() {
   const CheckpointOptions& from = options_.checkpoints;
   SSI_ASSIGN(restarted_, RestartedJob::Choose(from.directory));
-  // An automatically restarted job began on this CPU, whichever node saved it.
-  if (!auto_restarted_) {
-    checkpoint::Manifest here;
-    checkpoint::DescribeMachine(here);
-    if (auto why = checkpoint::WhyNotOnThisCpu(restarted_->manifest(), here)) {
-      return Fail(ErrorCode::kUnsupported, "the job cannot resume here: {}",
-                  *why);
-    }
-  }
   options_.saving = SettingsOf(from, restarted_->settings());
   // Print the messages afterwards: stderr may be a file that gets truncated.
   std::vector<std::string> lines;
+  // An automatically restarted job began on this CPU, whichever node saved it.
+  if (!auto_restarted_) {
+    SSI_ASSIGN(lines, AcceptThisCpu(restarted_->manifest(), options_.saving));
+  }
   const Status settled =
       SettleFiles([&lines](const auto& line) { lines.push_back(line); });
   for (const auto& line : lines) {

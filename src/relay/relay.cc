@@ -274,6 +274,9 @@ void Relay::Forward() {
     pending_ = FrontMessage{FrontKind::kFailed, kOwnFailure};
   }
   ended_well_ = pending_->kind == FrontKind::kExited && pending_->value == 0;
+  if (on_end) {
+    on_end(*pending_);
+  }
   SendToFront(front_, pending_->kind, pending_->value);
   pending_.reset();
 }

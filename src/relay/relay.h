@@ -92,6 +92,8 @@ class Relay {
   // Receives a migrated job's statistics before the front end learns of its
   // exit.
   std::function<void(wire::JobStats)> on_stats;
+  // Called before the front end learns how CMD has ended.
+  std::function<void(const FrontMessage&)> on_end;
   // Called after each completed checkpoint.
   std::function<void()> on_saved;
   // Borrowed; null if stdin is a terminal.

@@ -7,6 +7,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "checkpoint/machine.h"
 #include "integration/checkpoint/saved_job.h"
 #include "support/criu.h"
 #include "support/environment.h"
@@ -96,6 +97,53 @@ TEST_CASE("a restart refuses a CPU on which the job is not safe", "[restart]") {
   const Output same = restart_on(older_cpu);
   INFO(same.err);
   CHECK(Describe(same.status) == "exit 7");
+}
+
+TEST_CASE("a restart warns of CPU features whose use raises SIGILL",
+          "[restart]") {
+  if (!__builtin_cpu_supports("bmi")) {
+    SkipTest("this CPU has no BMI1");
+  }
+  SavedJob job(
+      "ulimit -c 0; echo >begun; until [ -e $SAVED ]; do sleep 0.05; done; . "
+      "../ending");
+  REQUIRE(job.SaveAndKill("begun", 0ms) == "saved");
+  auto restart_on = [&job](const char* features, const char* ending) {
+    std::ofstream(job.Work() + "/../ending") << ending;
+    const Environment cpu("SSI_PROBE", features);
+    const Output output = Restart(job, {"--rollback"});
+    return Describe(output.status) + "\n" + output.err;
+  };
+  using Catch::Contains;
+  using Catch::StartsWith;
+  const auto explained =
+      Contains("got SIGILL, probably because the CPU here lacks popcnt");
+
+  CHECK_THAT(restart_on("-bmi1,-popcnt", "exit 7"),
+             StartsWith("exit 125") && Contains("lacks bmi1, and"));
+  CHECK_THAT(restart_on("-popcnt", "kill -ILL $$"),
+             StartsWith("signal 4") && explained);
+  CHECK_THAT(restart_on("-popcnt", "sh -c 'kill -ILL $$'; exit"),
+             StartsWith("exit 132") && explained);
+  CHECK_THAT(restart_on("", "kill -ILL $$"),
+             StartsWith("signal 4") && !Contains("CPU"));
+  CHECK_THAT(restart_on("-popcnt", "exit 7"),
+             StartsWith("exit 7") &&
+                 Contains("warning: the CPU here lacks popcnt") && !explained);
+}
+
+TEST_CASE("a later restart remembers the features of the job's first CPU",
+          "[restart]") {
+  checkpoint::Manifest first_cpu;
+  checkpoint::DescribeMachine(first_cpu);
+  const Environment cpu("SSI_PROBE", "-popcnt");
+  checkpoint::Manifest saved;
+  checkpoint::DescribeMachine(saved);
+  saved.mutable_settings()->add_missing_cpu_features("popcnt");
+
+  CHECK(CheckCpuForRestart(saved, saved).value() ==
+        std::vector<std::string>{"popcnt"});
+  CHECK(CheckCpuForRestart(saved, first_cpu).value().empty());
 }
 
 TEST_CASE("raised limits survive a restart under lower hard limits",
