@@ -5,6 +5,6 @@ ssi_library(relay COLD
           restarted_input.cc file_plan.cc scratch.cc shared_log.cc
           generations_restart.cc run_relay.cc stream_log.cc stream_tunnel.cc
           lock_checkpoints.cc output_plan.cc
-          restart_cpu.cc
+          restart_cpu.cc restart_point.cc
   DEPS ssi::base ssi::checkpoint ssi::job ssi::migration ssi::process
        ssi::fs ssi::proto ssi::remote PkgConfig::libxxhash)

@@ -127,8 +127,14 @@ Status Generations::Run(JobOptions options, const UniqueFd& front,
   SSI_ASSIGN(auto criu, checkpoint::FindCriu());  // fail early
   SSI_ASSIGN(UniqueFd proc, Open("/proc", O_RDONLY | O_DIRECTORY));
   options.node_proc = proc.get();
+  RestartPoint from;
+  if (options.checkpoints.restart) {
+    SSI_ASSIGN(from, FindRestartPoint(options.checkpoints.directory));
+    options.checkpoints.directory = from.directory;
+  }
   SSI_ASSIGN(const auto lock, LockCheckpoints(options.checkpoints, front));
   Generations generations(std::move(options), front, mask, criu.path);
+  generations.named_ = from.named;
   SSI_TRY(generations.Prepare());
   auto started = generations.StartLocal();
   if (!started) {

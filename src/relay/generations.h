@@ -96,6 +96,7 @@ class Generations {
   sigset_t mask_;
   std::string criu_;
   std::optional<JobDirectory> temporary_;
+  std::optional<NamedCheckpoint> named_;
   std::optional<RestartedJob> restarted_;
   StreamLogs logs_;
   std::optional<checkpoint::Graft> scratch_;

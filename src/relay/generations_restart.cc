@@ -6,6 +6,7 @@
 
 #include "checkpoint/processes/resource_limits.h"
 #include "checkpoint/sockets/tcp_restore.h"
+#include "checkpoint/store/layout.h"
 #include "fs/same_file.h"
 #include "relay/file_plan.h"
 #include "relay/generations.h"
@@ -16,10 +17,10 @@
 
 namespace ssi {
 
-// Uses the newest checkpoint.
+// Uses the newest checkpoint, unless the user has named another.
 Status Generations::PrepareNext() {
   const CheckpointOptions& from = options_.checkpoints;
-  SSI_ASSIGN(restarted_, RestartedJob::Choose(from.directory));
+  SSI_ASSIGN(restarted_, RestartedJob::Choose(from.directory, named_));
   options_.saving = SettingsOf(from, restarted_->settings());
   // Print the messages afterwards: stderr may be a file that gets truncated.
   std::vector<std::string> lines;
@@ -68,6 +69,12 @@ Status Generations::MakeTemporaryDirectory(const NoticePrinter& tell) {
 }
 
 Status Generations::SettleFiles(const NoticePrinter& tell) {
+  if (checkpoint::IsJobFinished(options_.checkpoints.directory)) {
+    tell(
+        fmt::format("the job has already finished, with exit status 0; a "
+                    "restart repeats its work since checkpoint {}",
+                    restarted_->number()));
+  }
   SSI_TRY(MakeTemporaryDirectory(tell));
   const checkpoint::Store& store = restarted_->store();
   const checkpoint::Manifest& manifest = restarted_->manifest();
@@ -89,6 +96,7 @@ Status Generations::SettleFiles(const NoticePrinter& tell) {
   }
   std::ranges::for_each(LimitWarnings(manifest), tell);
   // No user file has been changed up to this point.
+  checkpoint::MarkJobUnfinished(options_.checkpoints.directory);
   SSI_TRY(ApplyFilePlan(plan, store, restarted_->number(), manifest, tell));
   SSI_TRY(
       ApplyOutputPlan(outputs, store, restarted_->number(), manifest, tell));

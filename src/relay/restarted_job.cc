@@ -62,25 +62,25 @@ Result<checkpoint::JobLock> LockForNewJob(const std::string& directory) {
 
 Result<checkpoint::JobLock> LockForRestart(const std::string& directory) {
   SSI_TRY(Store::OpenToRead(directory));  // requires a checkpoint
-  SSI_ASSIGN(auto copy, checkpoint::JobLock::Lock(directory, ThisLockHolder()));
-  checkpoint::MarkJobUnfinished(directory);
-  return copy;
+  return checkpoint::JobLock::Lock(directory, ThisLockHolder());
 }
 
-Result<RestartedJob> RestartedJob::Choose(const std::string& directory) {
+Result<RestartedJob> RestartedJob::Choose(
+    const std::string& directory, std::optional<NamedCheckpoint> named) {
   SSI_ASSIGN(auto store, Store::OpenToWrite(directory));
   SSI_ASSIGN(auto numbers, store.Numbers());
   if (numbers.empty()) {
     return Fail(ErrorCode::kInvalid, "{} has no checkpoint", directory);
   }
-  const unsigned newest = numbers.back();
-  auto manifest = store.Read(newest);
-  auto reasons = manifest ? CheckRestart(store, newest, *manifest)
+  const unsigned number =
+      named && named->newest == numbers.back() ? named->number : numbers.back();
+  auto manifest = store.Read(number);
+  auto reasons = manifest ? CheckRestart(store, number, *manifest)
                           : std::unexpected(manifest.error());
-  if (!reasons && numbers.size() > 1) {
+  if (!reasons && numbers.size() > 1 && !named) {
     reasons.error().message +=
         fmt::format("; move {} aside to resume from the previous checkpoint",
-                    store.PathOf(newest));
+                    store.PathOf(number));
   }
   SSI_TRY(reasons);
   if (!reasons->empty()) {
@@ -88,7 +88,7 @@ Result<RestartedJob> RestartedJob::Choose(const std::string& directory) {
                 fmt::join(*reasons, "\n  "));
   }
   checkpoint::RevalidateJobFiles(*manifest);
-  return RestartedJob(std::move(store), newest, *std::move(manifest));
+  return RestartedJob(std::move(store), number, *std::move(manifest));
 }
 
 Result<JobDirectory> RestartedJob::MakeTemporaryDirectory() const {

@@ -22,6 +22,7 @@
 #include "checkpoint/streams/streams.h"
 #include "job/whole/checkpoint_options.h"
 #include "relay/job_directory.h"
+#include "relay/restart_point.h"
 #include "relay/restarted_streams.h"
 
 namespace ssi {
@@ -45,7 +46,9 @@ Result<checkpoint::JobLock> LockForRestart(const std::string& directory);
 class RestartedJob {
  public:
   // Fails if the job cannot be restored here.
-  static Result<RestartedJob> Choose(const std::string& directory);
+  static Result<RestartedJob> Choose(
+      const std::string& directory,
+      std::optional<NamedCheckpoint> named = std::nullopt);
   // Before SettleFiles(), which fills it.
   [[nodiscard]] Result<JobDirectory> MakeTemporaryDirectory() const;
   // Restores the temporary files of a job that has migrated as a whole.

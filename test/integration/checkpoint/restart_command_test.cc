@@ -24,10 +24,11 @@ constexpr const char* kCommand =
     "for i in $(seq 100); do sleep 0.05; echo $i >> steps; done; "
     "cat; wc -l < steps; test $me = $(exec sh -c 'echo $PPID') && exit 7";
 
-Output Restart(const SavedJob& job, const std::vector<std::string>& options) {
+Output Restart(const SavedJob& job, const std::vector<std::string>& options,
+               const std::string& suffix = "") {
   Spawn spawn;
   spawn.command = {std::string(SSI_BIN_DIR) + "/ssirun", "--restart",
-                   job.checkpoints()};
+                   job.checkpoints() + suffix};
   spawn.command.insert(spawn.command.end(), options.begin(), options.end());
   spawn.environment = {{"SSI_CONTROL", "/nonexistent"}};
   return RunToEnd(spawn, 60s);
@@ -53,6 +54,44 @@ TEST_CASE("ssirun --restart resumes a job", "[restart]") {
   INFO(done.out << done.err);
   CHECK(Describe(done.status) == "exit 7");
   CHECK(ReadAllOf(output) == "one\ntwo\nthree\n100\n");
+}
+
+TEST_CASE("a restart takes the path of one checkpoint", "[restart]") {
+  SavedJob job(
+      "echo >first; until [ -e ../step ]; do sleep 0.05; done; read step "
+      "<../step; echo >second; until [ -e $SAVED ]; do sleep 0.05; done; exit "
+      "$step");
+  REQUIRE(job.SaveAndKill("first", 0ms) == "saved");
+  std::ofstream(job.Work() + "/../step") << "2\n";
+  REQUIRE(job.RestartSaveAndKill("second", 0ms) == "saved");
+  std::ofstream(job.Work() + "/../step") << "1\n";
+
+  CHECK(Describe(Restart(job, {"--rollback"}, "/2").status) == "exit 2");
+  CHECK(Describe(Restart(job, {"--rollback"}, "/1/").status) == "exit 1");
+  const Output missing = Restart(job, {"--rollback"}, "/3");
+  CHECK(Describe(missing.status) == "exit 125");
+  CHECK_THAT(missing.err, Catch::Contains("has no checkpoint 3") &&
+                              Catch::Contains("resumes from checkpoint 2"));
+
+  std::filesystem::rename(job.checkpoints(), job.Work() + "/../4711");
+  CHECK(Describe(Restart(job, {"--rollback"}, "/../4711").status) == "exit 2");
+}
+
+TEST_CASE("a restart says that the job has already finished", "[restart]") {
+  SavedJob job(
+      "echo >begun; until [ -e ../go ]; do sleep 0.05; done; echo done");
+  REQUIRE(job.SaveAndKill("begun", 0ms) == "saved");
+  std::ofstream(job.Work() + "/../go").close();
+  const auto finished = Catch::Contains("has already finished");
+  CHECK_THAT(Restart(job, {}).err, !finished);
+
+  const Output refused = Restart(job, {});  // its output has changed
+  CHECK(Describe(refused.status) == "exit 125");
+  CHECK_THAT(refused.err, finished);
+  const Output again = Restart(job, {"--rollback"});
+  CHECK(Describe(again.status) == "exit 0");
+  CHECK_THAT(again.err, finished);
+  CHECK(ReadAllOf(job.Work() + "/output") == "done\n");
 }
 
 TEST_CASE("the restart's own output file does not count as changed",
