@@ -151,5 +151,44 @@ while children:
   CHECK(ReadAllOf(spawn.err).empty());
 }
 
+// The hop that the flag `peeks` in guests.list leaves out.
+TEST_CASE("a process that has come home reads the memory of its remote child") {
+  const std::vector<std::string> command = {"python3", "-c", R"(
+import ctypes, os, time
+word, copy = ctypes.c_long(1), ctypes.c_long(0)
+def wait_for(name):
+    while not os.path.exists(name): time.sleep(0.01)
+def iovec(value):
+    return (ctypes.c_size_t * 2)(ctypes.addressof(value), ctypes.sizeof(value))
+child = os.fork()
+if child == 0:
+    word.value = 2
+    os.mkdir("ready")
+    wait_for("done")
+    os._exit(0)
+wait_for("ready"); wait_for("go")
+one, flags = ctypes.c_ulong(1), ctypes.c_ulong(0)
+print(ctypes.CDLL(None).process_vm_readv(child, iovec(copy), one, iovec(word), one, flags), copy.value)
+os.mkdir("done"); os.wait())"};
+  const TemporaryDirectory directory;
+  std::ofstream(directory.path() + "/go").close();
+  Spawn native;
+  native.command = command;
+  native.directory = directory.path();
+  const std::string expected = RunToEnd(native).out;
+  REQUIRE(expected == "8 2\n");
+
+  Cluster cluster;
+  const Spawn spawn = Family::Output(cluster);
+  Job job(cluster, {"--on", "n2"}, command, spawn);
+  REQUIRE(cluster.WaitForBodies("n2", 2));
+  REQUIRE(job.CommandPid() > 0);
+  REQUIRE(job.MoveTo("n1"));
+  REQUIRE(cluster.WaitForBodies("n2", 1));
+  std::ofstream(cluster.directory() + "/go").close();
+  CHECK(Describe(job.front().Wait(20s)) == "exit 0");
+  CHECK(ReadAllOf(spawn.out) == expected);
+}
+
 }  // namespace
 }  // namespace ssi::test
