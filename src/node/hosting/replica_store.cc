@@ -43,6 +43,14 @@ std::string IncomingProgramsPath(const std::string& job, unsigned number) {
 Result<std::vector<std::string>> Begin(const std::string& job, unsigned number,
                                        const wire::ReplicaBegin& begin) {
   SSI_ASSIGN(auto store, Store::OpenToWrite(job));
+  // They would displace this one, and may be all that is left of their job.
+  SSI_ASSIGN(const auto numbers, store.Numbers());
+  if (!numbers.empty() && numbers.back() > number) {
+    return Fail(ErrorCode::kDenied,
+                "{} holds checkpoint {} of another run with this directory: "
+                "restart that run, or remove it there",
+                job, numbers.back());
+  }
   for (const auto& directory :
        {IncomingPath(job, number), IncomingProgramsPath(job, number)}) {
     SSI_TRY(checkpoint::RemoveDirectory(directory));

@@ -1,6 +1,7 @@
 #include "node/hosting/replica_store.h"
 
 #include <filesystem>
+#include <fstream>
 
 #include <catch2/catch.hpp>
 
@@ -47,6 +48,27 @@ TEST_CASE("a copy of a checkpoint that is not whole does not count") {
   CHECK(ask(request) != "");
   request.set_job(".hidden");
   CHECK(ask(request) != "");
+}
+
+TEST_CASE("a replica is refused if an earlier job's would displace it") {
+  const test::TemporaryDirectory directory;
+  std::filesystem::create_directories(directory.path() + "/job/9");
+  std::ofstream(directory.path() + "/job/9/manifest") << "ssi-checkpoint 3";
+  Loop loop;
+  ReplicaStore store(loop, directory.path());
+  auto begin = [&store](unsigned number) {
+    wire::ReplicaRequest request;
+    request.set_job("job");
+    request.set_number(number);
+    request.mutable_begin();
+    std::string error = "no answer";
+    store.OnRequest(request, [&error](const wire::Response& response) {
+      error = response.error();
+    });
+    return error;
+  };
+  CHECK_THAT(begin(1), Catch::Contains("checkpoint 9 of another run"));
+  CHECK(begin(10) == "");
 }
 
 }  // namespace
