@@ -39,7 +39,7 @@ TEST_CASE("an option that has no effect gets a warning", "[sample]") {
         "");
 }
 
-TEST_CASE("--dfsa with checkpoints gets a warning", "[sample]") {
+TEST_CASE("a job with checkpoints warns of --dfsa", "[sample]") {
   CriuOrSkip();
   const Cluster cluster;
   CHECK_THAT(WarningsOf(cluster, "ssirun --checkpoint saved --dfsa . echo"),
