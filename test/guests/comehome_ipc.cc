@@ -4,11 +4,12 @@
 #include <sys/sem.h>
 
 #include "guest.h"
+#include "system_v.h"
 
 namespace {
 
 void Semaphores() {
-  const int id = SSI_OK(semget(IPC_PRIVATE, 2, IPC_CREAT | 0600));
+  const int id = SSI_OK(guest::NewSemaphores(2));
   // A child posts the semaphore that the guest waits for. Its SEM_UNDO
   // operations are reverted at its exit.
   const pid_t child = guest::Fork([id] {
@@ -29,7 +30,7 @@ void Messages() {
     long type;
     char text[100];
   } message{};
-  const int id = SSI_OK(msgget(IPC_PRIVATE, IPC_CREAT | 0600));
+  const int id = SSI_OK(guest::NewQueue());
   const pid_t child = guest::Fork([id] {
     guest::Pace();
     const Message sent{7, "from the child"};

@@ -25,6 +25,7 @@
 
 #include "escape_calls.h"
 #include "hostile_places.h"
+#include "system_v.h"
 
 namespace {
 
@@ -106,8 +107,8 @@ class Things {
     // A key that nobody else has while this process lives.
     const key_t key = 0x55000000 + getpid();
     numbers_["key"] = key;
-    numbers_["sem"] = SSI_OK(semget(key, 1, IPC_CREAT | 0600));
-    numbers_["msg"] = SSI_OK(msgget(key, IPC_CREAT | 0600));
+    numbers_["sem"] = SSI_OK(guest::NewSemaphores(1, key));
+    numbers_["msg"] = SSI_OK(guest::NewQueue(key));
     numbers_["shm"] = SSI_OK(shmget(key, 4096, IPC_CREAT | 0600));
     int timer = 0;
     SSI_OK(syscall(SYS_timer_create, CLOCK_MONOTONIC, nullptr, &timer));

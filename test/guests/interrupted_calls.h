@@ -21,6 +21,7 @@
 #include <string>
 
 #include "guest.h"
+#include "system_v.h"
 
 namespace {
 
@@ -134,7 +135,7 @@ struct Message {
 int messages = -1;
 int semaphore = -1;
 int Messages(bool full) {
-  messages = SSI_OK(msgget(IPC_PRIVATE, 0600));
+  messages = SSI_OK(guest::NewQueue());
   Message message;
   while (full &&
          msgsnd(messages, &message, sizeof message.text, IPC_NOWAIT) == 0) {
@@ -142,7 +143,7 @@ int Messages(bool full) {
   return messages;
 }
 int Semaphore() {
-  return semaphore = SSI_OK(semget(IPC_PRIVATE, 1, 0600));
+  return semaphore = SSI_OK(guest::NewSemaphores(1));
 }
 aio_context_t Ring() {
   aio_context_t ring = 0;

@@ -20,6 +20,7 @@
 #include <thread>
 
 #include "guest.h"
+#include "system_v.h"
 
 namespace {
 
@@ -73,7 +74,7 @@ long Wait(const std::string& call, int socket) {
     return read(socket, &byte, 1);
   }
   if (call == "semtimedop") {
-    int id = semget(IPC_PRIVATE, 1, 0600);
+    int id = guest::NewSemaphores(1);
     sembuf down{0, -1, 0};
     long result = syscall(SYS_semtimedop, id, &down, 1, &as_spec);
     int error = errno;

@@ -148,5 +148,9 @@ TEST_CASE("processes and their IPC survive a restart", "[hosts]") {
   CheckRows("processes");
 }
 
+TEST_CASE("System V objects are attributed to their users", "[hosts]") {
+  CheckRows("unattributed");
+}
+
 }  // namespace
 }  // namespace ssi::test

@@ -39,7 +39,8 @@ IpcUser UserOfSemaphores(IpcRow& row) {
     if (::semctl(id, i, GETPID) > 0) {
       return IpcUser::kJob;
     }
-    if (::semctl(id, i, GETVAL) != 0) {
+    // A waiter in the job is found by its system call.
+    if (::semctl(id, i, GETVAL) != 0 || ::semctl(id, i, GETNCNT) != 0) {
       user = IpcUser::kOthers;
     }
   }
