@@ -117,6 +117,7 @@ ssi_library(checkpoint COLD
     files/restore_programs.cc
     space/time_namespace.cc
     space/namespace_criu_launcher.cc
+    processes/stopped_calls.cc
     processes/stopped_job.cc
     processes/stop_notices.cc
     store/store.cc

@@ -266,7 +266,6 @@ Status PrepareCheckpoint(Store& store, HostPid root, Manifest& about) {
   if (!obstacles.empty()) {
     return Fail(ErrorCode::kUnsupported, "{}", fmt::join(obstacles, "\n"));
   }
-  // Also while the job runs, because a stop makes semop(2) fail with EINTR.
   SSI_TRY(CheckUsesNoSystemV(processes));
   SSI_ASSIGN(auto job, ReadJobFacts(processes));
   SSI_TRY(KeepProgramsOf(job, store, about));

@@ -101,9 +101,9 @@ class Deputy final : private MemoryUser {
            process_.stand_in.has_value();
   }
 
-  // Detaches from the threads at home that are traced only to time out a wait.
-  // Adds those waits and their deadlines to `waits` for the caller to take
-  // over.
+  // Detaches from the threads at home that are traced only to time out a wait
+  // or to complete a transfer. Adds those waits and their deadlines to `waits`
+  // for the caller to take over.
   void HandOverWaits(std::map<HostPid, WaitDeadline>& waits);
 
   [[nodiscard]] bool Away() const { return process_.Away(); }

@@ -15,7 +15,7 @@
 #include "process/signals/signal_queues.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
-#include "stand_in/interrupted_calls.h"
+#include "waits/interrupted_calls.h"
 
 namespace ssi {
 

@@ -36,6 +36,12 @@ void Deputy::HandOverWaits(std::map<HostPid, WaitDeadline>& waits) {
       wait.LetGo(Tracee(thread));
     }
   }
+  // A traced run would resume the thread instead of detaching from it.
+  for (auto& [thread, transfer] : process_.found.transfers) {
+    if (!run_) {
+      transfer.LetGo(Tracee(thread));
+    }
+  }
 }
 
 void Deputy::OnHeldStop(const Tracee& tracee, const Stop& stop) {

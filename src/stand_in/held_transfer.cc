@@ -6,7 +6,8 @@
 #include "process/kernel.h"
 #include "process/signals/signal_queues.h"
 #include "stand_in/traced_run.h"
-#include "supervisor/process_memory.h"
+#include "waits/interrupted_calls.h"
+#include "waits/transfer_trampoline.h"
 
 namespace ssi {
 
@@ -27,19 +28,16 @@ void HeldTransfer::MakePart(const Tracee& tracee) {
 }
 
 bool HeldTransfer::NextPart(const Tracee& tracee) {
-  ProcessMemory memory(tracee.pid());
-  auto nr = static_cast<int>(cut_.number);
-  std::uint64_t skip = cut_.done;
-  for (const auto& range :
-       supervisor::RangesOfTransfer(nr, cut_.args, memory)) {
-    if (skip < range.length) {
-      part_ = supervisor::ContinuationCall(
-          nr, cut_.args, {range.address + skip, range.length - skip});
-      return true;
-    }
-    skip -= range.length;
+  const auto parts = RemainingParts(tracee.pid(), cut_);
+  if (!parts.empty()) {
+    part_ = parts.front();
   }
-  return false;
+  return !parts.empty();
+}
+
+void HeldTransfer::LetGo(const Tracee& tracee) {
+  is_letting_go_ = true;
+  (void)tracee.Interrupt();
 }
 
 void HeldTransfer::Finish(const Tracee& tracee) {
@@ -92,6 +90,12 @@ std::optional<int> HeldTransfer::OnResult(const Tracee& tracee) {
   if ((!whole && !cut) || by_signal || !NextPart(tracee)) {
     Finish(tracee);
     return 0;
+  }
+  if (std::exchange(is_letting_go_, false)) {
+    Finish(tracee);
+    if (ContinueInTrampoline(tracee, cut_)) {
+      return 0;
+    }
   }
   MakePart(tracee);
   return std::nullopt;

@@ -34,6 +34,9 @@ class HeldTransfer {
   // with the bytes done so far as its result. Returns false if the thread must
   // run further first.
   bool Settle(const Tracee& tracee, const Stop& stop);
+  // Asks for the rest to be transferred untraced (transfer_trampoline.h). May
+  // have to be repeated until OnStop() reports the end.
+  void LetGo(const Tracee& tracee);
 
  private:
   // Computes the next part. Returns false if there is none.
@@ -47,6 +50,7 @@ class HeldTransfer {
   Registers saved_;
   supervisor::PartOfTransfer part_;
   bool in_call_ = false;
+  bool is_letting_go_ = false;
 };
 
 }  // namespace ssi

@@ -5,8 +5,8 @@
 #include <cerrno>
 
 #include "process/signals/signal_queues.h"
-#include "stand_in/interrupted_calls.h"
 #include "stand_in/traced_run.h"
+#include "waits/interrupted_calls.h"
 #include "waits/timeouts.h"
 
 namespace ssi {

@@ -14,8 +14,8 @@
 #include "process/time/cpu_clocks.h"
 #include "process/time/leave_vdso.h"
 #include "process/tracing/signal_requeue.h"
-#include "stand_in/interrupted_calls.h"
 #include "stand_in/trace_options.h"
+#include "waits/interrupted_calls.h"
 
 namespace ssi {
 

@@ -12,9 +12,9 @@
 #include "process/procfs/peak_rss.h"
 #include "process/signals/signal_queues.h"
 #include "process/tracing/signal_requeue.h"
-#include "stand_in/interrupted_calls.h"
 #include "stand_in/stand_in.h"
 #include "stand_in/traced_run.h"
+#include "waits/interrupted_calls.h"
 
 namespace ssi {
 

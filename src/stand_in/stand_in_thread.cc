@@ -8,7 +8,7 @@
 #include "process/capture.h"
 #include "process/signals/signal_order.h"
 #include "process/time/clock_offsets.h"
-#include "stand_in/interrupted_calls.h"
+#include "waits/interrupted_calls.h"
 #include "waits/restarted_call.h"
 #include "waits/timeouts.h"
 

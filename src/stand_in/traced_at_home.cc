@@ -1,9 +1,9 @@
 #include "stand_in/traced_at_home.h"
 
 #include "process/procfs/threads.h"
-#include "stand_in/interrupted_calls.h"
 #include "stand_in/trace_options.h"
 #include "supervisor/call_table.h"
+#include "waits/interrupted_calls.h"
 #include "waits/timeouts.h"
 
 namespace ssi {

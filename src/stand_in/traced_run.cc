@@ -19,7 +19,7 @@
 #include "process/procfs/proc_files.h"
 #include "process/signals/signal_queues.h"
 #include "process/tracing/injector.h"
-#include "stand_in/interrupted_calls.h"
+#include "waits/interrupted_calls.h"
 
 namespace ssi {
 

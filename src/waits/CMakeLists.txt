@@ -1,3 +1,4 @@
 ssi_library(waits
-  SOURCES last_sleep.cc restarted_call.cc timeouts.cc
+  SOURCES interrupted_calls.cc last_sleep.cc restarted_call.cc timeouts.cc
+          transfer_trampoline.cc
   DEPS ssi::base ssi::process ssi::supervisor)

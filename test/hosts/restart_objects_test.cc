@@ -132,6 +132,10 @@ TEST_CASE("common kernel objects survive a restart", "[hosts][sample]") {
   CheckRows("sample");
 }
 
+TEST_CASE("blocked calls survive a restart", "[hosts]") {
+  CheckRows("calls");
+}
+
 TEST_CASE("sockets survive a restart", "[hosts]") {
   CheckRows("sockets");
 }

@@ -12,6 +12,7 @@
 #include "checkpoint/processes/held_process.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/stop_notices.h"
+#include "checkpoint/processes/stopped_calls.h"
 #include "checkpoint/sockets/tcp_delivery.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
@@ -129,6 +130,10 @@ Result<StoppedJob> StoppedJob::Stop(HostPid root, std::chrono::seconds limit) {
                   "stopped");
     }
     std::this_thread::sleep_for(kStopPollInterval);
+  }
+  for (const HostPid pid : job.stopped_) {
+    ContinueStoppedCalls(pid);
+    SSI_TRY(AwaitGroupStop(pid));
   }
   return job;
 }

@@ -18,6 +18,8 @@
 #include "process/memory/memory.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/threads.h"
+#include "waits/interrupted_calls.h"
+#include "waits/transfer_trampoline.h"
 
 namespace ssi::checkpoint {
 
@@ -230,6 +232,12 @@ Status TcpSenders::OnSyscall(const Tracee& tracee) {
   SSI_ASSIGN(const auto call, tracee.GetCallInfo());
   SSI_ASSIGN(Registers registers, tracee.GetRegisters());
   if (call.op != PTRACE_SYSCALL_INFO_ENTRY) {
+    // The PTRACE_INTERRUPT before a detach cuts a blocked send short.
+    if (const auto cut = phase_ == Phase::kDetaching
+                             ? FindPartialTransfer(tracee.pid(), registers)
+                             : std::nullopt) {
+      return ContinueInTrampoline(tracee, *cut);
+    }
     OnExit(tracee.pid(), registers);
   } else if (phase_ == Phase::kTracing) {
     OnEntry(tracee.pid(), registers);

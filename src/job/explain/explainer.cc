@@ -12,7 +12,7 @@
 #include "process/memory/memory.h"
 #include "process/procfs/threads.h"
 #include "process/signals/signal_queues.h"
-#include "stand_in/interrupted_calls.h"
+#include "waits/interrupted_calls.h"
 
 namespace ssi {
 

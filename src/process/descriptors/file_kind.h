@@ -1,6 +1,6 @@
 // Determines the file type of another process's fd with stat(2) on
 // /proc/TID/fd. Used by home_calls/call_descriptor.cc and
-// stand_in/interrupted_calls.cc.
+// waits/interrupted_calls.cc.
 #ifndef SSI_PROCESS_DESCRIPTORS_FILE_KIND_H_
 #define SSI_PROCESS_DESCRIPTORS_FILE_KIND_H_
 

@@ -163,6 +163,15 @@ TEST_CASE("a rollback undoes each kind of change", "[sample]") {
   });
 }
 
+TEST_CASE("a write that blocks on another node is saved and completed",
+          "[sample]") {
+  CheckSituations({
+      {.name = "a full pipe",
+       .job = R"sh(perl -e 'exit(syswrite(STDOUT, "x" x 900000) != 900000)' |
+         { read -rN 1; pause; wc -c; }; echo ${PIPESTATUS[@]})sh"},
+  });
+}
+
 TEST_CASE("a restart with changed attributes", "[sample]") {
   CheckSituations({
       {.name = "permissions and times",

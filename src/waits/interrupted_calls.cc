@@ -1,5 +1,6 @@
-#include "stand_in/interrupted_calls.h"
+#include "waits/interrupted_calls.h"
 
+#include <algorithm>
 #include <cerrno>
 
 #include "process/descriptors/devices.h"
@@ -65,6 +66,22 @@ std::optional<PendingCall> FindPartialTransfer(HostPid thread,
   return waits ? std::optional(PendingCall{registers.call_number(), args,
                                            std::chrono::nanoseconds(-1), done})
                : std::nullopt;
+}
+
+std::vector<supervisor::PartOfTransfer> RemainingParts(HostPid thread,
+                                                       const PendingCall& cut) {
+  ProcessMemory memory(thread);
+  const auto nr = static_cast<int>(cut.number);
+  std::vector<supervisor::PartOfTransfer> parts;
+  std::uint64_t skip = cut.done;
+  for (const auto& range : supervisor::RangesOfTransfer(nr, cut.args, memory)) {
+    if (skip < range.length) {
+      parts.push_back(supervisor::ContinuationCall(
+          nr, cut.args, {range.address + skip, range.length - skip}));
+    }
+    skip -= std::min<std::uint64_t>(skip, range.length);
+  }
+  return parts;
 }
 
 }  // namespace ssi

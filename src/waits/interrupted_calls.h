@@ -1,16 +1,18 @@
 // Detects syscalls that a ptrace stop ended early, with EINTR (see signal(7))
 // or a short count, and arranges their restart. An untraced program would not
 // see such results. Used wherever the home supervisor stops a thread: freezes,
-// TracedRun, the deputy and Explainer.
-#ifndef SSI_STAND_IN_INTERRUPTED_CALLS_H_
-#define SSI_STAND_IN_INTERRUPTED_CALLS_H_
+// TracedRun, the deputy, Explainer and checkpoints.
+#ifndef SSI_WAITS_INTERRUPTED_CALLS_H_
+#define SSI_WAITS_INTERRUPTED_CALLS_H_
 
 #include <optional>
+#include <vector>
 
 #include "base/result.h"
 #include "process/image.h"
 #include "process/tracing/registers.h"
 #include "process/tracing/tracee.h"
+#include "supervisor/transfers.h"
 
 namespace ssi {
 
@@ -30,6 +32,10 @@ Status KeepEintr(const Tracee& tracee);
 std::optional<PendingCall> FindPartialTransfer(HostPid thread,
                                                const Registers& registers);
 
+// Returns the calls that transfer the rest, one for each buffer.
+std::vector<supervisor::PartOfTransfer> RemainingParts(HostPid thread,
+                                                       const PendingCall& cut);
+
 }  // namespace ssi
 
-#endif  // SSI_STAND_IN_INTERRUPTED_CALLS_H_
+#endif  // SSI_WAITS_INTERRUPTED_CALLS_H_
