@@ -96,6 +96,7 @@ long Wait(const std::string& call, int socket) {
 
 // Nothing but calls: it has its parent's memory.
 [[gnu::noinline]] pid_t SpawnAtFifo(const char* fifo) {
+  // NOLINTNEXTLINE(*.vfork,bugprone-unsafe-functions): the call under test
   pid_t child = vfork();
   if (child == 0) {
     open(fifo, O_RDONLY);
