@@ -31,7 +31,7 @@ void KerndatCache::Forget() {
   // The user may have chosen the same name, e.g. for SSI_RUNTIME_DIR.
   const std::string directory = Directory();
   if (CheckPrivateDir(directory)) {
-    for (const char* name : {"/criu.kdat", "/.criu.kdat"}) {
+    for (const char* name : {"/criu.kdat", "/criu.kdat.tmp"}) {
       ::unlink((directory + name).c_str());
     }
     ::rmdir(directory.c_str());
