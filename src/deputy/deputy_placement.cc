@@ -95,6 +95,9 @@ void Deputy::Do(const placement::Depart& depart) {
     AbortDeparture(room.error().message, placement::Obstacle::kProcess);
     return;
   }
+  // A return right after an onward migration leaves the link to its source. If
+  // that node is the target now, its closing would be taken for the new link's.
+  process_.other_session.reset();
   OpenSession(
       process_.session, RemoteLink::FirstImage::kOfHome, [this](Status status) {
         if (placement_.state() != State::kDeparting) {
