@@ -33,6 +33,9 @@ struct ssi_ptrace_syscall_info {
 #ifndef PTRACE_GET_SYSCALL_INFO
 #define PTRACE_GET_SYSCALL_INFO ((enum __ptrace_request)0x420e)
 #endif
+#ifndef PTRACE_SYSCALL_INFO_ENTRY
+#define PTRACE_SYSCALL_INFO_ENTRY 1
+#endif
 #ifndef PTRACE_SYSCALL_INFO_EXIT
 #define PTRACE_SYSCALL_INFO_EXIT 2
 #endif
