@@ -1,0 +1,47 @@
+// Jobs are killed and rolled back beside other writers. The drivers are in
+// Python, so that the virtual machines can run them too; see seeds.py.
+#include <cstdlib>
+#include <string>
+
+#include <catch2/catch.hpp>
+
+#include "support/child.h"
+#include "support/criu.h"
+#include "support/seed.h"
+
+namespace ssi::test {
+namespace {
+
+void CheckDriver(const std::string& script,
+                 const std::vector<std::string>& arguments) {
+  (void)CriuOrSkip();
+  const char* path = std::getenv("PATH");
+  Spawn spawn;
+  spawn.command = {
+      "python3", "-B",
+      std::string(SSI_SOURCE_DIR) + "/test/cluster/rollback/" + script};
+  spawn.command.insert(spawn.command.end(), arguments.begin(), arguments.end());
+  spawn.environment["PATH"] = std::string(SSI_BIN_DIR) + ":" +
+                              (path == nullptr ? "" : path) + ":" +
+                              SSI_GUEST_DIR;
+  CHECK(Describe(Child(spawn).Wait(std::chrono::minutes(24))) == "exit 0");
+}
+
+TEST_CASE("checkpoints do not disturb random file changes", "[sample]") {
+  CheckDriver("seeds.py", {"1-6", "--no-kill"});
+}
+
+TEST_CASE("random file changes are rolled back for a few seeds", "[sample]") {
+  CheckDriver("seeds.py", {"1-12"});
+}
+
+TEST_CASE("random file changes are rolled back for many seeds") {
+  const unsigned long first = TestSeed();
+  const char* range = std::getenv("SSI_ROLLBACK_SEEDS");
+  CheckDriver("seeds.py", {range != nullptr ? range
+                                            : std::to_string(first) + "-" +
+                                                  std::to_string(first + 499)});
+}
+
+}  // namespace
+}  // namespace ssi::test
