@@ -7,6 +7,7 @@ import subprocess
 import tempfile
 import time
 
+KEEP = "SSI_ROLLBACK_KEEP" in os.environ
 TIMEOUT = float(os.environ.get("SSI_ROLLBACK_TIMEOUT", 30))
 
 

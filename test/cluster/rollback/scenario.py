@@ -16,9 +16,12 @@ from writer import Writer
 
 # Each seed omits some of these, so that no operation always masks another.
 OPTIONAL = """rmdir mknod unlink rename renameat2 link symlink dirfd chmod times
-    xattr tmpdir hold dup setfl truncate tmpfile map mapping child thread""".split()
-# A whole job stays at home while it writes a file that it has made read-only.
-CANNOT_MIGRATE_YET = "n2 does not let this user open "
+    xattr tmpdir hold held dup setfl truncate tmpfile map mapping child
+    thread""".split()
+# Refusals after which the job runs on, and the request is repeated: it writes a
+# file that it has made read-only, or holds one under a removed name.
+OBSTACLES = ("n2 does not let this user open ",
+             "whose other hard link was not found")
 
 
 class RightlyRefused(Exception):
@@ -155,7 +158,7 @@ class Trial(Setting):
             error = processes.error_of(request)
             if not error:
                 return
-            if CANNOT_MIGRATE_YET in error:
+            if any(obstacle in error for obstacle in OBSTACLES):
                 self.note("postponed")
                 self.advance()
             elif "does not belong to " in error:

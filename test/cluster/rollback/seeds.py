@@ -6,7 +6,6 @@ import collections
 import concurrent.futures
 import contextlib
 import functools
-import os
 import sys
 
 import processes
@@ -34,9 +33,9 @@ def parse_seeds(text):
 def parse_arguments():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("seeds", type=parse_seeds, help="such as 1-500 or 7,19")
-    parser.add_argument("--jobs", type=int, default=8, help="seeds at a time")
+    parser.add_argument("--jobs", type=int, default=12, help="seeds at a time")
     parser.add_argument("--keep", action="store_true",
-                        default="SSI_ROLLBACK_KEEP" in os.environ,
+                        default=processes.KEEP,
                         help="keep the files and the trace of failed seeds")
     parser.add_argument("--no-kill", action="store_true",
                         help="only migrate and take checkpoints")

@@ -38,8 +38,8 @@ class Writer:
 
     def reaches(self, step):
         """Reads the trace up to `step`. Returns False if it ends before."""
-        fd = self.process.stderr.fileno()
         while self.step < step:
+            fd = self.process.stderr.fileno()
             if not select.select([fd], [], [], processes.TIMEOUT)[0]:
                 raise processes.Failure(f"{self.name} hangs after {self.step}")
             data = os.read(fd, 1 << 16)

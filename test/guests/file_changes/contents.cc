@@ -104,7 +104,11 @@ void Hold(State& s) {
 }
 
 void UseHeld(State& s) {
-  if (const int fd = Held(s); fd >= 0) {
+  int& fd = Held(s);
+  if (fd < 0) {
+    fd = OpenForWriting(s);
+  }
+  if (fd >= 0) {
     Modify(s, fd);
     s.ObserveContents(fd);
   }
