@@ -43,5 +43,12 @@ TEST_CASE("random file changes are rolled back for many seeds") {
                                                   std::to_string(first + 499)});
 }
 
+TEST_CASE("eight real jobs in one directory are restarted") {
+  for (const char* program : {"sqlite3", "make", "g++", "ar", "xz", "perl"}) {
+    SkipTestWithout(program);
+  }
+  CheckDriver("eight_jobs.py", {std::to_string(TestSeed())});
+}
+
 }  // namespace
 }  // namespace ssi::test
