@@ -61,6 +61,12 @@ FOR_USERS: dict[str, tuple[str, str]] = {
         ("Migrating a whole 1 GB job: downtime", "CRIU dump, copy, restore"),
     "1024 MB saved, stands still":
         ("Checkpoint of a 1 GB job: downtime", "CRIU dump"),
+    "undo log, simulation":
+        ("Undo log: CPU time of a simulation", "no log"),
+    "undo log, make of 6 files":
+        ("Undo log: CPU time of `make`", "no log"),
+    "undo log, untar of 1000 files":
+        ("Undo log: CPU time of untar", "no log"),
 }
 BEGIN, END = "<!-- bench/run --docs -->\n", "<!-- end -->"
 

@@ -7,7 +7,7 @@ import sys
 # Without these a row would fail.
 PROGRAMS = {"files": ("tar", "git"), "start": ("timeout", "xargs"),
             "balance": ("awk", "xargs"), "short": ("xargs", "make", "g++"),
-            "ways": ("seq", "sed", "sort")}
+            "ways": ("seq", "sed", "sort"), "undo": ("make", "g++", "ar", "tar")}
 BUILT = ("bin/ssirun", "bin/ssictl", "bench/births", "bench/calls",
          "bench/floors", "bench/resident", "bench/rewrite", "bench/spin",
          "bench/transfer")
