@@ -14,4 +14,4 @@ ssi_library(job COLD
           whole/open_host.cc whole/departure_checks.cc
   DEPS ssi::deputy ssi::home_calls ssi::stand_in ssi::base ssi::checkpoint
        ssi::process ssi::proto ssi::fs ssi::supervisor ssi::migration
-       ssi_static)
+       ssi::undo ssi_static)

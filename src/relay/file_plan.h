@@ -4,6 +4,7 @@
 #ifndef SSI_RELAY_FILE_PLAN_H_
 #define SSI_RELAY_FILE_PLAN_H_
 
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -14,6 +15,7 @@
 #include "checkpoint/store/store.h"
 #include "job/whole/checkpoint_options.h"
 #include "relay/restarted_streams.h"
+#include "undo/log/own_output.h"
 
 namespace ssi {
 
@@ -24,6 +26,8 @@ struct FilePlan {
   std::vector<checkpoint::Difference> always_restored;
   std::vector<checkpoint::Difference> rolled_back;
   std::vector<std::string> notices;
+  // Unset if the checkpoint has no usable undo log.
+  std::optional<undo::OwnOutputs> own_outputs;
   // Whether inputs without a copy are allowed to have changed.
   bool accepts_changes = false;
 

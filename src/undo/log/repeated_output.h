@@ -1,0 +1,51 @@
+// Omits the output that a restarted job repeats in a shared log, which cannot
+// be truncated. Only bytes that were recorded as the job's own are matched,
+// each at most once. Used by the recorder and the relay.
+#ifndef SSI_UNDO_LOG_REPEATED_OUTPUT_H_
+#define SSI_UNDO_LOG_REPEATED_OUTPUT_H_
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "undo/log/extents.h"
+
+namespace ssi::undo {
+
+// Matches whole lines, in any order within a window, since several processes
+// may write them. Does no I/O itself.
+class RepeatedOutput {
+ public:
+  // Returns those bytes of the log, or fewer if it cannot.
+  using Reader = std::function<std::string(const Extent&)>;
+
+  // `own` is what the job wrote between its checkpoint and its end.
+  RepeatedOutput(Extents own, Reader read)
+      : own_(std::move(own)), read_(std::move(read)) {}
+
+  // Returns what must be written in place of `output`. That includes the
+  // omitted start of a line whose end turns out to be new.
+  std::string Filter(std::string_view output);
+
+  // Whether Filter() will never omit anything again.
+  [[nodiscard]] bool done() const { return own_.empty(); }
+  // What the job has not repeated yet.
+  [[nodiscard]] Extents Remaining() const;
+
+ private:
+  std::string FilterLine(std::string_view part);
+  void FillWindow();
+  [[nodiscard]] std::optional<std::size_t> Find(const std::string& line) const;
+
+  Extents own_;
+  Reader read_;
+  std::string window_;        // the first bytes of `own_`
+  std::string omitted_;       // of the current line
+  bool is_new_line_ = false;  // the start of the current line was written
+  int misses_ = 0;            // new lines in a row
+};
+
+}  // namespace ssi::undo
+
+#endif  // SSI_UNDO_LOG_REPEATED_OUTPUT_H_
