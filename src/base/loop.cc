@@ -197,6 +197,10 @@ void SignalSource::Drain() {
     for (std::size_t i = 0; i < count; ++i) {
       on_signal_(events[i]);
     }
+    // Later signals wait their turn, or a busy tracee would starve the loop.
+    if (count < events.size()) {
+      return;
+    }
   }
 }
 
