@@ -14,6 +14,7 @@
 #include "base/exit_status.h"
 #include "base/paths.h"
 #include "base/version.h"
+#include "checkpoint/sockets/tcp_delivery.h"
 #include "job/startup/exec_error.h"
 #include "migration/limits.h"
 #include "process/tracing/tracee.h"
@@ -316,6 +317,7 @@ void HomeSupervisor::OnChildSignal() {
   if (explainer_) {
     PollExplained();
   } else {
+    checkpoint::ServeTcpDelivery();
     PollDeputies();
     PollChildren();
   }
@@ -355,7 +357,7 @@ void HomeSupervisor::PollChildren() {
   while (const auto child = FindInheritedTracee()) {
     const Deputy* deputy = members_.Find(Raw(*child));
     if (explainer_ || (deputy != nullptr && deputy->Traced()) ||
-        !Tracee(*child).Detach()) {
+        checkpoint::IsTcpSender(*child) || !Tracee(*child).Detach()) {
       break;
     }
   }
@@ -363,8 +365,14 @@ void HomeSupervisor::PollChildren() {
   bool traced = found != nullptr && found->Traced();
   if (job_.front->Exists() && job_.main > 0 && !job_.main_status && !traced &&
       !space_.IsHeld()) {
+    const HostPid main{job_.main};
+    if (const auto signal = checkpoint::TakeTcpSenderChange(main)) {
+      OnCommandState(*signal == SIGCONT ? CLD_CONTINUED : CLD_STOPPED, *signal);
+      stop_reported_ = *signal != SIGCONT;
+    }
     siginfo_t info{};
-    while (::waitid(P_PID, static_cast<id_t>(job_.main), &info,
+    while (!checkpoint::IsTcpSender(main) &&
+           ::waitid(P_PID, static_cast<id_t>(job_.main), &info,
                     WSTOPPED | WCONTINUED | WNOHANG) == 0 &&
            info.si_pid == job_.main) {
       OnCommandState(info.si_code, info.si_status);

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/after.h"
-#include "checkpoint/sockets/tcp_delivery.h"
 #include "job/stats.h"
 #include "process/procfs/threads.h"
 #include "process/time/cpu_time.h"
@@ -17,11 +16,7 @@ std::vector<pid_t> JobMembers::All() const {
   if (job_.options.adopted) {
     return AdoptedMembers();
   }
-  std::vector<pid_t> children = ChildrenOf(::getpid());
-  std::erase_if(children, [](pid_t pid) {
-    return checkpoint::IsTcpDelivery(HostPid{pid});
-  });
-  return WithDescendants(std::move(children));
+  return WithDescendants(ChildrenOf(::getpid()));
 }
 
 bool JobMembers::Has(pid_t pid) const {

@@ -7,7 +7,6 @@
 #include <memory>
 #include <optional>
 
-#include "checkpoint/sockets/tcp_delivery.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/status_text.h"
 
@@ -30,9 +29,6 @@ Result<ProcessFacts> ReadFacts(HostPid pid) {
   facts.filters_calls = StatusNumber(status, "Seccomp").value_or(0) != 0;
   facts.tracer =
       static_cast<pid_t>(StatusNumber(status, "TracerPid").value_or(0));
-  if (IsTcpDelivery(HostPid{facts.tracer})) {
-    facts.tracer = 0;  // it detaches when the job is stopped
-  }
   facts.user_namespace = ProcLink(pid, "ns/user");
   SSI_ASSIGN(facts.files, ReadOpenFiles(pid));
   SSI_ASSIGN(facts.areas, ReadVmas(pid));

@@ -99,6 +99,7 @@ bool IsStoppedOrGone(HostPid process) {
 }
 
 bool StoppedJob::StopMore(HostPid root) {
+  ServeTcpDelivery();
   bool found = false;
   const std::vector<HostPid> tree = TreeBelow(root);
   for (HostPid pid : tree) {
@@ -123,7 +124,7 @@ bool StoppedJob::StopMore(HostPid root) {
 Result<StoppedJob> StoppedJob::Stop(HostPid root, std::chrono::seconds limit) {
   StoppedJob job(root);
   auto end = std::chrono::steady_clock::now() + limit;
-  while (job.StopMore(root) || SuspendTcpDelivery(root)) {
+  while (job.StopMore(root) || SuspendTcpDelivery()) {
     if (std::chrono::steady_clock::now() > end) {
       return Fail(ErrorCode::kRetry,
                   "a process of the job is blocked in the kernel and cannot be "

@@ -1,239 +1,124 @@
 #include "checkpoint/sockets/tcp_delivery.h"
 
-#include <poll.h>
 #include <signal.h>
-#include <sys/prctl.h>
-#include <sys/signalfd.h>
-#include <sys/socket.h>
-#include <unistd.h>
+#include <sys/epoll.h>
 
-#include <algorithm>
-#include <array>
-#include <atomic>
-#include <cerrno>
-#include <cstring>
-#include <limits>
-#include <optional>
+#include <chrono>
+#include <memory>
+#include <thread>
 #include <utility>
 
 #include <spdlog/spdlog.h>
 
-#include "base/files.h"
-#include "base/unix_socket.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/sockets/tcp_senders.h"
-#include "process/procfs/proc_files.h"
-#include "process/procfs/threads.h"
 
 namespace ssi::checkpoint {
 
 namespace {
 
-constexpr const char* kDeliveryName = "ssi-tcp";
 // Acknowledgements, send timeouts and closed sockets cause no event.
-constexpr int kDeliveryTickMs = 50;
+constexpr std::chrono::milliseconds kDeliveryTick{50};
+// Waits outside the event loop poll, which leaves SIGCHLD pending for it.
+constexpr std::chrono::microseconds kDeliveryPollInterval{20};
 
-// A message between the supervisor and the delivery process.
-struct DeliveryMessage {
-  enum class Kind : int {
-    kAttached,   // value: 0 or an errno
-    kIsStopped,  // value: a tid in the request, 0 or 1 in the reply
-    kSuspend,    // answered by one kBacklog for each, then kDone
-    kBacklog,    // value: TcpEnding; fds: the socket, and a memfd with the data
-    kDone,       // no thread is traced any more
-  };
-  Kind kind = Kind::kDone;
-  int value = 0;
-
-  Status SendTo(const UniqueFd& link, std::span<const int> fds = {}) const {
-    return SendWithFds(link.get(), std::as_bytes(std::span(this, 1)), fds);
-  }
-};
-using DeliveryKind = DeliveryMessage::Kind;
-
-struct ReceivedDeliveryMessage {
-  DeliveryMessage message;
-  std::vector<UniqueFd> fds;
-};
-
-Result<ReceivedDeliveryMessage> ReceiveDeliveryMessage(const UniqueFd& link) {
-  DeliveryMessage message;
-  auto received = ReceiveWithFds(link.get(), sizeof message);
-  // A peer that exits with a request unread causes this once. Its own messages
-  // are still queued.
-  if (!received && received.error().sys_errno == ECONNRESET) {
-    received = ReceiveWithFds(link.get(), sizeof message);
-  }
-  if (!received) {
-    return std::unexpected(received.error());
-  }
-  if (received->data.size() != sizeof message) {
-    return Fail(ErrorCode::kGone, "{} was killed", kDeliveryName);
-  }
-  std::memcpy(&message, received->data.data(), sizeof message);
-  return ReceivedDeliveryMessage{message, std::move(received->fds)};
-}
-
-// ---- the delivery process ---------------------------------------------------
-
-class DeliveryProcess {
+// Lasts from the resumption of the job until no sender is traced.
+class TcpDelivery {
  public:
-  DeliveryProcess(UniqueFd link, TcpBacklogs& backlogs)
-      : link_(std::move(link)), backlogs_(backlogs), senders_(backlogs) {}
+  explicit TcpDelivery(TcpBacklogs backlogs)
+      : backlogs_(std::move(backlogs)), senders_(backlogs_) {}
 
-  Status Run(std::span<const HostPid> job);
+  void Watch(Loop& loop);
+  // Returns false once it is over.
+  bool Serve();
+  TcpBacklogs TakeBacklogs() { return std::exchange(backlogs_, {}); }
+  [[nodiscard]] const TcpBacklogs& backlogs() const { return backlogs_; }
+  TcpSenders& senders() { return senders_; }
 
  private:
-  void Isolate();
-  // Returns true if the supervisor has sent a request.
-  bool Wait();
-  Status Answer();
+  void ScheduleTick();
   void DiscardUnwantedInput();
 
-  UniqueFd link_;
-  UniqueFd child_signals_;
-  TcpBacklogs& backlogs_;
+  TcpBacklogs backlogs_;
   TcpSenders senders_;
+  UniqueFd writable_;  // an epoll set of the sockets
+  std::unique_ptr<ReadWatch> watch_;
+  std::unique_ptr<Timer> tick_;
 };
 
-Status DeliveryProcess::Run(std::span<const HostPid> job) {
-  Isolate();
-  const Status attached = senders_.Attach(job);
-  const DeliveryMessage report{DeliveryKind::kAttached,
-                               attached ? 0 : attached.error().sys_errno};
-  SSI_TRY(report.SendTo(link_));
-  SSI_TRY(attached);
-  while (!backlogs_.empty()) {
-    senders_.Poll();
-    if (Wait()) {
-      SSI_TRY(Answer());
-    }
-    for (auto at = backlogs_.begin(); at != backlogs_.end();) {
-      at = at->second.Flush() ? backlogs_.erase(at) : std::next(at);
-    }
+// If epoll fails, the tick alone delivers the data.
+void TcpDelivery::Watch(Loop& loop) {
+  tick_ = std::make_unique<Timer>(loop);
+  ScheduleTick();
+  writable_.Reset(::epoll_create1(EPOLL_CLOEXEC));
+  if (!writable_.valid()) {
+    return;
   }
-  senders_.Detach();
-  return DeliveryMessage{DeliveryKind::kDone}.SendTo(link_);
+  for (const auto& [inode, backlog] : backlogs_) {
+    epoll_event event{EPOLLOUT | EPOLLET, {}};
+    ::epoll_ctl(writable_.get(), EPOLL_CTL_ADD, backlog.socket.fd(), &event);
+  }
+  watch_ = std::make_unique<ReadWatch>(loop, writable_.get(), [this] {
+    epoll_event unused{};
+    while (::epoll_wait(writable_.get(), &unused, 1, 0) > 0) {
+    }
+    ServeTcpDelivery();
+  });
 }
 
-// Drops the supervisor's fds and signal handlers.
-void DeliveryProcess::Isolate() {
-  ::prctl(PR_SET_NAME, kDeliveryName);
-  sigset_t signals;
-  sigfillset(&signals);
-  ::sigprocmask(SIG_SETMASK, &signals, nullptr);
-  std::vector<int> keep = HeldTcpFds();
-  keep.push_back(link_.get());
-  (void)ForEachNumericEntry("/proc/self/fd", [&keep](int directory, int fd) {
-    if (fd != directory && std::ranges::count(keep, fd) == 0) {
-      ::close(fd);
+bool TcpDelivery::Serve() {
+  for (auto at = backlogs_.begin(); at != backlogs_.end();) {
+    if (at->second.Flush()) {
+      // Closing would not remove it, since the job has it open too.
+      ::epoll_ctl(writable_.get(), EPOLL_CTL_DEL, at->second.socket.fd(),
+                  nullptr);
+      at = backlogs_.erase(at);
+    } else {
+      ++at;
+    }
+  }
+  if (backlogs_.empty()) {
+    senders_.BeginDetach();
+  }
+  senders_.Poll();
+  return !senders_.AreDetached();
+}
+
+void TcpDelivery::ScheduleTick() {
+  tick_->Start(kDeliveryTick, [this] {
+    if (ServeTcpDelivery()) {  // or else this object is gone
+      DiscardUnwantedInput();
+      ScheduleTick();
     }
   });
-  sigemptyset(&signals);
-  sigaddset(&signals, SIGCHLD);
-  child_signals_.Reset(::signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK));
-}
-
-bool DeliveryProcess::Wait() {
-  std::vector<pollfd> waits = {{link_.get(), POLLIN, 0},
-                               {child_signals_.get(), POLLIN, 0}};
-  for (const auto& [inode, backlog] : backlogs_) {
-    if (!backlog.Unsent().empty()) {
-      waits.push_back({backlog.socket.fd(), POLLOUT, 0});
-    }
-  }
-  if (::poll(waits.data(), waits.size(), kDeliveryTickMs) == 0) {
-    DiscardUnwantedInput();
-  }
-  signalfd_siginfo unused{};
-  while (::read(child_signals_.get(), &unused, sizeof unused) > 0) {
-  }
-  return waits.front().revents != 0;
-}
-
-Status DeliveryProcess::Answer() {
-  SSI_ASSIGN(const auto request, ReceiveDeliveryMessage(link_));
-  if (request.message.kind == DeliveryKind::kIsStopped) {
-    senders_.Poll();
-    const bool stopped = senders_.IsStopped(HostPid{request.message.value});
-    return DeliveryMessage{DeliveryKind::kIsStopped, stopped ? 1 : 0}.SendTo(
-        link_);
-  }
-  for (const auto& [inode, backlog] : backlogs_) {
-    SSI_ASSIGN(const UniqueFd file, MakeMemFd(kDeliveryName));
-    const std::string_view data = backlog.Unsent();
-    SSI_TRY(WriteAll(file.get(), data.data(), data.size()));
-    const DeliveryMessage message{DeliveryKind::kBacklog,
-                                  static_cast<int>(backlog.ending)};
-    const std::array fds = {backlog.socket.fd(), file.get()};
-    SSI_TRY(message.SendTo(link_, fds));
-  }
-  backlogs_.clear();
-  return {};
 }
 
 // Nobody reads a socket that the job has closed, so its peer would block
 // forever.
-void DeliveryProcess::DiscardUnwantedInput() {
+void TcpDelivery::DiscardUnwantedInput() {
   for (const auto& [inode, backlog] : backlogs_) {
-    if (backlog.socket.Unread() > 0 && !senders_.HaveOpen(inode)) {
-      while (!backlog.socket.Receive().empty()) {
-      }
+    const std::size_t unread = backlog.socket.Unread();
+    if (unread == 0 || senders_.HaveOpen(inode)) {
+      continue;
+    }
+    // Bounded, so that a busy peer does not starve the event loop.
+    for (std::size_t total = 0, size = 1; total < unread && size > 0;
+         total += size) {
+      size = backlog.socket.Receive().size();
     }
   }
 }
-
-// ---- the supervisor's side --------------------------------------------------
 
 struct DeliveryState {
   TcpBacklogs held;
-  UniqueFd link;  // invalid once the delivery is known to be over
-  std::atomic<pid_t> pid = 0;
+  Loop* loop = nullptr;
+  std::unique_ptr<TcpDelivery> running;
 };
 
+// Never destroyed: the loop is gone by the time the process exits.
 DeliveryState& TheDelivery() {
-  static DeliveryState state;
-  return state;
-}
-
-Status ForkDelivery(std::span<const HostPid> job) {
-  DeliveryState& state = TheDelivery();
-  SSI_ASSIGN(auto link, MakeSocketPair(SOCK_SEQPACKET));
-  const pid_t pid = ::fork();
-  if (pid < 0) {
-    return FailErrno(errno, "fork");
-  }
-  if (pid == 0) {
-    ::_exit(DeliveryProcess(std::move(link.second), state.held).Run(job) ? 0
-                                                                         : 1);
-  }
-  link.second.Reset();
-  SSI_ASSIGN(const auto attached, ReceiveDeliveryMessage(link.first));
-  if (attached.message.value != 0) {
-    return FailErrno(attached.message.value, "trace its sender");
-  }
-  state.pid = pid;
-  state.link = std::move(link.first);
-  return {};
-}
-
-Status TakeBacklogsBack(const UniqueFd& link) {
-  // This fails if the delivery has finished; kDone is then queued.
-  (void)DeliveryMessage{DeliveryKind::kSuspend}.SendTo(link);
-  for (;;) {
-    SSI_ASSIGN(auto reply, ReceiveDeliveryMessage(link));
-    if (reply.message.kind == DeliveryKind::kDone) {
-      return {};
-    }
-    TcpSocket socket(std::move(reply.fds.at(0)));
-    SSI_ASSIGN(std::string data,
-               ReadFile(FdPath(HostPid{::getpid()}, reply.fds.at(1).get()),
-                        std::numeric_limits<std::uint32_t>::max()));
-    const std::uint64_t inode = socket.Inode();
-    HeldTcpBacklogs().emplace(
-        inode, TcpBacklog{std::move(socket), std::move(data),
-                          static_cast<TcpEnding>(reply.message.value)});
-  }
+  static auto* const state = new DeliveryState;
+  return *state;
 }
 
 void KillForLostData(HostPid root, const Error& error) {
@@ -253,59 +138,76 @@ TcpBacklogs& HeldTcpBacklogs() {
 }
 
 std::vector<int> HeldTcpFds() {
+  const auto& running = TheDelivery().running;
   std::vector<int> fds;
-  for (const auto& [inode, backlog] : HeldTcpBacklogs()) {
+  for (const auto& [inode, backlog] :
+       running ? running->backlogs() : HeldTcpBacklogs()) {
     fds.push_back(backlog.socket.fd());
   }
   return fds;
 }
 
+void DeliverTcpOn(Loop& loop) {
+  TheDelivery().loop = &loop;
+}
+
 void StartTcpDelivery(HostPid root) {
-  if (HeldTcpBacklogs().empty()) {
+  auto& [held, loop, running] = TheDelivery();
+  if (held.empty()) {
     return;
   }
-  if (const Status started = ForkDelivery(TreeBelow(root)); !started) {
-    KillForLostData(root, started.error());
+  running = std::make_unique<TcpDelivery>(std::exchange(held, {}));
+  if (const Status attached = running->senders().Attach(TreeBelow(root));
+      !attached) {
+    KillForLostData(root, attached.error());
+    running->TakeBacklogs();
   }
-  HeldTcpBacklogs().clear();
+  if (loop != nullptr) {
+    running->Watch(*loop);
+  }
+}
+
+bool ServeTcpDelivery() {
+  auto& running = TheDelivery().running;
+  if (running && !running->Serve()) {
+    running.reset();
+  }
+  return running != nullptr;
 }
 
 void AwaitTcpDeliveryBriefly() {
-  constexpr int kBrieflyMs = 100;
-  if (const UniqueFd& link = TheDelivery().link; link.valid()) {
-    pollfd done{link.get(), POLLIN, 0};
-    ::poll(&done, 1, kBrieflyMs);
+  constexpr std::chrono::milliseconds kBriefly{100};
+  const auto end = std::chrono::steady_clock::now() + kBriefly;
+  while (ServeTcpDelivery() && std::chrono::steady_clock::now() < end) {
+    std::this_thread::sleep_for(kDeliveryPollInterval);
   }
 }
 
-bool SuspendTcpDelivery(HostPid root) {
-  const UniqueFd link = std::exchange(TheDelivery().link, {});
-  if (!link.valid()) {
+bool SuspendTcpDelivery() {
+  DeliveryState& state = TheDelivery();
+  if (!state.running) {
     return false;
   }
-  if (const Status taken = TakeBacklogsBack(link); !taken) {
-    KillForLostData(root, taken.error());
+  state.held = state.running->TakeBacklogs();
+  while (ServeTcpDelivery()) {
+    std::this_thread::sleep_for(kDeliveryPollInterval);
   }
   return true;
 }
 
-bool IsStoppedTcpSender(HostPid thread) {
-  UniqueFd& link = TheDelivery().link;
-  if (!link.valid() ||
-      !DeliveryMessage{DeliveryKind::kIsStopped, Raw(thread)}.SendTo(link)) {
-    return false;
-  }
-  const auto reply = ReceiveDeliveryMessage(link);
-  if (reply && reply->message.kind == DeliveryKind::kDone) {
-    link.Reset();
-  }
-  return reply && reply->message.value != 0;
+bool IsTcpSender(HostPid thread) {
+  const auto& running = TheDelivery().running;
+  return running && running->senders().Contains(thread);
 }
 
-// The name tells it from a later process with the same pid.
-bool IsTcpDelivery(HostPid process) {
-  return Raw(process) != 0 && Raw(process) == TheDelivery().pid &&
-         ReadThreadName(process).value_or("") == kDeliveryName;
+bool IsStoppedTcpSender(HostPid thread) {
+  const auto& running = TheDelivery().running;
+  return running && running->senders().IsStopped(thread);
+}
+
+std::optional<int> TakeTcpSenderChange(HostPid process) {
+  const auto& running = TheDelivery().running;
+  return running ? running->senders().TakeChange(process) : std::nullopt;
 }
 
 }  // namespace ssi::checkpoint

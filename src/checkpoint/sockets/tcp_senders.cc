@@ -17,6 +17,7 @@
 #include "checkpoint/processes/process_facts.h"
 #include "process/memory/memory.h"
 #include "process/procfs/proc_files.h"
+#include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
 #include "waits/interrupted_calls.h"
 #include "waits/transfer_trampoline.h"
@@ -136,9 +137,11 @@ Status TcpSenders::Attach(std::span<const HostPid> processes) {
       continue;
     }
     not_resumed_.insert(pid);
+    reported_stopped_.insert(pid);
     for (const HostPid tid : ThreadsOf(pid).value_or(std::vector<HostPid>())) {
       if (Status seized = Tracee(tid).Seize(kSenderOptions)) {
-        threads_.try_emplace(tid);
+        Add(tid);
+        PollThread(tid);
       } else if (!HasExited(tid)) {
         return seized;
       }
@@ -148,9 +151,14 @@ Status TcpSenders::Attach(std::span<const HostPid> processes) {
 }
 
 void TcpSenders::Poll() {
-  // Bounded, so that busy senders do not starve the delivery.
-  for (std::size_t left = threads_.size() + 1;
-       left > 0 && HandleNextStop(WNOHANG); --left) {
+  // One stop for each, so that busy senders do not starve the event loop.
+  std::vector<HostPid> tids;
+  tids.reserve(threads_.size());
+  for (const auto& [tid, thread] : threads_) {
+    tids.push_back(tid);
+  }
+  for (const HostPid tid : tids) {
+    PollThread(tid);
   }
   for (const auto& [tid, thread] : threads_) {
     if (thread.blocked && (!backlogs_.contains(thread.blocked->inode) ||
@@ -160,52 +168,138 @@ void TcpSenders::Poll() {
   }
 }
 
-void TcpSenders::Detach() {
-  phase_ = Phase::kDetaching;
-  for (const auto& [tid, thread] : threads_) {
-    (void)Tracee(tid).Interrupt();
-  }
-  while (HandleNextStop(0)) {
+void TcpSenders::BeginDetach() {
+  if (std::exchange(phase_, Phase::kDetaching) == Phase::kTracing) {
+    for (const auto& [tid, thread] : threads_) {
+      (void)Tracee(tid).Interrupt();
+    }
   }
 }
 
-bool TcpSenders::IsStopped(HostPid thread) const {
-  const auto found = threads_.find(thread);
-  return found != threads_.end() &&
-         found->second.last_stop == Stop::Kind::kGroupStop;
+// A thread in execve(2) may already have taken its leader's tid.
+bool TcpSenders::Contains(HostPid thread) const {
+  return threads_.contains(thread) ||
+         std::ranges::any_of(threads_, [thread](const auto& other) {
+           return other.second.process == thread &&
+                  other.second.call == CallKind::kExec;
+         });
+}
+
+bool TcpSenders::IsStopped(HostPid thread) {
+  const auto was_stopped = [&] {
+    const auto found = threads_.find(thread);
+    return found != threads_.end() &&
+           found->second.last_stop.kind == Stop::Kind::kGroupStop;
+  };
+  if (!was_stopped()) {
+    return false;
+  }
+  // After a SIGCONT it is either running or in a new ptrace stop.
+  const auto stat = StatFields::ReadThread(thread);
+  PollThread(thread);
+  return stat && stat->state() == 't' && was_stopped();
+}
+
+std::optional<int> TcpSenders::TakeChange(HostPid process) {
+  if (IsStopped(process)) {
+    return reported_stopped_.insert(process).second
+               ? std::optional(threads_.at(process).last_stop.value)
+               : std::nullopt;
+  }
+  // A detach wakes a stopped thread briefly. The kernel reports after it.
+  return phase_ == Phase::kTracing && threads_.contains(process) &&
+                 reported_stopped_.erase(process) > 0
+             ? std::optional(SIGCONT)
+             : std::nullopt;
 }
 
 bool TcpSenders::HaveOpen(std::uint64_t inode) const {
   return std::ranges::any_of(threads_, [inode](const auto& thread) {
-    return HasSocketWith(thread.first,
+    return HasSocketWith(thread.second.process,
                          [inode](std::uint64_t its) { return its == inode; });
   });
 }
 
-bool TcpSenders::HandleNextStop(int wait_flags) {
-  int status = 0;
-  const pid_t tid = ::waitpid(-1, &status, __WALL | wait_flags);
-  if (tid <= 0) {
-    return false;
+TcpSenders::CallKind TcpSenders::KindOfCall(std::uint64_t number) {
+  switch (number) {
+    case SYS_fork:
+    case SYS_vfork:
+    case SYS_clone:
+    case SYS_clone3:
+      return CallKind::kClone;
+    case SYS_execve:
+    case SYS_execveat:
+      return CallKind::kExec;
+    default:
+      return CallKind::kOther;
   }
-  const Tracee tracee(HostPid{tid});
-  const Stop stop = DecodeWaitStatus(status);
-  const int signal = OnStop(tracee, stop);
-  // A leader that exits before its threads could not be detached later.
-  if (phase_ == Phase::kDetaching || stop.Dead() ||
-      stop.kind == Stop::Kind::kExiting) {
-    threads_.erase(tracee.pid());
-    (void)tracee.Detach(signal);
-  } else if (stop.kind == Stop::Kind::kGroupStop) {
+}
+
+void TcpSenders::Add(HostPid thread) {
+  threads_[thread].process = ProcessOf(thread);
+  // The event loop may have consumed the signal for its first stop.
+  ::kill(::getpid(), SIGCHLD);
+}
+
+void TcpSenders::PollThread(HostPid thread) {
+  const Tracee tracee(thread);
+  const auto polled = tracee.WaitFor(Nanos(0));
+  if (!polled) {
+    OnThreadGone(thread);
+    return;
+  }
+  const std::optional<Stop>& stop = *polled;
+  if (!stop) {
+    return;
+  }
+  if (DecodeWaitStatus(stop->raw).kind == Stop::Kind::kExiting) {
+    OnExitStop(tracee);
+  } else if (stop->Dead()) {
+    threads_.erase(thread);
+    // The supervisor reaps its own children.
+    if (!IsProcess(thread) || ParentOf(thread) != ::getpid()) {
+      ::waitpid(Raw(thread), nullptr, __WALL | WNOHANG);
+    }
+  } else if (const int signal = OnStop(tracee, *stop);
+             phase_ == Phase::kDetaching) {
+    if (tracee.Detach(signal)) {
+      threads_.erase(thread);
+    }
+  } else if (stop->kind == Stop::Kind::kGroupStop) {
     (void)tracee.Listen();
   } else {
     (void)tracee.StepToSyscall(signal);
   }
-  return true;
+}
+
+// It was reaped, or has become the leader (ptrace(2), "execve(2) under
+// ptrace").
+void TcpSenders::OnThreadGone(HostPid thread) {
+  const auto gone = threads_.extract(thread);
+  if (gone.mapped().call == CallKind::kExec &&
+      gone.mapped().process != thread) {
+    Add(gone.mapped().process);
+  }
+}
+
+void TcpSenders::OnExitStop(const Tracee& tracee) {
+  // A thread that is killed in clone(2) reports no event for its child.
+  if (threads_.at(tracee.pid()).call == CallKind::kClone) {
+    if (const auto registers = tracee.GetRegisters();
+        registers && registers->result() > 0) {
+      Add(HostPid{static_cast<pid_t>(registers->result())});
+    }
+  }
+  // A leader that exits before its threads could not be detached later.
+  if (tracee.Detach()) {
+    threads_.erase(tracee.pid());
+  }
 }
 
 int TcpSenders::OnStop(const Tracee& tracee, const Stop& stop) {
-  threads_[tracee.pid()].last_stop = stop.kind;
+  Thread& thread = threads_.at(tracee.pid());
+  thread.last_stop = stop;
+  thread.call = CallKind::kOther;
   switch (stop.kind) {
     case Stop::Kind::kSyscall:
       (void)OnSyscall(tracee);
@@ -213,14 +307,23 @@ int TcpSenders::OnStop(const Tracee& tracee, const Stop& stop) {
     case Stop::Kind::kFork:
     case Stop::Kind::kVfork:
     case Stop::Kind::kClone:
-      // The parent may close the socket before the child's first stop.
       if (const auto child = tracee.GetEventMessage()) {
-        threads_.try_emplace(HostPid{static_cast<pid_t>(*child)});
+        Add(HostPid{static_cast<pid_t>(*child)});
+      } else {
+        thread.call = CallKind::kClone;  // killed: left to OnExitStop
+      }
+      return 0;
+    case Stop::Kind::kExec:
+      // This may have been another thread, whose tid is gone.
+      thread.blocked.reset();
+      for (auto& [tid, other] : threads_) {
+        if (other.process == thread.process) {
+          other.call = CallKind::kOther;
+        }
       }
       return 0;
     case Stop::Kind::kSignal:
-      return stop.value == SIGCONT &&
-                     not_resumed_.erase(ProcessOf(tracee.pid())) > 0
+      return stop.value == SIGCONT && not_resumed_.erase(thread.process) > 0
                  ? 0
                  : stop.value;
     default:
@@ -249,6 +352,7 @@ Status TcpSenders::OnSyscall(const Tracee& tracee) {
 }
 
 void TcpSenders::OnEntry(HostPid thread, Registers& registers) {
+  threads_.at(thread).call = KindOfCall(registers.call_number());
   // The process that receives the socket may not be traced.
   for (const int fd : FdsPassedBy(thread, registers)) {
     if (const TcpBacklog* passed = BacklogOf(thread, fd)) {

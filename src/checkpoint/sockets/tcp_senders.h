@@ -2,7 +2,7 @@
 // (tcp_backlog.h). The processes that have such a socket open are traced with
 // PTRACE_SYSCALL, and find its send buffer full until the backlog is gone.
 // Stopping them instead could deadlock, since a sender may also be the reader.
-// Used by the delivery process (tcp_delivery.h).
+// Used by the delivery (tcp_delivery.h).
 #ifndef SSI_CHECKPOINT_SOCKETS_TCP_SENDERS_H_
 #define SSI_CHECKPOINT_SOCKETS_TCP_SENDERS_H_
 
@@ -20,10 +20,11 @@
 
 namespace ssi::checkpoint {
 
-// Owner:      the delivery process, which has no other tracees or children.
+// Owner:      the delivery. Its process has other tracees and children, so
+//             this class waits only for threads that it knows.
 // Threads:    one, which is the tracer.
 // Invariants: new threads and children of a sender are traced too. If the
-//             tracer dies before Detach(), the kernel kills the senders.
+//             tracer dies before it detaches, the kernel kills the senders.
 // Errors:     a ptrace request fails only if the thread was killed.
 class TcpSenders {
  public:
@@ -33,11 +34,18 @@ class TcpSenders {
   Status Attach(std::span<const HostPid> processes);
   // Handles pending ptrace stops, and wakes the senders whose wait is over.
   void Poll();
-  // Blocks until no thread is traced. Stopped processes stay stopped.
-  void Detach();
+  // Makes Poll() detach from each thread. Stopped processes stay stopped.
+  void BeginDetach();
+  [[nodiscard]] bool AreDetached() const {
+    return phase_ == Phase::kDetaching && threads_.empty();
+  }
 
+  [[nodiscard]] bool Contains(HostPid thread) const;
   // Whether `thread` is in a group-stop. /proc shows only a ptrace stop.
-  [[nodiscard]] bool IsStopped(HostPid thread) const;
+  bool IsStopped(HostPid thread);
+  // Returns the stop signal or SIGCONT if `process` has stopped or continued
+  // since the previous call, or since Attach().
+  std::optional<int> TakeChange(HostPid process);
   // Whether a sender still has the socket open.
   [[nodiscard]] bool HaveOpen(std::uint64_t inode) const;
 
@@ -53,13 +61,23 @@ class TcpSenders {
       return deadline && SystemClock().Monotonic() >= *deadline;
     }
   };
+  // The kinds of system call that change the set of traced tids.
+  enum class CallKind : std::uint8_t { kOther, kClone, kExec };
   struct Thread {
-    Stop::Kind last_stop = Stop::Kind::kOther;
+    HostPid process{};
+    Stop last_stop;
+    CallKind call = CallKind::kOther;  // until its ptrace event or its exit
     std::optional<BlockedCall> blocked;
   };
   enum class Phase : std::uint8_t { kTracing, kDetaching };
 
-  bool HandleNextStop(int wait_flags);
+  static CallKind KindOfCall(std::uint64_t number);
+
+  // Takes on a thread that is traced already.
+  void Add(HostPid thread);
+  void PollThread(HostPid thread);
+  void OnThreadGone(HostPid thread);
+  void OnExitStop(const Tracee& tracee);
   // Returns the signal to deliver.
   int OnStop(const Tracee& tracee, const Stop& stop);
   Status OnSyscall(const Tracee& tracee);
@@ -73,6 +91,7 @@ class TcpSenders {
   std::map<HostPid, Thread> threads_;
   // Processes that have yet to get the SIGCONT that ends the checkpoint's stop.
   std::set<HostPid> not_resumed_;
+  std::set<HostPid> reported_stopped_;  // as TakeChange() last saw them
   Phase phase_ = Phase::kTracing;
 };
 

@@ -18,6 +18,7 @@
 #include "checkpoint/criu/find_criu.h"
 #include "checkpoint/processes/proc_overlay.h"
 #include "checkpoint/processes/zombie_status.h"
+#include "checkpoint/sockets/tcp_delivery.h"
 #include "checkpoint/space/fork_into.h"
 
 namespace ssi::checkpoint {
@@ -81,6 +82,9 @@ Result<UniqueFd> NamespaceCriuLauncher::StartCriu(
   SSI_ASSIGN(const auto ends, HiddenExitStatuses(guardian));
   auto run = [&] {
     ours.Reset();
+    for (const int fd : HeldTcpFds()) {
+      ::close(fd);
+    }
     return RunCriu(criu_, guardian, root, ends, theirs.Release(), inherited);
   };
   SSI_ASSIGN(running_, ForkInto(kInit, Numbers::kApart, run, taken));

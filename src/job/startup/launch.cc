@@ -15,6 +15,7 @@
 #include "base/exit_status.h"
 #include "base/spawn.h"
 #include "checkpoint/processes/stopped_job.h"
+#include "checkpoint/sockets/tcp_delivery.h"
 #include "job/startup/exec_error.h"
 #include "process/tracing/tracee.h"
 #include "stand_in/traced_run.h"
@@ -123,8 +124,12 @@ Result<Launch::Outcome> Launch::Go(pid_t front, const OnState& on_state) {
           checkpoint::ResumeRestoredJob(HostPid{pid_}) ? WCONTINUED : WSTOPPED;
       // Consume the event. If reported, it would cause a SIGCONT for the front
       // end, which would discard a pending Ctrl-Z.
-      siginfo_t ours{};
-      ::waitid(P_PID, static_cast<id_t>(pid_), &ours, change | WNOHANG);
+      if (checkpoint::IsTcpSender(HostPid{pid_})) {
+        checkpoint::TakeTcpSenderChange(HostPid{pid_});
+      } else {
+        siginfo_t ours{};
+        ::waitid(P_PID, static_cast<id_t>(pid_), &ours, change | WNOHANG);
+      }
     }
     return Outcome{};
   }

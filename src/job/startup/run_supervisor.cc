@@ -93,6 +93,7 @@ int RunHomeSupervisor(JobOptions options, UniqueFd front,
     shown.emplace();
   }
   Loop loop;
+  checkpoint::DeliverTcpOn(loop);
   HomeSupervisor job(loop, options, std::move(front));
   LogToFront([&job](std::string_view line) { job.SendLog(line); },
              options.debug     ? Verbosity::kDebug

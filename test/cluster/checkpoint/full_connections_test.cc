@@ -1,5 +1,8 @@
 // Tests checkpoints, restarts and whole-job migrations of jobs that have more
 // TCP data in flight than their socket buffers take a second time.
+#include <signal.h>
+#include <sys/syscall.h>
+
 #include <filesystem>
 #include <fstream>
 
@@ -78,6 +81,17 @@ def new_process():
     fork(lambda: finish(a, sent)); a.close()
     expect(b); os.wait()
 
+def exec_in_thread():
+    a, b = pair(); sent = fill(a)
+    yield
+    def echo():
+        os.dup2(a.fileno(), 1)
+        threading.Thread(target=os.execvp, args=("echo", ["echo", "end"])).start()
+        time.sleep(60)
+    fork(echo); a.close()
+    assert b.makefile("rb").read() == bytes(DATA[:sent]) + b"end\n"
+    os.wait()
+
 def passed_socket():
     here, there = socketpair()
     def take():
@@ -133,7 +147,7 @@ def never_read():
 
 signal.signal(signal.SIGCONT, lambda *_: os.write(1, b"SIGCONT\n"))
 cases = [case() for case in (passed_socket, blocked_process, blocked_threads, new_process,
-         event_loop, interrupted_then_shut_down, closed, not_accepted, never_read)]
+         exec_in_thread, event_loop, interrupted_then_shut_down, closed, not_accepted, never_read)]
 for case in cases: next(case)
 open("../ready", "w").close()
 while not os.path.exists("../go"): time.sleep(0.01)
@@ -141,6 +155,17 @@ for case in cases:
     next(case, None)
     print(case.__name__, flush=True)
 )py";
+
+// Returns a process whose send was replaced by pause(2), or 0.
+pid_t HeldSender(pid_t below) {
+  for (const pid_t pid : Named("python3", below)) {
+    if (ReadAllOf("/proc/" + std::to_string(pid) + "/syscall")
+            .starts_with(std::to_string(SYS_pause) + " ")) {
+      return pid;
+    }
+  }
+  return 0;
+}
 
 class FullConnections {
  protected:
@@ -199,7 +224,7 @@ TEST_CASE_METHOD(FullConnections,
         cluster_->Ssictl({"checkpoint", std::to_string(job.pid())});
     INFO(saved.err);
     REQUIRE(Describe(saved.status) == "exit 0");
-    CHECK_FALSE(Named("ssi-tcp", job.pid()).empty());
+    CHECK(Eventually([&] { return HeldSender(job.pid()) != 0; }, 10s));
   }
   REQUIRE(Finish(job) == native_);
 
@@ -216,8 +241,41 @@ TEST_CASE_METHOD(FullConnections,
     REQUIRE(job.MoveTo(node));
     CHECK(job.IsOn(node, "python3"));
   }
-  CHECK_FALSE(Named("ssi-tcp", cluster_->daemon("n2")).empty());
+  CHECK(
+      Eventually([&] { return HeldSender(cluster_->daemon("n2")) != 0; }, 10s));
   CHECK(Finish(job.front()) == native_);
+}
+
+TEST_CASE_METHOD(FullConnections,
+                 "a held TCP sender stays at home and obeys job control") {
+  Child job(InJobDirectory(
+      cluster_->Ours({"ssirun", "--checkpoint", Path("saved"), "--every", "0",
+                      "python3", "-c", kFullConnections})));
+  AwaitReady();
+  REQUIRE(Describe(cluster_->Ssictl({"checkpoint", std::to_string(job.pid())})
+                       .status) == "exit 0");
+  pid_t sender = 0;
+  REQUIRE(Eventually(
+      [&] {
+        sender = HeldSender(job.pid());
+        return sender != 0;
+      },
+      10s));
+  const Output moved =
+      cluster_->Ssictl({"migrate", std::to_string(sender), "n2"});
+  CHECK(Describe(moved.status) != "exit 0");
+  CHECK_THAT(moved.err, Catch::Contains("traced"));
+
+  const pid_t command = ParentOf(sender);
+  ::kill(command, SIGSTOP);
+  CHECK(Eventually([&] { return StateOf(job.pid()) == 'T'; }, 10s));
+  ::kill(command, SIGCONT);
+  CHECK(Eventually([&] { return StateOf(job.pid()) != 'T'; }, 10s));
+  CHECK(Eventually(
+      [&] { return ReadAllOf(Path("out")).starts_with("SIGCONT\n"); }, 10s));
+  CHECK_THAT(Finish(job),
+             Catch::StartsWith("exit 0\nSIGCONT\n") &&
+                 Catch::EndsWith(native_.substr(native_.find('\n'))));
 }
 
 }  // namespace

@@ -24,6 +24,7 @@
 #include "checkpoint/processes/stopped_job.h"
 #include "checkpoint/processes/timed_waits.h"
 #include "checkpoint/restart.h"
+#include "checkpoint/sockets/tcp_delivery.h"
 #include "checkpoint/space/job_namespaces.h"
 #include "checkpoint/space/namespace_criu_launcher.h"
 
@@ -100,6 +101,9 @@ pid_t StartShell(const std::string& command, const std::string& directory,
 }
 
 std::string EndOf(pid_t child) {
+  while (checkpoint::ServeTcpDelivery()) {
+    checkpoint::AwaitTcpDeliveryBriefly();
+  }
   int status = 0;
   ::waitpid(child, &status, 0);
   return Describe(status);
