@@ -12,7 +12,8 @@
 namespace ssi::checkpoint {
 
 // The kernel skips an empty datagram that has been peeked at before, unless it
-// is the first in the queue.
+// is the first in the queue. So this process remembers where it has seen them,
+// and all calls for a job must come from one thread of its supervisor.
 Result<std::vector<Datagram>> PeekDatagrams(const UniqueFd& socket);
 
 // Returns an integer option of level SOL_SOCKET, or -1.

@@ -37,6 +37,9 @@ ssi_test(kernel_objects_test LABEL integration TIMEOUT 180
   SOURCES integration/checkpoint/kernel_objects_test.cc
           integration/checkpoint/saved_job.cc
   DEPS ssi::checkpoint ssi_test_support)
+ssi_test(datagram_queue_test LABEL integration
+  SOURCES integration/checkpoint/datagram_queue_test.cc
+  DEPS ssi::checkpoint ssi_test_support)
 ssi_test(tcp_test LABEL integration TIMEOUT 180
   SOURCES integration/checkpoint/tcp_test.cc
           integration/checkpoint/saved_job.cc
