@@ -1,6 +1,7 @@
 #include "undo/log/repeated_output.h"
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
 namespace ssi::undo {
@@ -14,7 +15,8 @@ constexpr std::size_t kMaxLineBytes = 4096;
 constexpr int kMaxMisses = 10'000;
 
 // Removes `length` bytes at position `at` of the extents' concatenation.
-void EraseBytes(Extents& extents, std::uint64_t at, std::uint64_t length) {
+void EraseBytes(std::deque<Extent>& extents, std::uint64_t at,
+                std::uint64_t length) {
   for (auto one = extents.begin(); one != extents.end() && length > 0;) {
     if (at >= one->length) {
       at -= (one++)->length;
@@ -46,7 +48,7 @@ std::string RepeatedOutput::Filter(std::string_view output) {
 
 std::string RepeatedOutput::FilterLine(std::string_view part) {
   std::string line = std::exchange(omitted_, "").append(part);
-  FillWindow();
+  SlideWindow();
   const auto at = is_new_line_ ? std::nullopt : Find(line);
   if (!at) {
     is_new_line_ = !line.ends_with('\n');
@@ -62,26 +64,35 @@ std::string RepeatedOutput::FilterLine(std::string_view part) {
     omitted_ = std::move(line);
     return "";
   }
+  last_match_ = *at;
   window_.erase(*at, matched);
   EraseBytes(own_, *at, matched);
   is_new_line_ = matched < line.size() && !line.ends_with('\n');
   return line.substr(matched);
 }
 
-void RepeatedOutput::FillWindow() {
-  if (window_.size() >= kWindowBytes / 2) {
+// Lines that are never repeated, such as those with a time, must not clog it.
+void RepeatedOutput::SlideWindow() {
+  if (last_match_ > 2 * kWindowBytes) {
+    const std::size_t stale =
+        window_.find('\n', last_match_ - kWindowBytes) + 1;
+    window_.erase(0, stale);
+    EraseBytes(own_, 0, stale);
+    last_match_ -= stale;
+  }
+  if (is_all_read_ || window_.size() >= last_match_ + kWindowBytes / 2) {
     return;
   }
+  const std::size_t limit = last_match_ + kWindowBytes;
   std::uint64_t skip = window_.size();
-  for (auto one = own_.begin();
-       one != own_.end() && window_.size() < kWindowBytes; ++one) {
+  for (auto one = own_.begin(); one != own_.end() && window_.size() < limit;
+       ++one) {
     if (skip >= one->length) {
       skip -= one->length;
       continue;
     }
-    const Extent next{
-        one->offset + skip,
-        std::min(one->length - skip, kWindowBytes - window_.size())};
+    const Extent next{one->offset + skip,
+                      std::min(one->length - skip, limit - window_.size())};
     const std::string bytes = read_(next);
     window_ += bytes;
     if (bytes.size() < next.length) {
@@ -90,14 +101,17 @@ void RepeatedOutput::FillWindow() {
     }
     skip = 0;
   }
+  is_all_read_ = window_.size() < limit;
 }
 
 std::optional<std::size_t> RepeatedOutput::Find(const std::string& line) const {
   if (window_.starts_with(line)) {
     return 0;
   }
-  if (const auto at = window_.find('\n' + line); at != std::string::npos) {
-    return at + 1;
+  const std::string needle = '\n' + line;
+  if (const void* at = ::memmem(window_.data(), window_.size(), needle.data(),
+                                needle.size())) {
+    return static_cast<const char*>(at) + 1 - window_.data();
   }
   // The job may have ended within this line.
   return !window_.empty() && line.starts_with(window_)
@@ -106,9 +120,9 @@ std::optional<std::size_t> RepeatedOutput::Find(const std::string& line) const {
 }
 
 Extents RepeatedOutput::Remaining() const {
-  Extents remaining = own_;
+  auto remaining = own_;
   EraseBytes(remaining, Find(omitted_).value_or(0), omitted_.size());
-  return remaining;
+  return {remaining.begin(), remaining.end()};
 }
 
 }  // namespace ssi::undo

@@ -4,6 +4,7 @@
 #ifndef SSI_UNDO_LOG_REPEATED_OUTPUT_H_
 #define SSI_UNDO_LOG_REPEATED_OUTPUT_H_
 
+#include <deque>
 #include <functional>
 #include <optional>
 #include <string>
@@ -21,8 +22,8 @@ class RepeatedOutput {
   using Reader = std::function<std::string(const Extent&)>;
 
   // `own` is what the job wrote between its checkpoint and its end.
-  RepeatedOutput(Extents own, Reader read)
-      : own_(std::move(own)), read_(std::move(read)) {}
+  RepeatedOutput(const Extents& own, Reader read)
+      : own_(own.begin(), own.end()), read_(std::move(read)) {}
 
   // Returns what must be written in place of `output`. That includes the
   // omitted start of a line whose end turns out to be new.
@@ -35,13 +36,15 @@ class RepeatedOutput {
 
  private:
   std::string FilterLine(std::string_view part);
-  void FillWindow();
+  void SlideWindow();
   [[nodiscard]] std::optional<std::size_t> Find(const std::string& line) const;
 
-  Extents own_;
+  std::deque<Extent> own_;
   Reader read_;
-  std::string window_;        // the first bytes of `own_`
-  std::string omitted_;       // of the current line
+  std::string window_;          // the first bytes of `own_`
+  std::size_t last_match_ = 0;  // in `window_`
+  std::string omitted_;         // of the current line
+  bool is_all_read_ = false;
   bool is_new_line_ = false;  // the start of the current line was written
   int misses_ = 0;            // new lines in a row
 };
