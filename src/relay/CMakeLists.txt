@@ -6,5 +6,8 @@ ssi_library(relay COLD
           generations_restart.cc run_relay.cc stream_log.cc stream_tunnel.cc
           lock_checkpoints.cc output_plan.cc
           restart_cpu.cc restart_point.cc
+          outputs/output_claim.cc outputs/output_files.cc
+          outputs/output_journal.cc outputs/output_tail.cc
+          outputs/own_messages.cc
   DEPS ssi::base ssi::checkpoint ssi::job ssi::migration ssi::process
-       ssi::fs ssi::proto ssi::remote PkgConfig::libxxhash)
+       ssi::fs ssi::proto ssi::remote ssi::undo PkgConfig::libxxhash)

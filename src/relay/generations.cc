@@ -112,7 +112,9 @@ Generations::Generations(JobOptions options, const UniqueFd& front,
     : options_(std::move(options)),
       front_(front),
       mask_(mask),
-      criu_(std::move(criu)) {}
+      criu_(std::move(criu)),
+      outputs_(options_.checkpoints.directory,
+               [this](const std::string& text) { Tell(text); }) {}
 
 Generations::~Generations() {
   checkpoint::KerndatCache::Forget();
@@ -135,20 +137,35 @@ Status Generations::Run(JobOptions options, const UniqueFd& front,
   SSI_ASSIGN(const auto lock, LockCheckpoints(options.checkpoints, front));
   Generations generations(std::move(options), front, mask, criu.path);
   generations.named_ = from.named;
-  SSI_TRY(generations.Prepare());
-  auto started = generations.StartLocal();
+  Status ran = generations.RunAll();
+  if (!ran) {
+    generations.outputs_.OnMessage(
+        fmt::format("ssirun: {}\n", ran.error().message));
+  }
+  return ran;
+}
+
+void Generations::Tell(const std::string& text) const {
+  const std::string message = fmt::format("ssirun: {}\n", text);
+  outputs_.OnMessage(message);
+  PrintViaFront(front_, message);
+}
+
+Status Generations::RunAll() {
+  SSI_TRY(Prepare());
+  auto started = StartLocal();
   if (!started) {
-    generations.temporary_->KeepContents();
+    temporary_->KeepContents();
   }
   SSI_ASSIGN(Generation first, std::move(started));
   // A supervisor that starts CMD does not wait for kGo, and may have exited.
-  if (generations.restarted_) {
+  if (restarted_) {
     SSI_TRY(Go(first));
   }
   std::optional<Generation> generation(std::move(first));
   while (generation) {
     Generation now = *std::exchange(generation, std::nullopt);
-    SSI_ASSIGN(auto next, generations.RunOne(std::move(now)));
+    SSI_ASSIGN(auto next, RunOne(std::move(now)));
     if (next) {
       generation.emplace(*std::move(next));
     }
@@ -188,21 +205,12 @@ checkpoint::Streams::FdFlags Generations::OwnFiles() const {
 }
 
 Result<checkpoint::Streams> Generations::MakeStreams() {
-  const OutputTails logs = std::exchange(shared_logs_, {});
-  auto log_of = [&logs](int fd) {
-    return logs.find(TargetOf(fmt::format("/proc/self/fd/{}", fd)));
-  };
   auto files = OwnFiles();
-  files[STDOUT_FILENO] &= log_of(STDOUT_FILENO) == logs.end();
-  files[STDERR_FILENO] &= log_of(STDERR_FILENO) == logs.end();
+  files[STDOUT_FILENO] &= !outputs_.NeedsRelay(STDOUT_FILENO);
+  files[STDERR_FILENO] &= !outputs_.NeedsRelay(STDERR_FILENO);
   checkpoint::RevalidateFile(STDOUT_FILENO);
   checkpoint::RevalidateFile(STDERR_FILENO);
   SSI_ASSIGN(auto streams, checkpoint::Streams::Make(files));
-  for (std::size_t i = 0; i < streams.outputs().size(); ++i) {
-    if (const auto log = log_of(streams.StreamOf(i)); log != logs.end()) {
-      streams.outputs()[i].skip = RepeatedLines(log->second);
-    }
-  }
   if (restarted_ && !auto_restarted_) {
     SSI_TRY(restarted_->GiveInput(streams));
   } else if (restarted_ && !streams.InputIsFile()) {
@@ -396,12 +404,7 @@ void Generations::ReportStats(wire::JobStats stats) const {
   }
 }
 
-Result<std::optional<Generations::Generation>> Generations::RunOne(
-    Generation generation) {
-  SSI_ASSIGN(UniqueFd to_front, Duplicate(front_.get()));
-  Relay relay(std::move(to_front), std::move(generation.socket),
-              generation.process.get(), std::move(generation.streams),
-              options_.saving.goes_back() ? &logs_ : nullptr);
+void Generations::Observe(Relay& relay, const Generation& generation) {
   relay.input_digest = input_digest_ ? &*input_digest_ : nullptr;
   relay.on_stats = [this](wire::JobStats stats) {
     ReportStats(std::move(stats));
@@ -411,11 +414,28 @@ Result<std::optional<Generations::Generation>> Generations::RunOne(
                     front_);
   };
   relay.on_saved = [this, &generation] {
+    outputs_.OnSaved();
     if (options_.saving.goes_back()) {
       others_.Look(temporary_->path(),
                    generation.space ? generation.space->init() : HostPid{});
     }
   };
+  relay.on_settled = [this](checkpoint::SettledStreams& streams) {
+    streams.output_segment = outputs_.OnSettled(streams);
+  };
+  relay.on_message = [this](std::string_view text) {
+    outputs_.OnMessage(text);
+  };
+}
+
+Result<std::optional<Generations::Generation>> Generations::RunOne(
+    Generation generation) {
+  SSI_ASSIGN(UniqueFd to_front, Duplicate(front_.get()));
+  outputs_.Attach(generation.streams);
+  Relay relay(std::move(to_front), std::move(generation.socket),
+              generation.process.get(), std::move(generation.streams),
+              options_.saving.goes_back() ? &logs_ : nullptr);
+  Observe(relay, generation);
   relay.Run();
   std::optional<Generation> next;
   while (relay.moved() && !next) {
@@ -460,7 +480,7 @@ Result<Generations::Generation> Generations::AutoRestart(const Relay& last) {
   options_.checkpoints.restart = ChangedFiles::kRollBack;
   auto prepared = PrepareNext();
   // Not earlier: stderr may be a file that has just been rolled back.
-  PrintViaFront(front_, fmt::format("ssirun: {}\n", *last.goes_back()));
+  Tell(*last.goes_back());
   SSI_TRY(prepared);
   SSI_ASSIGN(Generation again, StartLocal());
   SSI_TRY(Go(again));

@@ -19,6 +19,7 @@
 #include "job/job_options.h"
 #include "proto/whole.pb.h"
 #include "relay/job_directory.h"
+#include "relay/outputs/output_files.h"
 #include "relay/relay.h"
 #include "relay/restarted_job.h"
 
@@ -56,6 +57,9 @@ class Generations {
 
   Generations(JobOptions options, const UniqueFd& front, const sigset_t& mask,
               std::string criu);
+  Status RunAll();
+  // Prints a message of ssirun.
+  void Tell(const std::string& text) const;
   Status Prepare();
   Status PrepareNext();
   Status MakeTemporaryDirectory(const NoticePrinter& tell);
@@ -84,6 +88,7 @@ class Generations {
   static void End(Generation& generation, Relay& relay);
   void ReportMove(const Generation& next) const;
   void ReportStats(wire::JobStats stats) const;
+  void Observe(Relay& relay, const Generation& generation);
   // Runs a generation and returns its successor, if any.
   Result<std::optional<Generation>> RunOne(Generation generation);
   // Starts a generation from the newest checkpoint after `last` was lost.
@@ -101,7 +106,7 @@ class Generations {
   StreamLogs logs_;
   std::optional<checkpoint::Graft> scratch_;
   std::optional<InputDigest> input_digest_;  // nullopt for a terminal
-  OutputTails shared_logs_;                  // consumed by MakeStreams
+  OutputFiles outputs_;
   checkpoint::OtherWriters others_;
   Nanos began_ = SystemClock().Monotonic();
   bool auto_restarted_ = false;

@@ -31,7 +31,7 @@ Status Generations::PrepareNext() {
   const Status settled =
       SettleFiles([&lines](const auto& line) { lines.push_back(line); });
   for (const auto& line : lines) {
-    PrintViaFront(front_, fmt::format("ssirun: {}\n", line));
+    Tell(line);
   }
   if (!settled && temporary_ && !auto_restarted_) {
     temporary_->KeepContents();
@@ -95,6 +95,7 @@ Status Generations::SettleFiles(const NoticePrinter& tell) {
                            front_, tell));
   }
   std::ranges::for_each(LimitWarnings(manifest), tell);
+  SSI_TRY(outputs_.PrepareRestart(manifest, plan));
   // No user file has been changed up to this point.
   checkpoint::MarkJobUnfinished(options_.checkpoints.directory);
   SSI_TRY(ApplyFilePlan(plan, store, restarted_->number(), manifest, tell));
@@ -110,23 +111,17 @@ Status Generations::SettleFiles(const NoticePrinter& tell) {
 Status Generations::SettleStreams(int first_fd, const NoticePrinter& tell) {
   const checkpoint::Manifest& manifest = restarted_->manifest();
   NoteSharedLogs(manifest, options_.saving);
-  checkpoint::RollbackBackup aside(options_.checkpoints.directory);
-  SSI_ASSIGN(OutputTails logs,
-             SecureTails(manifest, options_.saving, others_, aside));
+  SSI_ASSIGN(const auto at_end,
+             outputs_.RollBack(manifest, options_.saving, others_, tell));
   if (auto_restarted_) {
     // The streams are unchanged, and the relay has logged the data it
     // forwarded.
-    SSI_ASSIGN(auto cut, ResumeStreamFiles(manifest, first_fd, others_, logs,
+    SSI_ASSIGN(auto cut, ResumeStreamFiles(manifest, first_fd, at_end,
                                            [](const auto& /*line*/) {}));
+    outputs_.DropGuesses();
     return SuppressRepeatedOutput(cut);
   }
-  for (const auto& [path, tail] : logs) {
-    tell(path +
-         " is not truncated, since other programs may have written to it; "
-         "lines that the job repeats exactly are omitted");
-  }
-  shared_logs_ = std::move(logs);
-  SSI_TRY(ResumeStreamFiles(manifest, first_fd, others_, shared_logs_, tell));
+  SSI_TRY(ResumeStreamFiles(manifest, first_fd, at_end, tell));
   return {};
 }
 
@@ -135,14 +130,16 @@ Status Generations::SuppressRepeatedOutput(
   for (std::size_t i = 0; i < logs_.outputs.size(); ++i) {
     const std::size_t stream = i + STDOUT_FILENO;
     const auto& before = logs_.outputs.at(i).Text();
-    if (!cut.at(stream) && (files_.at(stream) || !before)) {
+    const bool is_exact =
+        cut.at(stream) || outputs_.IsRecorded(static_cast<int>(stream));
+    if (!is_exact && (files_.at(stream) || !before)) {
       return Fail(
           ErrorCode::kUnsupported,
           "the job does not roll back automatically, because it would "
           "duplicate its output{}",
           RestartHint(options_.checkpoints.directory, restarted_->number()));
     }
-    logs_.repeated_output.at(i) = cut.at(stream) ? "" : *before;
+    logs_.repeated_output.at(i) = is_exact ? "" : *before;
   }
   return {};
 }

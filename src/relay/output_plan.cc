@@ -8,6 +8,7 @@
 
 #include "base/shell_quote.h"
 #include "checkpoint/files/copy_file.h"
+#include "checkpoint/files/rollback_backup.h"
 #include "checkpoint/files/saved_outputs.h"
 #include "fs/file_hash.h"
 #include "fs/file_stat.h"

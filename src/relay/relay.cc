@@ -4,6 +4,7 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstring>
 #include <span>
 
@@ -21,6 +22,7 @@ constexpr std::size_t kMaxRelayedBytes = std::size_t{64} << 10;
 
 // No event signals that this process group is now in the foreground, so poll.
 constexpr int kForegroundPollMs = 200;
+constexpr int kHeldOutputPollMs = 25;
 
 std::string WithReturns(std::string_view text) {
   std::string lines;
@@ -113,8 +115,11 @@ void Relay::Wait(bool supervisor_lives) {
     waits.push_back({supervisor_.get(), POLLIN, 0});
   }
   streams_.AddTo(waits);
-  ::poll(waits.data(), waits.size(),
-         streams_.InBackground() ? kForegroundPollMs : -1);
+  int timeout = streams_.InBackground() ? kForegroundPollMs : -1;
+  if (std::ranges::any_of(streams_.outputs(), &checkpoint::Pump::HoldsBack)) {
+    timeout = kHeldOutputPollMs;
+  }
+  ::poll(waits.data(), waits.size(), timeout);
 }
 
 void Relay::OnSignals() {
@@ -210,6 +215,9 @@ void Relay::OnSupervisor() {
   }
   FrontMessage message;
   std::memcpy(&message, bytes->data(), sizeof message);
+  if (message.kind == FrontKind::kLog && on_message) {
+    on_message(std::string_view(*bytes).substr(sizeof message));
+  }
   if (message.kind == FrontKind::kStarted) {
     if (auto* terminal = streams_.terminal();
         terminal != nullptr && terminal->SetGroup(message.value)) {
@@ -231,10 +239,10 @@ void Relay::OnSupervisor() {
   } else if (message.kind == FrontKind::kSettle) {
     Hold(true);
     pending_ = message;
-    due_ = streams_.OutputTotals();
+    ExpediteOutput();
   } else if (IsEnd(message.kind)) {
     pending_ = message;
-    due_ = streams_.OutputTotals();
+    ExpediteOutput();
     streams_.EndInput();
   } else if (message.kind == FrontKind::kLog &&
              streams_.terminal() != nullptr && streams_.terminal()->raw()) {
@@ -281,6 +289,11 @@ void Relay::Forward() {
   pending_.reset();
 }
 
+void Relay::ExpediteOutput() {
+  due_ = streams_.OutputTotals();
+  std::ranges::for_each(streams_.outputs(), &checkpoint::Pump::Expedite);
+}
+
 void Relay::SendSettled(std::int32_t number) {
   auto unread = streams_.UnreadInput();
   if (logs_ != nullptr && unread) {
@@ -297,6 +310,9 @@ void Relay::SendSettled(std::int32_t number) {
     settled.taken = input_digest->Taken();
   }
   settled.shared_pipe = checkpoint::FindSharedNamedPipe();
+  if (on_settled) {
+    on_settled(settled);
+  }
   text += ToText(settled);
   (void)SendWithFds(supervisor_.get(), std::as_bytes(std::span(text)), files);
 }
@@ -392,7 +408,7 @@ void Relay::Finish() {
   if (!goes_back_) {
     streams_.EndInput();
   }
-  due_ = streams_.OutputTotals();
+  ExpediteOutput();
   while (!streams_.Reached(due_)) {
     std::vector<pollfd> waits;
     streams_.AddTo(waits);

@@ -94,6 +94,10 @@ class Relay {
   std::function<void(wire::JobStats)> on_stats;
   // Called before the front end learns how CMD has ended.
   std::function<void(const FrontMessage&)> on_end;
+  // Completes the report on the frozen job's streams.
+  std::function<void(checkpoint::SettledStreams&)> on_settled;
+  // Sees the supervisor's messages for the user.
+  std::function<void(std::string_view)> on_message;
   // Called after each completed checkpoint.
   std::function<void()> on_saved;
   // Borrowed; null if stdin is a terminal.
@@ -118,6 +122,8 @@ class Relay {
   // Reports CMD's exit, or answers kSettle, once pending output has been
   // written.
   void Forward();
+  // Sets `due_` to all that the job has written so far.
+  void ExpediteOutput();
   void SendSettled(std::int32_t number);
   void OnInput(std::string_view input);
   void Suspend();

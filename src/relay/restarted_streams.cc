@@ -77,22 +77,9 @@ Status ResumeWithoutFile(const Manifest& manifest, const Stream& stream,
                    stream.path(), why.message);
 }
 
-// Reads at most as much as a log can plausibly have grown.
-Result<std::string> ReadTail(const Stream& stream) {
-  constexpr std::uint64_t kMaxTailBytes = std::uint64_t{64} << 20;
-  const std::uint64_t from = SavedSizeOf(stream);
-  SSI_ASSIGN(const UniqueFd file, Open(stream.path(), O_RDONLY | O_NONBLOCK));
-  SSI_ASSIGN(const FileStat look, StatFile(file.get()));
-  std::string tail(std::min(kMaxTailBytes, std::max(look.size, from) - from),
-                   '\0');
-  ::lseek(file.get(), static_cast<off_t>(from), SEEK_SET);
-  SSI_TRY(ReadAll(file.get(), tail.data(), tail.size()));
-  return tail;
-}
-
 // Seeks to the job's offset and returns whether the file was truncated. The
 // front end may share the open file, and then continues there too.
-Result<bool> SeekToSavedOffset(const Stream& stream, bool is_others) {
+Result<bool> SeekToSavedOffset(const Stream& stream) {
   struct stat info {};
   if (::fstat(stream.fd(), &info) != 0) {
     return FailErrno(errno, "{}", stream.path());
@@ -101,10 +88,8 @@ Result<bool> SeekToSavedOffset(const Stream& stream, bool is_others) {
   const off_t there = info.st_size;
   const auto length = static_cast<off_t>(stream.length());
   const auto size = static_cast<off_t>(SavedSizeOf(stream));
-  const bool cuts = stream.fd() != STDIN_FILENO && !is_others;
-  const off_t at = is_others && stream.fd() != STDIN_FILENO ? there
-                   : length > size                          ? length
-                                   : std::min(length, there);
+  const bool cuts = stream.fd() != STDIN_FILENO;
+  const off_t at = length > size ? length : std::min(length, there);
   if ((cuts && ::ftruncate(stream.fd(), std::min(size, there)) != 0) ||
       ::lseek(stream.fd(), at, SEEK_SET) < 0) {
     return FailErrno(errno, "seek in {}", stream.path());
@@ -114,8 +99,7 @@ Result<bool> SeekToSavedOffset(const Stream& stream, bool is_others) {
 
 // Like SeekToSavedOffset, but also handles reopening and redirection elsewhere.
 Result<bool> ResumeStreamFile(const Manifest& manifest, const Stream& stream,
-                              const checkpoint::OtherWriters& others,
-                              const OutputTails& logs,
+                              const std::set<std::string>& at_end,
                               const NoticePrinter& say) {
   if (stream.path().empty()) {
     const bool is_missed =
@@ -133,7 +117,7 @@ Result<bool> ResumeStreamFile(const Manifest& manifest, const Stream& stream,
           stream.fd() == STDIN_FILENO &&
           checkpoint::Streams::IsFile(STDIN_FILENO) &&
           StatFile(STDIN_FILENO).value_or(FileStat()).size == stream.size();
-      return is_copy ? SeekToSavedOffset(stream, false) : false;
+      return is_copy ? SeekToSavedOffset(stream) : false;
     }
     const std::string directory =
         std::filesystem::path(stream.path()).parent_path();
@@ -149,13 +133,13 @@ Result<bool> ResumeStreamFile(const Manifest& manifest, const Stream& stream,
     }
     ::dup2(file->get(), stream.fd());
   }
-  const bool is_others = others.NonAncestorsWriteTo(stream.path());
-  if (is_others && stream.fd() != STDIN_FILENO) {
-    say(fmt::format(
-        "{} is left unchanged, because other programs also write to it",
-        stream.path()));
+  if (stream.fd() == STDIN_FILENO || !at_end.contains(stream.path())) {
+    return SeekToSavedOffset(stream);
   }
-  return SeekToSavedOffset(stream, is_others || logs.contains(stream.path()));
+  if (::lseek(stream.fd(), 0, SEEK_END) < 0) {
+    return FailErrno(errno, "seek in {}", stream.path());
+  }
+  return false;
 }
 
 }  // namespace
@@ -236,44 +220,14 @@ OutputAction ChooseOutputAction(const Manifest& manifest,
              : OutputAction::kNone;
 }
 
-Result<OutputTails> SecureTails(const Manifest& manifest,
-                                const checkpoint::Settings& settings,
-                                const checkpoint::OtherWriters& others,
-                                checkpoint::RollbackBackup& aside) {
-  OutputTails logs;
-  for (const Stream& stream : ResumedOutputs(manifest)) {
-    const auto file = StatFile(stream.path());
-    if (!file && file.error().sys_errno != ENOENT) {
-      return std::unexpected(file.error());
-    }
-    if (!file || file->size <= SavedSizeOf(stream) ||
-        others.NonAncestorsWriteTo(stream.path())) {
-      continue;
-    }
-    SSI_ASSIGN(std::string tail, ReadTail(stream));
-    // A file is not a log if it is binary or the job has seeked backwards in
-    // it.
-    const bool is_at_end =
-        (stream.flags() & O_APPEND) != 0 || stream.length() >= stream.size();
-    if (is_at_end && !tail.contains('\0') &&
-        std::ranges::count(settings.shared_logs(), stream.path()) > 0) {
-      logs[stream.path()] = std::move(tail);
-    } else {
-      SSI_TRY(aside.CopyPart(stream.path(), SavedSizeOf(stream), file->size));
-    }
-  }
-  return logs;
-}
-
 Result<checkpoint::Streams::FdFlags> ResumeStreamFiles(
-    const Manifest& manifest, int first_fd,
-    const checkpoint::OtherWriters& others, const OutputTails& logs,
+    const Manifest& manifest, int first_fd, const std::set<std::string>& at_end,
     const NoticePrinter& say) {
   checkpoint::Streams::FdFlags cut{};
   for (const auto& stream : manifest.streams()) {
     if (stream.fd() >= first_fd && stream.fd() <= STDERR_FILENO) {
       SSI_ASSIGN(cut.at(static_cast<std::size_t>(stream.fd())),
-                 ResumeStreamFile(manifest, stream, others, logs, say));
+                 ResumeStreamFile(manifest, stream, at_end, say));
     }
   }
   return cut;

@@ -5,14 +5,13 @@
 #define SSI_RELAY_RESTARTED_STREAMS_H_
 
 #include <functional>
-#include <map>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "base/result.h"
 #include "checkpoint/files/job_files.h"
 #include "checkpoint/files/other_writers.h"
-#include "checkpoint/files/rollback_backup.h"
 #include "checkpoint/manifest.pb.h"
 #include "checkpoint/streams/streams.h"
 
@@ -45,22 +44,11 @@ OutputAction ChooseOutputAction(const checkpoint::Manifest& manifest,
                                 const checkpoint::Difference& difference,
                                 const checkpoint::OtherWriters& others);
 
-// The data appended to output files since the checkpoint, by path.
-using OutputTails = std::map<std::string, std::string>;
-// Returns the tails of shared logs (shared_log.h). Copies the other tails,
-// which are about to be truncated, to `aside`.
-Result<OutputTails> SecureTails(const checkpoint::Manifest& manifest,
-                                const checkpoint::Settings& settings,
-                                const checkpoint::OtherWriters& others,
-                                checkpoint::RollbackBackup& aside);
-
 // Installs the files as the relay's fds `first_fd` to 2. Returns which outputs
-// were truncated to their checkpointed size; `logs` and files that others have
-// open for writing are not.
+// were truncated to their checkpointed size; those in `at_end` are not.
 Result<checkpoint::Streams::FdFlags> ResumeStreamFiles(
     const checkpoint::Manifest& manifest, int first_fd,
-    const checkpoint::OtherWriters& others, const OutputTails& logs,
-    const NoticePrinter& say);
+    const std::set<std::string>& at_end, const NoticePrinter& say);
 
 // Whether the job's unread input must be replayed from the checkpoint.
 bool NeedsSavedInput(const checkpoint::Manifest& manifest);

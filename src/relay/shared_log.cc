@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "checkpoint/files/other_writers.h"
+#include "checkpoint/files/saved_outputs.h"
 #include "checkpoint/streams/streams.h"
 #include "fs/file_stat.h"
 
@@ -29,6 +30,18 @@ void NoteSharedLogs(const checkpoint::Manifest& last,
       settings.add_shared_logs(path);
     }
   }
+}
+
+Result<std::string> ReadTail(const checkpoint::Stream& stream) {
+  constexpr std::uint64_t kMaxTailBytes = std::uint64_t{64} << 20;
+  const std::uint64_t from = SavedSizeOf(stream);
+  SSI_ASSIGN(const UniqueFd file, Open(stream.path(), O_RDONLY | O_NONBLOCK));
+  SSI_ASSIGN(const FileStat look, StatFile(file.get()));
+  std::string tail(std::min(kMaxTailBytes, std::max(look.size, from) - from),
+                   '\0');
+  ::lseek(file.get(), static_cast<off_t>(from), SEEK_SET);
+  SSI_TRY(ReadAll(file.get(), tail.data(), tail.size()));
+  return tail;
 }
 
 std::size_t RepeatedLines::operator()(std::string_view output) {

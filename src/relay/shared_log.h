@@ -1,7 +1,7 @@
 // Handles an output file that the job's script or other programs also write to.
-// A restart cannot tell who wrote the lines added since the checkpoint, so it
-// does not truncate the file, and suppresses the lines that the job repeats.
-// Used by Generations.
+// Without an undo log, a restart cannot tell who wrote the lines added since
+// the checkpoint, so it does not truncate the file, and suppresses the lines
+// that the job repeats. Used by Generations and OutputFiles.
 #ifndef SSI_RELAY_SHARED_LOG_H_
 #define SSI_RELAY_SHARED_LOG_H_
 
@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/result.h"
 #include "checkpoint/manifest.pb.h"
 
 namespace ssi {
@@ -17,6 +18,9 @@ namespace ssi {
 // `last` is the manifest that the job resumes from, or an empty one.
 void NoteSharedLogs(const checkpoint::Manifest& last,
                     checkpoint::Settings& settings);
+
+// Returns what follows the saved output, up to the plausible growth of a log.
+Result<std::string> ReadTail(const checkpoint::Stream& stream);
 
 // Matches the job's output against the log's tail, in order, up to the first
 // line that is missing. Pure.

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <cstring>
 
 #include "checkpoint/store/directories.h"
 
@@ -17,6 +18,8 @@ namespace ssi::checkpoint {
 namespace {
 
 constexpr std::size_t kMaxPumpRead = std::size_t{64} << 10;
+constexpr std::size_t kMaxBatchBytes = std::size_t{8} << 20;
+constexpr Nanos kLineEndTimeout = std::chrono::milliseconds(50);
 
 short EventsOf(int fd, short events) {
   pollfd wait{fd, events, 0};
@@ -48,13 +51,21 @@ std::size_t MaxWriteSize(int fd) {
 
 }  // namespace
 
+Result<std::size_t> WriteOnce(int fd, std::string_view data) {
+  const ssize_t size = ::write(fd, data.data(), data.size());
+  if (size < 0) {
+    return FailErrno(errno, "write");
+  }
+  return static_cast<std::size_t>(size);
+}
+
 Pump::Pump(UniqueFd from, UniqueFd to)
     : from_(std::move(from)),
       to_(NonBlocking(std::move(to))),
       max_write_(MaxWriteSize(to_.get())) {}
 
 void Pump::AddTo(std::vector<pollfd>& waits, bool reads) const {
-  if (!text_.empty()) {
+  if (!text_.empty() && !HoldsBack()) {
     waits.push_back({to_.get(), POLLOUT, 0});
   } else if (from_.valid()) {
     waits.push_back({to_.get(), 0, 0});  // detects a closed reader
@@ -65,6 +76,10 @@ void Pump::AddTo(std::vector<pollfd>& waits, bool reads) const {
 }
 
 void Pump::Run(bool reads) {
+  if (sink) {
+    RunSink();
+    return;
+  }
   if (text_.empty() && from_.valid()) {
     if (EventsOf(to_.get(), 0) != 0) {  // POLLERR or POLLHUP
       GiveUp();
@@ -73,22 +88,57 @@ void Pump::Run(bool reads) {
     }
   }
   while (!text_.empty() && EventsOf(to_.get(), POLLOUT) != 0) {
-    Write();
+    Write(max_write_);
   }
+}
+
+void Pump::RunSink() {
+  if (text_.empty()) {
+    held_since_ = SystemClock().Monotonic();
+  }
+  const std::uint64_t due = Due();
+  while (from_.valid() && read_ <= due && EventsOf(from_.get(), POLLIN) != 0) {
+    Read();
+  }
+  if (const std::size_t size = NextBatchSize(); size > 0) {
+    Write(size);
+    held_since_ = SystemClock().Monotonic();
+  }
+}
+
+std::size_t Pump::NextBatchSize() const {
+  if (!HoldsBack()) {
+    return text_.size();
+  }
+  const bool is_full = text_.size() >= kMaxBatchBytes;
+  const auto* newline =
+      static_cast<const char*>(::memrchr(text_.data(), '\n', text_.size()));
+  const bool is_ready =
+      newline != nullptr ||
+      SystemClock().Monotonic() - held_since_ >= kLineEndTimeout;
+  if (!is_full && !(is_ready && sink->admit())) {
+    return 0;
+  }
+  return newline != nullptr
+             ? static_cast<std::size_t>(newline + 1 - text_.data())
+             : text_.size();
 }
 
 void Pump::Read() {
   std::array<char, kMaxPumpRead> buffer;
   ssize_t size = ::read(from_.get(), buffer.data(), buffer.size());
   if (size > 0) {
-    text_.assign(buffer.data(), static_cast<std::size_t>(size));
-    DropReplayed();
-    if (on_read && !text_.empty()) {
-      on_read(text_);
+    read_ += static_cast<std::uint64_t>(size);
+    const std::string_view data =
+        DropReplayed({buffer.data(), static_cast<std::size_t>(size)});
+    if (on_read && !data.empty()) {
+      on_read(data);
     }
-    const std::size_t skipped = skip ? skip(text_) : 0;
-    text_.erase(0, skipped);
-    written_ += skipped;
+    if (sink) {
+      text_ += sink->filter(data);
+    } else {
+      text_ += data;
+    }
   } else if (size == 0 || (errno != EINTR && errno != EAGAIN)) {
     // A terminal whose other side is closed returns EIO.
     from_.Reset();
@@ -96,30 +146,29 @@ void Pump::Read() {
   }
 }
 
-void Pump::DropReplayed() {
+std::string_view Pump::DropReplayed(std::string_view data) {
   const std::string_view before = left_out();
-  auto [end, unused] =
-      std::mismatch(text_.begin(), text_.end(), before.begin(), before.end());
-  const auto same = static_cast<std::size_t>(end - text_.begin());
+  const auto same = static_cast<std::size_t>(
+      std::ranges::mismatch(data, before).in1 - data.begin());
   replayed_ += same;
-  if (same < text_.size() && same < before.size()) {
+  if (same < data.size() && same < before.size()) {
     SuppressReplay("");
     differs_ = true;
   }
-  text_.erase(0, same);
-  written_ += same;
+  return data.substr(same);
 }
 
-void Pump::Write() {
-  ssize_t size =
-      ::write(to_.get(), text_.data(), std::min(text_.size(), max_write_));
-  if (size >= 0) {
-    written_ += static_cast<std::uint64_t>(size);
-    text_.erase(0, static_cast<std::size_t>(size));
+void Pump::Write(std::size_t size) {
+  const std::string_view data = std::string_view(text_).substr(0, size);
+  const auto count =
+      sink ? sink->write(to_.get(), data) : WriteOnce(to_.get(), data);
+  if (count) {
+    text_.erase(0, *count);
     CloseIfDone();
-  } else if (errno != EINTR && errno != EAGAIN) {
-    if (errno != EPIPE) {
-      failure_ = SystemError(errno, "write");
+  } else if (const int error = count.error().sys_errno;
+             error != EINTR && error != EAGAIN) {
+    if (error != EPIPE) {
+      failure_ = count.error();
     }
     GiveUp();
   }
@@ -127,6 +176,7 @@ void Pump::Write() {
 
 void Pump::Precede(const std::string& text, bool alone) {
   text_.insert(0, text);
+  read_ += text.size();
   if (alone) {
     from_.Reset();
     CloseIfDone();
@@ -149,6 +199,7 @@ void Pump::CloseIfDone() {
 }
 
 void Pump::GiveUp() {
+  read_ = written();
   text_.clear();
   from_.Reset();
   to_.Reset();
@@ -159,8 +210,7 @@ std::uint64_t Pump::Due() const {
   if (from_.valid() && EventsOf(from_.get(), POLLIN) != 0) {
     (void)::ioctl(from_.get(), FIONREAD, &waiting);
   }
-  return written_ + text_.size() +
-         static_cast<std::uint64_t>(std::max(waiting, 0));
+  return read_ + static_cast<std::uint64_t>(std::max(waiting, 0));
 }
 
 }  // namespace ssi::checkpoint

@@ -5,6 +5,7 @@
 
 #include <poll.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -13,10 +14,23 @@
 #include <utility>
 #include <vector>
 
+#include "base/clock.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
 
 namespace ssi::checkpoint {
+
+// Calls write(2), and returns its count.
+Result<std::size_t> WriteOnce(int fd, std::string_view data);
+
+// Writes to a regular file on behalf of a Pump.
+struct FileSink {
+  // Returns what is to be written in place of the data read.
+  std::function<std::string(std::string_view)> filter;
+  // Returns false to have more data collected first, if it can wait.
+  std::function<bool()> admit;
+  std::function<Result<std::size_t>(int fd, std::string_view)> write;
+};
 
 // Other programs share the open files, so O_NONBLOCK is not set on them; only
 // reads and writes that cannot block are issued.
@@ -44,8 +58,16 @@ class Pump {
 
   // written() is the total so far; Due() is its value once all currently
   // available data has been written.
-  [[nodiscard]] std::uint64_t written() const { return written_; }
+  [[nodiscard]] std::uint64_t written() const {
+    return read_ - std::min<std::uint64_t>(read_, text_.size());
+  }
   [[nodiscard]] std::uint64_t Due() const;
+  // Holds back none of the data that is available now.
+  void Expedite() { expedited_ = Due(); }
+  // Whether Run() must be called again soon, even without an event.
+  [[nodiscard]] bool HoldsBack() const {
+    return sink && !text_.empty() && from_.valid() && written() >= expedited_;
+  }
 
   // Borrowed; -1 once closed.
   [[nodiscard]] int from() const { return from_.get(); }
@@ -67,16 +89,19 @@ class Pump {
   // Writes `text` before any further input. If `alone`, closes the source.
   void Precede(const std::string& text, bool alone);
 
-  // Returns how many leading bytes of the data read are to be dropped.
-  std::function<std::size_t(std::string_view)> skip;
+  // With a sink, the start of a line briefly waits for its end, so that other
+  // writers of the file do not get in between.
+  std::optional<FileSink> sink;
   // Receives all data that SuppressReplay does not suppress, before it is
   // written.
   std::function<void(std::string_view)> on_read;
 
  private:
   void Read();
-  void DropReplayed();
-  void Write();
+  std::string_view DropReplayed(std::string_view data);
+  void RunSink();
+  [[nodiscard]] std::size_t NextBatchSize() const;
+  void Write(std::size_t size);
   void CloseIfDone();
 
   UniqueFd from_;
@@ -86,7 +111,9 @@ class Pump {
   std::string left_out_;
   std::size_t replayed_ = 0;  // bytes of left_out_ matched
   bool differs_ = false;
-  std::uint64_t written_ = 0;
+  std::uint64_t read_ = 0;
+  std::uint64_t expedited_ = 0;
+  Nanos held_since_{};
   std::optional<Error> failure_;
 };
 

@@ -61,6 +61,7 @@ void SaveStreams(HostPid root, const StoppedStreams& now, Manifest& manifest) {
       }
     }
   }
+  manifest.set_output_segment(now.streams.output_segment);
   manifest.set_unread_input(now.unread_input);
   manifest.set_input_ended(now.streams.input_ended);
   if (const auto& taken = now.streams.taken) {

@@ -82,6 +82,9 @@ std::string ToText(const SettledStreams& streams) {
                         file.flags, file.is_shared, file.path) +
             '\0';
   }
+  if (streams.output_segment != 0) {
+    text += fmt::format("#{}", streams.output_segment) + '\0';
+  }
   return streams.shared_pipe.empty() ? text : text + streams.shared_pipe + '\0';
 }
 
@@ -103,6 +106,11 @@ Result<SettledStreams> ParseSettledStreams(std::string_view text) {
     auto line = Take(text, '\0');
     if (line.starts_with('/')) {
       streams.shared_pipe = line;
+      continue;
+    }
+    if (line.starts_with('#')) {
+      streams.output_segment =
+          ParseNumber<unsigned>(line.substr(1)).value_or(0);
       continue;
     }
     auto stream = ParseNumber<int>(Take(line, ' '));

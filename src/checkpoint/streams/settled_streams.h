@@ -46,6 +46,7 @@ struct SettledStreams {
   std::optional<TakenInput> taken{};
   // A named pipe of the job that a process outside of it has open too.
   std::string shared_pipe{};
+  unsigned output_segment = 0;  // see Manifest
 
   bool operator==(const SettledStreams&) const = default;
 };
