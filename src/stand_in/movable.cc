@@ -24,6 +24,7 @@
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"
 #include "process/procfs/threads.h"
+#include "process/tracing/shared_tracer.h"
 #include "stand_in/yama.h"
 
 namespace ssi {
@@ -68,15 +69,19 @@ std::optional<std::string> WhyStatusForbids(HostPid thread,
                                             std::string_view status,
                                             const Baseline& baseline,
                                             bool traced_by_us) {
-  if (StatusField(status, "State").starts_with('T')) {
+  const bool is_held = IsHeldBySharedTracer(thread);
+  if (is_held ? IsGroupStopped(thread)
+              : StatusField(status, "State").starts_with('T')) {
     return "it is stopped";
   }
   auto tracer = StatusNumber(status, "TracerPid").value_or(0);
-  if (tracer != 0 && !traced_by_us) {
+  if (tracer != 0 && !traced_by_us && !is_held) {
     return fmt::format("it is traced by process {}", tracer);
   }
   auto filters = StatusNumber(status, "Seccomp_filters").value_or(0);
-  if (filters > baseline.seccomp_filters) {
+  const SharedTracer* shared = SharedTracer::Current();
+  if (filters > baseline.seccomp_filters &&
+      (shared == nullptr || shared->HasOwnFilter(thread))) {
     return "it has a seccomp filter of its own";
   }
   if (StatusNumber(status, "Seccomp") == 1) {

@@ -7,6 +7,7 @@
 #include "process/descriptors/file_kind.h"
 #include "process/descriptors/socket_state.h"
 #include "process/kernel.h"
+#include "process/memory/memory.h"
 #include "supervisor/call_table.h"
 #include "supervisor/process_memory.h"
 #include "supervisor/transfers.h"
@@ -45,6 +46,15 @@ Status KeepEintr(const Tracee& tracee) {
 std::optional<PendingCall> FindPartialTransfer(HostPid thread,
                                                const Registers& registers) {
   if (!registers.InCall() || registers.result() <= 0) {
+    return std::nullopt;
+  }
+  // A thread can stop again after its call was rewound for a restart. The
+  // result register then holds the call's number.
+  constexpr std::uint16_t kSyscallOpcode = 0x050f;
+  if (static_cast<std::uint64_t>(registers.result()) ==
+          registers.call_number() &&
+      ReadObject<std::uint16_t>(thread, registers.ip()).value_or(0) ==
+          kSyscallOpcode) {
     return std::nullopt;
   }
   ProcessMemory memory(thread);

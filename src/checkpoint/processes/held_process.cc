@@ -27,16 +27,6 @@ constexpr std::chrono::seconds kRestopTimeout{1};
 // Sleeping beats yielding, which on a busy machine waits for other tasks.
 constexpr std::chrono::microseconds kHeldPollInterval{20};
 
-Result<RemoteAddr> SyscallInstructionOf(HostPid pid) {
-  SSI_ASSIGN(auto areas, ReadVmaRanges(pid));
-  for (const auto& area : areas) {
-    if (area.kind == Vma::Kind::kVdso) {
-      return FindSyscallInstruction(pid, area.start, area.end);
-    }
-  }
-  return Fail(ErrorCode::kUnsupported, "process {} has no vdso", Raw(pid));
-}
-
 std::uint64_t AsArgument(int value) {
   return static_cast<std::uint64_t>(value);
 }
@@ -49,7 +39,7 @@ Result<std::unique_ptr<HeldProcess>> HeldProcess::Hold(HostPid pid) {
 
 Result<std::unique_ptr<HeldProcess>> HeldProcess::HoldThread(HostPid thread) {
   Tracee tracee(thread);
-  SSI_ASSIGN(RemoteAddr instruction, SyscallInstructionOf(tracee.pid()));
+  SSI_ASSIGN(RemoteAddr instruction, FindSyscallInstruction(tracee.pid()));
   SSI_TRY(tracee.Seize(PTRACE_O_TRACESYSGOOD));
   auto stop = tracee.Wait();
   // CRIU detaches from a restored process with its SIGSTOP still pending.

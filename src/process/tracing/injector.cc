@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "process/memory/memory.h"
+#include "process/memory/vmas.h"
 #include "process/signals/signal_queues.h"
 #include "process/tracing/abort_rseq.h"
 #include "process/tracing/signal_requeue.h"
@@ -190,6 +191,16 @@ std::uint64_t Injector::KeepBlocked() {
     StopAgain(tracee_.pid());
   }
   return mask_;
+}
+
+Result<RemoteAddr> FindSyscallInstruction(HostPid pid) {
+  SSI_ASSIGN(auto areas, ReadVmaRanges(pid));
+  for (const auto& area : areas) {
+    if (area.kind == Vma::Kind::kVdso) {
+      return FindSyscallInstruction(pid, area.start, area.end);
+    }
+  }
+  return Fail(ErrorCode::kUnsupported, "process {} has no vdso", Raw(pid));
 }
 
 Result<RemoteAddr> FindSyscallInstruction(HostPid pid, std::uint64_t vdso_start,

@@ -75,6 +75,7 @@ class Injector {
 };
 
 // Finds a `syscall` instruction in a process's vdso.
+Result<RemoteAddr> FindSyscallInstruction(HostPid pid);
 Result<RemoteAddr> FindSyscallInstruction(HostPid pid, std::uint64_t vdso_start,
                                           std::uint64_t vdso_end);
 

@@ -10,7 +10,10 @@
 #include <cerrno>
 
 #include "process/memory/memory.h"
+#include "process/procfs/proc_files.h"
+#include "process/procfs/status_text.h"
 #include "process/signals/signal_queues.h"
+#include "process/tracing/shared_tracer.h"
 
 namespace ssi {
 
@@ -30,6 +33,11 @@ std::uint64_t PointerValue(const void* pointer) {
 
 Status Do(const char* name, int request, HostPid pid, std::uint64_t address,
           std::uint64_t data) {
+  if (SharedTracer* shared = SharedTracer::Current()) {
+    if (auto handled = shared->Request(request, pid, data)) {
+      return *std::move(handled);
+    }
+  }
   if (Ptrace(request, pid, address, data) != 0) {
     return FailErrno(errno, "ptrace {} of {}", name, Raw(pid));
   }
@@ -39,8 +47,25 @@ Status Do(const char* name, int request, HostPid pid, std::uint64_t address,
 // For a stop, waitid's si_status is the upper part of waitpid's status: event
 // and signal.
 Stop StopOf(const siginfo_t& info) {
+  if (info.si_code == CLD_EXITED) {
+    return Stop{Stop::Kind::kExited, info.si_status, info.si_status << 8};
+  }
+  if (info.si_code == CLD_KILLED || info.si_code == CLD_DUMPED) {
+    return Stop{Stop::Kind::kKilled, info.si_status, info.si_status};
+  }
   constexpr int kStopped = 0x7f;
   return DecodeWaitStatus((info.si_status << 8) | kStopped);
+}
+
+// Ptrace stops are reported whatever the flags.
+Result<std::optional<Stop>> PeekAt(HostPid pid, int flags) {
+  siginfo_t info{};
+  if (::waitid(P_PID, static_cast<id_t>(Raw(pid)), &info,
+               WEXITED | WNOWAIT | __WALL | flags) != 0 &&
+      errno != EINTR) {
+    return FailErrno(errno == ECHILD ? ESRCH : errno, "wait for {}", Raw(pid));
+  }
+  return info.si_pid == 0 ? std::nullopt : std::optional(StopOf(info));
 }
 
 // Larger than every XSAVE area of today (AMX: 11 KiB).
@@ -74,31 +99,50 @@ Status Tracee::SetOptions(unsigned long options) const {
   return Do("SETOPTIONS", PTRACE_SETOPTIONS, pid_, 0, options);
 }
 
-Result<std::optional<Stop>> Tracee::TakeStop(int extra_flags) const {
-  siginfo_t info{};
-  auto id = static_cast<id_t>(Raw(pid_));
-  int looked = ::waitid(P_PID, id, &info,
-                        WEXITED | WSTOPPED | WNOWAIT | __WALL | extra_flags);
-  if (looked != 0) {
-    if (errno == EINTR) {
-      return std::nullopt;
+Result<Stop> Tracee::Peek() const {
+  for (;;) {
+    SSI_ASSIGN(const auto stop, PeekAt(pid_, 0));
+    if (stop) {
+      return *stop;
     }
-    return FailErrno(errno == ECHILD ? ESRCH : errno, "wait for {}", Raw(pid_));
   }
-  if (info.si_pid == 0) {
+}
+
+Result<std::optional<Stop>> Tracee::PeekNow() const {
+  return PeekAt(pid_, WNOHANG);
+}
+
+std::optional<std::pair<HostPid, Stop>> PeekAnyChild() {
+  siginfo_t info{};
+  ::waitid(P_ALL, 0, &info, WEXITED | WNOWAIT | __WALL | WNOHANG);
+  return info.si_pid == 0
+             ? std::nullopt
+             : std::optional(std::pair(HostPid{info.si_pid}, StopOf(info)));
+}
+
+bool IsTracedByThisThread(HostPid thread) {
+  return StatusNumber(ReadStatus(thread), "TracerPid") ==
+         static_cast<std::uint64_t>(::gettid());
+}
+
+Result<std::optional<Stop>> Tracee::TakeStop(int extra_flags) const {
+  SharedTracer* shared = SharedTracer::Current();
+  if (shared != nullptr && !shared->BeginWait(pid_)) {
+    return FailErrno(ESRCH, "wait for {}", Raw(pid_));
+  }
+  SSI_ASSIGN(const auto stop, PeekAt(pid_, WSTOPPED | extra_flags));
+  if (!stop || (shared != nullptr && shared->Intercept(pid_, *stop))) {
     return std::nullopt;
   }
-  if (info.si_code == CLD_EXITED) {
-    return Stop{Stop::Kind::kExited, info.si_status, info.si_status << 8};
-  }
-  if (info.si_code == CLD_KILLED || info.si_code == CLD_DUMPED) {
-    return Stop{Stop::Kind::kKilled, info.si_status, info.si_status};
+  if (stop->Dead()) {
+    return stop;
   }
   // PTRACE_EVENT_EXIT counts as an exit, and likewise is not consumed here.
-  if (Stop stop = StopOf(info); stop.kind == Stop::Kind::kExiting) {
-    return Stop{Stop::Kind::kExited, 0, stop.raw};
+  if (stop->kind == Stop::Kind::kExiting) {
+    return Stop{Stop::Kind::kExited, 0, stop->raw};
   }
-  info = {};
+  siginfo_t info{};
+  const auto id = static_cast<id_t>(Raw(pid_));
   if (::waitid(P_PID, id, &info, WSTOPPED | __WALL | WNOHANG) != 0 ||
       info.si_pid == 0) {
     return std::nullopt;  // killed in between: poll again
@@ -108,7 +152,10 @@ Result<std::optional<Stop>> Tracee::TakeStop(int extra_flags) const {
 
 Result<Stop> Tracee::Wait() const {
   for (;;) {
-    SSI_ASSIGN(auto stop, TakeStop(0));
+    // It may depend on other threads that the shared tracer must resume.
+    SSI_ASSIGN(auto stop, SharedTracer::Current() != nullptr
+                              ? WaitFor(std::chrono::seconds(1))
+                              : TakeStop(0));
     if (stop) {
       return *stop;
     }
@@ -143,6 +190,10 @@ Result<std::optional<Stop>> Tracee::WaitFor(
     if (passed >= limit) {
       give_back();
       return std::nullopt;
+    }
+    // Most stops come at once, and polling all threads takes longer.
+    if (passed > std::chrono::milliseconds(1)) {
+      PollSharedTracer();
     }
     auto left = limit - passed;
     // A SIGCHLD can merge with an earlier one that is still pending, so poll at

@@ -47,6 +47,11 @@ class Tracee {
   // which must then check all children.
   Result<std::optional<Stop>> WaitFor(std::chrono::nanoseconds limit) const;
 
+  // These leave the stop to be reported again, and tell an exit stop from an
+  // exit.
+  Result<Stop> Peek() const;
+  Result<std::optional<Stop>> PeekNow() const;
+
   Result<Registers> GetRegisters() const;
   Status SetRegisters(const Registers& registers) const;
   // The XSAVE area as NT_X86_XSTATE gives it: x87, SSE, AVX, AVX-512, PKRU.
@@ -72,6 +77,11 @@ class Tracee {
 
   HostPid pid_;
 };
+
+// Like Tracee::PeekNow(), for the ptrace stops and exits of all children.
+std::optional<std::pair<HostPid, Stop>> PeekAnyChild();
+
+bool IsTracedByThisThread(HostPid thread);
 
 // All signals except SIGTRAP, which our steps and breakpoints raise. If it were
 // blocked, the kernel would reset the program's action for it in order to force

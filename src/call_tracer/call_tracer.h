@@ -1,0 +1,135 @@
+// Traces all threads of a job, and reports the system calls that change files
+// before they run (trapped_calls.h). Used by the home supervisor for the undo
+// log.
+//
+// It uses SECCOMP_RET_TRACE, since a user notification fails with EINTR if a
+// signal arrives. Such a call fails with ENOSYS without a tracer, so a thread
+// is never detached while it can run: deputies and checkpoints borrow it
+// (shared_tracer.h). A guest's forwarded calls are trapped in its stand-in.
+#ifndef SSI_CALL_TRACER_CALL_TRACER_H_
+#define SSI_CALL_TRACER_CALL_TRACER_H_
+
+#include <deque>
+#include <map>
+
+#include "base/loop.h"
+#include "call_tracer/file_change.h"
+#include "call_tracer/notified_calls.h"
+#include "process/tracing/shared_tracer.h"
+#include "process/tracing/tracee.h"
+#include "stand_in/held_wait.h"
+
+namespace ssi {
+
+// Owner:      the home supervisor, until it exits. That kills the job.
+// Threads:    event loop thread only, which must call Poll() after each
+// SIGCHLD. Invariants: the exits of the supervisor's own children are not
+// reaped here. Errors:     ptrace requests fail only for a killed thread, whose
+// exit follows.
+class CallTracer final : public SharedTracer {
+ public:
+  CallTracer(Loop& loop, FileChangeObserver& observer);
+
+  // Traces a process that is stopped by SIGSTOP, and all its future threads and
+  // children. Call it again to watch more fds.
+  Status Attach(HostPid process, WatchedFds watched);
+
+  void Poll() override;
+  // Whether the last Poll() has left an exit or a stop for others to wait for.
+  [[nodiscard]] bool has_other_events() const { return has_other_events_; }
+
+  std::optional<Status> Request(int request, HostPid thread,
+                                std::uint64_t data) override;
+  bool BeginWait(HostPid thread) override;
+  bool Intercept(HostPid thread, const Stop& stop) override;
+  [[nodiscard]] bool Holds(HostPid thread) const override;
+  int StopSignalOf(HostPid thread) override;
+  [[nodiscard]] std::uint64_t AddedSleeps(HostPid thread) const override;
+  [[nodiscard]] bool HasOwnFilter(HostPid thread) const override;
+  Status WithoutTracing(std::span<const HostPid> processes,
+                        const std::function<Status()>& action) override;
+
+ private:
+  using Verdict = FileChangeObserver::Verdict;
+
+  // For a lent thread, in addition to the borrower's options.
+  static constexpr unsigned long kNeededOptions =
+      PTRACE_O_EXITKILL | PTRACE_O_TRACESYSGOOD | PTRACE_O_TRACEEXEC |
+      PTRACE_O_TRACESECCOMP | PTRACE_O_TRACEFORK | PTRACE_O_TRACEVFORK |
+      PTRACE_O_TRACECLONE;
+  // Detached in its exit stop, a process ends as if it had never been traced.
+  static constexpr unsigned long kOptions = kNeededOptions | PTRACE_O_TRACEEXIT;
+
+  enum class State : std::uint8_t {
+    kRunning,
+    kListening,  // in a group-stop
+    kDeferred,   // in a seccomp stop, until the observer is ready
+    kFollowed,   // in a call whose result the observer awaits
+    kDead,       // its borrower reaps it
+  };
+  // What the borrower believes the kernel to have.
+  struct Loan {
+    unsigned long options = 0;
+    int resumed_by = PTRACE_CONT;
+    bool is_interrupted = false;
+  };
+  struct Thread {
+    explicit Thread(HostPid tid) : tracee(tid) {}
+    Tracee tracee;
+    State state = State::kRunning;
+    int stop_signal = 0;  // while kListening
+    std::optional<Loan> loan;
+    std::optional<HeldWait> wait;  // that an ignored signal has interrupted
+    // A tracer within the job waits for this thread until then.
+    std::optional<Nanos> wanted_until;
+    unsigned long options = 0;  // as last set
+    WatchedFds watched;         // at least these
+    std::uint64_t added_sleeps = 0;
+    bool has_own_filter = false;
+  };
+
+  // ---- call_tracer.cc: stops ----
+  Thread* Find(HostPid thread);
+  Thread& Add(HostPid thread);
+  Status SeizeAll(HostPid process);
+  static Status LeaveListening(Thread& thread);
+  std::optional<std::pair<HostPid, Stop>> NextEvent();
+  void PollThread(HostPid thread);
+  void PollPending();
+  // Returns false if the event is left for others.
+  bool Serve(HostPid tid, const Stop& stop);
+  bool OnDeath(HostPid tid);
+  void OnExec(HostPid tid);
+  void OnChild(const Thread& parent, const Stop& stop);
+  void OnOwnStop(Thread& thread, const Stop& stop);
+  static void HideWakeUp(Thread& thread, int& signal);
+  static void Resume(Thread& thread, int signal = 0);
+
+  // ---- call_tracer_calls.cc: trapped calls ----
+  void OnCall(Thread& thread);
+  Verdict Examine(HostPid thread, std::uint64_t nr, const CallArgs& args);
+  Verdict OnAttachRequest(HostPid target);
+  void FinishCall(Thread& thread, const Stop& stop);
+  void Watch(Thread& thread, WatchedFds fds);
+  void HandOver(Thread& thread);
+
+  // ---- call_tracer_loans.cc ----
+  static bool IsForBorrower(const Thread& thread, const Stop& stop);
+  [[nodiscard]] bool MayBeLent(HostPid child) const;
+  static Status UpdateOptions(Thread& thread);
+  Status EndLoan(Thread& thread, int signal);
+
+  FileChangeObserver& observer_;
+  std::map<HostPid, Thread> threads_;
+  std::deque<HostPid> deferred_;  // oldest first
+  NotifiedCalls notified_;
+  BusyPoll polling_;
+  Timer timer_;
+  // An untraced thread has installed a filter, which any other may inherit.
+  bool untraced_have_filters_ = false;
+  bool has_other_events_ = false;
+};
+
+}  // namespace ssi
+
+#endif  // SSI_CALL_TRACER_CALL_TRACER_H_

@@ -1,0 +1,161 @@
+// CallTracer: the calls that the filter traps.
+#include <sched.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "call_tracer/call_tracer.h"
+#include "call_tracer/inject_filter.h"
+#include "call_tracer/trapped_calls.h"
+#include "process/procfs/threads.h"
+
+namespace ssi {
+
+void CallTracer::OnCall(Thread& thread) {
+  const Tracee tracee = thread.tracee;
+  const State before = std::exchange(thread.state, State::kRunning);
+  const auto call = tracee.GetCallInfo();
+  if (!call || call->op != PTRACE_SYSCALL_INFO_SECCOMP) {
+    return;  // killed
+  }
+  // Only ssi's injected calls are single-stepped.
+  if (thread.loan && thread.loan->resumed_by == PTRACE_SINGLESTEP) {
+    Resume(thread);
+    return;
+  }
+  const std::uint64_t nr = call->seccomp.nr;
+  CallArgs args{};
+  std::copy_n(call->seccomp.args, args.size(), args.begin());
+  thread.watched.Add({static_cast<std::uint16_t>(call->seccomp.ret_data)});
+  if (nr == SYS_ptrace && args[0] == PTRACE_TRACEME && !thread.loan &&
+      !thread.has_own_filter) {
+    if (PostponeCall(tracee)) {
+      HandOver(thread);
+    }
+    return;
+  }
+  const Verdict verdict = Examine(tracee.pid(), nr, args);
+  if (verdict.action == Verdict::Action::kDefer) {
+    thread.state = State::kDeferred;
+    if (before != State::kDeferred) {
+      (void)tracee.WaitFor(Nanos(0));  // or the stop would be reported again
+      deferred_.push_back(tracee.pid());
+    }
+    return;
+  }
+  if (!thread.watched.Has(verdict.watch)) {
+    if (PostponeCall(tracee)) {
+      Watch(thread, verdict.watch);
+    }
+    return;  // it has a new stop to report
+  }
+  if (verdict.action == Verdict::Action::kFollow) {
+    thread.state = State::kFollowed;
+  } else if (verdict.action == Verdict::Action::kSkip || nr == SYS_clone) {
+    Registers registers = tracee.GetRegisters().value_or(Registers());
+    args[0] &= ~std::uint64_t{CLONE_UNTRACED};
+    nr == SYS_clone ? registers.SetArgs(args)
+                    : registers.SkipCall(verdict.result);
+    (void)tracee.SetRegisters(registers);
+  }
+  Resume(thread);
+}
+
+CallTracer::Verdict CallTracer::Examine(HostPid thread, std::uint64_t nr,
+                                        const CallArgs& args) {
+  if (const auto change = DecodeFileChange(thread, nr, args)) {
+    return observer_.Before(*change);
+  }
+  if (FindTrappedCall(nr, args) == nullptr) {
+    return {};
+  }
+  if (nr == SYS_ptrace && args[0] != PTRACE_TRACEME) {
+    return OnAttachRequest(HostPid{static_cast<pid_t>(args[1])});
+  }
+  if (nr == SYS_io_uring_enter) {
+    observer_.OnUnobservable(ReadThreadName(thread).value_or("a process") +
+                             " uses io_uring");
+  }
+  // Without a program, these calls only probe the kernel.
+  if ((nr == SYS_seccomp || nr == SYS_prctl) && args[2] != 0) {
+    for (const HostPid tid :
+         ThreadsOf(ProcessOf(thread)).value_or(std::vector{thread})) {
+      Thread* sibling = Find(tid);
+      (sibling != nullptr ? sibling->has_own_filter : untraced_have_filters_) =
+          true;
+    }
+    return {.watch =
+                WatchedFds::All()};  // its filter may forbid adding ours later
+  }
+  return {};
+}
+
+// A thread that stays lent, as a stand-in does, cannot be attached to.
+CallTracer::Verdict CallTracer::OnAttachRequest(HostPid target) {
+  Thread* thread = Find(target);
+  if (thread == nullptr || thread->has_own_filter) {
+    return {};
+  }
+  const Nanos now = SystemClock().Monotonic();
+  if (!thread->wanted_until) {
+    thread->wanted_until = now + std::chrono::seconds(10);
+    thread->wait.reset();
+    if (!thread->loan) {
+      (void)thread->tracee.Interrupt();
+    }
+  }
+  if (now < *thread->wanted_until) {
+    return {Verdict::Action::kDefer};
+  }
+  thread->wanted_until.reset();
+  return {};
+}
+
+// A thread that was killed in the call still has the result in its exit stop.
+void CallTracer::FinishCall(Thread& thread, const Stop& stop) {
+  thread.state = State::kRunning;
+  const auto registers = thread.tracee.GetRegisters();
+  const WatchedFds fds = observer_.After(
+      thread.tracee.pid(),
+      registers ? std::optional(registers->result()) : std::nullopt);
+  if (stop.kind == Stop::Kind::kSyscall) {
+    Watch(thread, fds);
+  }
+}
+
+void CallTracer::Watch(Thread& thread, WatchedFds fds) {
+  if (thread.watched.Has(fds)) {
+    return;
+  }
+  thread.watched.Add(fds);
+  const Status injected = InjectTraceFilter(thread.tracee, thread.watched);
+  if (!injected && injected.error().code != ErrorCode::kGone) {
+    observer_.OnUnobservable(injected.error().message);
+  }
+}
+
+// Leaves the thread to a tracer within the job.
+void CallTracer::HandOver(Thread& thread) {
+  const Tracee tracee = thread.tracee;
+  // Its siblings cannot add a common filter later.
+  Watch(thread, WatchedFds::All());
+  for (const HostPid tid :
+       ThreadsOf(ProcessOf(tracee.pid())).value_or(std::vector<HostPid>())) {
+    if (Thread* sibling = Find(tid)) {
+      sibling->watched = WatchedFds::All();
+    }
+  }
+  auto listener = InjectNotifyFilter(tracee);
+  if (listener) {
+    notified_.AddListener(*std::move(listener));
+  } else if (listener.error().sys_errno != EBUSY) {  // else it has one already
+    thread.has_own_filter = true;                    // prevents another attempt
+    thread.wanted_until.reset();
+    (void)tracee.Interrupt();
+    return;
+  }
+  if (tracee.Detach()) {
+    threads_.erase(tracee.pid());
+  }
+}
+
+}  // namespace ssi

@@ -1,0 +1,105 @@
+// A system call that changes files, decoded from a stopped thread's arguments,
+// and the interface through which CallTracer reports it.
+#ifndef SSI_CALL_TRACER_FILE_CHANGE_H_
+#define SSI_CALL_TRACER_FILE_CHANGE_H_
+
+#include <fcntl.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "process/memory/memory.h"
+#include "process/tracing/registers.h"
+
+namespace ssi {
+
+// The fds on which a process's writes are trapped. The last bit stands for all
+// higher fds too, so that the set fits into SECCOMP_RET_DATA.
+struct WatchedFds {
+  static constexpr int kLastBit = 15;
+  static constexpr WatchedFds All() { return {UINT16_MAX}; }
+  static constexpr WatchedFds Of(int fd) {
+    return {
+        static_cast<std::uint16_t>(fd < 0 ? 0 : 1U << std::min(fd, kLastBit))};
+  }
+  [[nodiscard]] bool Has(WatchedFds others) const {
+    return (others.bits & ~bits) == 0;
+  }
+  void Add(WatchedFds others) { bits |= others.bits; }
+
+  std::uint16_t bits = 0;
+};
+
+// A file as the *at calls name it. An empty path means `fd` itself.
+struct FileName {
+  int fd = AT_FDCWD;
+  std::string path{};
+  bool follows = false;  // a symbolic link in the last component
+};
+
+struct FileChange {
+  enum class Kind : std::uint8_t {
+    kOpen,    // up to kRename, these may change directory entries
+    kCreate,  // a directory, symbolic link, FIFO or socket
+    kLink,
+    kRemove,
+    kRename,
+    kWrite,
+    kOverwrite,  // discards or allocates a range, possibly up to the end
+    kMap,        // later writes to `fds` will not be trapped
+    kDuplicate,
+    kLock,
+    kUnlock,
+    kSetMode,
+    kSetOwner,
+    kSetTimes,
+    kSetXattr,
+  };
+  static constexpr std::uint64_t kToTheEnd = INT64_MAX;
+
+  Kind kind{};
+  HostPid thread{};
+  FileName file;  // the new name in a link or rename
+  FileName source;
+  std::uint64_t flags = 0;              // of the open, rename or write
+  std::optional<std::uint64_t> offset;  // nullopt: the file offset
+  std::uint64_t length = 0;
+  std::vector<MemoryRun> data;  // of a write, unless it comes from an fd
+  std::vector<int> fds;
+};
+
+// Returns nullopt for other calls, and if an argument is unreadable.
+std::optional<FileChange> DecodeFileChange(HostPid thread, std::uint64_t nr,
+                                           const CallArgs& args);
+
+class FileChangeObserver {
+ public:
+  struct Verdict {
+    enum class Action : std::uint8_t {
+      kRun,
+      kFollow,  // run it, then call After()
+      kDefer,   // call Before() again later
+      kSkip,    // return `result` without running it
+    };
+    Action action = Action::kRun;
+    std::int64_t result = 0;
+    WatchedFds watch{};  // with kRun: from this call on
+  };
+
+  virtual ~FileChangeObserver() = default;
+  virtual Verdict Before(const FileChange& change) = 0;
+  // `result` is unknown if the thread was killed or has another tracer. Returns
+  // the fds to watch from now on.
+  virtual WatchedFds After(HostPid thread,
+                           std::optional<std::int64_t> result) = 0;
+  // The job may change files unseen from now on.
+  virtual void OnUnobservable(const std::string& reason) = 0;
+};
+
+}  // namespace ssi
+
+#endif  // SSI_CALL_TRACER_FILE_CHANGE_H_

@@ -1,0 +1,223 @@
+#include "call_tracer/trapped_calls.h"
+
+#include <linux/audit.h>
+#include <linux/fs.h>
+#include <linux/seccomp.h>
+#include <sched.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/ptrace.h>
+#include <sys/syscall.h>
+
+#include <cstddef>
+
+namespace ssi {
+
+namespace trapped {
+namespace {
+
+using enum FileChange::Kind;
+using Test = ArgumentTest::Kind;
+
+constexpr ArgumentTest Is(std::uint32_t arg, std::uint32_t value,
+                          std::uint32_t mask = UINT32_MAX) {
+  return {Test::kEquals, arg, value, mask};
+}
+constexpr ArgumentTest Watched(std::uint32_t arg) {
+  return {Test::kWatchedFd, arg};
+}
+constexpr ArgumentTest MayWrite(std::uint32_t arg) {
+  return {Test::kAnyBit, arg, O_ACCMODE | O_CREAT | O_TRUNC};
+}
+
+constexpr NameArguments kFd{0};
+constexpr NameArguments kEntry{-1, 0};
+constexpr NameArguments kFollowed{-1, 0, true};
+constexpr NameArguments kEntryAt{0, 1};
+constexpr NameArguments FollowedAt(int at_flags = -1) {
+  return {0, 1, true, at_flags};
+}
+
+// Newer than the oldest headers that ssi builds with.
+constexpr std::uint32_t kFchmodat2 = 452;
+constexpr std::uint32_t kSetxattrat = 463;
+constexpr std::uint32_t kRemovexattrat = 466;
+
+// Adjacent rows with equal tests share their code. Writes come first, since
+// they run the filter most often.
+constexpr TrappedCall kCalls[] = {
+    {SYS_write, kWrite, kFd, {Watched(0)}},
+    {SYS_writev, kWrite, kFd, {Watched(0)}},
+    {SYS_pwrite64, kWrite, kFd, {Watched(0)}},
+    {SYS_pwritev, kWrite, kFd, {Watched(0)}},
+    {SYS_pwritev2, kWrite, kFd, {Watched(0)}},
+    {SYS_sendfile, kWrite, kFd, {Watched(0)}},
+    {SYS_ftruncate, kOverwrite, kFd, {Watched(0)}},
+    {SYS_fallocate, kOverwrite, kFd, {Watched(0)}},
+    {SYS_dup, kDuplicate, kFd, {Watched(0)}},
+    {SYS_dup2, kDuplicate, kFd, {Watched(0)}},
+    {SYS_dup3, kDuplicate, kFd, {Watched(0)}},
+    {SYS_splice, kWrite, {2}, {Watched(2)}},
+    {SYS_copy_file_range, kWrite, {2}, {Watched(2)}},
+    {SYS_mmap,
+     kMap,
+     {4},
+     {Is(2, PROT_WRITE, PROT_WRITE | PROT_EXEC),
+      Is(3, MAP_SHARED, MAP_SHARED | MAP_ANONYMOUS), Watched(4)}},
+    {SYS_ioctl, kOverwrite, kFd, {Is(1, FICLONE)}},
+    {SYS_ioctl, kOverwrite, kFd, {Is(1, FICLONERANGE)}},
+    {SYS_fcntl, kDuplicate, kFd, {Is(1, F_DUPFD), Watched(0)}},
+    {SYS_fcntl, kDuplicate, kFd, {Is(1, F_DUPFD_CLOEXEC), Watched(0)}},
+    {SYS_fcntl, kLock, kFd, {Is(1, F_SETLK)}},
+    {SYS_fcntl, kLock, kFd, {Is(1, F_SETLKW)}},
+    {SYS_fcntl, kLock, kFd, {Is(1, F_OFD_SETLK)}},
+    {SYS_fcntl, kLock, kFd, {Is(1, F_OFD_SETLKW)}},
+    {SYS_open, kOpen, kFollowed, {MayWrite(1)}},
+    {SYS_openat, kOpen, FollowedAt(), {MayWrite(2)}},
+    {SYS_openat2, kOpen, FollowedAt()},
+    {SYS_creat, kOpen, kFollowed},
+    {SYS_flock, kLock, kFd},
+    {SYS_io_submit, kMap},
+    {SYS_pidfd_getfd, kDuplicate},
+    {SYS_truncate, kOverwrite, kFollowed},
+    {SYS_mkdir, kCreate, kEntry},
+    {SYS_mkdirat, kCreate, kEntryAt},
+    {SYS_mknod, kCreate, kEntry},
+    {SYS_mknodat, kCreate, kEntryAt},
+    {SYS_symlink, kCreate, {-1, 1}},
+    {SYS_symlinkat, kCreate, {1, 2}},
+    {SYS_bind, kCreate},
+    {SYS_link, kLink, {-1, 1}, {}, kEntry},
+    {SYS_linkat, kLink, {2, 3}, {}, {0, 1, false, 4}},
+    {SYS_unlink, kRemove, kEntry},
+    {SYS_unlinkat, kRemove, kEntryAt},
+    {SYS_rmdir, kRemove, kEntry},
+    {SYS_rename, kRename, {-1, 1}, {}, kEntry},
+    {SYS_renameat, kRename, {2, 3}, {}, kEntryAt},
+    {SYS_renameat2, kRename, {2, 3}, {}, kEntryAt},
+    {SYS_chmod, kSetMode, kFollowed},
+    {SYS_fchmod, kSetMode, kFd},
+    {SYS_fchmodat, kSetMode, FollowedAt()},
+    {kFchmodat2, kSetMode, FollowedAt(3)},
+    {SYS_chown, kSetOwner, kFollowed},
+    {SYS_lchown, kSetOwner, kEntry},
+    {SYS_fchown, kSetOwner, kFd},
+    {SYS_fchownat, kSetOwner, FollowedAt(4)},
+    {SYS_utime, kSetTimes, kFollowed},
+    {SYS_utimes, kSetTimes, kFollowed},
+    {SYS_futimesat, kSetTimes, FollowedAt()},
+    {SYS_utimensat, kSetTimes, FollowedAt(3)},
+    {SYS_setxattr, kSetXattr, kFollowed},
+    {SYS_lsetxattr, kSetXattr, kEntry},
+    {SYS_fsetxattr, kSetXattr, kFd},
+    {kSetxattrat, kSetXattr, FollowedAt(2)},
+    {SYS_removexattr, kSetXattr, kFollowed},
+    {SYS_lremovexattr, kSetXattr, kEntry},
+    {SYS_fremovexattr, kSetXattr, kFd},
+    {kRemovexattrat, kSetXattr, FollowedAt(2)},
+    {SYS_io_uring_enter},
+    {SYS_ptrace, {}, {}, {Is(0, PTRACE_TRACEME)}},
+    {SYS_ptrace, {}, {}, {Is(0, PTRACE_ATTACH)}},
+    {SYS_ptrace, {}, {}, {Is(0, PTRACE_SEIZE)}},
+    {SYS_seccomp, {}, {}, {Is(0, SECCOMP_SET_MODE_FILTER)}},
+    {SYS_prctl, {}, {}, {Is(0, PR_SET_SECCOMP), Is(1, SECCOMP_MODE_FILTER)}},
+    // ssi's own fork snapshots have CLONE_VFORK too.
+    {SYS_clone, {}, {}, {Is(0, CLONE_UNTRACED, CLONE_UNTRACED | CLONE_VFORK)}},
+};
+
+using Program = std::vector<sock_filter>;
+
+sock_filter Statement(std::uint16_t code, std::size_t k = 0) {
+  return {code, 0, 0, static_cast<std::uint32_t>(k)};
+}
+sock_filter Load(std::size_t offset) {
+  return Statement(BPF_LD | BPF_W | BPF_ABS, offset);
+}
+sock_filter Jump(int comparison, std::uint32_t k, std::size_t if_true,
+                 std::size_t if_false) {
+  return {static_cast<std::uint16_t>(BPF_JMP | comparison),
+          static_cast<std::uint8_t>(if_true),
+          static_cast<std::uint8_t>(if_false), k};
+}
+
+// Makes `code` conditional on `test`.
+void Guard(const ArgumentTest& test, WatchedFds watched, Program& code) {
+  const sock_filter load =
+      Load(offsetof(seccomp_data, args) + test.arg * sizeof(std::uint64_t));
+  switch (test.kind) {
+    case Test::kNone:
+      break;
+    case Test::kEquals:
+      code.insert(code.begin(), {load, Statement(BPF_ALU | BPF_AND, test.mask),
+                                 Jump(BPF_JEQ, test.value, 0, code.size())});
+      break;
+    case Test::kAnyBit:
+      code.insert(code.begin(),
+                  {load, Jump(BPF_JSET, test.value, 0, code.size())});
+      break;
+    case Test::kWatchedFd:
+      code.insert(code.begin(),
+                  {load, Jump(BPF_JGT, WatchedFds::kLastBit, 0, 1),
+                   Statement(BPF_LD | BPF_IMM, WatchedFds::kLastBit),
+                   Statement(BPF_MISC | BPF_TAX),
+                   Statement(BPF_LD | BPF_IMM, watched.bits),
+                   Statement(BPF_ALU | BPF_RSH | BPF_X),
+                   Jump(BPF_JSET, 1, 0, code.size())});
+      break;
+  }
+}
+
+// `calls` have equal tests.
+void AddCalls(std::span<const TrappedCall> calls, std::uint32_t action,
+              WatchedFds watched, Program& program) {
+  Program body = {Statement(BPF_RET, action | watched.bits)};
+  for (const ArgumentTest& test : calls.front().tests) {
+    Guard(test, watched, body);
+  }
+  program.push_back(Load(offsetof(seccomp_data, nr)));
+  std::size_t left = calls.size();
+  for (const TrappedCall& call : calls) {
+    --left;
+    program.push_back(
+        Jump(BPF_JEQ, call.nr, left, left == 0 ? body.size() : 0));
+  }
+  program.insert(program.end(), body.begin(), body.end());
+}
+
+}  // namespace
+}  // namespace trapped
+
+const TrappedCall* FindTrappedCall(std::uint64_t nr, const CallArgs& args) {
+  const auto holds = [&args](const ArgumentTest& test) {
+    const std::uint64_t value = args.at(test.arg) & test.mask;
+    return (test.kind != ArgumentTest::Kind::kEquals || value == test.value) &&
+           (test.kind != ArgumentTest::Kind::kAnyBit ||
+            (value & test.value) != 0);
+  };
+  for (const TrappedCall& call : trapped::kCalls) {
+    if (call.nr == nr && std::ranges::all_of(call.tests, holds)) {
+      return &call;
+    }
+  }
+  return nullptr;
+}
+
+std::vector<sock_filter> BuildTrapFilter(std::uint32_t action,
+                                         WatchedFds watched) {
+  const sock_filter allow = trapped::Statement(BPF_RET, SECCOMP_RET_ALLOW);
+  std::vector program = {trapped::Load(offsetof(seccomp_data, arch)),
+                         trapped::Jump(BPF_JEQ, AUDIT_ARCH_X86_64, 1, 0),
+                         allow};
+  for (std::span<const TrappedCall> rest = trapped::kCalls; !rest.empty();) {
+    std::size_t count = 1;
+    while (count < rest.size() && rest[count].tests == rest[0].tests) {
+      ++count;
+    }
+    trapped::AddCalls(rest.first(count), action, watched, program);
+    rest = rest.subspan(count);
+  }
+  program.push_back(allow);
+  return program;
+}
+
+}  // namespace ssi

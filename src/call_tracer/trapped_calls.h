@@ -1,0 +1,56 @@
+// The table of the system calls that CallTracer traps, and the seccomp filter
+// that is generated from it.
+//
+// CRIU's parasite runs under this filter without a tracer, so nothing that it
+// needs can be trapped: close, sendmsg, and executable shared mappings.
+#ifndef SSI_CALL_TRACER_TRAPPED_CALLS_H_
+#define SSI_CALL_TRACER_TRAPPED_CALLS_H_
+
+#include <linux/filter.h>
+
+#include <array>
+#include <span>
+#include <vector>
+
+#include "call_tracer/file_change.h"
+
+namespace ssi {
+
+// A test of the lower half of an argument.
+struct ArgumentTest {
+  enum class Kind : std::uint8_t { kNone, kEquals, kAnyBit, kWatchedFd };
+  Kind kind = Kind::kNone;
+  std::uint32_t arg = 0;
+  std::uint32_t value = 0;
+  std::uint32_t mask = UINT32_MAX;
+  bool operator==(const ArgumentTest&) const = default;
+};
+
+// The indexes of the arguments that name a file; -1 if there is none.
+struct NameArguments {
+  int fd = -1;
+  int path = -1;
+  bool follows = false;
+  int at_flags = -1;
+};
+
+struct TrappedCall {
+  std::uint32_t nr = 0;
+  // nullopt if it concerns the tracer itself.
+  std::optional<FileChange::Kind> kind{};
+  NameArguments file{};
+  std::array<ArgumentTest, 3> tests{};  // all must hold
+  NameArguments source{};
+};
+
+// Returns null if the call is not trapped, whichever fds are watched.
+const TrappedCall* FindTrappedCall(std::uint64_t nr, const CallArgs& args);
+
+// `action` is SECCOMP_RET_TRACE or SECCOMP_RET_USER_NOTIF; its data is
+// `watched`.
+std::vector<sock_filter> BuildTrapFilter(std::uint32_t action,
+                                         WatchedFds watched);
+
+}  // namespace ssi
+
+#endif  // SSI_CALL_TRACER_TRAPPED_CALLS_H_
