@@ -54,8 +54,8 @@ void AddCheckpointOptions(CLI::App& app, CheckpointFlags& line) {
       ->type_name("N")
       ->check(CLI::Range(1U, 1000U));
   app.add_option("--save", line.options.save,
-                 "Also save the files in DIR, besides those in the starting "
-                 "directory; may be repeated")
+                 "Copy DIR into each checkpoint, to undo the changes of other "
+                 "programs too; may be repeated")
       ->type_name("DIR")
       ->allow_extra_args(false)
       ->check(CLI::ExistingDirectory);
@@ -85,7 +85,7 @@ void AddCheckpointOptions(CLI::App& app, CheckpointFlags& line) {
                      "Resume the job from the newest checkpoint in DIR")
           ->type_name("DIR");
   app.add_flag("--rollback", line.roll_back,
-               "On restart, restore files that have changed");
+               "On restart, undo the job's changes to files");
   app.add_flag("--as-is", line.as_is,
                "On restart, accept changed files as they are");
   app.add_flag("--new-input", line.new_input,

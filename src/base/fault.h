@@ -29,7 +29,8 @@ Action Hit(std::string_view point);
 // Like Hit(), but returns an error if the action is "fail".
 Status Try(std::string_view point);
 
-// Returns the names of all fault points.
+// Returns the names of the points of a migration. The only other one is
+// "rollback_step", between the steps of a rollback.
 std::span<const std::string_view> Points();
 
 }  // namespace ssi::fault

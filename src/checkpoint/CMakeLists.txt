@@ -28,6 +28,7 @@ protobuf_generate(TARGET ssi_checkpoint_messages LANGUAGE cpp
   PROTOS ${CMAKE_CURRENT_SOURCE_DIR}/criu_images.proto
          ${CMAKE_CURRENT_SOURCE_DIR}/criu_rpc.proto
          ${CMAKE_CURRENT_SOURCE_DIR}/manifest.proto
+         ${CMAKE_CURRENT_SOURCE_DIR}/undo.proto
   PROTOC_OUT_DIR ${PROJECT_BINARY_DIR}/src/checkpoint)
 
 ssi_library(checkpoint COLD
@@ -41,6 +42,7 @@ ssi_library(checkpoint COLD
     files/copy_file.cc
     files/compare_files.cc
     files/store_paths.cc
+    files/working_directory.cc
     files/saved_outputs.cc
     files/client_caches.cc
     criu/criu_client.cc

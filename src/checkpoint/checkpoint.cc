@@ -19,6 +19,7 @@
 #include "base/unique_fd.h"
 #include "checkpoint/criu/expired_timers.h"
 #include "checkpoint/criu/orphans.h"
+#include "checkpoint/files/find_files.h"
 #include "checkpoint/files/keep_inputs.h"
 #include "checkpoint/files/silly_name.h"
 #include "checkpoint/files/suspended_leases.h"
@@ -33,11 +34,13 @@
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/resource_limits.h"
 #include "checkpoint/processes/stop_notices.h"
+#include "checkpoint/processes/stopped_job.h"
 #include "checkpoint/processes/timed_waits.h"
 #include "checkpoint/sockets/tcp_save.h"
 #include "checkpoint/streams/pty_buffers.h"
 #include "process/procfs/private_memory.h"
 #include "process/procfs/threads.h"
+#include "process/tracing/shared_tracer.h"
 
 namespace ssi::checkpoint {
 
@@ -110,6 +113,31 @@ std::vector<std::string> ExternalKeys(const Manifest& manifest) {
   return keys;
 }
 
+// CRIU must be the tracer, and cannot save seccomp filters. It need not know of
+// the undo log's, which a restored job gets anew.
+Status RunCriu(const std::vector<ProcessFacts>& job, PreparedDump& dump) {
+  SharedTracer* tracer = SharedTracer::Current();
+  if (tracer == nullptr) {
+    return dump.Dump();
+  }
+  for (const ProcessFacts& process : job) {
+    if (tracer->HasOwnFilter(process.pid)) {
+      return Fail(
+          ErrorCode::kUnsupported,
+          "process {} ({}) has a seccomp filter, which criu cannot save",
+          Raw(process.pid), ReadThreadName(process.pid).value_or("?"));
+    }
+  }
+  dump.HideFilters();
+  return tracer->WithoutTracing(PidsOf(job), [&]() -> Status {
+    // CRIU would let a thread run that has yet to rejoin its group-stop.
+    for (const ProcessFacts& process : job) {
+      SSI_TRY(AwaitGroupStop(process.pid));
+    }
+    return dump.Dump();
+  });
+}
+
 // Returns nullopt if CRIU has written all pages.
 Result<std::optional<SnapshotPages>> Dump(const std::vector<ProcessFacts>& job,
                                           PreparedDump& dump) {
@@ -121,7 +149,7 @@ Result<std::optional<SnapshotPages>> Dump(const std::vector<ProcessFacts>& job,
       spdlog::debug("criu writes all memory itself: {}", begun.error().message);
     }
   }
-  SSI_TRY(dump.Dump());
+  SSI_TRY(RunCriu(job, dump));
   return pages;
 }
 
@@ -132,7 +160,7 @@ Status DumpWithSender(const std::vector<ProcessFacts>& job, PreparedDump& dump,
     SSI_ASSIGN(const auto areas, sender.Settle(process.pid));
     dump.Hide(process.pid, areas);
   }
-  return dump.Dump();
+  return RunCriu(job, dump);
 }
 
 // Returns the newest manifest, or an empty one if it is missing or unreadable.
@@ -215,9 +243,17 @@ Result<std::optional<SnapshotPages>> SaveStoppedJob(
 }
 
 // Ensures that the job's writes reach the disk before the checkpoint does.
-Status SyncFileSystemsOf(const Manifest& manifest) {
+Status SyncFileSystemsOf(const TakenCheckpoint& taken) {
   std::set<dev_t> synced;
-  for (const auto& file : manifest.files()) {
+  for (const std::string& directory : taken.written_directories) {
+    struct stat info {};
+    const auto fd = Open(ExistingPartOf(directory), O_RDONLY | O_DIRECTORY);
+    if (fd && ::fstat(fd->get(), &info) == 0 &&
+        synced.insert(info.st_dev).second && ::syncfs(fd->get()) != 0) {
+      return FailErrno(errno, "sync {}", directory);
+    }
+  }
+  for (const auto& file : taken.manifest.files()) {
     struct stat info {};
     if (file.copy() == JobFile::NONE ||
         ::stat(file.path().c_str(), &info) != 0 ||
@@ -248,7 +284,7 @@ Status Write(Store& store, TakenCheckpoint taken) {
   }
   BackUpAndHash(store.programs(), taken.manifest);
   SSI_TRY(store.programs().Settle());
-  SSI_TRY(SyncFileSystemsOf(taken.manifest));
+  SSI_TRY(SyncFileSystemsOf(taken));
   return taken.draft.Finish(std::move(taken.manifest));
 }
 

@@ -53,10 +53,12 @@ struct TakenCheckpoint {
   Draft draft;
   Manifest manifest;
   std::optional<SnapshotPages> pages;  // not written yet
+  // On the file systems to sync, besides those of the manifest's files.
+  std::vector<std::string> written_directories{};
 };
 
 // `about` holds the fields that only the caller knows: job, node and command.
-// All processes must be stopped by SIGSTOP and untraced; they remain so.
+// All processes must be stopped by SIGSTOP; they remain so.
 Result<TakenCheckpoint> TakeCheckpoint(Store& store, BegunCheckpoint begun,
                                        HostPid root, const FilesToSave& files,
                                        const StoppedStreams& streams,

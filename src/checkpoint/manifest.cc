@@ -22,6 +22,9 @@ std::string_view TakeWord(std::string_view& line) {
 
 // Returns the oldest format whose releases restore this checkpoint correctly.
 unsigned FormatOf(const Manifest& manifest) {
+  if (manifest.undo_segment() != 0) {
+    return 4;
+  }
   if (manifest.knows_inputs()) {
     return 3;
   }

@@ -17,6 +17,7 @@
 #include "checkpoint/sockets/tcp_delivery.h"
 #include "job/startup/exec_error.h"
 #include "migration/limits.h"
+#include "process/tracing/shared_tracer.h"
 #include "process/tracing/tracee.h"
 #include "stand_in/inherited_tracee.h"
 
@@ -224,6 +225,7 @@ std::optional<int> HomeSupervisor::Start(Launch launch) {
 
 std::optional<int> HomeSupervisor::Execute(Launch& launch) {
   job_.main = launch.pid();
+  space_.BeginUndoLog();
   auto on_state = [this](int signal) {
     OnCommandState(signal != 0 ? CLD_STOPPED : CLD_CONTINUED, signal);
   };
@@ -239,6 +241,8 @@ std::optional<int> HomeSupervisor::Execute(Launch& launch) {
     }
     return FailStart(started.error().message, kOwnFailure);
   }
+  // The front end knows that a job which has migrated here is stopped.
+  is_stopped_ |= job_.options.undo_log && IsGroupStopped(HostPid{job_.main});
   int error = started->exec_error;
   if (error != 0) {
     return FailStart(WhyNotExecuted(job_.options.command[0], error),
@@ -284,13 +288,13 @@ Deputy::Hooks HomeSupervisor::HooksOf(pid_t pid) {
   bool main = pid == job_.main && job_.front->Exists();
   hooks.stopped = [this, main](int signal) {
     if (main) {
-      stop_reported_ = true;
+      is_stopped_ = stop_reported_ = true;
       front_stops_.OnStopped(signal);
     }
   };
   hooks.continued = [this, main] {
     if (main) {
-      stop_reported_ = false;
+      is_stopped_ = stop_reported_ = false;
       front_stops_.OnContinued();
     }
   };
@@ -317,9 +321,11 @@ void HomeSupervisor::OnChildSignal() {
   if (explainer_) {
     PollExplained();
   } else {
+    const bool has_events =
+        space_.undo_log() == nullptr || space_.undo_log()->Poll();
     checkpoint::ServeTcpDelivery();
     PollDeputies();
-    PollChildren();
+    has_events ? PollChildren() : PollCommandState();
   }
   EndIfEmpty();
 }
@@ -361,27 +367,40 @@ void HomeSupervisor::PollChildren() {
       break;
     }
   }
-  const Deputy* found = members_.Find(job_.main);
-  bool traced = found != nullptr && found->Traced();
-  if (job_.front->Exists() && job_.main > 0 && !job_.main_status && !traced &&
-      !space_.IsHeld()) {
-    const HostPid main{job_.main};
-    if (const auto signal = checkpoint::TakeTcpSenderChange(main)) {
-      OnCommandState(*signal == SIGCONT ? CLD_CONTINUED : CLD_STOPPED, *signal);
-      stop_reported_ = *signal != SIGCONT;
+  PollCommandState();
+}
+
+// Only its tracer may wait for a traced CMD.
+void HomeSupervisor::PollCommandState() {
+  const Deputy* deputy = members_.Find(job_.main);
+  if (!job_.front->Exists() || job_.main <= 0 || job_.main_status ||
+      (deputy != nullptr && deputy->Traced()) || space_.IsHeld()) {
+    return;
+  }
+  const HostPid main{job_.main};
+  std::optional<int> change = checkpoint::TakeTcpSenderChange(main);
+  if (IsHeldBySharedTracer(main)) {
+    const int signal = SharedTracer::Current()->StopSignalOf(main);
+    if ((signal != 0) != is_stopped_) {
+      change = signal != 0 ? signal : SIGCONT;
     }
-    siginfo_t info{};
-    while (!checkpoint::IsTcpSender(main) &&
-           ::waitid(P_PID, static_cast<id_t>(job_.main), &info,
-                    WSTOPPED | WCONTINUED | WNOHANG) == 0 &&
-           info.si_pid == job_.main) {
-      OnCommandState(info.si_code, info.si_status);
-      info = {};
-    }
+  }
+  if (change) {
+    OnCommandState(*change == SIGCONT ? CLD_CONTINUED : CLD_STOPPED, *change);
+    stop_reported_ = *change != SIGCONT;
+  }
+  siginfo_t info{};
+  while (!checkpoint::IsTcpSender(main) && !IsHeldBySharedTracer(main) &&
+         ::waitid(P_PID, static_cast<id_t>(job_.main), &info,
+                  WSTOPPED | WCONTINUED | WNOHANG) == 0 &&
+         info.si_pid == job_.main) {
+    OnCommandState(info.si_code, info.si_status);
+    info = {};
   }
 }
 
 void HomeSupervisor::OnCommandState(int code, int status) {
+  is_stopped_ = code == CLD_STOPPED;
   const bool is_told = std::exchange(stop_reported_, false);
   if (code == CLD_STOPPED && !is_told) {
     front_stops_.OnStopped(status);

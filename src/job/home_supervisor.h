@@ -53,6 +53,7 @@ class HomeSupervisor {
   void PollExplained();
   void PollDeputies();
   void PollChildren();
+  void PollCommandState();
   void Reap(pid_t pid);
   void OnCommandState(int code, int status);
 
@@ -69,6 +70,7 @@ class HomeSupervisor {
   void OnMainEnded(int wait_status);
   void ReportStats();
   void EndIfEmpty();
+  void SealUndoLog();
   void OnProcessesRemain();
   void KillJob(const std::string& reason);
 
@@ -90,7 +92,8 @@ class HomeSupervisor {
   // CMD was stopped while traced. The kernel reports that again after the
   // detach.
   bool stop_reported_ = false;
-  Timer left_timer_;  // delays OnProcessesRemain() after CMD exits
+  bool is_stopped_ = false;  // CMD, as last reported
+  Timer left_timer_;         // delays OnProcessesRemain() after CMD exits
   std::unique_ptr<Explainer> explainer_;
   JobMembers members_;
   NamespacedJob space_;

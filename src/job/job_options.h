@@ -55,6 +55,14 @@ struct JobOptions {
   // If set, restores CMD instead of starting it. Returns the pid of a stopped
   // child.
   std::function<Result<pid_t>()> restore;
+  // If set, the restored job is recorded at once. `directory` has the copies
+  // that `manifest` lists.
+  struct UndoLog {
+    checkpoint::UndoState state;
+    checkpoint::Manifest manifest;
+    std::string directory;
+  };
+  std::optional<UndoLog> undo_log;
   bool moves_whole = false;  // --engine criu
   std::string away_from;     // home node, if the whole job migrated here
   wire::JobHistory history;  // whole-job migrations

@@ -190,17 +190,26 @@ void HomeSupervisor::ReportStats() {
   }
 }
 
+void HomeSupervisor::SealUndoLog() {
+  if (JobUndoLog* log = space_.undo_log()) {
+    log->Seal();
+  }
+}
+
 void HomeSupervisor::EndIfEmpty() {
+  if (!job_.main_status) {
+    return;
+  }
   bool woken = front_gone_ || front_stops_.Settled();
   siginfo_t unused{};
   bool alone =
       ::waitid(P_ALL, 0, &unused, WEXITED | WNOHANG | WNOWAIT | __WALL) != 0 &&
       errno == ECHILD;
-  if (job_.main_status && woken && alone) {
+  if (woken && alone) {
+    SealUndoLog();
     // Posted, so that pending messages to the front end go out first.
     job_.loop.Post([this] { job_.loop.stop(); });
-  } else if (job_.main_status && !alone && !front_gone_ &&
-             !left_timer_.running()) {
+  } else if (!alone && !front_gone_ && !left_timer_.running()) {
     left_timer_.Start(kExitGrace, [this] { OnProcessesRemain(); });
   }
 }
@@ -234,6 +243,7 @@ void HomeSupervisor::KillJob(const std::string& reason) {
     ReportStats();
   }
   KillDescendants();
+  SealUndoLog();
   job_.loop.stop();
 }
 

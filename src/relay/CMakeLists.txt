@@ -5,7 +5,7 @@ ssi_library(relay COLD
           restarted_input.cc file_plan.cc scratch.cc shared_log.cc
           generations_restart.cc run_relay.cc stream_log.cc stream_tunnel.cc
           lock_checkpoints.cc output_plan.cc
-          restart_cpu.cc restart_point.cc
+          restart_cpu.cc restart_point.cc undo_plan.cc
           outputs/output_claim.cc outputs/output_files.cc
           outputs/output_journal.cc outputs/output_tail.cc
           outputs/own_messages.cc

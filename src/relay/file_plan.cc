@@ -15,6 +15,7 @@
 #include "checkpoint/files/roll_back.h"
 #include "fs/file_stat.h"
 #include "fs/same_file.h"
+#include "relay/scratch.h"
 
 namespace ssi {
 namespace {
@@ -26,19 +27,13 @@ std::string Lines(const std::vector<std::string>& lines) {
   return fmt::format("\n  {}", fmt::join(lines, "\n  "));
 }
 
-// Truncates the list, since more lines would not help the user.
-std::string SomeLines(const std::vector<Difference>& differences) {
-  constexpr std::size_t kMaxListedFiles = 20;
-  std::vector<std::string> lines;
+// Lists the differences after `lines`.
+std::string SomeLines(const std::vector<Difference>& differences,
+                      std::vector<std::string> lines = {}) {
   for (const auto& difference : differences) {
-    if (lines.size() == kMaxListedFiles) {
-      lines.push_back(
-          fmt::format("and {} more", differences.size() - kMaxListedFiles));
-      break;
-    }
     lines.push_back(Describe(difference));
   }
-  return Lines(lines);
+  return ListFiles(std::move(lines));
 }
 
 // Removes and returns the elements of `all` that satisfy `is_one`.
@@ -163,29 +158,13 @@ Status PlanRollback(const Manifest& manifest,
   return {};
 }
 
-}  // namespace
-
-std::string RecreatedNotice(const std::string& path) {
-  return path + " was missing and has been recreated";
-}
-
-std::set<std::string> FilePlan::Restored() const {
-  std::set<std::string> paths;
-  for (const auto* list : {&always_restored, &rolled_back}) {
-    for (const Difference& one : *list) {
-      paths.insert(one.path);
-    }
-  }
-  return paths;
-}
-
-Result<FilePlan> PlanFiles(const checkpoint::Store& store,
-                           const Manifest& manifest, ChangedFiles changed,
-                           const checkpoint::OtherWriters& others) {
-  SSI_ASSIGN(auto differences, CompareFiles(store, manifest));
-  FilePlan plan;
-  plan.accepts_changes =
-      changed == ChangedFiles::kAsIs || changed == ChangedFiles::kRollBackSome;
+Status PlanCopies(const Manifest& manifest, ChangedFiles changed,
+                  const checkpoint::OtherWriters& others,
+                  std::vector<Difference> differences, FilePlan& plan) {
+  plan.accepts_changes = AcceptsChanges(changed);
+  std::erase_if(differences, [&plan](const Difference& one) {
+    return plan.undo->Overrides(one.path);
+  });
   // Permissions alone never stop a restart.
   auto modes = Take(differences, [](const Difference& one) {
     return one.kind == Difference::Kind::kMode;
@@ -199,9 +178,13 @@ Result<FilePlan> PlanFiles(const checkpoint::Store& store,
                         "--as-is continues with them as they are"));
   }
   if (changed == ChangedFiles::kRefuse) {
-    SSI_TRY(
-        RefuseIfAny(differences, "files have changed since the checkpoint",
-                    "--rollback restores them, --as-is continues with them"));
+    const auto undone = plan.undo->ChangesNeedingConsent();
+    if (!differences.empty() || !undone.empty()) {
+      return Fail(ErrorCode::kInvalid,
+                  "files have changed since the checkpoint:{}\n--rollback "
+                  "restores them, --as-is continues with them",
+                  SomeLines(differences, undone));
+    }
   } else if (changed != ChangedFiles::kAsIs) {
     std::erase_if(modes, IsUnwritable);
     std::ranges::move(modes, std::back_inserter(differences));
@@ -211,6 +194,60 @@ Result<FilePlan> PlanFiles(const checkpoint::Store& store,
       RefuseIfAny(Take(plan.rolled_back, IsUnwritable),
                   "no permission to roll back these files",
                   "Restart on a machine where their directories are writable"));
+  return {};
+}
+
+std::set<std::string> UndonePaths(const Manifest& manifest,
+                                  const UndoPlan& undo) {
+  std::set<std::string> paths;
+  const auto add = [&](const auto& entries) {
+    for (const auto& entry : entries) {
+      if (undo.Restores(entry.path())) {
+        paths.insert(entry.path());
+      }
+    }
+  };
+  add(manifest.programs());
+  add(manifest.open_paths());
+  add(manifest.streams());
+  return paths;
+}
+
+}  // namespace
+
+std::string RecreatedNotice(const std::string& path) {
+  return path + " was missing and has been recreated";
+}
+
+std::set<std::string> FilePlan::Restored() const {
+  std::set<std::string> paths = undone;
+  for (const auto* list : {&always_restored, &rolled_back}) {
+    for (const Difference& one : *list) {
+      paths.insert(one.path);
+    }
+  }
+  return paths;
+}
+
+Result<FilePlan> PlanFiles(const checkpoint::Store& store,
+                           const Manifest& manifest, ChangedFiles changed,
+                           const checkpoint::OtherWriters& others,
+                           const std::optional<checkpoint::Graft>& scratch) {
+  FilePlan plan;
+  const auto real_path = [scratch](const std::string& path) {
+    return scratch ? Rebased(path, scratch->path, scratch->source) : path;
+  };
+  SSI_ASSIGN(plan.undo, UndoPlan::Make({store.directory(), manifest, changed,
+                                        others, real_path}));
+  plan.undone = UndonePaths(manifest, *plan.undo);
+  if (plan.undo->has_log()) {
+    plan.own_outputs = plan.undo->own_outputs();
+  }
+  SSI_ASSIGN(auto differences, CompareFiles(store, manifest));
+  std::erase_if(differences, [&plan](const Difference& one) {
+    return plan.undo->Restores(one.path);
+  });
+  SSI_TRY(PlanCopies(manifest, changed, others, std::move(differences), plan));
   const auto restored = plan.Restored();
   auto reasons = ChangedData(store, manifest, restored, plan.accepts_changes);
   std::ranges::move(UnreachablePaths(manifest, restored),
@@ -224,15 +261,34 @@ Result<FilePlan> PlanFiles(const checkpoint::Store& store,
 
 Status ApplyFilePlan(const FilePlan& plan, const checkpoint::Store& store,
                      unsigned number, const Manifest& manifest,
+                     const checkpoint::OtherWriters& others,
                      const NoticePrinter& say) {
-  std::vector<Difference> all = plan.always_restored;
-  all.insert(all.end(), plan.rolled_back.begin(), plan.rolled_back.end());
+  checkpoint::RollbackBackup backup(store.directory());
+  SSI_TRY(plan.undo->Execute(backup));
+  auto undone = plan.undo->Changes();
+  // Only now are all files back at the paths that the checkpoint knows.
+  FilePlan rest = plan;
+  if (!undone.empty()) {
+    rest.always_restored.clear();
+    SSI_ASSIGN(auto differences, CompareFiles(store, manifest));
+    SSI_TRY(PlanCopies(manifest, ChangedFiles::kRollBackSome, others,
+                       std::move(differences), rest));
+  }
+  std::vector<Difference> all = rest.always_restored;
+  all.insert(all.end(), rest.rolled_back.begin(), rest.rolled_back.end());
   SSI_ASSIGN(const std::string aside,
-             RollBack(store, number, manifest, std::move(all)));
+             RollBack(store, number, manifest, all, backup));
+  std::ranges::for_each(plan.undo->notices(), say);
   std::ranges::for_each(plan.notices, say);
-  if (!plan.rolled_back.empty() || !aside.empty()) {
+  std::erase_if(all, [](const Difference& one) { return one.is_disposable; });
+  if (!undone.empty() || !rest.rolled_back.empty() || !aside.empty()) {
     say("files were rolled back to the checkpoint" +
         (aside.empty() ? "" : "; the replaced versions are in " + aside));
+    std::ranges::transform(all, std::back_inserter(undone),
+                           [](const Difference& one) { return Describe(one); });
+    for (const std::string& line : FirstFiles(std::move(undone))) {
+      say("  " + line);
+    }
   }
   SSI_ASSIGN(const auto made, RecreateOpenPaths(manifest));
   for (const std::string& path : made) {

@@ -12,15 +12,20 @@
 #include "base/result.h"
 #include "checkpoint/files/job_files.h"
 #include "checkpoint/files/other_writers.h"
+#include "checkpoint/space/graft.h"
 #include "checkpoint/store/store.h"
 #include "job/whole/checkpoint_options.h"
 #include "relay/restarted_streams.h"
+#include "relay/undo_plan.h"
 #include "undo/log/own_output.h"
 
 namespace ssi {
 
 // All refusals happen during planning, which changes nothing.
 struct FilePlan {
+  std::shared_ptr<UndoPlan> undo;
+  std::set<std::string> undone;  // those of its paths that the manifest names
+  // The rest is restored from the checkpoint's copies.
   // Restored without --rollback: the job's temporary files, outputs and shared
   // memory.
   std::vector<checkpoint::Difference> always_restored;
@@ -39,13 +44,14 @@ struct FilePlan {
 std::string RecreatedNotice(const std::string& path);
 
 // Files that `others` write to are left unchanged.
-Result<FilePlan> PlanFiles(const checkpoint::Store& store,
-                           const checkpoint::Manifest& manifest,
-                           ChangedFiles changed,
-                           const checkpoint::OtherWriters& others);
+Result<FilePlan> PlanFiles(
+    const checkpoint::Store& store, const checkpoint::Manifest& manifest,
+    ChangedFiles changed, const checkpoint::OtherWriters& others,
+    const std::optional<checkpoint::Graft>& scratch = std::nullopt);
 
 Status ApplyFilePlan(const FilePlan& plan, const checkpoint::Store& store,
                      unsigned number, const checkpoint::Manifest& manifest,
+                     const checkpoint::OtherWriters& others,
                      const NoticePrinter& say);
 
 }  // namespace ssi

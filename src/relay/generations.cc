@@ -268,6 +268,7 @@ Result<Generations::Generation> Generations::StartLocal() {
   Generation generation{std::move(space), {}, {}, {}, std::move(streams)};
   JobOptions options = options_;
   if (restarted_) {
+    options.undo_log = restarted_->UndoLog();
     options.restore = [this] {
       return restarted_->Restore(criu_);
     };

@@ -78,10 +78,17 @@ Status Generations::SettleFiles(const NoticePrinter& tell) {
   SSI_TRY(MakeTemporaryDirectory(tell));
   const checkpoint::Store& store = restarted_->store();
   const checkpoint::Manifest& manifest = restarted_->manifest();
+  if (!named_ &&
+      store.Numbers().value_or(std::vector{0U}).back() > restarted_->number()) {
+    tell(
+        fmt::format("resuming from checkpoint {}, to which the job's files "
+                    "were last rolled back",
+                    restarted_->number()));
+  }
   others_.Look(temporary_->path());
-  SSI_ASSIGN(
-      const FilePlan plan,
-      PlanFiles(store, manifest, *options_.checkpoints.restart, others_));
+  SSI_ASSIGN(const FilePlan plan,
+             PlanFiles(store, manifest, *options_.checkpoints.restart, others_,
+                       scratch_));
   SSI_ASSIGN(const OutputPlan outputs, PlanOutputs(manifest, plan, others_));
   SSI_TRY(CheckListeners(manifest));
   const bool new_input = std::exchange(options_.checkpoints.new_input, false);
@@ -98,7 +105,10 @@ Status Generations::SettleFiles(const NoticePrinter& tell) {
   SSI_TRY(outputs_.PrepareRestart(manifest, plan));
   // No user file has been changed up to this point.
   checkpoint::MarkJobUnfinished(options_.checkpoints.directory);
-  SSI_TRY(ApplyFilePlan(plan, store, restarted_->number(), manifest, tell));
+  SSI_TRY(ApplyFilePlan(plan, store, restarted_->number(), manifest, others_,
+                        tell));
+  SSI_ASSIGN(auto undo_state, plan.undo->Finish());
+  restarted_->set_undo_state(std::move(undo_state));
   SSI_TRY(
       ApplyOutputPlan(outputs, store, restarted_->number(), manifest, tell));
   if (!input.empty()) {

@@ -346,6 +346,7 @@ Status JobHost::Begin() {
   options.moves_whole = true;
   options.away_from = terms.home();
   options.history = terms.history();
+  options.undo_log = job_->UndoLog();
   options.restore = [this, criu = criu.path] {
     return job_->Restore(criu);
   };

@@ -21,8 +21,10 @@
 #include "checkpoint/space/namespace_criu_launcher.h"
 #include "checkpoint/store/layout.h"
 #include "checkpoint/streams/saved_streams.h"
+#include "fs/file_stat.h"
 #include "relay/file_plan.h"
 #include "relay/scratch.h"
+#include "undo/rollback/rollback.h"
 
 namespace ssi {
 
@@ -33,6 +35,16 @@ using checkpoint::Store;
 
 checkpoint::JobLockHolder ThisLockHolder() {
   return {NodeName(), ::getppid(), ::time(nullptr)};  // the front end
+}
+
+unsigned NewestUsable(const Store& store,
+                      const std::vector<unsigned>& numbers) {
+  const auto usable =
+      std::find_if(numbers.rbegin(), numbers.rend(), [&store](unsigned number) {
+        return !undo::IsSuperseded(store.directory(),
+                                   store.Read(number).value_or(Manifest()));
+      });
+  return usable != numbers.rend() ? *usable : numbers.back();
 }
 
 }  // namespace
@@ -56,6 +68,7 @@ Result<checkpoint::JobLock> LockForNewJob(const std::string& directory) {
         "resumes that job; a new job needs its own directory",
         directory, ShellQuote(directory));
   }
+  SSI_TRY(undo::Segments(directory).RemoveAll());
   checkpoint::MarkJobUnfinished(directory);
   return copy;
 }
@@ -72,8 +85,9 @@ Result<RestartedJob> RestartedJob::Choose(
   if (numbers.empty()) {
     return Fail(ErrorCode::kInvalid, "{} has no checkpoint", directory);
   }
-  const unsigned number =
-      named && named->newest == numbers.back() ? named->number : numbers.back();
+  const unsigned number = named && named->newest == numbers.back()
+                              ? named->number
+                              : NewestUsable(store, numbers);
   auto manifest = store.Read(number);
   auto reasons = manifest ? CheckRestart(store, number, *manifest)
                           : std::unexpected(manifest.error());
@@ -98,9 +112,11 @@ Result<JobDirectory> RestartedJob::MakeTemporaryDirectory() const {
 }
 
 Status RestartedJob::SettleFiles() const {
+  const checkpoint::OtherWriters none;
   SSI_ASSIGN(const FilePlan plan,
-             PlanFiles(store_, manifest_, ChangedFiles::kAsIs, {}));
-  return ApplyFilePlan(plan, store_, number_, manifest_, [](const auto&) {});
+             PlanFiles(store_, manifest_, ChangedFiles::kAsIs, none));
+  return ApplyFilePlan(plan, store_, number_, manifest_, none,
+                       [](const auto&) {});
 }
 
 void RestartedJob::UseScratch(const checkpoint::Graft& scratch) {
@@ -155,6 +171,21 @@ Result<std::string> RestartedJob::KeyFor(const checkpoint::Stream& stream,
                 stream.path());
   }
   return stream.key().substr(stream.open_twice() && is_file ? 0 : 1);
+}
+
+std::optional<JobOptions::UndoLog> RestartedJob::UndoLog() const {
+  if (!undo_state_ && !manifest_.has_undo()) {
+    return std::nullopt;
+  }
+  Manifest now = inside_.value_or(manifest_);
+  // A restart may redirect the streams to other files.
+  for (checkpoint::Stream& stream : *now.mutable_streams()) {
+    if (undo_state_) {
+      stream.set_path(TargetOf(fmt::format("/proc/self/fd/{}", stream.fd())));
+    }
+  }
+  return JobOptions::UndoLog{undo_state_.value_or(manifest_.undo()),
+                             std::move(now), store_.PathOf(number_)};
 }
 
 Result<pid_t> RestartedJob::Restore(const std::string& criu) {

@@ -20,6 +20,7 @@
 #include "checkpoint/store/job_lock.h"
 #include "checkpoint/store/store.h"
 #include "checkpoint/streams/streams.h"
+#include "job/job_options.h"
 #include "job/whole/checkpoint_options.h"
 #include "relay/job_directory.h"
 #include "relay/restart_point.h"
@@ -73,6 +74,12 @@ class RestartedJob {
   [[nodiscard]] Status EnterWorkingDirectory() const;
   // Queues the job's unread input, unless it resumes reading from a file.
   Status GiveInput(checkpoint::Streams& streams) const;
+  void set_undo_state(std::optional<checkpoint::UndoState> state) {
+    undo_state_ = std::move(state);
+  }
+  // Returns nullopt if the restored job need not be recorded yet.
+  [[nodiscard]] std::optional<JobOptions::UndoLog> UndoLog() const;
+
   // Call in the home supervisor, whose standard streams are the job's. Returns
   // the job's first process, a child of this one; all processes are stopped.
   // `criu` is the path of the executable.
@@ -94,6 +101,7 @@ class RestartedJob {
   // The manifest with the paths that the job sees, if they are not the real
   // ones.
   std::optional<checkpoint::Manifest> inside_;
+  std::optional<checkpoint::UndoState> undo_state_;  // after a restart
 };
 
 }  // namespace ssi

@@ -41,6 +41,8 @@ class HiddenAreas {
 
   // Call before CRIU inspects `process`, a pid in CRIU's namespace.
   void Hide(HostPid process, const std::vector<MemoryRun>& runs);
+  // Makes CRIU believe that no process has a seccomp filter.
+  void HideFilters() { list_->hides_filters = true; }
 
  private:
   HiddenAreas(UniqueFd module, UniqueFd shared, HiddenList* list)

@@ -15,6 +15,7 @@ struct HiddenList {
   };
   static constexpr std::uint64_t kMaxEntries = 4096;
 
+  bool hides_filters;
   std::uint64_t count;
   Entry entries[kMaxEntries];
 };

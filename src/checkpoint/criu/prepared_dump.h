@@ -48,6 +48,8 @@ class PreparedDump {
   void Hide(HostPid process, const std::vector<MemoryRun>& runs) {
     hidden_.Hide(process, runs);
   }
+  void HideFilters() { hidden_.HideFilters(); }
+
   // Blocks until CRIU has finished starting up.
   Status AwaitReady() { return criu_->AwaitReady(); }
   // Calls CriuClient::Dump. The job must be stopped and remains so.

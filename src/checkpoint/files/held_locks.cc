@@ -11,6 +11,7 @@
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/threads.h"
+#include "process/tracing/shared_tracer.h"
 #include "process/tracing/tracee.h"
 
 namespace ssi::checkpoint {
@@ -81,6 +82,7 @@ void StepUntilUnlocked(const Lock& lock, Clock::time_point end) {
 void PollUntilUnlocked(const Lock& lock, Clock::time_point end) {
   ::kill(Raw(lock.holder), SIGCONT);
   while (lock.IsHeld() && Clock::now() < end) {
+    PollSharedTracer();
   }
   ::kill(Raw(lock.holder), SIGSTOP);
 }

@@ -68,8 +68,11 @@ std::vector<Difference> FindDifferences(
     const FoundFile& file = *at->second;
     left.erase(at);
     const bool is_saved = then.copy() == JobFile::SAVED;
-    // Writes through a mapping do not update the mtime.
-    const bool time_tells = !(is_saved && then.is_memory());
+    // Writes through a mapping do not update the mtime, and Lustre's has whole
+    // seconds.
+    const bool time_tells =
+        !(is_saved &&
+          (then.is_memory() || then.modified_at() % 1'000'000'000 == 0));
     const bool is_same =
         file.size == then.size() &&
         ((time_tells && file.modified_at == then.modified_at()) ||

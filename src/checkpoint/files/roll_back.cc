@@ -49,10 +49,10 @@ Status SetModeAndTime(const Difference& difference) {
 class FileRollback {
  public:
   FileRollback(const Store& store, unsigned number, const Manifest& manifest,
-               const std::vector<Difference>& differences)
+               const std::vector<Difference>& differences, RollbackBackup aside)
       : checkpoint_(store.PathOf(number)),
         manifest_(manifest),
-        aside_(store.directory()) {
+        aside_(std::move(aside)) {
     std::set<std::string> differing;
     for (const Difference& difference : differences) {
       differing.insert(difference.path);
@@ -194,8 +194,10 @@ std::map<std::string, mode_t> UnprotectDirectories(
 
 Result<std::string> RollBack(const Store& store, unsigned number,
                              const Manifest& manifest,
-                             std::vector<Difference> differences) {
-  FileRollback files(store, number, manifest, differences);
+                             std::vector<Difference> differences,
+                             const std::optional<RollbackBackup>& aside) {
+  FileRollback files(store, number, manifest, differences,
+                     aside.value_or(RollbackBackup(store.directory())));
   std::erase_if(differences,
                 [](const Difference& one) { return !one.can_be_undone; });
   const auto protections = UnprotectDirectories(differences);

@@ -40,12 +40,18 @@ Status RollbackBackup::MakeDirectory() {
   return {};
 }
 
-Result<std::string> RollbackBackup::BackupPathFor(const std::string& path) {
+Result<std::string> RollbackBackup::BackupPathFor(const std::string& path,
+                                                  bool is_continued) {
   if (directory_.empty()) {
     SSI_TRY(MakeDirectory());
   }
   SSI_TRY(MakeMissingDirectories(DirectoryOf(directory_ + path)));
-  return directory_ + path;
+  std::string unused = directory_ + path;
+  for (struct stat info{};
+       !is_continued && ::lstat(unused.c_str(), &info) == 0;) {
+    unused += '~';
+  }
+  return unused;
 }
 
 Status RollbackBackup::Move(const std::string& path) {
@@ -73,7 +79,7 @@ Status RollbackBackup::Copy(const std::string& path) {
 
 Status RollbackBackup::CopyPart(const std::string& path, std::uint64_t at,
                                 std::uint64_t end) {
-  SSI_ASSIGN(const std::string to, BackupPathFor(path));
+  SSI_ASSIGN(const std::string to, BackupPathFor(path, /*is_continued=*/true));
   SSI_TRY(AppendPart(path, at, end, to, Durability::kSynced));
   return SyncNameOf(to);
 }

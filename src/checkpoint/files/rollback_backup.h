@@ -31,8 +31,10 @@ class RollbackBackup {
   [[nodiscard]] const std::string& directory() const { return directory_; }
 
  private:
-  // Returns an unused backup path for `path`, and creates its directory.
-  Result<std::string> BackupPathFor(const std::string& path);
+  // Creates the directory of a backup path, which is unused unless
+  // `is_continued`.
+  Result<std::string> BackupPathFor(const std::string& path,
+                                    bool is_continued = false);
   Status MakeDirectory();
   // Syncs the directories that lead to `copy`.
   [[nodiscard]] Status SyncNameOf(std::string copy) const;

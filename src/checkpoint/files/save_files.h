@@ -18,7 +18,7 @@
 namespace ssi::checkpoint {
 
 struct FilesToSave {
-  std::vector<std::string> directories;  // the cwd and each --save DIR
+  std::vector<std::string> directories;  // each --save DIR, and TMPDIR
   std::string left_out;                  // the checkpoint directory
   std::int64_t job_started_at = 0;       // CLOCK_REALTIME, ns
   std::uint64_t limit = 0;         // max. bytes to copy; reflinks are free

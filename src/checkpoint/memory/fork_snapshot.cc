@@ -65,9 +65,10 @@ Result<HostPid> Fork(HostPid process, HeldProcess& held, RemoteAddr code) {
   SSI_TRY(WriteObject(process, report_at, Report{::getpid()}));
   const OrphansForInit orphans;
   // Without an exit signal, the child is invisible to a plain wait(2).
-  SSI_ASSIGN(std::uint64_t child, held.MustCallAt(code, "clone", SYS_clone,
-                                                  {CLONE_VM | CLONE_VFORK |
-                                                   CLONE_FILES | CLONE_FS}));
+  SSI_ASSIGN(std::uint64_t child,
+             held.MustCallAt(code, "clone", SYS_clone,
+                             {CLONE_VM | CLONE_VFORK | CLONE_FILES | CLONE_FS |
+                              CLONE_UNTRACED}));
   SSI_TRY(held.calls().MustCall("wait4", SYS_wait4, {child, 0, __WALL}));
   SSI_ASSIGN(auto report, ReadObject<Report>(process, report_at));
   if (report.pid < 0) {

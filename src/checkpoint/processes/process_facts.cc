@@ -9,6 +9,7 @@
 
 #include "process/procfs/proc_files.h"
 #include "process/procfs/status_text.h"
+#include "process/tracing/shared_tracer.h"
 
 namespace ssi::checkpoint {
 
@@ -26,7 +27,10 @@ Result<ProcessFacts> ReadFacts(HostPid pid) {
   facts.pid = pid;
   SSI_ASSIGN(std::string status, ReadProc(pid, "status"));
   facts.program = StatusField(status, "Name");
-  facts.filters_calls = StatusNumber(status, "Seccomp").value_or(0) != 0;
+  // A shared tracer has filters of its own, and is asked once the job is
+  // stopped.
+  facts.filters_calls = !SharedTracer::Exists() &&
+                        StatusNumber(status, "Seccomp").value_or(0) != 0;
   facts.tracer =
       static_cast<pid_t>(StatusNumber(status, "TracerPid").value_or(0));
   facts.user_namespace = ProcLink(pid, "ns/user");

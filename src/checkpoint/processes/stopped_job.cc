@@ -18,6 +18,7 @@
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"
 #include "process/procfs/threads.h"
+#include "process/tracing/shared_tracer.h"
 
 namespace ssi::checkpoint {
 
@@ -30,7 +31,8 @@ bool ThreadIsStoppedOrGone(HostPid thread) {
   auto stat = StatFields::ReadThread(thread);
   return !stat || stat->state() == 'T' || stat->state() == 'Z' ||
          stat->state() == 'X' ||
-         (stat->state() == 't' && IsStoppedTcpSender(thread));
+         (stat->state() == 't' &&
+          (IsStoppedTcpSender(thread) || IsGroupStopped(thread)));
 }
 
 bool WaitsInKernel(HostPid thread) {
@@ -76,8 +78,8 @@ void ContinueAll(HostPid root, const std::vector<HostPid>& processes) {
   AwaitTcpDeliveryBriefly();
 }
 
-// After a restore, some processes take a moment to stop or, if they were
-// zombies, to exit.
+}  // namespace
+
 Status AwaitGroupStop(HostPid process) {
   constexpr std::chrono::seconds kLimit{10};
   const auto end = std::chrono::steady_clock::now() + kLimit;
@@ -90,9 +92,8 @@ Status AwaitGroupStop(HostPid process) {
   return {};
 }
 
-}  // namespace
-
 bool IsStoppedOrGone(HostPid process) {
+  PollSharedTracer();
   auto threads = ThreadsOf(process);
   return !threads || (std::ranges::all_of(*threads, ThreadIsStoppedOrGone) &&
                       HasOnlyThreads(process, *threads));

@@ -42,6 +42,10 @@ class StoppedJob {
 // Whether all threads of the process are stopped or have exited.
 bool IsStoppedOrGone(HostPid process);
 
+// After a restore, some processes take a moment to stop or, if they were
+// zombies, to exit.
+Status AwaitGroupStop(HostPid process);
+
 // Resumes the processes of a restored job, children first, except those passed
 // to KeepStopped. Returns false if `root` stays stopped.
 bool ResumeRestoredJob(HostPid root);

@@ -17,6 +17,7 @@
 #include "process/procfs/threads.h"
 #include "process/signals/signal_queues.h"
 #include "process/time/clock_offsets.h"
+#include "process/tracing/shared_tracer.h"
 #include "waits/last_sleep.h"
 #include "waits/timeouts.h"
 
@@ -99,6 +100,12 @@ std::optional<Wait> ReadWait(HostPid thread) {
   return wait;
 }
 
+// Omits the stops that only tracing has caused.
+std::uint64_t OwnSleeps(HostPid thread, const waits::SchedSample& sched) {
+  const SharedTracer* tracer = SharedTracer::Current();
+  return sched.sleeps - (tracer != nullptr ? tracer->AddedSleeps(thread) : 0);
+}
+
 // Returns the wait that MarkWaits recorded, if the thread has not left it
 // since, i.e. the stop was its only further sleep.
 const Wait* FindMark(const Wait& wait, const Manifest& marks) {
@@ -107,7 +114,10 @@ const Wait* FindMark(const Wait& wait, const Manifest& marks) {
     return nullptr;
   }
   auto sched = waits::ReadSched(HostPid{wait.thread()});
-  return sched && sched->sleeps == mark->sleeps() + 1 ? mark : nullptr;
+  return sched &&
+                 OwnSleeps(HostPid{wait.thread()}, *sched) == mark->sleeps() + 1
+             ? mark
+             : nullptr;
 }
 
 // Whether a pending signal has a handler and will thus interrupt the wait. Do
@@ -156,9 +166,8 @@ Result<std::optional<Wait>> FindWait(HostPid thread, const Manifest& before,
 
 // Returns the voluntary context switches, or nullopt if it is not stopped.
 std::optional<std::uint64_t> SleepsOfStopped(HostPid process) {
-  const std::string status = ReadStatus(process);
-  return StatusField(status, "State").starts_with('T')
-             ? StatusNumber(status, "voluntary_ctxt_switches")
+  return IsGroupStopped(process)
+             ? StatusNumber(ReadStatus(process), "voluntary_ctxt_switches")
              : std::nullopt;
 }
 
@@ -237,7 +246,7 @@ void MarkWaits(std::span<const HostPid> processes, Manifest& manifest) {
       const Timeout* call = wait ? FindTimed(wait->number()) : nullptr;
       auto since = call != nullptr ? times.Since(*sched) : std::nullopt;
       if (since) {
-        wait->set_sleeps(sched->sleeps);
+        wait->set_sleeps(OwnSleeps(thread, *sched));
         wait->set_until(After(*since, LimitOf(*wait, *call)).count());
         *manifest.add_waits() = *std::move(wait);
       }

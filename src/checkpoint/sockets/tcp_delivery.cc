@@ -12,6 +12,7 @@
 
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/sockets/tcp_senders.h"
+#include "process/tracing/shared_tracer.h"
 
 namespace ssi::checkpoint {
 
@@ -179,6 +180,7 @@ void AwaitTcpDeliveryBriefly() {
   constexpr std::chrono::milliseconds kBriefly{100};
   const auto end = std::chrono::steady_clock::now() + kBriefly;
   while (ServeTcpDelivery() && std::chrono::steady_clock::now() < end) {
+    PollSharedTracer();
     std::this_thread::sleep_for(kDeliveryPollInterval);
   }
 }

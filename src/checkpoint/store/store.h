@@ -20,6 +20,7 @@ namespace ssi::checkpoint {
 //   12/          a complete checkpoint; the highest number is the newest
 //   .13.ssi-47/  a checkpoint that process 47 is writing
 //   kept/        the executables, libraries and inputs of all checkpoints
+//   ssi-undo/    what the job has changed since (undo/log/segments.h)
 //   lock         names the process that runs the job (job_lock.h)
 //   ended        exists once the job has exited with status 0
 //   rolled-back  links to user files displaced by a restart (rollback_backup.h)

@@ -17,6 +17,7 @@
 #include "checkpoint/processes/stopped_job.h"
 #include "checkpoint/sockets/tcp_delivery.h"
 #include "job/startup/exec_error.h"
+#include "process/tracing/shared_tracer.h"
 #include "process/tracing/tracee.h"
 #include "stand_in/traced_run.h"
 #include "stand_in/yama.h"
@@ -126,7 +127,7 @@ Result<Launch::Outcome> Launch::Go(pid_t front, const OnState& on_state) {
       // end, which would discard a pending Ctrl-Z.
       if (checkpoint::IsTcpSender(HostPid{pid_})) {
         checkpoint::TakeTcpSenderChange(HostPid{pid_});
-      } else {
+      } else if (!IsHeldBySharedTracer(HostPid{pid_})) {
         siginfo_t ours{};
         ::waitid(P_PID, static_cast<id_t>(pid_), &ours, change | WNOHANG);
       }

@@ -22,6 +22,11 @@ enum class ChangedFiles : std::uint8_t {
   kRollBackSome,  // restore those that have a saved copy
 };
 
+constexpr bool AcceptsChanges(ChangedFiles changed) {
+  return changed == ChangedFiles::kAsIs ||
+         changed == ChangedFiles::kRollBackSome;
+}
+
 // Action when a node that runs part of the job is lost.
 enum class OnLoss : std::uint8_t {
   kFail,

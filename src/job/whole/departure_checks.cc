@@ -15,9 +15,9 @@
 #include "process/procfs/fd_info.h"
 #include "process/procfs/private_memory.h"
 #include "process/procfs/proc_files.h"
-#include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"
 #include "process/procfs/threads.h"
+#include "process/tracing/shared_tracer.h"
 
 namespace ssi {
 
@@ -38,7 +38,7 @@ std::vector<HostPid> LivingOf(HostPid root) {
 // A stopped job gains nothing from a migration.
 Status CheckNoneIsPaused(HostPid root) {
   for (HostPid pid : LivingOf(root)) {
-    if (auto stat = StatFields::Read(pid); stat && stat->state() == 'T') {
+    if (IsGroupStopped(pid)) {
       return Fail(ErrorCode::kRetry,
                   "{} is stopped: the job can migrate once it continues",
                   CommandOf(Raw(pid)));

@@ -9,9 +9,12 @@
 #include <spdlog/spdlog.h>
 
 #include "checkpoint/files/directory_prescan.h"
+#include "checkpoint/files/working_directory.h"
 #include "checkpoint/obstacles.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/timed_waits.h"
+#include "fs/same_file.h"
+#include "undo/log/segments.h"
 
 namespace ssi {
 
@@ -46,6 +49,7 @@ JobCheckpoints::JobCheckpoints(Loop& loop, const Clock& clock, Plan plan,
       quiescer_(halt),
       made_(std::move(made)),
       place_(plan_.criu),
+      early_timer_(loop),
       timer_(loop) {
   // A checkpoint from an earlier generation of the job.
   if (newest_.number = Last(); newest_.number > 0) {
@@ -62,23 +66,43 @@ void JobCheckpoints::WaitForNext() {
   }
 }
 
+void JobCheckpoints::TakeSoon() {
+  if (early_delay_ < Nanos(plan_.about.settings().every())) {
+    early_timer_.Start(std::exchange(early_delay_, early_delay_ * 2),
+                       [this] { busy() ? TakeSoon() : Take(nullptr); });
+  }
+}
+
 void JobCheckpoints::Take(OnTaken taken) {
   asked_.push_back(std::move(taken));
   if (asked_.size() > 1) {
     return;
   }
   timer_.Stop();
+  early_timer_.Stop();
   taken_ = {};
   Work(
       [this]() -> Status {
         checkpoint::Manifest unused;
         SSI_TRY(checkpoint::PrepareCheckpoint(store_, plan_.root, unused));
         WarnAboutClients();
-        plan_.files.prescan = std::make_shared<checkpoint::DirectoryPrescan>(
-            plan_.files.directories, plan_.files.left_out);
+        ScanDirectories();
         return {};
       },
       [this] { StopJob(); });
+}
+
+// Runs on the worker thread.
+void JobCheckpoints::ScanDirectories() {
+  const bool copies = plan_.about.settings().replicas() > 0 ||
+                      IsWorthCopying(plan_.about, plan_.directory);
+  plan_.about.mutable_directory()->set_is_copied(copies);
+  files_ = plan_.files;
+  if (copies) {
+    files_.directories.push_back(plan_.about.working_directory());
+  }
+  files_.prescan = std::make_shared<checkpoint::DirectoryPrescan>(
+      files_.directories, files_.left_out);
 }
 
 void JobCheckpoints::StopJob() {
@@ -135,12 +159,14 @@ void JobCheckpoints::Copy(const Result<checkpoint::StoppedStreams>& streams) {
     End(std::unexpected(streams.error()));
     return;
   }
-  auto taken = checkpoint::TakeCheckpoint(
-      store_, *std::exchange(begun_, std::nullopt), plan_.root, plan_.files,
-      *streams, plan_.about);
+  auto taken =
+      checkpoint::TakeCheckpoint(store_, *std::exchange(begun_, std::nullopt),
+                                 plan_.root, files_, *streams, plan_.about);
+  const Status begun =
+      taken ? plan_.undo_log->BeginAt(*taken) : std::unexpected(taken.error());
   taken_.stood_still = quiescer_.End();
-  if (!taken) {
-    End(std::unexpected(taken.error()));
+  if (const Status logged = begun ? plan_.undo_log->Commit() : begun; !logged) {
+    End(logged);
     return;
   }
   taken_.taken_at =
@@ -150,17 +176,19 @@ void JobCheckpoints::Copy(const Result<checkpoint::StoppedStreams>& streams) {
 }
 
 void JobCheckpoints::Write() {
+  DescribeWorkingDirectory(copied_->manifest);
   WarnAboutUnsavedFiles(copied_->manifest);
   // A requested checkpoint may have a deadline, such as an allocation's end.
   const bool is_periodic = asked_.size() == 1 && !asked_.front();
   Work(
-      [this, is_periodic] {
+      [this, is_periodic]() -> Status {
         if (is_periodic) {
           LowerThreadPriority();
         }
-        return checkpoint::FinishCheckpoint(
+        SSI_TRY(checkpoint::FinishCheckpoint(
             store_, *std::exchange(copied_, std::nullopt),
-            plan_.about.settings().keep());
+            plan_.about.settings().keep()));
+        return undo::Segments(plan_.directory).Prune();
       },
       [this] { End({}); });
 }
@@ -170,7 +198,12 @@ void JobCheckpoints::WarnAboutUnsavedFiles(
     const checkpoint::Manifest& manifest) {
   std::vector<std::string> paths;
   for (const auto& file : manifest.files()) {
-    if (file.copy() == checkpoint::JobFile::LEFT_OUT) {
+    // The undo log covers the others.
+    const bool needs_copy =
+        manifest.settings().replicas() > 0 ||
+        std::ranges::any_of(files_.directories,
+                            std::bind_front(IsInOrBelow, file.path()));
+    if (file.copy() == checkpoint::JobFile::LEFT_OUT && needs_copy) {
       paths.push_back(file.path());
     }
   }
@@ -190,7 +223,7 @@ unsigned JobCheckpoints::Last() const {
 
 void JobCheckpoints::End(const Status& status) {
   begun_.reset();
-  plan_.files.prescan.reset();
+  files_.prescan.reset();
   const unsigned last = Last();
   Result<Taken> result = taken_;
   if (status) {

@@ -20,6 +20,7 @@
 #include "checkpoint/store/store.h"
 #include "checkpoint/streams/saved_streams.h"
 #include "job/whole/job_quiescer.h"
+#include "job/whole/job_undo_log.h"
 #include "migration/bulk_task.h"
 
 namespace ssi {
@@ -31,7 +32,8 @@ namespace ssi {
 // 3. All processes are stopped (JobQuiescer). The relay reports when their
 // output has
 //    reached the user, and which input they have not read.
-// 4. Memory and files are copied into a draft (checkpoint/checkpoint.cc).
+// 4. Memory and files are copied into a draft (checkpoint/checkpoint.cc),
+//    and a new segment of the undo log begins.
 // 5. The job resumes and its processes migrate back, while the draft is packed,
 //    synced and renamed.
 //
@@ -55,6 +57,7 @@ class JobCheckpoints {
     std::string criu;            // path of the executable
     HostPid root{};              // CMD
     checkpoint::Manifest about;  // job, node, command, directories, settings
+    JobUndoLog* undo_log = nullptr;  // borrowed
   };
   struct Taken {
     unsigned number = 0;
@@ -76,6 +79,8 @@ class JobCheckpoints {
   // If a checkpoint is already in progress, `taken` gets its result.
   // It is null for a periodic one, which is written at a lower priority.
   void Take(OnTaken taken);
+  // Advances the next periodic checkpoint, less so each time.
+  void TakeSoon();
   // Fails the outstanding requests. Destroy this object afterwards.
   void OnCommandExited();
   // A checkpoint is in progress.
@@ -98,6 +103,7 @@ class JobCheckpoints {
 
   void WaitForNext();
   void Work(std::function<Status()> work, std::function<void()> then);
+  void ScanDirectories();
   void StopJob();
   Status Prepare();
   void Copy(const Result<checkpoint::StoppedStreams>& streams);
@@ -114,7 +120,8 @@ class JobCheckpoints {
   JobQuiescer& quiescer_;
   std::function<void()> made_;
   checkpoint::NamespaceCriuLauncher place_;
-  std::vector<OnTaken> asked_;  // waiting for the current checkpoint
+  std::vector<OnTaken> asked_;     // waiting for the current checkpoint
+  checkpoint::FilesToSave files_;  // in the current checkpoint
   std::optional<checkpoint::BegunCheckpoint> begun_;
   std::optional<checkpoint::TakenCheckpoint> copied_;
   Taken taken_;
@@ -122,6 +129,8 @@ class JobCheckpoints {
   std::string failure_;
   std::vector<std::string> left_out_;  // files missing from the newest one
   bool told_clients_ = false;
+  Nanos early_delay_ = std::chrono::seconds(5);
+  Timer early_timer_;
   Timer timer_;
   std::unique_ptr<migration::BulkTask> work_;
 };

@@ -31,6 +31,7 @@
 #include "job/whole/directory_metadata.h"
 #include "job/whole/image_transfer.h"
 #include "migration/limits.h"
+#include "process/tracing/shared_tracer.h"
 #include "proto/bulk_stream.h"
 
 namespace ssi {
@@ -307,6 +308,9 @@ void JobDeparture::Copy(const Result<checkpoint::StoppedStreams>& streams) {
     GiveUp(taken.error());
     return;
   }
+  if (plan_.undo_log != nullptr) {
+    plan_.undo_log->PrepareToLeave(taken->manifest);
+  }
   image_->ports.emplace(taken->manifest);
   image_->taken.emplace(*std::move(taken));
   // Directories must be writable while they are filled;
@@ -442,7 +446,10 @@ void JobDeparture::Yield() const {
   }
   for (const auto& process : processes) {
     pollfd ended{process.get(), POLLIN, 0};
-    ::poll(&ended, 1, process.valid() ? kLimitMs : 0);
+    for (int ms = 0;
+         process.valid() && ms < kLimitMs && ::poll(&ended, 1, 1) == 0; ++ms) {
+      PollSharedTracer();
+    }
   }
 }
 

@@ -20,6 +20,7 @@
 #include "checkpoint/store/scratch_directory.h"
 #include "checkpoint/store/store.h"
 #include "job/whole/job_quiescer.h"
+#include "job/whole/job_undo_log.h"
 #include "migration/bulk_link.h"
 #include "migration/progress.h"
 #include "proto/dial.h"
@@ -35,7 +36,8 @@ namespace ssi {
 class JobDeparture {
  public:
   struct Plan {
-    std::string criu;            // path of the executable
+    JobUndoLog* undo_log = nullptr;  // borrowed; null without checkpoints
+    std::string criu;                // path of the executable
     checkpoint::Manifest about;  // job, node, command, directories, settings
     wire::JobTerms terms;
     std::int64_t job_started_at = 0;  // CLOCK_REALTIME, ns

@@ -15,6 +15,7 @@
 #include "job/whole/job_checkpoints.h"
 #include "job/whole/job_departure.h"
 #include "job/whole/job_quiescer.h"
+#include "job/whole/job_undo_log.h"
 
 namespace ssi {
 
@@ -27,6 +28,10 @@ class NamespacedJob {
   NamespacedJob(const Job& job, JobMembers& members)
       : job_(job), members_(members), history_(job.options.history) {}
 
+  // Call before CMD starts or resumes.
+  void BeginUndoLog();
+  // Null if the job has no checkpoints.
+  [[nodiscard]] JobUndoLog* undo_log() { return undo_log_.get(); }
   // `on_resumed` is called whenever the job resumes after being stopped.
   Status Begin(std::function<void()> on_resumed);
   void OnEnded(bool well);
@@ -81,6 +86,7 @@ class NamespacedJob {
   wire::JobHistory history_;
   OnSettled on_settled_;
   std::int32_t settle_number_ = 0;  // id of the last kSettle
+  std::unique_ptr<JobUndoLog> undo_log_;
   std::unique_ptr<JobQuiescer> quiescer_;
   std::unique_ptr<JobCheckpoints> checkpoints_;
   std::unique_ptr<JobDeparture> departure_;

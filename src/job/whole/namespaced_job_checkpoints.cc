@@ -33,6 +33,23 @@ std::int64_t NamespacedJob::JobStartedAt() const {
   return known != 0 ? known : job_.started_real.count();
 }
 
+void NamespacedJob::BeginUndoLog() {
+  if (job_.options.checkpoints.directory.empty()) {
+    return;
+  }
+  undo_log_ = std::make_unique<JobUndoLog>(job_.loop,
+                                           job_.options.checkpoints.directory,
+                                           About(), HostPid{job_.main}, [this] {
+                                             if (checkpoints_) {
+                                               checkpoints_->TakeSoon();
+                                             }
+                                           });
+  if (const auto& restored = job_.options.undo_log) {
+    undo_log_->ContinueAfterRestore(restored->state, restored->manifest,
+                                    restored->directory);
+  }
+}
+
 Status NamespacedJob::Begin(std::function<void()> on_resumed) {
   SSI_ASSIGN(auto criu, checkpoint::FindCriu());
   JobQuiescer::Hooks hooks;
@@ -68,6 +85,7 @@ Status NamespacedJob::Begin(std::function<void()> on_resumed) {
   plan.terms.set_verbose(job_.options.verbose);
   plan.terms.set_debug(job_.options.debug);
   plan.terms.set_home_clock(job_.options.home_clock);
+  plan.undo_log = undo_log_.get();
   plan.job_started_at = JobStartedAt();
   departure_ = std::make_unique<JobDeparture>(
       job_.loop, job_.clock, std::move(plan), HostPid{job_.main}, *quiescer_,
@@ -90,10 +108,10 @@ Status NamespacedJob::BeginCheckpoints(const std::string& criu,
   plan.root = HostPid{job_.main};
   plan.about = about;
   plan.files.directories = {settings.save().begin(), settings.save().end()};
-  plan.files.directories.push_back(about.working_directory());
   if (!about.temporary_directory().empty()) {
     plan.files.directories.push_back(about.temporary_directory());
   }
+  plan.undo_log = undo_log_.get();
   plan.files.left_out = wanted.directory;
   plan.files.job_started_at = JobStartedAt();
   plan.files.limit = settings.save_limit();

@@ -13,6 +13,8 @@ namespace ssi::test {
 namespace {
 
 constexpr const char* kPlain = R"(exec "$@")";
+constexpr const char* kSaveDirectory =
+    R"([[ $1 = */ssirun ]] && set -- "$1" --save . "${@:2}"; exec "$@" >../out)";
 constexpr const char* kRollBack = R"(exec "$@" --rollback)";
 
 TEST_CASE("a restart with changed inputs", "[sample]") {
@@ -132,9 +134,18 @@ TEST_CASE("a rollback undoes each kind of change", "[sample]") {
        .has_old_files = true,
        .runs_on = true,
        .restart = kRollBack},
-      {.name = "a large old file",
+      {.name = "a large old file that is not the job's",
        .setup = "seq 2500000 >large",
        .job = "pause; echo 1 >>log; cat log",
+       .runs_on = true,
+       .change = "echo mine >>large; echo mine >notes",
+       .restart = kRollBack,
+       .check = "diff $NATIVE/out ../out; grep mine large; grep mine notes"},
+      {.name = "a large old file below --save",
+       .setup = "seq 2500000 >large",
+       .job = "pause; echo 1 >>log; cat log",
+       .start = kSaveDirectory,
+
        .has_old_files = true,
        .runs_on = true,
        .change = "echo >>large",
@@ -147,11 +158,10 @@ TEST_CASE("a rollback undoes each kind of change", "[sample]") {
        .job = "pause; mv ../in .; cat in",
        .has_old_files = true,
        .runs_on = true,
-       .refused = kRollBack,
-       .refusal = "Move them back",
-       .restart = R"sh(mv in ..; exec "$@" --rollback)sh"},
+       .restart = kRollBack},
       {.name = "what is set aside is not among the checkpoints",
        .job = "pause; list",
+       .start = kSaveDirectory,
        .change = "echo mine >notes",
        .restart = kRollBack,
        .check = "diff $NATIVE/out ../out; grep -r mine ../saved.rolled-back"},
@@ -192,6 +202,12 @@ TEST_CASE("a restart with changed attributes", "[sample]") {
               "pause; head -n 1 <&3",
        .change = "rm -r ../dir",
        .notice = "dir was missing and has been recreated"},
+      {.name = "the working directory is gone",
+       .job = "echo 1 >closed; pause; cat closed",
+       .change = "cd ..; mv work away; mkdir work",
+       .refused = kRollBack,
+       .refusal = "rest of the working directory",
+       .restart = R"sh(cp ../away/closed .; exec "$@")sh"},
       {.name = "an open log is gone",
        .job = "exec 3>>../log; echo 1 >&3; pause; echo 2 >&3; cat ../log",
        .change = "rm ../log",
@@ -242,34 +258,6 @@ TEST_CASE("a restart with changed attributes", "[sample]") {
   });
 }
 
-TEST_CASE("a restart keeps what others have written to its output",
-          "[sample]") {
-  CheckSituations({
-      {.name = "the log of a script",
-       .job = "seq 2; pause; seq 3 4; await end; echo 5",
-       .change = R"sh(printf '3\nother\n4\ndied\n' >>../out)sh",
-       .restart = R"sh(exec >>../out; "$@" || exit)sh",
-       .notice = "is not truncated",
-       .check = R"sh(test "$(xargs <../out)" = "1 2 3 other 4 died 5")sh"},
-      {.name = "a log that ends within a line",
-       .job = "pause; echo one; echo three",
-       .start = R"(exec "$@" >>../out)",
-       .change = "printf 'one\\nthr' >>../out"},
-      {.name = "a log that the job appends to",
-       .job = "seq 2; pause; seq 3 4",
-       .start = R"sh(exec "$@" >>../out)sh",
-       .runs_on = true,
-       .change = "echo other >>../out",
-       .check = R"sh(test "$(xargs <../out)" = "1 2 3 4 other")sh"},
-      {.name = "its own output, behind a wrapper",
-       .job = "seq 2; pause; seq 3 4",
-       .runs_on = true,
-       .change = "echo other >>../out",
-       .restart = R"sh(exec timeout 30 "$@" >>../out)sh",
-       .check = "diff $NATIVE/out ../out; grep -r other ../saved.rolled-back"},
-  });
-}
-
 TEST_CASE("a restart with another scratch directory", "[sample]") {
   if (::geteuid() == 0) {
     SkipTest("root can create any directory");
@@ -288,6 +276,12 @@ TEST_CASE("a restart with another scratch directory", "[sample]") {
        .change = "rm -r ../scratch/1; mkdir ../scratch/2; chmod 555 ../scratch",
        .restart = R"sh(TMPDIR=$ROOT/scratch/2 exec "$@" --rollback)sh",
        .check = "diff $NATIVE/scratch/1/result ../scratch/2/result"},
+      {.name = "closed files in the working directory",
+       .job = "echo 1 | tee a >b; pause; echo 2 >>a; cat a b",
+       .start = R"sh(cd $TMPDIR; exec "$@" >$ROOT/out)sh",
+       .runs_on = true,
+       .change = "rm -r ../scratch/1; mkdir ../scratch/2; chmod 555 ../scratch",
+       .restart = R"sh(TMPDIR=$ROOT/scratch/2 exec "$@" --rollback)sh"},
       {.name = "one that can be made again",
        .job = "pause; cat $(mktemp)",
        .change = "rm -r ../scratch/1",
@@ -322,6 +316,9 @@ TEST_CASE("a restart after its output was emptied", "[sample]") {
        .start = kAppend,
        .change = ": >../out",
        .restart = kAppend},
+      {.name = "each restart empties its own file for messages",
+       .job = "pause; echo 4; echo note >&2",
+       .restart = R"sh("$@" 2>../messages; exec "$@" 2>../messages)sh"},
       {.name = "only its end is lost",
        .job = kCount,
        .change = "truncate -s 3 ../out",
@@ -356,10 +353,14 @@ TEST_CASE("a restart cuts no output without a backup", "[sample]") {
        .refused = R"(trap 'chmod 600 ../out' EXIT; chmod 200 ../out; "$@")",
        .refusal = "chmod u+r",
        .check = "grep other ../out"},
-      {.name = "much was added",
+      {.name = "the job has added much",
+       .job = "echo 1; pause; head -c 65M /dev/zero; echo last",
+       .runs_on = true,
+       .check = "cmp $NATIVE/out ../out; grep -rq last ../saved.rolled-back"},
+      {.name = "somebody else has added much",
        .job = "echo 1; pause; echo 2",
        .change = "truncate -s 65M ../out; echo other >>../out",
-       .check = "diff $NATIVE/out ../out; grep -rq other ../saved.rolled-back"},
+       .check = R"sh(test "$(tr -d '\0' <../out | xargs)" = "1 other 2")sh"},
   });
 }
 

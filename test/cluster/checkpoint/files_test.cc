@@ -141,15 +141,10 @@ TEST_CASE("a job restarts without an output that cannot be opened",
       Catch::Contains("logs/out") && Catch::Contains("cannot be opened"));
 }
 
-TEST_CASE("a roll-back does not move the only copy of an input away",
+TEST_CASE("a rollback brings back an input that is too large to copy",
           "[sample]") {
   (void)CriuOrSkip();
   const Directories directories;
-  // A file from the last second before the job's start would be copied.
-  const auto written = fs::last_write_time(directories.Path("work/in"));
-  REQUIRE(Eventually(
-      [&] { return fs::file_time_type::clock::now() > written + 1200ms; },
-      kLimit));
   const std::string ssirun = std::string(SSI_BIN_DIR) + "/ssirun";
   const std::string saved = "../saved-gr\xf6\xdf";  // not UTF-8
   Child front(directories.Bash(
@@ -166,12 +161,11 @@ TEST_CASE("a roll-back does not move the only copy of an input away",
                                {ssirun, "--restart", saved, "--rollback"}))
             .Wait(kLimit));
   };
-  CHECK(restart() == "exit 125");
-  CHECK(directories.Has("err", "work/in is gone"));
-  CHECK(fs::exists(directories.Path("work/in.gz")));
-  fs::copy_file(directories.Path("native/in"), directories.Path("work/in"));
-  fs::last_write_time(directories.Path("work/in"), written);
   CHECK(restart() == "exit 0");
+  CHECK(directories.Has("err", "work/in is gone"));
+  CHECK(
+      Describe(RunToEnd(directories.Bash("work", "zcmp in.gz ../native/in", {}))
+                   .status) == "exit 0");
 }
 
 }  // namespace

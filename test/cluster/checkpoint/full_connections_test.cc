@@ -278,5 +278,32 @@ TEST_CASE_METHOD(FullConnections,
                  Catch::EndsWith(native_.substr(native_.find('\n'))));
 }
 
+TEST_CASE_METHOD(FullConnections,
+                 "a send that checkpoints cut short is completed") {
+  constexpr const char* kSender = R"py(
+import os, time
+from socket import *
+listener = create_server(("127.0.0.1", 0))
+listener.setsockopt(SOL_SOCKET, SO_RCVBUF, 65536)
+if os.fork() == 0:
+    s = create_connection(listener.getsockname())
+    s.setsockopt(SOL_SOCKET, SO_SNDBUF, 65536)
+    s.send(bytes(4000000)); os._exit(0)
+s = listener.accept()[0]; s.recv(1, MSG_PEEK)
+open("../ready", "w").close()
+while not os.path.exists("../go"): time.sleep(0.01)
+print(len(s.makefile("rb").read())); os.wait()
+)py";
+  Child job(InJobDirectory(
+      cluster_->Ours({"ssirun", "--checkpoint", Path("saved"), "--every", "0",
+                      "python3", "-c", kSender})));
+  AwaitReady();
+  for (int i = 0; i < 2; ++i) {
+    REQUIRE(Describe(cluster_->Ssictl({"checkpoint", std::to_string(job.pid())})
+                         .status) == "exit 0");
+  }
+  CHECK(Finish(job) == "exit 0\n4000000\n");
+}
+
 }  // namespace
 }  // namespace ssi::test

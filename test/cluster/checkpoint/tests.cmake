@@ -14,6 +14,7 @@ ssi_test(waiting_job_test LABEL cluster TIMEOUT 180 WAITS ALL_SAMPLE
 ssi_test(changed_world_test LABEL cluster TIMEOUT 180 WAITS ALL_SAMPLE
   SOURCES cluster/checkpoint/changed_world_test.cc
           cluster/checkpoint/changed_world.cc
+          cluster/checkpoint/restarted_outputs_test.cc
   DEPS ssi_test_support)
 foreach(test random_moments_test terminal_job_test job_files_test
              waiting_job_test changed_world_test)

@@ -33,7 +33,8 @@ constexpr const char* kProgram =
 // The program on n2 with its standard streams as pipes, and their other ends.
 class Pipeline {
  public:
-  explicit Pipeline(const std::string& on_loss) {
+  explicit Pipeline(const std::string& on_loss,
+                    const std::string& output = "| cat > output") {
     REQUIRE(::mkfifo(Path("input").c_str(), 0600) == 0);
     std::filesystem::create_directory(Path("work"));
     std::filesystem::create_directory(Path("native"));
@@ -42,9 +43,8 @@ class Pipeline {
     const std::string command = std::string(SSI_BIN_DIR) +
                                 "/ssirun --checkpoint ../saved --every 0 "
                                 "--on-loss " +
-                                on_loss +
-                                " --on n2 perl ../program | cat > output; "
-                                "exit ${PIPESTATUS[0]}";
+                                on_loss + " --on n2 perl ../program " + output +
+                                "; exit ${PIPESTATUS[0]}";
     Spawn spawn = cluster_.Ours({"bash", "-c", command});
     spawn.directory = Path("work");
     spawn.in = Path("input");
@@ -134,6 +134,25 @@ TEST_CASE("a job goes back to its checkpoint when a node is lost", "[sample]") {
   CHECK(ReadAllOf(job.Path("work/log")) == ReadAllOf(job.Path("native/log")));
   CHECK_THAT(ReadAllOf(job.Path("err")),
              Catch::Contains("the job rolls back to checkpoint 1"));
+}
+
+TEST_CASE("an automatic restart cuts back only the job's output", "[sample]") {
+  // The neighbour's line is the one that the job writes next.
+  const std::string neighbour = GENERATE("", "7\n");
+  Pipeline job("restart", ">> output");
+  job.Answers(3);
+  job.Save();
+  job.Answers(6);
+  std::ofstream(job.Path("work/output"), std::ios::app) << neighbour;
+  job.LoseNode();
+  job.Answers(9);
+  CHECK(job.End() == "exit 5");
+  std::string expected = job.Natively().out;
+  expected.insert(expected.find("\n7\n") + 1, neighbour);
+  CHECK(ReadAllOf(job.Path("work/output")) == expected);
+  CHECK_THAT(ReadAllOf(job.Path("err")),
+             Catch::Contains(neighbour.empty() ? "output was cut back"
+                                               : "output is not truncated"));
 }
 
 TEST_CASE("a job set to fail on node loss explains how to restart it") {

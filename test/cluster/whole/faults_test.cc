@@ -284,6 +284,35 @@ TEST_CASE("a whole job whose node dies ends with a message or rolls back",
   job.CheckEnd();
 }
 
+TEST_CASE("a lost whole job's relayed output is cut back", "[sample]") {
+  (void)CriuOrSkip();
+  const SharedCluster cluster(2);
+  Spawn spawn;
+  // The relay forwards the standard error of a job that restarts by itself.
+  spawn.command = {"bash", "-c", R"(
+      await() { until test -e $1; do sleep .01; done; }
+      await go; echo "row $EPOCHREALTIME" >&2; await end; exit 3)"};
+  spawn.directory = cluster.directory();
+  spawn.err = cluster.directory() + "/err";
+  WholeJob job(*cluster, spawn,
+               {"--checkpoint", cluster.directory() + "/saved", "--every", "0",
+                "--on-loss", "restart"});
+  REQUIRE(job.MoveTo("n2"));
+  REQUIRE(
+      Describe(cluster->Ssictl({"checkpoint", job.number()}, kLimit).status) ==
+      "exit 0");
+  std::ofstream(cluster.directory() + "/go") << "\n";
+  REQUIRE(Eventually([&] { return ReadAllOf(spawn.err).contains("row "); },
+                     kLimit));
+  REQUIRE(job.IsOn("n2", "bash"));
+  const std::string lost = ReadAllOf(spawn.err);
+  ::kill(cluster->daemon("n2"), SIGKILL);
+  REQUIRE(Eventually([&] { return job.IsOn("n1", "bash"); }, kLimit));
+  std::ofstream(cluster.directory() + "/end") << "\n";
+  CHECK(Describe(job.front().Wait(kLimit)) == "exit 3");
+  CHECK_THAT(ReadAllOf(spawn.err), Contains("row ") && !Contains(lost));
+}
+
 TEST_CASE("ssirun's messages and a remote job's output share a file",
           "[sample]") {
   (void)CriuOrSkip();

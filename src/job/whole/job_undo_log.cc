@@ -1,0 +1,114 @@
+#include "job/whole/job_undo_log.h"
+
+#include <spdlog/spdlog.h>
+
+#include "checkpoint/processes/process_tree.h"
+#include "checkpoint/processes/stopped_job.h"
+#include "fs/mounts.h"
+#include "undo/record/recorder.h"
+
+namespace ssi {
+
+namespace {
+
+// Before its first checkpoint, the job may have written to any of them.
+std::vector<std::string> LocalDisks() {
+  std::vector<std::string> points;
+  for (const auto& [id, mount] : ReadMounts().value_or(Mounts())) {
+    if (mount.source.starts_with("/dev/") && !IsClusterFileSystem(mount.type)) {
+      points.push_back(mount.point);
+    }
+  }
+  return points;
+}
+
+}  // namespace
+
+JobUndoLog::JobUndoLog(Loop& loop, std::string store,
+                       checkpoint::Manifest about, HostPid root,
+                       std::function<void()> on_gap)
+    : loop_(loop),
+      store_(std::move(store)),
+      about_(std::move(about)),
+      root_(root),
+      on_gap_(std::move(on_gap)) {}
+
+JobUndoLog::~JobUndoLog() = default;
+
+Result<unsigned> JobUndoLog::BeginSegment(const checkpoint::UndoState& state,
+                                          const checkpoint::Manifest& manifest,
+                                          const std::string& directory) {
+  if (!recorder_) {
+    recorder_ = std::make_unique<undo::Recorder>(
+        loop_, undo::Recorder::Options{
+                   store_, about_.working_directory(),
+                   about_.temporary_directory(), about_.settings().save_limit(),
+                   state, std::bind_front(&JobUndoLog::OnGap, this)});
+  }
+  const std::vector<HostPid> processes = checkpoint::TreeBelow(root_);
+  for (const HostPid pid : processes) {
+    SSI_TRY(checkpoint::AwaitGroupStop(pid));
+  }
+  has_gap_ = false;
+  return recorder_->BeginSegment(processes, manifest, directory);
+}
+
+void JobUndoLog::ContinueAfterRestore(const checkpoint::UndoState& state,
+                                      const checkpoint::Manifest& manifest,
+                                      const std::string& directory) {
+  if (const auto begun = BeginSegment(state, manifest, directory)) {
+    (void)recorder_->Commit();  // reports its own gap
+  } else {
+    undo::Segments(store_).InvalidateNewest();
+    OnGap(begun.error().message);
+  }
+}
+
+Status JobUndoLog::BeginAt(checkpoint::TakenCheckpoint& taken) {
+  taken.written_directories =
+      recorder_ ? recorder_->LocalDirectories() : LocalDisks();
+  taken.written_directories.push_back(about_.working_directory());
+  SSI_ASSIGN(const unsigned segment,
+             BeginSegment({}, taken.manifest, taken.draft.directory()));
+  taken.manifest.set_undo_segment(segment);
+  return {};
+}
+
+void JobUndoLog::PrepareToLeave(checkpoint::Manifest& image) {
+  if (recorder_) {
+    *image.mutable_undo() = recorder_->PrepareToLeave();
+  }
+}
+
+Status JobUndoLog::Commit() {
+  return recorder_->Commit();
+}
+
+void JobUndoLog::Seal() {
+  if (recorder_) {
+    recorder_->Seal();
+  }
+}
+
+bool JobUndoLog::Poll() {
+  if (recorder_) {
+    recorder_->tracer().Poll();
+  }
+  return !recorder_ || recorder_->tracer().has_other_events();
+}
+
+void JobUndoLog::OnGap(const std::string& reason) {
+  if (std::exchange(has_gap_, true)) {
+    return;
+  }
+  if (std::exchange(last_warning_, reason) != reason) {
+    spdlog::warn(
+        "the undo log is incomplete: {}. The job continues, but cannot be "
+        "rolled back "
+        "until its next checkpoint{}",
+        reason, about_.settings().every() == 0 ? " (ssictl checkpoint)" : "");
+  }
+  loop_.Post(on_gap_);
+}
+
+}  // namespace ssi

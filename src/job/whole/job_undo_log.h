@@ -1,0 +1,66 @@
+// Keeps the undo log of a job with checkpoints (src/undo). A job is neither
+// traced nor recorded before its first checkpoint. Used by NamespacedJob and
+// JobCheckpoints.
+#ifndef SSI_JOB_WHOLE_JOB_UNDO_LOG_H_
+#define SSI_JOB_WHOLE_JOB_UNDO_LOG_H_
+
+#include <functional>
+#include <memory>
+
+#include "base/loop.h"
+#include "checkpoint/checkpoint.h"
+
+namespace ssi {
+
+namespace undo {
+class Recorder;
+}
+
+// Owner:   NamespacedJob, until the supervisor exits.
+// Threads: event loop thread only.
+class JobUndoLog {
+ public:
+  // `about` has the job's directories and settings. `on_gap` is called once for
+  // each checkpoint that can no longer be rolled back to.
+  JobUndoLog(Loop& loop, std::string store, checkpoint::Manifest about,
+             HostPid root, std::function<void()> on_gap);
+  ~JobUndoLog();
+  JobUndoLog(const JobUndoLog&) = delete;
+  JobUndoLog& operator=(const JobUndoLog&) = delete;
+
+  // The job must be stopped for these. `directory` has the copies that
+  // `manifest` lists.
+  void ContinueAfterRestore(const checkpoint::UndoState& state,
+                            const checkpoint::Manifest& manifest,
+                            const std::string& directory);
+  Status BeginAt(checkpoint::TakenCheckpoint& taken);
+  void PrepareToLeave(checkpoint::Manifest& image);
+
+  // Call after BeginAt(), before the checkpoint is committed.
+  Status Commit();
+  // Call once no process of the job is left.
+  void Seal();
+
+  // Call after each SIGCHLD. Returns false if it has handled all stops and
+  // exits.
+  bool Poll();
+
+ private:
+  Result<unsigned> BeginSegment(const checkpoint::UndoState& state,
+                                const checkpoint::Manifest& manifest,
+                                const std::string& directory);
+  void OnGap(const std::string& reason);
+
+  Loop& loop_;
+  std::string store_;
+  checkpoint::Manifest about_;
+  HostPid root_;
+  std::function<void()> on_gap_;
+  std::unique_ptr<undo::Recorder> recorder_;
+  std::string last_warning_;
+  bool has_gap_ = false;  // in this segment
+};
+
+}  // namespace ssi
+
+#endif  // SSI_JOB_WHOLE_JOB_UNDO_LOG_H_

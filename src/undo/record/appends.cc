@@ -1,0 +1,172 @@
+#include "undo/record/appends.h"
+
+#include <unistd.h>
+
+#include "checkpoint/store/directories.h"
+#include "process/procfs/fd_info.h"
+#include "undo/log/file_info.h"
+#include "undo/log/file_io.h"
+
+namespace ssi::undo {
+
+namespace {
+
+// `read` takes offsets from the start of `extent`.
+template <typename Read>
+SampledExtent TakeSamples(const Extent& extent, const Read& read) {
+  const std::uint64_t size =
+      std::min(extent.length, SampledExtent::kSampleSize);
+  const auto head = SampledExtent::Sample::Of(read({0, size}));
+  return {extent, head,
+          size == extent.length
+              ? head
+              : SampledExtent::Sample::Of(read({extent.length - size, size}))};
+}
+
+void WriteRun(SegmentWriter& log, TrackedFile& file) {
+  Record record = MakeRecord(Record::APPEND, file.id);
+  record.set_data(&file.run, sizeof file.run);
+  file.run_at = log.Update(file.run_at, record);
+}
+
+void BeginAppend(SegmentWriter& log, TrackedFile& file,
+                 const SampledExtent& next) {
+  if (log.IsSynced(file.run_at)) {
+    file.run = {};
+  }
+  file.run.next = next;
+  WriteRun(log, file);
+  // Over a network, the job's open and close cost more than a sync.
+  const bool is_cheap =
+      std::exchange(file.is_reopened, false) && file.info.is_on_network();
+  constexpr std::chrono::seconds kRecently{5};
+  const bool is_shared =
+      file.last_foreign_change &&
+      MonotonicCoarse() - *file.last_foreign_change < kRecently;
+  if (is_shared || is_cheap) {
+    log.Require();
+  } else {
+    log.RequireUnlessBurst(file.id);
+  }
+}
+
+void EndAppend(SegmentWriter& log, TrackedFile& file,
+               const SampledExtent& written) {
+  SampledExtent& done = file.run.done;
+  file.run.next = {};
+  if (done.extent.length > 0 && done.extent.end() == written.extent.offset) {
+    done.extent.length += written.extent.length;
+    done.tail = written.extent.length > 0 ? written.tail : done.tail;
+  } else {
+    file.run_at = done.extent.length > 0 ? 0 : file.run_at;
+    done = written;
+  }
+  WriteRun(log, file);
+  if (file.version) {
+    file.version->set_size(file.version->size() + written.extent.length);
+  }
+}
+
+// Finds a write that other programs' appends surround. The file offset tells,
+// unless they share it.
+std::optional<std::uint64_t> Locate(const SampledExtent& write,
+                                    const std::string& access,
+                                    std::uint64_t position) {
+  constexpr std::uint64_t kMaxSearch = 1 << 20;
+  const std::string head = write.head.text();
+  const std::uint64_t start = position - write.extent.length;
+  if (position >= write.extent.end() &&
+      ReadPart(access, {start, head.size()}) == head) {
+    return start;
+  }
+  const std::string data = ReadPart(access, {write.extent.offset, kMaxSearch});
+  const auto at = data.find(head);
+  return at == std::string::npos ? std::nullopt
+                                 : std::optional(write.extent.offset + at);
+}
+
+void AfterAppend(SegmentWriter& log, const AccessedFile& accessed,
+                 FdOfThread fd, SampledExtent write,
+                 Handling::CallResult result) {
+  // The thread may be gone, or may have closed the fd.
+  auto now = ReadCachedInfo(accessed.access);
+  const bool is_open = now && IsSameInode(*now, accessed.info);
+  const std::string& access = is_open ? accessed.access : accessed.file->path;
+  const std::uint64_t size =
+      (is_open ? now : ReadInfo(access)).value_or(accessed.info).size();
+  const std::uint64_t intended = write.extent.length;
+  write.extent.length =
+      result ? static_cast<std::uint64_t>(std::max<std::int64_t>(*result, 0))
+             : std::min(intended, size - std::min(size, write.extent.offset));
+  write.head = SampledExtent::Sample::Of(
+      write.head.text().substr(0, write.extent.length));
+  if (write.extent.length > 0 && (!result || size != write.extent.end())) {
+    const auto start = Locate(
+        write, access,
+        static_cast<std::uint64_t>(FdInfo::Read(fd.thread, fd.fd).position));
+    write.extent = start ? Extent{*start, write.extent.length}
+                         : Extent{write.extent.offset, 0};
+  }
+  if (write.extent.length != intended || write.head.size == 0) {
+    write = TakeSamples(write.extent, [&](const Extent& part) {
+      return ReadPart(access, {write.extent.offset + part.offset, part.length});
+    });
+  }
+  EndAppend(log, *accessed.file, write);
+}
+
+// Appends what remains of a write whose other lines are repeats.
+Status AppendForJob(SegmentWriter& log, const AccessedFile& accessed,
+                    const std::string& data) {
+  SSI_ASSIGN(const UniqueFd file, Open(accessed.access, O_WRONLY | O_APPEND));
+  const SampledExtent write = TakeSamples(
+      {accessed.info.size(), data.size()}, [&data](const Extent& part) {
+        return data.substr(part.offset, part.length);
+      });
+  BeginAppend(log, *accessed.file, write);
+  log.Write();
+  const Status written = WriteAll(file.get(), data.data(), data.size());
+  AfterAppend(log, accessed, {HostPid{::getpid()}, file.get()}, write,
+              std::nullopt);
+  return written ? checkpoint::FlushFile(file.get()) : written;
+}
+
+}  // namespace
+
+Handling BeforeAppend(Recording& recording, const AccessedFile& accessed,
+                      const FileChange& write) {
+  TrackedFile& file = *accessed.file;
+  // From now on only the size counts, which needs no call to a file server.
+  const auto reduce_version = [&file] {
+    if (file.version) {
+      file.version->clear_modified_at();
+      file.version->clear_digest();
+    }
+  };
+  reduce_version();
+  recording.files.CheckVersion(file, accessed.access, accessed.info);
+  reduce_version();
+  recording.files.MarkActive(accessed.file);
+  if (const auto rest = recording.repeats.Filter(file, write)) {
+    const Status appended =
+        rest->empty() ? Status() : AppendForJob(recording.log, accessed, *rest);
+    return {{Handling::Action::kSkip,
+             appended ? static_cast<std::int64_t>(write.length)
+                      : -std::max(appended.error().sys_errno, EIO)}};
+  }
+  const SampledExtent next = TakeSamples(
+      {accessed.info.size(), write.length},
+      [&write](const Extent& part) { return ReadWritten(write, part); });
+  BeginAppend(recording.log, file, next);
+  ++file.calls_running;
+  file.last_call = MonotonicCoarse();
+  return Handling::Follow([&recording, accessed, next,
+                           fd = FdOfThread{write.thread, write.file.fd}](
+                              Handling::CallResult result) {
+    --accessed.file->calls_running;
+    AfterAppend(recording.log, accessed, fd, next, result);
+    return WatchedFds();
+  });
+}
+
+}  // namespace ssi::undo

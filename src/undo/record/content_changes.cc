@@ -1,0 +1,239 @@
+#include "undo/record/content_changes.h"
+
+#include <sys/stat.h>
+#include <sys/uio.h>
+
+#include "process/procfs/fd_info.h"
+#include "process/procfs/proc_files.h"
+#include "undo/log/file_info.h"
+#include "undo/record/appends.h"
+
+namespace ssi::undo {
+
+namespace {
+
+using FilePhase = TrackedFile::Phase;
+
+// Returns nullopt unless it is a regular file that the log covers.
+std::optional<AccessedFile> FileOfFd(Recording& recording, HostPid thread,
+                                     int fd) {
+  std::string access = FdPath(thread, fd);
+  auto info = ReadCachedInfo(access);
+  if (!info || !S_ISREG(info->mode()) || info->links() == 0) {
+    return std::nullopt;
+  }
+  FilePtr file = recording.files.Find(*info);
+  if (!file) {
+    const Place place = recording.paths.OfFd(thread, fd);
+    if (!place.is_covered || !FdInfo::Read(thread, fd).IsWritable()) {
+      return std::nullopt;
+    }
+    file = recording.files.Track(place, ReadInfo(access).value_or(*info));
+  }
+  return AccessedFile{std::move(file), std::move(access), *std::move(info)};
+}
+
+void CheckFreshVersion(Recording& recording, const AccessedFile& accessed) {
+  const auto& [file, access, info] = accessed;
+  if (file->version) {
+    recording.files.CheckVersion(
+        *file, access,
+        file->info.is_on_network() ? ReadInfo(access).value_or(info) : info);
+  }
+}
+
+Handling Overwrite(Recording& recording, const AccessedFile& accessed,
+                   const Extent& range) {
+  const auto& [file, access, info] = accessed;
+  CheckFreshVersion(recording, accessed);
+  if (!recording.contents.Save(file->old, range, access, file->path)) {
+    return Handling::Defer();
+  }
+  recording.files.BeginWriting(file, FilePhase::kWriting);
+  recording.repeats.Drop(*file);
+  ++file->calls_running;
+  file->last_call = MonotonicCoarse();
+  return Handling::Follow([accessed](Handling::CallResult result) {
+    TrackedFile& written = *accessed.file;
+    // On NFS, a stat would flush each write.
+    if (--written.calls_running == 0 && result &&
+        written.phase == FilePhase::kWriting && !written.info.is_on_network()) {
+      if (auto now = ReadInfo(accessed.access);
+          now && IsSameInode(*now, written.info)) {
+        written.version = *std::move(now);
+      }
+    }
+    return WatchedFds();
+  });
+}
+
+void MarkLocked(Recording& recording, TrackedFile& file) {
+  if (!std::exchange(file.is_locked, true)) {
+    recording.log.Add(MakeRecord(Record::LOCKED, file.id));
+  }
+}
+
+}  // namespace
+
+WatchedFds OnOpened(Recording& recording, const FilePtr& file,
+                    FdOfThread holder, std::uint64_t flags) {
+  Record opened = MakeRecord(Record::OPENED, file->id);
+  opened.set_flags(flags);
+  recording.log.Add(opened);
+  recording.files.MarkActive(file);
+  file->is_reopened = true;
+  if (IsWriteAheadLog(file->path)) {
+    MarkLocked(recording, *file);
+  }
+  const bool is_exposed = file->phase == FilePhase::kExposed;
+  if ((flags & O_APPEND) == 0 || is_exposed) {
+    recording.closes.Add(
+        file, holder.fd < 0 ? file->path : FdPath(holder.thread, holder.fd),
+        holder, (flags & O_ACCMODE) == O_RDWR);
+  }
+  return is_exposed ? WatchedFds() : WatchedFds::Of(holder.fd);
+}
+
+Handling BeforeWrite(Recording& recording, const FileChange& change) {
+  const auto accessed = FileOfFd(recording, change.thread, change.file.fd);
+  if (!accessed || accessed->file->phase == FilePhase::kExposed) {
+    return {};
+  }
+  const TrackedFile& file = *accessed->file;
+  const FdInfo fd = FdInfo::Read(change.thread, change.file.fd);
+  if (!fd.IsWritable()) {
+    return {};
+  }
+  constexpr std::uint64_t kNoAppend = 0x20;  // RWF_NOAPPEND, Linux 6.9
+  const bool appends =
+      (change.flags & RWF_APPEND) != 0 ||
+      ((fd.flags & O_APPEND) != 0 && (change.flags & kNoAppend) == 0);
+  // Where it goes depends on the writes that are under way.
+  if ((appends || !change.offset) && file.calls_running > 0 &&
+      MonotonicCoarse() - file.last_call < kMaxCallWait) {
+    return Handling::Defer();
+  }
+  const std::uint64_t size = accessed->info.size();
+  const std::uint64_t offset =
+      appends ? size
+              : change.offset.value_or(static_cast<std::uint64_t>(fd.position));
+  // Whoever shares an inherited stream shares its offset too, and may move it.
+  const bool is_at_end =
+      appends ||
+      (file.is_stream && !change.offset &&
+       (offset == size ||
+        (offset > size &&
+         offset <=
+             ReadCachedInfo(accessed->access).value_or(FileInfo()).size())));
+  if (is_at_end && file.phase == FilePhase::kSettled) {
+    return BeforeAppend(recording, *accessed, change);
+  }
+  return Overwrite(recording, *accessed, {offset, change.length});
+}
+
+Handling BeforeOverwrite(Recording& recording, const FileChange& change) {
+  const Place place = recording.Resolve(change.thread, change.file);
+  const auto info = ReadInfo(place.access);
+  const FilePtr file = info && S_ISREG(info->mode())
+                           ? recording.files.Track(place, *info)
+                           : nullptr;
+  if (!file || file->phase == FilePhase::kExposed) {
+    return {};
+  }
+  return Overwrite(recording, {file, place.access, *info},
+                   {change.offset.value_or(0), change.length});
+}
+
+Handling BeforeMap(Recording& recording, const FileChange& change) {
+  for (const int fd : change.fds) {
+    const auto accessed = FileOfFd(recording, change.thread, fd);
+    if (!accessed || !FdInfo::Read(change.thread, fd).IsWritable()) {
+      continue;
+    }
+    CheckFreshVersion(recording, *accessed);
+    if (!recording.SaveAll(*accessed->file, accessed->access)) {
+      return Handling::Defer();
+    }
+    recording.files.BeginWriting(accessed->file, FilePhase::kExposed);
+    recording.closes.Add(accessed->file, accessed->access, {},
+                         /*can_map=*/true);
+  }
+  return {};
+}
+
+Handling BeforeDuplicate(Recording& recording, const FileChange& change) {
+  const auto is_watched = [&recording, thread = change.thread](int fd) {
+    return FileOfFd(recording, thread, fd).has_value();
+  };
+  if (change.file.fd >= 0 && !is_watched(change.file.fd)) {
+    return {};
+  }
+  return Handling::Follow([is_watched](Handling::CallResult result) {
+    const int fd = static_cast<int>(result.value_or(-1));
+    return is_watched(fd) ? WatchedFds::Of(fd) : WatchedFds();
+  });
+}
+
+Handling BeforeLock(Recording& recording, const FileChange& change) {
+  if (change.kind == FileChange::Kind::kUnlock) {
+    recording.files.SettleIf([](const TrackedFile& file) {
+      return file.is_locked && file.phase == FilePhase::kWriting;
+    });
+    return {};
+  }
+  const auto accessed = FileOfFd(recording, change.thread, change.file.fd);
+  if (!accessed || accessed->file->is_locked) {
+    return {};
+  }
+  const FilePtr& file = accessed->file;
+  MarkLocked(recording, *file);
+  // A database that the job has just created may get other writers.
+  if (file->phase == FilePhase::kExposed && accessed->info.size() == 0 &&
+      recording.closes.IsOnlyOpen(file, {change.thread, change.file.fd}) &&
+      !IsMappedShared(change.thread, file->info)) {
+    recording.files.Settle(*file, accessed->access, Record::SETTLED);
+    return {{.watch = WatchedFds::Of(change.file.fd)}};
+  }
+  return {};
+}
+
+Handling BeforeSetAttribute(Recording& recording, const FileChange& change) {
+  if (change.file.path.empty()) {  // the common case, as in tar and cp
+    const auto info = ReadCachedInfo(FdPath(change.thread, change.file.fd));
+    if (const FilePtr file = info ? recording.files.Find(*info) : nullptr;
+        file && file->is_new && file->phase == FilePhase::kExposed) {
+      return {};
+    }
+  }
+  const Place place = recording.Resolve(change.thread, change.file);
+  const auto info = ReadInfo(place.access);
+  const FilePtr file = info && !S_ISCHR(info->mode())
+                           ? recording.files.Track(place, *info)
+                           : nullptr;
+  if (!file) {
+    return {};
+  }
+  if (change.kind != FileChange::Kind::kSetTimes) {
+    // A new owner or ACL changes the mode too.
+    recording.files.SaveAttribute(*file, Record::MODE, place.access);
+    if (change.kind == FileChange::Kind::kSetXattr) {
+      recording.files.SaveAttribute(*file, Record::XATTRS, place.access);
+    }
+    return {};
+  }
+  recording.files.SaveAttribute(*file, Record::TIME, place.access);
+  if (!S_ISREG(info->mode()) || file->phase == FilePhase::kExposed) {
+    return {};
+  }
+  ++file->calls_running;
+  return Handling::Follow(
+      [&recording, file, place](Handling::CallResult /*result*/) {
+        --file->calls_running;
+        if (file->phase != FilePhase::kExposed) {
+          recording.files.Settle(*file, place.access, Record::SETTLED);
+        }
+        return WatchedFds();
+      });
+}
+
+}  // namespace ssi::undo

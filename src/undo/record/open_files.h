@@ -1,0 +1,18 @@
+// Begins a segment with the files that the stopped job can write to already.
+#ifndef SSI_UNDO_RECORD_OPEN_FILES_H_
+#define SSI_UNDO_RECORD_OPEN_FILES_H_
+
+#include "checkpoint/manifest.pb.h"
+#include "undo/record/recording.h"
+
+namespace ssi::undo {
+
+// `manifest` describes the job, and `directory` has its copies of files.
+// Returns the fds whose writes must be trapped.
+Result<WatchedFds> RecordOpenFiles(Recording& recording, HostPid process,
+                                   const checkpoint::Manifest& manifest,
+                                   const std::string& directory);
+
+}  // namespace ssi::undo
+
+#endif  // SSI_UNDO_RECORD_OPEN_FILES_H_

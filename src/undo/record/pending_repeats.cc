@@ -1,0 +1,79 @@
+#include "undo/record/pending_repeats.h"
+
+#include "undo/log/file_info.h"
+#include "undo/log/file_io.h"
+
+namespace ssi::undo {
+
+PendingRepeats::PendingRepeats(const checkpoint::UndoState& state) {
+  std::map<std::string, Extents> own;
+  for (const checkpoint::PendingRepeat& repeat : state.repeats()) {
+    for (int i = 0; i + 1 < repeat.bounds_size(); i += 2) {
+      own[repeat.path()].push_back(
+          {repeat.bounds(i), repeat.bounds(i + 1) - repeat.bounds(i)});
+    }
+  }
+  for (const auto& [name, extents] : own) {
+    if (const auto info = ReadInfo(name)) {
+      auto path = std::make_shared<std::string>(name);
+      logs_.emplace(KeyOf(*info), Log{path,
+                                      {Clip(extents, 0, info->size()),
+                                       [path](const Extent& part) {
+                                         return ReadPart(*path, part);
+                                       }}});
+    }
+  }
+}
+
+std::optional<std::string> PendingRepeats::Filter(const TrackedFile& file,
+                                                  const FileChange& write) {
+  const auto log = logs_.find(KeyOf(file.info));
+  if (log == logs_.end() || log->second.output.done()) {
+    return std::nullopt;
+  }
+  const std::string data = ReadWritten(write, {0, write.length});
+  if (data.size() != write.length) {
+    return std::nullopt;
+  }
+  *log->second.path = file.path;
+  std::string kept = log->second.output.Filter(data);
+  return kept == data ? std::nullopt : std::optional(std::move(kept));
+}
+
+checkpoint::UndoState PendingRepeats::State() const {
+  checkpoint::UndoState state;
+  for (const auto& [key, log] : logs_) {
+    AddRepeat(*log.path, log.output.Remaining(), state);
+  }
+  return state;
+}
+
+void AddRepeat(const std::string& path, const Extents& own,
+               checkpoint::UndoState& state) {
+  if (own.empty()) {
+    return;
+  }
+  checkpoint::PendingRepeat& repeat = *state.add_repeats();
+  repeat.set_path(path);
+  for (const Extent& extent : own) {
+    repeat.add_bounds(extent.offset);
+    repeat.add_bounds(extent.end());
+  }
+}
+
+std::string ReadWritten(const FileChange& write, Extent part) {
+  std::string data;
+  for (const MemoryRun& run : write.data) {
+    const std::uint64_t skipped = std::min(part.offset, run.size);
+    const std::size_t done = data.size();
+    part.offset -= skipped;
+    data.resize(done + std::min(run.size - skipped, part.length - done));
+    if (!ReadMemory(write.thread, RemoteAddr{run.address + skipped},
+                    std::as_writable_bytes(std::span(data).subspan(done)))) {
+      return "";
+    }
+  }
+  return data;
+}
+
+}  // namespace ssi::undo

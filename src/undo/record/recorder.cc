@@ -1,0 +1,206 @@
+#include "undo/record/recorder.h"
+
+#include "process/procfs/threads.h"
+#include "undo/record/content_changes.h"
+#include "undo/record/name_changes.h"
+#include "undo/record/open_files.h"
+
+namespace ssi::undo {
+
+namespace {
+
+// No record stays unsynced for longer.
+constexpr Nanos kTick = std::chrono::milliseconds(500);
+
+}  // namespace
+
+Recorder::Recorder(Loop& loop, Options options)
+    : options_(std::move(options)),
+      paths_({options_.store + "/ssi-undo", options_.temporary_directory},
+             options_.working_directory),
+      repeats_(options_.state),
+      closes_(loop,
+              [this] {
+                SettleClosed(/*polls=*/false);
+                Write();
+              }),
+      tick_(loop),
+      tracer_(loop, *this) {}
+
+Result<unsigned> Recorder::BeginSegment(std::span<const HostPid> processes,
+                                        const checkpoint::Manifest& manifest,
+                                        const std::string& directory) {
+  SettleTrapped();
+  const Segments segments(options_.store);
+  SegmentStart start;
+  start.set_state(repeats_.State().SerializeAsString());
+  SSI_ASSIGN(auto created, segments.Create(std::move(start)));
+  auto next = std::make_unique<Recording>(
+      SegmentWriter(segments, std::move(created), options_.on_gap),
+      options_.save_limit, paths_, closes_, repeats_);
+  closes_.Clear();
+  for (const HostPid pid : processes) {
+    if (HasExited(pid)) {
+      continue;
+    }
+    const auto watched = RecordOpenFiles(*next, pid, manifest, directory);
+    if (Status traced = watched ? tracer_.Attach(pid, *watched)
+                                : std::unexpected(watched.error());
+        !traced) {
+      closes_.Clear();
+      return std::unexpected(
+          traced.error().WithContext("record the job's changes"));
+    }
+  }
+  followed_.clear();
+  previous_ = std::exchange(recording_, std::move(next));
+  return recording_->log.segment().number;
+}
+
+Status Recorder::Commit() {
+  Write();
+  return recording_->log.is_complete()
+             ? Status()
+             : Fail(ErrorCode::kSystem, "its undo log is incomplete");
+}
+
+checkpoint::UndoState Recorder::PrepareToLeave() {
+  SettleTrapped();
+  closes_.Clear();
+  if (recording_) {
+    recording_->log.Sync();
+  }
+  return repeats_.State();
+}
+
+void Recorder::Seal() {
+  if (recording_) {
+    SettleTrapped();
+    recording_->files.SettleIf([](const TrackedFile& file) {
+      return file.phase == TrackedFile::Phase::kExposed;
+    });
+    recording_->log.Sync();
+  }
+}
+
+std::vector<std::string> Recorder::LocalDirectories() const {
+  return recording_ ? recording_->files.LocalDirectories()
+                    : std::vector<std::string>();
+}
+
+Recorder::Verdict Recorder::Before(const FileChange& change) {
+  if (!recording_) {
+    return {};
+  }
+  last_call_ = MonotonicCoarse();
+  const bool changes_entry = change.kind <= FileChange::Kind::kRename;
+  if (changes_entry) {
+    if (name_caller_ && last_call_ - name_caller_->since < kMaxCallWait) {
+      return {Verdict::Action::kDefer};
+    }
+    SettleClosed(/*polls=*/false);
+  }
+  Handling handling = Dispatch(change);
+  Write();
+  if (handling.after) {
+    followed_[change.thread] = std::move(handling.after);
+    name_caller_ = changes_entry ? NameCaller{change.thread, MonotonicCoarse()}
+                                 : name_caller_;
+  }
+  return handling.verdict;
+}
+
+Handling Recorder::Dispatch(const FileChange& change) {
+  using enum FileChange::Kind;
+  switch (change.kind) {
+    case kOpen:
+      return BeforeOpen(*recording_, change);
+    case kCreate:
+      return BeforeCreate(*recording_, change);
+    case kLink:
+      return BeforeLink(*recording_, change);
+    case kRemove:
+      return BeforeRemove(*recording_, change);
+    case kRename:
+      return BeforeRename(*recording_, change);
+    case kWrite:
+      return BeforeWrite(*recording_, change);
+    case kOverwrite:
+      return BeforeOverwrite(*recording_, change);
+    case kMap:
+      return BeforeMap(*recording_, change);
+    case kDuplicate:
+      return BeforeDuplicate(*recording_, change);
+    case kLock:
+    case kUnlock:
+      return BeforeLock(*recording_, change);
+    case kSetMode:
+    case kSetOwner:
+    case kSetTimes:
+    case kSetXattr:
+      return BeforeSetAttribute(*recording_, change);
+  }
+  return {};
+}
+
+WatchedFds Recorder::After(HostPid thread, std::optional<std::int64_t> result) {
+  if (name_caller_ && name_caller_->thread == thread) {
+    name_caller_.reset();
+  }
+  const auto call = followed_.extract(thread);
+  const WatchedFds watched = call ? call.mapped()(result) : WatchedFds();
+  Write();
+  return watched;
+}
+
+void Recorder::OnUnobservable(const std::string& reason) {
+  if (recording_) {
+    recording_->log.MarkIncomplete(reason);
+  }
+}
+
+void Recorder::SettleClosed(bool polls) {
+  for (const FilePtr& file : closes_.TakeClosed(polls)) {
+    recording_->files.Settle(*file, file->path, Record::CLOSED);
+  }
+}
+
+// The job is stopped or gone. Files that it had open when it was killed stay
+// open in the log.
+void Recorder::SettleTrapped() {
+  while (!followed_.empty()) {
+    After(followed_.begin()->first, std::nullopt);
+  }
+  if (recording_) {
+    recording_->files.SettleIf([](const TrackedFile& file) {
+      return file.phase != TrackedFile::Phase::kExposed;
+    });
+  }
+}
+
+void Recorder::Write() {
+  if (previous_) {
+    std::exchange(previous_, nullptr)->log.Sync();
+  }
+  if (recording_) {
+    recording_->log.Write();
+    if (!tick_.running()) {
+      tick_.Start(kTick, [this] { OnTick(); });
+    }
+  }
+}
+
+void Recorder::OnTick() {
+  const Nanos idle_since = MonotonicCoarse() - kTick;
+  SettleClosed(/*polls=*/true);
+  recording_->files.SettleIf([idle_since](const TrackedFile& file) {
+    return file.phase == TrackedFile::Phase::kWriting &&
+           (file.is_locked || file.last_call <= idle_since);
+  });
+  recording_->log.Sync();
+  if (last_call_ > idle_since || closes_.needs_polling()) {
+    tick_.Start(kTick, [this] { OnTick(); });
+  }
+}
+
+}  // namespace ssi::undo

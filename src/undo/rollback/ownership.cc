@@ -1,0 +1,160 @@
+#include "undo/rollback/ownership.h"
+
+#include <fcntl.h>
+
+#include "undo/log/file_io.h"
+
+namespace ssi::undo {
+
+namespace {
+
+bool IsInLostBurst(const Node& node) {
+  return node.epoch->may_have_crashed &&
+         node.epoch->bursts.contains(node.id_in_epoch);
+}
+
+// Checks the job's recorded appends against the file.
+class AppendCheck {
+ public:
+  AppendCheck(const Node& node, const Sighting& now)
+      : node_(node),
+        now_(now),
+        file_(Open(now.path, O_RDONLY | O_NONBLOCK).value_or(UniqueFd())),
+        was_alone_(
+            (IsInLostBurst(node) || !node.contents.has_foreign_changes) &&
+            IsFromJobsTime(node, now.info)) {}
+
+  Ownership Run() {
+    using enum Ownership::Kind;
+    const ContentHistory& contents = node_.contents;
+    const std::uint64_t size = now_.info.size();
+    bool is_intact = size >= contents.append_base;
+    std::uint64_t end = contents.append_base;
+    for (const SampledExtent& write : contents.appended) {
+      // NFS clients overwrite each other's appends, and a crash loses some.
+      is_intact &= Claim(write) || node_.epoch->may_have_crashed ||
+                   (contents.has_foreign_changes && node_.info.is_on_network());
+      end = std::max(end, write.extent.end());
+    }
+    Claim(Shifted(contents.unconfirmed));
+    if (IsInLostBurst(node_) && end < size) {
+      ClaimIfAlone({end, size - end});
+    }
+    own_.written = Clip(std::move(own_.written), contents.append_base, size);
+    return {!is_intact ? kChangedByOthers
+            : Covers(own_.written, contents.append_base, size)
+                ? kOwn
+                : kAppendedByOthers,
+            own_};
+  }
+
+ private:
+  [[nodiscard]] std::string Read(const Extent& part) const {
+    return ReadAt(file_, part, now_.path).value_or("");
+  }
+
+  // Another program may have appended just before the job's last write.
+  [[nodiscard]] SampledExtent Shifted(SampledExtent write) const {
+    constexpr std::uint64_t kMaxShift = 64 << 10;
+    if (node_.contents.has_foreign_changes) {
+      const auto at =
+          Read({write.extent.offset, kMaxShift}).find(write.head.text());
+      write.extent.offset += at == std::string::npos ? 0 : at;
+    }
+    return write;
+  }
+
+  // Returns false if other bytes are in its place.
+  bool Claim(const SampledExtent& write) {
+    if (write.extent.length == 0 || write.extent.offset >= now_.info.size()) {
+      return true;
+    }
+    const std::string head = Read({write.extent.offset, write.head.size});
+    if (!write.head.text().starts_with(head)) {
+      // A crash leaves zeros where data had not reached the disk.
+      const bool is_hole = head.find_first_not_of('\0') == std::string::npos;
+      if (is_hole) {
+        ClaimIfAlone(write.extent);
+      }
+      return is_hole;
+    }
+    if (write.tail.size > 0 &&
+        (!file_.valid() || head.size() < write.head.size ||
+         Read({write.extent.end() - write.tail.size, write.tail.size}) ==
+             write.tail.text())) {
+      own_.written.push_back(write.extent);
+    } else if (node_.epoch->may_have_crashed ||
+               !node_.contents.has_foreign_changes) {
+      ClaimIfAlone(write.extent);
+    }
+    return true;
+  }
+
+  void ClaimIfAlone(const Extent& extent) {
+    if (was_alone_) {
+      own_.written.push_back(extent);
+    } else {
+      own_.is_partial = true;
+    }
+  }
+
+  const Node& node_;
+  const Sighting& now_;
+  UniqueFd file_;
+  // Nobody else has written shortly before the job's end, nor since.
+  bool was_alone_;
+  OwnOutput own_;
+};
+
+// Whether a crash explains that the file is not as the log last saw it.
+bool IsExplainedByCrash(const Node& node, const FileInfo& now) {
+  const bool in_burst =
+      IsInLostBurst(node) ||
+      (node.origin == Node::Origin::kCreated && !node.epoch->bursts.empty());
+  return node.epoch->may_have_crashed &&
+         (in_burst || !node.info.is_on_network()) && IsFromJobsTime(node, now);
+}
+
+bool IsAsLeft(const Node& node, const Sighting& now) {
+  switch (node.contents.phase) {
+    case ContentHistory::Phase::kExposed:
+      return !now.is_copy;
+    case ContentHistory::Phase::kWriting:
+      return !now.is_copy &&
+             (!node.is_locked || IsFromJobsTime(node, now.info));
+    case ContentHistory::Phase::kSettled:
+      break;
+  }
+  return (node.contents.version
+              ? HasVersion(now.path, now.info, *node.contents.version)
+              : AppendCheck(node, now).Run().kind == Ownership::Kind::kOwn) ||
+         IsExplainedByCrash(node, now.info);
+}
+
+}  // namespace
+
+bool IsAppendOnly(const Node& node) {
+  const ContentHistory& contents = node.contents;
+  // `touch log` or `: >log` before the first append leaves nothing to restore.
+  const bool began_empty =
+      contents.phase == ContentHistory::Phase::kSettled &&
+      contents.append_base == 0 &&
+      (node.origin == Node::Origin::kCreated || node.info.size() == 0);
+  const bool appends = !contents.appended.empty() ||
+                       contents.unconfirmed.extent.length > 0 ||
+                       (node.open_flags.value_or(0) & O_APPEND) != 0;
+  return contents.is_rewritten
+             ? began_empty && appends
+             : appends || node.origin == Node::Origin::kCreated;
+}
+
+Ownership JudgeOwnership(const Node& node, const Sighting& now) {
+  if (IsAppendOnly(node)) {
+    return AppendCheck(node, now).Run();
+  }
+  return {!node.contents.has_foreign_changes && IsAsLeft(node, now)
+              ? Ownership::Kind::kOwn
+              : Ownership::Kind::kChangedByOthers};
+}
+
+}  // namespace ssi::undo
