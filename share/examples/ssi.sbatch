@@ -11,7 +11,7 @@
 #SBATCH --requeue
 #SBATCH --open-mode=append
 
-# Give the program its own directory, whose files are part of each checkpoint.
+# Each run has its own checkpoints, and its own directory for results.
 saved=$PWD/saved-$SLURM_JOB_ID
 mkdir -p "run-$SLURM_JOB_ID" && cd "run-$SLURM_JOB_ID" || exit
 
