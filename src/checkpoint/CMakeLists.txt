@@ -70,6 +70,7 @@ ssi_library(checkpoint COLD
     objects/relinked_files.cc
     objects/replace_description.cc
     objects/system_v.cc
+    objects/temporary_xattrs.cc
     objects/timer_fds.cc
     processes/sessions.cc
     sockets/datagram_queue.cc

@@ -26,5 +26,6 @@ ssi_library(fs
     same_file.cc
     shared_directories.cc
     with_timeout.cc
+    xattrs.cc
   DEPS ssi::base ssi::fs_messages OpenSSL::Crypto PkgConfig::libxxhash
        Threads::Threads)

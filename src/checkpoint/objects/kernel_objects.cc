@@ -11,6 +11,7 @@
 #include "checkpoint/objects/pipes.h"
 #include "checkpoint/objects/relinked_files.h"
 #include "checkpoint/objects/system_v.h"
+#include "checkpoint/objects/temporary_xattrs.h"
 #include "checkpoint/objects/timer_fds.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/sessions.h"
@@ -135,6 +136,7 @@ Status SaveKernelObjects(std::span<const HostPid> tree, Manifest& manifest) {
   SSI_TRY(SavePipes(fds, objects));
   SSI_TRY(SaveEventFds(fds, objects));
   SSI_TRY(SaveTimerFds(fds, objects));
+  SaveTemporaryXattrs(fds, manifest.temporary_directory(), objects);
   return ReopenRelinkedFiles(fds, manifest);
 }
 
@@ -158,6 +160,7 @@ Status RestoreKernelObjects(HostPid root, const KernelObjects& objects) {
   SSI_TRY(RestoreUnixSockets(fds, objects));
   SSI_TRY(RestoreNamedPipes(fds, objects));
   SSI_TRY(RestoreEventFds(fds, objects));
+  SSI_TRY(RestoreTemporaryXattrs(objects));
   return RestoreTimerFds(objects);
 }
 

@@ -1,12 +1,8 @@
 #include "undo/log/file_info.h"
 
 #include <fcntl.h>
-#include <linux/limits.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
-#include <sys/xattr.h>
-
-#include <cstring>
 
 #include <xxhash.h>
 
@@ -92,28 +88,6 @@ bool HasVersion(const std::string& path, FileInfo now,
   }
   return !version.has_modified_at() ||
          now.modified_at() == version.modified_at();
-}
-
-Xattrs ReadXattrs(const std::string& path) {
-  const auto list = IsLinkInProc(path) ? ::listxattr : ::llistxattr;
-  const auto get = IsLinkInProc(path) ? ::getxattr : ::lgetxattr;
-  const auto fit = [](std::string& buffer, ssize_t size) {
-    buffer.resize(size < 0 ? 0 : static_cast<std::size_t>(size));
-  };
-  std::string names;
-  fit(names, list(path.c_str(), nullptr, 0));
-  fit(names, list(path.c_str(), names.data(), names.size()));
-  Xattrs xattrs;
-  for (std::size_t at = 0; at < names.size();
-       at += std::strlen(&names[at]) + 1) {
-    const std::string name = &names[at];
-    if (name.starts_with("user.") || name.starts_with("system.")) {
-      std::string value(XATTR_SIZE_MAX, '\0');
-      fit(value, get(path.c_str(), name.c_str(), value.data(), value.size()));
-      xattrs[name] = value;
-    }
-  }
-  return xattrs;
 }
 
 }  // namespace ssi::undo

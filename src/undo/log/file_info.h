@@ -1,12 +1,12 @@
-// Reads and compares a file's identity, version and extended attributes.
+// Reads and compares a file's identity and version.
 #ifndef SSI_UNDO_LOG_FILE_INFO_H_
 #define SSI_UNDO_LOG_FILE_INFO_H_
 
-#include <map>
 #include <string>
 
 #include "base/result.h"
 #include "checkpoint/undo.pb.h"
+#include "fs/xattrs.h"
 
 namespace ssi::undo {
 
@@ -25,10 +25,6 @@ void AddDigest(const std::string& path, FileInfo& info);
 bool IsSameInode(const FileInfo& one, const FileInfo& other);
 // Whether the file at `path`, described by `now`, is unchanged since `version`.
 bool HasVersion(const std::string& path, FileInfo now, const FileInfo& version);
-
-// Omits those that only root can set.
-using Xattrs = std::map<std::string, std::string>;
-Xattrs ReadXattrs(const std::string& path);
 
 }  // namespace ssi::undo
 

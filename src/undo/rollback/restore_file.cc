@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -81,22 +80,6 @@ Status FinishContents(const Node& node, const UniqueFd& file,
   return RestoreTime(node, path);
 }
 
-Status RestoreXattrs(const Node& node, const std::string& path) {
-  Xattrs now = ReadXattrs(path);
-  for (const auto& [name, value] : node.xattrs) {
-    if (const auto present = now.extract(name);
-        !present || present.mapped() != value) {
-      SSI_TRY(SetAttribute(::lsetxattr(path.c_str(), name.c_str(), value.data(),
-                                       value.size(), 0),
-                           path));
-    }
-  }
-  for (const auto& [name, value] : now) {
-    SSI_TRY(SetAttribute(::lremovexattr(path.c_str(), name.c_str()), path));
-  }
-  return {};
-}
-
 }  // namespace
 
 bool HasSavedContents(const Node& node, const std::string& path) {
@@ -171,7 +154,7 @@ Status Recreate(const Node& node, const std::string& path) {
 
 Status RestoreAttributes(const Node& node, const std::string& path,
                          const std::set<Record::Kind>& kinds) {
-  SSI_TRY(kinds.contains(Record::XATTRS) ? RestoreXattrs(node, path)
+  SSI_TRY(kinds.contains(Record::XATTRS) ? ReplaceXattrs(path, node.xattrs)
                                          : Status());
   SSI_TRY(kinds.contains(Record::TIME) ? RestoreTime(node, path) : Status());
   if (!kinds.contains(Record::MODE)) {
