@@ -146,6 +146,7 @@ Handling BeforeAppend(Recording& recording, const AccessedFile& accessed,
   reduce_version();
   recording.files.CheckVersion(file, accessed.access, accessed.info);
   reduce_version();
+  recording.contents.AddChecksums(file.old, accessed.access);
   recording.files.MarkActive(accessed.file);
   if (const auto rest = recording.repeats.Filter(file, write)) {
     const Status appended =

@@ -49,6 +49,7 @@ Handling Overwrite(Recording& recording, const AccessedFile& accessed,
   if (!recording.contents.Save(file->old, range, access, file->path)) {
     return Handling::Defer();
   }
+  recording.contents.AddChecksums(file->old, access);
   recording.files.BeginWriting(file, FilePhase::kWriting);
   recording.repeats.Drop(*file);
   ++file->calls_running;
@@ -99,11 +100,13 @@ Handling BeforeWrite(Recording& recording, const FileChange& change) {
   if (!accessed || accessed->file->phase == FilePhase::kExposed) {
     return {};
   }
-  const TrackedFile& file = *accessed->file;
+  TrackedFile& file = *accessed->file;
   const FdInfo fd = FdInfo::Read(change.thread, change.file.fd);
   if (!fd.IsWritable()) {
     return {};
   }
+  // The relay checks its streams, and a reader would break a lease.
+  file.old.needs_checksums &= !file.is_stream && !fd.HasLease();
   constexpr std::uint64_t kNoAppend = 0x20;  // RWF_NOAPPEND, Linux 6.9
   const bool appends =
       (change.flags & RWF_APPEND) != 0 ||

@@ -7,6 +7,7 @@
 
 #include "checkpoint/files/copy_file.h"
 #include "checkpoint/store/directories.h"
+#include "undo/log/checksums.h"
 #include "undo/log/file_info.h"
 #include "undo/log/file_io.h"
 
@@ -68,6 +69,16 @@ bool ContentSaver::Save(OldContents& old, Extent range,
     old.size = 0;
   }
   return finished.value_or(true);
+}
+
+void ContentSaver::AddChecksums(OldContents& old, const std::string& access) {
+  if (std::exchange(old.needs_checksums, false) && old.unsynced_copy.empty() &&
+      !Covers(old.saved, 0, old.size) && log_.is_complete()) {
+    Record record = MakeRecord(Record::CHECKSUMS, old.file);
+    *record.mutable_checksums() =
+        ReadChecksums(access, old.size, checksum_budget_);
+    log_.Add(record);
+  }
 }
 
 // Each save costs a sync, so it takes more than needed: all of a small file,
@@ -195,6 +206,10 @@ std::string ContentSaver::PathOf(const std::string& name) const {
 void ContentSaver::AddSideFile(Record record) {
   *record.mutable_info() = ReadInfo(PathOf(record.path())).value_or(FileInfo());
   AddDigest(PathOf(record.path()), *record.mutable_info());
+  if (record.kind() == Record::KEEP || record.flags() != 0) {
+    *record.mutable_checksums() = ReadChecksums(
+        PathOf(record.path()), record.info().size(), checksum_budget_);
+  }
   log_.Add(record);
 }
 

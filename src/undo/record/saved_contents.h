@@ -13,6 +13,7 @@ struct OldContents {
   std::uint64_t size = 0;       // 0 if nothing more needs to be saved
   Extents saved{};              // sorted
   std::string unsynced_copy{};  // of all contents
+  bool needs_checksums = true;
 };
 
 // Errors: what cannot be saved is recorded as lost, and the job goes on.
@@ -26,6 +27,8 @@ class ContentSaver {
   // that the event loop stays responsive. `path` is for messages.
   bool Save(OldContents& old, Extent range, const std::string& access,
             const std::string& path);
+  // Records checksums of the contents, unless they are saved or have some.
+  void AddChecksums(OldContents& old, const std::string& access);
   // Adopts the copy that a checkpoint has of all contents.
   void UseCopy(OldContents& old, const std::string& copy);
   // Saves nothing more of the file, since the segment has the copy `name`.
@@ -50,6 +53,8 @@ class ContentSaver {
 
   SegmentWriter& log_;
   std::uint64_t left_;
+  // The job waits while these bytes are read.
+  std::uint64_t checksum_budget_ = 128 << 20;
   std::uint64_t copies_ = 0;
 };
 

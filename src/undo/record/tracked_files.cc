@@ -109,7 +109,9 @@ void TrackedFiles::CheckVersion(TrackedFile& file, const std::string& access,
     return;
   }
   file.version = now;
-  file.old = {file.id, now.size()};
+  file.old = {.file = file.id,
+              .size = now.size(),
+              .needs_checksums = file.old.needs_checksums};
   file.run_at = 0;
   file.run = {};
   AddWithInfo(MakeRecord(Record::FOREIGN, file.id), now);

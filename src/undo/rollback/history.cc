@@ -339,6 +339,8 @@ Status History::ApplyToFile(const Record& record, Node& node,
         node.pieces.push_back(side_file());
       }
       return {};
+    case Record::CHECKSUMS:
+      return {};
     case Record::KEEP:
       node.kept = side_file();
       return {};
