@@ -70,6 +70,7 @@ void OnForeignChange(Node& node, const FileInfo& info) {
     node.info.set_modified_at(info.modified_at());
     node.info.clear_digest();
     node.pieces.clear();
+    node.checksums.Clear();
     node.has_foreign_past = true;
     node.contents.append_base = info.size();
   } else {
@@ -322,11 +323,9 @@ Status History::ApplyToFile(const Record& record, Node& node,
                             std::uint64_t position) {
   const Epoch* epoch = &epochs_.back();
   const auto side_file = [&]() -> SavedPiece {
-    return {epoch,
-            {0, record.info().size()},
-            position,
-            epoch->segment.directory + "/" + record.path(),
-            record.info()};
+    return {epoch,         {0, record.info().size()},
+            position,      epoch->segment.directory + "/" + record.path(),
+            record.info(), record.checksums()};
   };
   switch (record.kind()) {
     case Record::DATA:
@@ -340,6 +339,10 @@ Status History::ApplyToFile(const Record& record, Node& node,
       }
       return {};
     case Record::CHECKSUMS:
+      if (!node.contents.IsChanged() &&
+          record.checksums().length() == node.info.size()) {
+        node.checksums = record.checksums();
+      }
       return {};
     case Record::KEEP:
       node.kept = side_file();

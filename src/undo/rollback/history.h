@@ -29,6 +29,7 @@ struct SavedPiece {
   std::uint64_t position = 0;  // in the log
   std::string side_file{};
   FileInfo side_info{};
+  Checksums side_checksums{};
 };
 
 // How the job has changed a regular file's contents.
@@ -81,7 +82,8 @@ struct Node {
 
   std::vector<SavedPiece> pieces;  // oldest first
   std::optional<SavedPiece> kept;
-  std::string loss;  // why some contents are not saved
+  Checksums checksums;  // of the old contents
+  std::string loss;     // why some contents are not saved
   std::set<Record::Kind> attributes;
   Xattrs xattrs;
 };

@@ -7,6 +7,7 @@
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/store/directories.h"
 #include "fs/same_file.h"
+#include "undo/log/checksums.h"
 #include "undo/rollback/ownership.h"
 #include "undo/rollback/restore_file.h"
 
@@ -32,7 +33,16 @@ bool IsIntact(const SavedPiece& piece) {
   if (now && !IsSameInode(*now, version)) {
     version.clear_modified_at();
   }
-  return now && HasVersion(piece.side_file, *now, version);
+  return now && HasVersion(piece.side_file, *now, version) &&
+         MatchesChecksums(piece.side_file, piece.side_checksums);
+}
+
+// Whether the old contents that a rollback leaves in place are unchanged.
+bool HasIntactRemains(const Node& node, const Sighting& now) {
+  Extents saved;
+  std::ranges::transform(node.pieces, std::back_inserter(saved),
+                         &SavedPiece::extent);
+  return MatchesChecksums(now.path, node.checksums, std::move(saved));
 }
 
 // Returns "" if the old contents can be restored, with the file's remains or
@@ -169,8 +179,13 @@ class Planner {
       plan_.own_outputs[now->path] = JudgeOwnership(node, *now).appended;
       return kNames;
     }
-    return IsAppendOnly(node) ? ChooseForAppended(node, *now)
-                              : ChooseForWritten(node, *now);
+    const Plan::Action action = IsAppendOnly(node)
+                                    ? ChooseForAppended(node, *now)
+                                    : ChooseForWritten(node, *now);
+    return (action == kTruncate || action == kRewrite) &&
+                   !HasIntactRemains(node, *now)
+               ? Refuse(plan_.conflicts, node, kByOthers)
+               : action;
   }
 
   Plan::Action ChooseForMissing(const Node& node) {
