@@ -72,7 +72,11 @@ Result<Place> CheckInContainer(HostPid thread, const FileName& name,
 JobPaths::JobPaths(std::vector<std::string> excluded,
                    const std::string& working_directory)
     : root_(RootAt("/")) {
-  if (const auto cache = CacheDir()) {
+  // On clusters, XDG_CACHE_HOME often names a general scratch directory.
+  if (const auto cache = CacheDir();
+      cache &&
+      std::filesystem::path(*cache).parent_path().filename().string().contains(
+          "cache")) {
     excluded.push_back(DirectoryOf(*cache));
   }
   if (const auto home = HomeDir()) {
