@@ -103,8 +103,11 @@ class OpenCall {
   [[nodiscard]] bool IsExclusive() const {
     return (flags_ & (O_CREAT | O_EXCL)) == (O_CREAT | O_EXCL);
   }
+  // What touch(1) creates may get other programs' lines before it is closed.
   [[nodiscard]] bool IsUntrapped() const {
-    return (flags_ & O_APPEND) == 0 && (flags_ & O_ACCMODE) != O_RDONLY &&
+    const bool is_touch = (flags_ & (O_ACCMODE | O_TRUNC | O_EXCL)) == O_WRONLY;
+    return !is_touch && (flags_ & O_APPEND) == 0 &&
+           (flags_ & O_ACCMODE) != O_RDONLY &&
            !IsWriteAheadLog(slot_.place.path);
   }
 
