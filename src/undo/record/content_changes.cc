@@ -2,6 +2,7 @@
 
 #include <sys/stat.h>
 #include <sys/uio.h>
+#include <unistd.h>
 
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
@@ -76,6 +77,13 @@ void MarkLocked(Recording& recording, TrackedFile& file) {
 
 }  // namespace
 
+bool IsWriteProtected(const std::string& path) {
+  return ::faccessat(AT_FDCWD, path.c_str(), W_OK, AT_EACCESS) != 0 &&
+         (errno == EROFS ||
+          (errno == EACCES &&
+           ReadCachedInfo(path).value_or(FileInfo()).owner() != ::geteuid()));
+}
+
 WatchedFds OnOpened(Recording& recording, const FilePtr& file,
                     FdOfThread holder, std::uint64_t flags) {
   Record opened = MakeRecord(Record::OPENED, file->id);
@@ -140,7 +148,8 @@ Handling BeforeOverwrite(Recording& recording, const FileChange& change) {
   const FilePtr file = info && S_ISREG(info->mode())
                            ? recording.files.Track(place, *info)
                            : nullptr;
-  if (!file || file->phase == FilePhase::kExposed) {
+  if (!file || file->phase == FilePhase::kExposed ||
+      (!change.file.path.empty() && IsWriteProtected(place.access))) {
     return {};
   }
   return Overwrite(recording, {file, place.access, *info},

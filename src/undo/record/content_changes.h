@@ -16,6 +16,9 @@ inline bool IsWriteAheadLog(const std::string& path) {
   return path.ends_with("-wal");
 }
 
+// Whether a truncation is bound to fail: the job has no more rights than we do.
+bool IsWriteProtected(const std::string& path);
+
 // Notes an open for writing. Returns the fd if its writes must be trapped.
 WatchedFds OnOpened(Recording& recording, const FilePtr& file,
                     FdOfThread holder, std::uint64_t flags);

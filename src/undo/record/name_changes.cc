@@ -156,7 +156,8 @@ Handling BeforeOpen(Recording& recording, const FileChange& change) {
                                        (slot.place.is_covered ||
                                         recording.files.Find(*slot.info))
                                  : slot.place.is_covered;
-  if (!matters) {
+  if (!matters || (slot.info && (change.flags & O_TRUNC) != 0 &&
+                   IsWriteProtected(slot.place.access))) {
     return {};
   }
   OpenCall call(recording, change, std::move(slot));
