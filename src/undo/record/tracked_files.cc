@@ -109,8 +109,12 @@ void TrackedFiles::CheckVersion(TrackedFile& file, const std::string& access,
     return;
   }
   file.version = now;
+  // Once both have rewritten it, no copy can help. Each transaction in a common
+  // database would make another.
+  const bool is_contested =
+      file.settled_at != 0 || file.phase != TrackedFile::Phase::kSettled;
   file.old = {.file = file.id,
-              .size = now.size(),
+              .size = is_contested ? 0 : now.size(),
               .needs_checksums = file.old.needs_checksums};
   file.run_at = 0;
   file.run = {};
