@@ -189,7 +189,9 @@ Handling BeforeDuplicate(Recording& recording, const FileChange& change) {
 Handling BeforeLock(Recording& recording, const FileChange& change) {
   if (change.kind == FileChange::Kind::kUnlock) {
     recording.files.SettleIf([](const TrackedFile& file) {
-      return file.is_locked && file.phase == FilePhase::kWriting;
+      // The lock may guard another file. On NFS, settling one flushes it.
+      return file.phase == FilePhase::kWriting &&
+             (file.is_locked || !file.info.is_on_network());
     });
     return {};
   }

@@ -98,6 +98,8 @@ Recorder::Verdict Recorder::Before(const FileChange& change) {
     if (name_caller_ && last_call_ - name_caller_->since < kMaxCallWait) {
       return {Verdict::Action::kDefer};
     }
+  }
+  if (changes_entry || change.kind == FileChange::Kind::kUnlock) {
     SettleClosed(/*polls=*/false);
   }
   Handling handling = Dispatch(change);

@@ -13,8 +13,12 @@ namespace {
 // Lustre's times are whole seconds, and a lock changes hands within any tick.
 FileInfo VersionOf(const TrackedFile& file, const std::string& access,
                    FileInfo info) {
-  if (S_ISREG(info.mode()) &&
-      (file.is_locked || info.modified_at() % std::nano::den == 0)) {
+  constexpr std::uint64_t kMaxCounterSize = 4096;
+  const bool may_be_counter = !file.is_new &&
+                              file.phase != TrackedFile::Phase::kSettled &&
+                              info.size() <= kMaxCounterSize;
+  if (S_ISREG(info.mode()) && (file.is_locked || may_be_counter ||
+                               info.modified_at() % std::nano::den == 0)) {
     AddDigest(access, info);
   }
   return info;
