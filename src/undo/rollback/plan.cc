@@ -283,7 +283,12 @@ class Planner {
     if (!node.contents.is_rewritten) {
       // The job expects changes in a file that it has closed, or locks for each
       // use.
-      if (is_own || !node.open_flags || (node.is_locked && !node.held_lock) ||
+      // One while it was open may be the job's own, as after mprotect(2).
+      const bool was_closed =
+          !node.open_flags &&
+          (!node.contents.has_foreign_changes || node.is_locked ||
+           (node.first_open_flags.value_or(0) & O_ACCMODE) != O_RDWR);
+      if (is_own || was_closed || (node.is_locked && !node.held_lock) ||
           around_.is_in_use(now.path) || HasSavedContents(node, now.path)) {
         if (!is_own) {
           plan_.shared.insert(now.path);
