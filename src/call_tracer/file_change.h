@@ -52,6 +52,7 @@ struct FileChange {
     kOverwrite,  // discards or allocates a range, possibly up to the end
     kMap,        // later writes to `fds` will not be trapped
     kDuplicate,
+    kUnixSocket,  // through which fds may arrive
     kLock,
     kUnlock,
     kSetMode,

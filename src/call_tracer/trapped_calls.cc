@@ -7,6 +7,7 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/ptrace.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 
 #include <cstddef>
@@ -79,6 +80,15 @@ constexpr TrappedCall kCalls[] = {
     {SYS_flock, kLock, kFd},
     {SYS_io_submit, kMap},
     {SYS_pidfd_getfd, kDuplicate},
+    // Not the SOCK_SEQPACKET of CRIU and ssi, nor glibc's probe for nscd.
+    {SYS_socketpair,
+     kUnixSocket,
+     {},
+     {Is(1, 0, SOCK_SEQPACKET & ~SOCK_STREAM)}},
+    {SYS_socket,
+     kUnixSocket,
+     {},
+     {Is(0, AF_UNIX), Is(1, SOCK_STREAM, ~unsigned{SOCK_CLOEXEC})}},
     {SYS_truncate, kOverwrite, kFollowed},
     {SYS_mkdir, kCreate, kEntry},
     {SYS_mkdirat, kCreate, kEntryAt},

@@ -2,6 +2,10 @@
 
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include <array>
 
 #include "process/memory/vmas.h"
 #include "process/procfs/fd_info.h"
@@ -32,6 +36,41 @@ FilePtr TrackOpenFile(Recording& recording, const Place& place,
   return file;
 }
 
+bool IsUnixSocket(HostPid process, int fd) {
+  std::array<char, 32> name{};
+  ::getxattr(FdPath(process, fd).c_str(), "system.sockprotoname", name.data(),
+             name.size() - 1);
+  return std::string_view(name.data()).starts_with("UNIX");
+}
+
+Status RecordMappings(Recording& recording, HostPid process,
+                      const checkpoint::Manifest& manifest,
+                      const std::string& directory) {
+  SSI_ASSIGN(const auto areas, ReadVmaRanges(process));
+  for (const Vma& area : areas) {
+    const FilePtr file =
+        area.kind == Vma::Kind::kShared && (area.prot & PROT_WRITE) != 0 &&
+                !area.Deleted()
+            ? TrackOpenFile(recording, recording.paths.At(area.name), manifest,
+                            directory)
+            : nullptr;
+    if (!file) {
+      continue;
+    }
+    // After a migration, the previous segment has the contents.
+    if (manifest.has_undo()) {
+      file->old.size = 0;
+    } else if (file->old.size > 0 && !file->old.unsynced_copy.empty()) {
+      recording.contents.RelyOnCopy(file->old, file->old.unsynced_copy);
+    }
+    while (!recording.SaveAll(*file, area.name)) {
+    }
+    recording.files.BeginWriting(file, TrackedFile::Phase::kExposed);
+    OnOpened(recording, file, {}, O_RDWR);
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<WatchedFds> RecordOpenFiles(Recording& recording, HostPid process,
@@ -40,6 +79,10 @@ Result<WatchedFds> RecordOpenFiles(Recording& recording, HostPid process,
   WatchedFds watched;
   SSI_ASSIGN(const FdLinks links, FdLinksOf(process));
   for (const auto& [fd, target] : links) {
+    if (fd > STDERR_FILENO && target.starts_with("socket:") &&
+        IsUnixSocket(process, fd)) {
+      watched = WatchedFds::All();  // it may receive a file under any number
+    }
     const FdInfo info =
         target.starts_with('/') ? FdInfo::Read(process, fd) : FdInfo();
     const FilePtr file =
@@ -64,28 +107,7 @@ Result<WatchedFds> RecordOpenFiles(Recording& recording, HostPid process,
       file->is_locked = true;
     }
   }
-  SSI_ASSIGN(const auto areas, ReadVmaRanges(process));
-  for (const Vma& area : areas) {
-    const FilePtr file =
-        area.kind == Vma::Kind::kShared && (area.prot & PROT_WRITE) != 0 &&
-                !area.Deleted()
-            ? TrackOpenFile(recording, recording.paths.At(area.name), manifest,
-                            directory)
-            : nullptr;
-    if (!file) {
-      continue;
-    }
-    // After a migration, the previous segment has the contents.
-    if (manifest.has_undo()) {
-      file->old.size = 0;
-    } else if (file->old.size > 0 && !file->old.unsynced_copy.empty()) {
-      recording.contents.RelyOnCopy(file->old, file->old.unsynced_copy);
-    }
-    while (!recording.SaveAll(*file, area.name)) {
-    }
-    recording.files.BeginWriting(file, TrackedFile::Phase::kExposed);
-    OnOpened(recording, file, {}, O_RDWR);
-  }
+  SSI_TRY(RecordMappings(recording, process, manifest, directory));
   return watched;
 }
 

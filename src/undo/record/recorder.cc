@@ -133,6 +133,8 @@ Handling Recorder::Dispatch(const FileChange& change) {
       return BeforeMap(*recording_, change);
     case kDuplicate:
       return BeforeDuplicate(*recording_, change);
+    case kUnixSocket:  // recvmsg(2) cannot be trapped
+      return {{.watch = WatchedFds::All()}};
     case kLock:
     case kUnlock:
       return BeforeLock(*recording_, change);
