@@ -456,6 +456,7 @@ Result<Plan> MakePlan(std::unique_ptr<History> history,
   SSI_ASSIGN(plan.survey, Survey::Take(*history, around.working_directory));
   plan.history = std::move(history);
   Planner(plan, around).Run();
+  plan.survey.RestoreModes();
   return plan;
 }
 

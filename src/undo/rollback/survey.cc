@@ -65,6 +65,12 @@ const Node* IdentifyCopy(const Entry& entry, const std::string& path,
   return IsAlike(entry.last, now) ? entry.last : nullptr;
 }
 
+bool IsLockedByJob(const Node& node, const FileInfo& now) {
+  return S_ISDIR(now.mode()) && (~now.mode() & (S_IRUSR | S_IXUSR)) != 0 &&
+         (node.origin == Node::Origin::kCreated ||
+          node.attributes.contains(Record::MODE));
+}
+
 }  // namespace
 
 bool IsFromJobsTime(const Node& node, const FileInfo& now) {
@@ -81,9 +87,18 @@ bool IsFromJobsTime(const Node& node, const FileInfo& now) {
 Result<Survey> Survey::Take(const History& history,
                             const std::string& working_directory) {
   Survey survey;
-  SSI_TRY(survey.Visit(history.root(), ""));
+  if (const Status visited = survey.Visit(history.root(), ""); !visited) {
+    survey.RestoreModes();
+    return std::unexpected(visited.error());
+  }
   survey.FindOtherLinks(history, working_directory);
   return survey;
+}
+
+void Survey::RestoreModes() {
+  for (; !unlocked_.empty(); unlocked_.pop_back()) {
+    ::chmod(unlocked_.back().path.c_str(), unlocked_.back().info.mode());
+  }
 }
 
 const Sighting* Survey::At(const Entry& entry) const {
@@ -121,6 +136,10 @@ Status Survey::Visit(const Node& directory, const std::string& path) {
     const bool is_first = node != nullptr && Of(*node) == nullptr;
     Add({child, *now, is_first || !S_ISDIR(now->mode()) ? node : nullptr, entry,
          same == nullptr});
+    if (is_first && IsLockedByJob(*node, *now) &&
+        ::chmod(child.c_str(), now->mode() | S_IRWXU) == 0) {
+      unlocked_.push_back(all_.back());
+    }
     SSI_TRY(is_first ? Visit(*node, child) : Status());
   }
   return {};

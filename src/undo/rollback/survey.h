@@ -20,9 +20,11 @@ struct Sighting {
 
 class Survey {
  public:
-  // Changes nothing. Fails if a directory cannot be searched.
+  // Fails if a directory cannot be searched. Those from which the job has
+  // locked its user out stay open until RestoreModes().
   static Result<Survey> Take(const History& history,
                              const std::string& working_directory);
+  void RestoreModes();
 
   // Both return null if there is none.
   [[nodiscard]] const Sighting* At(const Entry& entry) const;
@@ -37,6 +39,7 @@ class Survey {
   void Add(Sighting sighting);
 
   std::deque<Sighting> all_;
+  std::vector<Sighting> unlocked_;
   std::map<const Entry*, std::size_t> entries_;
   std::map<const Node*, std::size_t> nodes_;
 };
