@@ -100,7 +100,8 @@ Result<WatchedFds> RecordOpenFiles(Recording& recording, HostPid process,
     }
     watched.Add(OnOpened(recording, file, {process, fd},
                          static_cast<std::uint64_t>(info.flags)));
-    if (info.HasLock() && !info.HasLease()) {
+    // The index of a write-ahead log is mapped, and so goes back with the job.
+    if ((info.HasLock() && !info.HasLease()) || IsWriteAheadLog(target)) {
       Record held = MakeRecord(Record::LOCKED, file->id);
       held.set_flags(1);
       recording.log.Add(held);
