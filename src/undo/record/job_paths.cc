@@ -140,7 +140,7 @@ Result<Place> JobPaths::Walk(HostPid thread, const FileName& name) const {
       path = component == ".." ? DirectoryOf(path) : path;
       continue;
     }
-    const std::string next = (path == "/" ? "" : path) + "/" + component;
+    const std::string next = std::filesystem::path(path) / component;
     const std::string target =
         rest.empty() && !name.follows ? "" : TargetFor(thread, next);
     if (target.empty()) {
