@@ -1,0 +1,141 @@
+"""Which files a rollback undoes, wherever they are, and which it leaves alone."""
+import os
+
+from scripted_job import case, check_equal, python
+
+SETUP = """echo 1 | tee n gone old >../scratch/n; ln -s ../scratch link
+mkdir d; echo 1 >d/n"""
+
+
+@case({
+    "behind a link": "stop 1; echo 2 >>link/n; mkdir link/new; stop 2",
+    "sed -i": "stop 1; sed -i s/1/11/ n; stop 2",
+    "/dev/stdout": "echo a; stop 1; echo b >>/dev/stdout; echo c; stop 2",
+    "/dev/stdout truncated": "echo a; stop 1; echo b >/dev/stdout; stop 2; echo c",
+    "/dev/stdout redirected": "stop 1; (echo b | tee -a /dev/stdout) >>n; stop 2",
+    "/proc/self/fd": """exec 5<n 6<d; stop 1; cat n; echo 2 >/proc/self/fd/5
+        mkdir /dev/fd/6/new /proc/self/cwd/new; stop 2""",
+    "mode 000": """stop 1; echo 2 >>d/n; mkdir -p e/f; echo 3 >>e/f/n
+        chmod 0 d/n d e/f e; stop 2; chmod -R u+rwX d e""",
+    "a rotated log": """exec 3>>n; stop 1; echo a >&3; mv n n.1; echo b >&3
+        echo c >>n; gzip -n n.1; stop 2""",
+    "touched and appended": "stop 1; touch n m; echo a | tee -a n >>m; stop 2",
+    "through TMPDIR": """stop 1; mv d $TMPDIR; echo a >>$TMPDIR/d/n; stop 2
+        mv $TMPDIR/d e""",
+    "a tree replaced": "stop 1; cp -a d e; echo a >>e/n; rm -r d; mv e d; stop 2",
+    "a trailing slash": "stop 1; mkdir e/; mv d/ e/; chmod g+w link/; stop 2",
+    "a failed open": "chmod 444 n; stop 1; ! (: >n) 2>/dev/null; stop 2",
+})
+def exact(job, script):
+    job.crash(script, setup=SETUP)
+    job.check_exact()
+
+
+@case()
+def scratch_needs_no_option(job):
+    job.crash("stop 1; sed -i s/1/11/ ../scratch/n; stop 2", setup=SETUP)
+    job.check_exact(options="")
+    job.check_said("rolled back", "scratch/n")
+
+
+@case()
+def changes_are_listed(job):
+    job.crash("stop 1; echo 2 >>n; rm gone; mv old moved; mkdir new; stop 2",
+              setup=SETUP)
+    listed = ["/n was changed", "/gone is gone", "/old was renamed", "/new is new"]
+    job.check_refused(*listed, options="")
+    job.check_exact()
+    job.check_said(*listed)
+
+
+@case()
+def edit_of_another_file_stays(job):
+    job.crash("stop 1; sed -i s/1/11/ n; stop 2", setup=SETUP)
+    job.shell("sed -i s/1/2/ old; echo 3 >notes")
+    job.finish()
+    check_equal(job.shell("cat n old notes"), "11\n2\n3\n")
+
+
+@case({"replaced": "sed -i s/11/22/ n", "in place": "echo 22 >n"})
+def edit_of_the_same_file_is_refused(job, edit):
+    job.crash("stop 1; sed -i s/1/11/ n; stop 2", setup=SETUP)
+    job.shell(edit)
+    job.check_refused("work/n ")
+    job.finish("--rollback --as-is")
+    check_equal(job.shell("cat n"), "22\n")
+
+
+@case()
+def caches_stay(job):
+    job.crash("stop 1; echo 1 | tee -a ~/.cache/n >>__pycache__/n; stop 2",
+              setup="mkdir ~/.cache __pycache__")
+    job.finish(options="")
+    check_equal(job.shell("cat ~/.cache/n __pycache__/n"), "1\n" * 4)
+
+
+@case()
+def scratch_that_holds_caches_too(job):
+    job.environment["XDG_CACHE_HOME"] = str(job.files / "scratch")
+    job.crash("XDG_CACHE_HOME=~/cache; stop 1; echo 2 >>link/n; stop 2", setup=SETUP)
+    job.finish()
+    check_equal(job.shell("cat link/n"), "1\n2\n")
+
+
+@case({"unlinked": "os.unlink(path)", "in TMPDIR": "os.close(file); file = path"})
+def attributes_of_temporary_files(job, prepare):
+    job.crash(python(f"""
+path = os.environ["TMPDIR"] + "/file"
+file = os.open(path, os.O_RDWR | os.O_CREAT)
+os.setxattr(file, "user.a", b"1")
+os.chmod(file, 0o400)
+{prepare}
+stop(1)
+print(os.listxattr(file), os.getxattr(file, "user.a"), os.stat(file).st_mode)
+os.chmod(file, 0o600)
+os.setxattr(file, "user.a", b"2")
+os.setxattr(file, "user.b", b"3")
+stop(2)"""))
+    job.check_exact()
+
+
+@case({"overwritten": os.O_RDWR, "appended": os.O_WRONLY | os.O_APPEND})
+def passed_fd(job, flags, early=False):
+    job.crash(python(f"""import socket
+if not {early}: stop(1)
+ours, theirs = socket.socketpair()
+if os.fork() == 0:
+    fd = socket.recv_fds(theirs, 1, 1)[1][0]
+    os.write(fd, b"+" + open("n", "rb").read())
+    os._exit(0)
+stop(1)
+fd = os.open("n", {flags})
+socket.send_fds(ours, [b"x"], [fd])
+os.close(fd)
+os.wait()
+stop(2)"""), setup=SETUP)
+    job.check_exact()
+
+
+@case()
+def passed_fd_on_an_older_socket(job):
+    passed_fd(job, os.O_WRONLY | os.O_APPEND, early=True)
+
+
+@case({"mapped before": "", "mapped after": "stop(1)"})
+def mprotect(job, first):
+    job.crash(python(f"""import ctypes, mmap
+libc = ctypes.CDLL(None)
+libc.mmap.restype = ctypes.POINTER(ctypes.c_byte)
+{first}
+fd = os.open("link/n", os.O_RDWR)
+page = libc.mmap(None, 2, mmap.PROT_READ, mmap.MAP_SHARED, fd, None)
+os.close(fd)
+stop(1)
+libc.mprotect(page, 2, mmap.PROT_READ | mmap.PROT_WRITE)
+page[0] += 1
+libc.munmap(page, 2)
+stop(2)"""), setup=SETUP)
+    if not first:
+        job.check_exact()
+    elif not job.is_refused("scratch/n "):
+        job.check_native()

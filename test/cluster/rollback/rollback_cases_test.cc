@@ -1,0 +1,65 @@
+// Real programs are saved, killed at a fixed point, and rolled back. The tables
+// are in cases/; see run_cases.py.
+#include <string>
+
+#include <catch2/catch.hpp>
+
+#include "support/child.h"
+#include "support/criu.h"
+
+namespace ssi::test {
+namespace {
+
+void CheckCases(const std::string& group, const std::string& pattern = "") {
+  (void)CriuOrSkip();
+  Spawn spawn;
+  spawn.command = {
+      "sh",
+      "-c",
+      R"(PATH=$0:$PATH exec python3 -B "$@")",
+      SSI_BIN_DIR,
+      std::string(SSI_SOURCE_DIR) + "/test/cluster/rollback/run_cases.py",
+      group,
+      pattern};
+  const std::string end = Describe(Child(spawn).Wait(std::chrono::minutes(4)));
+  if (end == "exit 77") {
+    SkipTest("needs /dev/fuse and python3-fusepy");
+  }
+  CHECK(end == "exit 0");
+}
+
+TEST_CASE("a rollback undoes the job's own changes", "[sample]") {
+  CheckCases("own_files");
+}
+
+TEST_CASE("a rollback cuts a trajectory and spares a common log", "[sample]") {
+  CheckCases("large_files,neighbours", "cut_back|common_log");
+}
+
+TEST_CASE("a damaged undo log is refused", "[sample]") {
+  CheckCases("broken_logs", "^damaged");
+}
+
+TEST_CASE("files beyond the save limit are rolled back or refused") {
+  CheckCases("large_files");
+}
+
+TEST_CASE("the next checkpoint heals a broken undo log") {
+  CheckCases("broken_logs");
+}
+
+TEST_CASE("a rollback loses nothing of a neighbour") {
+  SkipTestWithout("sqlite3");
+  CheckCases("neighbours");
+}
+
+TEST_CASE("the undo log copes with coarse times and full disks") {
+  CheckCases("file_systems");
+}
+
+TEST_CASE("files are rolled back after the loss of a node") {
+  CheckCases("lost_nodes");
+}
+
+}  // namespace
+}  // namespace ssi::test
