@@ -11,6 +11,8 @@ namespace ssi::undo {
 
 class SyncBudget {
  public:
+  static constexpr int kBurst = 32;
+
   // Returns false during a burst of changes.
   bool Take(Nanos now) {
     full_at_ = std::max(full_at_, now);
@@ -23,7 +25,6 @@ class SyncBudget {
   void Grant() { full_at_ -= kInterval; }
 
  private:
-  static constexpr int kBurst = 32;
   static constexpr Nanos kInterval = std::chrono::milliseconds(200);
 
   Nanos full_at_{};

@@ -39,11 +39,16 @@ void BeginAppend(SegmentWriter& log, TrackedFile& file,
   // Over a network, the job's open and close cost more than a sync.
   const bool is_cheap =
       std::exchange(file.is_reopened, false) && file.info.is_on_network();
+  // Unrecorded lines in a shared log would refuse a restart. In a stream, which
+  // also gets ssirun's messages, they cost only a warning.
   constexpr std::chrono::seconds kRecently{5};
   const bool is_shared =
       file.last_foreign_change &&
-      MonotonicCoarse() - *file.last_foreign_change < kRecently;
-  if (is_shared || is_cheap) {
+      (!file.is_stream ||
+       MonotonicCoarse() - *file.last_foreign_change < kRecently);
+  // A file that gets few appends takes no part in the bursts of others.
+  const bool is_slow = ++file.appends <= SyncBudget::kBurst;
+  if (is_shared || is_cheap || is_slow) {
     log.Require();
   } else {
     log.RequireUnlessBurst(file.id);

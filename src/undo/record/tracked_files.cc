@@ -116,7 +116,8 @@ void TrackedFiles::CheckVersion(TrackedFile& file, const std::string& access,
   // Once both have rewritten it, no copy can help. Each transaction in a common
   // database would make another.
   const bool is_contested =
-      file.settled_at != 0 || file.phase != TrackedFile::Phase::kSettled;
+      !file.is_stream &&
+      (file.settled_at != 0 || file.phase != TrackedFile::Phase::kSettled);
   file.old = {.file = file.id,
               .size = is_contested ? 0 : now.size(),
               .needs_checksums = file.old.needs_checksums};

@@ -39,6 +39,7 @@ struct TrackedFile {
   int calls_running = 0;
   Nanos last_call{};
   std::optional<Nanos> last_foreign_change;
+  std::int64_t appends = 0;
   AppendRun run;
   std::uint64_t run_at = 0;  // position in the log
 
