@@ -171,6 +171,8 @@ bool UndoPlan::Overrides(const std::string& path) const {
       std::ranges::count(manifest.streams(), path, &checkpoint::Stream::path) ==
           0;
   return Undoes() && (is_only_for_a_loss || accepted_.contains(path) ||
+                      (rollback_->plan().companions.contains(path) &&
+                       !IsSavedWhole(path)) ||
                       rollback_->plan().shared.contains(path));
 }
 

@@ -8,5 +8,6 @@ ssi_library(undo
           record/segment_writer.cc record/tracked_files.cc rollback/execute.cc
           rollback/history.cc rollback/ownership.cc rollback/plan.cc
           rollback/read_history.cc rollback/restore_file.cc rollback/rollback.cc
+          rollback/saved_state.cc
           rollback/survey.cc
   DEPS ssi::base ssi::call_tracer ssi::checkpoint ssi::fs PkgConfig::libxxhash)

@@ -7,9 +7,9 @@
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/store/directories.h"
 #include "fs/same_file.h"
-#include "undo/log/checksums.h"
 #include "undo/rollback/ownership.h"
 #include "undo/rollback/restore_file.h"
+#include "undo/rollback/saved_state.h"
 
 namespace ssi::undo {
 
@@ -17,63 +17,16 @@ namespace {
 
 constexpr const char* kByOthers = "was changed by another program too";
 
+std::string DatabaseOf(const std::string& path) {
+  const bool is_companion = path.ends_with("-wal") || path.ends_with("-shm") ||
+                            path.ends_with("-journal");
+  return is_companion ? path.substr(0, path.rfind('-')) : path;
+}
+
 bool HasChangedNames(const Node& node) {
   return std::ranges::any_of(node.entries, [](const Entry* entry) {
     return entry->use != Entry::Use::kUnchanged;
   });
-}
-
-bool IsIntact(const SavedPiece& piece) {
-  if (piece.side_file.empty()) {
-    return true;
-  }
-  // The checkpoint directory may have been copied without its times.
-  FileInfo version = piece.side_info;
-  const auto now = ReadInfo(piece.side_file);
-  if (now && !IsSameInode(*now, version)) {
-    version.clear_modified_at();
-  }
-  return now && HasVersion(piece.side_file, *now, version) &&
-         MatchesChecksums(piece.side_file, piece.side_checksums);
-}
-
-// Whether the old contents that a rollback leaves in place are unchanged.
-bool HasIntactRemains(const Node& node, const Sighting& now) {
-  Extents saved;
-  std::ranges::transform(node.pieces, std::back_inserter(saved),
-                         &SavedPiece::extent);
-  return MatchesChecksums(now.path, node.checksums, std::move(saved));
-}
-
-// Returns "" if the old contents can be restored, with the file's remains or
-// without.
-std::string WhyUnrestorable(const Node& node, bool has_remains) {
-  if (!node.loss.empty()) {
-    return "is incomplete in the undo log: " + node.loss;
-  }
-  const bool needs_kept = !has_remains && !node.HasAllContents();
-  if (needs_kept && !node.kept) {
-    return "is gone, and the undo log has no copy of it";
-  }
-  // An interrupted rollback may have begun to rewrite the kept file.
-  const bool has_kept =
-      !needs_kept ||
-      (node.contents.IsChanged() ? ReadInfo(node.kept->side_file).has_value()
-                                 : IsIntact(*node.kept));
-  return has_kept && std::ranges::all_of(node.pieces, IsIntact)
-             ? ""
-             : "has a damaged or missing copy in the undo log";
-}
-
-bool HasOtherAttributes(const Node& node, const Sighting& now) {
-  const auto& saved = node.attributes;
-  return (saved.contains(Record::MODE) &&
-          (now.info.mode() != node.info.mode() ||
-           now.info.group() != node.info.group())) ||
-         (saved.contains(Record::TIME) &&
-          now.info.modified_at() != node.info.modified_at()) ||
-         (saved.contains(Record::XATTRS) &&
-          ReadXattrs(now.path) != node.xattrs);
 }
 
 // A rollback overrides the permissions of what the user owns.
@@ -97,6 +50,7 @@ class Planner {
     for (const Entry& entry : plan_.history->entries()) {
       CheckEntry(entry);
     }
+    LeaveDatabasesWhole();
     while (LeaveBlocked()) {
     }
     for (const Sighting& now : plan_.survey.all()) {
@@ -366,6 +320,21 @@ class Planner {
             {path + "/" + name,
              "may be the job's: the undo log is incomplete, since "
              "the machine failed while the job created many files"});
+      }
+    }
+  }
+
+  // SQLite's files match only each other, so all stay if one must.
+  void LeaveDatabasesWhole() {
+    std::set<std::string> databases;
+    for (const Finding& conflict : plan_.conflicts) {
+      databases.insert(DatabaseOf(conflict.path));
+    }
+    for (const Node& node : plan_.history->nodes()) {
+      if (!databases.empty() && S_ISREG(node.info.mode()) &&
+          databases.contains(DatabaseOf(PathOf(node)))) {
+        plan_.actions[node.id] = kLeave;
+        plan_.companions.insert(PathOf(node));
       }
     }
   }

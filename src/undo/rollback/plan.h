@@ -53,6 +53,8 @@ struct Plan {
   std::vector<Finding> warnings;
   // Paths that must not be restored from the checkpoint's copies either.
   std::set<std::string> shared;
+  std::set<std::string>
+      companions;  // `conflicts`, and the files that stay with them
   OwnOutputs own_outputs;
   std::map<std::string, Extents>
       repeats;  // in shared logs other than `streams`

@@ -64,8 +64,7 @@ void AddLastingRecords(const Entry& entry, const Plan& plan,
     record.set_flags(flags);
   };
   const bool is_left =
-      plan.shared.contains(path) ||
-      std::ranges::count(plan.conflicts, path, &Finding::path) > 0;
+      plan.shared.contains(path) || plan.companions.contains(path);
   add(is_left ? Record::FOUND : Record::RENEWED, 0);
   if (is_left) {
     add(Record::FOREIGN, 0);

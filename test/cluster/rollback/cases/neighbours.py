@@ -109,6 +109,15 @@ db.execute("insert into t values(2)")"""), setup=create(row[0]))
     check_equal(job.shell(ROWS).split(), ["ok", *rows])
 
 
+@case({name: mode for name, mode in MODES.items()})
+def common_database_as_is(job, mode):
+    job.start(CLIENTS["connection"], setup=create(mode))
+    crash_beside(job, insert(4), "between")
+    job.check_refused("work/db")
+    job.finish("--rollback --as-is")
+    check_equal(job.shell(ROWS).split(), ["ok", *"122334"])
+
+
 @case({when: when for when in WHEN})
 def log_that_the_job_has_begun(job, when):
     job.start("stop 1; [ -e log ] || echo head >log; echo job >>log; stop 2; stop 3")
