@@ -39,5 +39,8 @@ struct ssi_ptrace_syscall_info {
 #ifndef PTRACE_SYSCALL_INFO_EXIT
 #define PTRACE_SYSCALL_INFO_EXIT 2
 #endif
+#ifndef PTRACE_SYSCALL_INFO_SECCOMP
+#define PTRACE_SYSCALL_INFO_SECCOMP 3
+#endif
 
 #endif  // SSI_BACKPORTS_SYS_PTRACE_H_
