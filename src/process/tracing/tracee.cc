@@ -68,6 +68,37 @@ Result<std::optional<Stop>> PeekAt(HostPid pid, int flags) {
   return info.si_pid == 0 ? std::nullopt : std::optional(StopOf(info));
 }
 
+// A SIGCHLD consumed here may be for another child or for a later event, so it
+// is raised again for the event loop.
+class ChildSignalWait {
+ public:
+  ChildSignalWait() = default;
+  ChildSignalWait(const ChildSignalWait&) = delete;
+  ChildSignalWait& operator=(const ChildSignalWait&) = delete;
+  ~ChildSignalWait() {
+    if (taken_) {
+      ::kill(::getpid(), SIGCHLD);
+    }
+  }
+
+  // Returns false if none came.
+  bool Await(Nanos limit = kLongest) {
+    sigset_t child;
+    sigemptyset(&child);
+    sigaddset(&child, SIGCHLD);
+    const timespec wait{0, std::min(limit, kLongest).count()};
+    const bool came = ::sigtimedwait(&child, nullptr, &wait) == SIGCHLD;
+    taken_ |= came;
+    return came;
+  }
+
+ private:
+  // A SIGCHLD can merge with an earlier one that is still pending.
+  static constexpr Nanos kLongest = std::chrono::milliseconds(10);
+
+  bool taken_ = false;
+};
+
 // Larger than every XSAVE area of today (AMX: 11 KiB).
 constexpr std::size_t kMaxExtendedState = 16384;
 
@@ -99,11 +130,18 @@ Status Tracee::SetOptions(unsigned long options) const {
   return Do("SETOPTIONS", PTRACE_SETOPTIONS, pid_, 0, options);
 }
 
+// A blocking wait could last for ever: the exit of a leader is reported only
+// after its other threads have been reaped.
 Result<Stop> Tracee::Peek() const {
+  ChildSignalWait child_signal;
   for (;;) {
-    SSI_ASSIGN(const auto stop, PeekAt(pid_, 0));
+    SSI_ASSIGN(const auto stop, PeekNow());
     if (stop) {
       return *stop;
+    }
+    if (!child_signal.Await() &&
+        StatusField(ReadStatus(pid_), "State").starts_with('Z')) {
+      return FailErrno(ESRCH, "wait for {}", Raw(pid_));
     }
   }
 }
@@ -166,21 +204,10 @@ Result<std::optional<Stop>> Tracee::WaitFor(
     std::chrono::nanoseconds limit) const {
   timespec start{};
   ::clock_gettime(CLOCK_MONOTONIC, &start);
-  // A SIGCHLD consumed here may be for another child or for a later event, so
-  // raise it again for the event loop.
-  bool taken = false;
-  auto give_back = [&taken] {
-    if (taken) {
-      ::kill(::getpid(), SIGCHLD);
-    }
-  };
-  sigset_t child;
-  sigemptyset(&child);
-  sigaddset(&child, SIGCHLD);
+  ChildSignalWait child_signal;
   for (;;) {
     auto stop = TakeStop(WNOHANG);
     if (!stop || *stop) {
-      give_back();
       return stop;
     }
     timespec now{};
@@ -188,19 +215,13 @@ Result<std::optional<Stop>> Tracee::WaitFor(
     auto passed = std::chrono::seconds(now.tv_sec - start.tv_sec) +
                   std::chrono::nanoseconds(now.tv_nsec - start.tv_nsec);
     if (passed >= limit) {
-      give_back();
       return std::nullopt;
     }
     // Most stops come at once, and polling all threads takes longer.
     if (passed > std::chrono::milliseconds(1)) {
       PollSharedTracer();
     }
-    auto left = limit - passed;
-    // A SIGCHLD can merge with an earlier one that is still pending, so poll at
-    // least every 10 ms.
-    left = std::min(left, std::chrono::nanoseconds(10'000'000));
-    timespec wait{left.count() / 1'000'000'000, left.count() % 1'000'000'000};
-    taken |= ::sigtimedwait(&child, nullptr, &wait) == SIGCHLD;
+    child_signal.Await(limit - passed);
   }
 }
 
