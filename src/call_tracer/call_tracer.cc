@@ -9,10 +9,7 @@
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"
 #include "process/procfs/threads.h"
-#include "process/signals/signal_queues.h"
 #include "waits/interrupted_calls.h"
-#include "waits/timeouts.h"
-#include "waits/transfer_trampoline.h"
 
 namespace ssi {
 
@@ -34,10 +31,7 @@ CallTracer::CallTracer(Loop& loop, FileChangeObserver& observer)
       notified_(loop, {.on_ready = [this] { Poll(); },
                        .before =
                            [this](const Notification& call) {
-                             return Examine(
-                                 call.thread,
-                                 static_cast<std::uint64_t>(call.number),
-                                 call.args);
+                             return OnNotifiedCall(call);
                            },
                        .after =
                            [this](HostPid thread) {
@@ -51,16 +45,27 @@ CallTracer::Thread* CallTracer::Find(HostPid thread) {
 }
 
 CallTracer::Thread& CallTracer::Add(HostPid thread) {
-  Thread& entry = threads_.try_emplace(thread, thread).first->second;
-  if (entry.state == State::kDead && !HasExited(thread)) {
-    entry = Thread(thread);  // the tid has been reused
+  // The tid of a dead thread may have been reused.
+  if (Thread* known = Find(thread);
+      known != nullptr && (known->state != State::kDead || HasExited(thread))) {
+    return *known;
   }
-  return entry;
+  Thread entry(thread);
+  // It may fork in turn before its parent's event is seen.
+  entry.has_own_filter = any_own_filter_ && HasOwnFilter(CreatorOf(thread));
+  return threads_.insert_or_assign(thread, entry).first->second;
+}
+
+HostPid CallTracer::CreatorOf(HostPid child) {
+  return IsProcess(child) ? HostPid{ParentOf(child)} : ProcessOf(child);
 }
 
 Status CallTracer::Attach(HostPid process, WatchedFds watched) {
   const DirectAccess direct;
   SSI_TRY(SeizeAll(process));
+  if (continued_since_dump_) {
+    return Fail(ErrorCode::kRetry, "the job was continued meanwhile");
+  }
   const HostPid tid = LivingThread(process);
   Thread* thread = Find(tid);
   if (thread == nullptr ||
@@ -79,12 +84,25 @@ Status CallTracer::Attach(HostPid process, WatchedFds watched) {
   return injected;
 }
 
+Status CallTracer::Seize(HostPid tid) {
+  SSI_TRY(Tracee(tid).Seize(kOptions));
+  const bool was_handed_over =
+      Find(tid) == nullptr && notified_.has_listeners() &&
+      FilterCountOf(tid) > FilterCountOf(HostPid{::getpid()});
+  Thread& thread = Add(tid);
+  thread.options = kOptions;
+  if (was_handed_over) {
+    thread.watched = WatchedFds::All();
+    thread.has_own_filter = untraced_have_filters_;
+  }
+  return {};
+}
+
 Status CallTracer::SeizeAll(HostPid process) {
   for (const HostPid tid :
        ThreadsOf(process).value_or(std::vector<HostPid>())) {
-    if (Status seized = Tracee(tid).Seize(kOptions)) {
-      Add(tid).options = kOptions;
-    } else if (Find(tid) == nullptr && !HasExited(tid)) {
+    if (Status seized = Seize(tid);
+        !seized && Find(tid) == nullptr && !HasExited(tid)) {
       return seized;
     }
     PollThread(tid);
@@ -110,8 +128,10 @@ void CallTracer::Poll() {
   constexpr int kMaxStops = 64;
   const DirectAccess direct;
   auto event = NextEvent();
-  for (int i = 0; event && i < kMaxStops && Serve(event->first, event->second);
-       ++i) {
+  int stops = 0;
+  for (; event && stops < kMaxStops && Serve(event->first, event->second);
+       ++stops) {
+    recent_ = event->first;
     PollPending();
     // A stand-in's next call needs the event loop.
     if (const Thread* thread = Find(event->first);
@@ -121,25 +141,53 @@ void CallTracer::Poll() {
     }
     event = NextEvent();
   }
-  // wait(2) always reports the same thread first, which hides the others.
-  has_other_events_ = event.has_value();
-  for (auto at = threads_.begin(); event && at != threads_.end();) {
+  has_other_events_ = event && (stops < kMaxStops ||
+                                SystemClock().Monotonic() >= next_full_poll_);
+  if (has_other_events_) {
+    PollAllThreads();
+  } else if (event) {
+    ::kill(::getpid(), SIGCHLD);  // go on after the event loop's turn
+  }
+  PollPending();
+}
+
+// wait(2) always reports the same thread first, which hides the others.
+void CallTracer::PollAllThreads() {
+  for (auto at = threads_.begin(); at != threads_.end();) {
     const HostPid tid = at->first;
     PollThread(tid);
     at = threads_.upper_bound(tid);
   }
-  PollPending();
+  constexpr Nanos kPausePerThread = std::chrono::microseconds(20);
+  next_full_poll_ =
+      SystemClock().Monotonic() + kPausePerThread * std::ssize(threads_);
+}
+
+// To wait for any child, the kernel visits them all. So the more there are, the
+// more often only the likeliest is asked.
+std::optional<std::pair<HostPid, Stop>> CallTracer::PeekAtRecent() {
+  constexpr std::size_t kThreadsPerPeek = 4;
+  if (++recent_peeks_ > threads_.size() / kThreadsPerPeek) {
+    recent_peeks_ = 0;
+    return PeekAnyChild();
+  }
+  const auto stop = Tracee(recent_).PeekNow();
+  if (!stop) {
+    return PeekAnyChild();
+  }
+  return *stop ? std::optional(std::pair(recent_, **stop)) : std::nullopt;
 }
 
 // During a burst of calls, sleeping until the next costs more than handling it.
 std::optional<std::pair<HostPid, Stop>> CallTracer::NextEvent() {
   for (;; ::sched_yield()) {
-    const auto event = PeekAnyChild();
     const Nanos now = SystemClock().Monotonic();
+    const bool is_last = !polling_.ShouldPoll(now);
+    const auto event = is_last ? PeekAnyChild() : PeekAtRecent();
     if (event) {
       polling_.End(now);
     }
-    if (event || !polling_.ShouldPoll(now)) {
+    if (event || is_last) {
       return event;
     }
   }
@@ -167,19 +215,9 @@ void CallTracer::PollPending() {
       break;
     }
   }
-  const Nanos now = SystemClock().Monotonic();
-  Nanos delay = !deferred_.empty() || notified_.busy()
-                    ? std::chrono::milliseconds(1)
-                    : Nanos::max();
-  for (auto& [tid, thread] : threads_) {
-    if (!thread.wait || thread.wait->interrupted()) {
-      continue;
-    }
-    if (thread.wait->left().end <= now) {
-      thread.wait->Interrupt(thread.tracee);
-    } else {
-      delay = std::min(delay, thread.wait->left().end - now);
-    }
+  Nanos delay = EndExpiredWaits();
+  if (!deferred_.empty() || notified_.busy()) {
+    delay = std::min<Nanos>(delay, std::chrono::milliseconds(1));
   }
   if (delay != Nanos::max()) {
     timer_.Start(delay, [this] { Poll(); });
@@ -200,6 +238,8 @@ bool CallTracer::Serve(HostPid tid, const Stop& stop) {
   Thread& thread = Add(tid);
   if (thread.state == State::kFollowed) {
     FinishCall(thread, stop);
+  } else if (thread.state == State::kWaiting) {
+    EndTrappedWait(thread, stop);
   }
   (void)UpdateOptions(thread);
   if (stop.kind == Stop::Kind::kFork || stop.kind == Stop::Kind::kVfork ||
@@ -236,9 +276,33 @@ bool CallTracer::OnDeath(HostPid tid) {
          ::waitpid(Raw(tid), nullptr, __WALL | WNOHANG) > 0;
 }
 
+// A thread that calls execve takes over the leader's tid. If that changes its
+// tid, ptrace requests fail until the stop has been consumed (kernel/ptrace.c,
+// looks_like_a_spurious_pid). A borrower's stop must not be.
+HostPid CallTracer::FormerTidOf(HostPid leader) {
+  if (const HostPid former = EventThreadOf(leader); Raw(former) != 0) {
+    return former;
+  }
+  const auto awaits_exec = [leader](const Thread& thread) {
+    return thread.loan && thread.loan->process == leader &&
+           thread.state != State::kDead &&
+           (thread.loan->options & PTRACE_O_TRACEEXEC) != 0;
+  };
+  for (const auto& [tid, thread] : threads_) {
+    if (tid != leader && awaits_exec(thread)) {
+      return tid;
+    }
+  }
+  if (const Thread* thread = Find(leader);
+      thread != nullptr && awaits_exec(*thread)) {
+    return leader;
+  }
+  (void)Tracee(leader).WaitFor(Nanos(0));
+  return EventThreadOf(leader);
+}
+
 void CallTracer::OnExec(HostPid tid) {
-  // A thread that calls execve takes over the leader's tid.
-  if (auto former = threads_.extract(EventThreadOf(tid))) {
+  if (auto former = threads_.extract(FormerTidOf(tid))) {
     former.mapped().tracee = Tracee(tid);
     threads_.insert_or_assign(tid, former.mapped());
   }
@@ -260,8 +324,11 @@ void CallTracer::OnChild(const Thread& parent, const Stop& stop) {
   }
   Thread& child = Add(tid);
   child.has_own_filter |= parent.has_own_filter;
+  if (stop.kind == Stop::Kind::kClone && !IsProcess(tid)) {
+    child.watched.Add(parent.watched);
+  }
   if (!child.loan && IsForBorrower(parent, stop)) {
-    child.loan = Loan{parent.loan->options};
+    child.loan = Loan{ProcessOf(tid), parent.loan->options};
   }
 }
 
@@ -284,7 +351,7 @@ void CallTracer::OnOwnStop(Thread& thread, const Stop& stop) {
       !thread.wait->OnStop(tracee, stop, SystemClock().Monotonic())) {
     return;
   }
-  thread.wait.reset();
+  ForgetDeadline(thread);
   if (stop.kind == Stop::Kind::kGroupStop) {
     thread.state = State::kListening;
     thread.stop_signal = stop.value;
@@ -293,6 +360,7 @@ void CallTracer::OnOwnStop(Thread& thread, const Stop& stop) {
   }
   int signal = stop.kind == Stop::Kind::kSignal ? stop.value : 0;
   if (std::exchange(thread.state, State::kRunning) == State::kListening) {
+    continued_since_dump_ = true;
     (void)KeepEintr(tracee);  // not earlier: a checkpoint renews such calls
   } else if (is_event_stop || signal != 0) {
     HideWakeUp(thread, signal);
@@ -300,51 +368,15 @@ void CallTracer::OnOwnStop(Thread& thread, const Stop& stop) {
   Resume(thread, signal);
 }
 
-// Ignored signals and PTRACE_INTERRUPT wake a traced thread, which ends some
-// calls early. The kernel does not tell how long a wait had lasted, so its
-// timeout begins again, but only once.
-void CallTracer::HideWakeUp(Thread& thread, int& signal) {
-  const HostPid tid = thread.tracee.pid();
-  const Registers registers =
-      thread.tracee.GetRegisters().value_or(Registers());
-  const auto cut = FindPartialTransfer(tid, registers);
-  if (!cut && !WasInterruptedByStop(tid, registers)) {
-    return;
-  }
-  const auto queues = ReadSignalQueues(tid);
-  if (!queues || queues->AnyNative() ||
-      (signal != 0 && !queues->Ignores(signal))) {
-    return;
-  }
-  signal = 0;
-  if (cut) {
-    (void)ContinueInTrampoline(thread.tracee, *cut);
-    // A group-stop may have begun meanwhile. If the result stays short, as with
-    // O_NONBLOCK, another stop would lead here again.
-    if (thread.tracee.GetRegisters().value_or(registers).ip() !=
-        registers.ip()) {
-      (void)thread.tracee.Interrupt();
-    }
-    return;
-  }
-  (void)RestartIfInterrupted(thread.tracee);
-  const std::uint64_t nr = registers.call_number();
-  if (const auto limit = waits::UnpreservedTimeout(
-          ProcessOf(tid), tid, static_cast<int>(nr), registers.args())) {
-    const Nanos left = std::min<Nanos>(*limit, std::chrono::years(100));
-    thread.wait.emplace(WaitDeadline{{nr, registers.args(), left},
-                                     SystemClock().Monotonic() + left});
-  }
-}
-
 void CallTracer::Resume(Thread& thread, int signal) {
   const Loan loan = thread.loan.value_or(Loan());
+  const bool is_due = thread.wait && thread.wait->interrupted();
   // Every stop clears a pending interrupt (kernel/signal.c, ptrace_stop).
-  if (thread.loan ? loan.is_interrupted : thread.wanted_until.has_value()) {
+  if (thread.loan ? loan.is_interrupted : is_due || thread.wanted_until) {
     (void)thread.tracee.Interrupt();
   }
   if (loan.resumed_by == PTRACE_SYSCALL || thread.state == State::kFollowed ||
-      thread.wait) {
+      thread.wait || thread.state == State::kWaiting) {
     (void)thread.tracee.StepToSyscall(signal);
   } else if (loan.resumed_by == PTRACE_SINGLESTEP) {
     (void)thread.tracee.SingleStep(signal);

@@ -11,6 +11,7 @@
 
 #include <deque>
 #include <map>
+#include <set>
 
 #include "base/loop.h"
 #include "call_tracer/file_change.h"
@@ -22,10 +23,10 @@
 namespace ssi {
 
 // Owner:      the home supervisor, until it exits. That kills the job.
-// Threads:    event loop thread only, which must call Poll() after each
-// SIGCHLD. Invariants: the exits of the supervisor's own children are not
-// reaped here. Errors:     ptrace requests fail only for a killed thread, whose
-// exit follows.
+// Threads:    event loop thread only; call Poll() after each SIGCHLD.
+// Invariants: the exits of the supervisor's own children are not reaped here.
+// Errors:     ptrace requests fail only for a killed thread, whose exit
+//             follows.
 class CallTracer final : public SharedTracer {
  public:
   CallTracer(Loop& loop, FileChangeObserver& observer);
@@ -45,6 +46,8 @@ class CallTracer final : public SharedTracer {
   [[nodiscard]] bool Holds(HostPid thread) const override;
   int StopSignalOf(HostPid thread) override;
   [[nodiscard]] std::uint64_t AddedSleeps(HostPid thread) const override;
+  [[nodiscard]] std::optional<SeenWait> LastWaitOf(
+      HostPid thread) const override;
   [[nodiscard]] bool HasOwnFilter(HostPid thread) const override;
   Status WithoutTracing(std::span<const HostPid> processes,
                         const std::function<Status()>& action) override;
@@ -65,10 +68,12 @@ class CallTracer final : public SharedTracer {
     kListening,  // in a group-stop
     kDeferred,   // in a seccomp stop, until the observer is ready
     kFollowed,   // in a call whose result the observer awaits
+    kWaiting,    // in a trapped wait, which may end with a spurious EINTR
     kDead,       // its borrower reaps it
   };
   // What the borrower believes the kernel to have.
   struct Loan {
+    HostPid process{};
     unsigned long options = 0;
     int resumed_by = PTRACE_CONT;
     bool is_interrupted = false;
@@ -80,6 +85,7 @@ class CallTracer final : public SharedTracer {
     int stop_signal = 0;  // while kListening
     std::optional<Loan> loan;
     std::optional<HeldWait> wait;  // that an ignored signal has interrupted
+    std::optional<SeenWait> last_wait;
     // A tracer within the job waits for this thread until then.
     std::optional<Nanos> wanted_until;
     unsigned long options = 0;  // as last set
@@ -91,27 +97,42 @@ class CallTracer final : public SharedTracer {
   // ---- call_tracer.cc: stops ----
   Thread* Find(HostPid thread);
   Thread& Add(HostPid thread);
+  Status Seize(HostPid tid);
+  static HostPid CreatorOf(HostPid child);
   Status SeizeAll(HostPid process);
   static Status LeaveListening(Thread& thread);
   std::optional<std::pair<HostPid, Stop>> NextEvent();
+  std::optional<std::pair<HostPid, Stop>> PeekAtRecent();
+  void PollAllThreads();
   void PollThread(HostPid thread);
   void PollPending();
   // Returns false if the event is left for others.
   bool Serve(HostPid tid, const Stop& stop);
   bool OnDeath(HostPid tid);
+  HostPid FormerTidOf(HostPid leader);
   void OnExec(HostPid tid);
   void OnChild(const Thread& parent, const Stop& stop);
   void OnOwnStop(Thread& thread, const Stop& stop);
-  static void HideWakeUp(Thread& thread, int& signal);
   static void Resume(Thread& thread, int signal = 0);
 
   // ---- call_tracer_calls.cc: trapped calls ----
   void OnCall(Thread& thread);
   Verdict Examine(HostPid thread, std::uint64_t nr, const CallArgs& args);
+  Verdict OnNotifiedCall(const Notification& call);
   Verdict OnAttachRequest(HostPid target);
   void FinishCall(Thread& thread, const Stop& stop);
   void Watch(Thread& thread, WatchedFds fds);
   void HandOver(Thread& thread);
+
+  // ---- call_tracer_waits.cc ----
+  static void BeginTrappedWait(Thread& thread, std::uint64_t nr,
+                               const CallArgs& args);
+  static void EndTrappedWait(Thread& thread, const Stop& stop);
+  void HideWakeUp(Thread& thread, int& signal);
+  void KeepDeadline(Thread& thread, std::uint64_t nr, const CallArgs& args);
+  void ForgetDeadline(Thread& thread);
+  // Returns the time until the next deadline.
+  Nanos EndExpiredWaits();
 
   // ---- call_tracer_loans.cc ----
   static bool IsForBorrower(const Thread& thread, const Stop& stop);
@@ -121,12 +142,18 @@ class CallTracer final : public SharedTracer {
 
   FileChangeObserver& observer_;
   std::map<HostPid, Thread> threads_;
-  std::deque<HostPid> deferred_;  // oldest first
+  std::deque<HostPid> deferred_;                   // oldest first
+  std::set<std::pair<Nanos, HostPid>> deadlines_;  // of Thread::wait
+  HostPid recent_{};                               // had the last event
+  std::size_t recent_peeks_ = 0;
+  Nanos next_full_poll_{};
   NotifiedCalls notified_;
   BusyPoll polling_;
   Timer timer_;
   // An untraced thread has installed a filter, which any other may inherit.
   bool untraced_have_filters_ = false;
+  bool any_own_filter_ = false;
+  bool continued_since_dump_ = false;
   bool has_other_events_ = false;
 };
 

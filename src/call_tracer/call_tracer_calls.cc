@@ -6,9 +6,23 @@
 #include "call_tracer/call_tracer.h"
 #include "call_tracer/inject_filter.h"
 #include "call_tracer/trapped_calls.h"
+#include "process/procfs/proc_files.h"
+#include "process/procfs/status_text.h"
 #include "process/procfs/threads.h"
+#include "waits/timeouts.h"
 
 namespace ssi {
+
+namespace {
+
+// The /proc files of a process belong to root if it is not dumpable, and also
+// once it has been killed and has lost its memory.
+bool IsInspectable(HostPid thread) {
+  return ::access(fmt::format("/proc/{}/fd", Raw(thread)).c_str(), X_OK) == 0 ||
+         errno != EACCES || StatusField(ReadStatus(thread), "VmSize").empty();
+}
+
+}  // namespace
 
 void CallTracer::OnCall(Thread& thread) {
   const Tracee tracee = thread.tracee;
@@ -25,6 +39,9 @@ void CallTracer::OnCall(Thread& thread) {
   const std::uint64_t nr = call->seccomp.nr;
   CallArgs args{};
   std::copy_n(call->seccomp.args, args.size(), args.begin());
+  if (!thread.wait && waits::TimeoutOf(static_cast<int>(nr)) != nullptr) {
+    BeginTrappedWait(thread, nr, args);
+  }
   thread.watched.Add({static_cast<std::uint16_t>(call->seccomp.ret_data)});
   if (nr == SYS_ptrace && args[0] == PTRACE_TRACEME && !thread.loan &&
       !thread.has_own_filter) {
@@ -53,8 +70,9 @@ void CallTracer::OnCall(Thread& thread) {
   } else if (verdict.action == Verdict::Action::kSkip || nr == SYS_clone) {
     Registers registers = tracee.GetRegisters().value_or(Registers());
     args[0] &= ~std::uint64_t{CLONE_UNTRACED};
-    nr == SYS_clone ? registers.SetArgs(args)
-                    : registers.SkipCall(verdict.result);
+    verdict.action == Verdict::Action::kRun
+        ? registers.SetArgs(args)
+        : registers.SkipCall(verdict.result);
     (void)tracee.SetRegisters(registers);
   }
   Resume(thread);
@@ -62,11 +80,18 @@ void CallTracer::OnCall(Thread& thread) {
 
 CallTracer::Verdict CallTracer::Examine(HostPid thread, std::uint64_t nr,
                                         const CallArgs& args) {
+  const TrappedCall* call = FindTrappedCall(nr, args);
+  if (call == nullptr) {
+    // The program's own filter asks for a tracer, and it has none.
+    return {Verdict::Action::kSkip, -ENOSYS};
+  }
+  if (call->kind && !IsInspectable(thread)) {
+    observer_.OnUnobservable(ReadThreadName(thread).value_or("a process") +
+                             " is not dumpable, so its changes cannot be seen");
+    return {};
+  }
   if (const auto change = DecodeFileChange(thread, nr, args)) {
     return observer_.Before(*change);
-  }
-  if (FindTrappedCall(nr, args) == nullptr) {
-    return {};
   }
   if (nr == SYS_ptrace && args[0] != PTRACE_TRACEME) {
     return OnAttachRequest(HostPid{static_cast<pid_t>(args[1])});
@@ -77,16 +102,26 @@ CallTracer::Verdict CallTracer::Examine(HostPid thread, std::uint64_t nr,
   }
   // Without a program, these calls only probe the kernel.
   if ((nr == SYS_seccomp || nr == SYS_prctl) && args[2] != 0) {
+    any_own_filter_ = true;
     for (const HostPid tid :
          ThreadsOf(ProcessOf(thread)).value_or(std::vector{thread})) {
       Thread* sibling = Find(tid);
       (sibling != nullptr ? sibling->has_own_filter : untraced_have_filters_) =
           true;
     }
-    return {.watch =
-                WatchedFds::All()};  // its filter may forbid adding ours later
+    // Its filter may forbid adding ours later.
+    return {.watch = WatchedFds::All()};
   }
   return {};
+}
+
+// A checkpoint makes a thread traced again, but its calls still arrive here.
+CallTracer::Verdict CallTracer::OnNotifiedCall(const Notification& call) {
+  if (call.number == SYS_ptrace && call.args[0] == PTRACE_TRACEME) {
+    return OnAttachRequest(call.thread);
+  }
+  return Examine(call.thread, static_cast<std::uint64_t>(call.number),
+                 call.args);
 }
 
 // A thread that stays lent, as a stand-in does, cannot be attached to.
@@ -98,7 +133,7 @@ CallTracer::Verdict CallTracer::OnAttachRequest(HostPid target) {
   const Nanos now = SystemClock().Monotonic();
   if (!thread->wanted_until) {
     thread->wanted_until = now + std::chrono::seconds(10);
-    thread->wait.reset();
+    ForgetDeadline(*thread);
     if (!thread->loan) {
       (void)thread->tracee.Interrupt();
     }

@@ -1,6 +1,5 @@
 // CallTracer: lending threads to other users of Tracee, and to CRIU.
 #include "call_tracer/call_tracer.h"
-#include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
 
 namespace ssi {
@@ -11,7 +10,7 @@ std::optional<Status> CallTracer::Request(int request, HostPid thread,
   Thread* its = Find(thread);
   if (request == PTRACE_SEIZE && its == nullptr) {
     // Either it has yet to report its first stop, or it is not traced.
-    if (Status seized = Tracee(thread).Seize(kOptions);
+    if (Status seized = Seize(thread);
         !seized && (HasExited(thread) || !IsTracedByThisThread(thread))) {
       return seized;
     }
@@ -21,8 +20,8 @@ std::optional<Status> CallTracer::Request(int request, HostPid thread,
     return std::nullopt;
   }
   if (request == PTRACE_SEIZE && !its->loan) {
-    its->loan = Loan{data};
-    its->wait.reset();
+    its->loan = Loan{ProcessOf(thread), data};
+    ForgetDeadline(*its);
     if (its->state != State::kListening) {
       return Status();
     }
@@ -128,10 +127,9 @@ bool CallTracer::MayBeLent(HostPid child) const {
   if (std::ranges::none_of(threads_, lends)) {
     return false;
   }
-  const HostPid creator =
-      IsProcess(child) ? HostPid{ParentOf(child)} : ProcessOf(child);
   return std::ranges::any_of(
-      ThreadsOf(creator).value_or(std::vector<HostPid>()), [&](HostPid tid) {
+      ThreadsOf(CreatorOf(child)).value_or(std::vector<HostPid>()),
+      [&](HostPid tid) {
         const auto found = threads_.find(tid);
         return found != threads_.end() && lends(*found);
       });
@@ -177,6 +175,7 @@ Status CallTracer::WithoutTracing(std::span<const HostPid> processes,
       status = std::move(seized);
     }
   }
+  continued_since_dump_ = false;
   return status;
 }
 

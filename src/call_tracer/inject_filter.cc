@@ -105,7 +105,10 @@ Result<std::uint64_t> LoadFilter(HostPid thread, const InjectedCall& call,
   SSI_TRY(WriteObject(thread, RemoteAddr{at + code.size()}, program));
   const CallArgs args = {SECCOMP_SET_MODE_FILTER,
                          flags | SECCOMP_FILTER_FLAG_SPEC_ALLOW,
-                         at + code.size()};
+                         at + code.size(),
+                         0,
+                         0,
+                         kOwnFilterMark};
   auto result = call(SYS_seccomp, args);
   if (!result && result.error().sys_errno == EACCES) {
     SSI_TRY(call(SYS_prctl, {PR_SET_NO_NEW_PRIVS, 1}));

@@ -29,6 +29,7 @@ class NotifiedCalls {
       : loop_(loop), hooks_(std::move(hooks)) {}
 
   void AddListener(UniqueFd fd);
+  [[nodiscard]] bool has_listeners() const { return !listeners_.empty(); }
   void Poll();
   // Whether Poll() must be called again soon, even without an event.
   [[nodiscard]] bool busy() const {

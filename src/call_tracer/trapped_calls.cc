@@ -31,6 +31,10 @@ constexpr ArgumentTest MayWrite(std::uint32_t arg) {
   return {Test::kAnyBit, arg, O_ACCMODE | O_CREAT | O_TRUNC};
 }
 
+constexpr ArgumentTest IsNot(std::uint32_t arg, std::uint32_t value) {
+  return {Test::kDiffers, arg, value};
+}
+
 constexpr NameArguments kFd{0};
 constexpr NameArguments kEntry{-1, 0};
 constexpr NameArguments kFollowed{-1, 0, true};
@@ -126,10 +130,20 @@ constexpr TrappedCall kCalls[] = {
     {SYS_fremovexattr, kSetXattr, kFd},
     {kRemovexattrat, kSetXattr, FollowedAt(2)},
     {SYS_io_uring_enter},
+    // An ignored signal ends these in a traced thread, and the kernel does not
+    // tell how much time was left.
+    {SYS_epoll_wait, {}, {}, {IsNot(3, 0)}},
+    {SYS_epoll_pwait, {}, {}, {IsNot(3, 0)}},
+    {SYS_epoll_pwait2},
+    {SYS_semtimedop},
+    {SYS_rt_sigtimedwait},
     {SYS_ptrace, {}, {}, {Is(0, PTRACE_TRACEME)}},
     {SYS_ptrace, {}, {}, {Is(0, PTRACE_ATTACH)}},
     {SYS_ptrace, {}, {}, {Is(0, PTRACE_SEIZE)}},
-    {SYS_seccomp, {}, {}, {Is(0, SECCOMP_SET_MODE_FILTER)}},
+    {SYS_seccomp,
+     {},
+     {},
+     {Is(0, SECCOMP_SET_MODE_FILTER), IsNot(5, kOwnFilterMark)}},
     {SYS_prctl, {}, {}, {Is(0, PR_SET_SECCOMP), Is(1, SECCOMP_MODE_FILTER)}},
     // ssi's own fork snapshots have CLONE_VFORK too.
     {SYS_clone, {}, {}, {Is(0, CLONE_UNTRACED, CLONE_UNTRACED | CLONE_VFORK)}},
@@ -160,6 +174,10 @@ void Guard(const ArgumentTest& test, WatchedFds watched, Program& code) {
     case Test::kEquals:
       code.insert(code.begin(), {load, Statement(BPF_ALU | BPF_AND, test.mask),
                                  Jump(BPF_JEQ, test.value, 0, code.size())});
+      break;
+    case Test::kDiffers:
+      code.insert(code.begin(),
+                  {load, Jump(BPF_JEQ, test.value, code.size(), 0)});
       break;
     case Test::kAnyBit:
       code.insert(code.begin(),
@@ -201,6 +219,7 @@ const TrappedCall* FindTrappedCall(std::uint64_t nr, const CallArgs& args) {
   const auto holds = [&args](const ArgumentTest& test) {
     const std::uint64_t value = args.at(test.arg) & test.mask;
     return (test.kind != ArgumentTest::Kind::kEquals || value == test.value) &&
+           (test.kind != ArgumentTest::Kind::kDiffers || value != test.value) &&
            (test.kind != ArgumentTest::Kind::kAnyBit ||
             (value & test.value) != 0);
   };

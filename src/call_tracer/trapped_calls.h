@@ -18,7 +18,13 @@ namespace ssi {
 
 // A test of the lower half of an argument.
 struct ArgumentTest {
-  enum class Kind : std::uint8_t { kNone, kEquals, kAnyBit, kWatchedFd };
+  enum class Kind : std::uint8_t {
+    kNone,
+    kEquals,
+    kDiffers,
+    kAnyBit,
+    kWatchedFd
+  };
   Kind kind = Kind::kNone;
   std::uint32_t arg = 0;
   std::uint32_t value = 0;
@@ -42,6 +48,9 @@ struct TrappedCall {
   std::array<ArgumentTest, 3> tests{};  // all must hold
   NameArguments source{};
 };
+
+// The last argument of the tracer's own seccomp calls, which are not trapped.
+constexpr std::uint32_t kOwnFilterMark = 0x73736966;
 
 // Returns null if the call is not trapped, whichever fds are watched.
 const TrappedCall* FindTrappedCall(std::uint64_t nr, const CallArgs& args);

@@ -7,6 +7,8 @@
 #include "base/files.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
+#include "process/procfs/thread_call.h"
+#include "process/tracing/shared_tracer.h"
 
 namespace ssi::waits {
 
@@ -71,6 +73,15 @@ std::optional<SchedSample> ReadSched(HostPid thread) {
 }
 
 std::optional<Nanos> SleptUntilStop(HostPid thread, const SchedSample& before) {
+  if (const SharedTracer* tracer = SharedTracer::Current()) {
+    // The tracer sees each of these calls begin, and adds stops of its own.
+    const auto seen = tracer->LastWaitOf(thread);
+    const auto call = ReadThreadCall(thread);
+    if (seen && seen->is_trapped && call && call->number == seen->nr &&
+        call->args == seen->args) {
+      return SystemClock().Monotonic() - seen->since;
+    }
+  }
   const auto now = ReadSched(thread);
   // The stop itself counts as one switch.
   return now && now->cpu == before.cpu && now->sleeps == before.sleeps + 1

@@ -106,6 +106,14 @@ std::uint64_t OwnSleeps(HostPid thread, const waits::SchedSample& sched) {
   return sched.sleeps - (tracer != nullptr ? tracer->AddedSleeps(thread) : 0);
 }
 
+std::optional<SharedTracer::SeenWait> SeenByTracer(const Wait& wait) {
+  const SharedTracer* tracer = SharedTracer::Current();
+  const auto seen = tracer != nullptr
+                        ? tracer->LastWaitOf(HostPid{wait.thread()})
+                        : std::nullopt;
+  return seen && seen->args == ArgsOf(wait) ? seen : std::nullopt;
+}
+
 // Returns the wait that MarkWaits recorded, if the thread has not left it
 // since, i.e. the stop was its only further sleep.
 const Wait* FindMark(const Wait& wait, const Manifest& marks) {
@@ -137,8 +145,12 @@ Result<std::optional<Wait>> FindWait(HostPid thread, const Manifest& before,
   const Wait* mark = FindMark(*wait, marks);
   // A call that was restarted earlier appears as restart_syscall.
   const Wait* known = FindBefore(*wait, before);
+  const auto seen = wait->number() == SYS_restart_syscall ? SeenByTracer(*wait)
+                                                          : std::nullopt;
   if (wait->number() == SYS_restart_syscall && known != nullptr) {
     wait->set_number(known->number());
+  } else if (seen) {
+    wait->set_number(seen->nr);
   }
   const Timeout* call = FindTimed(wait->number());
   if (call == nullptr) {
@@ -158,6 +170,8 @@ Result<std::optional<Wait>> FindWait(HostPid thread, const Manifest& before,
     wait->set_until(DeadlineOfWait(*wait, none, now, limit).count());
   } else if (mark != nullptr) {
     wait->set_until(mark->until());
+  } else if (seen && known == nullptr) {
+    wait->set_until(After(seen->since, limit).count());
   } else {
     wait->set_until(DeadlineOfWait(*wait, before, now, limit).count());
   }
@@ -245,6 +259,10 @@ void MarkWaits(std::span<const HostPid> processes, Manifest& manifest) {
       auto wait = sched ? ReadWait(thread) : std::nullopt;
       const Timeout* call = wait ? FindTimed(wait->number()) : nullptr;
       auto since = call != nullptr ? times.Since(*sched) : std::nullopt;
+      if (const auto seen = since ? SeenByTracer(*wait) : std::nullopt;
+          seen && seen->is_trapped) {
+        since = seen->since;  // an ignored signal may have woken it later
+      }
       if (since) {
         wait->set_sleeps(OwnSleeps(thread, *sched));
         wait->set_until(After(*since, LimitOf(*wait, *call)).count());

@@ -10,8 +10,10 @@
 #include <optional>
 #include <span>
 
+#include "base/clock.h"
 #include "base/ids.h"
 #include "base/result.h"
+#include "process/tracing/registers.h"
 #include "process/tracing/wait_status.h"
 
 namespace ssi {
@@ -19,6 +21,13 @@ namespace ssi {
 // Threads: the tracing thread, except Exists().
 class SharedTracer {
  public:
+  struct SeenWait {
+    std::uint64_t nr = 0;
+    CallArgs args{};
+    Nanos since{};            // on CLOCK_MONOTONIC; never too early
+    bool is_trapped = false;  // and so `since` is exact
+  };
+
   // Null on other threads, and while the tracer itself uses Tracee.
   static SharedTracer* Current();
   static bool Exists();
@@ -47,6 +56,9 @@ class SharedTracer {
   virtual int StopSignalOf(HostPid thread) = 0;
   // The voluntary context switches that tracing has added.
   [[nodiscard]] virtual std::uint64_t AddedSleeps(HostPid thread) const = 0;
+  // Its last timed wait that was trapped, or that tracing has interrupted.
+  [[nodiscard]] virtual std::optional<SeenWait> LastWaitOf(
+      HostPid thread) const = 0;
   // Whether the program has installed a seccomp filter.
   [[nodiscard]] virtual bool HasOwnFilter(HostPid thread) const = 0;
 
