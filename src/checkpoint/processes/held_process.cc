@@ -33,6 +33,15 @@ std::uint64_t AsArgument(int value) {
 
 }  // namespace
 
+Result<Stop> AwaitStopOfSeized(const Tracee& thread) {
+  SSI_ASSIGN(const auto stop, thread.WaitFor(std::chrono::seconds(5)));
+  if (stop) {
+    return *stop;
+  }
+  SSI_TRY(thread.Interrupt());
+  return thread.Wait();
+}
+
 Result<std::unique_ptr<HeldProcess>> HeldProcess::Hold(HostPid pid) {
   return HoldThread(LivingThread(pid));
 }
@@ -41,14 +50,15 @@ Result<std::unique_ptr<HeldProcess>> HeldProcess::HoldThread(HostPid thread) {
   Tracee tracee(thread);
   SSI_ASSIGN(RemoteAddr instruction, FindSyscallInstruction(tracee.pid()));
   SSI_TRY(tracee.Seize(PTRACE_O_TRACESYSGOOD));
-  auto stop = tracee.Wait();
+  auto stop = AwaitStopOfSeized(tracee);
   // CRIU detaches from a restored process with its SIGSTOP still pending.
   if (stop && stop->kind == Stop::Kind::kSignal && stop->value == SIGSTOP) {
     SSI_TRY(tracee.Continue(SIGSTOP));
-    stop = tracee.Wait();
+    stop = AwaitStopOfSeized(tracee);
   }
   if (stop && stop->kind != Stop::Kind::kGroupStop) {
-    stop = Fail(stop->Dead() ? ErrorCode::kGone : ErrorCode::kSystem,
+    (void)tracee.Detach(stop->kind == Stop::Kind::kSignal ? stop->value : 0);
+    return Fail(stop->Dead() ? ErrorCode::kGone : ErrorCode::kSystem,
                 "process {} is not stopped: {}", Raw(thread), stop->Describe());
   }
   auto injector = stop ? Injector::Begin(tracee, instruction)

@@ -82,6 +82,10 @@ class HeldProcess {
   bool resumes_ = false;
 };
 
+// Waits for a thread that should be stopped or stopping. Interrupts it if it is
+// not, because somebody has continued it.
+Result<Stop> AwaitStopOfSeized(const Tracee& thread);
+
 }  // namespace ssi::checkpoint
 
 #endif  // SSI_CHECKPOINT_PROCESSES_HELD_PROCESS_H_

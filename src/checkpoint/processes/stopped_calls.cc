@@ -6,6 +6,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "checkpoint/processes/held_process.h"
 #include "process/descriptors/devices.h"
 #include "process/procfs/thread_call.h"
 #include "process/procfs/threads.h"
@@ -54,7 +55,7 @@ Status ContinueStoppedCall(HostPid tid) {
   }
   const Tracee thread(tid);
   SSI_TRY(thread.Seize(PTRACE_O_TRACESYSGOOD));
-  SSI_ASSIGN(const Stop stop, thread.Wait());
+  SSI_ASSIGN(const Stop stop, AwaitStopOfSeized(thread));
   if (stop.kind != Stop::Kind::kGroupStop) {
     return thread.Detach(stop.kind == Stop::Kind::kSignal ? stop.value : 0);
   }
