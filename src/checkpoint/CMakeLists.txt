@@ -137,6 +137,7 @@ ssi_library(checkpoint COLD
     streams/terminal.cc
     processes/timed_waits.cc
     self_test.cc
+    processes/parked_threads.cc
   DEPS ssi::base ssi::checkpoint_messages ssi::fs ssi::process ssi::waits
        ssi::memory PkgConfig::libzstd)
 set_source_files_properties(space/job_init_blob.S PROPERTIES

@@ -31,10 +31,10 @@
 #include "checkpoint/objects/timer_fds.h"
 #include "checkpoint/obstacles.h"
 #include "checkpoint/processes/cpu_use.h"
+#include "checkpoint/processes/parked_threads.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/resource_limits.h"
 #include "checkpoint/processes/stop_notices.h"
-#include "checkpoint/processes/stopped_job.h"
 #include "checkpoint/processes/timed_waits.h"
 #include "checkpoint/sockets/tcp_save.h"
 #include "checkpoint/streams/pty_buffers.h"
@@ -129,13 +129,8 @@ Status RunCriu(const std::vector<ProcessFacts>& job, PreparedDump& dump) {
     }
   }
   dump.HideFilters();
-  return tracer->WithoutTracing(PidsOf(job), [&]() -> Status {
-    // CRIU would let a thread run that has yet to rejoin its group-stop.
-    for (const ProcessFacts& process : job) {
-      SSI_TRY(AwaitGroupStop(process.pid));
-    }
-    return dump.Dump();
-  });
+  return DumpParked(*tracer, PidsOf(job), dump.images(),
+                    [&dump] { return dump.Dump(); });
 }
 
 // Returns nullopt if CRIU has written all pages.

@@ -78,18 +78,31 @@ void ContinueAll(HostPid root, const std::vector<HostPid>& processes) {
   AwaitTcpDeliveryBriefly();
 }
 
-}  // namespace
-
-Status AwaitGroupStop(HostPid process) {
+// Sends `reminder` now and then, unless it is 0.
+Status PollUntilStopped(HostPid process, int reminder) {
   constexpr std::chrono::seconds kLimit{10};
+  constexpr int kPollsPerReminder = 100;
   const auto end = std::chrono::steady_clock::now() + kLimit;
-  while (!IsStoppedOrGone(process)) {
+  for (int polls = 1; !IsStoppedOrGone(process); ++polls) {
     if (std::chrono::steady_clock::now() > end) {
       return Fail(ErrorCode::kRetry, "process {} does not stop", Raw(process));
+    }
+    if (polls % kPollsPerReminder == 0) {
+      ::kill(Raw(process), reminder);
     }
     std::this_thread::sleep_for(kStopPollInterval);
   }
   return {};
+}
+
+}  // namespace
+
+Status AwaitGroupStop(HostPid process) {
+  return PollUntilStopped(process, 0);
+}
+
+Status EnforceGroupStop(HostPid process) {
+  return PollUntilStopped(process, SIGSTOP);
 }
 
 bool IsStoppedOrGone(HostPid process) {

@@ -45,6 +45,8 @@ bool IsStoppedOrGone(HostPid process);
 // After a restore, some processes take a moment to stop or, if they were
 // zombies, to exit.
 Status AwaitGroupStop(HostPid process);
+// Likewise, but stops it again if it has been continued.
+Status EnforceGroupStop(HostPid process);
 
 // Resumes the processes of a restored job, children first, except those passed
 // to KeepStopped. Returns false if `root` stays stopped.
