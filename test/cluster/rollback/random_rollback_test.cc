@@ -5,27 +5,12 @@
 
 #include <catch2/catch.hpp>
 
+#include "cluster/rollback/driver.h"
 #include "support/child.h"
-#include "support/criu.h"
 #include "support/seed.h"
 
 namespace ssi::test {
 namespace {
-
-void CheckDriver(const std::string& script,
-                 const std::vector<std::string>& arguments) {
-  (void)CriuOrSkip();
-  const char* path = std::getenv("PATH");
-  Spawn spawn;
-  spawn.command = {
-      "python3", "-B",
-      std::string(SSI_SOURCE_DIR) + "/test/cluster/rollback/" + script};
-  spawn.command.insert(spawn.command.end(), arguments.begin(), arguments.end());
-  spawn.environment["PATH"] = std::string(SSI_BIN_DIR) + ":" +
-                              (path == nullptr ? "" : path) + ":" +
-                              SSI_GUEST_DIR;
-  CHECK(Describe(Child(spawn).Wait(std::chrono::minutes(24))) == "exit 0");
-}
 
 TEST_CASE("checkpoints do not disturb random file changes", "[sample]") {
   CheckDriver("seeds.py", {"1-6", "--no-kill"});

@@ -10,3 +10,10 @@ ssi_test(rollback_cases_test LABEL cluster TIMEOUT 300
   SOURCES cluster/rollback/rollback_cases_test.cc
   DEPS ssi_test_support)
 add_dependencies(rollback_cases_test ssid ssirun ssictl)
+
+ssi_guest(beside_timer STATIC)
+ssi_test(traced_job_test LABEL cluster TIMEOUT 600
+  SOURCES cluster/rollback/traced_job_test.cc
+  DEPS ssi_test_support
+  GUESTS beside_timer)
+add_dependencies(traced_job_test ssid ssirun ssictl guests)

@@ -16,6 +16,7 @@ namespace ssi::supervisor {
 // that the kernel's seccomp_check_filter rejects.
 struct BpfMachine {
   std::uint32_t a = 0;
+  std::uint32_t x = 0;
   std::size_t pc = 0;
 
   bool Jump(const sock_filter& op) {
@@ -59,6 +60,12 @@ inline std::optional<std::uint32_t> RunBpf(std::span<const sock_filter> program,
       m.a &= op.k;
     } else if (op.code == (BPF_ALU | BPF_SUB | BPF_K)) {
       m.a -= op.k;
+    } else if (op.code == (BPF_ALU | BPF_RSH | BPF_X)) {
+      m.a >>= m.x % 32;
+    } else if (op.code == BPF_LD) {  // BPF_IMM is 0
+      m.a = op.k;
+    } else if (op.code == (BPF_MISC | BPF_TAX)) {
+      m.x = m.a;
     } else if (op.code == (BPF_RET | BPF_K)) {
       return op.k;
     } else if ((op.code & 7) != BPF_JMP || (op.code & 8) != BPF_K ||
