@@ -65,7 +65,12 @@ void CallTracer::HideWakeUp(Thread& thread, int& signal) {
   signal = 0;
   if (cut) {
     (void)ContinueInTrampoline(thread.tracee, *cut);
-    (void)thread.tracee.Interrupt();  // a group-stop may have begun meanwhile
+    // A group-stop may have begun meanwhile. If the result stays short, as with
+    // O_NONBLOCK, another stop would lead here again.
+    if (thread.tracee.GetRegisters().value_or(registers).ip() !=
+        registers.ip()) {
+      (void)thread.tracee.Interrupt();
+    }
     return;
   }
   (void)RestartIfInterrupted(thread.tracee);
