@@ -14,6 +14,19 @@
 
 namespace ssi {
 
+namespace {
+
+// Once the kernel or CRIU has set a call up to restart, its number looks like a
+// result. But the thread is then at its `syscall`, not past it.
+bool IsRewound(HostPid thread, const Registers& registers) {
+  constexpr std::uint16_t kSyscall = 0x050f;
+  return registers.AboutToRestart(registers.call_number()) &&
+         ReadObject<std::uint16_t>(thread, registers.ip()).value_or(0) ==
+             kSyscall;
+}
+
+}  // namespace
+
 bool WasInterruptedByStop(HostPid thread, const Registers& registers) {
   if (!registers.InCall()) {
     return false;
@@ -45,7 +58,8 @@ Status KeepEintr(const Tracee& tracee) {
 
 std::optional<PendingCall> FindPartialTransfer(HostPid thread,
                                                const Registers& registers) {
-  if (!registers.InCall() || registers.result() <= 0) {
+  if (!registers.InCall() || registers.result() <= 0 ||
+      IsRewound(thread, registers)) {
     return std::nullopt;
   }
   // A thread can stop again after its call was rewound for a restart. The

@@ -20,6 +20,10 @@ TEST_CASE("ignored signals do not end traced calls early", "[sample]") {
   CheckCases({"pipe_write", "exiting_children"});
 }
 
+TEST_CASE("a restarting write is not taken for a partial one", "[sample]") {
+  CheckCases({"blocked_writer", "signalled_writer"});
+}
+
 TEST_CASE("traced waits keep their deadlines") {
   CheckCases({"deadlines", "deadlines_across_checkpoints",
               "deadlines_across_migration"});

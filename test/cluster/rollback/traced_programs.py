@@ -5,6 +5,7 @@ Usage: traced_programs.py NAME
 import concurrent.futures
 import ctypes
 import errno
+import fcntl
 import os
 import select
 import signal
@@ -36,6 +37,21 @@ def pipe_write():
     assert LIBC.write(writer, data, size) == size
     os.close(writer)
     assert os.wait()[1] == 0
+
+
+def blocked_writer():
+    """A thread is blocked in a write, of which nothing is done yet."""
+    reader, writer = os.pipe()
+    filled = os.write(writer, bytes(fcntl.fcntl(writer, fcntl.F_GETPIPE_SZ)))
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        thread = pool.submit(threading.get_ident).result()
+        written = pool.submit(LIBC.write, writer, b"abcdef", 6)
+        for _ in range(100000):
+            signal.pthread_kill(thread, signal.SIGWINCH)
+        await_end()
+        os.read(reader, filled)
+        assert written.result() == 6
+    assert os.read(reader, 100) == b"abcdef"
 
 
 def check_waits(names, signals_at, ready_at):

@@ -160,6 +160,20 @@ def pipe_write(job):
     job.finish()
 
 
+def blocked_writer(job):
+    job.ssirun("--checkpoint", job.saved, "--every", "0", "sh", "-c", f"{PROGRAM} blocked_writer")
+    job.await_ready()
+    job.request("checkpoint")
+    job.request("checkpoint")
+    job.restart()
+    job.finish()
+
+
+def signalled_writer(job):
+    job.start(f"{PROGRAM} blocked_writer")
+    job.finish()
+
+
 def exiting_children(job):
     job.start(f"{PROGRAM} exiting_children")
     job.finish()
