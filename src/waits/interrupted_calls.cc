@@ -62,15 +62,6 @@ std::optional<PendingCall> FindPartialTransfer(HostPid thread,
       IsRewound(thread, registers)) {
     return std::nullopt;
   }
-  // A thread can stop again after its call was rewound for a restart. The
-  // result register then holds the call's number.
-  constexpr std::uint16_t kSyscallOpcode = 0x050f;
-  if (static_cast<std::uint64_t>(registers.result()) ==
-          registers.call_number() &&
-      ReadObject<std::uint16_t>(thread, registers.ip()).value_or(0) ==
-          kSyscallOpcode) {
-    return std::nullopt;
-  }
   ProcessMemory memory(thread);
   auto nr = static_cast<int>(registers.call_number());
   auto args = registers.args();

@@ -77,7 +77,7 @@ def check_waits(names, signals_at, ready_at):
         for moment in signals_at:
             time.sleep(max(0, start + moment - time.monotonic()))
             for thread in threading.enumerate():
-                signal.pthread_kill(thread.ident, signal.SIGCHLD)
+                signal.pthread_kill(thread.ident or 0, signal.SIGCHLD)
         time.sleep(max(0, start + ready_at - time.monotonic()))
         os.mkdir("ready")
         list(waits)
