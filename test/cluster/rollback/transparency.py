@@ -9,6 +9,7 @@ import signal
 import subprocess
 import sys
 import time
+from typing import Any
 import traceback
 
 import processes
@@ -60,7 +61,7 @@ class Job:
     def __init__(self, other_node):
         self.other_node = other_node
         self.saved = os.getcwd() + ".saved"
-        self.front = None
+        self.front: Any = None
 
     def ssirun(self, *words):
         with open("out", "ab") as out, open("err", "ab") as err:
