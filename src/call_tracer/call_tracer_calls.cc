@@ -18,7 +18,7 @@ namespace {
 // The /proc files of a process belong to root if it is not dumpable, and also
 // once it has been killed and has lost its memory.
 bool IsInspectable(HostPid thread) {
-  return ::access(fmt::format("/proc/{}/fd", Raw(thread)).c_str(), X_OK) == 0 ||
+  return ::access(ProcPath(thread, "fd").c_str(), X_OK) == 0 ||
          errno != EACCES || StatusField(ReadStatus(thread), "VmSize").empty();
 }
 

@@ -4,6 +4,7 @@
 #include <sys/syscall.h>
 
 #include "call_tracer/call_tracer.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/threads.h"
 #include "process/signals/signal_queues.h"
 #include "waits/interrupted_calls.h"
@@ -17,8 +18,7 @@ namespace {
 // The directory has two links, and one for each thread.
 bool HasSiblings(HostPid thread) {
   struct stat tasks {};
-  return ::stat(fmt::format("/proc/{}/task", Raw(thread)).c_str(), &tasks) !=
-             0 ||
+  return ::stat(ProcPath(thread, "task").c_str(), &tasks) != 0 ||
          tasks.st_nlink != 3;
 }
 
