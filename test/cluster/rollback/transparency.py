@@ -9,8 +9,8 @@ import signal
 import subprocess
 import sys
 import time
-from typing import Any
 import traceback
+from typing import Any
 
 import processes
 from processes import error_of, eventually, read_proc, start_ssictl

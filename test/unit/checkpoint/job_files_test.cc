@@ -8,7 +8,7 @@ namespace {
 constexpr std::int64_t kSecond = 1'000'000'000;
 
 FoundFile File(const std::string& path, std::uint64_t size,
-               std::int64_t time = 5 * kSecond) {
+               std::int64_t time = 5 * kSecond + 1) {
   FoundFile file;
   file.path = path;
   file.size = size;
@@ -62,6 +62,16 @@ TEST_CASE("an unmodified directory has no differences") {
   CHECK(FindDifferences(manifest, {File("a", 1), File("b", 2)},
                         [](const JobFile&) { return false; })
             .empty());
+}
+
+TEST_CASE("a time in whole seconds does not prove that a file is unchanged") {
+  const bool is_equal = GENERATE(false, true);
+  const FoundFile file = File("a", 1, 5 * kSecond);
+  Manifest manifest;
+  Add(manifest, file, JobFile::SAVED);
+  CHECK(FindDifferences(manifest, {file}, [is_equal](const JobFile&) {
+          return is_equal;
+        }).empty() == is_equal);
 }
 
 TEST_CASE("each difference says whether it can be undone") {
