@@ -72,6 +72,7 @@ ssi_library(checkpoint COLD
     objects/system_v.cc
     objects/temporary_xattrs.cc
     objects/timer_fds.cc
+    objects/unnamed_files.cc
     processes/sessions.cc
     sockets/datagram_queue.cc
     sockets/udp_queues.cc

@@ -13,6 +13,7 @@
 #include "checkpoint/objects/system_v.h"
 #include "checkpoint/objects/temporary_xattrs.h"
 #include "checkpoint/objects/timer_fds.h"
+#include "checkpoint/objects/unnamed_files.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/sessions.h"
 #include "checkpoint/sockets/datagram_queue.h"
@@ -136,6 +137,7 @@ Status SaveKernelObjects(std::span<const HostPid> tree, Manifest& manifest) {
   SSI_TRY(SavePipes(fds, objects));
   SSI_TRY(SaveEventFds(fds, objects));
   SSI_TRY(SaveTimerFds(fds, objects));
+  SaveUnnamedFiles(fds, objects);
   SaveTemporaryXattrs(fds, manifest.temporary_directory(), objects);
   return ReopenRelinkedFiles(fds, manifest);
 }
@@ -160,6 +162,7 @@ Status RestoreKernelObjects(HostPid root, const KernelObjects& objects) {
   SSI_TRY(RestoreUnixSockets(fds, objects));
   SSI_TRY(RestoreNamedPipes(fds, objects));
   SSI_TRY(RestoreEventFds(fds, objects));
+  SSI_TRY(RestoreUnnamedFiles(fds, objects));
   SSI_TRY(RestoreTemporaryXattrs(objects));
   return RestoreTimerFds(objects);
 }

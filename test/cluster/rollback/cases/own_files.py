@@ -139,3 +139,14 @@ stop(2)"""), setup=SETUP)
         job.check_exact()
     elif not job.is_refused("scratch/n "):
         job.check_native()
+
+
+@case()
+def unnamed_file_is_linked(job):
+    job.crash(python("""fd = os.open(".", os.O_TMPFILE | os.O_WRONLY, 0o640)
+os.write(fd, b"before")
+stop(1)
+os.write(fd, b" and after")
+os.link(str(fd), "result", src_dir_fd=os.open("/proc/self/fd", os.O_RDONLY))
+stop(2)"""))
+    job.check_exact()
