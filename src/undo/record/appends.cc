@@ -23,19 +23,14 @@ SampledExtent TakeSamples(const Extent& extent, const Read& read) {
               : SampledExtent::Sample::Of(read({extent.length - size, size}))};
 }
 
-void WriteRun(SegmentWriter& log, TrackedFile& file) {
+void WriteRun(SegmentWriter& log, TrackedFile& file, bool is_held = false) {
   Record record = MakeRecord(Record::APPEND, file.id);
   record.set_data(&file.run, sizeof file.run);
-  file.run_at = log.Update(file.run_at, record);
+  record.set_flags(is_held ? 1 : 0);
+  file.run_at = log.Update(is_held ? 0 : file.run_at, record);
 }
 
-void BeginAppend(SegmentWriter& log, TrackedFile& file,
-                 const SampledExtent& next) {
-  if (log.IsSynced(file.run_at)) {
-    file.run = {};
-  }
-  file.run.next = next;
-  WriteRun(log, file);
+void ChooseDurability(SegmentWriter& log, TrackedFile& file) {
   // Over a network, the job's open and close cost more than a sync.
   const bool is_cheap =
       std::exchange(file.is_reopened, false) && file.info.is_on_network();
@@ -53,6 +48,27 @@ void BeginAppend(SegmentWriter& log, TrackedFile& file,
   } else {
     log.RequireUnlessBurst(file.id);
   }
+}
+
+// Updates the offset in `next`.
+void BeginAppend(SegmentWriter& log, const AccessedFile& accessed,
+                 SampledExtent& next) {
+  TrackedFile& file = *accessed.file;
+  ChooseDurability(log, file);
+  // A kill is most likely during the sync. Another program's line must then not
+  // be taken for this write, even if it is equal.
+  if (log.is_sync_required()) {
+    file.run = {{}, next};
+    WriteRun(log, file, /*is_held=*/true);
+    log.Write();
+    next.extent.offset =
+        ReadCachedInfo(accessed.access).value_or(accessed.info).size();
+  }
+  if (log.IsSynced(file.run_at)) {
+    file.run = {};
+  }
+  file.run.next = next;
+  WriteRun(log, file);
 }
 
 void EndAppend(SegmentWriter& log, TrackedFile& file,
@@ -124,11 +140,11 @@ void AfterAppend(SegmentWriter& log, const AccessedFile& accessed,
 Status AppendForJob(SegmentWriter& log, const AccessedFile& accessed,
                     const std::string& data) {
   SSI_ASSIGN(const UniqueFd file, Open(accessed.access, O_WRONLY | O_APPEND));
-  const SampledExtent write = TakeSamples(
+  SampledExtent write = TakeSamples(
       {accessed.info.size(), data.size()}, [&data](const Extent& part) {
         return data.substr(part.offset, part.length);
       });
-  BeginAppend(log, *accessed.file, write);
+  BeginAppend(log, accessed, write);
   log.Write();
   const Status written = WriteAll(file.get(), data.data(), data.size());
   AfterAppend(log, accessed, {HostPid{::getpid()}, file.get()}, write,
@@ -160,10 +176,10 @@ Handling BeforeAppend(Recording& recording, const AccessedFile& accessed,
              appended ? static_cast<std::int64_t>(write.length)
                       : -std::max(appended.error().sys_errno, EIO)}};
   }
-  const SampledExtent next = TakeSamples(
+  SampledExtent next = TakeSamples(
       {accessed.info.size(), write.length},
       [&write](const Extent& part) { return ReadWritten(write, part); });
-  BeginAppend(recording.log, file, next);
+  BeginAppend(recording.log, accessed, next);
   ++file.calls_running;
   file.last_call = MonotonicCoarse();
   return Handling::Follow([&recording, accessed, next,

@@ -50,6 +50,7 @@ class SegmentWriter {
   void MarkIncomplete(const std::string& reason);
   void ReportGap(const std::string& reason) const { on_gap_(reason); }
 
+  [[nodiscard]] bool is_sync_required() const { return is_sync_required_; }
   [[nodiscard]] bool is_complete() const {
     return state_ != State::kIncomplete;
   }

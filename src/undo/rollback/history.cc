@@ -338,6 +338,10 @@ Status History::ApplyToFile(const Record& record, Node& node,
         node.pieces.push_back(side_file());
       }
       return {};
+    case Record::APPEND:
+      return record.flags() == 0 || epoch->may_have_crashed
+                 ? OnAppend(node.contents, record.data())
+                 : Status();
     case Record::CHECKSUMS:
       if (!node.contents.IsChanged() &&
           record.checksums().length() == node.info.size()) {
@@ -389,8 +393,7 @@ Status History::ApplyToUse(const Record& record, Node& node) {
     case Record::SETTLED:
       Settle(contents, record.info());
       return {};
-    case Record::APPEND:
-      return OnAppend(contents, record.data());
+
     case Record::STREAM:
       node.is_stream = true;
       return {};

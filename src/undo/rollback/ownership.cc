@@ -53,13 +53,18 @@ class AppendCheck {
     return ReadAt(file_, part, now_.path).value_or("");
   }
 
-  // Another program may have appended just before the job's last write.
+  // Another program may have appended just before the job's last write. A text
+  // that occurs twice may be that program's, though.
   [[nodiscard]] SampledExtent Shifted(SampledExtent write) const {
-    constexpr std::uint64_t kMaxShift = 64 << 10;
-    if (node_.contents.has_foreign_changes) {
-      const auto at =
-          Read({write.extent.offset, kMaxShift}).find(write.head.text());
-      write.extent.offset += at == std::string::npos ? 0 : at;
+    constexpr std::uint64_t kRange = 64 << 10;
+    const std::uint64_t start =
+        write.extent.offset - std::min(write.extent.offset, kRange);
+    const std::string near =
+        write.extent.length > 0 ? Read({start, 2 * kRange}) : "";
+    const auto at = near.find(write.head.text());
+    if (at != std::string::npos && at == near.rfind(write.head.text()) &&
+        node_.contents.has_foreign_changes) {
+      write.extent.offset = std::max(write.extent.offset, start + at);
     }
     return write;
   }
