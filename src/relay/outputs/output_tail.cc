@@ -43,6 +43,17 @@ Result<std::optional<std::string>> MessagesIn(const OutputTail& tail,
   return messages;
 }
 
+// The user may have inherited it without the permission to open it.
+Result<UniqueFd> OpenOutput(const std::string& path) {
+  auto file = Open(path, O_WRONLY | O_APPEND | O_NONBLOCK);
+  for (const int fd : {STDOUT_FILENO, STDERR_FILENO}) {
+    if (!file && TargetOf(fmt::format("/proc/self/fd/{}", fd)) == path) {
+      return Duplicate(fd);
+    }
+  }
+  return file;
+}
+
 }  // namespace
 
 Result<TailOutcome> TruncateOwnTail(const OutputTail& tail,
@@ -50,11 +61,16 @@ Result<TailOutcome> TruncateOwnTail(const OutputTail& tail,
                                     const std::function<void()>& on_truncated) {
   std::uint64_t copied = tail.from;
   std::string kept;
+  if (const auto unread = StatFile(tail.path);
+      unread && unread->size <= tail.from &&
+      ::access(tail.path.c_str(), R_OK) != 0) {
+    return TailOutcome::kNothingToRemove;
+  }
   UniqueFd file;
   // The file may grow during the backup. NFS revalidates its size on open.
   for (;;) {
     file.Reset();
-    SSI_ASSIGN(file, Open(tail.path, O_RDWR | O_APPEND | O_NONBLOCK));
+    SSI_ASSIGN(file, Open(tail.path, O_RDONLY | O_NONBLOCK));
     SSI_ASSIGN(const FileStat now, StatFile(file.get()));
     if (now.size <= tail.from) {
       return TailOutcome::kNothingToRemove;
@@ -73,10 +89,15 @@ Result<TailOutcome> TruncateOwnTail(const OutputTail& tail,
     SSI_TRY(aside.CopyPart(tail.path, copied, now.size));
     copied = now.size;
   }
+  SSI_ASSIGN(file, OpenOutput(tail.path));
+  if (StatFile(file.get()).value_or(FileStat()).size != copied) {
+    return TailOutcome::kShared;
+  }
   if (::ftruncate(file.get(), static_cast<off_t>(tail.from)) != 0) {
     return FailErrno(errno, "truncate {}", tail.path);
   }
   on_truncated();
+  ::lseek(file.get(), 0, SEEK_END);
   SSI_TRY(WriteAll(file.get(), kept.data(), kept.size()));
   SSI_TRY(checkpoint::SyncPath(tail.path));
   return TailOutcome::kTruncated;

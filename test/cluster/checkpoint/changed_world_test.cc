@@ -353,6 +353,12 @@ TEST_CASE("a restart cuts no output without a backup", "[sample]") {
        .refused = R"(trap 'chmod 600 ../out' EXIT; chmod 200 ../out; "$@")",
        .refusal = "chmod u+r",
        .check = "grep other ../out"},
+      {.name = "only an inherited descriptor can write to it",
+       .job = "echo 1; pause; echo 2",
+       .start = R"(exec >>../out; chmod 400 ../out; exec "$@")",
+       .runs_on = true,
+       .restart =
+           R"(chmod 600 ../out; exec >>../out; chmod 400 ../out; exec "$@")"},
       {.name = "the job has added much",
        .job = "echo 1; pause; head -c 65M /dev/zero; echo last",
        .runs_on = true,
