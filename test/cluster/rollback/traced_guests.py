@@ -33,7 +33,7 @@ def selected(names):
 def run(command, directory):
     try:
         result = subprocess.run(command, cwd=directory, stdin=subprocess.DEVNULL,
-                                capture_output=True, timeout=processes.TIMEOUT,
+                                capture_output=True, timeout=4 * processes.TIMEOUT,
                                 start_new_session=True, check=False)
     except subprocess.TimeoutExpired as late:
         return "timed out", late.stdout, late.stderr

@@ -75,8 +75,10 @@ def removed_while_running(job):
 @case()
 def io_uring(job):
     enter = python("import ctypes; ctypes.CDLL(None).syscall(426, -1, 1, 0, 0, 0, 0)")
-    job.crash(f"stop 1; {enter}; {SCRIPT}", setup=SETUP)
+    job.start(f"stop 1; {enter}; {SCRIPT}", setup=SETUP)
+    job.run_to(2)
     job.check_said("undo log is incomplete", "io_uring")
+    job.kill()
     job.check_refused("io_uring")
     check_healed(job)
 

@@ -50,8 +50,10 @@ def older_part_edited_between_appends(job):
 
 @case(DESTROYED)
 def destroyed(job, change):
-    job.crash(f"{FRAMES} >big; stop 1; {change}; stop 2", *LIMIT)
+    job.start(f"{FRAMES} >big; stop 1; {change}; stop 2", *LIMIT)
+    job.run_to(2)
     job.check_said("undo log is incomplete", "work/big", "--save-limit")
+    job.kill()
     job.check_refused("work/big ", "--save-limit")
     job.finish("--as-is")
 
