@@ -136,9 +136,12 @@ bool CloseWatcher::IsStillOpen(const TrackedFile& file, const OpenFile& open) {
   if (file.phase != TrackedFile::Phase::kExposed) {
     return false;  // further writes would be trapped anyway
   }
-  return open.opens > 1 || open.watch < 0
-             ? IsOpenInJob(file.info, /*for_writing=*/true)
-             : open.can_map && IsMappedShared(open.holder.thread, file.info);
+  if (open.opens == 1 && open.watch >= 0) {
+    return open.can_map && IsMappedShared(open.holder.thread, file.info);
+  }
+  // One scan misses an fd that the job duplicates and closes meanwhile.
+  const bool is_found = IsOpenInJob(file.info, /*for_writing=*/true);
+  return is_found || IsOpenInJob(file.info, /*for_writing=*/true);
 }
 
 }  // namespace ssi::undo

@@ -148,8 +148,7 @@ Handling BeforeOverwrite(Recording& recording, const FileChange& change) {
   const FilePtr file = info && S_ISREG(info->mode())
                            ? recording.files.Track(place, *info)
                            : nullptr;
-  if (!file || file->phase == FilePhase::kExposed ||
-      (!change.file.path.empty() && IsWriteProtected(place.access))) {
+  if (!file || (!change.file.path.empty() && IsWriteProtected(place.access))) {
     return {};
   }
   return Overwrite(recording, {file, place.access, *info},
@@ -236,9 +235,11 @@ Handling BeforeSetAttribute(Recording& recording, const FileChange& change) {
     return {};
   }
   recording.files.SaveAttribute(*file, Record::TIME, place.access);
-  if (!S_ISREG(info->mode()) || file->phase == FilePhase::kExposed) {
+  if (!S_ISREG(info->mode())) {
     return {};
   }
+  // Also if it is exposed: a close that is noticed meanwhile must not settle
+  // it.
   ++file->calls_running;
   return Handling::Follow(
       [&recording, file, place](Handling::CallResult /*result*/) {

@@ -99,7 +99,8 @@ Recorder::Verdict Recorder::Before(const FileChange& change) {
       return {Verdict::Action::kDefer};
     }
   }
-  if (changes_entry || change.kind == FileChange::Kind::kUnlock) {
+  if (changes_entry || !change.file.path.empty() ||
+      change.kind == FileChange::Kind::kUnlock) {
     SettleClosed(/*polls=*/false);
   }
   Handling handling = Dispatch(change);
