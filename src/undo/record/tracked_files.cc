@@ -137,13 +137,21 @@ void TrackedFiles::BeginWriting(const FilePtr& file, TrackedFile::Phase phase) {
   if (file->phase == kExposed || (file->phase == phase && !file->is_locked)) {
     return;
   }
-  log_.Add(MakeRecord(phase == kExposed ? Record::EXPOSED : Record::WRITING,
-                      file->id));
   if (file->phase == kSettled && file->settled_at == 0) {
     log_.Require();
   } else if (file->phase == kSettled && log_.IsSynced(file->settled_at)) {
     log_.RequireUnlessBurst(file->id);
   }
+  Record record = MakeRecord(
+      phase == kExposed ? Record::EXPOSED : Record::WRITING, file->id);
+  // A job that is killed during the sync has not written to a common database.
+  if (phase == kWriting && log_.is_sync_required()) {
+    record.set_flags(1);
+    log_.Add(record);
+    log_.Write();
+    record.set_flags(0);
+  }
+  log_.Add(record);
   file->phase = phase;
   file->run_at = 0;
   file->run = {};

@@ -339,8 +339,9 @@ Status History::ApplyToFile(const Record& record, Node& node,
       }
       return {};
     case Record::APPEND:
+    case Record::WRITING:
       return record.flags() == 0 || epoch->may_have_crashed
-                 ? OnAppend(node.contents, record.data())
+                 ? ApplyToUse(record, node)
                  : Status();
     case Record::CHECKSUMS:
       if (!node.contents.IsChanged() &&
@@ -394,6 +395,8 @@ Status History::ApplyToUse(const Record& record, Node& node) {
       Settle(contents, record.info());
       return {};
 
+    case Record::APPEND:
+      return OnAppend(contents, record.data());
     case Record::STREAM:
       node.is_stream = true;
       return {};
