@@ -109,6 +109,8 @@ Status RestoreContents(const Node& node, const std::string& path) {
        ++piece) {
     if (!piece->side_file.empty()) {
       SSI_TRY(checkpoint::CopyOver(piece->side_file, path));
+      // The copy's mode may forbid restoring the rest.
+      ::fchmod(file.get(), (node.info.mode() & ALLPERMS) | S_IRUSR | S_IWUSR);
     } else if (piece->extent.offset < node.info.size()) {
       SSI_TRY(ReadPiece(*piece, write));
     }
