@@ -378,6 +378,7 @@ Status History::ApplyToUse(const Record& record, Node& node) {
   switch (record.kind()) {
     case Record::OPENED:
       node.open_flags = record.flags();
+      node.is_settled_since_open = false;
       node.first_open_flags = node.first_open_flags.value_or(record.flags());
       return {};
     case Record::EXPOSED:
@@ -393,6 +394,7 @@ Status History::ApplyToUse(const Record& record, Node& node) {
       [[fallthrough]];
     case Record::SETTLED:
       Settle(contents, record.info());
+      node.is_settled_since_open = true;
       return {};
 
     case Record::APPEND:

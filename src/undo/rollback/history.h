@@ -76,6 +76,7 @@ struct Node {
   bool was_removed = false;       // under some name
   bool was_restored = false;      // by an interrupted rollback
   bool has_foreign_past = false;  // `info` is newer than the checkpoint
+  bool is_settled_since_open = false;
   bool is_stream = false;
   bool is_locked = false;
   bool held_lock = false;  // at the checkpoint

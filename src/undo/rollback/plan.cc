@@ -238,8 +238,11 @@ class Planner {
       // The job expects changes in a file that it has closed, or locks for each
       // use.
       // One while it was open may be the job's own, as after mprotect(2).
+      const bool was_closed_by_its_end =
+          node.is_settled_since_open &&
+          !around_.open.contains(OriginalPath(*node.entries.front()));
       const bool was_closed =
-          !node.open_flags &&
+          (!node.open_flags || was_closed_by_its_end) &&
           (!node.contents.has_foreign_changes || node.is_locked ||
            (node.first_open_flags.value_or(0) & O_ACCMODE) != O_RDWR);
       if (is_own || was_closed || (node.is_locked && !node.held_lock) ||

@@ -15,6 +15,7 @@ struct Surroundings {
   std::set<std::string> streams;  // standard output and error
   std::set<std::string> copied;   // files of which the checkpoint has a copy
   std::set<std::string> mapped;   // shared and writable, at the checkpoint
+  std::set<std::string> open;     // at the checkpoint
   // Whether another running program has it open for writing.
   std::function<bool(const std::string&)> is_in_use;
 };

@@ -26,6 +26,9 @@ Surroundings SurroundingsOf(const checkpoint::Manifest& manifest) {
       around.mapped.insert(file.path());
     }
   }
+  for (const checkpoint::OpenPath& open : manifest.open_paths()) {
+    around.open.insert(open.path());
+  }
   return around;
 }
 
