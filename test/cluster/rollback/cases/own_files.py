@@ -150,3 +150,16 @@ os.write(fd, b" and after")
 os.link(str(fd), "result", src_dir_fd=os.open("/proc/self/fd", os.O_RDONLY))
 stop(2)"""))
     job.check_exact()
+
+
+@case()
+def open_file_was_read_only(job):
+    job.crash(python("""fd = os.open("file", os.O_RDWR | os.O_CREAT, 0o400)
+os.write(fd, b"old")
+stop(1)
+print(os.listxattr(fd), os.stat(fd).st_mode)
+os.chmod(fd, 0o600)
+os.setxattr(fd, "user.a", b"1")
+os.pwrite(fd, b"new", 0)
+stop(2)"""))
+    job.check_exact()
