@@ -30,6 +30,8 @@ enum Switch : std::uint16_t {
   kShares = 1 << 11,
   // Not shown to users: all jobs on the node come from one other home node.
   kOneHome = 1 << 12,
+  // Not shown to users: the node runs direct tasks whenever it is open.
+  kTakesTasks = 1 << 13,
 };
 
 // Describes the first reason that is set, such as "its owner needs it". Returns

@@ -28,6 +28,8 @@ ssi_library(node COLD
           adopting/supervisor_launcher.cc adopting/adoptions.cc
           adopting/process_origin.cc adopting/active_processes.cc
           hosting/releases.cc control/status_summary.cc control/client_pids.cc
+          hosting/task_admission.cc hosting/task_hosts.cc
+          control/task_number_blocks.cc control/task_router.cc
   ALONE membership/links.cc membership/self.cc
   DEPS ssi::balancer ssi::base ssi::checkpoint ssi::fs ssi::migration ssi::process ssi::proto
        ssi::supervisor ssi::remote ssi::job ssi::web)

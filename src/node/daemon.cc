@@ -45,18 +45,7 @@ Status Daemon::Start() {
       DescribeSelf(options_, options_.advertise.empty() ? listener_->address()
                                                         : options_.advertise);
   StartSteering();
-  GuestHosts::Hooks guest_hooks;
-  guest_hooks.is_up = [this](const std::string& node) {
-    return node == options_.name || peers_->IsUp(node);
-  };
-  guest_hooks.refresh_limits = [this] {
-    hosting_->SetLimits();
-  };
-  guests_ = std::make_unique<GuestHosts>(loop_, clock_, options_,
-                                         std::move(guest_hooks));
-  job_hosts_ = std::make_unique<JobHosts>(loop_, options_);
-  file_hosts_ = std::make_unique<SessionHosts>(loop_, "file-host",
-                                               [](const std::string&) {});
+  StartHosts();
   Peers::Hooks peer_hooks;
   peer_hooks.load = [this] {
     return AdvertisedLoad();
@@ -90,14 +79,8 @@ Status Daemon::Start() {
   adoptions_ = std::make_unique<Adoptions>(
       loop_, clock_, options_.name, *control_,
       [this] { return (steering_->switches() & balancer::kAdopt) != 0; });
-  requests_ = std::make_unique<JobRouter>(loop_, clock_, *control_, *adoptions_,
-                                          *guests_, *job_hosts_);
   replicas_ = std::make_unique<Replicas>(loop_, options_.name, *peers_);
-  cluster_ = std::make_unique<ClusterRequests>(
-      loop_, *peers_, options_.name,
-      [this](const wire::Request& request, Respond respond) {
-        OnRequest(request, std::move(respond));
-      });
+  StartRouters();
   StartHosting();
   peers_->Start(listener_->address(), options_.join);
   if (options_.discover) {
@@ -110,6 +93,36 @@ Status Daemon::Start() {
   spdlog::info("node {} listens on {}, control socket {}", options_.name,
                listener_->address(), ControlSocketPath());
   return {};
+}
+
+void Daemon::StartHosts() {
+  GuestHosts::Hooks guest_hooks;
+  guest_hooks.is_up = [this](const std::string& node) {
+    return node == options_.name || peers_->IsUp(node);
+  };
+  guest_hooks.refresh_limits = [this] {
+    hosting_->SetLimits();
+  };
+  guests_ = std::make_unique<GuestHosts>(loop_, clock_, options_,
+                                         std::move(guest_hooks));
+  job_hosts_ = std::make_unique<JobHosts>(loop_, options_);
+  file_hosts_ = std::make_unique<SessionHosts>(loop_, "file-host",
+                                               [](const std::string&) {});
+  task_hosts_ = std::make_unique<TaskHosts>(loop_, clock_, options_,
+                                            listener_->address());
+}
+
+void Daemon::StartRouters() {
+  const auto answer = std::bind_front(&Daemon::OnRequest, this);
+  requests_ = std::make_unique<JobRouter>(loop_, clock_, *control_, *adoptions_,
+                                          *guests_, *job_hosts_);
+  task_router_ = std::make_unique<TaskRouter>(
+      loop_, *control_, options_.name,
+      TaskRouter::Hooks{std::bind_front(&TaskHosts::TaskOf, task_hosts_.get()),
+                        std::bind_front(&TaskHosts::List, task_hosts_.get()),
+                        answer});
+  cluster_ =
+      std::make_unique<ClusterRequests>(loop_, *peers_, options_.name, answer);
 }
 
 // The server listens from the first `ssictl web` on, or at once if its port is
@@ -160,7 +173,8 @@ wire::NodeLoad Daemon::AdvertisedLoad() const {
 
 wire::NodeLoad Daemon::Load() const {
   auto load = hosting_->Load();
-  load.set_jobs(static_cast<std::uint32_t>(control_->jobs().size()));
+  load.set_jobs(static_cast<std::uint32_t>(
+      control_->jobs().size() + control_->direct_batches().jobs().size()));
   return load;
 }
 
@@ -207,7 +221,7 @@ void Daemon::StartHosting() {
     return balancing_ ? balancing_->promised() : 0;
   };
   hosting_ = std::make_unique<Hosting>(loop_, clock_, options_, *guests_,
-                                       std::move(hooks));
+                                       *task_hosts_, std::move(hooks));
 }
 
 // Sets the hooks that Balancing and Steering have in common.
@@ -274,15 +288,26 @@ void Daemon::StartBalancing() {
   }
 }
 
+void Daemon::ListWithHostedTasks(Respond respond) {
+  requests_->List(
+      {}, [this, respond = std::move(respond)](wire::Response response) {
+        task_hosts_->List(*response.mutable_processes());
+        respond(std::move(response));
+      });
+}
+
 void Daemon::StartSteering() {
   Steering::Hooks hooks;
   SetProcessHooks(hooks);
+  hooks.processes = std::bind_front(&Daemon::ListWithHostedTasks, this);
   hooks.ask_guests_to_leave = [this](const std::string& reason) {
     guests_->AskToLeave(reason);
     job_hosts_->AskToLeave(reason);
+    hosting_->SetLimits();
+    task_hosts_->AskToLeave(reason, steering_->leaving());
   };
   hooks.knows_guests = [this] {
-    return guests_->IsGuestListCurrent();
+    return guests_->IsGuestListCurrent() && task_hosts_->IsVacated();
   };
   hooks.leaving = [this] {
     peers_->AnnounceLeaving();
@@ -311,13 +336,13 @@ void Daemon::StartPreemptionHandler() {
              const std::vector<std::string>& exempt_homes) {
         guests_->AskToLeave(reason, exempt_homes);
         job_hosts_->AskToLeave(reason, exempt_homes);
+        hosting_->SetLimits();
+        task_hosts_->AskToLeave(reason, steering_->leaving());
       };
   hooks.knows_guests = [this] {
-    return guests_->IsGuestListCurrent();
+    return guests_->IsGuestListCurrent() && task_hosts_->IsVacated();
   };
-  hooks.processes = [this](Respond respond) {
-    requests_->List({}, std::move(respond));
-  };
+  hooks.processes = std::bind_front(&Daemon::ListWithHostedTasks, this);
   hooks.jobs = [this](Respond respond) {
     requests_->ListJobs(std::move(respond));
   };

@@ -25,11 +25,13 @@
 #include "node/control/control_server.h"
 #include "node/control/job_router.h"
 #include "node/control/steering.h"
+#include "node/control/task_router.h"
 #include "node/hosting/guest_hosts.h"
 #include "node/hosting/hosting.h"
 #include "node/hosting/job_hosts.h"
 #include "node/hosting/preemption_handler.h"
 #include "node/hosting/replicas.h"
+#include "node/hosting/task_hosts.h"
 #include "node/log_deduplicator.h"
 #include "node/membership/discovery.h"
 #include "node/membership/peers.h"
@@ -88,7 +90,11 @@ class Daemon {
   [[nodiscard]] bool HasJobs() const;
   Status StartDiscovery();
   Status StartWeb();
+  void StartHosts();
+  void StartRouters();
   void StartHosting();
+  // Lists what Steering and PreemptionHandler wait for.
+  void ListWithHostedTasks(Respond respond);
   template <typename Hooks>
   void SetProcessHooks(Hooks& hooks);
   void StartBalancing();
@@ -109,12 +115,14 @@ class Daemon {
   std::vector<std::shared_ptr<std::unique_ptr<proto::Greeting>>> greetings_;
   std::unique_ptr<GuestHosts> guests_;
   std::unique_ptr<JobHosts> job_hosts_;
+  std::unique_ptr<TaskHosts> task_hosts_;
   std::unique_ptr<SessionHosts> file_hosts_;  // src/mfs
   std::unique_ptr<Peers> peers_;
   std::unique_ptr<Discovery> discovery_;
   std::unique_ptr<ControlServer> control_;
   std::unique_ptr<Adoptions> adoptions_;
   std::unique_ptr<JobRouter> requests_;
+  std::unique_ptr<TaskRouter> task_router_;
   std::unique_ptr<Steering> steering_;
   std::unique_ptr<PreemptionHandler> preemption_;
   std::unique_ptr<Hosting> hosting_;

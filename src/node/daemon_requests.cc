@@ -54,7 +54,7 @@ wire::Registered Daemon::OnRegister(const wire::RegisterJob& job) {
   if (job.adopted()) {
     registered.set_error(adoptions_->OnRegister(job));
   }
-  if (balancing_) {
+  if (balancing_ && !job.direct()) {
     balancing_->OnJob();
   }
   if (job.best() && balancing_) {
@@ -68,12 +68,21 @@ wire::Registered Daemon::OnRegister(const wire::RegisterJob& job) {
 
 // Handles a request about a process of this node's jobs. The job answers it.
 void Daemon::OnProcessRequest(const wire::Request& request, Respond respond) {
+  if (!request.move().node().empty() && !peers_->Knows(request.move().node())) {
+    respond(ErrorResponse(fmt::format("no node {} in this cluster; it has {}",
+                                      request.move().node(), peers_->Names()),
+                          ENOENT));
+    return;
+  }
+  if (task_router_->Take(request, respond)) {
+    return;
+  }
   switch (request.what_case()) {
     case wire::Request::kWhy:
       requests_->Ask(
           request.why().pid(), request,
           [this, respond = std::move(respond)](wire::Response response) {
-            if (response.has_why()) {
+            if (response.has_why() && !response.why().process().has_direct()) {
               balancing_->Explain(*response.mutable_why());
               const auto* job =
                   control_->RegistrationOf(response.why().process().job());
@@ -88,14 +97,6 @@ void Daemon::OnProcessRequest(const wire::Request& request, Respond respond) {
       requests_->Ask(request.where().pid(), request, std::move(respond));
       return;
     case wire::Request::kMove:
-      if (!request.move().node().empty() &&
-          !peers_->Knows(request.move().node())) {
-        respond(
-            ErrorResponse(fmt::format("no node {} in this cluster; it has {}",
-                                      request.move().node(), peers_->Names()),
-                          ENOENT));
-        return;
-      }
       AskToMove(request, std::move(respond));
       return;
     case wire::Request::kSteer:
@@ -147,7 +148,7 @@ void Daemon::OnListRequest(const wire::Request& request, Respond respond) {
       requests_->List(request.processes(), [this, respond = std::move(respond)](
                                                wire::Response processes) {
         balancing_->Measure(*processes.mutable_processes());
-        respond(std::move(processes));
+        task_router_->AddTasks(std::move(processes), respond);
       });
       return;
     case wire::Request::kJobs:
@@ -185,12 +186,19 @@ void Daemon::OnNodeRequest(const wire::Request& request, Respond respond) {
       return;
     case wire::Request::kSwitches:
       steering_->Set(request.switches(), respond);
+      hosting_->SetLimits();
       return;
     case wire::Request::kBring:
       steering_->Bring(std::move(respond));
       return;
     case wire::Request::kExpel:
       steering_->Expel(std::move(respond));
+      return;
+    case wire::Request::kEndsSoon:
+      preemption_->Begin(std::move(respond));
+      return;
+    case wire::Request::kTaskHost:
+      task_hosts_->admission().OnRequest(request.task_host(), respond);
       return;
     case wire::Request::kLeave:
       Leave(request.leave(), std::move(respond));
@@ -226,6 +234,8 @@ void Daemon::OnRequest(const wire::Request& request, Respond respond) {
     case wire::Request::kBring:
     case wire::Request::kExpel:
     case wire::Request::kLeave:
+    case wire::Request::kEndsSoon:
+    case wire::Request::kTaskHost:
       OnNodeRequest(request, std::move(respond));
       return;
     case wire::Request::kCopy:
@@ -254,9 +264,6 @@ void Daemon::OnRequest(const wire::Request& request, Respond respond) {
       return;
     case wire::Request::kFiles:
       respond(OpenFiles());
-      return;
-    case wire::Request::kEndsSoon:
-      preemption_->Begin(std::move(respond));
       return;
     case wire::Request::kJobEnded:
     case wire::Request::kReplica:

@@ -44,7 +44,8 @@ void Daemon::OnConnection(UniqueFd socket) {
       },
       proto::kGreetingTimeout,
       [this](const proto::SessionId& session) {
-        return guests_->Has(session) || job_hosts_->hosts().Has(session);
+        return guests_->Has(session) || job_hosts_->hosts().Has(session) ||
+               task_hosts_->Has(session);
       });
 }
 
@@ -57,6 +58,8 @@ void Daemon::OnGreeted(proto::Greeted greeted) {
   }
   if (job_hosts_->hosts().Has(greeted.preamble.session)) {
     job_hosts_->hosts().Connect(std::move(greeted));
+  } else if (task_hosts_->Has(greeted.preamble.session)) {
+    task_hosts_->Connect(std::move(greeted));
   } else if (file_hosts_->Has(greeted.preamble.session)) {
     file_hosts_->Connect(std::move(greeted));
   } else {

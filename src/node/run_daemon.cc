@@ -15,6 +15,7 @@
 #include "base/log.h"
 #include "base/paths.h"
 #include "node/daemon.h"
+#include "node/hosting/sessions.h"
 #include "node/membership/self.h"
 #include "proto/key_line.h"
 #include "stand_in/yama.h"
@@ -82,6 +83,7 @@ Status Serve(DaemonOptions options, const UniqueFd& background) {
   // Keeps other processes from reading the key from memory.
   ::prctl(PR_SET_DUMPABLE, 0);
   PinTo(0, options.cpus);  // inherited by all guests
+  RaiseDaemonFileLimit();
   Loop loop;
   const Loop::Work work(loop);
   int ready_fd = options.ready_fd;

@@ -42,7 +42,7 @@ const Edges kAllowed = {
       "migration", "files"}},
     {"balancer", {"base"}},
     {"libssi", {}},
-    {"batch", {"base", "proto", "balancer"}},
+    {"batch", {"base", "process", "proto", "balancer"}},
     {"compat", {"base"}},
     {"monitor", {"base", "proto"}},
     {"checkpoint", {"base", "process", "memory", "waits", "fs"}},

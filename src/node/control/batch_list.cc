@@ -15,7 +15,18 @@ bool HasEnded(const UniqueFd& process) {
 
 }  // namespace
 
+void BatchList::DropEnded() {
+  std::erase_if(batches_, [](const auto& entry) {
+    return HasEnded(entry.second.process);
+  });
+  running_ = batches_.size();
+}
+
 Status BatchList::Hear(wire::BatchStatus status) {
+  // Each holds an fd, and nobody may ever ask for the list.
+  if (batches_.size() > running_ + running_ / 4) {
+    DropEnded();
+  }
   Batch& batch = batches_[status.pid()];
   if (!batch.process.valid() || HasEnded(batch.process)) {
     auto process = PidFdOpen(status.pid());
@@ -31,9 +42,7 @@ Status BatchList::Hear(wire::BatchStatus status) {
 }
 
 void BatchList::AddTo(wire::JobsResponse& jobs) {
-  std::erase_if(batches_, [](const auto& entry) {
-    return HasEnded(entry.second.process);
-  });
+  DropEnded();
   for (const auto& [pid, batch] : batches_) {
     *jobs.add_batches() = batch.status;
   }

@@ -27,7 +27,10 @@ class BatchList {
     wire::BatchStatus status;
   };
 
+  void DropEnded();
+
   std::string node_;
+  std::size_t running_ = 0;  // as of the last DropEnded()
   std::map<std::int32_t, Batch> batches_;
 };
 

@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "node/control/job_router.h"
+#include "node/control/task_router.h"
+#include "node/hosting/task_admission.h"
 
 namespace ssi {
 
@@ -55,9 +57,11 @@ wire::Unheard& AddUnheard(const wire::Request& request,
 // answered too.
 void DropKnownAtHome(const std::set<std::string>& heard,
                      wire::ProcessesResponse& processes) {
+  DropDuplicateTasks(processes);
   auto& all = *processes.mutable_processes();
   auto known = std::remove_if(all.begin(), all.end(), [&](const auto& process) {
-    return process.guest() && heard.contains(process.home());
+    return process.guest() && !process.has_direct() &&
+           heard.contains(process.home());
   });
   all.erase(known, all.end());
   std::sort(all.begin(), all.end(), [](const auto& a, const auto& b) {
@@ -165,6 +169,7 @@ bool ClusterRequests::MayComeFromPeers(const wire::Request& request) {
     case wire::Request::kLeave:
     case wire::Request::kEndsSoon:
     case wire::Request::kFiles:
+    case wire::Request::kTaskHost:
       return true;
     default:
       return false;
@@ -178,11 +183,19 @@ void ClusterRequests::Relay(const wire::Request& request,
                           EINVAL));
     return;
   }
-  peers_.Ask(request.at(), OfOneNode(request),
-             [respond](Result<wire::Response> response) {
-               respond(response ? *std::move(response)
-                                : ErrorResponse(response.error().message));
-             });
+  peers_.Ask(
+      request.at(), OfOneNode(request),
+      [respond,
+       for_tasks = request.has_task_host()](Result<wire::Response> response) {
+        // A daemon that knows the request always gives a verdict.
+        if (for_tasks && response && !response->has_task_host()) {
+          response = TaskHostVerdict(
+              wire::TaskHostResponse::REFUSED,
+              "its ssid is too old for direct tasks (`ssictl up` upgrades it)");
+        }
+        respond(response ? *std::move(response)
+                         : ErrorResponse(response.error().message));
+      });
 }
 
 void ClusterRequests::Gather(const wire::Request& request,

@@ -33,7 +33,7 @@ Result<std::unique_ptr<ControlServer>> ControlServer::Listen(
 }
 
 ControlServer::ControlServer(Loop& loop, Hooks hooks)
-    : loop_(loop), hooks_(std::move(hooks)) {}
+    : loop_(loop), hooks_(std::move(hooks)), direct_batches_(RandomId()) {}
 
 void ControlServer::OnConnection(UniqueFd socket) {
   auto peer = CredentialsOf(socket.get());
@@ -80,6 +80,33 @@ void ControlServer::ToNodePids(const Client& client,
   });
 }
 
+wire::Registered ControlServer::Register(Client& client,
+                                         const wire::RegisterJob& job) {
+  wire::Registered registered = hooks_.on_register(job);
+  if (!registered.error().empty()) {
+    return registered;
+  }
+  direct_batches_.Release(client.job);
+  if (job.direct() && !job.job().empty()) {
+    const auto first = direct_batches_.Assign(job.job(), job.first_task());
+    if (!first) {
+      registered.set_error(
+          "too many direct commands run at once; put them in a file for -q");
+      return registered;
+    }
+    registered.set_first_task(*first);
+  }
+  // If the job is reconnecting, closing its old connection must not end it.
+  for (const auto& other : clients_) {
+    if (other->job == job.job()) {
+      other->job.clear();
+    }
+  }
+  client.job = job.job();
+  client.registration = job;
+  return registered;
+}
+
 void ControlServer::OnMessage(const std::shared_ptr<Client>& client,
                               std::span<const std::byte> data) {
   wire::JobMessage message;
@@ -93,17 +120,7 @@ void ControlServer::OnMessage(const std::shared_ptr<Client>& client,
   }
   if (message.has_register_job()) {
     wire::JobMessage answer;
-    *answer.mutable_registered() = hooks_.on_register(message.register_job());
-    if (answer.registered().error().empty()) {
-      // If the job is reconnecting, closing its old connection must not end it.
-      for (const auto& other : clients_) {
-        if (other->job == message.register_job().job()) {
-          other->job.clear();
-        }
-      }
-      client->job = message.register_job().job();
-      client->registration = message.register_job();
-    }
+    *answer.mutable_registered() = Register(*client, message.register_job());
     Send(*client, answer);
   } else if (message.has_request()) {
     wire::Request& request = *message.mutable_request();
@@ -141,6 +158,7 @@ const ControlServer::Client* ControlServer::SupervisorFor(pid_t front) const {
 
 void ControlServer::OnClosed(const std::shared_ptr<Client>& client) {
   std::erase(clients_, client);
+  direct_batches_.Release(client->job);
   // The job may continue under another supervisor.
   const Client* next = SupervisorFor(client->registration.front());
   const std::string to = next == nullptr ? "" : next->job;
@@ -207,7 +225,7 @@ const wire::RegisterJob* ControlServer::RegistrationOf(
 std::vector<std::string> ControlServer::jobs() const {
   std::vector<std::string> jobs;
   for (const auto& client : clients_) {
-    if (!client->job.empty() &&
+    if (!client->job.empty() && !client->registration.direct() &&
         SupervisorFor(client->registration.front()) == client.get()) {
       jobs.push_back(client->job);
     }
@@ -232,7 +250,7 @@ void ControlServer::NotifySubscribers(const wire::EventsResponse& news) {
 std::vector<pid_t> ControlServer::supervisors() const {
   std::vector<pid_t> pids;
   for (const auto& client : clients_) {
-    if (!client->job.empty()) {
+    if (!client->job.empty() && !client->registration.direct()) {
       pids.push_back(client->registration.supervisor());
     }
   }

@@ -16,6 +16,7 @@
 #include "base/message_socket.h"
 #include "base/result.h"
 #include "node/control/control_sockets.h"
+#include "node/control/task_number_blocks.h"
 #include "proto/control.pb.h"
 #include "proto/control_message.h"
 
@@ -50,13 +51,17 @@ class ControlServer {
   // Returns the job whose home supervisor is an ancestor of `pid` or has
   // adopted an ancestor; empty if there is none.
   [[nodiscard]] std::string JobOf(pid_t pid) const;
+  // Omits the batches of direct tasks, which have no processes to manage.
   [[nodiscard]] std::vector<std::string> jobs() const;
+  [[nodiscard]] const TaskNumberBlocks& direct_batches() const {
+    return direct_batches_;
+  }
   // Sends events to all clients that have subscribed to them.
   void NotifySubscribers(const wire::EventsResponse& news);
   // Returns a job's registration, or nullptr if it has exited.
   [[nodiscard]] const wire::RegisterJob* RegistrationOf(
       const std::string& job) const;
-  // The home supervisors of all jobs.
+  // The home supervisors of jobs().
   [[nodiscard]] std::vector<pid_t> supervisors() const;
   void AskJob(const std::string& job, wire::Request request,
               OnResponse on_response);
@@ -77,6 +82,7 @@ class ControlServer {
   void ToNodePids(const Client& client, wire::Request& request) const;
   void OnMessage(const std::shared_ptr<Client>& client,
                  std::span<const std::byte> data);
+  wire::Registered Register(Client& client, const wire::RegisterJob& job);
   void OnClosed(const std::shared_ptr<Client>& client);
   // Returns the newest supervisor of a front end, or nullptr. A job has two
   // while it migrates as a whole.
@@ -89,6 +95,7 @@ class ControlServer {
   Loop& loop_;
   Hooks hooks_;
   std::vector<std::shared_ptr<Client>> clients_;
+  TaskNumberBlocks direct_batches_;
   struct Waiting {
     std::string job;
     wire::Request request;

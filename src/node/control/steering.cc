@@ -107,6 +107,11 @@ void Steering::Look() {
 }
 
 std::string Steering::Describe(const wire::ProcessStatus& process) const {
+  if (process.has_direct()) {
+    return fmt::format(
+        "task {} ({}) of {}, which has neither ended nor been saved",
+        process.pid(), process.command(), process.home());
+  }
   std::string name =
       fmt::format("process {} ({})", process.pid(), process.command());
   if (process.guest()) {

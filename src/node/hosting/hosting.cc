@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <limits>
 
 #include <spdlog/spdlog.h>
 
@@ -52,10 +53,11 @@ std::vector<unsigned> CpusToWatch(const DaemonOptions& options) {
 }  // namespace
 
 Hosting::Hosting(Loop& loop, const Clock& clock, const DaemonOptions& options,
-                 GuestHosts& guests, Hooks hooks)
+                 GuestHosts& guests, TaskHosts& tasks, Hooks hooks)
     : clock_(clock),
       options_(options),
       guests_(guests),
+      tasks_(tasks),
       hooks_(std::move(hooks)),
       timer_(loop),
       meter_(CpusToWatch(options)),
@@ -68,13 +70,19 @@ Hosting::Hosting(Loop& loop, const Clock& clock, const DaemonOptions& options,
     // Model a CPU quota as slower CPUs, not as fewer.
     speed_ *= *limits.cpus / cpus_;
   }
+  task_cpus_ = static_cast<unsigned>(
+      std::max(1.0, std::min(cpus_, limits.cpus.value_or(cpus_))));
   Look();
   Later();
 }
 
+unsigned Hosting::GuestCount() const {
+  return guests_.guests() + tasks_.admission().Reserved().tasks;
+}
+
 void Hosting::Later() {
   timer_.Start(kLoadSampleInterval, [this] {
-    bool owner = options_.owner != OwnerRule::kShare && guests_.guests() > 0;
+    bool owner = options_.owner != OwnerRule::kShare && GuestCount() > 0;
     meter_.Look(clock_.Boot(), hooks_.wanted() || owner, hooks_.heads());
     Look();
     Later();
@@ -88,7 +96,8 @@ void Hosting::ReadMemory() {
     return;
   }
   // For a node that is part of a machine, only its own processes count.
-  const std::uint64_t used = guests_.memory() + MemoryOf(hooks_.heads());
+  const std::uint64_t used =
+      guests_.memory() + tasks_.memory() + MemoryOf(hooks_.heads());
   memory_free_ = memory_total_ - std::min(used, memory_total_);
 }
 
@@ -101,13 +110,13 @@ void Hosting::Look() {
   load.runnable = meter_.runnable();
   load.cpus = cpus_;
   load.memory_pressure = memory_pressure_;
-  load.guests = guests_.guests();
+  load.guests = guests_.guests() + tasks_.admission().Reserved().cpus;
   guest_limit_ = options_.max_guests;
   if (options_.owner != OwnerRule::kShare) {
     owner_.Look(load, clock_.Boot());
-    unsigned room = balancer::OwnerPriority::Room(load);
-    if (room != 0 && (guest_limit_ == 0 || room < guest_limit_)) {
-      guest_limit_ = room;
+    owner_room_ = balancer::OwnerPriority::Room(load);
+    if (owner_room_ != 0 && (guest_limit_ == 0 || owner_room_ < guest_limit_)) {
+      guest_limit_ = owner_room_;
     }
   }
   SetLimits();
@@ -117,8 +126,31 @@ void Hosting::Look() {
 
 // Returns the free memory that is not reserved for processes already here.
 std::uint64_t Hosting::MemoryLeft() const {
-  return memory_free_ -
-         std::min(memory_free_, hooks_.promised() + guests_.promised());
+  const std::uint64_t unreserved = std::min(
+      memory_free_, memory_total_ - tasks_.admission().Reserved().memory);
+  return unreserved -
+         std::min(unreserved, hooks_.promised() + guests_.promised());
+}
+
+void Hosting::SetTaskLimits(const std::string& closed) {
+  auto within = [](auto value, auto limit) {
+    return limit == 0 ? value : std::min(value, limit);
+  };
+  TaskLimits limits;
+  if (!options_.accept_jobs) {
+    limits.refused = "it takes no direct tasks (ssid --accept-jobs)";
+  }
+  limits.closed = closed;
+  const std::uint64_t memory = within(memory_total_, options_.guest_memory);
+  limits.largest_task = {task_cpus_, within(memory, options_.memory), 1};
+  limits.capacity = {
+      within(task_cpus_, owner_room_), memory,
+      within(std::numeric_limits<unsigned>::max(), options_.max_guests)};
+  // Other guests reserve no CPUs: their balancers move them off a busy node.
+  limits.capacity.Subtract(
+      {0, guests_.memory() + guests_.promised(),
+       guests_.guests() + guests_.arrivals().count(clock_.Boot())});
+  tasks_.admission().SetLimits(std::move(limits));
 }
 
 void Hosting::SetLimits() {
@@ -127,12 +159,18 @@ void Hosting::SetLimits() {
                                     balancer::kHours | balancer::kLeaving;
   balancer::GuestLimits limits;
   limits.closed = balancer::WhyClosed(Switches() & kClosed);
-  limits.guest_limit = guest_limit_;
+  SetTaskLimits(limits.closed);
+  const balancer::Resources reserved = tasks_.admission().Reserved();
+  limits.guest_limit = guest_limit_ - std::min(guest_limit_, reserved.tasks);
+  if (guest_limit_ != 0 && limits.guest_limit == 0 && limits.closed.empty()) {
+    limits.closed = balancer::WhyClosed(balancer::kFull);
+  }
   limits.memory_left = MemoryLeft();
   if (std::uint64_t most = options_.guest_memory; most != 0) {
     most -= most / 10;  // keeps evicted guests from returning at once
     limits.memory_left =
-        std::min(MemoryLeft(), most - std::min(guests_.memory(), most));
+        std::min(MemoryLeft(),
+                 most - std::min(guests_.memory() + reserved.memory, most));
   }
   limits.time_left = TimeLeftInWindow(options_.hours, clock_.Real());
   if (const auto calm = owner_.ExpectedIdleTime(clock_.Boot())) {
@@ -156,13 +194,22 @@ void Hosting::EnforceOwnerPriority() {
     frozen_ = freeze;
   }
   bool leave = (owner && !freeze) || (now & balancer::kHours) != 0;
-  if (leave && guests_.guests() > 0 &&
-      clock_.Boot() - asked_ >= kEvictionRetryInterval) {
-    asked_ = clock_.Boot();
-    std::string why =
-        balancer::WhyClosed(now & (balancer::kOwner | balancer::kHours));
+  const bool evicts_guests = leave && guests_.guests() > 0;
+  // Tasks are not frozen: once saved, they can continue elsewhere.
+  const bool evicts_tasks =
+      (leave || freeze) && tasks_.admission().Reserved().tasks > 0;
+  if ((!evicts_guests && !evicts_tasks) ||
+      clock_.Boot() - asked_ < kEvictionRetryInterval) {
+    return;
+  }
+  asked_ = clock_.Boot();
+  const std::string why =
+      balancer::WhyClosed(now & (balancer::kOwner | balancer::kHours));
+  const std::string reason = fmt::format("{}: {}", options_.name, why);
+  tasks_.AskToLeave(reason, /*node_ends=*/false);
+  if (evicts_guests) {
     spdlog::info("sending {} guests home: {}", guests_.guests(), why);
-    guests_.AskToLeave(fmt::format("{}: {}", options_.name, why));
+    guests_.AskToLeave(reason);
   }
 }
 
@@ -189,7 +236,11 @@ std::uint32_t Hosting::Switches() {
   if (options_.owner == OwnerRule::kShare) {
     bits |= balancer::kShares;
   }
-  if (guests_.homes() == 1 && hooks_.heads().empty()) {
+  if (options_.accept_jobs) {
+    bits |= balancer::kTakesTasks;
+  }
+  if (guests_.homes() == 1 && GuestCount() == guests_.guests() &&
+      hooks_.heads().empty()) {
     bits |= balancer::kOneHome;
   }
   if (owner_.needs()) {
@@ -199,8 +250,7 @@ std::uint32_t Hosting::Switches() {
     bits |= balancer::kHours;
   }
   if (guest_limit_ != 0 &&
-      guests_.guests() + guests_.arrivals().count(clock_.Boot()) >=
-          guest_limit_) {
+      GuestCount() + guests_.arrivals().count(clock_.Boot()) >= guest_limit_) {
     bits |= balancer::kFull;
   }
   return bits;
@@ -211,14 +261,16 @@ wire::NodeLoad Hosting::Load() {
   wire::NodeLoad load;
   load.set_load(LoadAverage());
   auto& arrivals = guests_.arrivals();
-  load.set_runnable(meter_.runnable() + arrivals.work(now));
+  // The meter misses short tasks, and a reserved CPU is taken even if idle.
+  const double reserved = tasks_.admission().Reserved().cpus;
+  load.set_runnable(std::max(meter_.runnable(), reserved) + arrivals.work(now));
   load.set_owner(meter_.owner());
   load.set_speed(speed_);
   load.set_cpu_pressure(cpu_pressure_);
   load.set_memory_pressure(memory_pressure_);
   std::uint64_t left = MemoryLeft();
   load.set_memory_free(left - std::min(left, arrivals.memory(now)));
-  load.set_guests(guests_.guests());
+  load.set_guests(GuestCount());
   load.set_switches(Switches());
   return load;
 }

@@ -15,6 +15,7 @@
 #include "base/loop.h"
 #include "node/hosting/guest_hosts.h"
 #include "node/hosting/load_meter.h"
+#include "node/hosting/task_hosts.h"
 #include "node/options.h"
 #include "proto/control.pb.h"
 
@@ -41,10 +42,10 @@ class Hosting {
   };
 
   Hosting(Loop& loop, const Clock& clock, const DaemonOptions& options,
-          GuestHosts& guests, Hooks hooks);
+          GuestHosts& guests, TaskHosts& tasks, Hooks hooks);
 
   [[nodiscard]] wire::NodeLoad Load();
-  // Passes the current limits to GuestHosts.
+  // Passes the current limits to GuestHosts and TaskHosts.
   void SetLimits();
   // Returns whether departing processes may retain pages here
   // (memory/retained_pages.h).
@@ -54,6 +55,9 @@ class Hosting {
   void Later();
   void Look();
   void ReadMemory();
+  void SetTaskLimits(const std::string& closed);
+  // Counts direct tasks too.
+  [[nodiscard]] unsigned GuestCount() const;
   void EnforceOwnerPriority();
   void EnforceMemoryLimit();
   [[nodiscard]] std::uint32_t Switches();
@@ -62,12 +66,15 @@ class Hosting {
   const Clock& clock_;
   const DaemonOptions& options_;
   GuestHosts& guests_;
+  TaskHosts& tasks_;
   Hooks hooks_;
   Timer timer_;
   LoadMeter meter_;
   balancer::OwnerPriority owner_;
   double speed_ = 1;
   double cpus_ = 1;
+  unsigned task_cpus_ = 1;   // whole CPUs within the cgroup's quota
+  unsigned owner_room_ = 0;  // CPUs that the owner leaves; 0: all
   std::uint64_t memory_total_ = 0;
   std::uint64_t memory_free_ = 0;
   double cpu_pressure_ = 0;

@@ -79,9 +79,11 @@ void PreemptionHandler::OnSaved() {
   EndIfComplete();
 }
 
+// A direct task is saved by its worker, even if its home ends too.
 bool PreemptionHandler::MustLeave(const wire::ProcessStatus& process) const {
   return process.guest() &&
-         std::ranges::find(homes_, process.home()) == homes_.end();
+         (process.has_direct() ||
+          std::ranges::find(homes_, process.home()) == homes_.end());
 }
 
 void PreemptionHandler::PollGuests() {
@@ -124,8 +126,10 @@ void PreemptionHandler::Answer(wire::JobsResponse jobs) {
       all.end());
   std::ranges::for_each(all, LogJob);
   for (const auto& guest : guests_) {
-    spdlog::warn("process {} ({}) of {} has not gone home", guest.pid(),
-                 guest.command(), guest.home());
+    spdlog::warn("{} {} ({}) of {} has not {}",
+                 guest.has_direct() ? "task" : "process", guest.pid(),
+                 guest.command(), guest.home(),
+                 guest.has_direct() ? "been saved" : "gone home");
     auto& job = *jobs.add_jobs();
     job.set_job(guest.job());
     job.set_pid(guest.pid());

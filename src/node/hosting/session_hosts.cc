@@ -15,10 +15,18 @@ Result<wire::SessionOpened> SessionHosts::Open(const wire::GuestSetup& setup,
   SSI_ASSIGN(const std::string ssid, SsidOfRelease(release, setup.node()));
   SSI_ASSIGN(auto opened, NewSession());
   SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_SEQPACKET));
-  SSI_TRY(SpawnSsid(ssid, role_, std::move(sockets.second)));
+  SSI_ASSIGN(const pid_t pid,
+             SpawnSsid(ssid, role_, std::move(sockets.second)));
   const std::string id = opened.session();
-  hosts_[id] = std::make_unique<MessageSocket>(
-      loop_, std::move(sockets.first), [](const auto&, const auto&) {},
+  hosts_[id].pid = pid;
+  hosts_[id].socket = std::make_unique<MessageSocket>(
+      loop_, std::move(sockets.first),
+      [this, id](std::span<const std::byte> data, const auto&) {
+        wire::GuestMessage message;
+        if (on_message_ && proto::DecodeMessage(data, message)) {
+          on_message_(id, message);
+        }
+      },
       [this, id] {
         ended_(id);
         hosts_.erase(id);  // destroys this lambda too
@@ -39,7 +47,7 @@ void SessionHosts::Send(const std::string& session,
   auto host = hosts_.find(session);
   auto bytes = proto::EncodeMessage(message);
   if (host != hosts_.end() && bytes) {
-    (void)host->second->Send(*bytes, std::move(fds));
+    (void)host->second.socket->Send(*bytes, std::move(fds));
   }
 }
 

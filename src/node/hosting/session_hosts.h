@@ -1,6 +1,6 @@
 // Spawns one ssid child process per session, in a given role, and passes the
-// session's connections to it over a Unix socket. Used for job hosts (JobHosts)
-// and for the daemon's file hosts (src/mfs).
+// session's connections to it over a Unix socket. Used for job hosts
+// (JobHosts), task hosts (TaskHosts) and the daemon's file hosts (src/mfs).
 #ifndef SSI_NODE_HOSTING_SESSION_HOSTS_H_
 #define SSI_NODE_HOSTING_SESSION_HOSTS_H_
 
@@ -22,10 +22,17 @@ namespace ssi {
 // Threads: event loop thread only.
 class SessionHosts {
  public:
+  using OnMessage = std::function<void(const std::string& session,
+                                       const wire::GuestMessage&)>;
+
   // `ended` is called when a session's process has exited.
   SessionHosts(Loop& loop, const char* role,
-               std::function<void(const std::string& session)> ended)
-      : loop_(loop), role_(role), ended_(std::move(ended)) {}
+               std::function<void(const std::string& session)> ended,
+               OnMessage on_message = {})
+      : loop_(loop),
+        role_(role),
+        ended_(std::move(ended)),
+        on_message_(std::move(on_message)) {}
   ~SessionHosts() = default;
   SessionHosts(const SessionHosts&) = delete;
   SessionHosts& operator=(const SessionHosts&) = delete;
@@ -42,12 +49,21 @@ class SessionHosts {
   void Send(const std::string& session, const wire::GuestMessage& message,
             std::vector<UniqueFd> fds = {}) const;
   void End(const std::string& session) { hosts_.erase(session); }
+  [[nodiscard]] pid_t PidOf(const std::string& session) const {
+    return hosts_.at(session).pid;
+  }
 
  private:
+  struct Host {
+    pid_t pid = 0;
+    std::unique_ptr<MessageSocket> socket;
+  };
+
   Loop& loop_;
   const char* role_;
   std::function<void(const std::string& session)> ended_;
-  std::map<std::string, std::unique_ptr<MessageSocket>> hosts_;
+  OnMessage on_message_;
+  std::map<std::string, Host> hosts_;
 };
 
 }  // namespace ssi

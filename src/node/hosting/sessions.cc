@@ -2,14 +2,35 @@
 
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 
+#include "base/fd_reserve.h"
 #include "proto/key.h"
 
 namespace ssi {
+
+namespace {
+
+// Returns the limit as of the first call.
+rlimit InitialFileLimit() {
+  static const rlimit kInitial = [] {
+    rlimit limit{};
+    ::getrlimit(RLIMIT_NOFILE, &limit);
+    return limit;
+  }();
+  return kInitial;
+}
+
+}  // namespace
+
+void RaiseDaemonFileLimit() {
+  (void)InitialFileLimit();
+  RaiseFileLimit();
+}
 
 std::string TextOf(const proto::SessionId& session) {
   return {reinterpret_cast<const char*>(session.data()), session.size()};
@@ -46,6 +67,7 @@ double GraceFor(const DaemonOptions& options,
 Result<pid_t> SpawnSsid(const std::string& ssid, const char* role,
                         UniqueFd socket) {
   const std::string number = std::to_string(socket.get());
+  const rlimit files = InitialFileLimit();
   const pid_t pid = ::fork();
   if (pid < 0) {
     return FailErrno(errno, "fork");
@@ -53,6 +75,7 @@ Result<pid_t> SpawnSsid(const std::string& ssid, const char* role,
   if (pid == 0) {
     // All other fds are close-on-exec.
     ::fcntl(socket.get(), F_SETFD, 0);
+    ::setrlimit(RLIMIT_NOFILE, &files);
     sigset_t none;
     sigemptyset(&none);
     ::sigprocmask(SIG_SETMASK, &none, nullptr);

@@ -28,6 +28,10 @@ double GraceFor(const DaemonOptions& options, const wire::OpenSession& request);
 // process.
 wire::GuestMessage ConnectionOf(const proto::Greeted& greeted);
 
+// Raises the soft RLIMIT_NOFILE, since each waiting `ssirun --direct` takes
+// several fds. SpawnSsid() restores it, for the programs that its children run.
+void RaiseDaemonFileLimit();
+
 // Executes `ssid` (releases.h) in a child, in `role`, and passes it `socket`.
 Result<pid_t> SpawnSsid(const std::string& ssid, const char* role,
                         UniqueFd socket);

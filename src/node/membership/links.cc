@@ -26,7 +26,8 @@ constexpr Nanos kIdle = 60s;
 // Time allowed for the last response to be delivered before closing.
 constexpr Nanos kCloseLinger = 1s;
 // Limit on the actions queued for a connection that is being established.
-constexpr std::size_t kMaxActions = 64;
+// Hundreds of `ssirun --direct` may ask at once.
+constexpr std::size_t kMaxActions = 4096;
 
 }  // namespace
 

@@ -143,6 +143,10 @@ void Peers::Ask(const std::string& node, wire::Request request,
                if (response && response->has_session()) {
                  response->mutable_session()->set_address(AddressOf(node));
                }
+               if (response && response->task_host().has_session()) {
+                 response->mutable_task_host()->mutable_session()->set_address(
+                     AddressOf(node));
+               }
                on_response(std::move(response));
              });
 }

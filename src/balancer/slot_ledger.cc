@@ -1,0 +1,216 @@
+#include "balancer/slot_ledger.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace ssi::balancer {
+
+namespace {
+
+double DominantShare(const Resources& size, const Resources& capacity) {
+  auto share = [](std::uint64_t part, std::uint64_t all) {
+    return all == 0 ? 0 : static_cast<double>(part) / static_cast<double>(all);
+  };
+  return std::max({share(size.cpus, capacity.cpus),
+                   share(size.memory, capacity.memory),
+                   share(size.tasks, capacity.tasks)});
+}
+
+}  // namespace
+
+bool Resources::Covers(const Resources& need) const {
+  return cpus >= need.cpus && memory >= need.memory && tasks >= need.tasks;
+}
+
+void Resources::Subtract(const Resources& need) {
+  cpus -= std::min(cpus, need.cpus);
+  memory -= std::min(memory, need.memory);
+  tasks -= std::min(tasks, need.tasks);
+}
+
+SlotLedger::SlotLedger(const std::vector<unsigned>& cpus)
+    : free_cpus_(cpus.begin(), cpus.end()),
+      cpu_count_(static_cast<unsigned>(free_cpus_.size())) {}
+
+void SlotLedger::SetCapacity(Resources capacity) {
+  capacity_ = capacity;
+  capacity_.cpus = std::min(capacity.cpus, cpu_count_);
+}
+
+SlotLedger::Accounts::iterator SlotLedger::Find(const std::string& batch) {
+  return std::ranges::find(accounts_, batch, &Account::batch);
+}
+
+void SlotLedger::Add(const std::string& batch, unsigned cpus,
+                     std::uint64_t memory) {
+  Account& account = accounts_.emplace_back();
+  account.batch = batch;
+  account.size = {cpus, memory, 1};
+}
+
+void SlotLedger::Remove(const std::string& batch) {
+  if (const auto account = Find(batch); account != accounts_.end()) {
+    for (const auto& [first, slot] : account->held) {
+      free_cpus_.insert(slot.begin(), slot.end());
+    }
+    accounts_.erase(account);
+  }
+}
+
+void SlotLedger::Want(const std::string& batch, unsigned slots) {
+  const auto account = Find(batch);
+  if (account != accounts_.end() &&
+      std::exchange(account->wanted, slots) == 0) {
+    accounts_.splice(accounts_.end(), accounts_, account);
+  }
+}
+
+void SlotLedger::Return(const std::string& batch, unsigned first_cpu) {
+  const auto account = Find(batch);
+  if (account == accounts_.end() || !account->held.contains(first_cpu)) {
+    return;
+  }
+  const Slot& slot = account->held[first_cpu];
+  free_cpus_.insert(slot.begin(), slot.end());
+  account->held.erase(first_cpu);
+  if (account->held.empty()) {
+    accounts_.splice(accounts_.end(), accounts_, account);
+  }
+}
+
+void SlotLedger::StartTurn(const std::string& batch, Nanos at) {
+  if (const auto account = Find(batch); account != accounts_.end()) {
+    account->turn_began = at;
+  }
+}
+
+std::size_t SlotLedger::HeldBy(const std::string& batch) const {
+  const auto account = std::ranges::find(accounts_, batch, &Account::batch);
+  return account == accounts_.end() ? 0 : account->held.size();
+}
+
+Resources SlotLedger::Reserved() const {
+  Resources sum;
+  for (const Account& account : accounts_) {
+    const auto slots = static_cast<unsigned>(account.held.size());
+    sum.cpus += slots * account.size.cpus;
+    sum.memory += slots * account.size.memory;
+    sum.tasks += slots;
+  }
+  return sum;
+}
+
+Resources SlotLedger::Unreserved() const {
+  Resources left = capacity_;
+  left.Subtract(Reserved());
+  return left;
+}
+
+// A batch that is too large for the present capacity holds up nobody.
+bool SlotLedger::IsWaiting(const Account& account) const {
+  return account.held.empty() && account.wanted > 0 &&
+         capacity_.Covers(account.size);
+}
+
+std::vector<SlotLedger::Account*> SlotLedger::Admissible(Resources room) {
+  std::vector<Account*> admissible;
+  bool is_blocked = false;
+  for (Account& account : accounts_) {
+    if (!IsWaiting(account)) {
+      continue;
+    }
+    if (room.Covers(account.size)) {
+      admissible.push_back(&account);
+    } else if (std::exchange(is_blocked, true)) {
+      continue;
+    }
+    room.Subtract(account.size);
+  }
+  return admissible;
+}
+
+void SlotLedger::GiveSlot(Account& account) {
+  const auto end = std::next(free_cpus_.begin(), account.size.cpus);
+  const Slot& slot = account.unreported.emplace_back(free_cpus_.begin(), end);
+  account.held[slot.front()] = slot;
+  free_cpus_.erase(free_cpus_.begin(), end);
+}
+
+void SlotLedger::ComputeQuotas() {
+  Resources room = capacity_;
+  std::multimap<double, Account*> by_share;
+  auto raise_quota = [&](Account& account) {
+    if (account.quota < account.wanted && room.Covers(account.size)) {
+      room.Subtract(account.size);
+      ++account.quota;
+      by_share.emplace(account.quota * DominantShare(account.size, capacity_),
+                       &account);
+    }
+  };
+  for (Account& account : accounts_) {
+    account.quota = 0;
+    if (!account.held.empty()) {
+      raise_quota(account);
+    }
+  }
+  for (Account* account : Admissible(room)) {
+    raise_quota(*account);
+  }
+  while (!by_share.empty()) {
+    Account& smallest = *by_share.begin()->second;
+    by_share.erase(by_share.begin());
+    raise_quota(smallest);
+  }
+}
+
+void SlotLedger::DrainFor(const Account& head, Nanos now) {
+  const bool lacks_only_memory = Unreserved().Covers({head.size.cpus, 0, 1});
+  for (Account& account : accounts_) {
+    if (!account.held.empty() && now - account.turn_began >= kTurn &&
+        (account.size.memory > 0 || !lacks_only_memory)) {
+      account.quota = 0;
+    }
+  }
+}
+
+void SlotLedger::Distribute(Nanos now) {
+  for (Account* account : Admissible(Unreserved())) {
+    GiveSlot(*account);
+    account->turn_began = now;
+  }
+  ComputeQuotas();
+  Resources room = Unreserved();
+  const auto head = std::ranges::find_if(
+      accounts_, [this](const Account& account) { return IsWaiting(account); });
+  if (head == accounts_.end()) {
+    head_.clear();
+  } else if (head_ != head->batch) {
+    head_ = head->batch;
+    head_since_ = now;
+  } else if (now - head_since_ >= kTurn) {
+    DrainFor(*head, now);
+    room.Subtract(head->size);
+  }
+  for (Account& account : accounts_) {
+    while (!account.held.empty() && account.held.size() < account.quota &&
+           room.Covers(account.size)) {
+      room.Subtract(account.size);
+      GiveSlot(account);
+    }
+  }
+}
+
+std::vector<SlotLedger::Grant> SlotLedger::TakeGrants() {
+  std::vector<Grant> grants;
+  for (Account& account : accounts_) {
+    if (account.quota != account.reported_quota ||
+        !account.unreported.empty()) {
+      account.reported_quota = account.quota;
+      grants.push_back({account.batch, std::exchange(account.unreported, {}),
+                        account.quota});
+    }
+  }
+  return grants;
+}
+
+}  // namespace ssi::balancer

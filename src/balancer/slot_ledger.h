@@ -1,0 +1,102 @@
+// Divides a node's CPUs and memory among batches of direct tasks. Pure; the
+// daemon's TaskAdmission reports the demand and passes on the grants.
+#ifndef SSI_BALANCER_SLOT_LEDGER_H_
+#define SSI_BALANCER_SLOT_LEDGER_H_
+
+#include <cstdint>
+#include <list>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/clock.h"
+
+namespace ssi::balancer {
+
+struct Resources {
+  unsigned cpus = 0;
+  std::uint64_t memory = 0;
+  unsigned tasks = 0;
+
+  [[nodiscard]] bool Covers(const Resources& need) const;
+  void Subtract(const Resources& need);  // stops at zero
+};
+
+// A slot is the room for one task. It is never revoked: a batch that holds more
+// than its quota returns slots as its tasks end.
+//
+// Batches without a slot queue for their first. The rest of the node is divided
+// by dominant resource fairness. If the queue does not advance for a turn, all
+// batches in its way get a quota of 0, since any of them may finish a task
+// first.
+//
+// Owner:      TaskAdmission.
+// Threads:    none of its own; a plain value.
+// Invariants: slots do not overlap, and no grant exceeds the capacity.
+class SlotLedger {
+ public:
+  using Slot = std::vector<unsigned>;  // CPU numbers
+  struct Grant {
+    std::string batch;
+    std::vector<Slot> more;
+    unsigned quota = 0;
+  };
+  static constexpr Nanos kTurn = std::chrono::seconds(2);
+
+  explicit SlotLedger(const std::vector<unsigned>& cpus);
+
+  // The initial capacity is zero, as for a closed node.
+  void SetCapacity(Resources capacity);
+  // `cpus`, at least 1, and `memory` are the size of each of the batch's slots.
+  void Add(const std::string& batch, unsigned cpus, std::uint64_t memory);
+  void Remove(const std::string& batch);
+  // `slots` includes those that it holds.
+  void Want(const std::string& batch, unsigned slots);
+  // Ignores a slot that the batch does not hold.
+  void Return(const std::string& batch, unsigned first_cpu);
+  // A batch keeps a quota for one turn, by default from its first slot on.
+  void StartTurn(const std::string& batch, Nanos at);
+
+  // Call after changes, and periodically.
+  void Distribute(Nanos now);
+  // Returns what has changed since the last call.
+  std::vector<Grant> TakeGrants();
+
+  [[nodiscard]] std::size_t HeldBy(const std::string& batch) const;
+  [[nodiscard]] Resources Reserved() const;
+
+ private:
+  struct Account {
+    std::string batch;
+    Resources size;
+    unsigned wanted = 0;
+    std::map<unsigned, Slot> held;  // by first CPU
+    Nanos turn_began{};
+    unsigned quota = 0;
+    unsigned reported_quota = 0;
+    std::vector<Slot> unreported;
+  };
+  using Accounts = std::list<Account>;
+
+  Accounts::iterator Find(const std::string& batch);
+  [[nodiscard]] Resources Unreserved() const;
+  // Returns the waiting batches that fit into `room` without delaying the first
+  // one that does not.
+  std::vector<Account*> Admissible(Resources room);
+  [[nodiscard]] bool IsWaiting(const Account& account) const;
+  void GiveSlot(Account& account);
+  void ComputeQuotas();
+  void DrainFor(const Account& head, Nanos now);
+
+  std::set<unsigned> free_cpus_;
+  unsigned cpu_count_;
+  Resources capacity_;
+  Accounts accounts_;  // in queue order
+  std::string head_;   // the first waiting batch
+  Nanos head_since_{};
+};
+
+}  // namespace ssi::balancer
+
+#endif  // SSI_BALANCER_SLOT_LEDGER_H_

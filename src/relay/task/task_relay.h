@@ -1,0 +1,99 @@
+// Runs one direct task under a relay, so that it can be saved on this node and
+// resumed on another. Used by the task host (src/tasks).
+#ifndef SSI_RELAY_TASK_TASK_RELAY_H_
+#define SSI_RELAY_TASK_TASK_RELAY_H_
+
+#include <sys/types.h>
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/loop.h"
+#include "base/result.h"
+#include "job/whole/checkpoint_options.h"
+
+namespace ssi {
+
+// Owner:   the task host, a single-threaded child subreaper. Destruction kills
+//          the task.
+// Threads: event loop thread only. Hooks run from the loop.
+class TaskRelay {
+ public:
+  // The bytes that the task has read from fd 0 and written to fds 1 and 2.
+  using StreamOffsets = std::array<std::uint64_t, 3>;
+
+  struct Spec {
+    std::vector<std::string> command;  // found in the PATH of `environment`
+    std::vector<std::string> environment;
+    std::vector<unsigned> cpus;  // its affinity; empty: that of the caller
+    // Borrowed during Start(). Pipes, except that fd 0 may be /dev/null. The
+    // last two may be the same.
+    std::array<int, 3> streams{};
+    // The directory is this task's alone, and is created at its first save.
+    // The task resumes from there if it can, and otherwise starts afresh.
+    CheckpointOptions checkpoints;
+    std::string programs;  // for the saved programs of all tasks of the batch
+    // Stay the real ones, even below the task's private /tmp.
+    std::vector<std::string> real_directories;
+  };
+
+  struct End {
+    enum class Kind : std::uint8_t {
+      kExited,
+      kSaved,  // and stopped
+      kUnfit,  // it cannot resume on this node; its image is intact
+      kError,
+    };
+    Kind kind = Kind::kExited;
+    int wait_status = 0;
+    std::string reason;
+  };
+
+  struct Hooks {
+    // The task runs, from these offsets. Its pipes are not served before.
+    std::function<void(const StreamOffsets&)> on_started;
+    // The task is frozen for a checkpoint. The owner empties all three pipes
+    // and makes the output durable. An error fails the checkpoint.
+    std::function<Result<StreamOffsets>()> settle_streams;
+    // The task runs on after settle_streams.
+    std::function<void()> on_thawed;
+    std::function<void(unsigned number)> on_checkpoint;
+    // For the user: that it cannot be saved, or why it starts afresh.
+    std::function<void(const std::string&)> on_notice;
+    // Once and last, when no process of the task is left.
+    std::function<void(const End&)> on_ended;
+  };
+
+  // Returns why this node cannot save tasks at all, if so.
+  static Status CheckSupport();
+
+  // The task inherits the working directory, umask and limits.
+  static Result<std::unique_ptr<TaskRelay>> Start(Loop& loop, const Spec& spec,
+                                                  Hooks hooks);
+
+  virtual ~TaskRelay() = default;
+
+  // The task runs on. `done` gets the checkpoint's number, unless on_ended
+  // comes first.
+  virtual void Checkpoint(
+      std::function<void(const Result<unsigned>&)> done) = 0;
+  // Either on_ended follows, or `failed` does and the task runs on.
+  virtual void SaveAndStop(std::function<void(const Error&)> failed) = 0;
+
+  // Returns the task's own processes by the node's pids, its command first.
+  [[nodiscard]] virtual std::vector<pid_t> Processes() const = 0;
+  // Kills the task, even while it is being saved or restored.
+  virtual void Kill() = 0;
+
+  // The owner reaps all its children, and reports the end of this one.
+  [[nodiscard]] virtual pid_t child() const = 0;
+  virtual void OnChildExited(int wait_status) = 0;
+};
+
+}  // namespace ssi
+
+#endif  // SSI_RELAY_TASK_TASK_RELAY_H_
