@@ -62,7 +62,9 @@ ssi_program(ssirun SMALL SOURCES
   process/procfs/status_text.cc process/procfs/threads.cc
   proto/find_daemon.cc
   DEPS ssi_static)
-ssi_program(ssi-job SOURCES ssirun_checkpoints.cc ssirun_warnings.cc
+ssi_program(ssi-job
+  SOURCES ssirun_attempts.cc ssirun_batch.cc ssirun_checkpoints.cc
+          ssirun_warnings.cc
   DEPS ssi::relay ssi::batch)
 add_dependencies(ssirun ssi-job)   # ssirun executes ssi-job
 ssi_program(ssictl

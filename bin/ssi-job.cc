@@ -10,7 +10,6 @@
 #include <cstdio>
 #include <cstring>
 #include <optional>
-#include <set>
 #include <sstream>
 #include <string>
 #include <vector>
@@ -36,6 +35,8 @@
 #include "job/stats.h"
 #include "libssi/ssi.h"
 #include "relay/run_relay.h"
+#include "ssirun_attempts.h"
+#include "ssirun_batch.h"
 #include "ssirun_checkpoints.h"
 #include "ssirun_warnings.h"
 
@@ -54,9 +55,7 @@ struct CommandLine {
   pid_t adopt = 0;
   bool beside = false;
   ssi::CheckpointFlags checkpoints;
-  ssi::batch::Options batch;
-  std::set<const CLI::Option*> batch_options;
-  bool is_batch = false;
+  ssi::BatchFlags batch;
 };
 
 // Adds the options that give hints to the balancer.
@@ -88,27 +87,6 @@ void AddBalancing(CLI::App& app, CommandLine& line) {
   best->excludes("--on");
 }
 
-// Adds the options of batch mode, in which CMD is a file of command lines.
-void AddBatchOptions(CLI::App& app, CommandLine& line) {
-  line.batch_options = {
-      app.add_option("-S,--jobs", line.batch.most,
-                     "Run each line of FILE (- for standard input) as a job, N "
-                     "at a time")
-          ->type_name("N")
-          ->check(CLI::Range(std::size_t{1}, std::size_t{100'000})),
-      app.add_flag("-q,--queue", line.batch.fill,
-                   "Run each line of FILE as a job, one for each CPU in the "
-                   "cluster at a time"),
-      app.add_option("--failed", line.batch.failed,
-                     "Write failed and unstarted lines here (default: the task "
-                     "file's name plus .failed)")
-          ->type_name("FILE"),
-      app.add_flag("!--no-group", line.batch.group,
-                   "Print output as it comes, not when each job ends"),
-      app.add_flag("--progress", line.batch.progress,
-                   "Show progress even if standard error is not a terminal")};
-}
-
 // Must follow the other options: --adopt excludes those that start a CMD.
 void AddAdopting(CLI::App& app, CommandLine& line) {
   auto* adopt =
@@ -118,9 +96,9 @@ void AddAdopting(CLI::App& app, CommandLine& line) {
              "with exec, in the shell that started PID; you get a new shell")
           ->type_name("PID")
           ->check(CLI::PositiveNumber);
-  for (const char* other :
-       {"--on", "--home", "--best", "--explain", "--stats", "--checkpoint",
-        "--restart", "--engine", "--jobs", "--queue"}) {
+  for (const char* other : {"--on", "--home", "--best", "--explain", "--stats",
+                            "--checkpoint", "--restart", "--engine", "--jobs",
+                            "--queue", "--retries", "--timeout", "--joblog"}) {
     adopt->excludes(other);
   }
   app.add_flag("--beside", line.beside, "As ssid starts it")
@@ -175,7 +153,7 @@ void AddOptions(CLI::App& app, CommandLine& line) {
   app.add_flag("-v,--verbose", line.job.verbose,
                "Report each migration and its reason on stderr");
   app.add_flag("--debug", line.job.debug, "Say everything")->group("");
-  AddBatchOptions(app, line);
+  ssi::AddBatchOptions(app, line.batch);
   AddAdopting(app, line);
   app.add_option("CMD", line.job.command, "Command and its arguments")
       ->required();
@@ -184,28 +162,9 @@ void AddOptions(CLI::App& app, CommandLine& line) {
   app.set_version_flag("--version", ssi::VersionLine("ssirun"));
   app.footer(
       "Exit status: that of CMD; 128+N if signal N killed it (ssirun dies of "
-      "the same signal); 125 if ssirun fails or a node that ran CMD is lost; "
+      "the same signal); 124 after --timeout; 125 if ssirun fails or a node "
+      "that ran CMD is lost; "
       "126 if CMD cannot be executed; 127 if it is not found.");
-}
-
-// Returns the given options without the batch options. Each job of a batch is
-// an ssirun with these options.
-std::vector<std::string> OptionsOfJobs(const CLI::App& app,
-                                       const CommandLine& line) {
-  const auto ineffective = ssi::IneffectiveOptions(app);  // reported once
-  std::vector<std::string> words;
-  for (const auto* option : app.get_options()) {
-    if (option->get_positional() || line.batch_options.contains(option) ||
-        ineffective.contains(option->get_name())) {
-      continue;
-    }
-    const std::string name = "--" + option->get_lnames().at(0);
-    for (const auto& value : option->results()) {
-      const bool is_flag = option->get_items_expected_max() == 0;
-      words.push_back(is_flag ? name : name + "=" + value);
-    }
-  }
-  return words;
 }
 
 // Whether the value of the last option in `word` is the next word: as in
@@ -266,22 +225,13 @@ int Complain(const std::string& what) {
 }
 
 std::optional<int> ResolveBatchOptions(CommandLine& line) {
-  ssi::batch::Options& batch = line.batch;
-  line.is_batch = batch.most > 0 || batch.fill;
-  if (!line.is_batch) {
-    bool for_batch = !batch.failed.empty() || !batch.group || batch.progress;
-    return for_batch
-               ? std::optional(Complain(
-                     "--failed, --no-group and --progress are for -S and -q"))
-               : std::nullopt;
+  if (auto wrong = ssi::ResolveBatchOptions(line.batch, line.job.command)) {
+    return Complain(*wrong);
   }
-  if (line.job.command.size() != 1) {
-    return Complain("-S and -q take one file, whose lines are run");
-  }
-  if (!line.stats_file.empty()) {
+  if (line.batch.has_file() && !line.stats_file.empty()) {
     return Complain("--stats is for one CMD, not for the lines of a file");
   }
-  batch.file = line.job.command[0];
+  ssi::batch::Options& batch = line.batch.options;
   batch.on = line.job.on;
   batch.home = line.home || line.explain;
   batch.plain = line.home;
@@ -295,12 +245,18 @@ std::optional<int> ResolveSaveOptions(CommandLine& line) {
   }
   line.job.checkpoints = line.checkpoints.options;
   line.job.moves_whole = line.checkpoints.engine == "criu";
-  if (line.is_batch && line.job.moves_whole) {
+  if (line.batch.has_file() && line.job.moves_whole) {
     return Complain(
         "--engine criu is for one CMD, not for the lines of a file");
   }
-  if (line.is_batch && !line.job.checkpoints.directory.empty()) {
+  if (line.batch.has_file() && !line.job.checkpoints.directory.empty()) {
     return Complain("--checkpoint is for one CMD, not for the lines of a file");
+  }
+  if (!line.batch.is_batch() && line.batch.options.retries > 0 &&
+      !line.job.checkpoints.directory.empty()) {
+    return Complain(
+        "--retries starts CMD from the beginning; a job with checkpoints "
+        "survives a lost node with --on-loss restart");
   }
   return std::nullopt;
 }
@@ -387,12 +343,12 @@ void WriteStatsOfKilled(const ssi::JobOptions& options) {
 // True if no option requires a job separate from the enclosing one.
 bool NeedsNoOwnJob(const CommandLine& line) {
   const ssi::JobOptions& job = line.job;
-  return !line.is_batch && !line.explain && line.stats_file.empty() &&
-         !job.moves_whole && job.checkpoints.directory.empty() &&
-         !job.home_clock && job.shared.empty() &&
-         job.static_directories.empty() && job.in_place && job.share_files &&
-         job.lease_files && job.write_behind && !job.best && job.near.empty() &&
-         job.memory == 0 && job.bound.empty() && !job.verbose && !job.debug;
+  return !line.explain && line.stats_file.empty() && !job.moves_whole &&
+         job.checkpoints.directory.empty() && !job.home_clock &&
+         job.shared.empty() && job.static_directories.empty() && job.in_place &&
+         job.share_files && job.lease_files && job.write_behind && !job.best &&
+         job.near.empty() && job.memory == 0 && job.bound.empty() &&
+         !job.verbose && !job.debug;
 }
 
 // Executes CMD as part of the enclosing job, if any. Returns an exit status if
@@ -412,6 +368,16 @@ std::optional<int> JoinOuterJob(const CommandLine& line) {
   return ssi::ExecuteHere(command.data());
 }
 
+// Runs the lines of a file, or the attempts at a command.
+int RunJobs(const CLI::App& app, ssi::BatchFlags& flags) {
+  flags.options.job_options = ssi::OptionsOfJobs(app, flags);
+  if (flags.is_batch()) {
+    return ssi::batch::Run(flags.options);
+  }
+  const auto status = ssi::RunAttempts(flags.options);
+  return status ? *status : Complain(status.error().message);
+}
+
 ssi::HelpPage Help() {
   return {
       .usage =
@@ -425,7 +391,8 @@ ssi::HelpPage Help() {
                   {"--best", "--near", "--mem", "--cpu-bound", "--io-bound",
                    "--home", "--engine"}},
                  {"Task files",
-                  {"--jobs", "--failed", "--no-group", "--progress"}},
+                  {"--jobs", "--resume", "--retries", "--timeout", "--joblog",
+                   "--failed", "--no-group", "--progress"}},
                  {"Checkpoints",
                   {"--every", "--keep", "--save", "--save-limit", "--on-loss",
                    "--replicas", "--rollback", "--as-is", "--new-input"}},
@@ -466,9 +433,8 @@ int main(int argc, char** argv) {
   if (line.home) {
     ssi::MarkAsKeptHome();
   }
-  if (line.is_batch) {
-    line.batch.job_options = OptionsOfJobs(app, line);
-    return ssi::batch::Run(line.batch);
+  if (line.batch.is_batch() || line.batch.has_attempts()) {
+    return RunJobs(app, line.batch);
   }
   if (auto ends = JoinOuterJob(line)) {
     return *ends;

@@ -38,6 +38,10 @@ std::optional<Nanos> ParsePeriod(std::string_view text) {
       std::chrono::duration<double>(number * unit));
 }
 
+std::string CheckPeriod(const std::string& text) {
+  return ParsePeriod(text) ? "" : text + " is not a duration (like 10m)";
+}
+
 void AddCheckpointOptions(CLI::App& app, CheckpointFlags& line) {
   auto* checkpoint = app.add_option("--checkpoint", line.options.directory,
                                     "Save checkpoints of the job in DIR")
@@ -46,9 +50,7 @@ void AddCheckpointOptions(CLI::App& app, CheckpointFlags& line) {
                  "Checkpoint interval, like 30m or 2h (default 10m); 0: only "
                  "on `ssictl checkpoint`")
       ->type_name("TIME")
-      ->check([](const std::string& text) {
-        return ParsePeriod(text) ? "" : text + " is not a duration (like 10m)";
-      });
+      ->check(CheckPeriod);
   app.add_option("--keep", line.options.keep,
                  "Number of checkpoints to keep (default 3)")
       ->type_name("N")

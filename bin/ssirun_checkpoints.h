@@ -33,6 +33,8 @@ std::optional<std::string> ResolveCheckpointOptions(CheckpointFlags& line,
 
 // Parses "90", "30s", "10m", "1.5h" or "1d". Zero is valid.
 std::optional<Nanos> ParsePeriod(std::string_view text);
+// CLI11 validator. Returns an empty string if `text` is valid.
+std::string CheckPeriod(const std::string& text);
 
 }  // namespace ssi
 

@@ -76,7 +76,7 @@ std::map<std::string, std::string> IneffectiveOptions(const CLI::App& app) {
   }
   // Usually an unset variable in a script.
   for (const char* name : {"--on", "--near", "--stats", "--checkpoint",
-                           "--restart", "--failed", "--assume"}) {
+                           "--restart", "--failed", "--joblog", "--assume"}) {
     if (app.count(name) > 0 && !has(name)) {
       found[name] = "with an empty value";
     }

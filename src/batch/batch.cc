@@ -1,35 +1,23 @@
 #include "batch/batch.h"
 
-#include <fcntl.h>
 #include <signal.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdio>
 #include <cstring>
-#include <set>
 
-#include "base/clock.h"
-#include "base/cpus.h"
 #include "base/exit_status.h"
 #include "base/fd_reserve.h"
 #include "base/loop.h"
-#include "base/paths.h"
-#include "base/text_format.h"
-#include "base/utf8.h"
-#include "batch/failed_lines.h"
+#include "batch/ledger.h"
 #include "batch/line_source.h"
+#include "batch/local_executor.h"
+#include "batch/outcome.h"
 #include "batch/output_collector.h"
-#include "batch/queue.h"
-#include "batch/running_jobs.h"
+#include "batch/progress.h"
 #include "batch/script.h"
-#include "batch/slots.h"
-#include "batch/start_job.h"
-#include "batch/status_line.h"
-#include "proto/control_link.h"
+#include "batch/user_signals.h"
 
 namespace ssi::batch {
 
@@ -37,441 +25,358 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr int kMaxFailureCount = 100;
-constexpr std::size_t kMaxLinesListed = 20;  // unrecorded lines to print
+constexpr std::size_t kMaxFailureCount = 100;
 constexpr Nanos kTick = 500ms;
-constexpr Nanos kAnswerLimit = 3s;
 // Time that a job gets to save its state and exit before it is killed.
 constexpr Nanos kKillTimeout = 30s;
-// Signals within this time count as one request: timeout(1) sends each signal
-// both to its child and to the process group.
-constexpr Nanos kSignalDebounce = 300ms;
 
-void Complain(const std::string& what) {
-  (void)std::fprintf(stderr, "ssirun: %s\n", what.c_str());
-}
-
-bool IsIgnored(int signal) {
-  struct sigaction action {};
-  return ::sigaction(signal, nullptr, &action) == 0 &&
-         action.sa_handler == SIG_IGN;
-}
-
-[[noreturn]] void DieBy(int signal) {
-  (void)::signal(signal, SIG_DFL);
-  (void)::raise(signal);
-  sigset_t set;
-  sigemptyset(&set);
-  sigaddset(&set, signal);
-  ::sigprocmask(SIG_UNBLOCK, &set, nullptr);
-  constexpr int kBySignal = 128;
-  ::_exit(kBySignal + signal);
-}
-
+// Connects the input, the executor, the output and the ledger.
+//
 // Owner:   Run().
 // Threads: event loop thread only.
-class Batch {
+class Batch final : public Executor::Client {
  public:
   Batch(Loop& loop, const Options& options, const Caller& caller);
-  Status Start();
-  // Returns the exit status. Call after the event loop has stopped.
-  int Finish();
+  // Returns the wait status for this process.
+  int RunToEnd();
+
+  [[nodiscard]] std::size_t Startable() const override;
+  std::optional<Task> Take() override;
+  std::optional<Task> Reclaim(std::uint64_t id, std::uint32_t attempt) override;
+  void PutBack(std::uint64_t id) override;
+  void OnEnded(std::uint64_t id, TaskResult result) override;
+  void Say(const std::string& text) override {
+    progress_.line().Say("ssirun: " + text);
+  }
+  void OnFailure(const Error& error) override;
+  void OnIdle() override { AdvanceSoon(); }
+  [[nodiscard]] const std::string& run_directory() const override {
+    return ledger_.run_directory();
+  }
+  Status SetRunDirectory(const std::string& path) override {
+    ledger_.SetRunDirectory(path);
+    return {};
+  }
 
  private:
-  OutputCollector::Hooks PrintingHooks();
-  void OnLine(std::string line);
+  [[nodiscard]] bool single() const { return !options_.command.empty(); }
+  [[nodiscard]] bool recovering() const {
+    return recovery_ && active_ == recovery_.get();
+  }
+  OutputCollector::Hooks OutputHooks();
+  UserSignals::Hooks SignalHooks();
+  Status Open();
+  void ChooseExecutor();
   void Tick();
-  void OnNodes(const Result<wire::Response>& response);
-  void ReportProgress();
-  [[nodiscard]] std::size_t MaxParallel() const;
-  void StartMore();
-  Result<pid_t> StartOne(const std::string& line, RunningJob& running);
-  void OnSignal(const signalfd_siginfo& info);
-  void Reap();
-  void ReapEnded();
-  void OnEnded(RunningJob running, int wait_status);
-  void Keep(const std::string& line);
+  void PollNodes();
+  void AdvanceSoon();
+  void Advance();
+  [[nodiscard]] std::string MessageFor(const Task& task,
+                                       const TaskResult& result) const;
+  void OnPrinted(const Task& task, TaskResult& result, const JobOutput& output);
+  void NoteFailure(const std::string& text);
   void Stop(int signal);
-  void GiveUp();
-  void Suspend();
-  void ShowStatus();
-  void StopIfFinished();
+  void Cancel(int signal);
+  int Finish();
 
   Loop& loop_;
   const Options& options_;
-  const Caller& caller_;
-  SystemClock clock_;
-  Nanos began_;
-  std::string shell_ = ShellForLines();
-  std::set<int> ignored_;
-  std::unique_ptr<SignalSource> signals_;
-  std::unique_ptr<LineSource> source_;
-  FailedLines failed_;
   Queue queue_;
-  RunningJobs running_;
-  StatusLine status_;
-  OutputCollector printing_;
-  proto::ControlLink link_;
+  Ledger ledger_;
+  Progress progress_;
+  OutputCollector output_;
+  UserSignals signals_;
+  std::unique_ptr<LineSource> source_;
+  Later later_;
   Timer tick_;
+  Timer retry_timer_;
   Timer kill_timer_;
-  bool asked_ = false;      // a request to the daemon is pending
-  double began_real_;       // seconds since the epoch
-  bool begun_ = false;      // jobs may be started
-  bool no_daemon_ = false;  // jobs run without ssi
-  std::size_t slots_;
-  int stopped_by_ = 0;  // the signal that aborted the batch
-  Nanos stopped_at_{};
-  std::size_t not_run_ = 0;
-  std::size_t not_kept_ = 0;   // lines that failed_ had no room for
-  std::size_t unprinted_ = 0;  // successful jobs with lost output
-  std::string failure_;        // error of the batch itself
+  bool advance_pending_ = false;
+  int stopped_by_ = 0;                 // the signal that aborted the batch
+  std::string failure_;                // error of the batch itself
+  std::optional<int> command_status_;  // of a single command
+  Executor* active_ = nullptr;         // the one that has started last
+  std::unique_ptr<Executor> recovery_;
+  std::unique_ptr<Executor> executor_;
 };
 
 Batch::Batch(Loop& loop, const Options& options, const Caller& caller)
     : loop_(loop),
       options_(options),
-      caller_(caller),
-      began_(clock_.Boot()),
-      status_(options.progress ? StatusLine::Shown::kAlways
-              : options.group  ? StatusLine::Shown::kOnTerminal
-                               : StatusLine::Shown::kNever),
-      printing_(loop, PrintingHooks()),
-      link_(loop, ControlSocketPaths()),
+      ledger_(options, queue_, std::bind_front(&Batch::Say, this),
+              std::bind_front(&Batch::NoteFailure, this)),
+      progress_(loop, options, queue_, ledger_),
+      output_(loop, OutputHooks()),
+      later_(loop),
       tick_(loop),
-      kill_timer_(loop),
-      began_real_(InSeconds(clock_.Real())),
-      slots_(AllowedCpus().size()) {}
-
-OutputCollector::Hooks Batch::PrintingHooks() {
-  return {[this](bool ends_line) { status_.EraseLine(ends_line); },
-          [this] {
-            ShowStatus();
-            StopIfFinished();
-          },
-          [this](int error) {
-            if (error != EPIPE) {
-              failure_ = fmt::format("cannot write the output: {}",
-                                     std::strerror(error));
-            }
-            if (stopped_by_ == 0) {
-              Stop(SIGPIPE);
-            }
-          },
-          [this](const std::string& line) {
-            ++unprinted_;
-            Keep(line);
-            if (stopped_by_ == 0 && failure_.empty()) {
-              failure_ = "cannot read back the output of a job";
-            }
-          },
-          [this](const std::string& text) {
-            status_.Say(text);
-          }};
+      retry_timer_(loop),
+      kill_timer_(loop) {
+  if (!options.executor) {
+    executor_ = MakeLocalExecutor(loop, *this, options, caller, output_);
+  }
 }
 
-// ---- starting ---------------------------------------------------------------
+OutputCollector::Hooks Batch::OutputHooks() {
+  return {[this](bool ends_line) { progress_.line().EraseLine(ends_line); },
+          [this] { AdvanceSoon(); },
+          [this](int error) {
+            if (error != EPIPE) {
+              NoteFailure(fmt::format("cannot write the output: {}",
+                                      std::strerror(error)));
+            }
+            Stop(SIGPIPE);
+          },
+          std::bind_front(&Batch::Say, this)};
+}
 
-Status Batch::Start() {
-  for (int signal : {SIGINT, SIGTERM, SIGHUP, SIGTSTP}) {
-    if (IsIgnored(signal)) {
-      ignored_.insert(signal);  // nohup, or the background of a script
-    }
+UserSignals::Hooks Batch::SignalHooks() {
+  return {
+      [this](int signal) { stopped_by_ == 0 ? Stop(signal) : Cancel(SIGKILL); },
+      [this](int signal) {
+        progress_.line().EraseLine(true);
+        if (active_ != nullptr) {
+          active_->Signal(signal);
+        }
+      },
+      [this](int signal) {
+        // It would kill the shell of each line.
+        if (active_ != nullptr && single()) {
+          active_->Signal(signal);
+        }
+      }};
+}
+
+int Batch::RunToEnd() {
+  if (auto opened = Open(); !opened) {
+    Say(opened.error().message);
+    return W_EXITCODE(kOwnFailure, 0);
   }
-  SSI_ASSIGN(
-      signals_,
-      SignalSource::Make(
-          loop_, {SIGCHLD, SIGINT, SIGTERM, SIGHUP, SIGTSTP, SIGUSR1, SIGUSR2},
-          [this](const signalfd_siginfo& info) { OnSignal(info); }));
-  SSI_ASSIGN(source_, LineSource::Open(loop_, options_.file));
-  std::string failed = options_.failed;
-  if (failed.empty() && source_->is_file() && options_.file != "-") {
-    failed = options_.file + ".failed";
-  }
-  if (!failed.empty()) {
-    SSI_ASSIGN(failed_, OpenForUser(failed, options_.file));
-  }
-  source_->Begin({[this](std::string line) { OnLine(std::move(line)); },
-                  [this] {
-                    queue_.Complete();
-                    StopIfFinished();
-                  },
-                  [this](const Error& error) {
-                    failure_ = error.message;
-                    Stop(SIGTERM);
-                  }});
   Tick();
+  loop_.run();
+  return Finish();
+}
+
+Status Batch::Open() {
+  SSI_TRY(signals_.Listen(loop_, SignalHooks()));
+  if (single()) {
+    return ledger_.OpenForCommand();
+  }
+  SSI_TRY(ledger_.PrepareTaskFile());
+  SSI_ASSIGN(source_, LineSource::Open(loop_, options_.file));
+  SSI_TRY(ledger_.OpenForLines(source_->is_file()));
+  source_->Begin({[this](std::string line) {
+                    ledger_.AddLine(std::move(line));
+                    AdvanceSoon();
+                  },
+                  [this] {
+                    ledger_.EndInput();
+                    AdvanceSoon();
+                  },
+                  std::bind_front(&Batch::OnFailure, this)});
   return {};
 }
 
-void Batch::OnLine(std::string line) {
-  queue_.Add(std::move(line));
-  if (stopped_by_ != 0) {
-    GiveUp();
-  } else {
-    StartMore();
+void Batch::ChooseExecutor() {
+  const bool takes_over = active_ == nullptr && !run_directory().empty();
+  // Earlier tasks can be reclaimed only when all lines are known.
+  if (stopped_by_ != 0 || (takes_over && !queue_.counts().complete) ||
+      (active_ != nullptr && !(recovering() && recovery_->Idle()))) {
+    return;
   }
+  if (options_.executor) {
+    executor_ = options_.executor(loop_, *this);
+  } else if (takes_over && options_.recovery) {
+    recovery_ = options_.recovery(loop_, *this);
+  }
+  active_ = takes_over && recovery_ ? recovery_.get() : executor_.get();
+  if (auto started = active_->Start(); !started) {
+    active_ = nullptr;
+    OnFailure(started.error());
+  }
+  PollNodes();
+  AdvanceSoon();
 }
 
-// Polls the daemon for the cluster's current capacity.
 void Batch::Tick() {
-  tick_.Start(kTick, [this] {
-    // Start anyway if the daemon does not reply.
-    begun_ = begun_ || clock_.Boot() - began_ > kAnswerLimit;
-    Tick();
-  });
-  if (status_.terminal()) {
-    ShowStatus();
+  tick_.Start(kTick, [this] { Tick(); });
+  ledger_.Tick();
+  output_.TryAgain();
+  PollNodes();
+  AdvanceSoon();
+}
+
+void Batch::PollNodes() {
+  if (active_ == nullptr || (options_.home && !recovering())) {
+    return;
   }
-  running_.ForEach([](const RunningJob& running) {
-    if (running.printed) {
-      running.printed->TryAgain();
+  progress_.AskForNodes([this](const Result<wire::NodesResponse>& nodes) {
+    if (active_ != nullptr) {
+      active_->OnNodes(nodes);
+      if (nodes) {
+        progress_.ReportToDaemon(*active_);
+      }
+      AdvanceSoon();
     }
   });
-  StopIfFinished();
-  if (options_.home) {
-    begun_ = true;
-  } else if (!asked_) {
-    asked_ = true;
-    wire::Request request;
-    request.mutable_nodes();
-    link_.Ask(std::move(request), [this](const Result<wire::Response>& answer) {
-      OnNodes(answer);
+}
+
+// Executors call in from their own methods, and must not be called back there.
+void Batch::AdvanceSoon() {
+  if (!std::exchange(advance_pending_, true)) {
+    later_.Call([this] {
+      advance_pending_ = false;
+      Advance();
     });
   }
-  StartMore();
 }
 
-// Reports progress for `ssictl jobs`. The reply is ignored.
-void Batch::ReportProgress() {
-  const Counts counts = queue_.counts();
-  wire::Request request;
-  auto& status = *request.mutable_batch();
-  status.set_pid(::getpid());
-  status.set_name(ValidUtf8(options_.file));
-  status.set_started_at(began_real_);
-  status.set_lines(counts.all());
-  status.set_all_known(counts.complete);
-  status.set_running(counts.running);
-  status.set_done(counts.done);
-  status.set_failed(counts.failed);
-  link_.Ask(std::move(request), [](const auto& /*response*/) {});
-}
-
-void Batch::OnNodes(const Result<wire::Response>& response) {
-  asked_ = false;
-  if (response) {
-    ReportProgress();
-    slots_ = SlotsOf(response->nodes(), options_.on);
-    no_daemon_ = false;
-  } else if (!options_.on.empty()) {
-    if (!begun_) {
-      failure_ = response.error().message;
-      loop_.stop();
-      return;
-    }
-  } else if (!std::exchange(no_daemon_, true)) {
-    status_.Say("ssirun: " + response.error().message +
-                "; the lines run at home");
-    slots_ = AllowedCpus().size();
+void Batch::Advance() {
+  ledger_.Flush();
+  if (const auto pause = queue_.Wake(SystemClock().Boot())) {
+    retry_timer_.Start(*pause, [this] { AdvanceSoon(); });
   }
-  begun_ = true;
-  StartMore();
-}
-
-std::size_t Batch::MaxParallel() const {
-  if (options_.most == 0) {
-    return slots_;
-  }
-  return options_.fill ? std::min(options_.most, slots_) : options_.most;
-}
-
-void Batch::StartMore() {
-  while (begun_ && stopped_by_ == 0) {
-    auto job = queue_.Start(MaxParallel(), clock_.Boot());
-    if (!job) {
-      return;
-    }
-    RunningJob running{job->id, UniqueFd(), nullptr};
-    auto pid = StartOne(job->line, running);
-    if (pid) {
-      running_.Add(*pid, std::move(running));
-      continue;
-    }
-    queue_.PutBack(job->id);
-    if (running_.empty()) {
-      failure_ = pid.error().message;
-      Stop(SIGTERM);
-    }
-    return;  // retry when another job has exited
-  }
-}
-
-Result<pid_t> Batch::StartOne(const std::string& line, RunningJob& running) {
-  std::vector<std::string> arguments;
-  // Without a daemon, each ssirun would repeat the warning.
-  if (!options_.plain && !no_daemon_) {
-    arguments.emplace_back("ssirun");
-    arguments.insert(arguments.end(), options_.job_options.begin(),
-                     options_.job_options.end());
-  }
-  SSI_ASSIGN(std::string script, ScriptFor(line, running.long_line));
-  arguments.insert(arguments.end(), {shell_, "-c", script});
-  UniqueFd out;
-  UniqueFd error;
-  if (options_.group) {
-    SSI_ASSIGN(running.printed, printing_.Begin(out, error));
-  }
-  return StartJob(arguments, caller_, out.valid() ? out.get() : 1,
-                  error.valid() ? error.get() : 2);
-}
-
-// ---- ending -----------------------------------------------------------------
-
-void Batch::OnSignal(const signalfd_siginfo& info) {
-  auto signal = static_cast<int>(info.ssi_signo);
-  if (signal == SIGCHLD) {
-    Reap();
-  } else if (ignored_.contains(signal) || signal == SIGUSR1 ||
-             signal == SIGUSR2) {
-    return;  // if forwarded, it would kill each line's shell
-  } else if (signal == SIGTSTP) {
-    Suspend();
-  } else {
-    Stop(signal);
-  }
-}
-
-void Batch::Reap() {
-  ReapEnded();
-  StartMore();
-  ShowStatus();
-  StopIfFinished();
-}
-
-void Batch::ReapEnded() {
-  int status = 0;
-  for (pid_t pid = 0; (pid = ::waitpid(-1, &status, WNOHANG)) > 0;) {
-    if (auto running = running_.End(pid)) {
-      OnEnded(*std::move(running), status);
+  ChooseExecutor();
+  if (active_ != nullptr) {
+    active_->StartMore();
+    if (output_.empty()) {
+      progress_.Show(*active_);
     }
   }
-}
-
-// A job that was asked to terminate counts as failed, whatever its exit status.
-void Batch::OnEnded(RunningJob running, int wait_status) {
-  const bool well = WIFEXITED(wait_status) && WEXITSTATUS(wait_status) == 0 &&
-                    !running.terminating;
-  std::string line = queue_.End(running.id, well, clock_.Boot());
-  std::string message;
-  if (!well) {
-    if (!running.terminating) {
-      Keep(line);
-    }
-    message = fmt::format("ssirun: {}: {}",
-                          ExitStatusText(wait_status, running.terminating),
-                          Shortened(line));
-  }
-  if (running.printed) {
-    printing_.End(running.printed, std::move(line), well ? "" : message + "\n");
-  } else if (!well) {
-    status_.Say(message);
-  }
-}
-
-void Batch::Keep(const std::string& line) {
-  auto kept = failed_.Add(line);
-  if (kept) {
-    return;
-  }
-  if (failure_.empty()) {
-    failure_ = kept.error().WithContext(failed_.path()).message;
-  }
-  if (++not_kept_ <= kMaxLinesListed) {
-    status_.Say(
-        fmt::format("ssirun: not in {}: {}", failed_.path(), Shortened(line)));
-  }
-}
-
-// The first call asks the jobs to terminate, the second kills them. Their lines
-// are recorded as failed at once, because this process may be killed next.
-void Batch::Stop(int signal) {
-  const Nanos now = clock_.Boot();
-  if (stopped_by_ != 0) {
-    if (now - stopped_at_ > kSignalDebounce) {
-      running_.Signal(SIGKILL);
-    }
-    return;
-  }
-  stopped_by_ = signal;
-  stopped_at_ = now;
-  source_->Stop();
-  queue_.Complete();
-  ReapEnded();
-  running_.TerminateAll(
-      signal == SIGPIPE ? SIGTERM : signal,
-      [this](const RunningJob& job) { Keep(queue_.LineOf(job.id)); });
-  GiveUp();
-  kill_timer_.Start(kKillTimeout, [this] { running_.Signal(SIGKILL); });
-  StopIfFinished();
-}
-
-void Batch::GiveUp() {
-  for (const auto& line : queue_.GiveUp()) {
-    Keep(line);
-    if (++not_run_ <= kMaxLinesListed && failed_.path().empty()) {
-      status_.Say("ssirun: not run: " + Shortened(line));
-    }
-  }
-}
-
-// Handles Ctrl-Z. The jobs are not in the terminal's foreground process group.
-void Batch::Suspend() {
-  running_.Signal(SIGSTOP);
-  status_.EraseLine(true);
-  sigset_t set;
-  sigemptyset(&set);
-  sigaddset(&set, SIGTSTP);
-  (void)::raise(SIGTSTP);
-  ::sigprocmask(SIG_UNBLOCK, &set, nullptr);  // stops here
-  ::sigprocmask(SIG_BLOCK, &set, nullptr);
-  running_.Signal(SIGCONT);
-}
-
-void Batch::ShowStatus() {
-  if (!status_.shown() || !printing_.empty() || !begun_) {
-    return;
-  }
-  status_.Show(StatusText(queue_.counts(),
-                          queue_.TimeLeft(MaxParallel(), clock_.Boot()),
-                          status_.width()));
-}
-
-void Batch::StopIfFinished() {
-  if (queue_.Over() && !running_.AnyGroupAlive() && printing_.Over()) {
+  const bool over =
+      active_ != nullptr ? queue_.Over() && active_->Idle() : stopped_by_ != 0;
+  if (over && output_.Over()) {
     loop_.stop();
   }
 }
 
-int Batch::Finish() {
-  printing_.DetachPipes();
-  auto counts = queue_.counts();
-  counts.done -= unprinted_;
-  counts.failed += unprinted_;
-  std::size_t bad = counts.failed + not_run_;
-  if ((status_.shown() && begun_) || bad > 0) {
-    status_.Say(SummaryText(counts, not_run_, clock_.Boot() - began_) +
-                FailedFileText(failed_.path(), bad - not_kept_));
+std::size_t Batch::Startable() const {
+  return output_.IsBehind() || recovering()
+             ? 0
+             : queue_.Startable(options_.limit());
+}
+
+std::optional<Task> Batch::Take() {
+  ledger_.Flush();
+  return Startable() > 0 ? queue_.Start(options_.limit(), SystemClock().Boot())
+                         : std::nullopt;
+}
+
+std::optional<Task> Batch::Reclaim(std::uint64_t id, std::uint32_t attempt) {
+  return ledger_.IsFromEarlierRun(id)
+             ? queue_.Reclaim(id, attempt, SystemClock().Boot())
+             : std::nullopt;
+}
+
+// The line is not offered again at once: an executor that cannot start it would
+// spin.
+void Batch::PutBack(std::uint64_t id) {
+  queue_.PutBack(id);
+  if (queue_.given_up() || recovering()) {
+    AdvanceSoon();
   }
-  if (!failure_.empty()) {
-    Complain(failure_);
-    return kOwnFailure;
+}
+
+std::string Batch::MessageFor(const Task& task,
+                              const TaskResult& result) const {
+  const bool retry = ledger_.WillRetry(task.id, result);
+  const bool own_status = result.outcome == TaskResult::Outcome::kError ||
+                          result.outcome == TaskResult::Outcome::kTimedOut;
+  if (Succeeded(result) || (single() && !retry && !own_status)) {
+    return "";
   }
+  std::string text = OutcomeText(result);
+  if (retry) {
+    text += "; " + RetryText(queue_.RetriesOf(task.id) + 1, options_.retries);
+  }
+  return single() ? text : text + ": " + Shortened(task.line);
+}
+
+void Batch::OnEnded(std::uint64_t id, TaskResult result) {
+  auto task = queue_.End(id, SystemClock().Boot());
+  if (!task) {
+    return;
+  }
+  const std::string message = MessageFor(*task, result);
+  const Output::Job job = output_.Collect(id, result.output);
+  job->on_printed = [this, task = *std::move(task), result = std::move(result)](
+                        const JobOutput& output) mutable {
+    OnPrinted(task, result, output);
+  };
+  output_.Print(job, message);
+  AdvanceSoon();
+}
+
+void Batch::OnPrinted(const Task& task, TaskResult& result,
+                      const JobOutput& output) {
+  if (!output.whole && Succeeded(result)) {
+    result.outcome = TaskResult::Outcome::kError;
+    result.error = "the output could not be read back or printed";
+    if (stopped_by_ == 0) {
+      Say(MessageFor(task, result));
+      if (!options_.executor && !recovery_) {
+        NoteFailure("cannot read back the output of a job");
+      }
+    }
+  }
+  if (single() && !ledger_.WillRetry(task.id, result)) {
+    command_status_ = WaitStatusOfCommand(result);
+  }
+  ledger_.Record(task, result, output.size);
+  AdvanceSoon();
+}
+
+void Batch::NoteFailure(const std::string& text) {
+  if (failure_.empty()) {
+    failure_ = text;
+  }
+}
+
+void Batch::OnFailure(const Error& error) {
+  NoteFailure(error.message);
+  Stop(SIGTERM);
+}
+
+void Batch::Stop(int signal) {
   if (stopped_by_ != 0) {
-    failed_.Close();
-    DieBy(stopped_by_);
+    return;
   }
-  return static_cast<int>(
-      std::min<std::size_t>(counts.failed, kMaxFailureCount + 1));
+  stopped_by_ = signal;
+  if (!single()) {
+    source_->Stop();
+  }
+  if (!single() || !failure_.empty()) {
+    kill_timer_.Start(kKillTimeout, [this] { Cancel(SIGKILL); });
+  }
+  queue_.Complete();
+  ledger_.GiveUp();
+  later_.Call([this, signal] { Cancel(signal == SIGPIPE ? SIGTERM : signal); });
+}
+
+void Batch::Cancel(int signal) {
+  if (active_ != nullptr) {
+    active_->Cancel(signal);
+  }
+  AdvanceSoon();
+}
+
+int Batch::Finish() {
+  if (ledger_.Finish() && active_ != nullptr) {
+    active_->Close();
+    if (recovery_ && !recovering()) {
+      recovery_->Close();
+    }
+  }
+  ledger_.Close();
+  output_.DetachPipes();
+  progress_.ShowSummary();
+  if (!failure_.empty()) {
+    Say(failure_);
+    return W_EXITCODE(kOwnFailure, 0);
+  }
+  const auto failed =
+      static_cast<int>(std::min(queue_.counts().failed, kMaxFailureCount + 1));
+  return command_status_.value_or(stopped_by_ != 0 ? W_EXITCODE(0, stopped_by_)
+                                                   : W_EXITCODE(failed, 0));
 }
 
 }  // namespace
@@ -482,17 +387,14 @@ int Run(const Options& options) {
   RaiseFileLimit();  // each job needs a few fds
   // An inherited SIG_IGN would discard the jobs' exit statuses.
   (void)::signal(SIGCHLD, SIG_DFL);
-  ::prctl(PR_SET_CHILD_SUBREAPER, 1);  // not every init reaps orphans
   caller.mask = BlockSignals({SIGCHLD, SIGINT, SIGTERM, SIGHUP, SIGTSTP,
                               SIGPIPE, SIGXFSZ, SIGUSR1, SIGUSR2});
-  Loop loop;
-  Batch batch(loop, options, caller);
-  if (auto started = batch.Start(); !started) {
-    Complain(started.error().message);
-    return kOwnFailure;
+  if (!options.command.empty()) {
+    BlockSignals({SIGQUIT});
   }
-  loop.run();
-  return batch.Finish();
+  Loop loop;
+  const int wait_status = Batch(loop, options, caller).RunToEnd();
+  return ExitLike(wait_status);
 }
 
 }  // namespace ssi::batch

@@ -5,8 +5,12 @@
 #define SSI_BATCH_BATCH_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <vector>
+
+#include "base/clock.h"
+#include "batch/executor.h"
 
 namespace ssi::batch {
 
@@ -22,12 +26,28 @@ struct Options {
   std::string on;
   bool home = false;
   bool plain = false;  // --home: the lines are run without ssirun
+
+  bool direct = false;
+  bool resume = false;   // skip the lines that the journal records as done
+  unsigned retries = 0;  // further attempts after a failure
+  Nanos timeout{};       // for each attempt; 0: none. The executor enforces it.
+  std::string joblog;
+  // A single command in place of `file`. Run() then needs `executor`.
+  std::vector<std::string> command;
+  ExecutorFactory executor;  // empty: each line is a child process
+  // Without `executor`, this one first settles the direct tasks that an earlier
+  // run has left. It takes no other lines.
+  ExecutorFactory recovery;
+
+  [[nodiscard]] std::size_t limit() const {
+    return most == 0 ? SIZE_MAX : most;
+  }
 };
 
-// Runs each line of the file as a job under its own ssirun. Returns the exit
+// Runs each line of the file. Returns the exit
 // status: the number of failed jobs up to 100, 101 for more, or 125 if the
 // batch itself failed. If a signal aborted the batch, the process dies of that
-// signal.
+// signal. A single command passes on its own status.
 int Run(const Options& options);
 
 }  // namespace ssi::batch

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <thread>
 
 #include "base/flock_support.h"
 
@@ -19,6 +20,16 @@ bool AreSame(const struct stat& one, const struct stat& other) {
 
 }  // namespace
 
+int LockPatiently(int fd) {
+  for (int tries = 100; ::flock(fd, LOCK_EX | LOCK_NB) != 0; --tries) {
+    if (errno != EWOULDBLOCK || tries == 0) {
+      return errno;
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(3));
+  }
+  return 0;
+}
+
 // Opens the file exclusively: two batches with the same input would erase each
 // other's lines.
 Status FailedLines::OpenExclusive() {
@@ -31,7 +42,7 @@ Status FailedLines::OpenExclusive() {
       file_ = std::move(file);
       return {};
     }
-    const int error = ::flock(file.get(), LOCK_EX | LOCK_NB) == 0 ? 0 : errno;
+    const int error = LockPatiently(file.get());
     if (error == EWOULDBLOCK) {
       return Fail(
           ErrorCode::kDenied,
@@ -40,9 +51,7 @@ Status FailedLines::OpenExclusive() {
     }
     lacks_lock_ = IsFlockUnsupported(error);
     if (::stat(path_.c_str(), &of_path) == 0 && AreSame(of_file, of_path)) {
-      if (::ftruncate(file.get(), 0) != 0) {
-        return FailErrno(errno, "{}", path_);
-      }
+      regular_ = true;
       file_ = std::move(file);
       return {};
     }  // else the other batch has just removed it
@@ -76,12 +85,33 @@ void FailedLines::Close() {
   file_.Reset();
 }
 
-Status FailedLines::Add(const std::string& line) {
+bool FailedLines::is_file() const {
+  return regular_ && !path_.starts_with("/dev/std") &&
+         !path_.starts_with("/dev/fd/") && !path_.starts_with("/proc/");
+}
+
+Status FailedLines::Clear() {
+  if (regular_ && ::ftruncate(file_.get(), 0) != 0) {
+    return FailErrno(errno, "{}", path_);
+  }
+  return {};
+}
+
+Status FailedLines::Sync() {
+  if (regular_ && ::fdatasync(file_.get()) != 0 && errno != EINVAL) {
+    return FailErrno(errno, "{}", path_);
+  }
+  return {};
+}
+
+Status FailedLines::Add(const std::string& line, Barrier before) {
   if (!file_.valid()) {
     return {};
   }
   const off_t end = ::lseek(file_.get(), 0, SEEK_END);
-  std::string text = line + "\n";
+  std::string text =
+      (before == Barrier::kNone ? "" : BarrierText(before) + "\n") + line +
+      "\n";
   auto written = WriteAll(file_.get(), text.data(), text.size());
   if (!written && end >= 0) {
     // A truncated line could be a different command.

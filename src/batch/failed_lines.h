@@ -1,5 +1,5 @@
 // The retry file of a batch: lists the lines that failed or were not run, as
-// input for another batch. Locked with flock(2). Written by batch.cc.
+// input for another batch. Locked with flock(2). Written by Ledger.
 #ifndef SSI_BATCH_FAILED_LINES_H_
 #define SSI_BATCH_FAILED_LINES_H_
 
@@ -7,18 +7,23 @@
 
 #include "base/result.h"
 #include "base/unique_fd.h"
+#include "batch/task_syntax.h"
 
 namespace ssi::batch {
+
+// Takes an exclusive flock(2), and returns 0 or the errno. Waits a moment,
+// because the holder may just have been killed.
+int LockPatiently(int fd);
 
 // Lines are written as they fail, so the file is usable even if this process is
 // killed. An empty file is removed at the end.
 //
-// Owner: Batch.
+// Owner: Ledger.
 class FailedLines {
  public:
   // Creates an instance that records nothing.
   FailedLines() = default;
-  // Creates or truncates `path`, which must not be the batch's input file
+  // Creates or opens `path`, which must not be the batch's input file
   // `source`. Fails with kDenied while another batch has it locked.
   static Result<FailedLines> Open(const std::string& path,
                                   const std::string& source);
@@ -28,7 +33,12 @@ class FailedLines {
   FailedLines& operator=(const FailedLines&) = delete;
   ~FailedLines() { Close(); }
 
-  Status Add(const std::string& line);
+  // Removes the lines of an earlier batch.
+  Status Clear();
+  Status Add(const std::string& line, Barrier before = Barrier::kNone);
+  Status Sync();
+  // Stops recording, and keeps the file even if it is empty.
+  void Keep() { file_.Reset(); }
   // Stops recording, and removes the file if it is empty.
   void Close();
   // Empty if nothing is recorded.
@@ -36,12 +46,15 @@ class FailedLines {
   // True if the file system has no locks, so another batch may use the file
   // too.
   [[nodiscard]] bool lacks_lock() const { return lacks_lock_; }
+  // True for a regular file under a name of its own, unlike /dev/stderr.
+  [[nodiscard]] bool is_file() const;
 
  private:
   Status OpenExclusive();
 
   std::string path_;
   UniqueFd file_;
+  bool regular_ = false;
   bool lacks_lock_ = false;
 };
 

@@ -33,7 +33,7 @@ LineSource::LineSource(Loop& loop, std::string path, UniqueFd fd)
     : loop_(loop),
       path_(std::move(path)),
       fd_(std::move(fd)),
-      text_([this](std::string line) { lines_.push_back(std::move(line)); }) {
+      text_([this](const std::string& line) { lines_.Append(line); }) {
   struct stat status {};
   (void)::fstat(fd_.get(), &status);
   is_file_ = S_ISREG(status.st_mode);
@@ -49,17 +49,17 @@ void LineSource::Begin(Hooks hooks) {
         std::make_unique<ReadWatch>(loop_, fd_.get(), [this] { OnReadable(); });
     return;
   }
-  for (auto& line : std::exchange(lines_, {})) {
-    hooks_.on_line(std::move(line));
-  }
+  Deliver();
   hooks_.on_end();
+}
+
+void LineSource::Deliver() {
+  lines_.Drain(hooks_.on_line);
 }
 
 void LineSource::OnReadable() {
   auto more = ReadSome();
-  for (auto& line : std::exchange(lines_, {})) {
-    hooks_.on_line(std::move(line));
-  }
+  Deliver();
   if ((more && *more) || !watch_) {
     return;
   }

@@ -6,12 +6,12 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "base/loop.h"
 #include "base/result.h"
 #include "base/text_lines.h"
 #include "base/unique_fd.h"
+#include "batch/text_store.h"
 
 namespace ssi::batch {
 
@@ -42,6 +42,7 @@ class LineSource {
   // Returns false at EOF.
   Result<bool> ReadSome();
   void OnReadable();
+  void Deliver();
 
   Loop& loop_;
   std::string path_;
@@ -50,7 +51,7 @@ class LineSource {
   bool is_stream_ = false;  // a stream that must be polled
   Hooks hooks_;
   TextLines text_;
-  std::vector<std::string> lines_;  // not yet delivered
+  TextStore lines_;  // not yet delivered
   std::unique_ptr<ReadWatch> watch_;
 };
 

@@ -3,7 +3,6 @@
 #include <limits.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <utility>
 
@@ -33,6 +32,8 @@ void JobOutput::End(const std::string& message) {
   for (Spool* spool : {out.get(), error.get()}) {
     if (spool != nullptr) {
       spool->EndOfJob();
+      size += spool->size();
+      memory += spool->memory();
     }
   }
   if (error && !message.empty()) {
@@ -73,8 +74,8 @@ Output::Output(Loop& loop, Hooks hooks)
     : loop_(loop), hooks_(std::move(hooks)), out_(loop, 1), error_(loop, 2) {}
 
 void Output::Add(const Job& job) {
-  bool known = std::find(jobs_.begin(), jobs_.end(), job) != jobs_.end();
-  if (!known && (job->ended || job->BlockedReason() != nullptr)) {
+  if (!job->queued && (job->ended || job->BlockedReason() != nullptr)) {
+    job->queued = true;
     jobs_.push_back(job);
   }
   Go();
@@ -84,6 +85,7 @@ void Output::Go() {
   while (state_ == State::kIdle && !jobs_.empty()) {
     JobOutput& job = *jobs_.front();
     if (!begun_ && !job.ended && job.BlockedReason() == nullptr) {
+      job.queued = false;
       jobs_.pop_front();  // unblocked; added again when it exits
     } else if (Target* target = NextTarget(job)) {
       Await(*target);
@@ -131,12 +133,13 @@ void Output::Await(Target& target) {
 
 void Output::WriteSome(Target& target) {
   state_ = State::kIdle;
-  Spool& spool = SpoolOf(*jobs_.front(), target);
+  JobOutput& job = *jobs_.front();
+  Spool& spool = SpoolOf(job, target);
   // A writable pipe accepts PIPE_BUF bytes without blocking; see pipe(7).
   auto bytes = spool.Next(target.waits ? PIPE_BUF : std::size_t{256} << 10);
   begun_ = true;
   if (target.lost) {
-    whole_ = false;
+    job.whole = false;
     spool.Drop(bytes.size());
   } else if (!bytes.empty()) {
     if (target.terminal) {
@@ -145,6 +148,7 @@ void Output::WriteSome(Target& target) {
     ssize_t written = ::write(target.fd, bytes.data(), bytes.size());
     if (written >= 0) {
       spool.Drop(static_cast<std::size_t>(written));
+      job.size += job.ended ? 0 : static_cast<std::size_t>(written);
     } else if (errno != EAGAIN && errno != EINTR) {
       target.lost = true;
       hooks_.on_lost(errno);
@@ -157,10 +161,10 @@ void Output::EndFirst() {
   Job job = std::move(jobs_.front());
   jobs_.pop_front();
   begun_ = false;
-  bool whole = std::exchange(whole_, true) &&
-               !(job->out && job->out->broken()) &&
+  job->queued = false;
+  job->whole = job->whole && !(job->out && job->out->broken()) &&
                !(job->error && job->error->broken());
-  hooks_.on_printed(job, whole);
+  hooks_.on_printed(job);
   if (jobs_.empty()) {
     hooks_.on_empty();
   }

@@ -1,6 +1,6 @@
 // Serializes the spooled output of batch jobs onto this process's stdout and
-// stderr, one job at a time, so that it does not interleave. Used by Printing
-// (output_collector.h).
+// stderr, one job at a time, so that it does not interleave. Used by
+// OutputCollector (output_collector.h).
 #ifndef SSI_BATCH_OUTPUT_H_
 #define SSI_BATCH_OUTPUT_H_
 
@@ -20,11 +20,14 @@ namespace ssi::batch {
 // The output of one job. A stream that is closed in this process is closed in
 // the job too, and has no spool.
 struct JobOutput {
-  std::string line;
   std::unique_ptr<Spool> out;
   std::unique_ptr<Spool> error;
-  bool ended = false;   // the job has exited
-  bool failed = false;  // its line is recorded as failed
+  bool ended = false;      // the job has exited
+  bool queued = false;     // in Output
+  bool whole = true;       // none of it has been lost
+  std::size_t size = 0;    // bytes that the job has written, once it has exited
+  std::size_t memory = 0;  // those that were in memory then
+  std::function<void(const JobOutput&)> on_printed;
 
   // Returns the reason why the job is blocked on a full spool, or nullptr.
   [[nodiscard]] const Error* BlockedReason() const;
@@ -43,7 +46,7 @@ struct JobOutput {
 // a full spool is streamed from its turn until it exits. A slow reader never
 // blocks the event loop.
 //
-// Owner:   `Printing`.
+// Owner:   OutputCollector.
 // Threads: event loop thread only.
 class Output {
  public:
@@ -51,8 +54,8 @@ class Output {
   struct Hooks {
     // Called before each write to a terminal.
     std::function<void(bool ends_line)> before_terminal;
-    // The job's output is finished. `whole` is false if some of it was lost.
-    std::function<void(const Job& job, bool whole)> on_printed;
+    // The job's output is finished.
+    std::function<void(const Job& job)> on_printed;
     std::function<void()> on_empty;
     // A write to stdout or stderr failed with this errno (EPIPE: no reader).
     std::function<void(int error)> on_lost;
@@ -68,6 +71,7 @@ class Output {
   // Call when the job has exited, has blocked, or has produced more output.
   void Add(const Job& job);
   [[nodiscard]] bool empty() const { return jobs_.empty(); }
+  [[nodiscard]] std::size_t size() const { return jobs_.size(); }
 
  private:
   struct Target {
@@ -101,7 +105,6 @@ class Output {
   State state_ = State::kIdle;
   std::deque<Job> jobs_;
   bool begun_ = false;  // the first job is partly written
-  bool whole_ = true;   // none of its output was lost so far
   Target out_;
   Target error_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

@@ -10,9 +10,7 @@ OutputCollector::OutputCollector(Loop& loop, Hooks hooks)
     : loop_(loop),
       hooks_(std::move(hooks)),
       output_(loop, {hooks_.before_terminal,
-                     [this](const Output::Job& job, bool whole) {
-                       OnPrinted(job, whole);
-                     },
+                     [this](const Output::Job& job) { OnPrinted(job); },
                      hooks_.on_empty, hooks_.on_lost}) {}
 
 void OutputCollector::DetachPipes() {
@@ -32,7 +30,8 @@ Result<std::unique_ptr<Spool>> OutputCollector::MakeSpool(
   });
 }
 
-Result<Output::Job> OutputCollector::Begin(UniqueFd& out, UniqueFd& error) {
+Status OutputCollector::Begin(std::uint64_t id, UniqueFd& out,
+                              UniqueFd& error) {
   auto job = std::make_shared<JobOutput>();
   // A closed stream stays closed for the job, so that its writes fail.
   if (WasStreamOpen(1)) {
@@ -43,31 +42,60 @@ Result<Output::Job> OutputCollector::Begin(UniqueFd& out, UniqueFd& error) {
     SSI_ASSIGN(job->error, MakeSpool(job));
     error = job->error->TakeWriteEnd();
   }
-  return job;
+  running_[id] = std::move(job);
+  return {};
 }
 
 void OutputCollector::OnSpoolChanged(const Output::Job& job) {
   if (const Error* why = job->BlockedReason();
       why != nullptr && !warned_full_) {
     warned_full_ = true;
-    hooks_.say(
-        fmt::format("ssirun: {}: jobs wait until their output can be written",
-                    why->message));
+    hooks_.say(fmt::format("{}: jobs wait until their output can be written",
+                           why->message));
   }
   output_.Add(job);
 }
 
-void OutputCollector::End(const Output::Job& job, std::string line,
-                          const std::string& message) {
-  job->line = std::move(line);
-  job->failed = !message.empty();
-  job->End(message);
+void OutputCollector::TryAgain() const {
+  for (const auto& [id, job] : running_) {
+    job->TryAgain();
+  }
+}
+
+Output::Job OutputCollector::Collect(std::uint64_t id,
+                                     std::array<StoredOutput, 2>& stored) {
+  if (auto spooled = running_.extract(id)) {
+    return std::move(spooled.mapped());
+  }
+  auto job = std::make_shared<JobOutput>();
+  for (const int fd : {1, 2}) {
+    auto spool = Spool::Of(loop_, fd == 1 ? stored[0] : stored[1]);
+    if (WasStreamOpen(fd)) {
+      (fd == 1 ? job->out : job->error) = std::move(spool);
+    } else if (fd == 1 && spool->size() > 0) {
+      job->whole = false;
+    }
+  }
+  return job;
+}
+
+void OutputCollector::Print(const Output::Job& job,
+                            const std::string& message) {
+  job->End(message.empty() ? "" : "ssirun: " + message + "\n");
+  memory_ += job->memory;
   output_.Add(job);
 }
 
-void OutputCollector::OnPrinted(const Output::Job& job, bool whole) {
-  if (!whole && !std::exchange(job->failed, true)) {
-    hooks_.on_unprinted(job->line);
+bool OutputCollector::IsBehind() const {
+  constexpr std::size_t kMaxJobs = 4096;
+  constexpr std::size_t kMaxMemory = std::size_t{16} << 20;
+  return output_.size() >= kMaxJobs || memory_ >= kMaxMemory;
+}
+
+void OutputCollector::OnPrinted(const Output::Job& job) {
+  if (const auto on_printed = std::exchange(job->on_printed, nullptr)) {
+    memory_ -= job->memory;
+    on_printed(*job);
   }
   if (final_flush_ == FinalFlush::kToCome && job->ResumeReading()) {
     left_.push_back(job);

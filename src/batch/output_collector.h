@@ -4,7 +4,10 @@
 #ifndef SSI_BATCH_OUTPUT_COLLECTOR_H_
 #define SSI_BATCH_OUTPUT_COLLECTOR_H_
 
+#include <array>
+#include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -22,8 +25,6 @@ class OutputCollector {
     std::function<void(bool ends_line)> before_terminal;
     std::function<void()> on_empty;  // all queued output is written
     std::function<void(int error)> on_lost;
-    // Some output of a successful job is lost for good.
-    std::function<void(const std::string& line)> on_unprinted;
     std::function<void(const std::string& text)> say;
   };
 
@@ -35,10 +36,17 @@ class OutputCollector {
   OutputCollector& operator=(OutputCollector&&) = delete;
 
   // Creates the spools for a new job and sets the fds that it writes to.
-  Result<Output::Job> Begin(UniqueFd& out, UniqueFd& error);
-  // Call when the job has exited. `message` is empty on success.
-  void End(const Output::Job& job, std::string line,
-           const std::string& message);
+  Status Begin(std::uint64_t id, UniqueFd& out, UniqueFd& error);
+  // Call if the job could not be started.
+  void Abandon(std::uint64_t id) { running_.erase(id); }
+  // Retries the full spools, in case space has become free.
+  void TryAgain() const;
+  // Returns the output of a job that has exited: its spools, or else `stored`.
+  Output::Job Collect(std::uint64_t id, std::array<StoredOutput, 2>& stored);
+  // Prints it in its turn, followed by ssirun's `message` unless that is empty.
+  void Print(const Output::Job& job, const std::string& message);
+  // True if so much waits to be printed that no more jobs should start.
+  [[nodiscard]] bool IsBehind() const;
   // Returns whether all output is written, including that of leftover
   // background processes. Call only after all jobs have exited; on_empty
   // signals a change.
@@ -51,10 +59,12 @@ class OutputCollector {
  private:
   Result<std::unique_ptr<Spool>> MakeSpool(const Output::Job& job);
   void OnSpoolChanged(const Output::Job& job);
-  void OnPrinted(const Output::Job& job, bool whole);
+  void OnPrinted(const Output::Job& job);
 
   Loop& loop_;
   Hooks hooks_;
+  std::map<std::uint64_t, Output::Job> running_;
+  std::size_t memory_ = 0;  // of the exited jobs in output_
   bool warned_full_ = false;
   // Exited jobs whose pipes still have writers.
   std::vector<Output::Job> left_;

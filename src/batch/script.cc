@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "base/files.h"
+#include "base/shell_quote.h"
 
 namespace ssi::batch {
 
@@ -66,6 +67,14 @@ Result<std::string> ScriptFor(const std::string& line, UniqueFd& file) {
   text += "\n";
   SSI_TRY(WriteAll(file.get(), text.data(), text.size()));
   return fmt::format(". /proc/{}/fd/{}", ::getpid(), file.get());
+}
+
+std::string LineOfCommand(const std::vector<std::string>& words) {
+  std::string line;
+  for (const std::string& word : words) {
+    line += (line.empty() ? "" : " ") + ShellQuote(word);
+  }
+  return line;
 }
 
 std::string Shortened(const std::string& line) {

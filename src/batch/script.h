@@ -1,9 +1,10 @@
 // Turns a line of a batch into a `sh -c` invocation: picks the shell and builds
-// the script argument. Used by batch.cc.
+// the script argument.
 #ifndef SSI_BATCH_SCRIPT_H_
 #define SSI_BATCH_SCRIPT_H_
 
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 #include "base/unique_fd.h"
@@ -22,6 +23,9 @@ std::string ShellForLines();
 // which the caller must keep open until the job exits. The shell sources it,
 // with the same $0 and no extra fds.
 Result<std::string> ScriptFor(const std::string& line, UniqueFd& file);
+
+// Returns the line that runs `words` as they are.
+std::string LineOfCommand(const std::vector<std::string>& words);
 
 // Returns `line` for a message; a long one is truncated and its size added.
 std::string Shortened(const std::string& line);

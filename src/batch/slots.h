@@ -1,5 +1,5 @@
 // Computes the number of job slots in the cluster from the daemon's node list.
-// batch.cc uses it as the default limit on parallel jobs.
+// It is the default limit on parallel jobs.
 #ifndef SSI_BATCH_SLOTS_H_
 #define SSI_BATCH_SLOTS_H_
 

@@ -58,6 +58,17 @@ Result<std::unique_ptr<Spool>> Spool::Make(Loop& loop,
   return spool;
 }
 
+std::unique_ptr<Spool> Spool::Of(Loop& loop, StoredOutput& stored) {
+  std::unique_ptr<Spool> spool(new Spool(loop, {}, {}, nullptr));
+  if (!stored.path.empty()) {
+    spool->path_ = stored.path;
+    spool->taken_ = static_cast<off_t>(std::min(stored.begin, stored.end));
+    spool->stored_ = static_cast<off_t>(stored.end);
+  }
+  spool->held_ = std::exchange(stored.tail, {});
+  return spool;
+}
+
 void Spool::Watch() {
   watch_ = std::make_unique<ReadWatch>(loop_, read_end_.get(),
                                        [this] { OnReadable(); });
@@ -112,7 +123,8 @@ void Spool::EndOfJob() {
   watch_.reset();
   full_.reset();
   int size = 0;
-  if (::ioctl(read_end_.get(), FIONREAD, &size) != 0 || size <= 0) {
+  if (!read_end_.valid() || ::ioctl(read_end_.get(), FIONREAD, &size) != 0 ||
+      size <= 0) {
     return;
   }
   // At most the capacity of a pipe, which can stay in memory if necessary.
@@ -137,12 +149,14 @@ UniqueFd Spool::Release() {
 
 void Spool::Append(std::string_view text) {
   held_ += text;
-  (void)Store();
 }
 
 std::string_view Spool::Next(std::size_t most) {
   if (taken_ == stored_) {
     return std::string_view(held_).substr(0, most);
+  }
+  if (!file_.valid()) {
+    file_ = Open(path_, O_RDONLY).value_or(UniqueFd());
   }
   next_.resize(std::min(most, static_cast<std::size_t>(stored_ - taken_)));
   ssize_t n = ::pread(file_.get(), next_.data(), next_.size(), taken_);
@@ -159,7 +173,8 @@ void Spool::Drop(std::size_t size) {
     held_.erase(0, size);
   } else {
     taken_ += static_cast<off_t>(size);
-    if (taken_ == stored_ && ::ftruncate(file_.get(), 0) == 0) {
+    if (taken_ == stored_ && path_.empty() &&
+        ::ftruncate(file_.get(), 0) == 0) {
       taken_ = stored_ = 0;  // frees space for other spools too
     }
   }

@@ -1,6 +1,6 @@
 // Spool for one output stream of a batch job: drains a pipe into an unnamed
 // file in $TMPDIR (O_TMPFILE) until the output can be printed. Created by
-// `Printing` (output_collector.h) and read by `Output` (output.h).
+// OutputCollector (output_collector.h) and read by `Output` (output.h).
 #ifndef SSI_BATCH_SPOOL_H_
 #define SSI_BATCH_SPOOL_H_
 
@@ -16,6 +16,7 @@
 #include "base/loop.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
+#include "batch/executor.h"
 
 namespace ssi::batch {
 
@@ -23,7 +24,7 @@ namespace ssi::batch {
 // the job blocks in write(2), as with a slow pipe reader, until some output has
 // been printed or space becomes free. No output is lost.
 //
-// Owner:   `Printed`.
+// Owner:   JobOutput.
 // Threads: event loop thread only.
 class Spool {
  public:
@@ -31,6 +32,9 @@ class Spool {
   // become full.
   static Result<std::unique_ptr<Spool>> Make(Loop& loop,
                                              std::function<void()> on_news);
+  // Holds output that an executor has collected, and takes its tail. The file
+  // is opened when it is first read, and is never written.
+  static std::unique_ptr<Spool> Of(Loop& loop, StoredOutput& stored);
   // Returns the job's end of the pipe.
   [[nodiscard]] UniqueFd TakeWriteEnd() { return std::move(write_end_); }
 
@@ -48,6 +52,11 @@ class Spool {
   // Appends a message from ssirun.
   void Append(std::string_view text);
 
+  // The number of bytes left to print, and of those in memory.
+  [[nodiscard]] std::size_t size() const {
+    return static_cast<std::size_t>(stored_ - taken_) + held_.size();
+  }
+  [[nodiscard]] std::size_t memory() const { return held_.size(); }
   // True if some data could not be read back from the file.
   [[nodiscard]] bool broken() const { return broken_; }
   // Returns the next bytes to print; empty if there are none at present.
@@ -70,6 +79,7 @@ class Spool {
   std::function<void()> on_news_;
   UniqueFd read_end_;
   UniqueFd write_end_;
+  std::string path_;  // of an executor's file
   UniqueFd file_;
   off_t taken_ = 0;   // file offset up to which it is printed
   off_t stored_ = 0;  // size of the file

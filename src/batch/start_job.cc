@@ -24,8 +24,20 @@ std::string PathOf(const std::string& program) {
   return program.starts_with('/') ? program : directory + "/" + program;
 }
 
+std::vector<char*> EnvironmentWith(std::string& setting) {
+  const std::size_t name_size = setting.find('=') + 1;
+  std::vector<char*> environment;
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    if (std::strncmp(*entry, setting.c_str(), name_size) != 0) {
+      environment.push_back(*entry);
+    }
+  }
+  environment.insert(environment.end(), {setting.data(), nullptr});
+  return environment;
+}
+
 [[noreturn]] void BecomeJob(const char* program, char* const* arguments,
-                            const Caller& caller,
+                            char* const* environment, const Caller& caller,
                             const std::array<int, 3>& streams, pid_t parent) {
   ::setpgid(0, 0);
   // Killing an ssirun kills its job, so killing a batch kills all its jobs.
@@ -37,7 +49,7 @@ std::string PathOf(const std::string& program) {
   }
   ::pthread_sigmask(SIG_SETMASK, &caller.mask, nullptr);
   ::setrlimit(RLIMIT_NOFILE, &caller.files);
-  ::execv(program, arguments);
+  ::execve(program, arguments, environment);
   (void)std::fprintf(stderr, "ssirun: cannot run the line: %s\n",
                      std::strerror(errno));
   ::_exit(kOwnFailure);
@@ -46,8 +58,10 @@ std::string PathOf(const std::string& program) {
 }  // namespace
 
 Result<pid_t> StartJob(const std::vector<std::string>& arguments,
-                       const Caller& caller, int out, int error) {
+                       std::string marker, const Caller& caller, int out,
+                       int error) {
   auto words = ArgumentsOf(arguments);
+  const auto environment = EnvironmentWith(marker);
   const std::string program = PathOf(arguments[0]);
   SSI_ASSIGN(UniqueFd null, Open("/dev/null", O_RDONLY));
   pid_t parent = ::getpid();
@@ -58,8 +72,8 @@ Result<pid_t> StartJob(const std::vector<std::string>& arguments,
     return FailErrno(errno, "fork");
   }
   if (pid == 0) {
-    BecomeJob(program.c_str(), words.data(), caller, {null.get(), out, error},
-              parent);
+    BecomeJob(program.c_str(), words.data(), environment.data(), caller,
+              {null.get(), out, error}, parent);
   }
   ::setpgid(pid, pid);  // parent and child both do this
   return pid;

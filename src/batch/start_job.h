@@ -1,5 +1,5 @@
-// Spawns the process for one line of a batch, with vfork(2) and execv(3). Used
-// by batch.cc.
+// Spawns the process for one line of a batch, with vfork(2) and execve(2). Used
+// by local_executor.cc.
 #ifndef SSI_BATCH_START_JOB_H_
 #define SSI_BATCH_START_JOB_H_
 
@@ -23,9 +23,11 @@ struct Caller {
 
 // Executes `arguments` as the leader of a new process group. arguments[0] is
 // "ssirun" or an absolute path. The process reads /dev/null, writes to `out`
-// and `error`, and is killed when this process exits.
+// and `error`, and is killed when this process exits. `marker`, a
+// NAME=VALUE, is set in its environment.
 Result<pid_t> StartJob(const std::vector<std::string>& arguments,
-                       const Caller& caller, int out, int error);
+                       std::string marker, const Caller& caller, int out,
+                       int error);
 
 }  // namespace ssi::batch
 

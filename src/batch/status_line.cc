@@ -1,7 +1,6 @@
 #include "batch/status_line.h"
 
 #include <sys/ioctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <fmt/format.h>
@@ -20,20 +19,24 @@ void WriteError(const std::string& text) {
 }  // namespace
 
 std::string StatusText(const Counts& counts, std::optional<Nanos> left,
-                       std::size_t width) {
+                       std::size_t width, std::size_t saved) {
   std::string text =
       fmt::format("{}{} line{}: {} done, {} running, {} failed", counts.all(),
                   counts.complete ? "" : "+", counts.all() == 1 ? "" : "s",
                   counts.done, counts.running, counts.failed);
+  if (saved > 0) {
+    text += fmt::format(", {} saved", saved);
+  }
   if (left) {
     text += ", ETA " + FormatDuration(*left);
   }
   return text.substr(0, width);
 }
 
-std::string SummaryText(const Counts& counts, std::size_t not_run, Nanos time) {
+std::string SummaryText(const Counts& counts, Nanos time) {
   return fmt::format("ssirun: {} done, {} failed, {} not run, in {}",
-                     counts.done, counts.failed, not_run, FormatDuration(time));
+                     counts.done, counts.failed, counts.not_run,
+                     FormatDuration(time));
 }
 
 std::string FailedFileText(const std::string& path, std::size_t lines) {
@@ -41,13 +44,6 @@ std::string FailedFileText(const std::string& path, std::size_t lines) {
              ? ""
              : fmt::format("; {} lists the {} line{}", path, lines,
                            lines == 1 ? "" : "s");
-}
-
-std::string ExitStatusText(int wait_status, bool terminating) {
-  return WIFSIGNALED(wait_status)
-             ? fmt::format("signal {}", WTERMSIG(wait_status))
-             : fmt::format("exit {}{}", WEXITSTATUS(wait_status),
-                           terminating ? " when asked to terminate" : "");
 }
 
 StatusLine::StatusLine(Shown shown)

@@ -1,5 +1,5 @@
 // Progress display of a batch on stderr: the live status line and the texts of
-// the final summary. Used by batch.cc.
+// the final summary. Used by Progress.
 #ifndef SSI_BATCH_STATUS_LINE_H_
 #define SSI_BATCH_STATUS_LINE_H_
 
@@ -13,16 +13,13 @@ namespace ssi::batch {
 
 // "96 lines: 12 done, 4 running, 1 failed, ETA 1m12s", no longer than `width`.
 std::string StatusText(const Counts& counts, std::optional<Nanos> left,
-                       std::size_t width);
+                       std::size_t width, std::size_t saved = 0);
 
 // "ssirun: 12 done, 1 failed, 3 not run, in 2m05s".
-std::string SummaryText(const Counts& counts, std::size_t not_run, Nanos time);
+std::string SummaryText(const Counts& counts, Nanos time);
 
 // "; jobs.failed has the 4 lines"; empty where there are none.
 std::string FailedFileText(const std::string& path, std::size_t lines);
-
-// "exit 1", "signal 9", "exit 0 when told to end".
-std::string ExitStatusText(int wait_status, bool terminating);
 
 // A status line at the bottom of a terminal, erased before other output.
 class StatusLine {

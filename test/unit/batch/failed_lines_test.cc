@@ -19,12 +19,13 @@ TEST_CASE("failed lines are written at once, and no file remains without any") {
   {
     auto lines = FailedLines::Open(path, directory.path() + "/lines");
     REQUIRE(lines);
+    REQUIRE(lines->Clear());
     CHECK(test::ReadAllOf(path) == "");
     CHECK(lines->Add("exit 3"));
     CHECK(test::ReadAllOf(path) == "exit 3\n");
   }
   CHECK(test::ReadAllOf(path) == "exit 3\n");
-  { REQUIRE(FailedLines::Open(path, "-")); }
+  { REQUIRE(FailedLines::Open(path, "-").value().Clear()); }
   CHECK(::access(path.c_str(), F_OK) != 0);
 }
 

@@ -16,20 +16,60 @@ using namespace std::chrono_literals;
 Queue QueueOf(std::size_t lines) {
   Queue queue;
   for (std::size_t i = 0; i < lines; ++i) {
-    queue.Add("line " + std::to_string(i));
+    queue.Add({i + 1, 0, i + 1, "line " + std::to_string(i)});
   }
   queue.Complete();
   return queue;
 }
 
+std::string Finish(Queue& queue, std::uint64_t id, bool succeeded, Nanos now) {
+  const Task task = queue.End(id, now).value();
+  queue.Settle(id, succeeded);
+  return task.line;
+}
+
 TEST_CASE("blank lines and comments are no jobs") {
-  Queue queue;
-  for (const char* line :
-       {"", "  \t", "# all of it", "  # indented", "\r", "echo # not all"}) {
-    queue.Add(line);
+  for (const char* line : {"", "  \t", "# all of it", "  # indented", "\r"}) {
+    CHECK(IsBlankOrComment(line));
   }
-  REQUIRE(queue.counts().waiting == 1);
-  CHECK(queue.Start(1, 0s)->line == "echo # not all");
+  CHECK_FALSE(IsBlankOrComment("echo # not all"));
+}
+
+TEST_CASE("many lines keep their text, in any order") {
+  Queue queue = QueueOf(20'000);
+  for (const std::uint64_t id : {20'000U, 1U, 9'000U, 2U, 15'000U}) {
+    CHECK(queue.Reclaim(id, 0, 0s)->line == "line " + std::to_string(id - 1));
+  }
+  CHECK(queue.Start(9, 0s)->line == "line 2");
+}
+
+TEST_CASE("a barrier waits for output and retries") {
+  Queue queue = QueueOf(1);
+  queue.AddBarrier(Barrier::kWait, 2);
+  queue.Add({2, 0, 3, "merge"});
+  REQUIRE(queue.End(queue.Start(9, 0s)->id, 1s));
+  CHECK_FALSE(queue.PassBarrier());
+  queue.Retry(1, 1s);
+  CHECK_FALSE(queue.PassBarrier());
+  CHECK(queue.Wake(1s) == 100ms);
+  CHECK(queue.Startable(9) == 0);
+  CHECK_FALSE(queue.Wake(2s));
+  CHECK_FALSE(queue.Reclaim(1, 0, 2s));
+  CHECK(queue.Start(9, 2s)->attempt == 1);
+  Finish(queue, 1, true, 3s);
+  REQUIRE(queue.PassBarrier());
+  CHECK(queue.Start(9, 3s)->line == "merge");
+}
+
+TEST_CASE("no line starts beside a reclaimed one of a later stage") {
+  Queue queue = QueueOf(1);
+  queue.AddBarrier(Barrier::kWait, 2);
+  queue.Add({7, 0, 3, "merge"});
+  CHECK_FALSE(queue.Reclaim(5, 0, 0s));
+  REQUIRE(queue.Reclaim(7, 0, 0s));
+  CHECK(queue.Startable(9) == 0);
+  queue.PutBack(7);
+  CHECK(queue.Startable(9) == 1);
 }
 
 TEST_CASE("lines start in order, up to the concurrency limit") {
@@ -39,11 +79,11 @@ TEST_CASE("lines start in order, up to the concurrency limit") {
   CHECK(first->line == "line 0");
   CHECK(second->line == "line 1");
   CHECK_FALSE(queue.Start(2, 0s));
-  CHECK(queue.End(second->id, true, 1s) == "line 1");
+  CHECK(Finish(queue, second->id, true, 1s) == "line 1");
   CHECK(queue.Start(2, 1s)->line == "line 2");
   // There is room for more, then for less than there are.
   CHECK(queue.Start(3, 1s)->line == "line 3");
-  queue.End(first->id, false, 2s);
+  Finish(queue, first->id, false, 2s);
   CHECK_FALSE(queue.Start(1, 2s));
   auto counts = queue.counts();
   CHECK(counts.running == 2);
@@ -62,9 +102,11 @@ TEST_CASE("a line that could not be started is retried first") {
 TEST_CASE("abandoned lines do not run") {
   Queue queue = QueueOf(3);
   auto job = queue.Start(1, 0s);
-  CHECK(queue.GiveUp() == std::vector<std::string>{"line 1", "line 2"});
+  queue.GiveUp();
+  CHECK(queue.counts().not_run == 2);
+  CHECK_FALSE(queue.Start(9, 0s));
   CHECK_FALSE(queue.Over());
-  queue.End(job->id, false, 1s);
+  Finish(queue, job->id, false, 1s);
   CHECK(queue.Over());
 }
 
@@ -80,20 +122,20 @@ TEST_CASE("the remaining time is estimated from earlier lines") {
   CHECK_FALSE(queue.TimeLeft(2, 0s));  // nothing is known yet
   auto one = queue.Start(2, 0s);
   auto two = queue.Start(2, 0s);
-  queue.End(one->id, true, 10s);
+  Finish(queue, one->id, true, 10s);
   queue.Start(2, 10s);
   // One has its 10 s, one is over them, three wait: 40 s of work for two.
   CHECK(queue.TimeLeft(2, 10s) == 20s);
   CHECK(queue.TimeLeft(1, 10s) == 40s);
   // More at once do not make the longest shorter.
   CHECK(queue.TimeLeft(100, 10s) == 10s);
-  queue.End(two->id, false, 30s);  // 20 s on average now
+  Finish(queue, two->id, false, 30s);  // 20 s on average now
   CHECK(queue.TimeLeft(1, 30s) == 60s);
 }
 
 TEST_CASE("a line that outlasts the others has no time estimate") {
   Queue queue = QueueOf(2);
-  queue.End(queue.Start(2, 0s)->id, true, 1s);
+  Finish(queue, queue.Start(2, 0s)->id, true, 1s);
   queue.Start(2, 1s);
   CHECK(queue.TimeLeft(2, 1s) == 1s);
   CHECK_FALSE(queue.TimeLeft(2, 5s));

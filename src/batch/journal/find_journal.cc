@@ -1,0 +1,219 @@
+#include "batch/journal/find_journal.h"
+
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <filesystem>
+
+#include "base/clock.h"
+#include "base/files.h"
+#include "base/paths.h"
+#include "batch/failed_lines.h"
+
+namespace ssi::batch {
+
+namespace {
+
+namespace stdfs = std::filesystem;
+
+stdfs::path Resolved(const stdfs::path& path) {
+  std::error_code error;
+  return stdfs::weakly_canonical(stdfs::absolute(path, error), error);
+}
+
+// Returns null if there is no journal. A journal supplies commands, so one that
+// a stranger has put into a common directory must not be used.
+Result<std::unique_ptr<JournalFile>> OpenJournalOf(const std::string& list) {
+  const std::string path = JournalPathFor(list);
+  struct stat of_journal {};
+  struct stat of_list {};
+  if (::stat(path.c_str(), &of_journal) != 0) {
+    return nullptr;
+  }
+  SSI_ASSIGN(auto file, JournalFile::Open(path));
+  if (::fstat(file->fd(), &of_journal) == 0 &&
+      (of_journal.st_uid == ::geteuid() ||
+       (::stat(list.c_str(), &of_list) == 0 &&
+        of_list.st_uid == of_journal.st_uid))) {
+    return file;
+  }
+  return Fail(ErrorCode::kDenied, "{} belongs to another user", path);
+}
+
+Status CheckReplaceable(JournalFile& file) {
+  History history;
+  SSI_TRY(Replay(file, history));
+  const std::string directory = LiveRunDirectory(history);
+  if (directory.empty()) {
+    return {};
+  }
+  return Fail(ErrorCode::kDenied,
+              "direct tasks of an earlier run may still be running or saved: "
+              "add --resume to take them over, or remove {} to start afresh",
+              directory);
+}
+
+// Makes `path` a link to the journal in `found`, or else a new journal.
+Status ReplaceJournal(const std::string& path, FoundJournal& found) {
+  ::unlink(path.c_str());
+  if (!found.file) {
+    SSI_ASSIGN(found.file, JournalFile::Create(path));
+    return {};
+  }
+  const stdfs::path target =
+      Resolved(found.file->path())
+          .lexically_relative(Resolved(path).parent_path());
+  if (::symlink(target.c_str(), path.c_str()) != 0) {
+    return FailErrno(errno, "symlink {}", path);
+  }
+  return {};
+}
+
+Result<FoundJournal> AbandonedJournal(const std::string& directory,
+                                      const std::string& prefix) {
+  FoundJournal best;
+  std::error_code error;
+  for (stdfs::directory_iterator entry(directory, error), end; entry != end;
+       entry.increment(error)) {
+    if (!entry->path().filename().string().starts_with(prefix)) {
+      continue;
+    }
+    auto file = JournalFile::Open(entry->path());
+    if (!file ||
+        (::flock((*file)->fd(), LOCK_EX | LOCK_NB) != 0 &&
+         errno == EWOULDBLOCK) ||
+        ::access(entry->path().c_str(), F_OK) != 0) {
+      continue;
+    }
+    History history;
+    SSI_TRY(Replay(**file, history));
+    if (history.lines() > 0 && LiveRunDirectory(best.history).empty()) {
+      best = {*std::move(file), std::move(history)};
+    }
+  }
+  return best;
+}
+
+}  // namespace
+
+std::string JournalPathFor(const std::string& list) {
+  const stdfs::path path(list);
+  // The lists X and X.failed must not get the same name.
+  const std::string name = path.extension() == ".failed"
+                               ? path.stem().string() + ".journal"
+                               : path.filename().string() + ".list-journal";
+  return path.parent_path() / ("." + name);
+}
+
+std::string ListName(const JournalFile& journal, const std::string& list) {
+  return list.empty() ? ""
+                      : Resolved(list).lexically_relative(
+                            Resolved(journal.path()).parent_path());
+}
+
+const std::string& BootId() {
+  constexpr std::size_t kUuidLength = 36;
+  static const std::string id = ReadFile("/proc/sys/kernel/random/boot_id")
+                                    .value_or("unknown")
+                                    .substr(0, kUuidLength);
+  return id;
+}
+
+Status Replay(JournalFile& file, History& history) {
+  SSI_TRY(file.Read(
+      [&](std::string_view record) { return history.Apply(record); }));
+  history.OnBoot(BootId());
+  return {};
+}
+
+std::string LiveRunDirectory(const History& history) {
+  const std::string& path = history.run_directory();
+  return ::access(path.c_str(), F_OK) != 0 && errno == ENOENT ? "" : path;
+}
+
+Result<FoundJournal> FindSourceJournal(const std::string& task_file,
+                                       const Warn& warn) {
+  auto file = OpenJournalOf(task_file);
+  if (file && !*file) {
+    return FoundJournal();
+  }
+  if (!file || LockPatiently((*file)->fd()) == EWOULDBLOCK) {
+    warn(fmt::format(
+        "{} may not list all unfinished lines: {}", task_file,
+        file ? "its batch is still running" : file.error().message));
+    return FoundJournal();
+  }
+  History history(ListName(**file, task_file));
+  SSI_TRY(Replay(**file, history));
+  if (history.runs() > 0 && history.source().number == 0) {
+    return FoundJournal();  // a link to a journal that has been replaced
+  }
+  return FoundJournal{*std::move(file), std::move(history)};
+}
+
+Result<FoundJournal> JournalForList(const std::string& list, bool resume,
+                                    FoundJournal source, const Warn& warn) {
+  const std::string path = JournalPathFor(list);
+  if (source.file && Resolved(path) == Resolved(source.file->path())) {
+    return source;
+  }
+  auto own = OpenJournalOf(list);
+  if (own && *own) {
+    if (resume && LiveRunDirectory(source.history).empty()) {
+      if (LockPatiently((*own)->fd()) == EWOULDBLOCK) {
+        return Fail(
+            ErrorCode::kDenied,
+            "another ssirun is using {}: are these lines already running?",
+            path);
+      }
+      FoundJournal found{*std::move(own), {}};
+      SSI_TRY(Replay(*found.file, found.history));
+      return found;
+    }
+    SSI_TRY(CheckReplaceable(**own));
+    own->reset();
+  }
+  const Status made =
+      own ? ReplaceJournal(path, source) : std::unexpected(own.error());
+  if (!made && resume && !source.file) {
+    return std::unexpected(
+        made.error().WithContext("--resume needs a journal"));
+  }
+  if (!made) {
+    warn(fmt::format(
+        "no journal is kept, so {} will be incomplete after a crash: {}", list,
+        made.error().message));
+  }
+  return source;
+}
+
+Result<FoundJournal> JournalForCommand(const std::string& line, bool resume) {
+  FoundJournal found;
+  const auto state = StateDir();
+  if (!state) {
+    return found;
+  }
+  const std::string directory = *state + "/commands";
+  std::error_code error;
+  const std::string prefix = fmt::format(
+      "{:016x}-",
+      HashOfText(stdfs::current_path(error).string() + '\0' + line));
+  if (resume) {
+    SSI_ASSIGN(found, AbandonedJournal(directory, prefix));
+  }
+  if (!found.file) {
+    const std::string path =
+        fmt::format("{}/{}{:016x}.journal", directory, prefix, RandomId());
+    auto file = JournalFile::Create(path);
+    if (!file && MakeMissingDirectories(*state) &&
+        MakeMissingDirectories(directory)) {
+      file = JournalFile::Create(path);
+    }
+    found.file = std::move(file).value_or(nullptr);
+  }
+  return found;
+}
+
+}  // namespace ssi::batch
