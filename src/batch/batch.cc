@@ -75,6 +75,7 @@ class Batch final : public Executor::Client {
                                        const TaskResult& result) const;
   void OnPrinted(const Task& task, TaskResult& result, const JobOutput& output);
   void NoteFailure(const std::string& text);
+  void Abort(int signal);
   void Stop(int signal);
   void Cancel(int signal);
   int Finish();
@@ -124,26 +125,29 @@ OutputCollector::Hooks Batch::OutputHooks() {
               NoteFailure(fmt::format("cannot write the output: {}",
                                       std::strerror(error)));
             }
-            Stop(SIGPIPE);
+            Abort(SIGPIPE);
           },
           std::bind_front(&Batch::Say, this)};
 }
 
 UserSignals::Hooks Batch::SignalHooks() {
-  return {
-      [this](int signal) { stopped_by_ == 0 ? Stop(signal) : Cancel(SIGKILL); },
-      [this](int signal) {
-        progress_.line().EraseLine(true);
-        if (active_ != nullptr) {
-          active_->Signal(signal);
-        }
-      },
-      [this](int signal) {
-        // It would kill the shell of each line.
-        if (active_ != nullptr && single()) {
-          active_->Signal(signal);
-        }
-      }};
+  return {[this](int signal) {
+            // First, because listing a long queue takes time.
+            Cancel(stopped_by_ == 0 ? signal : SIGKILL);
+            Stop(signal);
+          },
+          [this](int signal) {
+            progress_.line().EraseLine(true);
+            if (active_ != nullptr) {
+              active_->Signal(signal);
+            }
+          },
+          [this](int signal) {
+            // It would kill the shell of each line.
+            if (active_ != nullptr && single()) {
+              active_->Signal(signal);
+            }
+          }};
 }
 
 int Batch::RunToEnd() {
@@ -333,7 +337,15 @@ void Batch::NoteFailure(const std::string& text) {
 
 void Batch::OnFailure(const Error& error) {
   NoteFailure(error.message);
-  Stop(SIGTERM);
+  Abort(SIGTERM);
+}
+
+// Stops for a reason of the batch's own, as if `signal` had arrived.
+void Batch::Abort(int signal) {
+  if (stopped_by_ == 0) {
+    later_.Call([this] { Cancel(SIGTERM); });
+    Stop(signal);
+  }
 }
 
 void Batch::Stop(int signal) {
@@ -349,7 +361,6 @@ void Batch::Stop(int signal) {
   }
   queue_.Complete();
   ledger_.GiveUp();
-  later_.Call([this, signal] { Cancel(signal == SIGPIPE ? SIGTERM : signal); });
 }
 
 void Batch::Cancel(int signal) {
