@@ -56,6 +56,7 @@ ssi_library(checkpoint COLD
     store/directories.cc
     space/fork_into.cc
     files/held_locks.cc
+    files/task_files.cc
     processes/held_process.cc
     criu/hidden_areas.cc
     criu/hidden_areas_blob.S

@@ -200,7 +200,8 @@ Result<std::optional<SnapshotPages>> SaveMemory(
 Result<std::optional<SnapshotPages>> SaveStoppedJob(
     Store& store, BegunCheckpoint& begun, const std::vector<HostPid>& tree,
     const FilesToSave& files, Manifest& about) {
-  auto& [draft, dump, sender] = begun;
+  auto& [draft, dump, sender, check] = begun;
+  SSI_TRY(check ? check(about) : Status());
   const SystemClock clock;
   ReplaceStopNotices(tree);
   SaveOrphans(tree, about);
@@ -285,7 +286,7 @@ Status Write(Store& store, TakenCheckpoint taken) {
 
 }  // namespace
 
-Status PrepareCheckpoint(Store& store, HostPid root, Manifest& about) {
+Status CheckForObstacles(HostPid root) {
   std::vector<HostPid> processes = TreeBelow(root);
   SSI_ASSIGN(auto obstacles, FindObstacles(processes, ::getpid()));
   // Retry: an fd passed between processes may briefly belong to neither.
@@ -297,8 +298,12 @@ Status PrepareCheckpoint(Store& store, HostPid root, Manifest& about) {
   if (!obstacles.empty()) {
     return Fail(ErrorCode::kUnsupported, "{}", fmt::join(obstacles, "\n"));
   }
-  SSI_TRY(CheckUsesNoSystemV(processes));
-  SSI_ASSIGN(auto job, ReadJobFacts(processes));
+  return CheckUsesNoSystemV(processes);
+}
+
+Status PrepareCheckpoint(Store& store, HostPid root, Manifest& about) {
+  SSI_TRY(CheckForObstacles(root));
+  SSI_ASSIGN(auto job, ReadJobFacts(TreeBelow(root)));
   SSI_TRY(KeepProgramsOf(job, store, about));
   return store.programs().Settle();
 }

@@ -16,6 +16,7 @@
 #ifndef SSI_CHECKPOINT_CHECKPOINT_H_
 #define SSI_CHECKPOINT_CHECKPOINT_H_
 
+#include <functional>
 #include <memory>
 #include <optional>
 
@@ -34,6 +35,8 @@
 namespace ssi::checkpoint {
 
 // Fails with kUnsupported if the job cannot be saved, one obstacle per line.
+Status CheckForObstacles(HostPid root);
+// Begins with that check.
 Status PrepareCheckpoint(Store& store, HostPid root, Manifest& about);
 
 struct BegunCheckpoint {
@@ -43,6 +46,8 @@ struct BegunCheckpoint {
   // Sends large mappings separately, so that the images omit them. The caller
   // sends the rest. If null, the images contain all memory.
   memory::PreCopySender* sender = nullptr;
+  // If set, sees the stopped job first. It may add to the manifest, or refuse.
+  std::function<Status(Manifest&)> check = nullptr;
 };
 
 // `place` must outlive the result.

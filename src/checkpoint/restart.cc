@@ -36,7 +36,11 @@ class UnpackedImages {
  public:
   static Result<UnpackedImages> Make(const Store& store, unsigned number,
                                      const Manifest& manifest) {
-    UnpackedImages images(TemporaryPath(store.directory(), number, "images"));
+    // A task's temporary directory is local, which spares the file server.
+    const std::string& parent = manifest.has_task()
+                                    ? manifest.temporary_directory()
+                                    : store.directory();
+    UnpackedImages images(TemporaryPath(parent, number, "images"));
     SSI_TRY(RemoveDirectory(images.directory_));
     if (::mkdir(images.directory_.c_str(), 0700) != 0) {
       return FailErrno(errno, "create {}", images.directory_);

@@ -12,10 +12,15 @@ namespace {
 
 constexpr const char* kVariable = "XDG_RUNTIME_DIR";
 
+std::string& SharedMemoryPath() {
+  static std::string path = "/dev/shm";
+  return path;
+}
+
 // Not the user's own runtime directory: a CRIU with different privileges gets
 // different results.
 std::string Directory() {
-  return fmt::format("/dev/shm/ssi-{}", ::getuid());
+  return fmt::format("{}/ssi-{}", SharedMemoryPath(), ::getuid());
 }
 
 }  // namespace
@@ -25,6 +30,10 @@ KerndatCache::KerndatCache() {
   if (MakePrivateDir(directory)) {
     directory_.emplace(kVariable, directory);
   }
+}
+
+void KerndatCache::SetSharedMemory(std::string path) {
+  SharedMemoryPath() = std::move(path);
 }
 
 void KerndatCache::Forget() {

@@ -5,6 +5,7 @@
 #define SSI_CHECKPOINT_CRIU_KERNDAT_CACHE_H_
 
 #include <optional>
+#include <string>
 
 #include "checkpoint/criu/scoped_env_var.h"
 
@@ -24,6 +25,8 @@ class KerndatCache {
   // Removes the cache once a job no longer needs CRIU. The CRIU of any other
   // job then probes again.
   static void Forget();
+  // For a process with a private /dev/shm: `path` leads to the node's.
+  static void SetSharedMemory(std::string path);
   KerndatCache(const KerndatCache&) = delete;
   KerndatCache& operator=(const KerndatCache&) = delete;
   KerndatCache(KerndatCache&&) = delete;

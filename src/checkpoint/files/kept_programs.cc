@@ -10,18 +10,21 @@
 #include <limits>
 #include <string_view>
 
+#include "base/clock.h"
 #include "base/paths.h"
 #include "base/unique_fd.h"
 #include "checkpoint/files/copy_file.h"
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/store/directories.h"
 #include "checkpoint/store/hex.h"
+#include "fs/same_file.h"
 
 namespace ssi::checkpoint {
 
 namespace {
 
 constexpr std::string_view kHashesName = "hashes";
+constexpr const char* kDraftSuffix = ".new";
 
 bool IsProgram(int fd) {
   constexpr std::string_view kStart = "\177ELF";
@@ -40,16 +43,12 @@ bool TrimToHashed(const std::string& copy, const KeptProgram& program) {
              program.sha256();
 }
 
-std::string DraftOf(const std::string& path) {
-  return path + ".new";
-}
-
 // Whether `name` is that of a copy or of its draft.
 bool IsNameOfCopy(const std::string& name) {
   const std::string hash =
       name.substr(0, name.find_first_not_of("0123456789abcdef"));
   return hash.size() == 2 * kSha256Size &&
-         (name == hash || name == DraftOf(hash));
+         (name == hash || name == hash + kDraftSuffix);
 }
 
 }  // namespace
@@ -58,9 +57,16 @@ bool IsWorthKeeping(int fd, std::uint64_t size) {
   return size <= kMaxKeptDataSize || IsProgram(fd);
 }
 
-KeptPrograms::KeptPrograms(std::string directory)
+// Each node has its own hashes, since NFS clients cannot append to one file.
+KeptPrograms::KeptPrograms(std::string directory, Writers writers)
     : directory_(std::move(directory)),
-      hashes_(fmt::format("{}/{}", directory_, kHashesName)) {}
+      writers_(writers),
+      draft_suffix_(writers == Writers::kMany
+                        ? fmt::format(".{:x}{}", RandomId(), kDraftSuffix)
+                        : kDraftSuffix),
+      hashes_(fmt::format(
+          "{}/{}{}", directory_, kHashesName,
+          writers == Writers::kMany ? "-" + BootId().substr(0, 8) : "")) {}
 
 Result<KeptProgram> KeptPrograms::Keep(const std::string& source,
                                        const std::string& path,
@@ -110,6 +116,19 @@ void KeptPrograms::AddChecksum(KeptProgram& file) {
   }
 }
 
+// On NFS, replacing a copy would break the jobs that have it mapped.
+Status KeptPrograms::Publish(const std::string& path) const {
+  const std::string draft = DraftOf(path);
+  if (writers_ == Writers::kMany &&
+      (::link(draft.c_str(), path.c_str()) == 0 || errno == EEXIST)) {
+    ::unlink(draft.c_str());
+    return {};
+  }
+  return ::rename(draft.c_str(), path.c_str()) == 0
+             ? Status()
+             : FailErrno(errno, "rename {}", draft);
+}
+
 Status KeptPrograms::Settle() {
   if (fresh_.empty()) {
     return {};
@@ -119,12 +138,9 @@ Status KeptPrograms::Settle() {
   if (::syncfs(directory.get()) != 0) {
     return FailErrno(errno, "sync {}", directory_);
   }
-  for (const auto& path : fresh_) {
-    if (::rename(DraftOf(path).c_str(), path.c_str()) != 0) {
-      return FailErrno(errno, "rename {}", DraftOf(path));
-    }
+  while (!fresh_.empty()) {
+    SSI_TRY(Publish(fresh_.extract(fresh_.begin()).value()));
   }
-  fresh_.clear();
   return SyncPath(directory_);
 }
 
@@ -133,6 +149,9 @@ std::string KeptPrograms::PathOf(const KeptProgram& program) const {
 }
 
 Status KeptPrograms::RemoveOthers(const std::set<std::string>& used) const {
+  if (writers_ == Writers::kMany) {
+    return {};
+  }
   std::set<std::string> names;
   for (const auto& hash : used) {
     names.insert(ToHex(hash));

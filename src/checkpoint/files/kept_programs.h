@@ -28,7 +28,11 @@ bool IsWorthKeeping(int fd, std::uint64_t size);
 // Invariants: a file that has its final name is complete and on disk.
 class KeptPrograms {
  public:
-  explicit KeptPrograms(std::string directory);
+  // kMany: jobs on several nodes write to the directory at once, without locks.
+  // A copy is then never replaced or removed.
+  enum class Writers : std::uint8_t { kOne, kMany };
+
+  explicit KeptPrograms(std::string directory, Writers writers = Writers::kOne);
 
   // Stores the file at `source`, which the job knows as `path`. Only the first
   // call copies it. Does not sync; Settle() does. Large data files and files
@@ -44,7 +48,14 @@ class KeptPrograms {
   Status RemoveOthers(const std::set<std::string>& used) const;
 
  private:
+  [[nodiscard]] std::string DraftOf(const std::string& path) const {
+    return path + draft_suffix_;
+  }
+  [[nodiscard]] Status Publish(const std::string& path) const;
+
   std::string directory_;
+  Writers writers_;
+  std::string draft_suffix_;
   HashCache hashes_;
   std::set<std::string> fresh_;  // final paths of the unsynced copies
 };

@@ -32,7 +32,9 @@ Result<DirectoryContents> Collect(const FilesToSave& what,
   SSI_ASSIGN(auto contents,
              what.prescan ? what.prescan->Finish()
                           : ScanDirectories(what.directories, what.left_out));
-  if (!what.include_open_files) {
+  // A task's neighbours may write to its open files too. Only the undo log can
+  // tell their changes apart.
+  if (!what.include_open_files || manifest.has_task()) {
     return contents;
   }
   SSI_ASSIGN(auto open, FilesOpenForWriting(processes));

@@ -17,6 +17,7 @@
 #include <optional>
 #include <random>
 
+#include "base/clock.h"
 #include "base/files.h"
 #include "base/unique_fd.h"
 #include "checkpoint/space/setup_report.h"
@@ -235,21 +236,6 @@ int PassCapabilitiesToExec() {
   ::_exit(WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
 }
 
-// Like fork(2), but with CLONE_PARENT and a chosen pid. libc caches its tid at
-// the clear_child_tid address, so the kernel is told to update it.
-pid_t ForkForParent(pid_t pid) {
-  std::uint64_t library_tid = 0;
-  if (::prctl(PR_GET_TID_ADDRESS, &library_tid) != 0) {
-    return -1;
-  }
-  clone_args args{};
-  args.flags = CLONE_PARENT | CLONE_CHILD_SETTID | CLONE_CHILD_CLEARTID;
-  args.child_tid = library_tid;
-  args.set_tid = pid > 0 ? reinterpret_cast<std::uint64_t>(&pid) : 0;
-  args.set_tid_size = pid > 0 ? 1 : 0;
-  return static_cast<pid_t>(::syscall(SYS_clone3, &args, sizeof args));
-}
-
 // setns(2) on a pid namespace affects only children. So this intermediate
 // process enters, creates a child for the caller, and exits.
 [[noreturn]] void RunIntermediate(HostPid init, Numbers numbers,
@@ -260,7 +246,7 @@ pid_t ForkForParent(pid_t pid) {
     GiveUp(pipe, entered.step, entered.err);
   }
   pid_t child =
-      ForkForParent(numbers == Numbers::kApart ? ChoosePid(taken) : 0);
+      ForkWith(CLONE_PARENT, numbers == Numbers::kApart ? ChoosePid(taken) : 0);
   if (child == 0) {
     RunInside(numbers, main, std::move(pipe));
   }
@@ -271,8 +257,24 @@ pid_t ForkForParent(pid_t pid) {
 
 }  // namespace
 
+// libc caches its tid at the clear_child_tid address, so the kernel is told to
+// update it.
+pid_t ForkWith(std::uint64_t flags, pid_t pid) {
+  std::uint64_t library_tid = 0;
+  if (::prctl(PR_GET_TID_ADDRESS, &library_tid) != 0) {
+    return -1;
+  }
+  clone_args args{};
+  args.flags = flags | CLONE_CHILD_SETTID | CLONE_CHILD_CLEARTID;
+  args.exit_signal = (flags & CLONE_PARENT) != 0 ? 0 : SIGCHLD;
+  args.child_tid = library_tid;
+  args.set_tid = pid > 0 ? reinterpret_cast<std::uint64_t>(&pid) : 0;
+  args.set_tid_size = pid > 0 ? 1 : 0;
+  return static_cast<pid_t>(::syscall(SYS_clone3, &args, sizeof args));
+}
+
 pid_t RandomFirstPid() {
-  std::random_device random;
+  std::minstd_rand random(RandomId());
   const pid_t limit = PidLimit();
   return std::uniform_int_distribution(limit / 16, limit - limit / 16)(random);
 }

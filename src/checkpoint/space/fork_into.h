@@ -39,6 +39,10 @@ Result<HostPid> ForkInto(HostPid init, Numbers numbers,
                          const std::function<int()>& main,
                          const std::vector<pid_t>& taken = {});
 
+// Like fork(2), but with these clone(2) flags, and with this pid unless it is
+// 0.
+pid_t ForkWith(std::uint64_t flags, pid_t pid = 0);
+
 // Programs name scratch files after their pids, so each job's pids start at a
 // random value. Call outside the job's pid namespace, whose own pid_max may be
 // higher than other nodes allow.

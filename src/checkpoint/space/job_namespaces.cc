@@ -76,12 +76,16 @@ void MountTerminals(const std::string& given) {
   }
 }
 
+bool MountProc() {
+  return ::mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC,
+                 nullptr) == 0;
+}
+
 [[noreturn]] void BecomeInit(const Plan& plan) {
   const UniqueFd& pipe = plan.reports.in;
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   ::setsid();
-  if (::mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC,
-              nullptr) != 0) {
+  if (!MountProc()) {
     GiveUp(pipe, SetupStep::kProc, errno);
   }
   MountTerminals(plan.terminal);
@@ -273,6 +277,52 @@ void JobNamespaces::End() {
   children_.clear();
   Await(init_fd_);
   init_fd_.Reset();
+}
+
+Result<HostPid> ForkAsInit(const std::function<int()>& main) {
+  SSI_ASSIGN(Pipe mapped, MakePipe());
+  const pid_t init =
+      ForkWith(CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWIPC);
+  if (init < 0) {
+    return FailErrno(errno,
+                     "create user namespaces (`ssictl check` tells more)");
+  }
+  char byte = 0;
+  if (init == 0) {
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    mapped.in.Reset();
+    ::_exit(ReadAll(mapped.out.get(), &byte, 1) ? main() : 1);
+  }
+  Status status = MapUsers(init);
+  if (status) {
+    status = WriteAll(mapped.in.get(), &byte, 1);
+  }
+  if (!status) {
+    mapped.in.Reset();
+    Reap(init);
+    return std::unexpected(status.error());
+  }
+  return HostPid{init};
+}
+
+Status SetUpAsInit(const std::optional<ClockTimes>& clocks) {
+  ::setsid();
+  if (!MountProc()) {
+    return FailErrno(errno, "mount /proc");
+  }
+  MountTerminals("");
+  if (!clocks) {
+    return {};
+  }
+  if (::unshare(CLONE_NEWTIME) != 0) {
+    return FailErrno(errno, "create a time namespace");
+  }
+  SSI_TRY(SetClocks(*clocks));
+  SSI_ASSIGN(const UniqueFd time,
+             Open("/proc/self/ns/time_for_children", O_RDONLY));
+  return ::setns(time.get(), CLONE_NEWTIME) == 0
+             ? Status()
+             : FailErrno(errno, "enter a time namespace");
 }
 
 }  // namespace ssi::checkpoint

@@ -61,6 +61,13 @@ class JobNamespaces {
   std::vector<UniqueFd> children_;  // pidfds from Fork()
 };
 
+// A cheaper way, with one process instead of four: runs `main` in a child that
+// is itself the init of new user, pid, mount and IPC namespaces, and dies with
+// the caller. The caller must be single-threaded, and reaps the child.
+Result<HostPid> ForkAsInit(const std::function<int()>& main);
+// Call in that child, to mount /proc and /dev/pts and to set the clocks.
+Status SetUpAsInit(const std::optional<ClockTimes>& clocks);
+
 }  // namespace ssi::checkpoint
 
 #endif  // SSI_CHECKPOINT_SPACE_JOB_NAMESPACES_H_

@@ -47,28 +47,39 @@ UniqueFd LockOf(const std::string& path, Unlockable unlockable) {
 }  // namespace
 
 void ScratchDirectory::RemoveStale() {
+  RemoveStaleIn(ScratchParent());
+}
+
+void ScratchDirectory::RemoveStaleIn(const std::string& place) {
   // Anybody can create that name, e.g. as a link to the user's data.
-  if (!CheckPrivateDir(ScratchParent())) {
+  if (!CheckPrivateDir(place)) {
     return;
   }
   std::error_code error;
-  for (fs::directory_iterator at(ScratchParent(), error), end;
-       !error && at != end; at.increment(error)) {
+  for (fs::directory_iterator at(place, error), end; !error && at != end;
+       at.increment(error)) {
     if (LockOf(at->path(), Unlockable::kOthers).valid()) {
       (void)RemoveDirectory(at->path());
     }
   }
-  ::rmdir(ScratchParent().c_str());  // only if empty
+  ::rmdir(place.c_str());  // only if empty
 }
 
 Result<ScratchDirectory> ScratchDirectory::Make() {
   RemoveStale();
-  const std::string place = ScratchParent();
+  return MakeIn(ScratchParent());
+}
+
+Result<ScratchDirectory> ScratchDirectory::MakeIn(const std::string& place) {
   // Retry: another process may remove the new directory as stale before it is
   // locked, or remove the empty parent.
   constexpr int kMaxAttempts = 10;
   for (int tries = 0; tries < kMaxAttempts; ++tries) {
-    SSI_TRY(MakePrivateDir(place));
+    const Status exists = MakePrivateDir(place);
+    if (!exists && tries + 1 < kMaxAttempts) {
+      continue;
+    }
+    SSI_TRY(exists);
     std::string path = place + "/XXXXXX";
     const bool made = ::mkdtemp(path.data()) != nullptr;
     if (!made && errno == ENOENT) {
@@ -87,7 +98,7 @@ Result<ScratchDirectory> ScratchDirectory::Make() {
 ScratchDirectory::~ScratchDirectory() {
   if (!path_.empty()) {
     (void)RemoveDirectory(path_);
-    ::rmdir(ScratchParent().c_str());
+    ::rmdir(fs::path(path_).parent_path().c_str());
   }
 }
 

@@ -21,6 +21,10 @@ class ScratchDirectory {
   static Result<ScratchDirectory> Make();
   // Removes the directories left by killed processes.
   static void RemoveStale();
+  // The same in `place`, which exists only while it has such directories.
+  // MakeIn() leaves stale ones alone.
+  static Result<ScratchDirectory> MakeIn(const std::string& place);
+  static void RemoveStaleIn(const std::string& place);
   ~ScratchDirectory();
   ScratchDirectory(ScratchDirectory&& other) noexcept
       : path_(std::exchange(other.path_, "")), lock_(std::move(other.lock_)) {}

@@ -9,14 +9,58 @@
 #include "base/files.h"
 #include "base/paths.h"
 #include "checkpoint/manifest.h"
+#include "checkpoint/store/directories.h"
 #include "checkpoint/store/layout.h"
 #include "checkpoint/store/packing.h"
+#include "fs/file_stat.h"
 
 namespace ssi::checkpoint {
 
+namespace {
+
+constexpr const char* kSharedProgramsLink = "/ssi-kept";
+constexpr const char* kStoppedMarker = "/ssi-stopped";
+
+KeptPrograms ProgramsOfStore(const std::string& store) {
+  const std::string shared = TargetOf(store + kSharedProgramsLink);
+  return shared.empty() ? KeptPrograms(store + "/" + kProgramsName)
+                        : KeptPrograms(shared, KeptPrograms::Writers::kMany);
+}
+
+}  // namespace
+
 Store::Store(std::string directory)
     : directory_(std::move(directory)),
-      programs_(directory_ + "/" + kProgramsName) {}
+      programs_(ProgramsOfStore(directory_)) {}
+
+Status Store::SharePrograms(const std::string& directory,
+                            const std::string& programs) {
+  SSI_TRY(MakeMissingDirectories(programs));
+  SSI_TRY(MakeMissingDirectories(directory));
+  const std::string link = directory + kSharedProgramsLink;
+  if (::symlink(programs.c_str(), link.c_str()) != 0 && errno != EEXIST) {
+    return FailErrno(errno, "create {}", link);
+  }
+  return {};
+}
+
+Status Store::MarkStopped(unsigned number) const {
+  return WriteFileAtomically(directory_ + kStoppedMarker,
+                             std::to_string(number), 0600);
+}
+
+bool Store::IsStoppedAt(unsigned number) const {
+  return ReadFile(directory_ + kStoppedMarker).value_or("") ==
+         std::to_string(number);
+}
+
+Status Store::MarkRunning() const {
+  const std::string marker = directory_ + kStoppedMarker;
+  if (::unlink(marker.c_str()) != 0 && errno != ENOENT) {
+    return FailErrno(errno, "remove {}", marker);
+  }
+  return SyncPath(directory_);
+}
 
 Result<Store> Store::OpenToWrite(const std::string& directory) {
   SSI_TRY(MakeMissingDirectories(directory + "/" + kProgramsName));

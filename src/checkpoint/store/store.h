@@ -20,6 +20,8 @@ namespace ssi::checkpoint {
 //   12/          a complete checkpoint; the highest number is the newest
 //   .13.ssi-47/  a checkpoint that process 47 is writing
 //   kept/        the executables, libraries and inputs of all checkpoints
+//   ssi-kept     links to a replacement for kept/ that several tasks share
+//   ssi-stopped  names the checkpoint after which a task has not run
 //   ssi-undo/    what the job has changed since (undo/log/segments.h)
 //   lock         names the process that runs the job (job_lock.h)
 //   ended        exists once the job has exited with status 0
@@ -37,6 +39,10 @@ class Store {
   static Result<Store> OpenToWrite(const std::string& directory);
   // Fails with kInvalid if there is no checkpoint.
   static Result<Store> OpenToRead(const std::string& directory);
+  // Creates both directories. From then on the store keeps its programs in
+  // `programs`, an absolute path, along with those of other stores.
+  static Status SharePrograms(const std::string& directory,
+                              const std::string& programs);
 
   [[nodiscard]] const std::string& directory() const { return directory_; }
   // Returns the numbers of the complete checkpoints, newest last.
@@ -53,6 +59,12 @@ class Store {
                                   const Manifest& manifest) const;
   // Removes all but the newest `keep`, and the programs that only they needed.
   Status Prune(unsigned keep);
+
+  // A job that was killed while still frozen for a checkpoint has nothing to
+  // roll back. MarkRunning() must succeed before it resumes.
+  [[nodiscard]] Status MarkStopped(unsigned number) const;
+  [[nodiscard]] bool IsStoppedAt(unsigned number) const;
+  [[nodiscard]] Status MarkRunning() const;
 
   [[nodiscard]] KeptPrograms& programs() { return programs_; }
   [[nodiscard]] const KeptPrograms& programs() const { return programs_; }

@@ -10,6 +10,7 @@
 
 #include "base/paths.h"
 #include "checkpoint/files/silly_name.h"
+#include "checkpoint/files/task_files.h"
 #include "fs/file_stat.h"
 #include "fs/same_file.h"
 #include "process/procfs/proc_files.h"
@@ -70,8 +71,9 @@ Result<Place> CheckInContainer(HostPid thread, const FileName& name,
 }  // namespace
 
 JobPaths::JobPaths(std::vector<std::string> excluded,
-                   const std::string& working_directory)
-    : root_(RootAt("/")) {
+                   const std::string& working_directory,
+                   checkpoint::TaskState task)
+    : task_(std::move(task)), root_(RootAt("/")) {
   // On clusters, XDG_CACHE_HOME often names a general scratch directory.
   if (const auto cache = CacheDir();
       cache &&
@@ -97,7 +99,8 @@ Place JobPaths::At(const std::string& path) const {
       excluded_,
       [&path](const std::string& top) { return IsInOrBelow(path, top); });
   return {path, path,
-          !is_excluded && path.starts_with('/') &&
+          !is_excluded && !checkpoint::IsPrivatePath(task_, path) &&
+              path.starts_with('/') &&
               !(path + "/").contains(fmt::format("/{}/", kPythonCache)) &&
               !checkpoint::IsSillyName(path.c_str())};
 }

@@ -8,6 +8,7 @@
 
 #include "base/result.h"
 #include "call_tracer/file_change.h"
+#include "checkpoint/manifest.h"
 #include "checkpoint/undo.pb.h"
 
 namespace ssi::undo {
@@ -21,9 +22,10 @@ struct Place {
 class JobPaths {
  public:
   // Everything is covered except `excluded`, the kernel's file systems, and
-  // caches that do not contain `working_directory`.
+  // caches that do not contain `working_directory`. Nor are the private files
+  // of a `task`.
   JobPaths(std::vector<std::string> excluded,
-           const std::string& working_directory);
+           const std::string& working_directory, checkpoint::TaskState task);
 
   // Fails if the thread can reach a file that this process cannot name.
   [[nodiscard]] Result<Place> Resolve(HostPid thread,
@@ -36,6 +38,7 @@ class JobPaths {
   [[nodiscard]] Place OfProcLink(const std::string& link) const;
 
   std::vector<std::string> excluded_;
+  checkpoint::TaskState task_;
   std::pair<std::uint64_t, std::uint64_t> root_;  // mount id and inode
 };
 

@@ -17,7 +17,7 @@ constexpr Nanos kTick = std::chrono::milliseconds(500);
 Recorder::Recorder(Loop& loop, Options options)
     : options_(std::move(options)),
       paths_({options_.store + "/ssi-undo", options_.temporary_directory},
-             options_.working_directory),
+             options_.working_directory, options_.task),
       repeats_(options_.state),
       closes_(loop,
               [this] {

@@ -27,6 +27,7 @@ class Recorder final : public FileChangeObserver {
     std::uint64_t save_limit = 0;     // for each segment
     checkpoint::UndoState state;
     SegmentWriter::OnGap on_gap;
+    checkpoint::TaskState task{};
   };
   Recorder(Loop& loop, Options options);
 

@@ -1,0 +1,105 @@
+#include "checkpoint/files/task_files.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <map>
+
+#include "checkpoint/files/find_files.h"
+#include "fs/same_file.h"
+#include "process/procfs/fd_info.h"
+#include "process/procfs/proc_files.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+// By path. Nobody else can reach a deleted file.
+std::map<std::string, FdInfo> SharedLocksOf(std::span<const HostPid> processes,
+                                            const TaskState& task) {
+  std::map<std::string, FdInfo> locks;
+  for (const HostPid pid : processes) {
+    for (const auto& [fd, path] : FdLinksOf(pid).value_or(FdLinks())) {
+      if (!path.starts_with('/') || path.ends_with(" (deleted)") ||
+          IsPrivatePath(task, path)) {
+        continue;
+      }
+      if (FdInfo info = FdInfo::Read(pid, fd); info.HasLock()) {
+        locks.emplace(path, std::move(info));
+      }
+    }
+  }
+  return locks;
+}
+
+// Each of SQLite's locks on a database ends at this byte.
+bool IsSqliteLock(const FdInfo& info) {
+  return info.text.contains(" 1073742335\n");
+}
+
+// Zeros, unless it is a regular file.
+JobFile CurrentVersionOf(const std::string& path) {
+  struct statx unused {};
+  ::statx(AT_FDCWD, path.c_str(), AT_STATX_FORCE_SYNC, STATX_BASIC_STATS,
+          &unused);
+  const FoundFile found = StatRegularFile(path).value_or(FoundFile());
+  JobFile version;
+  version.set_path(path);
+  version.set_size(found.size);
+  version.set_modified_at(found.modified_at);
+  return version;
+}
+
+}  // namespace
+
+bool IsPrivatePath(const TaskState& task, const std::string& path) {
+  const auto contains = [&path](const std::string& directory) {
+    return IsInOrBelow(path, directory);
+  };
+  return std::ranges::any_of(task.private_directories(), contains) &&
+         std::ranges::none_of(task.real_directories(), contains);
+}
+
+bool LocksSharedFile(std::span<const HostPid> processes,
+                     const TaskState& task) {
+  return !SharedLocksOf(processes, task).empty();
+}
+
+Status SaveLockedFiles(std::span<const HostPid> processes, TaskState& task) {
+  task.clear_locked_files();
+  for (const auto& [path, info] : SharedLocksOf(processes, task)) {
+    const JobFile version = CurrentVersionOf(path);
+    *task.add_locked_files() = version;
+    if (IsSqliteLock(info)) {
+      *task.add_locked_files() = CurrentVersionOf(path + "-wal");
+      *task.add_locked_files() = CurrentVersionOf(path + "-journal");
+    } else if (version.size() == 0) {
+      return Fail(ErrorCode::kInvalid,
+                  "it holds a lock on {}, which others could take unnoticed "
+                  "while it is saved",
+                  path);
+    }
+  }
+  return {};
+}
+
+void UpdateLockedFiles(TaskState& task) {
+  for (JobFile& file : *task.mutable_locked_files()) {
+    file = CurrentVersionOf(file.path());
+  }
+}
+
+Status CheckLockedFilesUnchanged(const TaskState& task) {
+  for (const JobFile& then : task.locked_files()) {
+    const JobFile now = CurrentVersionOf(then.path());
+    if (now.size() != then.size() || now.modified_at() != then.modified_at()) {
+      return Fail(ErrorCode::kInvalid,
+                  "another program has changed {}, which the task had locked",
+                  then.path());
+    }
+  }
+  return {};
+}
+
+}  // namespace ssi::checkpoint

@@ -1,0 +1,30 @@
+// Tells the private files of a direct task from those that it shares, and
+// tracks its locks on the latter: a saved task holds no lock, so others may use
+// the file meanwhile. Used by TaskSaves, and when a task resumes.
+#ifndef SSI_CHECKPOINT_FILES_TASK_FILES_H_
+#define SSI_CHECKPOINT_FILES_TASK_FILES_H_
+
+#include <span>
+#include <string>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "checkpoint/manifest.h"
+
+namespace ssi::checkpoint {
+
+// `path` is as the task sees it. Pure.
+bool IsPrivatePath(const TaskState& task, const std::string& path);
+
+bool LocksSharedFile(std::span<const HostPid> processes, const TaskState& task);
+
+// Lists the shared files that the stopped `processes` have locked. Fails with
+// kInvalid for a mere lock file, which cannot show that others have used it.
+Status SaveLockedFiles(std::span<const HostPid> processes, TaskState& task);
+// Accepts their current versions, as after a rollback.
+void UpdateLockedFiles(TaskState& task);
+Status CheckLockedFilesUnchanged(const TaskState& task);
+
+}  // namespace ssi::checkpoint
+
+#endif  // SSI_CHECKPOINT_FILES_TASK_FILES_H_
