@@ -12,6 +12,7 @@ ssi_library(job COLD
           whole/job_checkpoints.cc whole/job_departure.cc whole/job_quiescer.cc
           whole/namespaced_job_checkpoints.cc whole/namespaced_job_migration.cc
           whole/open_host.cc whole/departure_checks.cc whole/job_undo_log.cc
+          whole/task_saves.cc
   DEPS ssi::deputy ssi::home_calls ssi::stand_in ssi::base ssi::checkpoint
        ssi::process ssi::proto ssi::fs ssi::supervisor ssi::migration
        ssi::undo ssi_static)

@@ -153,8 +153,9 @@ int HomeSupervisor::FailStart(const std::string& reason, int status) const {
 }
 
 std::optional<int> HomeSupervisor::Start(Launch launch) {
-  // With --explain the job stays at home, so it need not register.
-  auto connected = job_.options.explain ? Status() : ConnectDaemon();
+  // A task, or a job with --explain, stays here, so it need not register.
+  auto connected =
+      job_.options.explain || job_.options.task ? Status() : ConnectDaemon();
   if (!connected) {
     bool gone = connected.error().code == ErrorCode::kGone;
     if (!job_.options.on.empty() || !gone) {

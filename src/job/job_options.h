@@ -6,6 +6,7 @@
 
 #include <sys/types.h>
 
+#include <array>
 #include <functional>
 #include <optional>
 #include <string>
@@ -20,6 +21,17 @@
 #include "proto/whole.pb.h"
 
 namespace ssi {
+
+// For the supervisor of a direct task, which is the init of its namespaces.
+struct TaskOptions {
+  checkpoint::TaskState state;
+  std::string node;
+  std::string criu;                        // path of the executable
+  std::array<std::string, 3> stream_keys;  // as in SettledStreams
+  std::vector<int> fds;                    // stay open
+  pid_t command = -1;  // already running; -1: it is restored
+  bool is_checkpoint_due = false;
+};
 
 struct JobOptions {
   pid_t front = -1;               // pid of the front end
@@ -63,6 +75,7 @@ struct JobOptions {
     std::string directory;
   };
   std::optional<UndoLog> undo_log;
+  std::optional<TaskOptions> task;
   bool moves_whole = false;  // --engine criu
   std::string away_from;     // home node, if the whole job migrated here
   wire::JobHistory history;  // whole-job migrations

@@ -56,6 +56,8 @@ void HomeSupervisor::OnFrontMessage(const FrontMessage& message,
     SignalCommand(message);
   } else if (message.kind == FrontMessage::Kind::kAwake) {
     front_stops_.OnAwake();
+  } else if (job_.options.task) {
+    space_.OnTaskMessage(message, text);
   }
 }
 

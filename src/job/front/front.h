@@ -76,6 +76,23 @@ struct FrontMessage {
     // To the relay, from a job that has migrated as a whole: a wire::JobStats
     // for --stats.
     kStats = 27,
+
+    // Between a direct task and its TaskRelay. The first two request a
+    // checkpoint, one at a time. The reply is kTaken with its number, or
+    // kNotTaken with a reason. A stopped task is dead by then.
+    kTake = 30,
+    kTakeAndStop = 31,
+    kTaken = 32,
+    kNotTaken = 33,
+    // Replies to kSettle, with the task's StreamOffsets or a reason. The task
+    // sends kOffsets itself before kRestored.
+    kOffsets = 34,
+    kNoOffsets = 35,
+    // With a reason: the task cannot be saved now; cannot resume on this node;
+    // cannot start.
+    kUnsavable = 36,
+    kUnfit = 37,
+    kNotStarted = 38,
     // Front end to supervisor.
     kSignal = 8,        // value: a signal for CMD
     kGroupSignal = 14,  // same, for CMD's group in another session

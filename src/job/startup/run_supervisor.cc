@@ -23,6 +23,9 @@ namespace ssi {
 namespace {
 
 Result<Launch> Started(const JobOptions& options, const sigset_t& mask) {
+  if (options.task) {
+    return Launch::Begun(options.task->command);
+  }
   bool placed = !options.moves_whole && (options.best || !options.on.empty());
   return Launch::Fork(options.command, mask,
                       options.explain ? Trace::kCalls
@@ -80,6 +83,9 @@ int RunHomeSupervisor(JobOptions options, UniqueFd front,
   }
   if (begun) {
     keep.push_back(options.begun->daemon);
+  }
+  if (options.task) {
+    keep.insert(keep.end(), options.task->fds.begin(), options.task->fds.end());
   }
   if (launch) {
     auto more = launch->descriptors();

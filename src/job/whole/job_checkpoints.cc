@@ -14,6 +14,7 @@
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/timed_waits.h"
 #include "fs/same_file.h"
+#include "job/whole/task_saves.h"
 #include "undo/log/segments.h"
 
 namespace ssi {
@@ -73,16 +74,24 @@ void JobCheckpoints::TakeSoon() {
   }
 }
 
-void JobCheckpoints::Take(OnTaken taken) {
+void JobCheckpoints::Take(OnTaken taken, Ending ending) {
   asked_.push_back(std::move(taken));
   if (asked_.size() > 1) {
     return;
   }
   timer_.Stop();
   early_timer_.Stop();
+  ending_ = ending;
+  Attempt();
+}
+
+void JobCheckpoints::Attempt() {
   taken_ = {};
   Work(
       [this]() -> Status {
+        const UniqueFd turn = plan_.task != nullptr
+                                  ? TaskSaves::AwaitTurn(plan_.about)
+                                  : UniqueFd();
         checkpoint::Manifest unused;
         SSI_TRY(checkpoint::PrepareCheckpoint(store_, plan_.root, unused));
         WarnAboutClients();
@@ -94,10 +103,13 @@ void JobCheckpoints::Take(OnTaken taken) {
 
 // Runs on the worker thread.
 void JobCheckpoints::ScanDirectories() {
+  files_ = plan_.files;
+  if (plan_.task != nullptr) {
+    return;  // its working directory is shared
+  }
   const bool copies = plan_.about.settings().replicas() > 0 ||
                       IsWorthCopying(plan_.about, plan_.directory);
   plan_.about.mutable_directory()->set_is_copied(copies);
-  files_ = plan_.files;
   if (copies) {
     files_.directories.push_back(plan_.about.working_directory());
   }
@@ -148,10 +160,27 @@ Status JobCheckpoints::Prepare() {
              checkpoint::BeginCheckpoint(store_, place_, plan_.root));
   SSI_TRY(begun.dump->AwaitReady());
   begun_.emplace(std::move(begun));
+  if (plan_.task != nullptr) {
+    plan_.task->AwaitUnlocked();
+  }
   plan_.about.clear_waits();
   checkpoint::MarkWaits(checkpoint::TreeBelow(plan_.root), plan_.about);
   quiescer_.RestoreDeadlines(plan_.about);
   return {};
+}
+
+Result<checkpoint::TakenCheckpoint> JobCheckpoints::Dump(
+    const checkpoint::StoppedStreams& streams) {
+  checkpoint::BegunCheckpoint begun = *std::exchange(begun_, std::nullopt);
+  if (plan_.task != nullptr) {
+    begun.check = std::bind_front(&TaskSaves::OnFrozen, plan_.task);
+  }
+  SSI_ASSIGN(auto taken,
+             checkpoint::TakeCheckpoint(store_, std::move(begun), plan_.root,
+                                        files_, streams, plan_.about));
+  SSI_TRY(plan_.task != nullptr ? plan_.task->OnDumped(taken) : Status());
+  SSI_TRY(plan_.undo_log->BeginAt(taken));
+  return taken;
 }
 
 void JobCheckpoints::Copy(const Result<checkpoint::StoppedStreams>& streams) {
@@ -159,13 +188,13 @@ void JobCheckpoints::Copy(const Result<checkpoint::StoppedStreams>& streams) {
     End(std::unexpected(streams.error()));
     return;
   }
-  auto taken =
-      checkpoint::TakeCheckpoint(store_, *std::exchange(begun_, std::nullopt),
-                                 plan_.root, files_, *streams, plan_.about);
-  const Status begun =
-      taken ? plan_.undo_log->BeginAt(*taken) : std::unexpected(taken.error());
-  taken_.stood_still = quiescer_.End();
-  if (const Status logged = begun ? plan_.undo_log->Commit() : begun; !logged) {
+  auto taken = Dump(*streams);
+  if (ending_ == Ending::kResume) {
+    taken_.stood_still = quiescer_.End();
+  }
+  if (const Status logged =
+          taken ? plan_.undo_log->Commit() : std::unexpected(taken.error());
+      !logged) {
     End(logged);
     return;
   }
@@ -176,7 +205,9 @@ void JobCheckpoints::Copy(const Result<checkpoint::StoppedStreams>& streams) {
 }
 
 void JobCheckpoints::Write() {
-  DescribeWorkingDirectory(copied_->manifest);
+  if (plan_.task == nullptr) {
+    DescribeWorkingDirectory(copied_->manifest);
+  }
   WarnAboutUnsavedFiles(copied_->manifest);
   // A requested checkpoint may have a deadline, such as an allocation's end.
   const bool is_periodic = asked_.size() == 1 && !asked_.front();
@@ -221,9 +252,32 @@ unsigned JobCheckpoints::Last() const {
   return numbers && !numbers->empty() ? numbers->back() : 0;
 }
 
+void JobCheckpoints::ReportFailure(const Error& error, unsigned last) {
+  if (plan_.task != nullptr) {
+    if (!asked_.front()) {
+      plan_.task->OnPeriodicFailure(error);
+    }
+    return;
+  }
+  // Do not repeat the same warning at each attempt.
+  const bool is_known = failure_ == error.message;
+  failure_ = error.message;
+  spdlog::log(is_known ? spdlog::level::debug : spdlog::level::warn,
+              "no checkpoint, the job continues: {}; {}", failure_,
+              last == 0 ? "there is none yet"
+                        : fmt::format("the latest is number {}", last));
+}
+
 void JobCheckpoints::End(const Status& status) {
   begun_.reset();
   files_.prescan.reset();
+  if (!status && ending_ == Ending::kStop && quiescer_.Holds()) {
+    quiescer_.End();
+  }
+  if (plan_.task != nullptr && plan_.task->ShouldRetry(status)) {
+    timer_.Start(TaskSaves::kRetryPause, [this] { Attempt(); });
+    return;
+  }
   const unsigned last = Last();
   Result<Taken> result = taken_;
   if (status) {
@@ -235,16 +289,10 @@ void JobCheckpoints::End(const Status& status) {
                  plan_.directory, InSeconds(taken_.stood_still));
   } else {
     result = std::unexpected(status.error());
-    // Do not repeat the same warning at each attempt.
-    const bool is_known = failure_ == status.error().message;
-    failure_ = status.error().message;
-    spdlog::log(is_known ? spdlog::level::debug : spdlog::level::warn,
-                "no checkpoint, the job continues: {}; {}", failure_,
-                last == 0 ? "there is none yet"
-                          : fmt::format("the latest is number {}", last));
+    ReportFailure(status.error(), last);
   }
-  Answer(result);
   WaitForNext();
+  Answer(result);  // which may start the next one
 }
 
 void JobCheckpoints::OnCommandExited() {

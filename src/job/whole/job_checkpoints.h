@@ -25,6 +25,8 @@
 
 namespace ssi {
 
+class TaskSaves;
+
 // A checkpoint has these steps:
 // 1. The job's executables are saved.
 // 2. Remote processes return home, and criu is started in the job's namespaces
@@ -58,11 +60,18 @@ class JobCheckpoints {
     HostPid root{};              // CMD
     checkpoint::Manifest about;  // job, node, command, directories, settings
     JobUndoLog* undo_log = nullptr;  // borrowed
+    TaskSaves* task = nullptr;       // borrowed; only for a direct task
   };
   struct Taken {
     unsigned number = 0;
     Nanos taken_at{};  // CLOCK_REALTIME
     Nanos stood_still{};
+  };
+  enum class Ending : std::uint8_t {
+    kResume,
+    // The job stays frozen in step 5 and afterwards, for the caller to kill it.
+    // It resumes only after an error. Requires !busy().
+    kStop,
   };
   using OnTaken = std::function<void(const Result<Taken>&)>;
 
@@ -78,7 +87,7 @@ class JobCheckpoints {
 
   // If a checkpoint is already in progress, `taken` gets its result.
   // It is null for a periodic one, which is written at a lower priority.
-  void Take(OnTaken taken);
+  void Take(OnTaken taken, Ending ending = Ending::kResume);
   // Advances the next periodic checkpoint, less so each time.
   void TakeSoon();
   // Fails the outstanding requests. Destroy this object afterwards.
@@ -86,6 +95,7 @@ class JobCheckpoints {
   // A checkpoint is in progress.
   [[nodiscard]] bool busy() const { return !asked_.empty(); }
 
+  [[nodiscard]] const checkpoint::Store& store() const { return store_; }
   [[nodiscard]] const std::string& directory() const { return plan_.directory; }
   // Returns the number of the last complete checkpoint, including those of
   // earlier generations of the job; 0 if there is none.
@@ -102,12 +112,16 @@ class JobCheckpoints {
                  std::function<void()> made);
 
   void WaitForNext();
+  void Attempt();
   void Work(std::function<Status()> work, std::function<void()> then);
   void ScanDirectories();
   void StopJob();
   Status Prepare();
   void Copy(const Result<checkpoint::StoppedStreams>& streams);
+  Result<checkpoint::TakenCheckpoint> Dump(
+      const checkpoint::StoppedStreams& streams);
   void Write();
+  void ReportFailure(const Error& error, unsigned last);
   void End(const Status& status);
   void Answer(const Result<Taken>& result);
   void WarnAboutClients();
@@ -124,6 +138,7 @@ class JobCheckpoints {
   checkpoint::FilesToSave files_;  // in the current checkpoint
   std::optional<checkpoint::BegunCheckpoint> begun_;
   std::optional<checkpoint::TakenCheckpoint> copied_;
+  Ending ending_ = Ending::kResume;
   Taken taken_;
   Taken newest_;
   std::string failure_;

@@ -40,10 +40,11 @@ Result<unsigned> JobUndoLog::BeginSegment(const checkpoint::UndoState& state,
                                           const std::string& directory) {
   if (!recorder_) {
     recorder_ = std::make_unique<undo::Recorder>(
-        loop_, undo::Recorder::Options{
-                   store_, about_.working_directory(),
-                   about_.temporary_directory(), about_.settings().save_limit(),
-                   state, std::bind_front(&JobUndoLog::OnGap, this)});
+        loop_,
+        undo::Recorder::Options{
+            store_, about_.working_directory(), about_.temporary_directory(),
+            about_.settings().save_limit(), state,
+            std::bind_front(&JobUndoLog::OnGap, this), about_.task()});
   }
   const std::vector<HostPid> processes = checkpoint::TreeBelow(root_);
   for (const HostPid pid : processes) {
@@ -65,8 +66,8 @@ void JobUndoLog::ContinueAfterRestore(const checkpoint::UndoState& state,
 }
 
 Status JobUndoLog::BeginAt(checkpoint::TakenCheckpoint& taken) {
-  taken.written_directories =
-      recorder_ ? recorder_->LocalDirectories() : LocalDisks();
+  std::ranges::copy(recorder_ ? recorder_->LocalDirectories() : LocalDisks(),
+                    std::back_inserter(taken.written_directories));
   taken.written_directories.push_back(about_.working_directory());
   SSI_ASSIGN(const unsigned segment,
              BeginSegment({}, taken.manifest, taken.draft.directory()));

@@ -16,6 +16,7 @@
 #include "job/whole/job_departure.h"
 #include "job/whole/job_quiescer.h"
 #include "job/whole/job_undo_log.h"
+#include "job/whole/task_saves.h"
 
 namespace ssi {
 
@@ -45,6 +46,7 @@ class NamespacedJob {
   void OnCheckpointRequest(const wire::Request& request);
   void OnStreamsSettled(std::int32_t number, std::string_view text,
                         const std::vector<UniqueFd>& fds);
+  void OnTaskMessage(const FrontMessage& message, std::string_view text);
   [[nodiscard]] unsigned LastCheckpoint() const {
     return checkpoints_ ? checkpoints_->Last() : 0;
   }
@@ -88,6 +90,7 @@ class NamespacedJob {
   std::int32_t settle_number_ = 0;  // id of the last kSettle
   std::unique_ptr<JobUndoLog> undo_log_;
   std::unique_ptr<JobQuiescer> quiescer_;
+  std::unique_ptr<TaskSaves> task_;  // only for a direct task
   std::unique_ptr<JobCheckpoints> checkpoints_;
   std::unique_ptr<JobDeparture> departure_;
   struct Replicas {

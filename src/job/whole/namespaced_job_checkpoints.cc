@@ -25,6 +25,10 @@ checkpoint::Manifest NamespacedJob::About() const {
   if (const char* temporary = std::getenv("TMPDIR")) {
     about.set_temporary_directory(temporary);
   }
+  if (const auto& task = job_.options.task) {
+    about.set_node(task->node);
+    *about.mutable_task() = task->state;
+  }
   return about;
 }
 
@@ -51,7 +55,10 @@ void NamespacedJob::BeginUndoLog() {
 }
 
 Status NamespacedJob::Begin(std::function<void()> on_resumed) {
-  SSI_ASSIGN(auto criu, checkpoint::FindCriu());
+  SSI_ASSIGN(auto criu, job_.options.task
+                            ? Result<checkpoint::Criu>(
+                                  checkpoint::Criu{job_.options.task->criu, {}})
+                            : checkpoint::FindCriu());
   JobQuiescer::Hooks hooks;
   hooks.deputies = [this] {
     std::vector<Deputy*> all;
@@ -115,12 +122,21 @@ Status NamespacedJob::BeginCheckpoints(const std::string& criu,
   plan.files.left_out = wanted.directory;
   plan.files.job_started_at = JobStartedAt();
   plan.files.limit = settings.save_limit();
+  if (job_.options.task) {
+    task_ = std::make_unique<TaskSaves>(job_, *undo_log_);
+    task_->Adapt(plan);
+  }
   SSI_ASSIGN(checkpoints_,
              JobCheckpoints::Begin(
                  job_.loop, job_.clock, std::move(plan), *quiescer_, [this] {
-                   job_.front->Tell(FrontMessage::Kind::kSaved, 0);
+                   job_.front->Tell(
+                       FrontMessage::Kind::kSaved,
+                       static_cast<int>(checkpoints_->newest().number));
                    ReplicateCheckpoint();
                  }));
+  if (task_ && job_.options.task->is_checkpoint_due) {
+    checkpoints_->Take(nullptr);
+  }
   return {};
 }
 
@@ -203,6 +219,25 @@ void NamespacedJob::OnStreamsSettled(std::int32_t number, std::string_view text,
   } else {
     on_settled(
         checkpoint::StoppedStreams{*std::move(streams), *std::move(unread)});
+  }
+}
+
+void NamespacedJob::OnTaskMessage(const FrontMessage& message,
+                                  std::string_view text) {
+  using enum FrontMessage::Kind;
+  if (message.kind == kOffsets || message.kind == kNoOffsets) {
+    if (message.value == settle_number_ && on_settled_) {
+      std::exchange(on_settled_, nullptr)(
+          message.kind == kOffsets ? task_->OnOffsets(text)
+                                   : Fail(ErrorCode::kInvalid, "{}", text));
+    }
+  } else if (checkpoints_) {
+    task_->OnRequest(*checkpoints_, message.kind == kTakeAndStop
+                                        ? JobCheckpoints::Ending::kStop
+                                        : JobCheckpoints::Ending::kResume);
+  } else if (!job_.main_status) {
+    job_.front->SendText(kNotTaken,
+                         "its checkpoint directory cannot be opened");
   }
 }
 

@@ -1,0 +1,168 @@
+#include "job/whole/task_saves.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <csignal>
+#include <cstring>
+#include <thread>
+
+#include "base/check.h"
+#include "base/files.h"
+#include "checkpoint/files/client_caches.h"
+#include "checkpoint/files/task_files.h"
+#include "checkpoint/processes/process_tree.h"
+#include "checkpoint/processes/stopped_job.h"
+#include "checkpoint/space/fork_into.h"
+#include "fs/same_file.h"
+#include "process/procfs/threads.h"
+
+namespace ssi {
+
+namespace {
+
+constexpr int kMaxSaveAttempts = 3;
+constexpr int kMaxAttemptsBetweenLocks = 20;
+
+}  // namespace
+
+// Private files exist nowhere else, so all are saved, whatever their age, and
+// only a limit that the user has set applies.
+void TaskSaves::Adapt(JobCheckpoints::Plan& plan) {
+  plan.task = this;
+  plan.files.directories = {plan.about.temporary_directory()};
+  plan.files.job_started_at = 0;
+  plan.files.limit = job_.options.checkpoints.save_limit.value_or(UINT64_MAX);
+}
+
+void TaskSaves::OnRequest(JobCheckpoints& checkpoints,
+                          JobCheckpoints::Ending ending) {
+  // A checkpoint in progress may predate the request, and lets the task run on.
+  const bool must_wait = checkpoints.busy();
+  const auto on_taken =
+      [=, this, &checkpoints](const Result<JobCheckpoints::Taken>& taken) {
+        if (job_.main_status) {
+          return;
+        }
+        if (must_wait) {
+          OnRequest(checkpoints, ending);
+        } else if (!taken) {
+          job_.front->SendText(FrontMessage::Kind::kNotTaken,
+                               taken.error().message);
+        } else if (ending == JobCheckpoints::Ending::kStop) {
+          Stop(checkpoints.store(), taken->number);
+        } else {
+          job_.front->Tell(FrontMessage::Kind::kTaken,
+                           static_cast<int>(taken->number));
+        }
+      };
+  checkpoints.Take(on_taken,
+                   must_wait ? JobCheckpoints::Ending::kResume : ending);
+}
+
+void TaskSaves::Stop(const checkpoint::Store& store, unsigned number) {
+  // A batch system may have sent SIGCONT. The undo log then has the rest.
+  const bool is_frozen = std::ranges::all_of(frozen_, [](HostPid pid) {
+    return checkpoint::IsStoppedOrGone(pid) && !HasExited(pid);
+  });
+  // The whole namespace at once: an orphaned process group would be continued.
+  SSI_CHECK(HostPid{::getpid()} == checkpoint::kInit);
+  ::kill(-1, SIGKILL);
+  if (is_frozen) {
+    undo_log_.Seal();
+    (void)store.MarkStopped(number);  // or else the undo log decides
+  }
+  job_.front->Tell(FrontMessage::Kind::kTaken, static_cast<int>(number));
+  ::_exit(0);
+}
+
+UniqueFd TaskSaves::AwaitTurn(const checkpoint::Manifest& about) {
+  constexpr int kMaxPauses = 200;
+  UniqueFd parent =
+      Open(about.temporary_directory() + "/..", O_RDONLY | O_DIRECTORY)
+          .value_or(UniqueFd());
+  for (int i = 0;
+       i < kMaxPauses && ::flock(parent.get(), LOCK_EX | LOCK_NB) != 0 &&
+       errno == EWOULDBLOCK;
+       ++i) {
+    std::this_thread::sleep_for(kRetryPause);
+  }
+  return parent;
+}
+
+void TaskSaves::AwaitUnlocked() {
+  constexpr std::chrono::seconds kPatience{1};
+  constexpr std::chrono::milliseconds kPause{2};
+  const Nanos end = job_.clock.Monotonic() + kPatience;
+  for (;;) {
+    was_unlocked_ = !checkpoint::LocksSharedFile(
+        checkpoint::TreeBelow(HostPid{job_.main}), job_.options.task->state);
+    if (was_unlocked_ || job_.clock.Monotonic() > end) {
+      return;
+    }
+    undo_log_.Poll();
+    std::this_thread::sleep_for(kPause);
+  }
+}
+
+Result<checkpoint::StoppedStreams> TaskSaves::OnOffsets(
+    std::string_view bytes) {
+  if (bytes.size() != sizeof offsets_) {
+    return Fail(ErrorCode::kProtocol, "malformed stream offsets");
+  }
+  std::memcpy(offsets_.data(), bytes.data(), bytes.size());
+  checkpoint::StoppedStreams stopped;
+  stopped.streams.keys = job_.options.task->stream_keys;
+  return stopped;
+}
+
+Status TaskSaves::OnFrozen(checkpoint::Manifest& manifest) {
+  frozen_ = checkpoint::TreeBelow(HostPid{job_.main});
+  std::erase_if(frozen_, HasExited);
+  checkpoint::TaskState& task = *manifest.mutable_task();
+  if (was_unlocked_ && failures_ + 1 < kMaxAttemptsBetweenLocks &&
+      checkpoint::LocksSharedFile(frozen_, task)) {
+    return FailErrno(EDEADLK, "it has taken another lock");
+  }
+  task.mutable_stream_offsets()->Assign(offsets_.begin(), offsets_.end());
+  SSI_TRY(checkpoint::FlushJobFiles(frozen_, manifest));
+  return checkpoint::SaveLockedFiles(frozen_, task);
+}
+
+Status TaskSaves::OnDumped(checkpoint::TakenCheckpoint& taken) const {
+  checkpoint::Manifest& manifest = taken.manifest;
+  if (std::ranges::count(manifest.files(), checkpoint::JobFile::LEFT_OUT,
+                         &checkpoint::JobFile::copy) > 0) {
+    return Fail(ErrorCode::kInvalid,
+                "its files in /tmp, /var/tmp and /dev/shm exceed {}: raise or "
+                "omit --save-limit",
+                FormatSize(job_.options.saving.save_limit()));
+  }
+  manifest.clear_chosen_cpus();  // it resumes on those that it is granted then
+  for (const checkpoint::OpenPath& open : manifest.open_paths()) {
+    if (S_ISREG(open.mode())) {
+      taken.written_directories.push_back(DirectoryOf(open.path()));
+    }
+  }
+  return {};
+}
+
+bool TaskSaves::ShouldRetry(const Status& outcome) {
+  const bool retries = !outcome &&
+                       outcome.error().code != ErrorCode::kInvalid &&
+                       ++failures_ < (outcome.error().sys_errno == EDEADLK
+                                          ? kMaxAttemptsBetweenLocks
+                                          : kMaxSaveAttempts);
+  if (!retries) {
+    failures_ = 0;
+  }
+  return retries;
+}
+
+void TaskSaves::OnPeriodicFailure(const Error& error) const {
+  job_.front->SendText(FrontMessage::Kind::kUnsavable, error.message);
+}
+
+}  // namespace ssi

@@ -1,0 +1,55 @@
+// What the checkpoints of a direct task add to those of a job: requests from
+// its TaskRelay, stream offsets, the rules for locks, and the kill after a save
+// and stop. Called by NamespacedJob and JobCheckpoints.
+#ifndef SSI_JOB_WHOLE_TASK_SAVES_H_
+#define SSI_JOB_WHOLE_TASK_SAVES_H_
+
+#include <array>
+#include <string_view>
+#include <vector>
+
+#include "job/job.h"
+#include "job/whole/job_checkpoints.h"
+
+namespace ssi {
+
+// Owner:   NamespacedJob, in the init of the task's namespaces.
+// Threads: event loop thread only, except for AwaitTurn().
+class TaskSaves {
+ public:
+  static constexpr std::chrono::milliseconds kRetryPause{50};
+
+  TaskSaves(const Job& job, JobUndoLog& undo_log)
+      : job_(job), undo_log_(undo_log) {}
+
+  void Adapt(JobCheckpoints::Plan& plan);
+  void OnRequest(JobCheckpoints& checkpoints, JobCheckpoints::Ending ending);
+
+  // ---- the steps of an attempt, in order ----
+
+  // The tasks of a node take turns to save their programs, or each would copy
+  // the same ones. Returns a lock on a local directory.
+  static UniqueFd AwaitTurn(const checkpoint::Manifest& about);
+  // Waits briefly for the running task to release its locks.
+  void AwaitUnlocked();
+  Result<checkpoint::StoppedStreams> OnOffsets(std::string_view bytes);
+  Status OnFrozen(checkpoint::Manifest& manifest);
+  Status OnDumped(checkpoint::TakenCheckpoint& taken) const;
+  // Many obstacles pass at once, and a leaving node gets no second chance.
+  bool ShouldRetry(const Status& outcome);
+  void OnPeriodicFailure(const Error& error) const;
+
+ private:
+  [[noreturn]] void Stop(const checkpoint::Store& store, unsigned number);
+
+  const Job& job_;
+  JobUndoLog& undo_log_;
+  std::array<std::uint64_t, 3> offsets_{};
+  std::vector<HostPid> frozen_;
+  bool was_unlocked_ = false;  // just before this attempt
+  int failures_ = 0;           // of this checkpoint
+};
+
+}  // namespace ssi
+
+#endif  // SSI_JOB_WHOLE_TASK_SAVES_H_
