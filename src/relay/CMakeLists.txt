@@ -9,5 +9,7 @@ ssi_library(relay COLD
           outputs/output_claim.cc outputs/output_files.cc
           outputs/output_journal.cc outputs/output_tail.cc
           outputs/own_messages.cc
+          task/private_directories.cc task/task_init.cc task/task_messages.cc
+          task/task_relay.cc task/task_resume.cc
   DEPS ssi::base ssi::checkpoint ssi::job ssi::migration ssi::process
        ssi::fs ssi::proto ssi::remote ssi::undo PkgConfig::libxxhash)

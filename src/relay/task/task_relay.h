@@ -81,12 +81,16 @@ class TaskRelay {
   // comes first.
   virtual void Checkpoint(
       std::function<void(const Result<unsigned>&)> done) = 0;
-  // Either on_ended follows, or `failed` does and the task runs on.
+  // Either on_ended follows, or `failed` does and the task runs on. A task that
+  // is
+  // still being restored ends as kSaved at once, without on_started.
   virtual void SaveAndStop(std::function<void(const Error&)> failed) = 0;
 
   // Returns the task's own processes by the node's pids, its command first.
   [[nodiscard]] virtual std::vector<pid_t> Processes() const = 0;
-  // Kills the task, even while it is being saved or restored.
+  // Kills the task, even while it is being saved or restored. It ends as
+  // kExited,
+  // by SIGKILL unless its command has exited before.
   virtual void Kill() = 0;
 
   // The owner reaps all its children, and reports the end of this one.

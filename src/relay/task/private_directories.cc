@@ -1,0 +1,176 @@
+#include "relay/task/private_directories.h"
+
+#include <fcntl.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+#include <set>
+#include <sstream>
+
+#include "base/paths.h"
+#include "checkpoint/files/client_caches.h"
+#include "checkpoint/files/find_files.h"
+#include "checkpoint/files/task_files.h"
+#include "fs/same_file.h"
+#include "relay/job_directory.h"
+
+namespace ssi {
+
+namespace {
+
+constexpr const char* kSharedMemory = "/dev/shm";
+
+struct RealDirectories {
+  std::set<std::string> required;  // may not exist yet
+  // These do not keep all of /tmp from being private.
+  std::set<std::string> optional;
+
+  auto operator<=>(const RealDirectories&) const = default;
+};
+
+// Adds an existing directory both with and without its symbolic links.
+void AddBothPaths(const std::string& path, std::set<std::string>& paths) {
+  std::error_code error;
+  if (path.starts_with('/') && std::filesystem::is_directory(path, error)) {
+    paths.insert(std::filesystem::canonical(path, error));
+    paths.insert(
+        std::filesystem::path(path + "/").lexically_normal().parent_path());
+  }
+}
+
+checkpoint::TaskState PlanAround(const RealDirectories& wanted) {
+  std::set<std::string> real;
+  for (const std::string& path : wanted.required) {
+    AddBothPaths(checkpoint::ExistingPartOf(path), real);
+  }
+  checkpoint::TaskState plan;
+  for (const char* usual : {"/tmp", "/var/tmp", kSharedMemory}) {
+    std::error_code missing;
+    const std::string path = std::filesystem::canonical(usual, missing);
+    if (!missing && !real.contains(path) && !IsPrivatePath(plan, path)) {
+      plan.add_private_directories(path);
+    }
+  }
+  for (const std::string& path : wanted.optional) {
+    AddBothPaths(path, real);
+  }
+  for (const std::string& path : real) {  // parents first
+    if (IsPrivatePath(plan, path) &&
+        std::ranges::count(plan.private_directories(), path) == 0) {
+      plan.add_real_directories(path);
+    }
+  }
+  return plan;
+}
+
+std::string PrepareStorageParent() {
+  std::string parent = JobDirectory::Parent();
+  if (::access(parent.c_str(), W_OK) != 0 ||
+      checkpoint::IsOnNetworkFileSystem(parent)) {
+    parent = "/tmp";
+  }
+  parent += fmt::format("/ssi-tasks-{}", ::geteuid());
+  // The locks of other machines may be invisible.
+  if (!checkpoint::IsOnNetworkFileSystem(parent)) {
+    checkpoint::ScratchDirectory::RemoveStaleIn(parent);
+  }
+  return parent;
+}
+
+Status OpenDirectoryAs(const std::string& path, int number) {
+  SSI_ASSIGN(UniqueFd directory, Open(path, O_PATH | O_DIRECTORY));
+  if (directory.get() == number) {
+    (void)directory.Release();
+  } else if (::dup3(directory.get(), number, O_CLOEXEC) < 0) {
+    return FailErrno(errno, "open {}", path);
+  }
+  return {};
+}
+
+Status BindDirectory(const std::string& source, const std::string& target) {
+  return ::mount(source.c_str(), target.c_str(), nullptr, MS_BIND | MS_REC,
+                 nullptr) == 0
+             ? Status()
+             : FailErrno(errno, "mount the task's {}", target);
+}
+
+Status MountPrivate(const std::string& path) {
+  std::string name = path.substr(1);
+  std::ranges::replace(name, '/', '-');
+  const std::string source = fmt::format("{}/{}", kPrivateStorage, name);
+  if (::mkdir(source.c_str(), 0700) != 0 ||
+      (path == kSharedMemory ? ::mount("tmpfs", source.c_str(), "tmpfs",
+                                       MS_NOSUID | MS_NODEV, nullptr)
+                             : ::chmod(source.c_str(), 01777)) != 0) {
+    return FailErrno(errno, "create the task's {}", path);
+  }
+  return BindDirectory(source, path);
+}
+
+}  // namespace
+
+Result<checkpoint::ScratchDirectory> MakePrivateStorage() {
+  static const std::string parent = PrepareStorageParent();
+  return checkpoint::ScratchDirectory::MakeIn(parent);
+}
+
+checkpoint::TaskState PlanDirectories(const TaskRelay::Spec& spec,
+                                      const std::string& working_directory,
+                                      const std::string& criu) {
+  RealDirectories wanted{
+      {working_directory, DirectoryOf(spec.checkpoints.directory),
+       spec.programs, DirectoryOf(criu)},
+      {VariableOf(spec, "HOME")}};
+  wanted.required.insert(spec.real_directories.begin(),
+                         spec.real_directories.end());
+  if (spec.command.front().starts_with('/')) {
+    wanted.optional.insert(DirectoryOf(spec.command.front()));
+  }
+  std::istringstream search_path(VariableOf(spec, "PATH"));
+  for (std::string path; std::getline(search_path, path, ':');) {
+    wanted.optional.insert(path);
+  }
+  static std::pair<RealDirectories, checkpoint::TaskState> last;
+  if (last.first != wanted) {
+    last = {wanted, PlanAround(wanted)};
+  }
+  return last.second;
+}
+
+Status OpenHiddenDirectories(const std::string& storage) {
+  SSI_TRY(OpenDirectoryAs(storage, kPrivateStorageFd));
+  return OpenDirectoryAs(kSharedMemory, kNodeMemoryFd)
+             ? Status()
+             : OpenDirectoryAs(DirectoryOf(storage), kNodeMemoryFd);
+}
+
+Status MountDirectories(const checkpoint::TaskState& plan) {
+  std::map<std::string, UniqueFd> real;
+  for (const std::string& path : plan.real_directories()) {
+    SSI_ASSIGN(real[path], Open(path, O_PATH | O_DIRECTORY));
+  }
+  for (const std::string& path : plan.private_directories()) {
+    SSI_TRY(MountPrivate(path));
+  }
+  for (const auto& [path, directory] : real) {
+    SSI_TRY(MakeMissingDirectories(path));
+    SSI_TRY(BindDirectory(fmt::format("/proc/1/fd/{}", directory.get()), path));
+  }
+  return {};
+}
+
+std::string VariableOf(const TaskRelay::Spec& spec, const std::string& name) {
+  const std::string prefix = name + "=";
+  for (const std::string& variable : spec.environment) {
+    if (variable.starts_with(prefix)) {
+      return variable.substr(prefix.size());
+    }
+  }
+  return "";
+}
+
+}  // namespace ssi

@@ -1,0 +1,41 @@
+// Gives a direct task its own /tmp, /var/tmp and /dev/shm, which its
+// checkpoints save. TaskRelay plans them, and the task's init mounts them.
+#ifndef SSI_RELAY_TASK_PRIVATE_DIRECTORIES_H_
+#define SSI_RELAY_TASK_PRIVATE_DIRECTORIES_H_
+
+#include <string>
+
+#include "checkpoint/manifest.h"
+#include "checkpoint/store/scratch_directory.h"
+#include "relay/task/task_relay.h"
+
+namespace ssi {
+
+// The init keeps two directories open that its mounts may hide.
+inline constexpr int kPrivateStorageFd = 4;
+inline constexpr int kNodeMemoryFd = 5;  // the node's /dev/shm
+// Checkpoints name the private files by this path. It is the same on each node,
+// and does not lead into the real directories that are mounted among them.
+inline constexpr const char* kPrivateStorage = "/proc/1/fd/4";
+inline constexpr const char* kNodeMemory = "/proc/1/fd/5";
+
+// Creates the directory for a task's private files, on this node's storage.
+Result<checkpoint::ScratchDirectory> MakePrivateStorage();
+
+// Chooses the private directories and the real ones below them. Repeated calls
+// for the tasks of a batch do no I/O.
+checkpoint::TaskState PlanDirectories(const TaskRelay::Spec& spec,
+                                      const std::string& working_directory,
+                                      const std::string& criu);
+
+// Call in the task's init, before it opens anything else.
+Status OpenHiddenDirectories(const std::string& storage);
+// Call once it has its own /proc.
+Status MountDirectories(const checkpoint::TaskState& plan);
+
+// Returns the value of a variable in the task's environment, or "".
+std::string VariableOf(const TaskRelay::Spec& spec, const std::string& name);
+
+}  // namespace ssi
+
+#endif  // SSI_RELAY_TASK_PRIVATE_DIRECTORIES_H_

@@ -1,0 +1,268 @@
+#include "relay/task/task_init.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <csignal>
+
+#include <spdlog/spdlog.h>
+
+#include "base/cpus.h"
+#include "base/exit_status.h"
+#include "base/spawn.h"
+#include "checkpoint/checkpoint.h"
+#include "checkpoint/criu/kerndat_cache.h"
+#include "checkpoint/space/job_namespaces.h"
+#include "checkpoint/store/store.h"
+#include "job/processes.h"
+#include "job/startup/exec_error.h"
+#include "job/startup/run_supervisor.h"
+#include "relay/restarted_job.h"
+#include "relay/task/private_directories.h"
+#include "relay/task/task_messages.h"
+
+namespace ssi {
+
+namespace {
+
+Result<pid_t> SpawnTaskCommand(const TaskPlan& plan) {
+  std::vector<std::string> environment = plan.spec.environment;
+  if (const auto& own = plan.directories.private_directories(); !own.empty()) {
+    std::erase_if(environment, [](const std::string& variable) {
+      return variable.starts_with("TMPDIR=");
+    });
+    environment.push_back("TMPDIR=" + own[0]);
+  }
+  std::vector<char*> variables = ArgumentsOf(environment);
+  char** const ours = std::exchange(environ, variables.data());  // for its PATH
+  const SpawnOptions options{
+      .streams = {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO},
+      .own_session = true};
+  auto command = Spawn(plan.spec.command, options);
+  if (!command &&
+      command.error().sys_errno == ENOEXEC) {  // a script without #!
+    std::vector<std::string> words = {"/bin/sh", "-c", R"(exec "$0" "$@")"};
+    words.insert(words.end(), plan.spec.command.begin(),
+                 plan.spec.command.end());
+    command = Spawn(words, options);
+  }
+  environ = ours;
+  return command;
+}
+
+// Watches a task until it ends or needs its first checkpoint.
+class UnsavedTask {
+ public:
+  UnsavedTask(const TaskRelay::Spec& spec, pid_t command, Nanos every)
+      : spec_(spec),
+        command_(command),
+        every_(every),
+        next_checkpoint_(every > Nanos(0) ? every : Nanos::max()) {}
+
+  enum class Outcome : std::uint8_t { kOver, kRequested, kDue };
+
+  // Leaves a request in the socket, for the supervisor.
+  Outcome Watch() {
+    sigset_t set;
+    sigemptyset(&set);
+    sigaddset(&set, SIGCHLD);
+    const UniqueFd exits(::signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK));
+    for (;;) {
+      const short events = Wait(exits);
+      if ((events & POLLHUP) != 0 || ReapChildren()) {
+        return Outcome::kOver;
+      }
+      if (events != 0) {
+        if (CreateStore(FrontMessage::Kind::kNotTaken)) {
+          return Outcome::kRequested;
+        }
+        (void)ReceiveTaskMessage(kTaskSocketFd);
+      } else if (Age() >= next_checkpoint_) {
+        if (CreateStore(FrontMessage::Kind::kUnsavable)) {
+          return Outcome::kDue;
+        }
+        next_checkpoint_ = Age() + every_;
+      } else if (Age() >= next_look_) {
+        LookForObstacles();
+        next_look_ = 3 * Age();
+      }
+    }
+  }
+
+ private:
+  [[nodiscard]] Nanos Age() const { return clock_.Monotonic() - began_; }
+
+  // Returns the events of the socket.
+  [[nodiscard]] short Wait(const UniqueFd& exits) const {
+    const Nanos left =
+        std::clamp<Nanos>(std::min(next_checkpoint_, next_look_) - Age(),
+                          Nanos(0), std::chrono::hours(1));
+    std::array waits = {pollfd{kTaskSocketFd, POLLIN, 0},
+                        pollfd{exits.get(), POLLIN, 0}};
+    ::poll(waits.data(), waits.size(),
+           static_cast<int>(left / std::chrono::milliseconds(1)) + 1);
+    signalfd_siginfo unused{};
+    (void)!::read(exits.get(), &unused, sizeof unused);
+    return waits[0].revents;
+  }
+
+  // Once the command has exited, waits for the other processes and returns
+  // true. TaskRelay limits that wait.
+  [[nodiscard]] bool ReapChildren() const {
+    int flags = WNOHANG;
+    int status = 0;
+    for (pid_t pid = 0; (pid = ::waitpid(-1, &status, flags | __WALL)) > 0;) {
+      if (pid == command_ && flags != 0) {
+        flags = 0;
+        SendTaskMessage(
+            kTaskSocketFd,
+            WIFSIGNALED(status)
+                ? FrontMessage{FrontMessage::Kind::kKilled, WTERMSIG(status)}
+                : FrontMessage{FrontMessage::Kind::kExited,
+                               WEXITSTATUS(status)});
+      }
+    }
+    return flags == 0;
+  }
+
+  [[nodiscard]] bool CreateStore(FrontMessage::Kind failure) const {
+    const Status created = checkpoint::Store::SharePrograms(
+        spec_.checkpoints.directory, spec_.programs);
+    if (!created) {
+      SendTaskMessage(kTaskSocketFd, {failure}, created.error().message);
+    }
+    return created.has_value();
+  }
+
+  void LookForObstacles() const {
+    if (const Status savable = checkpoint::CheckForObstacles(HostPid{command_});
+        !savable && savable.error().code == ErrorCode::kUnsupported) {
+      SendTaskMessage(kTaskSocketFd, {FrontMessage::Kind::kUnsavable},
+                      savable.error().message);
+    }
+  }
+
+  const TaskRelay::Spec& spec_;
+  pid_t command_;
+  Nanos every_;
+  SystemClock clock_;
+  Nanos began_ = clock_.Monotonic();
+  Nanos next_checkpoint_;  // both as ages
+  Nanos next_look_ = std::chrono::seconds(3);
+};
+
+// Returns CRIU's id for a pipe. It reopens /dev/null by path, which it can find
+// only for a mount of this namespace.
+Result<std::string> AdoptTaskStream(int stream) {
+  struct stat info {};
+  if (::fstat(stream, &info) == 0 && S_ISFIFO(info.st_mode)) {
+    return fmt::format("pipe:[{}]", info.st_ino);
+  }
+  if (!S_ISCHR(info.st_mode) || stream != STDIN_FILENO) {
+    return Fail(ErrorCode::kInvalid, "the task's fd {} is not a pipe", stream);
+  }
+  SSI_ASSIGN(const UniqueFd null, Open("/dev/null", O_RDONLY));
+  ::dup2(null.get(), stream);
+  return "";
+}
+
+}  // namespace
+
+void DetachFromTaskHost(const TaskRelay::Spec& spec, int socket) {
+  sigset_t all;
+  sigfillset(&all);
+  ::sigprocmask(SIG_SETMASK, &all, nullptr);
+  spdlog::default_logger_raw()->set_level(spdlog::level::off);
+  std::array fds = {spec.streams[0], spec.streams[1], spec.streams[2], socket};
+  for (int& fd : fds) {
+    fd = fd > kTaskSocketFd ? fd
+                            : ::fcntl(fd, F_DUPFD_CLOEXEC, kTaskSocketFd + 1);
+  }
+  for (int number = 0; const int fd : fds) {
+    if (::dup3(fd, number, number == kTaskSocketFd ? O_CLOEXEC : 0) < 0) {
+      ::_exit(kOwnFailure);
+    }
+    ++number;
+  }
+  ::close_range(kTaskSocketFd + 1, ~0U, 0);
+}
+
+Result<JobOptions> SetUpTask(
+    const TaskPlan& plan, const std::optional<checkpoint::ClockTimes>& clocks) {
+  ::prctl(PR_SET_NAME, kSupervisorName);
+  SSI_TRY(OpenHiddenDirectories(plan.storage));
+  SSI_ASSIGN(UniqueFd proc, Open("/proc", O_PATH | O_DIRECTORY));
+  SSI_TRY(checkpoint::SetUpAsInit(clocks));
+  SSI_TRY(MountDirectories(plan.directories));
+  if (::chdir(plan.working_directory.c_str()) != 0) {
+    return FailErrno(errno, "the working directory {}", plan.working_directory);
+  }
+  if (!plan.spec.cpus.empty()) {
+    SetCpus(0, plan.spec.cpus);
+  }
+  JobOptions options;
+  options.command = plan.spec.command;
+  options.checkpoints = plan.spec.checkpoints;
+  options.checkpoints.keep = options.checkpoints.keep.value_or(2);
+  options.saving = SettingsOf(options.checkpoints, std::nullopt);
+  TaskOptions& task = options.task.emplace();
+  task.state = plan.directories;
+  task.node = NodeName();
+  task.criu = plan.criu;
+  for (int stream = 0; std::string & key : task.stream_keys) {
+    SSI_ASSIGN(key, AdoptTaskStream(stream++));
+  }
+  options.node_proc = proc.Release();
+  task.fds = {kTaskSocketFd, kPrivateStorageFd, kNodeMemoryFd,
+              options.node_proc};
+  return options;
+}
+
+void PrepareForCriu() {
+  ::setenv("TMPDIR", kPrivateStorage, 1);
+  checkpoint::KerndatCache::SetSharedMemory(kNodeMemory);
+}
+
+int SuperviseTask(JobOptions options) {
+  // Its destructor would close an fd whose number is in other use by now.
+  const auto hosts_logger = spdlog::default_logger();
+  return RunHomeSupervisor(std::move(options), UniqueFd(kTaskSocketFd), {});
+}
+
+int RunNewTask(const TaskPlan& plan) {
+  using enum FrontMessage::Kind;
+  auto options = SetUpTask(plan, std::nullopt);
+  if (!options) {
+    SendTaskMessage(kTaskSocketFd, {kNotStarted}, options.error().message);
+    return kOwnFailure;
+  }
+  (void)checkpoint::ContinuePidsAfter(plan.first_pid);
+  const auto command = SpawnTaskCommand(plan);
+  SendTaskMessage(kTaskSocketFd, {kStarted});
+  if (!command) {
+    const int error = command.error().sys_errno;
+    const std::string line = fmt::format(
+        "ssirun: {}\n", WhyNotExecuted(plan.spec.command.front(), error));
+    (void)WriteAll(STDERR_FILENO, line.data(), line.size());
+    SendTaskMessage(kTaskSocketFd, {kExited, StatusOfExecError(error)});
+    return 0;
+  }
+  CloseInheritedFds(options->task->fds, Stderr::kLetGo);
+  const auto outcome =
+      UnsavedTask(plan.spec, *command, Nanos(options->saving.every())).Watch();
+  if (outcome == UnsavedTask::Outcome::kOver) {
+    return 0;
+  }
+  options->task->command = *command;
+  options->task->is_checkpoint_due = outcome == UnsavedTask::Outcome::kDue;
+  PrepareForCriu();
+  return SuperviseTask(*std::move(options));
+}
+
+}  // namespace ssi

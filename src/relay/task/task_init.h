@@ -1,0 +1,46 @@
+// The init of a direct task's namespaces. It starts the command and waits. Only
+// when a checkpoint is due does it become the task's home supervisor, so a
+// short task costs little. Forked by TaskRelay or by ResumeTask.
+#ifndef SSI_RELAY_TASK_TASK_INIT_H_
+#define SSI_RELAY_TASK_TASK_INIT_H_
+
+#include <optional>
+#include <string>
+
+#include "checkpoint/space/time_namespace.h"
+#include "job/job_options.h"
+#include "relay/task/task_relay.h"
+
+namespace ssi {
+
+inline constexpr int kTaskSocketFd = 3;  // leads to the TaskRelay
+
+// What the processes of a task inherit from TaskRelay::Start().
+struct TaskPlan {
+  const TaskRelay::Spec& spec;
+  std::string working_directory;
+  std::string criu;
+  std::string storage;  // for the private files
+  checkpoint::TaskState directories;
+  pid_t first_pid = 0;
+};
+
+// Call first in a child of the task host. Installs the task's streams and
+// kTaskSocketFd, closes all other fds, and blocks all signals.
+void DetachFromTaskHost(const TaskRelay::Spec& spec, int socket);
+
+// The following are for the init.
+
+// Sets up the namespaces, and returns the options for SuperviseTask().
+Result<JobOptions> SetUpTask(
+    const TaskPlan& plan, const std::optional<checkpoint::ClockTimes>& clocks);
+// Prepares this process for running CRIU.
+void PrepareForCriu();
+int SuperviseTask(JobOptions options);
+
+// Does all that for a task that starts afresh. Returns the init's exit status.
+int RunNewTask(const TaskPlan& plan);
+
+}  // namespace ssi
+
+#endif  // SSI_RELAY_TASK_TASK_INIT_H_

@@ -1,0 +1,400 @@
+#include "relay/task/task_relay.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <csignal>
+#include <deque>
+#include <filesystem>
+
+#include "base/disabled_features.h"
+#include "base/unix_socket.h"
+#include "checkpoint/criu/find_criu.h"
+#include "checkpoint/space/job_namespaces.h"
+#include "checkpoint/space/setup_report.h"
+#include "fs/same_file.h"
+#include "job/processes.h"
+#include "process/procfs/threads.h"
+#include "relay/task/private_directories.h"
+#include "relay/task/task_init.h"
+#include "relay/task/task_messages.h"
+#include "relay/task/task_resume.h"
+
+namespace ssi {
+
+namespace {
+
+// For processes that outlive the command.
+constexpr std::chrono::seconds kBackgroundGrace{2};
+
+const Result<checkpoint::Criu>& CriuForTasks() {
+  static const Result<checkpoint::Criu> criu = checkpoint::FindCriu();
+  return criu;
+}
+
+bool IsMissingOnServer(const std::string& path) {
+  struct statx unused {};
+  return ::statx(AT_FDCWD, path.c_str(), AT_STATX_FORCE_SYNC, STATX_MTIME,
+                 &unused) != 0 &&
+         errno == ENOENT;
+}
+
+// An NFS client remembers a failed lookup until it has fetched the attributes
+// of the parent.
+bool IsReallyMissing(const std::string& path) {
+  const std::string parent = DirectoryOf(path);
+  return (IsMissingOnServer(parent) && IsReallyMissing(parent)) ||
+         IsMissingOnServer(path);
+}
+
+// The task host's end of the socket to the task's processes. Its child is the
+// init of a new task (task_init.h), or else the init's parent (task_resume.h).
+class ForkedTask final : public TaskRelay {
+ public:
+  ForkedTask(Loop& loop, Hooks hooks, checkpoint::ScratchDirectory storage)
+      : loop_(loop),
+        hooks_(std::move(hooks)),
+        storage_(std::move(storage)),
+        grace_(loop),
+        later_(loop) {}
+
+  // The private files are removed only once nothing can add to them.
+  ~ForkedTask() override {
+    if (child_ > 0 && state_ != State::kEnded) {
+      KillProcesses();
+      constexpr int kExitLimitMs = 5000;
+      pollfd exited{init_fd_.get(), POLLIN, 0};
+      ::poll(&exited, 1, init_fd_.valid() ? kExitLimitMs : 0);
+    }
+  }
+  ForkedTask(const ForkedTask&) = delete;
+  ForkedTask& operator=(const ForkedTask&) = delete;
+
+  Status Fork(const TaskPlan& plan) {
+    SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_SEQPACKET));
+    SSI_TRY(SetNonBlocking(sockets.first.get(), true));
+    if (IsReallyMissing(plan.spec.checkpoints.directory)) {
+      SSI_ASSIGN(const HostPid init, checkpoint::ForkAsInit([&] {
+                   DetachFromTaskHost(plan.spec, sockets.second.get());
+                   return RunNewTask(plan);
+                 }));
+      child_ = init_ = Raw(init);
+    } else {
+      state_ = State::kRestoring;
+      child_ = ::fork();
+      if (child_ < 0) {
+        return FailErrno(errno, "fork");
+      }
+      if (child_ == 0) {
+        DetachFromTaskHost(plan.spec, sockets.second.get());
+        ::_exit(ResumeTask(plan));
+      }
+    }
+    socket_ = std::move(sockets.first);
+    watch_.emplace(loop_, socket_.get(), [this] { Receive(); });
+    return {};
+  }
+
+  void Checkpoint(std::function<void(const Result<unsigned>&)> done) override {
+    Enqueue({Kind::kTake, std::move(done)});
+  }
+
+  void SaveAndStop(std::function<void(const Error&)> failed) override {
+    if (state_ == State::kRestoring) {
+      Conclude({End::Kind::kSaved, 0, ""});
+      KillProcesses();
+      return;
+    }
+    Enqueue({Kind::kTakeAndStop,
+             [failed = std::move(failed)](const Result<unsigned>& taken) {
+               if (failed) {
+                 failed(taken.error());
+               }
+             }});
+  }
+
+  [[nodiscard]] std::vector<pid_t> Processes() const override {
+    if (init_ <= 0 || child_status_) {
+      return {};
+    }
+    // CRIU's launcher is in the init's session.
+    std::vector<pid_t> roots = ChildrenOf(init_);
+    std::erase_if(roots, [this](pid_t pid) { return ::getsid(pid) == init_; });
+    std::ranges::stable_partition(
+        roots, [this](pid_t pid) { return pid == command_; });
+    return WithDescendants(std::move(roots));
+  }
+
+  void Kill() override {
+    Conclude({End::Kind::kExited, SIGKILL, ""});
+    KillProcesses();
+  }
+
+  [[nodiscard]] pid_t child() const override { return child_; }
+
+  void OnChildExited(int wait_status) override {
+    child_status_ = wait_status;
+    later_.Call([this] {
+      if (!Receive()) {
+        return;
+      }
+      if (init_fd_.valid() && init_ != child_) {
+        watch_.emplace(loop_, init_fd_.get(), [this] { Finish(); });
+      } else {
+        Finish();
+      }
+    });
+  }
+
+ private:
+  using Kind = FrontMessage::Kind;
+
+  enum class State : std::uint8_t {
+    kRestoring,  // nothing runs before kGo
+    kStarting,
+    kRunning,
+    kEnding,  // `end_` is known, but processes may remain
+    kEnded,
+  };
+
+  struct Request {
+    Kind kind;
+    std::function<void(const Result<unsigned>&)> done;
+  };
+
+  // Calls a copy, since a hook may destroy this object.
+  template <typename Hook, typename... Arguments>
+  static void Call(const Hook& hook, const Arguments&... arguments) {
+    if (hook) {
+      Hook{hook}(arguments...);
+    }
+  }
+
+  // Returns false if a hook has destroyed this object.
+  bool Receive() {
+    for (const std::weak_ptr alive = alive_; !alive.expired();) {
+      const auto message = ReceiveTaskMessage(socket_.get());
+      if (!message) {
+        if (message.error().code != ErrorCode::kRetry) {
+          watch_.reset();
+        }
+        return true;
+      }
+      OnMessage(message->head, message->text);
+    }
+    return false;
+  }
+
+  void OnMessage(const FrontMessage& head, const std::string& text) {
+    if (head.kind == Kind::kLog) {
+      Call(hooks_.on_notice, WordedForTask(text));
+    } else if (head.kind == Kind::kStopped) {
+      SendTaskMessage(socket_.get(), {Kind::kAwake});
+    } else if (head.kind == Kind::kExited || head.kind == Kind::kKilled) {
+      Conclude(
+          {End::Kind::kExited,
+           head.kind == Kind::kExited ? W_EXITCODE(head.value, 0) : head.value,
+           ""});
+      grace_.Start(kBackgroundGrace, [this] { KillProcesses(); });
+    } else if (head.kind == Kind::kResumed) {
+      Call(hooks_.on_thawed);
+    } else if (state_ == State::kRunning) {
+      OnCheckpointMessage(head, text);
+    } else if (state_ != State::kEnding) {
+      OnStartMessage(head, text);
+    }
+  }
+
+  void OnStartMessage(const FrontMessage& head, const std::string& text) {
+    if (head.kind == Kind::kOffsets) {
+      text.copy(reinterpret_cast<char*>(offsets_.data()), sizeof offsets_);
+    } else if (head.kind == Kind::kRestored) {
+      state_ = State::kStarting;
+      SendTaskMessage(socket_.get(), {Kind::kGo});
+    } else if (head.kind == Kind::kStarted) {
+      state_ = State::kRunning;
+      command_ = head.value;
+      if (init_ != child_) {
+        OpenInit();
+      }
+      SendRequest();
+      Call(hooks_.on_started, offsets_);
+    } else if (head.kind == Kind::kUnfit) {
+      Conclude({End::Kind::kUnfit, 0, WordedForTask(text)});
+    } else if (head.kind == Kind::kNotStarted) {
+      Conclude({End::Kind::kError, 0, WordedForTask(text)});
+    }
+  }
+
+  void OnCheckpointMessage(const FrontMessage& head, const std::string& text) {
+    if (head.kind == Kind::kSettle) {
+      Settle(head.value);
+    } else if (head.kind == Kind::kSaved) {
+      Call(hooks_.on_checkpoint, static_cast<unsigned>(head.value));
+    } else if (head.kind == Kind::kTaken) {
+      Answer(static_cast<unsigned>(head.value));
+    } else if (head.kind == Kind::kNotTaken) {
+      Answer(Fail(ErrorCode::kUnsupported, "{}", WordedForTask(text)));
+    } else if (head.kind == Kind::kUnsavable &&
+               !std::exchange(told_unsavable_, true)) {
+      Call(hooks_.on_notice,
+           "the task cannot be saved at present, and repeats its work if its "
+           "node ends: " +
+               WordedForTask(text));
+    }
+  }
+
+  void Settle(int request) {
+    const std::weak_ptr alive = alive_;
+    const auto offsets = hooks_.settle_streams();
+    if (alive.expired()) {
+      return;
+    }
+    if (offsets) {
+      SendTaskMessage(
+          socket_.get(), {Kind::kOffsets, request},
+          {reinterpret_cast<const char*>(offsets->data()), sizeof *offsets});
+    } else {
+      SendTaskMessage(socket_.get(), {Kind::kNoOffsets, request},
+                      offsets.error().message);
+    }
+  }
+
+  void Enqueue(Request request) {
+    requests_.push_back(std::move(request));
+    if (requests_.size() == 1) {
+      SendRequest();
+    }
+  }
+
+  void SendRequest() {
+    if (state_ == State::kRunning && !requests_.empty()) {
+      SendTaskMessage(socket_.get(), {requests_.front().kind});
+    }
+  }
+
+  void Answer(const Result<unsigned>& taken) {
+    if (requests_.empty()) {
+      return;
+    }
+    const Request request = std::move(requests_.front());
+    requests_.pop_front();
+    if (taken && request.kind == Kind::kTakeAndStop) {
+      Conclude({End::Kind::kSaved, 0, ""});
+      return;
+    }
+    SendRequest();
+    Call(request.done, taken);
+  }
+
+  void OpenInit() {
+    if (child_status_ || init_fd_.valid()) {
+      return;
+    }
+    if (init_ != child_) {
+      const std::vector<pid_t> children = ChildrenOf(child_);
+      init_ = children.empty() ? -1 : children.front();
+    }
+    init_fd_ = PidFdOpen(init_).value_or(UniqueFd());
+  }
+
+  // The init dies with its parent, and the task with the init.
+  void KillProcesses() {
+    if (!child_status_) {
+      OpenInit();
+      ::kill(child_, SIGKILL);
+    }
+  }
+
+  // The first cause counts.
+  void Conclude(End end) {
+    if (state_ < State::kEnding) {
+      state_ = State::kEnding;
+      end_ = std::move(end);
+    }
+  }
+
+  void Finish() {
+    Conclude(
+        {End::Kind::kError, *child_status_, "the task's supervisor has died"});
+    state_ = State::kEnded;
+    watch_.reset();
+    socket_.Reset();
+    grace_.Stop();
+    storage_.reset();
+    Call(hooks_.on_ended, End(end_));
+  }
+
+  Loop& loop_;
+  Hooks hooks_;
+  std::optional<checkpoint::ScratchDirectory> storage_;
+  State state_ = State::kStarting;
+  End end_;
+  pid_t child_ = -1;
+  std::optional<int> child_status_;
+  pid_t init_ = -1;
+  UniqueFd init_fd_;   // a pidfd, once needed
+  pid_t command_ = 0;  // 0: the init's first child
+  StreamOffsets offsets_{};
+  std::deque<Request> requests_;  // while kRunning, the first has been sent
+  bool told_unsavable_ = false;
+  UniqueFd socket_;
+  std::optional<ReadWatch> watch_;  // of the socket, then of `init_fd_`
+  Timer grace_;
+  Later later_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+};
+
+}  // namespace
+
+Status TaskRelay::CheckSupport() {
+  if (IsFeatureDisabled("user_namespace")) {
+    return Fail(ErrorCode::kUnsupported, "user namespaces are not available");
+  }
+  SSI_TRY(CriuForTasks());
+  SSI_TRY(MakePrivateStorage());
+  SSI_ASSIGN(
+      const HostPid init, checkpoint::ForkAsInit([] {
+        return checkpoint::SetUpAsInit(checkpoint::ClockTimes::Now()) ? 0 : 1;
+      }));
+  if (checkpoint::Reap(Raw(init)) != 0) {
+    return Fail(ErrorCode::kUnsupported,
+                "its user namespaces do not allow a task its own /proc and "
+                "clocks (`ssictl check` tells more)");
+  }
+  return {};
+}
+
+Result<std::unique_ptr<TaskRelay>> TaskRelay::Start(Loop& loop,
+                                                    const Spec& spec,
+                                                    Hooks hooks) {
+  if (spec.command.empty() || !spec.checkpoints.directory.starts_with('/') ||
+      !spec.programs.starts_with('/')) {
+    return Fail(ErrorCode::kInvalid,
+                "a task needs a command and absolute checkpoint directories");
+  }
+  std::error_code error;
+  const std::string directory = std::filesystem::current_path(error);
+  if (error) {
+    return FailErrno(error.value(), "the working directory");
+  }
+  SSI_ASSIGN(const auto criu, CriuForTasks());
+  SSI_ASSIGN(auto storage, MakePrivateStorage());
+  const TaskPlan plan{spec,
+                      directory,
+                      criu.path,
+                      storage.path(),
+                      PlanDirectories(spec, directory, criu.path),
+                      checkpoint::RandomFirstPid()};
+  auto task =
+      std::make_unique<ForkedTask>(loop, std::move(hooks), std::move(storage));
+  SSI_TRY(task->Fork(plan));
+  return task;
+}
+
+}  // namespace ssi
