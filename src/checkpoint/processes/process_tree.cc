@@ -33,7 +33,7 @@ std::vector<HostPid> JobTreesOf(HostPid guardian) {
   auto [begin, end] = all.equal_range(Raw(guardian));
   for (auto at = begin; at != end; ++at) {
     auto stat = StatFields::Read(at->second);
-    if (stat && !HasExited(at->second) &&
+    if (stat && stat->name() != kSnapshotName && !HasExited(at->second) &&
         ::getsid(Raw(at->second)) != session) {
       trees.emplace_back(stat->started().value_or(Nanos(0)), at->second);
     }

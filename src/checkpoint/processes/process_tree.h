@@ -9,9 +9,13 @@
 
 namespace ssi::checkpoint {
 
+// The process name of a fork snapshot (fork_snapshot_code.S). It is a child of
+// the namespace's init, which for a direct task is the subreaper too.
+inline constexpr const char* kSnapshotName = "ssi-keeper";
+
 // Returns the roots of the job's process trees, oldest first. They are the
 // children of `guardian`, the job's subreaper, except for zombies and processes
-// in the subreaper's own session.
+// in the subreaper's own session, and fork snapshots.
 std::vector<HostPid> JobTreesOf(HostPid guardian);
 
 // Returns `root` and its descendants, including zombies, parents first. If

@@ -15,6 +15,7 @@
 #include "base/disabled_features.h"
 #include "base/unix_socket.h"
 #include "checkpoint/criu/find_criu.h"
+#include "checkpoint/processes/process_tree.h"
 #include "checkpoint/space/job_namespaces.h"
 #include "checkpoint/space/setup_report.h"
 #include "fs/same_file.h"
@@ -124,7 +125,11 @@ class ForkedTask final : public TaskRelay {
     }
     // CRIU's launcher is in the init's session.
     std::vector<pid_t> roots = ChildrenOf(init_);
-    std::erase_if(roots, [this](pid_t pid) { return ::getsid(pid) == init_; });
+    std::erase_if(roots, [this](pid_t pid) {
+      return ::getsid(pid) == init_ ||
+             ReadThreadName(HostPid{pid}).value_or("") ==
+                 checkpoint::kSnapshotName;
+    });
     std::ranges::stable_partition(
         roots, [this](pid_t pid) { return pid == command_; });
     return WithDescendants(std::move(roots));

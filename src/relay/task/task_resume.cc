@@ -31,6 +31,7 @@
 #include "relay/restarted_job.h"
 #include "relay/task/private_directories.h"
 #include "relay/task/task_messages.h"
+#include "undo/log/file_info.h"
 #include "undo/log/segments.h"
 
 namespace ssi {
@@ -41,7 +42,7 @@ namespace {
 // error is this node's, and leaves the checkpoint for another.
 template <typename T>
 Result<T> ForGood(Result<T> result) {
-  if (!result) {
+  if (!result && result.error().code != ErrorCode::kRetry) {
     const int cause = result.error().sys_errno;
     result.error().code = cause == 0 || cause == ENOENT ? ErrorCode::kInvalid
                                                         : ErrorCode::kSystem;
@@ -275,7 +276,8 @@ Result<HostPid> ForkAfresh(const TaskPlan& plan) {
 
 Result<HostPid> ForkRestoredOrAfresh(const TaskPlan& plan) {
   const std::string& directory = plan.spec.checkpoints.directory;
-  checkpoint::RevalidatePaths({directory, plan.spec.programs});
+  // Drops an NFS client's cached lookups, as TaskRelay has for `directory`.
+  (void)undo::ReadInfo(plan.spec.programs);
   SSI_ASSIGN(const auto numbers, checkpoint::CheckpointsIn(directory));
   if (!numbers.empty()) {
     auto init = ForkRestored(plan, numbers);
