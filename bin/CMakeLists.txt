@@ -70,8 +70,8 @@ add_dependencies(ssirun ssi-job)   # ssirun executes ssi-job
 ssi_program(ssictl
   SOURCES ssictl_ask.cc ssictl_ends_soon.cc ssictl_jobs.cc ssictl_kill.cc
           ssictl_mount.cc ssictl_steering.cc ssictl_up.cc ssictl_web.cc
-          ssictl_get_criu.cc ssictl_get_criu_blob.S
-  DEPS ssi::node ssi::mfs ssi::up)
+          ssictl_cpus.cc ssictl_get_criu.cc ssictl_get_criu_blob.S
+  DEPS ssi::batch ssi::node ssi::mfs ssi::up)
 set(scripts ${PROJECT_SOURCE_DIR}/scripts)
 set_source_files_properties(ssictl_get_criu_blob.S PROPERTIES
   COMPILE_DEFINITIONS

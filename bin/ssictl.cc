@@ -27,6 +27,7 @@
 #include "proto/find_daemon.h"
 #include "proto/key.h"
 #include "ssictl_ask.h"
+#include "ssictl_cpus.h"
 #include "ssictl_ends_soon.h"
 #include "ssictl_get_criu.h"
 #include "ssictl_jobs.h"
@@ -242,7 +243,7 @@ void AddWhy(CLI::App& app, int& status) {
     status = Ask(request, [&](const Response& response) {
       const auto shown = response.why().process().pid();
       const std::string alias =
-          shown == process->pid
+          shown == process->pid || response.why().process().has_direct()
               ? ""
               : fmt::format("({} is the {} of process {})\n", process->pid,
                             IsOwnPid(*process) ? "job's own pid" : "ssirun",
@@ -352,7 +353,7 @@ ssi::HelpPage Help() {
            {"Set up a cluster", {"check", "local", "init", "join", "leave"}},
            {"Control processes", {"home", "where", "lock", "unlock", "kill"}},
            {"Checkpoints", {"jobs", "checkpoint", "ends-soon", "get-criu"}},
-           {"Monitor", {"status", "nodes", "events", "web", "metrics"}},
+           {"Monitor", {"status", "nodes", "cpus", "events", "web", "metrics"}},
            {"Files of other nodes", {"mount", "unmount"}},
            {"Control this node",
             {"bring", "expel", "block", "noblock", "stay", "nostay", "lstay",
@@ -390,6 +391,7 @@ int main(int argc, char** argv) {
   app.add_subcommand("status", "Summarise what runs, and what to do next")
       ->callback([&status] { status = PrintStatus(); });
   AddNodes(app, status);
+  ssi::AddCpus(app, status);
   AddProcessList(app, status);
   AddChecks(app, status);
   ssi::AddGetCriu(app, status);

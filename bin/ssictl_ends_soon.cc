@@ -8,6 +8,7 @@
 
 #include "base/paths.h"
 #include "node/control/control_client.h"
+#include "proto/task_numbers.h"
 #include "ssictl_ask.h"
 #include "up/allocation.h"
 
@@ -45,6 +46,12 @@ int PrintOne(const std::string& node, const wire::JobStatus& job) {
   const auto& saved = job.checkpoints();
   const std::string name =
       fmt::format("{}: {} ({})", node, job.pid(), job.command());
+  if (job.pid() >= proto::kFirstTaskNumber) {
+    (void)PrintLine(name +
+                    ": was not saved: this direct task starts again unless it "
+                    "ends in time");
+    return kLossStatus;
+  }
   if (job.home() != node) {
     (void)PrintLine(fmt::format("{}: will be lost: it has not gone home to {}",
                                 name, job.home()));

@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <chrono>
@@ -15,6 +16,7 @@
 
 #include "balancer/switches.h"
 #include "base/paths.h"
+#include "job/processes.h"
 #include "node/control/control_client.h"
 #include "ssictl_ask.h"
 #include "stand_in/yama.h"
@@ -105,22 +107,28 @@ int Move(const NamedProcess& process, const std::string& node) {
   request.mutable_move()->set_node(node);
   request.mutable_move()->set_wait(true);
   const MigrationWatcher journey(process);
-  return Ask(
-      request,
-      [name = NameOf(process)](const wire::Response& response) {
-        const auto& move = response.move();
-        if (move.outcome() == ssi::wire::MoveResponse::MOVED) {
-          return PrintLine(fmt::format("process {} is on {} ({:.1f} ms)", name,
-                                       move.node(), move.milliseconds()));
-        }
-        if (response.code() == EALREADY) {
-          return PrintLine(
-              fmt::format("process {} is on {} already", name, move.node()));
-        }
-        return Complain(
-            fmt::format("process {} was not moved: {}", name, move.reason()));
-      },
-      kSlowRequestTimeout);
+  const ProcessIdentity self(::getpid());
+  const auto response =
+      AskDaemon(ControlSocketPaths(), request, kSlowRequestTimeout);
+  // A direct task that migrates itself resumes here, without the connection.
+  if (!response && !self.Lives()) {
+    return PrintLine("the task was saved, and has resumed");
+  }
+  if (!response) {
+    return Complain(response.error().message);
+  }
+  const std::string name = NameOf(process);
+  const auto& move = response->move();
+  if (move.outcome() == wire::MoveResponse::MOVED) {
+    return PrintLine(fmt::format("process {} is on {} ({:.1f} ms)", name,
+                                 move.node(), move.milliseconds()));
+  }
+  if (response->code() == EALREADY) {
+    return PrintLine(
+        fmt::format("process {} is on {} already", name, move.node()));
+  }
+  return Complain(
+      fmt::format("process {} was not moved: {}", name, move.reason()));
 }
 
 void AddMoves(CLI::App& app, int& status) {
@@ -180,8 +188,16 @@ void AddWhere(CLI::App& app, int& status) {
         response = std::move(own);
       }
     }
-    status = response ? PrintLine(response->processes().processes(0).where())
-                      : Complain(response.error().message);
+    if (!response) {
+      status = Complain(response.error().message);
+      return;
+    }
+    const auto& found = response->processes().processes();
+    status = found.empty() || found[0].where().empty()
+                 ? Complain(fmt::format(
+                       "{0} runs on no node now (see ssictl why {0})",
+                       NameOf(*process)))
+                 : PrintLine(found[0].where());
   });
 }
 
@@ -234,28 +250,43 @@ std::string Processes(std::uint32_t count) {
   return count == 1 ? "1 process" : fmt::format("{} processes", count);
 }
 
+bool HostsDirectTasks() {
+  wire::Request request;
+  request.mutable_processes();
+  const auto response =
+      AskDaemon(ControlSocketPaths(), request, std::chrono::seconds(2));
+  return response && std::ranges::any_of(response->processes().processes(),
+                                         [](const auto& process) {
+                                           return process.guest() &&
+                                                  process.has_direct();
+                                         });
+}
+
 // Sends `request` and prints progress as each process goes home. `done`
 // describes the state once all have.
 int Depart(const wire::Request& request, const std::string& done) {
+  // Direct tasks do not go home: they are saved, or end.
+  const bool tasks = !request.has_bring() && HostsDirectTasks();
   auto response =
       AskDaemon(ControlSocketPaths(), request, kSlowRequestTimeout,
-                [](const wire::Response& more) {
+                [tasks](const wire::Response& more) {
                   const auto& departure = more.departure();
-                  (void)PrintLine(fmt::format("{} of {} home", departure.gone(),
-                                              Processes(departure.all())));
+                  (void)PrintLine(fmt::format("{} of {} {}", departure.gone(),
+                                              Processes(departure.all()),
+                                              tasks ? "gone" : "home"));
                 });
   if (!response) {
     return Complain(response.error().message);
   }
   const auto& departure = response->departure();
   for (const auto& stayed : departure.stayed()) {
-    (void)Complain("did not go home: " + stayed);
+    (void)Complain((tasks ? "still here: " : "did not go home: ") + stayed);
   }
   if (departure.stayed_size() > 0) {
     return 1;
   }
-  return PrintLine(
-      fmt::format("{} sent home; {}", Processes(departure.all()), done));
+  return PrintLine(fmt::format("{} {}; {}", Processes(departure.all()),
+                               tasks ? "gone" : "sent home", done));
 }
 
 void AddDepartures(CLI::App& app, int& status) {

@@ -71,6 +71,8 @@ _ssictl() {
   done
   if [[ $word == -* ]]; then
     choice=$(_ssi_options "${words[@]:0:2}")
+  elif [[ ${COMP_WORDS[COMP_CWORD - 1]} == --near ]]; then
+    choice=$(_ssi_nodes)
   else
     case ${#words[@]},${words[1]-} in
       1,) choice=$(_ssi_subcommands ssictl) ;;

@@ -59,6 +59,21 @@ void Feed::Poll() {
     link_.Ask(std::move(request),
               [this](const auto& response) { OnProcesses(response); });
   }
+  if (!jobs_asked_) {
+    jobs_asked_ = true;
+    wire::Request request;
+    request.mutable_jobs()->set_all(model_.all);
+    link_.Ask(std::move(request),
+              [this](const auto& response) { OnJobs(response); });
+  }
+}
+
+void Feed::OnJobs(const Result<wire::Response>& response) {
+  jobs_asked_ = false;
+  if (response) {
+    model_.direct = proto::SumDirectBatches(response->jobs().batches());
+  }
+  NotifyUpdate();
 }
 
 void Feed::Request(const wire::Request& request) {

@@ -1,5 +1,6 @@
 // ssimon's data source: polls the local ssid over the control socket for the
-// node and process lists, and sends the user's requests. Used by monitor.cc.
+// nodes, processes and batches, and sends the user's requests. Used by
+// monitor.cc.
 #ifndef SSI_MONITOR_FEED_H_
 #define SSI_MONITOR_FEED_H_
 
@@ -25,19 +26,20 @@ class Feed {
   Feed(Loop& loop, const std::vector<std::string>& control_sockets,
        Model& model, std::function<void()> on_update);
 
-  // Requests both lists. A request that is still pending is not repeated; the
+  // Requests all lists. A request that is still pending is not repeated; the
   // delay is reported in Model::trouble instead.
   void Poll();
   // Sends a user's request and stores the outcome in Model::message.
   void Request(const wire::Request& request);
-  // True once both requests of the last Poll() have completed or failed.
+  // True once all requests of the last Poll() have completed or failed.
   [[nodiscard]] bool complete() const {
-    return !nodes_asked_ && !processes_asked_;
+    return !nodes_asked_ && !processes_asked_ && !jobs_asked_;
   }
   [[nodiscard]] const std::optional<Error>& failure() const { return failure_; }
 
  private:
   void OnNodes(const Result<wire::Response>& response);
+  void OnJobs(const Result<wire::Response>& response);
   void OnProcesses(const Result<wire::Response>& response);
   [[nodiscard]] std::string Trouble() const;
   void NotifyUpdate();
@@ -48,6 +50,7 @@ class Feed {
   proto::ControlLink link_;
   std::optional<Nanos> nodes_asked_;
   std::optional<Nanos> processes_asked_;
+  bool jobs_asked_ = false;
   std::optional<Error> failure_;
 };
 

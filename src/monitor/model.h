@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "proto/control.pb.h"
+#include "proto/direct_totals.h"
 
 namespace ssi::monitor {
 
@@ -55,6 +56,7 @@ struct Model {
   // Data from the daemon. The local node is listed first.
   wire::NodesResponse nodes;
   wire::ProcessesResponse processes;
+  proto::DirectTotals direct;
   std::string trouble;  // why the data is stale; empty if it is current
   // User input.
   bool all = false;  // show the processes of all nodes

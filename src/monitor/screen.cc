@@ -22,7 +22,8 @@ struct Layout {
 // Splits the screen between the lists. If both do not fit, the nodes get at
 // most half, unless their list has the focus.
 Layout Divide(const Model& model, std::size_t height) {
-  std::size_t room = height > kFixedLines ? height - kFixedLines : 0;
+  const std::size_t fixed = kFixedLines + (model.direct.batches > 0 ? 1 : 0);
+  std::size_t room = height > fixed ? height - fixed : 0;
   auto nodes = static_cast<std::size_t>(model.nodes.nodes_size());
   std::size_t processes = Listed(model).size();
   std::size_t least = room / 2;
@@ -47,7 +48,10 @@ std::string Title(const Model& model) {
   int guests = 0;
   for (const auto& process : model.processes.processes()) {
     guests += process.guest() ? 1 : 0;
-    away += !process.guest() && process.where() != process.home() ? 1 : 0;
+    away += !process.guest() && !process.where().empty() &&
+                    process.where() != process.home()
+                ? 1
+                : 0;
   }
   std::string text = fmt::format(
       "ssimon on {}: {} of {} nodes up; {}processes: {}, away {}, guests {}",
@@ -64,6 +68,11 @@ Line TitleLine(const Model& model, std::size_t width) {
   return model.trouble.empty()
              ? Line{{Fit(Title(model), width), Style::kPlain}}
              : Line{{Fit(Printable(model.trouble), width), Style::kBad}};
+}
+
+Line DirectTasksLine(const Model& model, std::size_t width) {
+  return {{Fit(Printable("direct tasks: " + model.direct.Text()), width),
+           Style::kPlain}};
 }
 
 Line BottomLine(const Model& model, std::size_t width) {
@@ -156,6 +165,9 @@ std::vector<Line> Render(const Model& model, std::size_t width,
   screen.push_back(std::move(processes.heading));
   AddPage(screen, std::move(processes.rows), processes.chosen,
           layout.processes);
+  if (model.direct.batches > 0) {
+    screen.push_back(DirectTasksLine(model, width));
+  }
   screen.resize(std::max<std::size_t>(height, 1) - 1);
   screen.push_back(BottomLine(model, width));
   return screen;
@@ -196,6 +208,9 @@ std::string RenderAll(const Model& model, std::size_t width) {
     for (const auto& row : table.rows) {
       text += PlainText(row) + "\n";
     }
+  }
+  if (model.direct.batches > 0) {
+    text += PlainText(DirectTasksLine(model, width)) + "\n";
   }
   return text;
 }

@@ -131,10 +131,17 @@ Cells CellsOf(const wire::NodeStatus& node, std::size_t bar) {
 std::vector<Column> ProcessColumns(const Model& model, std::size_t width) {
   constexpr std::size_t kMinCommandWidth = 12;
   std::size_t names = NameWidth(model);
-  auto columns = FitColumns({{"PID", 7, true, 0},
+  // The numbers and states of direct tasks can be longer.
+  std::size_t pids = 7;
+  std::size_t states = 6;
+  for (const auto& process : model.processes.processes()) {
+    pids = std::max(pids, std::to_string(process.pid()).size());
+    states = std::max(states, process.state().size());
+  }
+  auto columns = FitColumns({{"PID", pids, true, 0},
                              {"HOME", names, false, 4},
                              {"PLACE", names, false, 0},
-                             {"STATE", 6, false, 3},
+                             {"STATE", states, false, 3},
                              {"CPU%", 5, true, 1},
                              {"MEMORY", 9, true, 2},
                              {"CALLS/S", 7, true, 5},
@@ -154,7 +161,8 @@ Cells CellsOf(const wire::ProcessStatus& process) {
   Cells cells;
   cells["PID"] = {std::to_string(process.pid())};
   cells["HOME"] = {process.home()};
-  cells["PLACE"] = {process.where(), away ? Style::kBusy : Style::kPlain};
+  cells["PLACE"] = {process.where().empty() ? "-" : process.where(),
+                    away ? Style::kBusy : Style::kPlain};
   cells["STATE"] = {process.guest() ? "guest"
                     : process.steered() && process.state() != "moving"
                         ? "locked"

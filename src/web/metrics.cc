@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "proto/direct_totals.h"
 #include "web/metrics_writer.h"
 
 namespace ssi::web {
@@ -66,7 +67,7 @@ void AddProcesses(const wire::Picture& picture, MetricsWriter& writer) {
   std::size_t here = 0;
   std::size_t away = 0;
   for (const auto& process : picture.processes()) {
-    if (!process.guest()) {
+    if (!process.guest() && !process.has_direct()) {
       ++(process.where() == process.home() ? here : away);
     }
   }
@@ -114,6 +115,13 @@ void AddBatches(const wire::Picture& picture, MetricsWriter& writer) {
   writer.Sample(static_cast<double>(sum.running()), {{"state", "running"}});
   writer.Sample(static_cast<double>(sum.done()), {{"state", "done"}});
   writer.Sample(static_cast<double>(sum.failed()), {{"state", "failed"}});
+  const auto direct = proto::SumDirectBatches(picture.batches());
+  writer.Gauge(
+      "ssi_direct_tasks",
+      "Direct tasks of this node's batches that run, or wait for room.");
+  writer.Sample(static_cast<double>(direct.running), {{"state", "running"}});
+  writer.Sample(static_cast<double>(direct.ready), {{"state", "ready"}});
+  writer.Sample(static_cast<double>(direct.saved), {{"state", "saved"}});
 }
 
 void AddCheckpoints(const wire::Picture& picture, MetricsWriter& writer) {

@@ -68,6 +68,37 @@ std::string NameOf(const Listed& listed, Names names) {
              : fmt::format("{}@{}", listed.pid(), listed.home());
 }
 
+std::string ReservationText(unsigned cpus, std::uint64_t memory) {
+  return fmt::format("{} CPU{}{}", cpus, cpus == 1 ? "" : "s",
+                     memory == 0 ? "" : " and " + FormatSize(memory));
+}
+
+std::string DirectBatchText(const wire::DirectBatch& batch) {
+  std::string text = fmt::format("direct, {} for each task",
+                                 ReservationText(batch.cpus(), batch.memory()));
+  if (!batch.checkpoints().empty()) {
+    text += fmt::format("; {} saved in {}", batch.saved(), batch.checkpoints());
+  }
+  if (!batch.waits_for().empty()) {
+    text += fmt::format("; {} waiting: {}", batch.ready(), batch.waits_for());
+  }
+  return text;
+}
+
+std::string DirectTaskText(const wire::ProcessStatus& process) {
+  const wire::DirectTask& task = process.direct();
+  return fmt::format(
+      "{} of ssirun {} on {}; reserves {}",
+      task.line() == 0 ? "the command" : fmt::format("line {}", task.line()),
+      task.batch(), process.home(),
+      ReservationText(task.cpus(), task.memory()));
+}
+
+// A direct task that waits is on no node.
+std::string OnNodeText(const wire::ProcessStatus& process) {
+  return process.where().empty() ? "" : " on " + process.where();
+}
+
 // Returns an empty string if there are no batches.
 std::string BatchesTable(const wire::JobsResponse& jobs, Names names) {
   if (jobs.batches().empty()) {
@@ -75,7 +106,12 @@ std::string BatchesTable(const wire::JobsResponse& jobs, Names names) {
   }
   std::vector<Row> rows = {
       {"BATCH", "HOME", "LINES", "DONE", "FAILED", "RUNNING", "FILE"}};
+  std::string details;
   for (const auto& batch : jobs.batches()) {
+    if (batch.has_direct()) {
+      details += fmt::format("{}: {}\n", NameOf(batch, names),
+                             DirectBatchText(batch.direct()));
+    }
     rows.push_back(
         {NameOf(batch, names), batch.home(),
          fmt::format("{}{}", batch.lines(), batch.all_known() ? "" : "+"),
@@ -83,7 +119,7 @@ std::string BatchesTable(const wire::JobsResponse& jobs, Names names) {
          std::to_string(batch.running()),
          batch.name() == "-" ? "(standard input)" : batch.name()});
   }
-  return "\n" + Table(rows);
+  return "\n" + Table(rows) + details;
 }
 
 std::string StateOf(const wire::ProcessStatus& process) {
@@ -226,13 +262,13 @@ std::string ProcessesTable(const wire::ProcessesResponse& processes,
       under_way +=
           fmt::format("{}: {}\n", NameOf(process, names), process.last());
     }
-    rows.push_back({NameOf(process, names), process.home(), process.where(),
-                    StateOf(process), std::to_string(process.hops()),
-                    std::to_string(process.home_calls()),
-                    std::to_string(process.came_home()),
-                    fmt::format("{:.2f}s", process.cpu_home()),
-                    fmt::format("{:.2f}s", process.cpu_away()),
-                    process.command()});
+    rows.push_back(
+        {NameOf(process, names), process.home(),
+         process.where().empty() ? "-" : process.where(), StateOf(process),
+         std::to_string(process.hops()), std::to_string(process.home_calls()),
+         std::to_string(process.came_home()),
+         fmt::format("{:.2f}s", process.cpu_home()),
+         fmt::format("{:.2f}s", process.cpu_away()), process.command()});
   }
   return Table(rows) + under_way;
 }
@@ -285,18 +321,25 @@ std::string ProcessesText(const wire::ProcessesResponse& processes,
   std::string text;
   for (const auto& process : processes.processes()) {
     text += WrapText(NameOf(process, names) + "  ", process.command());
-    text += WrapText(kHead,
-                     fmt::format("{} on {}, home {}, job {}", StateOf(process),
-                                 process.where(), process.home(),
-                                 process.job().substr(0, 8)));
+    text +=
+        WrapText(kHead, fmt::format("{}{}, home {}, job {}", StateOf(process),
+                                    OnNodeText(process), process.home(),
+                                    process.job().substr(0, 8)));
     if (process.guest()) {
       text += WrapText(kHead, fmt::format("CPU: {} {:.2f} s", process.where(),
                                           process.cpu_away()));
       continue;
     }
-    text += process.has_stats()
-                ? StatsText(process)
-                : WrapText(kHead, "(too many processes to show details)");
+    if (process.has_direct()) {
+      text += WrapText(kHead, DirectTaskText(process));
+      text += WrapText(
+          kHead, fmt::format("CPU: {:.2f} s, memory: {}", process.cpu_away(),
+                             FormatSize(process.memory())));
+    } else {
+      text += process.has_stats()
+                  ? StatsText(process)
+                  : WrapText(kHead, "(too many processes to show details)");
+    }
     if (!process.last().empty()) {
       text += WrapText("    last: ", process.last());
     }
@@ -372,10 +415,17 @@ std::string DecisionsText(const wire::WhyResponse& why) {
 std::string WhyText(const wire::WhyResponse& why) {
   const auto& process = why.process();
   std::string text =
-      fmt::format("process {} ({}): {} on {}, {} migration{}\n", process.pid(),
-                  process.command(), process.state(), process.where(),
+      fmt::format("{} {} ({}): {}{}, {} migration{}\n",
+                  process.has_direct() ? "task" : "process", process.pid(),
+                  process.command(), process.state(), OnNodeText(process),
                   process.hops(), process.hops() == 1 ? "" : "s");
-  if (process.steered()) {
+  if (process.has_direct()) {
+    text += DirectTaskText(process) + "\n";
+    const bool is_in_history = !why.history().empty() &&
+                               why.history().rbegin()->text() == process.last();
+    text +=
+        process.last().empty() || is_in_history ? "" : process.last() + "\n";
+  } else if (process.steered()) {
     text += "it is pinned there (ssictl unlock hands it to the balancer)\n";
   } else if (!why.unattended().empty()) {
     text += fmt::format(

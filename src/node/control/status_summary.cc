@@ -7,6 +7,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "proto/direct_totals.h"
+
 namespace ssi {
 
 namespace {
@@ -84,15 +86,20 @@ std::string StatusSummary(const StatusFacts& facts) {
       "jobs here:  {}; processes: {}, of which {} on other nodes\n",
       self.info().name(), self.info().version(), self.load().guests(), up,
       facts.nodes.nodes_size(), cpus, load, jobs, processes, away);
+  const auto direct = proto::SumDirectBatches(facts.jobs.batches());
+  if (direct.batches > 0) {
+    text += "direct:     " + direct.Text() + "\n";
+  }
   for (const std::string& problem : Problems(facts)) {
     text += "problem:    " + problem + "\n";
   }
   return text + "\nNext: " +
-         (up < 2      ? "`ssictl up HOST...` adds nodes.\n"
-          : jobs == 0 ? "`ssirun CMD` starts a job, and `ssirun -q FILE` one "
-                        "for each line.\n"
-                      : "`ssictl ps` shows where each process runs, and "
-                        "`ssictl why PID` why.\n");
+         (up < 2 ? "`ssictl up HOST...` adds nodes.\n"
+          : jobs == 0 && direct.batches == 0
+              ? "`ssirun CMD` starts a job, and `ssirun -q FILE` one "
+                "for each line.\n"
+              : "`ssictl ps` shows where each process runs, and "
+                "`ssictl why PID` why.\n");
 }
 
 }  // namespace ssi

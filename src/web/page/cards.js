@@ -18,7 +18,7 @@ function tenths(part) {
 }
 
 function describe(process) {
-  const parts = [`${process.name}, process ${process.pid}`];
+  const parts = [`${process.name}, ${process.direct ? "direct task" : "process"} ${process.pid}`];
   parts.push(process.away ? `guest from ${process.home}` : "at home");
   parts.push(`${percent(tenths(process.cpu))} of a CPU`);
   if (process.locked) {

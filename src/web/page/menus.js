@@ -1,7 +1,7 @@
 // The action menus for a process and for a node.
 import { button, keep, make, setText } from "./dom.js";
 import { bytes, clock, count, percent } from "./format.js";
-import { kSwitches, places } from "./model.js";
+import { kSwitches, places, tellPlacement } from "./model.js";
 
 // The node list gets a search field if it is longer than this.
 const kFewPlaces = 8;
@@ -70,7 +70,8 @@ export class Menus {
         return;
       }
       setText(facts, tellProcess(now));
-      home.hidden = !now.away;
+      home.hidden = !now.away || Boolean(now.direct);
+      lock.hidden = Boolean(now.direct);  // no balancer moves it
       setText(lock, now.locked ? "Let the balancer move it" : "Keep it where it is");
       this.fillPlaces(list, search, now);
     };
@@ -134,8 +135,7 @@ export class Menus {
 
 function tellProcess(process) {
   return [
-    process.away ? `Its home is ${process.home}, it runs on ${process.where}`
-                 : `It runs at home, on ${process.home}`,
+    tellPlacement(process),
     `${percent(process.cpu)} of a CPU`,
     bytes(process.memory),
     process.hops > 0 ? `moved ${count(process.hops, "time")}` : "never moved",

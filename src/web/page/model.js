@@ -35,7 +35,8 @@ function readNode(status) {
 
 function readProcess(status) {
   const home = status.home ?? "";
-  const where = status.where || home;
+  // A direct task that waits is on no node.
+  const where = status.where || (status.direct ? "" : home);
   return {
     key: `${home}/${status.pid}`,
     pid: status.pid ?? 0,
@@ -43,8 +44,10 @@ function readProcess(status) {
     command: status.command ?? "?",
     home,
     where,
-    away: where !== home,
-    moving: status.state === "moving",
+    away: where !== "" && where !== home,
+    direct: status.direct,
+    state: status.state ?? "",
+    moving: status.state === "moving" || status.state === "saving",
     locked: status.steered ?? false,
     cpu: status.cpu ?? 0,
     memory: Number(status.memory ?? 0),
@@ -86,6 +89,25 @@ export function summarize(view) {
       (away > 0 ? `, ${away} away from home` : ""),
   ];
   return parts.join(" · ");
+}
+
+export function tellPlacement(process) {
+  if (process.direct) {
+    const { line, batch } = process.direct;
+    const state = process.state === "direct" ? "running" : process.state;
+    return `Direct task${line ? `, line ${line}` : ""} of ssirun ${batch} on ${process.home}: ` +
+      state + (process.where ? ` on ${process.where}` : "");
+  }
+  return process.away ? `Its home is ${process.home}, it runs on ${process.where}`
+                      : `It runs at home, on ${process.home}`;
+}
+
+export function tellDirectBatch({ direct }) {
+  return [
+    direct && "direct",
+    direct?.saved && `${direct.saved} saved`,
+    direct?.waits_for && `${direct.ready ?? 0} waiting: ${direct.waits_for}`,
+  ].filter(Boolean).join(" · ");
 }
 
 // ---- finding and sorting ---------------------------------------------------

@@ -2,7 +2,7 @@
 // checkpoints, and batches.
 import { keep, make, setText } from "./dom.js";
 import { clock, count, duration, milliseconds, shortCommand } from "./format.js";
-import { moveKey } from "./model.js";
+import { moveKey, tellDirectBatch } from "./model.js";
 
 const kMostMoves = 40;
 const kMostJobs = 30;
@@ -68,6 +68,7 @@ function fillBatch(item, batch) {
     `${done + failed} of ${lines}${batch.all_known ? "" : " or more"} done on ${batch.home}`,
     `${Number(batch.running ?? 0)} running`,
     failed > 0 ? `${failed} failed` : "",
+    tellDirectBatch(batch),
   ].filter(Boolean).join(" · "));
   item.classList.toggle("failing", failed > 0);
 }

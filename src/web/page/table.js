@@ -75,7 +75,7 @@ export class Table {
 }
 
 function fillRow(row, process) {
-  const texts = [process.name, process.pid, process.home, process.where,
+  const texts = [process.name, process.pid, process.home, process.where || process.state,
     percent(process.cpu), bytes(process.memory), process.hops];
   row.classList.toggle("away", process.away);
   texts.forEach((text, index) => {

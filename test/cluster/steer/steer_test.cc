@@ -49,6 +49,28 @@ std::string LineOf(const Cluster& cluster, const std::string& node) {
              : text.substr(at + 1, text.find('\n', at + 1) - at - 1);
 }
 
+TEST_CASE("cpus counts the open nodes, and never prints zero", "[sample]") {
+  Cluster cluster;
+  const std::string home = cluster.Ssictl({"cpus", "--near", "n1"}).out;
+  REQUIRE(Eventually(
+      [&] {
+        return cluster.Ssictl({"cpus", "--direct"}).status == 0;
+      },
+      10s));
+  CHECK(std::stoi(cluster.Ssictl({"cpus"}).out) ==
+        std::stoi(home) + std::stoi(cluster.Ssictl({"cpus", "--direct"}).out));
+  CHECK_THAT(cluster.Ssictl({"cpus", "--near", "n2,n9"}).err,
+             Catch::Contains("no node n9"));
+  REQUIRE(Describe(OnNode(cluster, "n2", {"block"}).status) == "exit 0");
+  REQUIRE(
+      Eventually([&] { return cluster.Ssictl({"cpus"}).out == home; }, 10s));
+  const auto none = cluster.Ssictl({"cpus", "--direct"});
+  CHECK(none.out == "1\n");
+  CHECK(Describe(none.status) == "exit 1");
+  CHECK(cluster.Ssictl({"cpus", "--direct", "--json"}).out ==
+        "{\"cpus\": 0}\n");
+}
+
 TEST_CASE("bring and expel send processes home, and they stay there",
           "[sample]") {
   Cluster cluster;

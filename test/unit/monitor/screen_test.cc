@@ -40,6 +40,20 @@ TEST_CASE("screens of 80 x 24, and of others") {
   CHECK(Screen(model, 80, 24) == Expected("help"));
 }
 
+TEST_CASE("direct tasks are shown with their whole number, and counted") {
+  Model model = SmallCluster();
+  auto& task = *model.processes.add_processes();
+  task.set_pid(1'234'500'001);
+  task.set_state("unreachable");
+  model.direct = {1, 4, 3, 2, "no room"};
+  for (const auto& text : {Screen(model, 80, 24), RenderAll(model, 80)}) {
+    CHECK_THAT(
+        text,
+        Catch::Contains("1234500001 ") && Catch::Contains(" unreachable ") &&
+            Catch::Contains("4 running, 3 ready, 2 saved; waiting: no room"));
+  }
+}
+
 TEST_CASE("colors mark full nodes and remote or selected processes") {
   Model model = SmallCluster();
   auto lines = Render(model, 80, 24);

@@ -83,6 +83,16 @@ class EndingNode {
   }
 };
 
+TEST_CASE("a direct task is waited for even if its home ends too") {
+  EndingNode node(200ms);
+  node.AddGuest(5'000'001, "n2");
+  node.processes.mutable_processes(0)->mutable_direct();
+  node.ending.Begin(node.Told());
+  node.RunUntil([&] { return !node.told.empty(); });
+  REQUIRE(node.told[0].jobs_size() == 1);
+  CHECK(node.told[0].jobs(0).pid() == 5'000'001);
+}
+
 TEST_CASE("own jobs with checkpoints are saved, and all jobs are reported") {
   EndingNode node;
   node.AddJob(1, "/saved");

@@ -14,3 +14,7 @@ ssi_test(control_sockets_test LABEL unit
 ssi_test(replica_store_test LABEL unit
   SOURCES unit/node/replica_store_test.cc unit/node/replica_sender_test.cc
   DEPS ssi::node ssi_test_support)
+ssi_test(task_slots_test LABEL unit
+  SOURCES unit/balancer/slot_ledger_test.cc unit/node/task_admission_test.cc
+          unit/node/task_router_test.cc unit/node/task_printing_test.cc
+  DEPS ssi::node ssi_test_support)

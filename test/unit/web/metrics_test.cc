@@ -44,6 +44,9 @@ wire::Picture MakePicture() {
   batch.set_running(4);
   batch.set_done(30);
   batch.set_failed(1);
+  batch.mutable_direct()->set_ready(5);
+  batch.mutable_direct()->set_saved(2);
+  picture.add_processes()->mutable_direct();
   for (double taken : {4000, 3000, 4500}) {
     auto& job = *picture.add_jobs();
     job.mutable_checkpoints()->set_folder("/saved");
@@ -82,6 +85,9 @@ TEST_CASE("metrics are printed one per line") {
   CHECK(HasLine(text, "ssi_frozen_seconds_total 0.5"));
   CHECK(HasLine(text, "ssi_dropped_datagrams_total{reason=\"old\"} 4"));
   CHECK(HasLine(text, "ssi_batch_lines{state=\"waiting\"} 65"));
+  CHECK(HasLine(text, "ssi_direct_tasks{state=\"running\"} 4"));
+  CHECK(HasLine(text, "ssi_direct_tasks{state=\"ready\"} 3"));
+  CHECK(HasLine(text, "ssi_direct_tasks{state=\"saved\"} 2"));
   CHECK(HasLine(text, "ssi_checkpoint_age_seconds 2000"));
   CHECK_FALSE(HasLine(text, "ssi_node_cpus{node=\"n3\"} 0"));  // it is down
 }

@@ -43,6 +43,19 @@ async function main() {
   assert.deepEqual(model.sorted(view.processes, "cpu", true).map((p) => p.pid), [7, 9, 8]);
   assert.deepEqual(model.places(view, view.processes[1]).map((node) => node.name), ["n10"]);
 
+  const direct = { batch: 40, line: "3" };
+  const tasks = model.readPicture({ ...kPicture, processes: [
+    { pid: 5000001, home: "n2", where: "n10", state: "direct", direct },
+    { pid: 5000002, home: "n2", state: "saved", direct },
+  ] });
+  assert.deepEqual(tasks.nodes.map((node) => node.processes.length), [0, 0, 1]);
+  assert.deepEqual(tasks.processes.map(model.tellPlacement), [
+    "Direct task, line 3 of ssirun 40 on n2: running on n10",
+    "Direct task, line 3 of ssirun 40 on n2: saved"]);
+  assert.equal(model.tellDirectBatch({}), "");
+  assert.equal(model.tellDirectBatch({ direct: { ready: "5", saved: "2", waits_for: "no room" } }),
+    "direct · 2 saved · 5 waiting: no room");
+
   const moved = (number) => ({ home: "n1", number: String(number), command: "sort",
     hop: { moved: true, from: "n1", to: "n2", time: number } });
   const seen = new Set([moved(1), moved(2)].map(model.moveKey));

@@ -1,0 +1,99 @@
+#include "ssictl_cpus.h"
+
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "balancer/switches.h"
+#include "base/paths.h"
+#include "batch/slots.h"
+#include "node/control/control_client.h"
+#include "ssictl_ask.h"
+
+namespace ssi {
+
+namespace {
+
+struct CpusOptions {
+  bool direct = false;
+  bool json = false;
+  std::set<std::string> near;
+};
+
+// `nodes` begins with this node.
+std::size_t DirectCpus(const wire::NodesResponse& nodes,
+                       const std::set<std::string>& near) {
+  // Tasks wait for a full node, and need no load report.
+  constexpr std::uint32_t kHarmless = balancer::kFull | balancer::kQuiet;
+  std::size_t cpus = 0;
+  for (const auto& node : nodes.nodes()) {
+    const std::uint32_t switches = node.load().switches();
+    const bool is_allowed = near.empty() ? &node != &nodes.nodes(0)
+                                         : near.contains(node.info().name());
+    if (is_allowed && node.state() == "up" &&
+        (switches & balancer::kTakesTasks) != 0 &&
+        balancer::WhyClosed(switches & ~kHarmless).empty()) {
+      cpus += static_cast<std::size_t>(node.info().cpus_size());
+    }
+  }
+  return cpus;
+}
+
+Result<std::size_t> CountClusterCpus(const CpusOptions& options) {
+  wire::Request request;
+  request.mutable_nodes();
+  SSI_ASSIGN(const auto response, AskDaemon(ControlSocketPaths(), request));
+  wire::NodesResponse chosen;
+  std::set<std::string> unknown = options.near;
+  for (const auto& node : response.nodes().nodes()) {
+    if (unknown.erase(node.info().name()) > 0 || options.near.empty() ||
+        chosen.nodes().empty()) {
+      *chosen.add_nodes() = node;
+    }
+  }
+  if (!unknown.empty()) {
+    return Fail(ErrorCode::kInvalid,
+                "no node {} in this cluster (see ssictl nodes)",
+                *unknown.begin());
+  }
+  const std::size_t cpus = options.direct ? DirectCpus(chosen, options.near)
+                                          : batch::SlotsOf(chosen, "");
+  if (cpus == 0 && !options.json) {
+    return Fail(ErrorCode::kDenied,
+                "no node takes direct tasks now (see ssictl nodes, and ssid "
+                "--accept-jobs)");
+  }
+  return cpus;
+}
+
+int PrintCpus(const CpusOptions& options) {
+  const auto cpus = CountClusterCpus(options);
+  if (!cpus) {
+    // To make and xargs, no number or 0 would mean no limit.
+    if (!options.json) {
+      (void)PrintLine("1");
+    }
+    return Complain(cpus.error().message);
+  }
+  return PrintLine(options.json ? fmt::format(R"({{"cpus": {}}})", *cpus)
+                                : std::to_string(*cpus));
+}
+
+}  // namespace
+
+void AddCpus(CLI::App& app, int& status) {
+  auto options = std::make_shared<CpusOptions>();
+  auto* cpus =
+      app.add_subcommand("cpus", "Print the number of CPUs that jobs can use");
+  cpus->add_flag("--direct", options->direct,
+                 "Count only the other nodes that take direct tasks");
+  cpus->add_option("--near", options->near,
+                   "Of the other nodes, count only these")
+      ->delimiter(',')
+      ->type_name("NODES");
+  cpus->add_flag("--json", options->json, "Print JSON");
+  cpus->callback([options, &status] { status = PrintCpus(*options); });
+}
+
+}  // namespace ssi
