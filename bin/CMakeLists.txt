@@ -51,7 +51,7 @@ function(ssi_program name)
           RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 endfunction()
 
-ssi_program(ssid DEPS ssi::node ssi::mfs ssi::relay ssi::up)
+ssi_program(ssid DEPS ssi::node ssi::mfs ssi::relay ssi::tasks ssi::up)
 ssi_program(ssirun SMALL SOURCES
   base/program_output.cc base/check.cc base/clock.cc base/cpus.cc base/files.cc
   base/name_service.cc base/paths.cc base/fd_reserve.cc base/result.cc base/spawn.cc
@@ -64,8 +64,8 @@ ssi_program(ssirun SMALL SOURCES
   DEPS ssi_static)
 ssi_program(ssi-job
   SOURCES ssirun_attempts.cc ssirun_batch.cc ssirun_checkpoints.cc
-          ssirun_warnings.cc
-  DEPS ssi::relay ssi::batch)
+          ssirun_direct.cc ssirun_warnings.cc
+  DEPS ssi::relay ssi::batch ssi::tasks)
 add_dependencies(ssirun ssi-job)   # ssirun executes ssi-job
 ssi_program(ssictl
   SOURCES ssictl_ask.cc ssictl_ends_soon.cc ssictl_jobs.cc ssictl_kill.cc

@@ -38,6 +38,7 @@
 #include "ssirun_attempts.h"
 #include "ssirun_batch.h"
 #include "ssirun_checkpoints.h"
+#include "ssirun_direct.h"
 #include "ssirun_warnings.h"
 
 namespace {
@@ -64,16 +65,18 @@ void AddBalancing(CLI::App& app, CommandLine& line) {
       app.add_flag("-b,--best", line.job.best,
                    "Start CMD on the node with the most spare capacity");
   auto* near = app.add_option("-j,--near", line.near,
-                              "Migrate only to these nodes, or home")
+                              "Migrate only to these nodes, or home; start "
+                              "direct tasks only there")
                    ->type_name("NODE,...");
-  auto* memory =
-      app.add_option("--mem", line.memory,
-                     "Expect each process to need this much memory, like 2G")
-          ->type_name("SIZE")
-          ->check([](const std::string& text) {
-            return ssi::ParseSize(text) ? ""
-                                        : text + " is not a size (like 2G)";
-          });
+  auto* memory = app.add_option("--mem", line.memory,
+                                "Expect each process to need this much memory, "
+                                "like 2G; reserve it for each direct task")
+                     ->type_name("SIZE")
+                     ->check([](const std::string& text) {
+                       return ssi::ParseSize(text)
+                                  ? ""
+                                  : text + " is not a size (like 2G)";
+                     });
   auto* cpu =
       app.add_flag("--cpu-bound", line.cpu_bound,
                    "Expect long computation, and migrate without delay");
@@ -155,6 +158,7 @@ void AddOptions(CLI::App& app, CommandLine& line) {
   app.add_flag("--debug", line.job.debug, "Say everything")->group("");
   ssi::AddBatchOptions(app, line.batch);
   AddAdopting(app, line);
+  ssi::AddDirectOptions(app, line.batch);
   app.add_option("CMD", line.job.command, "Command and its arguments")
       ->required();
   app.prefix_command(false);
@@ -249,14 +253,20 @@ std::optional<int> ResolveSaveOptions(CommandLine& line) {
     return Complain(
         "--engine criu is for one CMD, not for the lines of a file");
   }
-  if (line.batch.has_file() && !line.job.checkpoints.directory.empty()) {
-    return Complain("--checkpoint is for one CMD, not for the lines of a file");
+  if (line.batch.has_file() && !line.batch.options.direct &&
+      !line.job.checkpoints.directory.empty()) {
+    return Complain(
+        "--checkpoint is for one CMD, not for the lines of a file, unless you "
+        "add --direct");
   }
   if (!line.batch.is_batch() && line.batch.options.retries > 0 &&
       !line.job.checkpoints.directory.empty()) {
     return Complain(
         "--retries starts CMD from the beginning; a job with checkpoints "
         "survives a lost node with --on-loss restart");
+  }
+  if (auto wrong = ssi::ResolveDirectOptions(line.batch, line.job)) {
+    return Complain(*wrong);
   }
   return std::nullopt;
 }
@@ -371,6 +381,9 @@ std::optional<int> JoinOuterJob(const CommandLine& line) {
 // Runs the lines of a file, or the attempts at a command.
 int RunJobs(const CLI::App& app, ssi::BatchFlags& flags) {
   flags.options.job_options = ssi::OptionsOfJobs(app, flags);
+  if (ssi::IsRecursiveMake(flags)) {
+    return ssi::ExecuteHere(ssi::ArgumentsOf(flags.options.command).data());
+  }
   if (flags.is_batch()) {
     return ssi::batch::Run(flags.options);
   }
@@ -385,11 +398,11 @@ ssi::HelpPage Help() {
           "       ssirun [OPTIONS] -q FILE\n"
           "       ssirun [OPTIONS] --restart DIR",
       .groups = {{"Common options",
-                  {"--on", "--queue", "--checkpoint", "--restart",
+                  {"--on", "--queue", "--direct", "--checkpoint", "--restart",
                    "--verbose"}},
                  {"Placement",
-                  {"--best", "--near", "--mem", "--cpu-bound", "--io-bound",
-                   "--home", "--engine"}},
+                  {"--best", "--near", "--cpus", "--mem", "--cpu-bound",
+                   "--io-bound", "--home", "--engine"}},
                  {"Task files",
                   {"--jobs", "--resume", "--retries", "--timeout", "--joblog",
                    "--failed", "--no-group", "--progress"}},
@@ -401,6 +414,7 @@ ssi::HelpPage Help() {
                    "--no-writebehind", "--no-in-place"}},
                  {"Measuring", {"--stats", "--explain", "--assume"}}},
       .examples = {"ssirun make -j32", "ssirun -q tasks.txt",
+                   "ssirun --direct --cpus 4 -q tasks.txt",
                    "ssirun --checkpoint ~/saved ./simulate"}};
 }
 

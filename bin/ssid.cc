@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <map>
 #include <memory>
 #include <string_view>
 
@@ -24,6 +25,7 @@
 #include "proto/address.h"
 #include "relay/job_host.h"
 #include "remote/guest_supervisor.h"
+#include "tasks/host/task_host.h"
 #include "up/host_list.h"
 #include "up/start_ssid.h"
 
@@ -218,20 +220,23 @@ void WarnOfIneffectiveOptions(const CLI::App& app,
   }
 }
 
-// ssid re-executes itself, passing a socket, to run a guest supervisor, a job
-// host or a file host. Returns nullopt for any other command line.
+// ssid re-executes itself in one of these roles, passing a socket. Returns
+// nullopt for any other command line.
 std::optional<int> RunRole(int argc, char** argv) {
-  const std::string_view role = argc == 3 ? argv[1] : "";
-  if (role != "guest-supervisor" && role != "job-host" && role != "file-host") {
+  const std::map<std::string_view, int (*)(int)> roles = {
+      {"guest-supervisor", ssi::RunGuestSupervisor},
+      {"job-host", ssi::RunJobHost},
+      {"file-host", ssi::mfs::RunFileHost},
+      {"task-host", ssi::tasks::RunTaskHost}};
+  const auto role = roles.find(argc == 3 ? argv[1] : "");
+  if (role == roles.end()) {
     return std::nullopt;
   }
   auto fd = ssi::ParseNumber<int>(argv[2]);
   if (!fd) {
     return 2;
   }
-  return role == "job-host"    ? ssi::RunJobHost(*fd)
-         : role == "file-host" ? ssi::mfs::RunFileHost(*fd)
-                               : ssi::RunGuestSupervisor(*fd);
+  return role->second(*fd);
 }
 
 ssi::HelpPage Help() {

@@ -17,6 +17,7 @@ namespace ssi {
 struct BatchFlags {
   batch::Options options;
   std::string timeout;
+  unsigned cpus = 0;
   std::set<const CLI::Option*> own;  // not passed on to the jobs
 
   [[nodiscard]] bool has_file() const {

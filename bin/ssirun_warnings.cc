@@ -61,6 +61,11 @@ std::map<std::string, std::string> IneffectiveOptions(const CLI::App& app) {
        {"--dfsa", "--dfsa-static"},
        "with --checkpoint or --restart: a migrated process accesses all files "
        "through its home node"},
+      {has("--direct"),
+       {"--best", "--cpu-bound", "--io-bound", "--home-clock", "--dfsa",
+        "--dfsa-static", "--no-dfsa", "--no-readahead", "--no-writebehind",
+        "--no-in-place"},
+       "with --direct: a task runs natively on the node where it starts"},
       {value_of("--engine") == "criu",
        {"--dfsa", "--dfsa-static"},
        "with --engine criu: the job uses the files of the node that it runs "

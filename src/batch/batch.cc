@@ -97,6 +97,8 @@ class Batch final : public Executor::Client {
   std::string failure_;                // error of the batch itself
   std::optional<int> command_status_;  // of a single command
   Executor* active_ = nullptr;         // the one that has started last
+  NodeObserver observer_ = [](const auto& /*nodes*/) {
+  };
   std::unique_ptr<Executor> recovery_;
   std::unique_ptr<Executor> executor_;
 };
@@ -112,6 +114,9 @@ Batch::Batch(Loop& loop, const Options& options, const Caller& caller)
       tick_(loop),
       retry_timer_(loop),
       kill_timer_(loop) {
+  if (options.observer) {
+    observer_ = options.observer(loop, *this);
+  }
   if (!options.executor) {
     executor_ = MakeLocalExecutor(loop, *this, options, caller, output_);
   }
@@ -218,6 +223,7 @@ void Batch::PollNodes() {
       active_->OnNodes(nodes);
       if (nodes) {
         progress_.ReportToDaemon(*active_);
+        observer_(*nodes);
       }
       AdvanceSoon();
     }

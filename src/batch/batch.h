@@ -14,6 +14,9 @@
 
 namespace ssi::batch {
 
+// Is shown the cluster twice a second while lines run.
+using NodeObserver = std::function<void(const wire::NodesResponse&)>;
+
 struct Options {
   std::string file;       // the command lines; "-": stdin
   std::size_t most = 0;   // job limit; 0: the cluster's capacity
@@ -38,6 +41,7 @@ struct Options {
   // Without `executor`, this one first settles the direct tasks that an earlier
   // run has left. It takes no other lines.
   ExecutorFactory recovery;
+  std::function<NodeObserver(Loop&, Executor::Client&)> observer;  // optional
 
   [[nodiscard]] std::size_t limit() const {
     return most == 0 ? SIZE_MAX : most;

@@ -50,15 +50,19 @@ const Edges kAllowed = {
     {"relay",
      {"base", "process", "memory", "proto", "fs", "migration", "deputy", "job",
       "remote", "checkpoint", "undo"}},
+    {"tasks",
+     {"base", "process", "proto", "fs", "migration", "balancer", "batch", "job",
+      "checkpoint", "undo", "relay"}},
     {"node",
      {"base", "process", "memory", "proto", "fs", "supervisor", "migration",
       "job", "remote", "balancer", "checkpoint", "web", "stand_in", "files"}},
     {"up", {"base", "process", "balancer", "proto", "node"}},
     {"mfs", {"base", "proto", "node"}},
-    {"bin", {"base",      "process", "proto",      "fs",       "supervisor",
-             "migration", "job",     "remote",     "balancer", "batch",
-             "compat",    "monitor", "checkpoint", "web",      "node",
-             "relay",     "up",      "mfs",        "libssi",   "stand_in"}},
+    {"bin",
+     {"base",       "process",  "proto",    "fs",    "supervisor", "migration",
+      "job",        "remote",   "balancer", "batch", "compat",     "monitor",
+      "checkpoint", "web",      "node",     "relay", "up",         "mfs",
+      "libssi",     "stand_in", "tasks"}},
 };
 
 // The directory named in `#include "directory/file.h"`, or "".

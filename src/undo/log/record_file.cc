@@ -143,6 +143,22 @@ Result<std::string> RecordReader::ReadRecord(std::uint64_t position) const {
   return Fail(ErrorCode::kInvalid, "{} is damaged at byte {}", path_, position);
 }
 
+Status RecordReader::ForEachIntact(std::uint64_t from,
+                                   const OnRecord& each) const {
+  for (std::uint64_t at =
+           std::max<std::uint64_t>(from, sizeof(RecordFileHeader));
+       at < size_;) {
+    const auto data = ReadRecord(at);
+    if (!data) {
+      return data.error().sys_errno == 0 ? Status()
+                                         : std::unexpected(data.error());
+    }
+    SSI_TRY(each(at, *data));
+    at += sizeof(RecordFrame) + data->size();
+  }
+  return {};
+}
+
 Result<bool> RecordReader::ForEach(const OnRecord& each) const {
   if (!failure_.empty()) {
     return Fail(ErrorCode::kInvalid, "{} is incomplete: {}", path_, failure_);

@@ -60,6 +60,10 @@ class RecordReader {
   using OnRecord =
       std::function<Status(std::uint64_t position, const std::string&)>;
   [[nodiscard]] Result<bool> ForEach(const OnRecord& each) const;
+  // Stops at any damage, and fails only if the file cannot be read. `from` is
+  // the position of a record, or 0.
+  [[nodiscard]] Status ForEachIntact(std::uint64_t from,
+                                     const OnRecord& each) const;
 
  private:
   RecordReader() = default;

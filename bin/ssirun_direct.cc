@@ -1,0 +1,70 @@
+#include "ssirun_direct.h"
+
+#include <cstdlib>
+
+#include "tasks/home/direct_executor.h"
+#include "tasks/home/prefix.h"
+#include "tasks/home/suggestion.h"
+
+namespace ssi {
+
+void AddDirectOptions(CLI::App& app, BatchFlags& flags) {
+  auto* direct = app.add_flag(
+      "--direct", flags.options.direct,
+      "Start CMD, or each line, on another node that shares this node's files");
+  app.add_option("--cpus", flags.cpus,
+                 "Reserve N CPUs for each direct task (default 1)")
+      ->type_name("N")
+      ->check(CLI::Range(1U, 65536U))
+      ->needs(direct);
+  for (const char* other : {"--home", "--explain", "--engine", "--adopt",
+                            "--stats", "--save", "--replicas"}) {
+    direct->excludes(other);
+  }
+}
+
+std::optional<std::string> ResolveDirectOptions(BatchFlags& flags,
+                                                const JobOptions& job) {
+  batch::Options& batch = flags.options;
+  tasks::Options options;
+  options.verbose = job.verbose;
+  options.streams_output = !batch.group || !flags.has_file();
+  if (!batch.direct) {
+    options.only_collects = true;
+    batch.recovery = tasks::DirectExecutorFor(options);
+    if (!batch.home && job.on.empty() && batch.most != 1) {
+      batch.observer = std::bind_front(tasks::MakeSuggestion, job.near);
+    }
+    return std::nullopt;
+  }
+  if (job.checkpoints.restart) {
+    return "--restart is not for direct tasks: repeat their command with "
+           "--resume";
+  }
+  if (job.checkpoints.on_loss == OnLoss::kFail) {
+    return "--on-loss fail is not for direct tasks: they run again if their "
+           "node is lost";
+  }
+  if (const std::string word = tasks::DescriptorArgument(batch.command);
+      !word.empty()) {
+    return word +
+           " is not open on another node; let a shell there open it: ssirun "
+           "--direct bash -c '...'";
+  }
+  options.cpus = flags.cpus;
+  options.memory = job.memory;
+  options.near = job.on.empty() ? job.near : std::vector{job.on};
+  options.checkpoints = job.checkpoints;
+  options.timeout = batch.timeout;
+  options.command = batch.command;
+  batch.executor = tasks::DirectExecutorFor(std::move(options));
+  return std::nullopt;
+}
+
+bool IsRecursiveMake(const BatchFlags& flags) {
+  return flags.options.direct && !flags.has_file() &&
+         std::getenv("MAKELEVEL") != nullptr &&
+         tasks::RunsMake(flags.options.command);
+}
+
+}  // namespace ssi

@@ -1,0 +1,27 @@
+// Parses and validates ssirun's options for direct tasks.
+#ifndef SSI_BIN_SSIRUN_DIRECT_H_
+#define SSI_BIN_SSIRUN_DIRECT_H_
+
+#include <optional>
+#include <string>
+
+#include <CLI/CLI.hpp>
+
+#include "job/job_options.h"
+#include "ssirun_batch.h"
+
+namespace ssi {
+
+// Must follow the options that --direct excludes.
+void AddDirectOptions(CLI::App& app, BatchFlags& flags);
+
+// Chooses the executors of a batch. Returns an error message, or nullopt.
+std::optional<std::string> ResolveDirectOptions(BatchFlags& flags,
+                                                const JobOptions& job);
+
+// Whether this is a recipe that calls make again, which then runs at home.
+bool IsRecursiveMake(const BatchFlags& flags);
+
+}  // namespace ssi
+
+#endif  // SSI_BIN_SSIRUN_DIRECT_H_

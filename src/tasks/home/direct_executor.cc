@@ -1,0 +1,502 @@
+#include "tasks/home/direct_executor.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "base/paths.h"
+#include "tasks/home/batch_setup.h"
+#include "tasks/home/line_warnings.h"
+#include "tasks/home/reporter.h"
+#include "tasks/home/run.h"
+#include "tasks/home/task_requests.h"
+#include "tasks/home/task_streams.h"
+#include "tasks/messages.h"
+#include "tasks/named_paths.h"
+
+namespace ssi::tasks {
+
+namespace {
+
+// Lines that are set aside because the nodes with room cannot run them.
+constexpr std::size_t kMaxSetAside = 256;
+
+class DirectExecutor final : public batch::Executor {
+ public:
+  DirectExecutor(Loop& loop, Client& client, Options options);
+
+  Status Start() override;
+  void StartMore() override;
+  void Cancel(int signal) override;
+  void Signal(int signal) override;
+  void OnNodes(const Result<wire::NodesResponse>& nodes) override;
+  [[nodiscard]] std::size_t Capacity() const override {
+    return workers_.Capacity();
+  }
+  void Describe(wire::BatchStatus& status) const override;
+  [[nodiscard]] bool Idle() override;
+  void Close() override;
+
+ private:
+  enum class Phase : std::uint8_t {
+    kWorking,
+    kCancelling,
+    kAbandoning,  // no longer waits for nodes that are unreachable
+  };
+
+  Result<std::shared_ptr<SharingCheck>> CheckSharing();
+
+  void Dispatch();
+  [[nodiscard]] bool MayStart() const;
+  [[nodiscard]] bool HasStrayTasks() const;
+  [[nodiscard]] std::size_t Startable() const;
+  DirectTask* TakeLine();
+  void StartOn(Worker& worker, DirectTask& task);
+  void Review(DirectTask& task);
+
+  void OnReady(Worker& worker, const Welcome& welcome);
+  void OnEvent(Worker& worker, const TaskEvent& event);
+  void OnInherited(const Worker& worker, const TaskEvent& started);
+  void OnMessage(const Worker& worker, const ToHome& message);
+  DirectTask* RunningOn(const Worker& worker, std::uint64_t id);
+  void Abandon(const Worker& worker);
+  void End(DirectTask& task, const TaskEvent& end);
+  void EndHere(DirectTask& task, TaskEvent::Kind kind, int signal,
+               const std::string& text = "");
+
+  Client& client_;
+  Options options_;
+  CallerPaths caller_;
+  Worker::Context context_;
+  Phase phase_ = Phase::kWorking;
+  int cancel_signal_ = 0;
+  bool may_be_stopped_ = false;  // by Ctrl-Z
+  TaskTable tasks_;
+  WorkerSet workers_;
+  Reporter reporter_;
+  TaskRequests requests_;
+  TaskStreams streams_;
+  LineWarnings warnings_;
+  std::optional<PathRefresh> refresh_;
+  std::weak_ptr<SharingCheck> check_;
+  Later later_;
+  bool is_awaited_ = false;  // Idle() has last returned false
+  bool dispatch_is_due_ = false;
+};
+
+DirectExecutor::DirectExecutor(Loop& loop, Client& client, Options options)
+    : client_(client),
+      options_(std::move(options)),
+      context_{.loop = loop},
+      workers_(context_, options_,
+               [this](const std::string& text) { client_.Say(text); }),
+      reporter_(client, options_, workers_),
+      requests_(context_, options_, tasks_, workers_,
+                {[this](DirectTask& task, int signal) {
+                   EndHere(task, TaskEvent::EXITED, signal);
+                 },
+                 [this](const DirectTask& task) {
+                   return reporter_.WaitsFor(&task);
+                 }}),
+      streams_(loop, options_, context_.setup,
+               {[this](std::uint64_t id, TaskCommand command) {
+                  if (const DirectTask* task = tasks_.Find(id)) {
+                    Command(workers_, *task, std::move(command));
+                  }
+                },
+                [this](std::uint64_t id, const std::string& text) {
+                  if (DirectTask* task = tasks_.Find(id)) {
+                    reporter_.Warn(*task, text);
+                  }
+                },
+                [this] {
+                  client_.OnIdle();
+                }}),
+      warnings_(caller_, !options_.checkpoints.directory.empty()),
+      later_(loop) {
+  context_.request.set_cpus(std::max(options_.cpus, 1U));
+  context_.request.set_memory(options_.memory);
+  context_.check_sharing = [this] {
+    return CheckSharing();
+  };
+  context_.on_event = std::bind_front(&DirectExecutor::OnEvent, this);
+  context_.on_message = std::bind_front(&DirectExecutor::OnMessage, this);
+  context_.on_ready = std::bind_front(&DirectExecutor::OnReady, this);
+  context_.on_change = [this] {
+    StartMore();
+  };
+}
+
+Status DirectExecutor::Start() {
+  SSI_ASSIGN(caller_, CallerPaths::Read());
+  refresh_.emplace(caller_.working_directory, caller_.home);
+  SSI_TRY(requests_.Register(HasEarlierRun(client_)));
+  SSI_ASSIGN(context_.run, OpenRun(client_, options_, caller_));
+  context_.setup = DescribeBatch(options_, caller_, context_.run);
+  context_.setup.set_has_input(streams_.has_input());
+  SSI_TRY(workers_.Inherit());
+  StartMore();
+  return {};
+}
+
+Result<std::shared_ptr<SharingCheck>> DirectExecutor::CheckSharing() {
+  auto check = check_.lock();
+  if (!check) {
+    SSI_TRY(MakeMissingDirectories(
+        context_.run.path()));  // it may have been removed
+    SSI_ASSIGN(check, SharingCheck::Begin(caller_, context_.run.path()));
+    check_ = check;
+  }
+  return check;
+}
+
+// ---- starting tasks ---------------------------------------------------------
+
+void DirectExecutor::StartMore() {
+  if (!std::exchange(dispatch_is_due_, true)) {
+    later_.Call([this] {
+      dispatch_is_due_ = false;
+      Dispatch();
+    });
+  }
+}
+
+bool DirectExecutor::MayStart() const {
+  return phase_ == Phase::kWorking && !options_.only_collects &&
+         workers_.AreTasksKnown() && !HasStrayTasks();
+}
+
+// Whether a task still runs whose line has been edited or cancelled. Its
+// successor would write to the same files.
+bool DirectExecutor::HasStrayTasks() const {
+  return std::ranges::any_of(workers_.all(), [this](const auto& worker) {
+    return worker->is_inherited() &&
+           std::ranges::any_of(worker->running(), [this](const auto& start) {
+             return !tasks_.all().contains(start.first);
+           });
+  });
+}
+
+std::size_t DirectExecutor::Startable() const {
+  return tasks_.waiting().size() < kMaxSetAside ? client_.Startable() : 0;
+}
+
+DirectTask* DirectExecutor::TakeLine() {
+  auto line = Startable() > 0 ? client_.Take() : std::nullopt;
+  if (!line) {
+    return nullptr;
+  }
+  for (const std::string& warning : warnings_.Check(*line)) {
+    client_.Say(warning);
+  }
+  return &tasks_.Add(*std::move(line));
+}
+
+void DirectExecutor::Dispatch() {
+  if (MayStart() && !options_.command.empty()) {
+    TakeLine();  // so that ssictl shows it while it waits
+  }
+  for (const auto& worker : workers_.all()) {
+    if (phase_ == Phase::kAbandoning &&
+        worker->state() == Worker::State::kUnreachable) {
+      Abandon(*worker);
+    }
+    while (worker->FreeSlots() > 0 && MayStart()) {
+      DirectTask* task = tasks_.NextFor(worker->node());
+      task = task != nullptr ? task : TakeLine();
+      if (task == nullptr) {
+        break;
+      }
+      StartOn(*worker, *task);
+    }
+  }
+  for (DirectTask* task :
+       std::vector(tasks_.waiting().begin(), tasks_.waiting().end())) {
+    Review(*task);
+  }
+  const std::size_t lines = Startable();
+  const std::size_t waiting = MayStart() ? lines + tasks_.waiting().size() : 0;
+  workers_.Adjust(waiting, [&](const std::string& node) {
+    return waiting == 0 ? 0 : lines + tasks_.CountFor(node);
+  });
+  if (waiting > 0 && workers_.AreAllRefused()) {
+    client_.OnFailure(
+        {ErrorCode::kDenied, "no node can run direct tasks for this command"});
+  }
+  if (is_awaited_ && Idle()) {
+    client_.OnIdle();
+  }
+}
+
+void DirectExecutor::StartOn(Worker& worker, DirectTask& task) {
+  if (const std::string path =
+          UnsharedPathOf(task.task.line, caller_, worker.unshared());
+      !path.empty()) {
+    task.unfit[worker.node()] = "it does not share " + path;
+    return;
+  }
+  StartTask start;
+  *start.mutable_id() = task.id;
+  start.set_number(requests_.NumberOf(task));
+  start.set_line_number(task.task.line_number);
+  start.set_started_at(task.started_at.count());
+  start.set_run_time(task.run_time.count());
+  if (LiveOutput* output = streams_.OutputOf(task.task.id)) {
+    output->Restart();
+    output->Describe(start);
+  }
+  const auto script = ScriptOf(task.task, context_.run);
+  start.set_script(script.value_or(""));
+  if (const Status sent =
+          script ? worker.Start(start) : std::unexpected(script.error());
+      !sent) {
+    EndHere(task, TaskEvent::FAILED, 0, sent.error().message);
+    return;
+  }
+  tasks_.OnStarted(task, worker.id(), worker.node());
+  reporter_.Note(task, (task.has_checkpoint ? "resumed on " : "started on ") +
+                           worker.node());
+}
+
+// Decides whether a task goes on waiting.
+void DirectExecutor::Review(DirectTask& task) {
+  requests_.CheckTarget(task);
+  if (phase_ != Phase::kWorking) {
+    EndHere(task, TaskEvent::CANCELLED, cancel_signal_);
+  } else if (options_.only_collects && workers_.AreTasksKnown()) {
+    client_.PutBack(task.task.id);
+    tasks_.Remove(task.task.id);
+  } else if (!task.has_checkpoint && workers_.AreAllAmong(task.unfit)) {
+    const auto& [node, reason] = *task.unfit.begin();
+    EndHere(task, TaskEvent::FAILED, 0,
+            fmt::format("no node can run it ({}: {})", node, reason));
+  }
+}
+
+// ---- news from the hosts ----------------------------------------------------
+
+DirectTask* DirectExecutor::RunningOn(const Worker& worker, std::uint64_t id) {
+  DirectTask* task = tasks_.Find(id);
+  return task != nullptr && task->state == DirectTask::State::kRunning &&
+                 task->host == worker.id()
+             ? task
+             : nullptr;
+}
+
+// Repeats what the host may have missed while it was unreachable.
+void DirectExecutor::OnReady(Worker& worker, const Welcome& welcome) {
+  reporter_.OnReady(worker, welcome, caller_);
+  for (const auto& [id, start] : worker.running()) {
+    ToHost message;
+    TaskCommand& command = *message.mutable_command();
+    command.set_task(id);
+    DirectTask* task = RunningOn(worker, id);
+    if (task == nullptr) {
+      client_.Say(
+          fmt::format("killing a task on {} whose line is no longer to be run",
+                      worker.node()));
+      command.set_cancel(SIGKILL);
+      worker.Send(message);
+      continue;
+    }
+    requests_.OnReconnected(*task);
+    command.mutable_follow()->set_number(requests_.NumberOf(*task));
+    if (const LiveOutput* output = streams_.OutputOf(id)) {
+      output->Describe(*command.mutable_follow());
+    }
+    worker.Send(message);
+    if (phase_ != Phase::kWorking || may_be_stopped_ || worker.is_inherited()) {
+      phase_ == Phase::kWorking ? command.set_signal(SIGCONT)
+                                : command.set_cancel(cancel_signal_);
+      worker.Send(message);
+    }
+  }
+}
+
+// The logs are read in any order, and the latest start counts.
+void DirectExecutor::OnInherited(const Worker& worker,
+                                 const TaskEvent& started) {
+  const StartId& id = started.id();
+  DirectTask* task = tasks_.Find(id.task());
+  if (task == nullptr) {
+    auto line = client_.Reclaim(id.task(), id.attempt());
+    task = line ? &tasks_.Add(*std::move(line)) : nullptr;
+  }
+  if (task != nullptr && task->IsSupersededBy(id)) {
+    task->id = id;
+    task->started_at = Nanos(started.started_at());
+    task->run_time = Nanos(started.run_time());
+    tasks_.OnStarted(*task, worker.id(), worker.node());
+  }
+}
+
+void DirectExecutor::OnEvent(Worker& worker, const TaskEvent& event) {
+  StartMore();
+  if (event.kind() == TaskEvent::STARTED) {
+    OnInherited(worker, event);
+    return;
+  }
+  DirectTask* task = RunningOn(worker, event.id().task());
+  if (task == nullptr || !IsSameStart(task->id, event.id())) {
+    return;
+  }
+  task->Account(event);
+  // What an earlier ssirun has cancelled is not done.
+  const bool is_result =
+      EndsAttempt(event.kind()) &&
+      (event.kind() != TaskEvent::CANCELLED || phase_ != Phase::kWorking);
+  if (is_result) {
+    // The host has done this, unless it died in between.
+    if (event.has_saved_state() && !KeepsCheckpoints(event) &&
+        worker.state() != Worker::State::kReady) {
+      context_.run.RemoveCheckpoints(task->task.id);
+    }
+    End(*task, event);
+  } else if (EndsStart(event.kind())) {
+    tasks_.Requeue(*task, event);
+    requests_.OnStartEnded(*task, event);
+    if (task->losses >= TaskTable::kMaxLosses && !worker.is_inherited()) {
+      EndHere(*task, TaskEvent::FAILED, 0,
+              fmt::format(
+                  "interrupted {} times without being saved, last on {} ({})",
+                  task->losses, task->node, event.text()));
+    } else if (phase_ == Phase::kWorking) {
+      reporter_.OnRequeued(*task, event);
+    }
+  } else if (event.kind() == TaskEvent::RUNNING) {
+    requests_.OnResumed(*task);
+    if (LiveOutput* output = streams_.OutputOf(task->task.id)) {
+      output->OnRunning(event);
+    }
+  }
+}
+
+void DirectExecutor::OnMessage(const Worker& worker, const ToHome& message) {
+  const std::uint64_t id =
+      std::max({message.output().task(), message.input_wanted().task(),
+                message.notice().task(), message.usage().task()});
+  if (id == 0 && message.has_output()) {
+    streams_.OnLateOutput(message.output());
+  }
+  DirectTask* task = RunningOn(worker, id);
+  if (task == nullptr) {
+    return;
+  }
+  const TaskNotice& notice = message.notice();
+  if (message.has_output()) {
+    if (LiveOutput* output = streams_.OutputOf(id)) {
+      output->OnData(message.output());
+    }
+  } else if (message.has_input_wanted()) {
+    streams_.OnInputWanted(message.input_wanted());
+  } else if (message.has_usage()) {
+    task->usage = message.usage();
+  } else if (notice.kind() == TaskNotice::WARNING) {
+    reporter_.Warn(*task, notice.text());
+  } else if (!requests_.OnNotice(*task, notice) &&
+             notice.kind() == TaskNotice::NOT_SAVED) {
+    reporter_.Warn(*task, fmt::format("not saved on {}: {}", worker.node(),
+                                      notice.text()));
+  }
+}
+
+// ---- ending -----------------------------------------------------------------
+
+void DirectExecutor::End(DirectTask& task, const TaskEvent& end) {
+  tasks_.OnFinishing(task);
+  requests_.OnEnded(task);
+  refresh_->AddLine(task.task.line);
+  streams_.Finish(end, ResultOf(end, task.node, context_.run),
+                  [this, id = task.task.id](batch::TaskResult result) {
+                    tasks_.Remove(id);
+                    client_.OnEnded(id, std::move(result));
+                    StartMore();
+                  });
+}
+
+void DirectExecutor::EndHere(DirectTask& task, TaskEvent::Kind kind, int signal,
+                             const std::string& text) {
+  TaskEvent end;
+  end.set_kind(kind);
+  *end.mutable_id() = task.id;
+  end.set_text(text);
+  end.set_wait_status(signal);
+  end.set_started_at(
+      (task.started_at == Nanos(0) ? SystemClock().Real() : task.started_at)
+          .count());
+  end.set_run_time(task.run_time.count());
+  End(task, end);
+}
+
+void DirectExecutor::Cancel(int signal) {
+  phase_ = phase_ == Phase::kWorking ? Phase::kCancelling : Phase::kAbandoning;
+  cancel_signal_ = signal;
+  std::ranges::for_each(workers_.all(), &Worker::Cancel);
+  TaskCommand command;
+  command.set_cancel(signal);
+  for (const auto& [id, task] : tasks_.all()) {
+    Command(workers_, task, command);
+  }
+  StartMore();
+}
+
+void DirectExecutor::Abandon(const Worker& worker) {
+  worker.WithdrawLease();
+  for (const auto& [id, start] : worker.running()) {
+    if (DirectTask* task = RunningOn(worker, id)) {
+      EndHere(*task, TaskEvent::CANCELLED, cancel_signal_);
+    }
+  }
+}
+
+void DirectExecutor::Signal(int signal) {
+  may_be_stopped_ = may_be_stopped_ || signal == SIGSTOP;
+  TaskCommand command;
+  command.set_signal(signal);
+  for (const auto& [id, task] : tasks_.all()) {
+    Command(workers_, task, command);
+  }
+}
+
+void DirectExecutor::OnNodes(const Result<wire::NodesResponse>& nodes) {
+  workers_.OnNodes(nodes);
+  const bool waits = phase_ == Phase::kWorking && !options_.only_collects &&
+                     client_.Startable() + tasks_.waiting().size() > 0;
+  reporter_.Look(waits || !workers_.AreTasksKnown()
+                     ? reporter_.Shortage(tasks_.First())
+                     : "");
+  StartMore();
+}
+
+void DirectExecutor::Describe(wire::BatchStatus& status) const {
+  reporter_.Describe(tasks_, status);
+}
+
+bool DirectExecutor::Idle() {
+  is_awaited_ = !tasks_.all().empty() || !streams_.empty() ||
+                (phase_ != Phase::kAbandoning && workers_.HasTasks());
+  return !is_awaited_;
+}
+
+void DirectExecutor::Close() {
+  if (context_.run.path().empty()) {
+    return;
+  }
+  refresh_->Run();
+  const bool may_be_running = workers_.HasTasks();
+  std::ranges::for_each(workers_.all(), &Worker::Release);
+  CloseRun(client_, context_.run, may_be_running);
+}
+
+}  // namespace
+
+batch::ExecutorFactory DirectExecutorFor(Options options) {
+  return [options = std::move(options)](Loop& loop,
+                                        batch::Executor::Client& client) {
+    return std::make_unique<DirectExecutor>(loop, client, options);
+  };
+}
+
+}  // namespace ssi::tasks

@@ -1,0 +1,150 @@
+#include "tasks/home/live_output.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/files.h"
+#include "undo/log/file_io.h"
+
+namespace ssi::tasks {
+
+namespace {
+
+constexpr std::size_t kComparedData = std::size_t{16} << 20;
+constexpr std::size_t kComparedLog = std::size_t{256} << 10;
+constexpr std::uint64_t kStoredChunk = std::uint64_t{1} << 20;
+
+}  // namespace
+
+LiveOutput::LiveOutput(Loop& loop, StreamWriter& writer, Use use, Hooks hooks)
+    : writer_(writer),
+      use_(use),
+      hooks_(std::move(hooks)),
+      filters_{RepeatFilter(use == Use::kData ? kComparedData : kComparedLog),
+               RepeatFilter(kComparedLog)},
+      range_(use == Use::kData ? std::make_shared<StreamWriter::Range>()
+                               : nullptr),
+      later_(loop) {}
+
+void LiveOutput::Restart() {
+  ++starts_;
+  std::ranges::for_each(filters_, &RepeatFilter::Restart);
+}
+
+void LiveOutput::OnRunning(const TaskEvent& running) {
+  for (int i = 0; i < std::min(running.output_size(), 2); ++i) {
+    filters_.at(static_cast<std::size_t>(i)).ResumeAt(running.output(i).end());
+  }
+}
+
+void LiveOutput::Describe(StartTask& start) const {
+  for (const RepeatFilter& filter : filters_) {
+    // A new start skips only what its checkpoint has. One that has been running
+    // unheard may have repeated anything.
+    start.add_received(
+        filter.position().value_or(start.has_id() ? filter.printed() : 0));
+  }
+}
+
+void LiveOutput::OnData(const StreamData& data) {
+  const std::uint32_t stream = data.stream() % 2;
+  TaskCommand command;
+  command.mutable_printed()->set_stream(stream);
+  command.mutable_printed()->set_offset(data.offset() + data.data().size());
+  Print(stream, filters_.at(stream).Add(data.offset(), data.data()),
+        [this, command, start = starts_] {
+          if (start == starts_) {
+            hooks_.command(command);
+          }
+        });
+}
+
+void LiveOutput::Print(std::uint32_t stream, RepeatFilter::Step step,
+                       std::function<void()> then) {
+  if (step.missed > 0 && stream == 0) {
+    hooks_.say(
+        fmt::format("the first {} of its output went to the earlier ssirun",
+                    FormatSize(step.missed)));
+  }
+  if (step.data.empty() && step.retracted == 0 && writer_.empty()) {
+    later_.Call(std::move(then));
+    return;
+  }
+  writer_.Add({static_cast<int>(stream) + STDOUT_FILENO, std::move(step.data),
+               step.retracted, stream == 0 ? range_ : nullptr},
+              [this, stream, retracted = step.retracted,
+               then = std::move(then)](const StreamWriter::Outcome& outcome) {
+                if (retracted > 0 && !outcome.has_retracted) {
+                  OnNotRetracted(stream);
+                }
+                if (!outcome.written) {
+                  OnNotWritten(stream, outcome.written.error());
+                }
+                then();
+              });
+}
+
+void LiveOutput::OnNotWritten(std::uint32_t stream, const Error& error) {
+  TaskCommand command;
+  command.set_close_stream(stream);
+  hooks_.command(command);
+  if (error.sys_errno != EPIPE) {
+    failure_ = error.message;
+  }
+}
+
+void LiveOutput::OnNotRetracted(std::uint32_t stream) {
+  if (use_ == Use::kData && stream == 0) {
+    failure_ =
+        "its standard output is a mix of two runs; if you redirect it to a "
+        "file of its own, ssirun can take back the first";
+  } else if (stream == 0) {
+    hooks_.say("part of its output above is from the run that was lost");
+  }
+}
+
+void LiveOutput::Finish(batch::TaskResult result,
+                        std::function<void(batch::TaskResult)> done) {
+  result_ = std::move(result);
+  done_ = std::move(done);
+  PrintRest(0);
+}
+
+void LiveOutput::PrintRest(std::uint32_t stream) {
+  RepeatFilter& filter = filters_.at(stream);
+  const batch::StoredOutput& stored = result_.output.at(stream);
+  const std::uint64_t from =
+      std::max(stored.begin, filter.position().value_or(0));
+  if (from < stored.end) {
+    const std::string data = undo::ReadPart(
+        stored.path, {from, std::min(stored.end - from, kStoredChunk)});
+    if (!data.empty()) {
+      Print(stream, filter.Add(from, data),
+            [this, stream] { PrintRest(stream); });
+      return;
+    }
+    failure_ = "cannot read its output from " + stored.path;
+  }
+  RepeatFilter::Step step;
+  if (stored.end + stored.tail.size() > 0) {
+    step = filter.Add(stored.end, stored.tail);
+  }
+  if (result_.outcome == batch::TaskResult::Outcome::kExited) {
+    step.retracted += filter.End();
+  }
+  Print(stream, std::move(step),
+        [this, stream] { stream == 0 ? PrintRest(1) : Complete(); });
+}
+
+void LiveOutput::Complete() {
+  result_.output = {};
+  if (!failure_.empty()) {
+    result_.outcome = batch::TaskResult::Outcome::kError;
+    result_.error = failure_;
+  }
+  std::exchange(done_, nullptr)(std::move(result_));
+}
+
+}  // namespace ssi::tasks

@@ -1,0 +1,29 @@
+// The options of `ssirun --direct`, beyond those that any batch has.
+#ifndef SSI_TASKS_HOME_OPTIONS_H_
+#define SSI_TASKS_HOME_OPTIONS_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/clock.h"
+#include "job/whole/checkpoint_options.h"
+
+namespace ssi::tasks {
+
+struct Options {
+  unsigned cpus = 0;  // for each task; 0: one, without pinning
+  std::uint64_t memory = 0;
+  std::vector<std::string> near;  // empty: all nodes but home
+  CheckpointOptions checkpoints;
+  Nanos timeout{};
+  std::vector<std::string> command;  // empty for a task file
+  bool streams_output = false;
+  bool verbose = false;
+  // Starts nothing, and only collects the tasks of an earlier ssirun.
+  bool only_collects = false;
+};
+
+}  // namespace ssi::tasks
+
+#endif  // SSI_TASKS_HOME_OPTIONS_H_

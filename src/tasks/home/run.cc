@@ -1,0 +1,65 @@
+#include "tasks/home/run.h"
+
+#include <unistd.h>
+
+#include "base/paths.h"
+#include "fs/same_file.h"
+
+namespace ssi::tasks {
+
+bool HasEarlierRun(const batch::Executor::Client& client) {
+  return ::access(client.run_directory().c_str(), F_OK) == 0 || errno != ENOENT;
+}
+
+Result<RunDirectory> OpenRun(batch::Executor::Client& client, Options& options,
+                             const CallerPaths& caller) {
+  std::string& checkpoints = options.checkpoints.directory;
+  if (!HasEarlierRun(client)) {
+    SSI_ASSIGN(RunDirectory run,
+               RunDirectory::Choose(checkpoints, caller.working_directory));
+    SSI_TRY(client.SetRunDirectory(run.path()));
+    if (const Status made = MakeMissingDirectories(run.path()); !made) {
+      (void)client.SetRunDirectory("");
+      return std::unexpected(made.error());
+    }
+    return run;
+  }
+  RunDirectory run(client.run_directory());
+  SSI_ASSIGN(const std::size_t saved, run.CountSaved());
+  if (saved > 0 && options.only_collects) {
+    return Fail(ErrorCode::kInvalid,
+                "{} has saved tasks of this batch: add --direct to go on with "
+                "them, or remove it to start them again",
+                run.path());
+  }
+  if (!checkpoints.empty() && checkpoints != DirectoryOf(run.path())) {
+    client.Say(
+        fmt::format("the checkpoints of this batch stay in {}", run.path()));
+  }
+  if (saved > 0 || !checkpoints.empty()) {
+    checkpoints = DirectoryOf(run.path());
+  }
+  return run;
+}
+
+void CloseRun(batch::Executor::Client& client, const RunDirectory& run,
+              bool may_be_running) {
+  const auto saved = run.CountSaved();
+  if (may_be_running) {
+    client.Say(
+        "tasks on unreachable nodes may run for up to a minute more; --resume "
+        "waits for their end");
+  } else if (!saved) {
+    client.Say(saved.error().message);
+  } else if (*saved > 0) {
+    client.Say(fmt::format(
+        "{} saved in {}: add --resume to go on from there",
+        *saved == 1 ? "1 task is" : fmt::format("{} tasks are", *saved),
+        run.path()));
+  } else {
+    run.Remove();
+    (void)client.SetRunDirectory("");
+  }
+}
+
+}  // namespace ssi::tasks

@@ -1,0 +1,25 @@
+// Creates, takes over and removes the run directory of a batch.
+#ifndef SSI_TASKS_HOME_RUN_H_
+#define SSI_TASKS_HOME_RUN_H_
+
+#include "batch/executor.h"
+#include "tasks/home/options.h"
+#include "tasks/home/sharing.h"
+#include "tasks/run_directory.h"
+
+namespace ssi::tasks {
+
+// Whether the batch's journal names a run directory that still exists.
+bool HasEarlierRun(const batch::Executor::Client& client);
+
+// An earlier run with saved tasks turns checkpoints on in `options`.
+Result<RunDirectory> OpenRun(batch::Executor::Client& client, Options& options,
+                             const CallerPaths& caller);
+
+// Keeps the directory if a later --resume needs it.
+void CloseRun(batch::Executor::Client& client, const RunDirectory& run,
+              bool may_be_running);
+
+}  // namespace ssi::tasks
+
+#endif  // SSI_TASKS_HOME_RUN_H_

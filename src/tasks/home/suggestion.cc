@@ -1,0 +1,106 @@
+#include "tasks/home/suggestion.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+
+#include "balancer/switches.h"
+#include "base/paths.h"
+#include "proto/control_link.h"
+#include "tasks/home/worker.h"
+
+namespace ssi::tasks {
+
+namespace {
+
+// Half a second apart. The balancer needs less to move what it can.
+constexpr int kLooksBeforeSuggestion = 10;
+
+class Suggestion {
+ public:
+  Suggestion(std::vector<std::string> near, Loop& loop,
+             batch::Executor::Client& client)
+      : near_(std::move(near)),
+        client_(client),
+        link_(loop, ControlSocketPaths()),
+        context_{.loop = loop} {
+    context_.request.set_cpus(1);
+    context_.silence = std::chrono::seconds(15);
+    context_.ask = std::bind_front(&proto::ControlLink::Ask, &link_);
+    context_.check_sharing = []() -> Result<std::shared_ptr<SharingCheck>> {
+      SSI_ASSIGN(const CallerPaths caller, CallerPaths::Read());
+      return SharingCheck::Begin(caller, caller.working_directory);
+    };
+    context_.on_message = [](const auto&, const auto&) {
+    };
+    context_.on_change = [] {
+    };
+    context_.on_ready = [this](Worker& worker, const Welcome& /*welcome*/) {
+      client_.Say(fmt::format(
+          "these lines keep this node busy while {} is idle and shares the "
+          "directory; with --direct they would start there",
+          worker.node()));
+      probes_left_ = 0;
+      worker.Release();
+    };
+  }
+
+  void Look(const wire::NodesResponse& nodes) {
+    if (probes_left_ == 0 ||
+        (probe_ && probe_->state() != Worker::State::kEnded)) {
+      return;
+    }
+    std::vector<std::string> idle = IdleBesideBusyHome(nodes);
+    std::erase_if(idle, [this](const std::string& node) {
+      return std::ranges::count(probed_, node) > 0 ||
+             (!near_.empty() && std::ranges::count(near_, node) == 0);
+    });
+    looks_ = idle.empty() ? std::max(looks_ - 1, 0) : looks_ + 1;
+    if (!idle.empty() && looks_ >= kLooksBeforeSuggestion) {
+      --probes_left_;
+      probed_.push_back(idle.front());
+      context_.request.set_home(nodes.nodes(0).info().name());
+      probe_ = std::make_shared<Worker>(context_,
+                                        fmt::format("{:016x}", RandomId()));
+      probe_->Open(idle.front(), 1);
+    }
+  }
+
+ private:
+  std::vector<std::string> near_;
+  batch::Executor::Client& client_;
+  proto::ControlLink link_;
+  Worker::Context context_;
+  int looks_ = 0;
+  int probes_left_ = 3;
+  std::vector<std::string> probed_;
+  std::shared_ptr<Worker> probe_;
+};
+
+}  // namespace
+
+std::vector<std::string> IdleBesideBusyHome(const wire::NodesResponse& nodes) {
+  std::vector<std::string> idle;
+  for (int i = 1; i < nodes.nodes_size(); ++i) {
+    // Lines too short to be sampled count as the owner's, so the jobs bound it.
+    const wire::NodeLoad& home = nodes.nodes(0).load();
+    const double busy_at_home = std::min<double>(home.runnable(), home.jobs());
+    const wire::NodeStatus& node = nodes.nodes(i);
+    if (busy_at_home >= 0.75 && node.state() == "up" &&
+        balancer::WhyClosed(node.load().switches()).empty() &&
+        node.load().guests() == 0 &&
+        node.load().runnable() < 0.5 * node.info().cpus_size()) {
+      idle.push_back(node.info().name());
+    }
+  }
+  return idle;
+}
+
+batch::NodeObserver MakeSuggestion(const std::vector<std::string>& near,
+                                   Loop& loop,
+                                   batch::Executor::Client& client) {
+  return std::bind_front(&Suggestion::Look,
+                         std::make_shared<Suggestion>(near, loop, client));
+}
+
+}  // namespace ssi::tasks

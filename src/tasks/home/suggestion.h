@@ -1,0 +1,24 @@
+// Suggests --direct, once, when a plain `ssirun -q` keeps home busy while a
+// node that shares its files is idle.
+#ifndef SSI_TASKS_HOME_SUGGESTION_H_
+#define SSI_TASKS_HOME_SUGGESTION_H_
+
+#include <string>
+#include <vector>
+
+#include "batch/batch.h"
+#include "proto/control.pb.h"
+
+namespace ssi::tasks {
+
+// Returns the idle nodes if the lines are busy at home, the first of `nodes`.
+// Pure.
+std::vector<std::string> IdleBesideBusyHome(const wire::NodesResponse& nodes);
+
+// `near` is as in Options.
+batch::NodeObserver MakeSuggestion(const std::vector<std::string>& near,
+                                   Loop& loop, batch::Executor::Client& client);
+
+}  // namespace ssi::tasks
+
+#endif  // SSI_TASKS_HOME_SUGGESTION_H_

@@ -1,0 +1,402 @@
+#include "tasks/home/task_requests.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <csignal>
+
+#include "base/after.h"
+#include "base/version.h"
+#include "job/processes.h"
+#include "job/whole/open_host.h"
+#include "migration/limits.h"
+
+namespace ssi::tasks {
+
+namespace {
+
+constexpr Nanos kUsageDelay = std::chrono::milliseconds(50);
+constexpr const char* kNoCheckpoints =
+    "a direct task can be saved and moved only under --checkpoint";
+
+wire::Response FailureResponse(const std::string& text, int code) {
+  wire::Response response;
+  response.set_error(text);
+  response.set_code(code);
+  return response;
+}
+
+std::int32_t PidIn(const wire::Request& request) {
+  return std::max({request.why().pid(), request.where().pid(),
+                   request.move().pid(), request.steer().pid(),
+                   request.checkpoint().pid(), request.signal().pid()});
+}
+
+}  // namespace
+
+bool Command(const WorkerSet& workers, const DirectTask& task,
+             TaskCommand command) {
+  Worker* worker = workers.Find(task.host);
+  if (task.state != DirectTask::State::kRunning || worker == nullptr ||
+      worker->state() != Worker::State::kReady) {
+    return false;
+  }
+  ToHost message;
+  command.set_task(task.task.id);
+  *message.mutable_command() = std::move(command);
+  worker->Send(message);
+  return true;
+}
+
+Status TaskRequests::Register(bool can_wait) {
+  job_.set_job(fmt::format("{:016x}", RandomId()));
+  job_.set_supervisor(::getpid());
+  job_.set_front(::getpid());
+  job_.set_release(SSI_VERSION);
+  job_.set_direct(true);
+  const JobLink::Hooks hooks{
+      std::bind_front(&TaskRequests::OnRequest, this),
+      [this] {
+        moves_.clear();
+        checkpoints_.clear();
+      },
+      [this] { return job_; },
+      std::bind_front(&TaskRequests::OnRegistered, this)};
+  wire::RegisterJob first = job_;
+  if (!can_wait) {
+    first.mutable_near()->Add(options_.near.begin(),
+                              options_.near.end());  // for the daemon to check
+  }
+  wire::Registered registered;
+  auto link = JobLink::Connect(context_.loop, first, registered, hooks);
+  if (!link && !can_wait) {
+    return std::unexpected(link.error());
+  }
+  if (link && registered.first_task() == 0) {
+    return Fail(ErrorCode::kUnsupported,
+                "this node's ssid is too old for direct tasks: upgrade it with "
+                "ssictl up");
+  }
+  if (link) {
+    OnRegistered(registered);
+  }
+  link_ = link ? *std::move(link) : JobLink::Await(context_.loop, hooks);
+  context_.ask = std::bind_front(&JobLink::Ask, link_.get());
+  return {};
+}
+
+void TaskRequests::OnRegistered(const wire::Registered& registered) {
+  first_number_ = registered.first_task();
+  job_.set_first_task(first_number_);
+  context_.request.set_home(registered.node());
+  // A host may need 4 s to tell that a path is missing on NFS.
+  context_.silence =
+      std::max<Nanos>(migration::IdleTimeoutFor(
+                          std::chrono::seconds(registered.grace_seconds())),
+                      std::chrono::seconds(6));
+}
+
+// ---- requests ---------------------------------------------------------------
+
+void TaskRequests::OnRequest(const wire::Request& request) {
+  const auto answer = [this, request] {
+    auto handled = Handle(request);
+    auto response =
+        handled ? *std::move(handled)
+                : FailureResponse(
+                      handled.error().message,
+                      handled.error().code == ErrorCode::kGone ? ESRCH : EBUSY);
+    if (response) {
+      response->set_id(request.id());
+      link_->Respond(*response);
+    }
+  };
+  if (!request.has_processes() && !request.has_why()) {
+    answer();
+    return;
+  }
+  // Usage is measured only when somebody looks. Late figures serve next time.
+  ToHost message;
+  message.set_ask_usage(true);
+  for (const auto& worker : workers_.all()) {
+    worker->Send(message);
+  }
+  After(context_.loop, kUsageDelay, answer);
+}
+
+Result<DirectTask*> TaskRequests::TaskOf(std::int32_t pid) {
+  if (pid == ::getpid() && options_.command.empty() &&
+      tasks_.all().size() != 1) {
+    return Fail(ErrorCode::kInvalid,
+                "{} is a batch of direct tasks: ssictl ps lists their numbers, "
+                "and ssictl jobs what they wait for",
+                pid);
+  }
+  DirectTask* task = pid == ::getpid() && !tasks_.all().empty()
+                         ? tasks_.Find(tasks_.all().begin()->first)
+                         : tasks_.FindByIndex(pid - first_number_);
+  if (task == nullptr || task->state == DirectTask::State::kFinishing) {
+    return Fail(ErrorCode::kGone,
+                "direct task {} has ended, or has not started yet", pid);
+  }
+  return task;
+}
+
+Result<std::optional<wire::Response>> TaskRequests::Handle(
+    const wire::Request& request) {
+  wire::Response response;
+  if (request.has_processes()) {
+    auto& list = *response.mutable_processes();
+    for (const auto& [id, task] : tasks_.all()) {
+      *list.add_processes() = Describe(task);
+    }
+  }
+  if (PidIn(request) == 0) {
+    return response;
+  }
+  SSI_ASSIGN(DirectTask * task, TaskOf(PidIn(request)));
+  if (request.has_move()) {
+    return Move(*task, request);
+  }
+  if (request.has_checkpoint()) {
+    TaskCommand command;
+    command.set_checkpoint(true);
+    if (!Command(workers_, *task, command)) {
+      return Fail(ErrorCode::kRetry, "no checkpoint: the task is {}",
+                  Describe(*task).state());
+    }
+    checkpoints_.emplace(task->task.id, request.id());
+    return std::nullopt;
+  }
+  if (request.has_why()) {
+    *response.mutable_why() = Explain(*task);
+  } else if (request.has_signal()) {
+    SSI_TRY(Signal(*task, request.signal().signal()));
+  } else {
+    if (request.has_steer()) {
+      EndMove(*task, wire::MoveResponse::STAYED, "the migration was cancelled");
+    }
+    *response.mutable_processes()->add_processes() = Describe(*task);
+  }
+  return response;
+}
+
+Status TaskRequests::Signal(DirectTask& task, int signal) {
+  TaskCommand command;
+  command.set_signal(signal);
+  if (signal == 0 || Command(workers_, task, command)) {
+    return {};
+  }
+  const bool is_fatal = signal == SIGKILL || signal == SIGTERM ||
+                        signal == SIGINT || signal == SIGHUP;
+  if (task.state != DirectTask::State::kWaiting || !is_fatal) {
+    return Fail(ErrorCode::kRetry,
+                "the signal cannot be delivered: the task is {}",
+                Describe(task).state());
+  }
+  hooks_.kill_waiting(task, signal);
+  return {};
+}
+
+// ---- migration and checkpoints ----------------------------------------------
+
+std::string TaskRequests::ObstacleFor(const DirectTask& task,
+                                      const std::string& node) const {
+  const auto unfit = task.unfit.find(node);
+  return unfit != task.unfit.end() ? unfit->second : workers_.Obstacle(node);
+}
+
+std::optional<wire::Response> TaskRequests::Move(DirectTask& task,
+                                                 const wire::Request& request) {
+  const std::string node = request.move().node().empty()
+                               ? context_.request.home()
+                               : request.move().node();
+  const bool runs = task.state == DirectTask::State::kRunning;
+  if (runs && task.node == node && task.target.empty()) {
+    wire::Response response;
+    response.mutable_move()->set_outcome(wire::MoveResponse::MOVED);
+    response.mutable_move()->set_node(node);
+    return response;
+  }
+  if (!context_.setup.has_saving()) {
+    return MigrationRefusal(node, kNoCheckpoints, EOPNOTSUPP);
+  }
+  if (const std::string obstacle = ObstacleFor(task, node); !obstacle.empty()) {
+    return MigrationRefusal(node, node + ": " + obstacle, EBUSY);
+  }
+  if (task.target != node) {
+    TaskCommand command;
+    command.set_save_and_stop("ssictl migrate");
+    if (runs && !Command(workers_, task, command)) {
+      return MigrationRefusal(node, task.node + " is unreachable", EBUSY);
+    }
+    EndMove(task, wire::MoveResponse::STAYED,
+            "it was sent to " + node + " instead");
+  }
+  task.target = node;
+  departures_.try_emplace(task.task.id,
+                          Departure{task.node, "", SystemClock().Monotonic()});
+  moves_.emplace(task.task.id, request.id());
+  return std::nullopt;
+}
+
+bool TaskRequests::AnswerAll(Waiting& waiting, const DirectTask& task,
+                             wire::Response response) {
+  for (auto [at, end] = waiting.equal_range(task.task.id); at != end; ++at) {
+    response.set_id(at->second);
+    link_->Respond(response);
+  }
+  return waiting.erase(task.task.id) > 0;
+}
+
+void TaskRequests::EndMove(DirectTask& task,
+                           wire::MoveResponse::Outcome outcome,
+                           const std::string& reason) {
+  wire::Response response =
+      MigrationRefusal(std::exchange(task.target, ""), reason,
+                       outcome == wire::MoveResponse::MOVED ? 0 : EBUSY);
+  response.mutable_move()->set_outcome(outcome);
+  if (const auto departure = departures_.find(task.task.id);
+      departure != departures_.end()) {
+    response.mutable_move()->set_milliseconds(
+        1000 * InSeconds(SystemClock().Monotonic() - departure->second.at));
+  }
+  AnswerAll(moves_, task, std::move(response));
+  context_.on_change();
+}
+
+void TaskRequests::CheckTarget(DirectTask& task) {
+  if (const std::string obstacle =
+          task.target.empty() ? "" : ObstacleFor(task, task.target);
+      !obstacle.empty()) {
+    EndMove(task, wire::MoveResponse::STAYED,
+            fmt::format("{}: {}; the task goes on wherever there is room",
+                        task.target, obstacle));
+  }
+}
+
+bool TaskRequests::OnNotice(DirectTask& task, const TaskNotice& notice) {
+  if (notice.kind() == TaskNotice::CHECKPOINT) {
+    wire::Response response;
+    response.mutable_checkpoint()->set_folder(
+        context_.run.Checkpoints(task.task.id));
+    response.mutable_checkpoint()->set_number(notice.number());
+    return AnswerAll(checkpoints_, task, std::move(response));
+  }
+  const bool was_moving = !task.target.empty();
+  EndMove(task, wire::MoveResponse::STAYED, notice.text());
+  departures_.erase(task.task.id);
+  return AnswerAll(checkpoints_, task,
+                   FailureResponse("no checkpoint: " + notice.text(), EBUSY)) ||
+         was_moving;
+}
+
+void TaskRequests::OnReconnected(DirectTask& task) {
+  if (task.target != task.node) {
+    TaskNotice lost;
+    lost.set_text("the connection to its node was interrupted");
+    OnNotice(task, lost);
+  }
+}
+
+void TaskRequests::OnStartEnded(DirectTask& task, const TaskEvent& end) {
+  AnswerAll(
+      checkpoints_, task,
+      FailureResponse("no checkpoint: the task has left its node", EBUSY));
+  if (end.kind() == TaskEvent::SAVED) {
+    departures_
+        .try_emplace(task.task.id,
+                     Departure{task.node, "", SystemClock().Monotonic()})
+        .first->second.reason = end.text();
+  }
+}
+
+void TaskRequests::OnResumed(DirectTask& task) {
+  if (task.target == task.node) {
+    EndMove(task, wire::MoveResponse::MOVED, "");
+  }
+  const auto departure = departures_.extract(task.task.id);
+  if (!departure || departure.mapped().reason.empty()) {
+    return;
+  }
+  ++task.moves;
+  wire::HopStats hop;
+  hop.set_from(departure.mapped().from);
+  hop.set_to(task.node);
+  hop.set_moved(true);
+  hop.set_reason(departure.mapped().reason);
+  hop.set_time(InSeconds(SystemClock().Real()));
+  hop.set_whole_ms(
+      1000 * InSeconds(SystemClock().Monotonic() - departure.mapped().at));
+  hop.set_frozen_ms(hop.whole_ms());
+  link_->ReportMigration(NumberOf(task), OneLine(task.task.line),
+                         std::move(hop));
+}
+
+void TaskRequests::OnEnded(DirectTask& task) {
+  if (!task.target.empty()) {
+    EndMove(task, wire::MoveResponse::ENDED, "the task has ended");
+  }
+  if (!checkpoints_.empty()) {
+    AnswerAll(checkpoints_, task,
+              FailureResponse("no checkpoint: the task has ended", ESRCH));
+  }
+  departures_.erase(task.task.id);
+}
+
+// ---- descriptions -----------------------------------------------------------
+
+wire::ProcessStatus TaskRequests::Describe(const DirectTask& task) const {
+  wire::ProcessStatus process;
+  process.set_pid(NumberOf(task));
+  process.set_command(OneLine(task.task.line));
+  process.set_job(job_.job());
+  process.set_home(context_.request.home());
+  process.set_hops(task.moves);
+  process.set_cpu_away(task.earlier_cpu_seconds + task.usage.cpu_seconds());
+  process.set_last(task.history.empty() ? "" : task.history.back().text());
+  if (task.state == DirectTask::State::kWaiting) {
+    process.set_state(task.has_checkpoint ? "saved" : "waiting");
+  } else {
+    const Worker* worker = workers_.Find(task.host);
+    const bool is_leaving = !task.target.empty() && task.target != task.node;
+    process.set_state(worker != nullptr &&
+                              worker->state() != Worker::State::kReady
+                          ? "unreachable"
+                      : is_leaving ? "saving"
+                                   : "direct");
+    process.set_where(task.node);
+    process.set_host_pid(static_cast<std::uint32_t>(task.usage.pid()));
+    process.set_memory(task.usage.memory());
+    process.set_cpu(task.usage.cpu_seconds() /
+                    std::max(task.usage.seconds(), 1.0));
+  }
+  wire::DirectTask& direct = *process.mutable_direct();
+  direct.set_batch(::getpid());
+  direct.set_line(task.task.line_number);
+  direct.set_cpus(context_.request.cpus());
+  direct.set_memory(options_.memory);
+  return process;
+}
+
+wire::WhyResponse TaskRequests::Explain(const DirectTask& task) const {
+  wire::WhyResponse why;
+  *why.mutable_process() = Describe(task);
+  why.mutable_history()->Add(task.history.begin(), task.history.end());
+  if (task.state == DirectTask::State::kWaiting) {
+    wire::HistoryEntry& now = *why.add_history();
+    now.set_time(InSeconds(SystemClock().Real()));
+    now.set_text("waits for " + hooks_.waits_for(task));
+  }
+  why.set_cantmove(context_.setup.has_saving() ? "" : kNoCheckpoints);
+  for (const std::string& node : workers_.Names()) {
+    if (node != why.process().where()) {
+      wire::Place& place = *why.add_places();
+      place.set_node(node);
+      place.set_closed(ObstacleFor(task, node));
+    }
+  }
+  return why;
+}
+
+}  // namespace ssi::tasks

@@ -1,0 +1,116 @@
+#include "tasks/home/task_table.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "proto/task_numbers.h"
+
+namespace ssi::tasks {
+
+std::string DirectTask::Name() const {
+  return task.line_number == 0 ? "the command"
+                               : fmt::format("line {}", task.line_number);
+}
+
+bool DirectTask::IsSupersededBy(const StartId& other) const {
+  return state != State::kFinishing && other.attempt() == id.attempt() &&
+         other.start() >= id.start();
+}
+
+void DirectTask::Account(const TaskEvent& event) {
+  if (event.kind() == TaskEvent::CHECKPOINTED ||
+      event.kind() == TaskEvent::SAVED) {
+    has_checkpoint = true;
+    losses = 0;
+    started_at = Nanos(event.started_at());
+    run_time = Nanos(event.run_time());
+  }
+}
+
+void DirectTask::Note(Nanos now, const std::string& text) {
+  constexpr std::size_t kMaxEntries = 30;
+  if (history.size() == kMaxEntries) {
+    history.pop_front();
+  }
+  history.emplace_back().set_time(InSeconds(now));
+  history.back().set_text(text);
+}
+
+DirectTask& TaskTable::Add(batch::Task task) {
+  DirectTask& added = tasks_[task.id];
+  added.id.set_task(task.id);
+  added.id.set_attempt(task.attempt);
+  // The number ends in that of the line, if possible.
+  added.index =
+      static_cast<std::int32_t>(task.line_number % proto::kTaskNumbersPerBatch);
+  while (std::cmp_less(by_index_.size(), proto::kTaskNumbersPerBatch) &&
+         !by_index_.emplace(added.index, &added).second) {
+    added.index = (added.index + 1) % proto::kTaskNumbersPerBatch;
+  }
+  added.task = std::move(task);
+  waiting_.push_back(&added);
+  return added;
+}
+
+void TaskTable::Remove(std::uint64_t id) {
+  DirectTask& task = tasks_.at(id);
+  std::erase(waiting_, &task);
+  by_index_.erase(task.index);
+  tasks_.erase(id);
+}
+
+DirectTask* TaskTable::Find(std::uint64_t id) {
+  const auto found = tasks_.find(id);
+  return found == tasks_.end() ? nullptr : &found->second;
+}
+
+DirectTask* TaskTable::FindByIndex(std::int32_t index) {
+  const auto found = by_index_.find(index);
+  return found == by_index_.end() ? nullptr : found->second;
+}
+
+DirectTask* TaskTable::NextFor(const std::string& node) {
+  const auto found = std::ranges::find_if(
+      waiting_, [&](const DirectTask* task) { return task->CanStartOn(node); });
+  return found == waiting_.end() ? nullptr : *found;
+}
+
+std::size_t TaskTable::CountFor(const std::string& node) const {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      waiting_,
+      [&](const DirectTask* task) { return task->CanStartOn(node); }));
+}
+
+void TaskTable::OnStarted(DirectTask& task, const std::string& host,
+                          const std::string& node) {
+  std::erase(waiting_, &task);
+  task.state = DirectTask::State::kRunning;
+  task.host = host;
+  task.node = node;
+}
+
+void TaskTable::Requeue(DirectTask& task, const TaskEvent& end) {
+  task.state = DirectTask::State::kWaiting;
+  task.id.set_start(task.id.start() + 1);
+  task.earlier_cpu_seconds += end.cpu_seconds();
+  task.usage.Clear();
+  waiting_.push_front(&task);
+  if (end.kind() == TaskEvent::UNFIT) {
+    task.has_checkpoint = true;
+    task.unfit[task.node] = end.text();
+  } else if (end.kind() == TaskEvent::INTERRUPTED) {
+    ++task.losses;
+    // A host that lives on but cannot run it must not use up all its tries.
+    if (std::exchange(task.lost_on, task.host) == task.host &&
+        task.losses > 2) {
+      task.unfit[task.node] = end.text();
+    }
+  }
+}
+
+void TaskTable::OnFinishing(DirectTask& task) {
+  std::erase(waiting_, &task);
+  task.state = DirectTask::State::kFinishing;
+}
+
+}  // namespace ssi::tasks

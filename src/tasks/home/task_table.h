@@ -1,0 +1,96 @@
+// The attempts that a batch has handed to its direct executor, from their first
+// start to their result. Decides which of them goes where, and what follows
+// from an event. No I/O.
+#ifndef SSI_TASKS_HOME_TASK_TABLE_H_
+#define SSI_TASKS_HOME_TASK_TABLE_H_
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "batch/executor.h"
+#include "tasks/tasks.pb.h"
+
+namespace ssi::tasks {
+
+struct DirectTask {
+  enum class State : std::uint8_t {
+    kWaiting,
+    kRunning,
+    kFinishing,  // its last output is being printed
+  };
+
+  [[nodiscard]] bool CanStartOn(const std::string& name) const {
+    return (target.empty() || target == name) && !unfit.contains(name);
+  }
+  // "line 3" or "the command".
+  [[nodiscard]] std::string Name() const;
+  // Whether `other`, from a log, is a later start of this attempt.
+  [[nodiscard]] bool IsSupersededBy(const StartId& other) const;
+  // Takes note of progress that a loss can no longer take away.
+  void Account(const TaskEvent& event);
+  void Note(Nanos now, const std::string& text);
+
+  batch::Task task;
+  State state = State::kWaiting;
+  StartId id;              // the current start, or else the next
+  std::int32_t index = 0;  // within the batch's task numbers
+  std::string host;        // of its last start
+  std::string node;
+  Nanos started_at{};
+  Nanos run_time{};
+
+  bool has_checkpoint = false;
+  unsigned losses = 0;  // since its last checkpoint
+  std::string lost_on;  // the host of the last one
+  unsigned moves = 0;
+  std::string target;                        // from `ssictl migrate`
+  std::map<std::string, std::string> unfit;  // nodes, with the reasons
+
+  TaskUsage usage;
+  double earlier_cpu_seconds = 0;
+  std::deque<wire::HistoryEntry> history;
+};
+
+class TaskTable {
+ public:
+  // A task fails when it has been lost this often without a new checkpoint.
+  static constexpr unsigned kMaxLosses = 5;
+
+  // The task waits behind all others.
+  DirectTask& Add(batch::Task task);
+  void Remove(std::uint64_t id);
+  [[nodiscard]] DirectTask* Find(std::uint64_t id);
+  [[nodiscard]] DirectTask* FindByIndex(std::int32_t index);
+
+  [[nodiscard]] const DirectTask* First() const {
+    return waiting_.empty() ? nullptr : waiting_.front();
+  }
+  // Returns the first waiting task that can start there.
+  [[nodiscard]] DirectTask* NextFor(const std::string& node);
+  [[nodiscard]] std::size_t CountFor(const std::string& node) const;
+  void OnStarted(DirectTask& task, const std::string& host,
+                 const std::string& node);
+  // For an event that ends a start but not the attempt. The task goes first.
+  void Requeue(DirectTask& task, const TaskEvent& end);
+  void OnFinishing(DirectTask& task);
+
+  [[nodiscard]] const std::map<std::uint64_t, DirectTask>& all() const {
+    return tasks_;
+  }
+  [[nodiscard]] const std::deque<DirectTask*>& waiting() const {
+    return waiting_;
+  }
+
+ private:
+  std::map<std::uint64_t, DirectTask> tasks_;
+  std::map<std::int32_t, DirectTask*> by_index_;
+  std::deque<DirectTask*> waiting_;
+};
+
+}  // namespace ssi::tasks
+
+#endif  // SSI_TASKS_HOME_TASK_TABLE_H_

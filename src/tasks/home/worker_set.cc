@@ -1,0 +1,247 @@
+#include "tasks/home/worker_set.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/ranges.h>
+
+#include "balancer/switches.h"
+#include "balancer/task_nodes.h"
+
+namespace ssi::tasks {
+
+namespace {
+
+constexpr Nanos kIdleHostLimit = std::chrono::seconds(10);
+// After this time other nodes are asked too.
+constexpr Nanos kPromptAnswer = std::chrono::seconds(2);
+constexpr Nanos kPauseAfterFailure = std::chrono::seconds(1);
+constexpr Nanos kPauseAfterRefusal = std::chrono::minutes(1);
+
+}  // namespace
+
+Status WorkerSet::Inherit() {
+  SSI_ASSIGN(const auto ids, context_.run.HostIds());
+  for (const std::string& id : ids) {
+    workers_.push_back(std::make_shared<Worker>(context_, id));
+  }
+  std::ranges::for_each(workers_, &Worker::Inherit);
+  return {};
+}
+
+void WorkerSet::OnNodes(const Result<wire::NodesResponse>& nodes) {
+  daemon_error_ = nodes ? "" : nodes.error().message;
+  if (!nodes) {
+    return;
+  }
+  auto known = std::exchange(nodes_, {});
+  for (const wire::NodeStatus& status : nodes->nodes()) {
+    const wire::NodeInfo& info = status.info();
+    const bool is_allowed =
+        options_.near.empty()
+            ? &status != &nodes->nodes(0)
+            : std::ranges::count(options_.near, info.name()) > 0;
+    if (!is_allowed || status.state() != "up") {
+      continue;
+    }
+    Node& node = nodes_[info.name()];
+    if (known[info.name()].incarnation == info.incarnation()) {
+      node = known[info.name()];
+    }
+    node.incarnation = info.incarnation();
+    node.slots =
+        balancer::SlotsFor(static_cast<std::size_t>(info.cpus_size()),
+                           info.memory_total(), options_.cpus, options_.memory);
+    node.closed =
+        balancer::WhyClosed(status.load().switches() &
+                            ~std::uint32_t{balancer::kFull | balancer::kQuiet});
+    // Only waiting tasks would find out that a failure has passed.
+    if (!node.IsRefused() &&
+        clock_.Monotonic() > node.retry_at + kPauseAfterFailure &&
+        std::ranges::count(workers_, info.name(), &Worker::node) == 0) {
+      node.failure.reset();
+    }
+    node.busy =
+        std::max<double>(status.load().runnable(), status.load().guests()) /
+        std::max(info.cpus_size(), 1);
+  }
+}
+
+void WorkerSet::RemoveEnded() {
+  std::erase_if(workers_, [this](const auto& worker) {
+    if (worker->state() != Worker::State::kEnded) {
+      return false;
+    }
+    const auto found = nodes_.find(worker->node());
+    if (found != nodes_.end() && worker->failure()) {
+      Node& node = found->second;
+      const bool was_refused = node.IsRefused();
+      node.failure = worker->failure();
+      node.retry_at =
+          clock_.Monotonic() +
+          (node.IsRefused() ? kPauseAfterRefusal : kPauseAfterFailure);
+      if (node.IsRefused() && !was_refused) {
+        say_(fmt::format("node {} is not used: {}", worker->node(),
+                         node.failure->message));
+      }
+    }
+    return true;
+  });
+}
+
+void WorkerSet::AdjustOne(Worker& worker, std::size_t demand) {
+  const bool is_ready = worker.state() == Worker::State::kReady;
+  const auto node = nodes_.find(worker.node());
+  if (node != nodes_.end() && !worker.is_inherited() &&
+      (is_ready || (worker.state() == Worker::State::kQueued &&
+                    !node->second.IsRefused()))) {
+    node->second.failure.reset();
+  }
+  has_had_worker_ = has_had_worker_ || is_ready;
+  const bool is_surplus = is_ready ? worker.running().empty() &&
+                                         worker.TimeInState() > kIdleHostLimit
+                                   : worker.state() < Worker::State::kReady;
+  if (demand == 0 && is_surplus) {
+    worker.Release();
+    return;
+  }
+  // The limit keeps the number constant, so that it is rarely sent.
+  const std::size_t limit = node == nodes_.end()
+                                ? worker.slots()
+                                : std::max<std::size_t>(node->second.slots, 1);
+  worker.SetWanted(static_cast<std::uint32_t>(
+      std::min(limit, worker.running().size() + demand)));
+}
+
+void WorkerSet::Adjust(std::size_t waiting, const Demand& demand) {
+  RemoveEnded();
+  std::set<std::string_view> asked;
+  for (const auto& worker : workers_) {
+    const std::size_t tasks =
+        worker->is_inherited() ? 0 : demand(worker->node());
+    AdjustOne(*worker, tasks);
+    const Worker::State state = worker->state();
+    // A node that has rebooted can work while its old lease runs out.
+    if (!worker->is_inherited() && (state != Worker::State::kUnreachable ||
+                                    worker->TimeInState() < kPromptAnswer)) {
+      asked.insert(worker->node());
+    }
+    const auto node = nodes_.find(worker->node());
+    if ((state == Worker::State::kAsking ||
+         state == Worker::State::kConnecting) &&
+        worker->TimeInState() < kPromptAnswer && node != nodes_.end()) {
+      waiting -= std::min({waiting, tasks, node->second.slots});
+    }
+  }
+  std::vector<balancer::TaskNode> others;
+  for (const auto& [name, node] : nodes_) {
+    if (waiting > 0 && !asked.contains(name) &&
+        clock_.Monotonic() >= node.retry_at && demand(name) > 0) {
+      others.push_back({name, node.slots, node.busy});
+    }
+  }
+  if (others.empty()) {
+    return;
+  }
+  for (const std::string& name :
+       balancer::ChooseTaskNodes(std::move(others), waiting, RandomId())) {
+    workers_.push_back(
+        std::make_shared<Worker>(context_, fmt::format("{:016x}", RandomId())));
+    workers_.back()->Open(name,
+                          static_cast<std::uint32_t>(std::clamp<std::size_t>(
+                              nodes_.at(name).slots, 1, demand(name))));
+  }
+}
+
+Worker* WorkerSet::Find(const std::string& id) const {
+  const auto found = std::ranges::find(workers_, id, &Worker::id);
+  return found == workers_.end() ? nullptr : found->get();
+}
+
+bool WorkerSet::AreTasksKnown() const {
+  return std::ranges::all_of(workers_, &Worker::AreTasksKnown);
+}
+
+bool WorkerSet::HasTasks() const {
+  return !AreTasksKnown() ||
+         std::ranges::any_of(workers_, [](const auto& worker) {
+           return !worker->running().empty();
+         });
+}
+
+std::vector<std::string> WorkerSet::Names() const {
+  std::vector<std::string> names;
+  for (const auto& [name, node] : nodes_) {
+    names.push_back(name);
+  }
+  return names;
+}
+
+bool WorkerSet::AreAllAmong(
+    const std::map<std::string, std::string>& unfit) const {
+  return std::ranges::any_of(unfit,
+                             [this](const auto& node) {
+                               return nodes_.contains(node.first);
+                             }) &&
+         std::ranges::all_of(nodes_, [&](const auto& node) {
+           return node.second.IsRefused() || unfit.contains(node.first);
+         });
+}
+
+bool WorkerSet::AreAllRefused() const {
+  return !has_had_worker_ && !nodes_.empty() && !HasTasks() &&
+         std::ranges::all_of(
+             nodes_, [](const auto& node) { return node.second.IsRefused(); });
+}
+
+std::size_t WorkerSet::Capacity() const {
+  std::size_t slots = 0;
+  for (const auto& [name, node] : nodes_) {
+    slots += node.failure ? 0 : node.slots;
+  }
+  return slots;
+}
+
+std::string WorkerSet::Obstacle(const std::string& node) const {
+  if (const auto found = nodes_.find(node); found != nodes_.end()) {
+    return found->second.failure ? found->second.failure->message
+                                 : found->second.closed;
+  }
+  if (options_.near.empty()) {
+    return node == context_.request.home()
+               ? "direct tasks run at home only if --near names it"
+               : "it is not up";
+  }
+  return std::ranges::count(options_.near, node) > 0
+             ? "it is not up"
+             : "--near does not name it";
+}
+
+std::string WorkerSet::Shortage() const {
+  for (const auto& worker : workers_) {
+    if (!worker->AreTasksKnown()) {
+      return fmt::format(
+          "news from {}, which may still be running lines",
+          worker->node().empty() ? "an earlier node" : worker->node());
+    }
+  }
+  if (!daemon_error_.empty()) {
+    return "a node: " + daemon_error_;
+  }
+  if (nodes_.empty()) {
+    return options_.near.empty() ? "a node: direct tasks do not run at home, "
+                                   "and no other node is up (see ssictl up)"
+                                 : fmt::format("a node: none of {} is up",
+                                               fmt::join(options_.near, ", "));
+  }
+  if (std::ranges::any_of(nodes_, [this](const auto& node) {
+        return Obstacle(node.first).empty();
+      })) {
+    return "";
+  }
+  const std::string& first = nodes_.begin()->first;
+  return fmt::format("a node that takes tasks ({}: {})", first,
+                     Obstacle(first));
+}
+
+}  // namespace ssi::tasks

@@ -1,0 +1,59 @@
+// Takes a host's tasks off a node that is needed otherwise or is about to end.
+#ifndef SSI_TASKS_HOST_EVICTION_H_
+#define SSI_TASKS_HOST_EVICTION_H_
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "tasks/host/hosted_task.h"
+
+namespace ssi::tasks {
+
+using HostedTasks = std::map<std::uint64_t, std::shared_ptr<HostedTask>>;
+
+// Orders tasks by CPU time for each byte, highest first: a notice may be too
+// short to save them all. Pure.
+std::deque<std::uint64_t> SaveOrder(std::vector<TaskUsage> tasks);
+
+// Owner:   TaskHost.
+// Threads: event loop thread only.
+class Eviction {
+ public:
+  Eviction(HostContext& context, const HostedTasks& tasks)
+      : context_(context),
+        tasks_(tasks),
+        deadline_(context.loop),
+        later_(context.loop) {}
+
+  // Saves and stops the tasks, a few at a time. The others run on.
+  void Save(const std::string& reason);
+  // Likewise, but the others are interrupted after `delay`.
+  void Clear(const std::string& reason, Nanos delay);
+  void OnOver(std::uint64_t task);
+
+  [[nodiscard]] bool is_final() const { return phase_ != Phase::kNodeStays; }
+
+ private:
+  enum class Phase : std::uint8_t { kNodeStays, kNodeEnds, kOverdue };
+
+  void Proceed();
+
+  HostContext& context_;
+  const HostedTasks& tasks_;
+  Phase phase_ = Phase::kNodeStays;
+  std::string reason_;
+  std::deque<std::uint64_t> queue_;
+  std::set<std::uint64_t> saving_;
+  std::map<std::uint64_t, Nanos> failed_at_;
+  Timer deadline_;
+  Later later_;
+};
+
+}  // namespace ssi::tasks
+
+#endif  // SSI_TASKS_HOST_EVICTION_H_

@@ -1,0 +1,164 @@
+#include "tasks/host/guard.h"
+
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <new>
+#include <optional>
+#include <set>
+#include <thread>
+#include <utility>
+
+#include <spdlog/spdlog.h>
+
+#include "base/check.h"
+#include "base/loop.h"
+#include "base/worker_threads.h"
+#include "job/front/front.h"
+#include "job/processes.h"
+#include "process/procfs/stat_fields.h"
+#include "process/procfs/threads.h"
+#include "proto/task_numbers.h"
+#include "tasks/lease.h"
+
+namespace ssi::tasks {
+
+Status HostLease::Acquire(const std::string& directory, Nanos lease_time) {
+  const Nanos now = SystemClock().Boot();
+  SSI_TRY(CreateLease(directory));
+  directory.copy(directory_.data(), directory_.size() - 1);
+  lease_time_ = lease_time;
+  renewed_at_ = now;
+  return {};
+}
+
+bool HostLease::IsExpired() const {
+  return IsHeld() && Age() > SafePartOf(lease_time_);
+}
+
+void HostLease::AwaitValid() const {
+  while (IsExpired()) {
+    if (::getppid() != guard_) {
+      KillDescendants();
+      ::_exit(1);
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }
+}
+
+// Threads: the main thread, and one for each renewal.
+class HostGuard {
+ public:
+  explicit HostGuard(HostLease& lease) : lease_(lease) {
+    lease_.guard_ = ::getpid();
+  }
+
+  [[noreturn]] void Run(pid_t host) {
+    std::optional<int> status;
+    while (!status && renewal_ != Renewal::kRefused) {
+      Enforce();
+      RenewIfDue();
+      status = AwaitExit(host);
+    }
+    if (status != 0) {
+      spdlog::warn("killing direct tasks: {}",
+                   status ? "their task host has died"
+                          : "their batch has withdrawn the lease");
+      KillDescendants();
+    }
+    if (lease_.IsHeld()) {
+      EndLease(lease_.directory_.data());
+    }
+    ::_exit(0);
+  }
+
+ private:
+  enum class Renewal : std::uint8_t { kIdle, kUnderWay, kRefused };
+
+  static std::optional<int> AwaitExit(pid_t host) {
+    constexpr timespec kTick = InTimespec(std::chrono::milliseconds(250));
+    sigset_t child;
+    sigemptyset(&child);
+    sigaddset(&child, SIGCHLD);
+    ::sigtimedwait(&child, nullptr, &kTick);
+    int status = 0;
+    return ::waitpid(host, &status, WNOHANG) == host ? std::optional(status)
+                                                     : std::nullopt;
+  }
+
+  void RenewIfDue() {
+    if (!lease_.IsHeld() || renewal_ != Renewal::kIdle ||
+        lease_.Age() < lease_.lease_time_ / 6) {
+      return;
+    }
+    renewal_ = Renewal::kUnderWay;
+    WorkerThreads::Start([this] {
+      const Nanos begun = SystemClock().Boot();
+      const Status renewed = RenewLease(lease_.directory_.data(), number_);
+      if (renewed) {
+        ++number_;
+        lease_.renewed_at_ = begun;
+      }
+      renewal_ = !renewed && renewed.error().code == ErrorCode::kGone
+                     ? Renewal::kRefused
+                     : Renewal::kIdle;
+    });
+  }
+
+  // Stops the tasks rather than killing them: the file server may only be
+  // restarting, or the batch system may have suspended this node.
+  void Enforce() {
+    if (!lease_.IsExpired()) {
+      for (const pid_t pid : std::exchange(stopped_, {})) {
+        ::kill(pid, SIGCONT);
+      }
+      return;
+    }
+    for (const pid_t pid : WithDescendants(ChildrenOf(::getpid()))) {
+      const auto stat = StatFields::Read(HostPid{pid});
+      if (stat && stat->state() != 'T') {
+        stopped_.insert(pid);
+        ::kill(pid, SIGSTOP);
+      }
+    }
+  }
+
+  HostLease& lease_;
+  std::atomic<Renewal> renewal_ = Renewal::kIdle;
+  std::uint64_t number_ = 0;  // belongs to the renewal under way
+  std::set<pid_t> stopped_;
+};
+
+void RunGuarded(int daemon, const std::function<void(HostLease&)>& host) {
+  ::prctl(PR_SET_NAME, proto::kTaskHostName);
+  ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+  ::setsid();
+  (void)BlockSignals({SIGCHLD, SIGPIPE, SIGXFSZ, SIGINT, SIGTERM, SIGHUP,
+                      SIGUSR1, SIGUSR2, kGuardKilledSignal});
+  // Tasks must not inherit what ssid ignores.
+  for (int signal = 1; signal <= SIGSYS; ++signal) {
+    (void)::signal(signal, SIG_DFL);
+  }
+  void* shared = ::mmap(nullptr, sizeof(HostLease), PROT_READ | PROT_WRITE,
+                        MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  SSI_CHECK(shared != MAP_FAILED, "map the lease");
+  HostLease& lease = *new (shared) HostLease();
+  HostGuard guard(lease);
+  const pid_t pid = ::fork();
+  if (pid < 0) {
+    spdlog::warn("{}", SystemError(errno, "fork a task host").message);
+    ::_exit(1);
+  }
+  if (pid == 0) {
+    ::prctl(PR_SET_PDEATHSIG, kGuardKilledSignal);
+    ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+    host(lease);
+    ::_exit(0);
+  }
+  ::close(daemon);
+  guard.Run(pid);
+}
+
+}  // namespace ssi::tasks

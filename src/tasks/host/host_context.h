@@ -1,0 +1,50 @@
+// What the tasks of one task host have in common.
+#ifndef SSI_TASKS_HOST_HOST_CONTEXT_H_
+#define SSI_TASKS_HOST_HOST_CONTEXT_H_
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "base/loop.h"
+#include "base/unique_fd.h"
+#include "tasks/host/environment.h"
+#include "tasks/host/guard.h"
+#include "tasks/run_directory.h"
+#include "tasks/tasks.pb.h"
+
+namespace ssi::tasks {
+
+// Owner: TaskHost, which outlives its tasks.
+struct HostContext {
+  Loop& loop;
+  HostLease& lease;
+  BatchSetup setup{};
+  RunDirectory run{};
+  Environment environment{};
+  UniqueFd null{};  // /dev/null
+  // Whether tasks run under a relay, and else why they do not.
+  Status can_save{};
+  std::vector<std::string> real_directories{};  // see TaskRelay::Spec
+
+  // Drops the message while home is not connected.
+  std::function<void(const ToHome&)> send{};
+  // Logs an event and then sends it.
+  std::function<void(const TaskEvent&)> record{};
+  std::function<Status()> sync_log{};
+
+  void Notify(TaskNotice::Kind kind, std::uint64_t task,
+              const std::string& text, unsigned number = 0) const {
+    ToHome message;
+    TaskNotice& notice = *message.mutable_notice();
+    notice.set_kind(kind);
+    notice.set_task(task);
+    notice.set_text(text);
+    notice.set_number(number);
+    send(message);
+  }
+};
+
+}  // namespace ssi::tasks
+
+#endif  // SSI_TASKS_HOST_HOST_CONTEXT_H_

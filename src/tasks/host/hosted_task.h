@@ -1,0 +1,103 @@
+// One start of a direct task on this node: its processes, streams and time
+// limit, until its end is recorded.
+#ifndef SSI_TASKS_HOST_HOSTED_TASK_H_
+#define SSI_TASKS_HOST_HOSTED_TASK_H_
+
+#include <array>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "relay/task/task_relay.h"
+#include "tasks/host/host_context.h"
+#include "tasks/host/input_pipe.h"
+#include "tasks/host/output_pipe.h"
+
+namespace ssi::tasks {
+
+// Owner:   TaskHost.
+// Threads: event loop thread only.
+class HostedTask {
+ public:
+  enum class State : std::uint8_t {
+    kStarting,  // or being restored
+    kRunning,
+    kExited,  // its command has; waits for its other processes
+    kOver,
+  };
+
+  // `on_over` must record the event. It may not destroy this object.
+  HostedTask(HostContext& context, StartTask start,
+             std::function<void(const TaskEvent&)> on_over);
+
+  // `cpus` is its affinity, unless empty.
+  void Start(const std::vector<unsigned>& cpus);
+  void OnCommand(const TaskCommand& command);
+  void OnHomeGone();
+  void OnChildExited(int wait_status);
+
+  // `failed` is called if the task runs on.
+  void SaveAndStop(const std::string& reason,
+                   const std::function<void()>& failed);
+  // Kills the task, which then starts again elsewhere.
+  void Interrupt(const std::string& reason);
+
+  // Returns the pipes that its background processes still hold.
+  std::array<UniqueFd, 2> ReleasePipes();
+
+  [[nodiscard]] TaskUsage Usage() const;
+  [[nodiscard]] const StartTask& start() const { return start_; }
+  // The child of this process that stands for the task; 0 once it is reaped.
+  [[nodiscard]] pid_t child() const {
+    return state_ < State::kExited ? child_ : 0;
+  }
+
+ private:
+  Status Launch(const std::vector<unsigned>& cpus);
+  [[nodiscard]] TaskRelay::Spec SpecFor(
+      const std::vector<unsigned>& cpus) const;
+  TaskRelay::Hooks RelayHooks();
+  void OnRunning(const TaskRelay::StreamOffsets& offsets);
+  void FollowOutput();
+  Result<TaskRelay::StreamOffsets> SettleStreams();
+  void Checkpoint();
+
+  void Cancel(int signal);
+  // The first verdict replaces EXITED.
+  void SetVerdict(TaskEvent::Kind kind, const std::string& text);
+  void Signal(int signal);
+  void KillAfter(Nanos delay);
+  [[nodiscard]] std::vector<pid_t> Processes() const;
+  [[nodiscard]] std::string Marker() const;
+
+  void OnRelayEnded(const TaskRelay::End& end);
+  void OnExited(int wait_status);
+  void AwaitOtherProcesses(Nanos waited);
+  void Finish();
+  void AddOutput(TaskEvent& end);
+  [[nodiscard]] TaskEvent Event(TaskEvent::Kind kind) const;
+  [[nodiscard]] bool MayHaveCheckpoints() const;
+
+  HostContext& context_;
+  StartTask start_;
+  std::function<void(const TaskEvent&)> on_over_;
+  State state_ = State::kStarting;
+  Nanos began_ = SystemClock().Monotonic();
+  double saved_cpu_seconds_ = 0;
+  pid_t child_ = 0;
+  std::array<OutputPipe, 2> outputs_;
+  std::optional<InputPipe> input_;
+  std::unique_ptr<TaskRelay> relay_;
+  TaskEvent::Kind verdict_ = TaskEvent::EXITED;
+  std::string reason_;
+  bool signalled_ = false;  // for its verdict; no checkpoint may follow
+  int wait_status_ = 0;
+  Timer limit_;  // the timeout, then the wait for SIGKILL
+  Timer linger_;
+};
+
+}  // namespace ssi::tasks
+
+#endif  // SSI_TASKS_HOST_HOSTED_TASK_H_

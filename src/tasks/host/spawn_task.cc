@@ -1,0 +1,74 @@
+#include "tasks/host/spawn_task.h"
+
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <csignal>
+#include <utility>
+
+#include "base/cpus.h"
+#include "base/exit_status.h"
+#include "base/spawn.h"
+#include "job/startup/exec_error.h"
+
+namespace ssi::tasks {
+
+namespace {
+
+[[noreturn]] void BecomeTask(const TaskRelay::Spec& spec,
+                             char* const* arguments) {
+  ::setsid();
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // in case the guard is killed too
+  for (std::size_t fd = 0; fd < spec.streams.size(); ++fd) {
+    if (::dup2(spec.streams.at(fd), static_cast<int>(fd)) < 0) {
+      ::_exit(kOwnFailure);
+    }
+  }
+  if (!spec.cpus.empty()) {
+    SetCpus(0, spec.cpus);
+  }
+  sigset_t none;
+  sigemptyset(&none);
+  ::sigprocmask(SIG_SETMASK, &none, nullptr);
+  ::execvp(arguments[0], arguments);
+  const int error = errno;
+  ::dprintf(STDERR_FILENO, "ssirun: %s\n",
+            WhyNotExecuted(arguments[0], error).c_str());
+  ::_exit(StatusOfExecError(error));
+}
+
+}  // namespace
+
+Result<pid_t> SpawnTask(const TaskRelay::Spec& spec) {
+  const std::vector<char*> arguments = ArgumentsOf(spec.command);
+  std::vector<char*> variables = ArgumentsOf(spec.environment);
+  // execvpe(3) would search this process's PATH.
+  char** const own = std::exchange(environ, variables.data());
+  // NOLINTNEXTLINE(bugprone-unsafe-functions,clang-analyzer-security.*)
+  const pid_t pid = ::vfork();
+  if (pid == 0) {
+    BecomeTask(spec, arguments.data());  // NOLINT(clang-analyzer-unix.Vfork)
+  }
+  environ = own;
+  if (pid < 0) {
+    return FailErrno(errno, "fork");
+  }
+  return pid;
+}
+
+std::vector<unsigned> UsableCpus(const std::vector<unsigned>& slot,
+                                 const std::vector<unsigned>& allowed) {
+  if (std::ranges::all_of(slot, [&](unsigned cpu) {
+        return std::ranges::count(allowed, cpu) > 0;
+      })) {
+    return slot;
+  }
+  std::vector<unsigned> cpus;
+  for (std::size_t i = 0; i < std::min(slot.size(), allowed.size()); ++i) {
+    cpus.push_back(allowed[(slot.front() + i) % allowed.size()]);
+  }
+  return cpus;
+}
+
+}  // namespace ssi::tasks

@@ -1,0 +1,469 @@
+#include "tasks/host/task_host.h"
+
+#include <fcntl.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <sstream>
+
+#include <spdlog/spdlog.h>
+
+#include "base/cpus.h"
+#include "base/fd_reserve.h"
+#include "base/log.h"
+#include "base/message_socket.h"
+#include "base/paths.h"
+#include "batch/script.h"
+#include "fs/answer_question.h"
+#include "fs/same_file.h"
+#include "job/processes.h"
+#include "migration/limits.h"
+#include "tasks/host/eviction.h"
+#include "tasks/host/held_slots.h"
+#include "tasks/host/home_link.h"
+#include "tasks/host/host_log.h"
+#include "tasks/host/late_output.h"
+#include "tasks/host/spawn_task.h"
+#include "tasks/lease.h"
+#include "tasks/messages.h"
+#include "tasks/named_paths.h"
+
+namespace ssi::tasks {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Nanos kFirstConnectionLimit = 15s;
+constexpr Nanos kTaskListInterval = 200ms;
+// For tasks that cannot be saved, when their node leaves. Slurm allows 30 s.
+constexpr Nanos kTimeToFinish = 10s;
+
+// Tasks inherit the limit, so it is raised only if their pipes need it.
+void MakeRoomForTasks(std::size_t tasks) {
+  rlimit files{};
+  if (::getrlimit(RLIMIT_NOFILE, &files) == 0 &&
+      files.rlim_cur < 64 + 8 * tasks) {
+    RaiseFileLimit();
+  }
+}
+
+// Returns the directories that a private /tmp must not hide.
+std::vector<std::string> RealDirectories(const HostContext& context) {
+  std::vector<std::string> directories = {context.setup.working_directory(),
+                                          context.run.path(),
+                                          DirectoryOf(ControlSocketPath())};
+  std::istringstream others(ValueIn(context.environment, "HOME") + ":" +
+                            ValueIn(context.environment, "PATH"));
+  for (std::string directory; std::getline(others, directory, ':');) {
+    if (directory.starts_with('/') && ::access(directory.c_str(), X_OK) == 0) {
+      directories.push_back(directory);
+    }
+  }
+  return directories;
+}
+
+// Owner:   RunTaskHost().
+// Threads: one, because it forks.
+class TaskHost {
+ public:
+  TaskHost(Loop& loop, UniqueFd daemon, HostLease& lease);
+  Status Run();
+
+ private:
+  void OnDaemonMessage(std::span<const std::byte> data,
+                       std::vector<UniqueFd> fds);
+  void OnLeave(const wire::GuestsLeave& leave, Nanos time_to_finish);
+  void SendToDaemon(const wire::GuestMessage& message);
+  void ListTasks();
+  void ListTasksSoon();
+
+  void OnHomeMessage(const ToHost& message);
+  void OnSetup(const BatchSetup& setup);
+  Status Prepare(const BatchSetup& setup, Welcome& welcome);
+  void OnHomeGone();
+  void LogAttachment(TaskEvent::Kind kind);
+  void Report(const TaskEvent& event);
+
+  void Start(const StartTask& start);
+  void OnOver(const TaskEvent& end);
+  void OnSignal(int signal);
+  void UpdateSlots();
+  void ExitIfDone();
+  [[nodiscard]] Nanos LeaseTime() const {
+    return migration::BoundedGrace(InNanos(node_.grace_seconds()));
+  }
+
+  HostContext context_;
+  MessageSocket daemon_;
+  wire::GuestSetup node_;
+  HomeLink home_;
+  HostLog log_;
+  HeldSlots slots_;
+  std::uint32_t slots_known_at_home_ = 0;
+  std::optional<PathRefresh> refresh_;
+  HostedTasks tasks_;
+  Eviction eviction_;
+  LateOutput late_output_;
+  Timer connection_limit_;
+  Timer list_timer_;
+};
+
+TaskHost::TaskHost(Loop& loop, UniqueFd daemon, HostLease& lease)
+    : context_{.loop = loop, .lease = lease},
+      daemon_(loop, std::move(daemon),
+              std::bind_front(&TaskHost::OnDaemonMessage, this),
+              [this] {
+                wire::GuestsLeave leave;
+                leave.set_reason("the ssid of its node has exited");
+                leave.set_node_ends(true);
+                OnLeave(leave, 0s);
+              }),
+      home_(loop, {std::bind_front(&TaskHost::OnHomeMessage, this),
+                   [this] {
+                     OnHomeGone();
+                   }}),
+      log_(loop),
+      eviction_(context_, tasks_),
+      late_output_(loop, home_),
+      connection_limit_(loop),
+      list_timer_(loop) {
+  context_.send = [this](const ToHome& message) {
+    home_.Send(message);
+  };
+  context_.record = [this](const TaskEvent& event) {
+    log_.Add(event);
+    if (event.kind() != TaskEvent::STARTED) {
+      Report(event);
+    }
+  };
+  context_.sync_log = [this] {
+    return log_.Sync();
+  };
+}
+
+Status TaskHost::Run() {
+  SSI_ASSIGN(
+      const auto signals,
+      SignalSource::Make(context_.loop, {SIGCHLD, SIGTERM, kGuardKilledSignal},
+                         [this](const signalfd_siginfo& info) {
+                           OnSignal(static_cast<int>(info.ssi_signo));
+                         }));
+  connection_limit_.Start(kFirstConnectionLimit, [this] { ExitIfDone(); });
+  context_.loop.run();
+  late_output_.Detach();
+  return {};
+}
+
+// ---- the daemon -------------------------------------------------------------
+
+void TaskHost::OnDaemonMessage(std::span<const std::byte> data,
+                               std::vector<UniqueFd> fds) {
+  wire::GuestMessage message;
+  if (!proto::DecodeMessage(data, message)) {
+    return;
+  }
+  if (message.has_setup()) {
+    node_ = message.setup();
+  } else if (message.has_session()) {
+    home_.SetKey(message.session().key());
+  } else if (message.has_connection() && fds.size() == 1) {
+    home_.Accept(message.connection(), std::move(fds[0]),
+                 migration::IdleTimeoutFor(LeaseTime()));
+  } else if (message.has_grant()) {
+    slots_.OnGrant(message.grant());
+    MakeRoomForTasks(slots_.held());
+    UpdateSlots();
+  } else if (message.has_leave()) {
+    OnLeave(message.leave(), kTimeToFinish);
+  }
+}
+
+void TaskHost::OnLeave(const wire::GuestsLeave& leave, Nanos time_to_finish) {
+  if (leave.node_ends()) {
+    eviction_.Clear(leave.reason(), time_to_finish);
+    UpdateSlots();
+    ExitIfDone();
+  } else {
+    eviction_.Save(leave.reason());
+  }
+  ListTasks();
+}
+
+void TaskHost::SendToDaemon(const wire::GuestMessage& message) {
+  if (const auto bytes = proto::EncodeMessage(message)) {
+    (void)daemon_.Send(*bytes);
+  }
+}
+
+void TaskHost::ListTasks() {
+  wire::GuestMessage message;
+  auto& list = *message.mutable_processes();
+  // The list must fit into one message.
+  const std::size_t longest =
+      MessageSocket::kMaxMessage / 3 / (tasks_.size() + 1);
+  for (const auto& [id, task] : tasks_) {
+    wire::ProcessStatus& process = *list.add_processes();
+    process.set_pid(task->start().number());
+    process.set_command(OneLine(task->start().script().substr(0, longest)));
+    process.set_job(node_.job());
+    process.set_home(node_.home());
+    process.set_where(node_.node());
+    process.set_state("direct");
+    process.set_guest(true);
+    process.set_host_pid(static_cast<std::uint32_t>(task->child()));
+    wire::DirectTask& direct = *process.mutable_direct();
+    direct.set_batch(context_.setup.batch());
+    direct.set_line(task->start().line_number());
+    direct.set_cpus(std::max(context_.setup.cpus(), 1U));
+    direct.set_memory(context_.setup.memory());
+  }
+  SendToDaemon(message);
+}
+
+void TaskHost::ListTasksSoon() {
+  if (!list_timer_.running()) {
+    list_timer_.Start(kTaskListInterval, [this] { ListTasks(); });
+  }
+}
+
+// ---- the batch --------------------------------------------------------------
+
+void TaskHost::OnHomeMessage(const ToHost& message) {
+  if (!log_.exists() && !message.has_setup()) {
+    return;
+  }
+  switch (message.what_case()) {
+    case ToHost::kSetup:
+      OnSetup(message.setup());
+      break;
+    case ToHost::kWanted:
+      slots_.SetWanted(message.wanted());
+      UpdateSlots();
+      break;
+    case ToHost::kStart:
+      Start(message.start());
+      break;
+    case ToHost::kCommand:
+      if (const auto task = tasks_.find(message.command().task());
+          task != tasks_.end()) {
+        task->second->OnCommand(message.command());
+      }
+      if (message.command().has_follow()) {
+        ListTasksSoon();
+      }
+      break;
+    case ToHost::kAskUsage:
+      for (const auto& [id, task] : tasks_) {
+        ToHome answer;
+        *answer.mutable_usage() = task->Usage();
+        home_.Send(answer);
+      }
+      break;
+    case ToHost::WHAT_NOT_SET:
+      break;
+  }
+}
+
+void TaskHost::OnSetup(const BatchSetup& setup) {
+  ToHome message;
+  Welcome& welcome = *message.mutable_welcome();
+  const bool is_first = !log_.exists();
+  Status status = is_first ? Prepare(setup, welcome) : Status();
+  if (status && log_.exists()) {
+    context_.setup.set_batch(setup.batch());
+    LogAttachment(TaskEvent::ATTACHED);
+    status = is_first ? Status() : log_.Sync();
+  }
+  welcome.set_error(status ? "" : status.error().message);
+  welcome.set_lease_time(LeaseTime().count());
+  for (const auto& [id, task] : tasks_) {
+    *welcome.add_running() = task->start().id();
+    task->OnHomeGone();  // until home says how much output it has
+  }
+  home_.Send(message);
+  slots_known_at_home_ = 0;
+  UpdateSlots();
+}
+
+Status TaskHost::Prepare(const BatchSetup& setup, Welcome& welcome) {
+  FileQuestion question;
+  SSI_TRY(proto::DecodeMessage(std::as_bytes(std::span(setup.file_question())),
+                               question));
+  SSI_ASSIGN(const FileAnswer answer, AnswerFileQuestion(question, 20s));
+  welcome.set_file_answer(answer.SerializeAsString());
+  if (setup.run_directory().empty()) {
+    return {};
+  }
+
+  context_.setup = setup;
+  context_.run = RunDirectory(setup.run_directory());
+  context_.environment =
+      TaskEnvironment({setup.environment().begin(), setup.environment().end()},
+                      OwnEnvironment(), setup.cpus());
+  SetVariable(context_.environment, "SSI_CONTROL", ControlSocketPath());
+  SSI_ASSIGN(context_.null, Open("/dev/null", O_RDONLY));
+  if (::access(setup.shell().c_str(), X_OK) != 0) {
+    context_.setup.set_shell(batch::ShellForLines());
+  }
+  if (::chdir(setup.working_directory().c_str()) != 0) {
+    return FailErrno(errno, "enter {}", setup.working_directory());
+  }
+  refresh_.emplace(setup.working_directory(),
+                   ValueIn(context_.environment, "HOME"));
+  context_.can_save =
+      Fail(ErrorCode::kUnsupported, "it was started without --checkpoint");
+  if (setup.has_saving()) {
+    context_.real_directories = RealDirectories(context_);
+    context_.can_save = TaskRelay::CheckSupport();
+    welcome.set_cannot_save(
+        context_.can_save ? "" : context_.can_save.error().message);
+  }
+
+  const std::string directory = context_.run.Host(node_.job());
+  if (::mkdir(directory.c_str(), 0700) != 0) {
+    return FailErrno(errno, "create {}", directory);
+  }
+  SSI_TRY(context_.lease.Acquire(directory, LeaseTime()));
+  SSI_TRY(log_.Create(context_.run.Log(node_.job())));
+  ::umask(setup.umask());
+  return {};
+}
+
+void TaskHost::LogAttachment(TaskEvent::Kind kind) {
+  TaskEvent event;
+  event.set_kind(kind);
+  event.set_text(node_.node());
+  event.set_lease_time(LeaseTime().count());
+  log_.Add(event);
+}
+
+void TaskHost::OnHomeGone() {
+  if (!tasks_.empty()) {
+    LogAttachment(TaskEvent::DETACHED);
+    (void)log_.Sync();
+  }
+  for (const auto& [id, task] : tasks_) {
+    task->OnHomeGone();
+  }
+  slots_.SetWanted(0);
+  UpdateSlots();
+  ExitIfDone();
+}
+
+void TaskHost::Report(const TaskEvent& event) {
+  ToHome message;
+  *message.mutable_event() = event;
+  home_.Send(message);
+}
+
+// ---- the tasks --------------------------------------------------------------
+
+void TaskHost::Start(const StartTask& start) {
+  context_.lease.AwaitValid();
+  const auto cpus = slots_.Take(start.id().task());
+  if (!cpus) {
+    TaskEvent declined;
+    declined.set_kind(TaskEvent::DECLINED);
+    *declined.mutable_id() = start.id();
+    context_.record(declined);
+    return;
+  }
+  refresh_->AddLine(start.script());
+  refresh_->Run();
+  const auto task = std::make_shared<HostedTask>(
+      context_, start, std::bind_front(&TaskHost::OnOver, this));
+  tasks_[start.id().task()] = task;
+  // Pinning is on request only: other users' nodes may be on the same CPUs.
+  task->Start(context_.setup.cpus() == 0 ? std::vector<unsigned>()
+                                         : UsableCpus(*cpus, AllowedCpus()));
+  ListTasksSoon();
+}
+
+void TaskHost::OnOver(const TaskEvent& end) {
+  const std::uint64_t id = end.id().task();
+  const auto task = tasks_.extract(id).mapped();
+  context_.loop.Post([task] {});  // it is the caller
+  auto pipes = task->ReleasePipes();
+  late_output_.Add(0, std::move(pipes[0]));
+  late_output_.Add(1, std::move(pipes[1]));
+  log_.Add(end);
+  if (end.has_saved_state() && !KeepsCheckpoints(end)) {
+    (void)log_.Sync();
+    context_.run.RemoveCheckpoints(id);
+  }
+  eviction_.OnOver(id);
+  slots_.Free(id);
+  UpdateSlots();  // first, or home would fill a slot that is gone
+  Report(end);
+  ListTasksSoon();
+  ExitIfDone();
+}
+
+void TaskHost::OnSignal(int signal) {
+  if (signal != SIGCHLD) {
+    // Whoever signals this process has signalled the tasks too. They are busy
+    // with that, so neither their state nor their exit status is to be trusted.
+    const std::string reason = "its node is shutting down";
+    for (const auto& [id, task] : tasks_) {
+      task->Interrupt(reason);
+    }
+    eviction_.Clear(reason, 0s);
+    UpdateSlots();
+    ExitIfDone();
+    return;
+  }
+  int status = 0;
+  for (pid_t pid = 0; (pid = ::waitpid(-1, &status, WNOHANG | __WALL)) > 0;) {
+    const auto task = std::ranges::find(
+        tasks_, pid, [](const auto& entry) { return entry.second->child(); });
+    if (task != tasks_.end()) {
+      task->second->OnChildExited(status);
+    }
+  }
+}
+
+void TaskHost::UpdateSlots() {
+  if (eviction_.is_final()) {
+    slots_.SetWanted(0);
+  }
+  if (auto use = slots_.Trim()) {
+    wire::GuestMessage message;
+    *message.mutable_use() = *std::move(use);
+    SendToDaemon(message);
+  }
+  if (std::exchange(slots_known_at_home_, slots_.held()) != slots_.held()) {
+    ToHome message;
+    message.set_slots(slots_.held());
+    home_.Send(message);
+  }
+}
+
+void TaskHost::ExitIfDone() {
+  if (tasks_.empty() && (!home_.is_attached() || eviction_.is_final())) {
+    context_.loop.Post([this] {
+      if (tasks_.empty()) {
+        context_.loop.stop();
+      }
+    });
+  }
+}
+
+}  // namespace
+
+int RunTaskHost(int daemon) {
+  ::fcntl(daemon, F_SETFD, FD_CLOEXEC);
+  LogToStderr("ssid task host", LogLevel::kInfo);
+  RunGuarded(daemon, [daemon](HostLease& lease) {
+    Loop loop;
+    TaskHost host(loop, UniqueFd(daemon), lease);
+    if (const Status ran = host.Run(); !ran) {
+      spdlog::warn("{}", ran.error().message);
+    }
+  });
+}
+
+}  // namespace ssi::tasks

@@ -1,0 +1,53 @@
+// Sends the messages of tasks.proto, and classifies the events of a task.
+#ifndef SSI_TASKS_MESSAGES_H_
+#define SSI_TASKS_MESSAGES_H_
+
+#include <sys/wait.h>
+
+#include <csignal>
+
+#include "proto/channel.h"
+#include "proto/message.h"
+#include "tasks/tasks.pb.h"
+
+namespace ssi::tasks {
+
+// A ToHost or a ToHome.
+inline constexpr proto::FrameType kTaskFrame{96};
+
+inline Status SendTaskMessage(proto::Channel& channel,
+                              const google::protobuf::MessageLite& message) {
+  SSI_ASSIGN(const auto bytes, proto::EncodeMessage(message));
+  channel.Send(kTaskFrame, 0, 0, std::span(bytes));
+  return {};
+}
+
+inline bool IsSameStart(const StartId& one, const StartId& other) {
+  return one.task() == other.task() && one.attempt() == other.attempt() &&
+         one.start() == other.start();
+}
+
+constexpr bool EndsStart(TaskEvent::Kind kind) {
+  return kind >= TaskEvent::DECLINED && kind <= TaskEvent::FAILED;
+}
+
+constexpr bool EndsAttempt(TaskEvent::Kind kind) {
+  return kind >= TaskEvent::EXITED && kind <= TaskEvent::FAILED;
+}
+
+// Also true if a shell reports that its command did.
+constexpr bool DiedOf(int wait_status, int signal) {
+  return WIFSIGNALED(wait_status) ? WTERMSIG(wait_status) == signal
+                                  : WEXITSTATUS(wait_status) == 128 + signal;
+}
+
+// Whether the task may yet go on from its checkpoints. SIGKILL usually comes
+// from the OOM killer, and says nothing about the task.
+inline bool KeepsCheckpoints(const TaskEvent& end) {
+  return end.kind() == TaskEvent::EXITED ? DiedOf(end.wait_status(), SIGKILL)
+                                         : end.kind() != TaskEvent::TIMED_OUT;
+}
+
+}  // namespace ssi::tasks
+
+#endif  // SSI_TASKS_MESSAGES_H_

@@ -1,0 +1,63 @@
+// The state that a batch of direct tasks shares with its task hosts, on a file
+// system that all of them see. It outlasts any one of them.
+//
+//   host-ID/log          TaskEvent records (undo/log/record_file.h)
+//   host-ID/lease-N      see lease.h
+//   saved/TASK/          the checkpoints of a task
+//   programs/            the programs that they need
+//   output-TASK.FD       the output of a task that can be saved
+//   output-TASK.FD.TRY   the output of one attempt, for home to print
+//   line-TASK            a line that is too long for an argument
+#ifndef SSI_TASKS_RUN_DIRECTORY_H_
+#define SSI_TASKS_RUN_DIRECTORY_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "tasks/tasks.pb.h"
+
+namespace ssi::tasks {
+
+class RunDirectory {
+ public:
+  RunDirectory() = default;
+  explicit RunDirectory(std::string path) : path_(std::move(path)) {}
+
+  // Picks a new path: in `checkpoints` if that is set, else in the user's state
+  // directory if that is on a file server, else in the working directory.
+  static Result<RunDirectory> Choose(const std::string& checkpoints,
+                                     const std::string& working_directory);
+
+  [[nodiscard]] const std::string& path() const { return path_; }
+  [[nodiscard]] std::string Host(const std::string& id) const {
+    return path_ + "/host-" + id;
+  }
+  [[nodiscard]] std::string Log(const std::string& id) const {
+    return Host(id) + "/log";
+  }
+  [[nodiscard]] std::string Programs() const { return path_ + "/programs"; }
+  [[nodiscard]] std::string Saved() const { return path_ + "/saved"; }
+  [[nodiscard]] std::string Checkpoints(std::uint64_t task) const;
+  [[nodiscard]] std::string Line(std::uint64_t task) const;
+  // `stream` is 0 for stdout and 1 for stderr.
+  [[nodiscard]] std::string Spool(std::uint64_t task, std::size_t stream) const;
+  [[nodiscard]] std::string Output(const StartId& id, std::size_t stream) const;
+
+  [[nodiscard]] Result<std::vector<std::string>> HostIds() const;
+  [[nodiscard]] Result<std::size_t> CountSaved() const;
+
+  void RemoveCheckpoints(std::uint64_t task) const;
+  void Remove() const;
+
+ private:
+  std::string path_;
+};
+
+// Returns no names for a missing directory. NFS asks the server.
+Result<std::vector<std::string>> NamesIn(const std::string& directory);
+
+}  // namespace ssi::tasks
+
+#endif  // SSI_TASKS_RUN_DIRECTORY_H_
