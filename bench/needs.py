@@ -12,7 +12,7 @@ BUILT = ("bin/ssirun", "bin/ssictl", "bench/births", "bench/calls",
          "bench/floors", "bench/resident", "bench/rewrite", "bench/spin",
          "bench/transfer")
 # Without these a part of it is left out.
-PEERS = {"calls": ("strace", "proot"), "files": ("sshfs",),
+PEERS = {"calls": ("strace", "proot"), "files": ("sshfs",), "tasks": ("parallel",),
          "servers": ("redis-server", "memcached", "nginx", "node")}
 
 
@@ -33,6 +33,8 @@ def missing(table: dict[str, tuple[str, ...]], rows: list[str]) -> list[str]:
 def check(build: pathlib.Path, rows: list[str]) -> None:
     """Ends the run where it could not get through."""
     for name in BUILT:
+        if rows == ["tasks"] and name.startswith("bench/"):
+            continue
         if not (build / name).exists():
             sys.exit(f"bench/run: {build / name} is missing: "
                      f"cmake --build {build} --target installed bench")
