@@ -7,6 +7,7 @@
 
 #include "base/files.h"
 #include "base/shell_quote.h"
+#include "base/standard_streams.h"
 #include "batch/script.h"
 #include "fs/file_stat.h"
 #include "tasks/named_paths.h"
@@ -40,9 +41,9 @@ BatchSetup DescribeBatch(const Options& options, const CallerPaths& caller,
   setup.set_streams_output(options.streams_output);
   const auto out = StatFile(STDOUT_FILENO);
   const auto error = StatFile(STDERR_FILENO);
-  setup.set_merges_output(options.streams_output && out && error &&
-                          out->file_system == error->file_system &&
-                          out->inode == error->inode);
+  setup.set_merges_output(
+      options.streams_output && WasStreamOpen(STDOUT_FILENO) && out && error &&
+      out->file_system == error->file_system && out->inode == error->inode);
   if (!options.checkpoints.directory.empty()) {
     *setup.mutable_saving() = SaveSettingsOf(options.checkpoints);
   }

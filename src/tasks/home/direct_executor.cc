@@ -433,6 +433,7 @@ void DirectExecutor::EndHere(DirectTask& task, TaskEvent::Kind kind, int signal,
 void DirectExecutor::Cancel(int signal) {
   phase_ = phase_ == Phase::kWorking ? Phase::kCancelling : Phase::kAbandoning;
   cancel_signal_ = signal;
+  streams_.OnCancelled();
   std::ranges::for_each(workers_.all(), &Worker::Cancel);
   TaskCommand command;
   command.set_cancel(signal);

@@ -1,11 +1,13 @@
 #include "tasks/home/live_output.h"
 
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <utility>
 
 #include "base/files.h"
+#include "base/standard_streams.h"
 #include "undo/log/file_io.h"
 
 namespace ssi::tasks {
@@ -33,9 +35,32 @@ void LiveOutput::Restart() {
   std::ranges::for_each(filters_, &RepeatFilter::Restart);
 }
 
+// Does nothing once output has been printed. The file is never cut back, since
+// it may hold anything.
+void LiveOutput::CompareWithFile() {
+  const std::uint64_t size = std::exchange(earlier_size_, 0);
+  RepeatFilter& filter = filters_[0];
+  if (size == 0 || filter.printed() > 0) {
+    return;
+  }
+  const std::string earlier =
+      size > kComparedData ? "" : undo::ReadPart("/proc/self/fd/1", {0, size});
+  if (earlier.empty()) {
+    hooks_.say("its output may repeat what the earlier run has printed");
+    return;
+  }
+  use_ = Use::kLog;
+  filter.Add(0, earlier);
+  filter.Restart();
+  filter.ResumeAt(0);
+}
+
 void LiveOutput::OnRunning(const TaskEvent& running) {
   for (int i = 0; i < std::min(running.output_size(), 2); ++i) {
     filters_.at(static_cast<std::size_t>(i)).ResumeAt(running.output(i).end());
+  }
+  if (starts_ > 0 && running.output_size() > 0 && running.output(0).end() > 0) {
+    CompareWithFile();
   }
 }
 
@@ -49,6 +74,9 @@ void LiveOutput::Describe(StartTask& start) const {
 }
 
 void LiveOutput::OnData(const StreamData& data) {
+  if (starts_ == 0) {
+    CompareWithFile();
+  }
   const std::uint32_t stream = data.stream() % 2;
   TaskCommand command;
   command.mutable_printed()->set_stream(stream);
@@ -72,7 +100,8 @@ void LiveOutput::Print(std::uint32_t stream, RepeatFilter::Step step,
     later_.Call(std::move(then));
     return;
   }
-  writer_.Add({static_cast<int>(stream) + STDOUT_FILENO, std::move(step.data),
+  const int out = WasStreamOpen(STDOUT_FILENO) ? STDOUT_FILENO : -1;
+  writer_.Add({stream == 0 ? out : STDERR_FILENO, std::move(step.data),
                step.retracted, stream == 0 ? range_ : nullptr},
               [this, stream, retracted = step.retracted,
                then = std::move(then)](const StreamWriter::Outcome& outcome) {
@@ -90,7 +119,10 @@ void LiveOutput::OnNotWritten(std::uint32_t stream, const Error& error) {
   TaskCommand command;
   command.set_close_stream(stream);
   hooks_.command(command);
-  if (error.sys_errno != EPIPE) {
+  if (error.sys_errno == EPIPE ||
+      (error.sys_errno == ECANCELED && WIFSIGNALED(result_.wait_status))) {
+    has_lost_reader_ = true;
+  } else {
     failure_ = error.message;
   }
 }
@@ -101,7 +133,7 @@ void LiveOutput::OnNotRetracted(std::uint32_t stream) {
         "its standard output is a mix of two runs; if you redirect it to a "
         "file of its own, ssirun can take back the first";
   } else if (stream == 0) {
-    hooks_.say("part of its output above is from the run that was lost");
+    hooks_.say("part of its output above is from an earlier run");
   }
 }
 
@@ -109,6 +141,10 @@ void LiveOutput::Finish(batch::TaskResult result,
                         std::function<void(batch::TaskResult)> done) {
   result_ = std::move(result);
   done_ = std::move(done);
+  if (starts_ == 0 &&
+      (result_.output[0].end > 0 || !result_.output[0].tail.empty())) {
+    CompareWithFile();
+  }
   PrintRest(0);
 }
 
@@ -131,7 +167,8 @@ void LiveOutput::PrintRest(std::uint32_t stream) {
   if (stored.end + stored.tail.size() > 0) {
     step = filter.Add(stored.end, stored.tail);
   }
-  if (result_.outcome == batch::TaskResult::Outcome::kExited) {
+  if (result_.outcome == batch::TaskResult::Outcome::kExited &&
+      WIFEXITED(result_.wait_status)) {
     step.retracted += filter.End();
   }
   Print(stream, std::move(step),

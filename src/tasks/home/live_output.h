@@ -32,6 +32,10 @@ class LiveOutput {
 
   LiveOutput(Loop& loop, StreamWriter& writer, Use use, Hooks hooks);
 
+  // Stdout is a file of this size. If the task turns out to have run before,
+  // the output that the file begins with is not printed again.
+  void AppendsTo(std::uint64_t size) { earlier_size_ = size; }
+
   void Restart();
   void OnRunning(const TaskEvent& running);
   void OnData(const StreamData& data);
@@ -42,7 +46,11 @@ class LiveOutput {
   void Finish(batch::TaskResult result,
               std::function<void(batch::TaskResult)> done);
 
+  [[nodiscard]] bool is_finishing() const { return done_ != nullptr; }
+  [[nodiscard]] bool has_lost_reader() const { return has_lost_reader_; }
+
  private:
+  void CompareWithFile();
   void Print(std::uint32_t stream, RepeatFilter::Step step,
              std::function<void()> then);
   void OnNotRetracted(std::uint32_t stream);
@@ -57,6 +65,8 @@ class LiveOutput {
   std::shared_ptr<StreamWriter::Range> range_;  // of stdout, under kData
   Later later_;
   unsigned starts_ = 0;
+  std::uint64_t earlier_size_ = 0;  // until it has been compared
+  bool has_lost_reader_ = false;
   std::string failure_;
   batch::TaskResult result_;
   std::function<void(batch::TaskResult)> done_;

@@ -4,11 +4,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace ssi::tasks {
 
 namespace {
+
+constexpr Nanos kStalledReader = std::chrono::seconds(2);
 
 // Returns -1 unless `fd` is a regular file.
 off_t SizeOfOutput(int fd) {
@@ -66,7 +69,28 @@ void StreamWriter::Add(Write write, std::function<void(const Outcome&)> done) {
   }
 }
 
+void StreamWriter::LimitWaiting() {
+  mode_ = std::max(mode_, Mode::kLimited);
+  if (!empty()) {
+    limit_.Start(mode_ == Mode::kLimited ? kStalledReader : Nanos(0),
+                 [this] { Abandon(); });
+  }
+}
+
+void StreamWriter::Abandon() {
+  mode_ = Mode::kAbandoned;
+  queued_.clear();
+  Report(std::vector(waiting_.size(),
+                     Outcome{FailErrno(ECANCELED, "cannot write the output")}));
+}
+
 void StreamWriter::Proceed() {
+  if (mode_ != Mode::kPatient) {
+    LimitWaiting();
+  }
+  if (mode_ == Mode::kAbandoned) {
+    return;
+  }
   threads_.Run<std::vector<Outcome>>(
       [writes =
            std::make_shared<std::vector<Write>>(std::exchange(queued_, {}))] {
@@ -77,12 +101,19 @@ void StreamWriter::Proceed() {
         return outcomes;
       },
       [this](const std::vector<Outcome>& outcomes) {
-        for (const Outcome& outcome : outcomes) {
-          waiting_.front()(outcome);  // may call Add()
-          waiting_.pop_front();
+        if (mode_ != Mode::kAbandoned) {
+          Report(outcomes);
         }
-        empty() ? on_empty_() : Proceed();
       });
+}
+
+void StreamWriter::Report(const std::vector<Outcome>& outcomes) {
+  limit_.Stop();
+  for (const Outcome& outcome : outcomes) {
+    waiting_.front()(outcome);  // may call Add()
+    waiting_.pop_front();
+  }
+  empty() ? on_empty_() : Proceed();
 }
 
 }  // namespace ssi::tasks

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "base/loop.h"
 #include "base/worker_threads.h"
 
 namespace ssi::tasks {
@@ -37,16 +38,24 @@ class StreamWriter {
   };
 
   StreamWriter(Loop& loop, std::function<void()> on_empty)
-      : threads_(loop), on_empty_(std::move(on_empty)) {}
+      : threads_(loop), on_empty_(std::move(on_empty)), limit_(loop) {}
 
   void Add(Write write, std::function<void(const Outcome&)> done);
+  // From now on, all writes fail with ECANCELED once the reader stalls.
+  void LimitWaiting();
   [[nodiscard]] bool empty() const { return waiting_.empty(); }
 
  private:
+  enum class Mode : std::uint8_t { kPatient, kLimited, kAbandoned };
+
   void Proceed();
+  void Report(const std::vector<Outcome>& outcomes);
+  void Abandon();
 
   WorkerThreads threads_;
   std::function<void()> on_empty_;
+  Mode mode_ = Mode::kPatient;
+  Timer limit_;
   std::vector<Write> queued_;
   // For the writes under way, and then for those in queued_.
   std::deque<std::function<void(const Outcome&)>> waiting_;

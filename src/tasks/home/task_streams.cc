@@ -1,7 +1,10 @@
 #include "tasks/home/task_streams.h"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include <csignal>
 
 namespace ssi::tasks {
 
@@ -21,13 +24,18 @@ LiveOutput* TaskStreams::OutputOf(std::uint64_t task) {
   auto& output = outputs_[task];
   if (!output) {
     struct stat info {};
-    const bool is_log =
-        setup_.command().empty() || setup_.merges_output() ||
-        (::fstat(STDOUT_FILENO, &info) == 0 && S_ISCHR(info.st_mode));
+    (void)::fstat(STDOUT_FILENO, &info);
+    const bool is_log = setup_.command().empty() || setup_.merges_output() ||
+                        S_ISCHR(info.st_mode);
     output = std::make_shared<LiveOutput>(
         loop_, writer_, is_log ? LiveOutput::Use::kLog : LiveOutput::Use::kData,
         LiveOutput::Hooks{std::bind_front(hooks_.command, task),
                           std::bind_front(hooks_.say, task)});
+    if (!setup_.command().empty() && S_ISREG(info.st_mode) &&
+        ((::fcntl(STDOUT_FILENO, F_GETFL) & O_APPEND) != 0 ||
+         ::lseek(STDOUT_FILENO, 0, SEEK_CUR) == info.st_size)) {
+      output->AppendsTo(static_cast<std::uint64_t>(info.st_size));
+    }
   }
   return output.get();
 }
@@ -61,6 +69,15 @@ void TaskStreams::OnInputWanted(const StreamData& wanted) {
   }
 }
 
+// A task that still runs may handle the signal and go on printing.
+void TaskStreams::OnCancelled() {
+  for (const auto& [task, output] : outputs_) {
+    if (output->is_finishing()) {
+      writer_.LimitWaiting();
+    }
+  }
+}
+
 void TaskStreams::Finish(const TaskEvent& end, batch::TaskResult result,
                          std::function<void(batch::TaskResult)> done) {
   if (input_) {
@@ -71,9 +88,17 @@ void TaskStreams::Finish(const TaskEvent& end, batch::TaskResult result,
     done(std::move(result));
     return;
   }
+  if (end.kind() == TaskEvent::CANCELLED) {
+    writer_.LimitWaiting();
+  }
   output->Finish(std::move(result),
-                 [this, task = end.id().task(),
+                 [this, output, task = end.id().task(),
                   done = std::move(done)](batch::TaskResult rest) {
+                   // A line whose output nobody has read is not done.
+                   if (output->has_lost_reader() && setup_.command().empty() &&
+                       rest.wait_status == 0) {
+                     rest.wait_status = SIGPIPE;
+                   }
                    loop_.Post([caller = outputs_.extract(task).mapped()] {});
                    done(std::move(rest));
                  });

@@ -31,6 +31,8 @@ class TaskStreams {
   LiveOutput* OutputOf(std::uint64_t task);
   void OnLateOutput(const StreamData& output);
   void OnInputWanted(const StreamData& wanted);
+  // The batch is cancelled, and must not wait for a reader that has stalled.
+  void OnCancelled();
   // Calls `done` with what is left for the batch to print.
   void Finish(const TaskEvent& end, batch::TaskResult result,
               std::function<void(batch::TaskResult)> done);

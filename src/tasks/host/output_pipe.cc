@@ -16,6 +16,9 @@ constexpr std::size_t kOutputChunk = std::size_t{64} << 10;
 constexpr std::size_t kOutputWindow = 4 * kOutputChunk;
 // Less than this travels with the result, and needs no file.
 constexpr std::size_t kMaxInlineOutput = std::size_t{16} << 10;
+// Up to this size a single command's output is kept for `--resume CMD >FILE`,
+// which empties the file.
+constexpr std::size_t kMaxKeptOutput = std::size_t{16} << 20;
 
 }  // namespace
 
@@ -55,7 +58,8 @@ void OutputPipe::OnPrinted(std::uint64_t offset) {
     return;
   }
   window_->printed = std::clamp(offset, window_->printed, window_->sent);
-  if (!context_.can_save) {
+  if (!context_.can_save &&
+      (context_.setup.command().empty() || spool_.size() > kMaxKeptOutput)) {
     spool_.Discard(window_->printed);
   }
   Pump();
