@@ -208,7 +208,7 @@ void HostedTask::OnHomeGone() {
 void HostedTask::OnCommand(const TaskCommand& command) {
   switch (command.what_case()) {
     case TaskCommand::kSignal:
-      Signal(command.signal());
+      PassOn(command.signal());
       break;
     case TaskCommand::kCancel:
       Cancel(command.cancel());
@@ -322,6 +322,23 @@ std::vector<pid_t> HostedTask::Processes() const {
                      : batch::ProcessesOfLine(child_, Marker());
 }
 
+// A signal such as SIGUSR1 is meant for a handler in the command, and would
+// kill its children.
+void HostedTask::PassOn(int signal) {
+  constexpr std::array kForAll = {SIGHUP,  SIGINT,  SIGQUIT, SIGKILL,
+                                  SIGTERM, SIGCONT, SIGSTOP, SIGTSTP};
+  if (context_.setup.command().empty() ||
+      std::ranges::count(kForAll, signal) > 0) {
+    // The kernel discards SIGTSTP for an orphaned process group.
+    Signal(signal == SIGTSTP ? SIGSTOP : signal);
+  } else if (state_ == State::kRunning) {
+    const auto processes = relay_ ? relay_->Processes() : std::vector{child_};
+    if (!processes.empty()) {
+      ::kill(processes.front(), signal);
+    }
+  }
+}
+
 void HostedTask::Signal(int signal) {
   const bool ends =
       verdict_ != TaskEvent::EXITED && signal != SIGSTOP && signal != SIGCONT;
@@ -331,7 +348,14 @@ void HostedTask::Signal(int signal) {
     relay_->Kill();
     return;
   }
-  for (const pid_t pid : Processes()) {
+  std::vector<pid_t> targets = Processes();
+  // A signal to the group also reaches a child that is just being forked.
+  if (!relay_ && std::erase_if(targets, [this](pid_t pid) {
+                   return ::getpgid(pid) == child_;
+                 }) > 0) {
+    targets.insert(targets.begin(), -child_);
+  }
+  for (const pid_t pid : targets) {
     ::kill(pid, signal);
     if (ends) {
       ::kill(pid, SIGCONT);
@@ -412,6 +436,12 @@ void HostedTask::AwaitOtherProcesses(Nanos waited) {
                 std::ranges::any_of(outputs_, &OutputPipe::HasWriters)
           : !Processes().empty();
   if (!waits) {
+    if (!relay_ && !context_.setup.command().empty() &&
+        std::ranges::any_of(outputs_, &OutputPipe::HasWriters)) {
+      context_.Notify(TaskNotice::WARNING, start_.id().task(),
+                      "it has left background processes, whose further output "
+                      "is lost; wait for them, or redirect it");
+    }
     Finish();
     return;
   }

@@ -67,6 +67,7 @@ class HostedTask {
   void Cancel(int signal);
   // The first verdict replaces EXITED.
   void SetVerdict(TaskEvent::Kind kind, const std::string& text);
+  void PassOn(int signal);
   void Signal(int signal);
   void KillAfter(Nanos delay);
   [[nodiscard]] std::vector<pid_t> Processes() const;

@@ -25,6 +25,7 @@ namespace {
       ::_exit(kOwnFailure);
     }
   }
+  ::close_range(STDERR_FILENO + 1, ~0U, 0);  // what ssid has inherited
   if (!spec.cpus.empty()) {
     SetCpus(0, spec.cpus);
   }
