@@ -26,6 +26,10 @@ wire::Response FailureResponse(const std::string& text, int code) {
   return response;
 }
 
+bool AsksToTerminate(int signal) {
+  return signal == SIGTERM || signal == SIGINT || signal == SIGHUP;
+}
+
 std::int32_t PidIn(const wire::Request& request) {
   return std::max({request.why().pid(), request.where().pid(),
                    request.move().pid(), request.steer().pid(),
@@ -146,12 +150,14 @@ Result<std::optional<wire::Response>> TaskRequests::Handle(
     const wire::Request& request) {
   wire::Response response;
   if (request.has_processes()) {
-    auto& list = *response.mutable_processes();
-    for (const auto& [id, task] : tasks_.all()) {
-      *list.add_processes() = Describe(task);
-    }
+    *response.mutable_processes() = List(request.processes().most_bytes());
   }
   if (PidIn(request) == 0) {
+    return response;
+  }
+  if (request.signal().pid() == ::getpid() &&
+      AsksToTerminate(request.signal().signal())) {
+    ::kill(::getpid(), request.signal().signal());  // cancels the batch
     return response;
   }
   SSI_ASSIGN(DirectTask * task, TaskOf(PidIn(request)));
@@ -187,8 +193,7 @@ Status TaskRequests::Signal(DirectTask& task, int signal) {
   if (signal == 0 || Command(workers_, task, command)) {
     return {};
   }
-  const bool is_fatal = signal == SIGKILL || signal == SIGTERM ||
-                        signal == SIGINT || signal == SIGHUP;
+  const bool is_fatal = signal == SIGKILL || AsksToTerminate(signal);
   if (task.state != DirectTask::State::kWaiting || !is_fatal) {
     return Fail(ErrorCode::kRetry,
                 "the signal cannot be delivered: the task is {}",
@@ -202,6 +207,11 @@ Status TaskRequests::Signal(DirectTask& task, int signal) {
 
 std::string TaskRequests::ObstacleFor(const DirectTask& task,
                                       const std::string& node) const {
+  for (const auto& worker : workers_.all()) {
+    if (worker->node() == node && !worker->cannot_save().empty()) {
+      return worker->cannot_save();
+    }
+  }
   const auto unfit = task.unfit.find(node);
   return unfit != task.unfit.end() ? unfit->second : workers_.Obstacle(node);
 }
@@ -379,6 +389,42 @@ wire::ProcessStatus TaskRequests::Describe(const DirectTask& task) const {
   return process;
 }
 
+// If space is short, texts are cut first. Then the last row counts the rest.
+wire::ProcessesResponse TaskRequests::List(std::uint64_t most_bytes) const {
+  constexpr std::size_t kShortCommand = 40;
+  constexpr std::size_t kRowHeader = 3;
+  wire::ProcessesResponse list;
+  std::uint64_t bytes_left = most_bytes == 0 ? UINT64_MAX : most_bytes;
+  std::size_t rows_left = tasks_.all().size();
+  for (const auto& [id, task] : tasks_.all()) {
+    wire::ProcessStatus& row = *list.add_processes() = Describe(task);
+    if (row.ByteSizeLong() + kRowHeader > bytes_left / rows_left) {
+      row.clear_last();
+      row.set_command(OneLine(task.task.line.substr(0, kShortCommand)));
+    }
+    const std::uint64_t size = row.ByteSizeLong() + kRowHeader;
+    bytes_left -= std::min(bytes_left, size);
+    if (--rows_left > 0 && bytes_left < size) {
+      row.set_command(fmt::format("(and {} more tasks)", rows_left));
+      break;
+    }
+  }
+  return list;
+}
+
+std::string TaskRequests::WhyImmovable(const DirectTask& task) const {
+  if (!context_.setup.has_saving()) {
+    return kNoCheckpoints;
+  }
+  const Worker* worker = workers_.Find(task.host);
+  if (task.state != DirectTask::State::kRunning || worker == nullptr) {
+    return "";
+  }
+  return worker->state() == Worker::State::kReady
+             ? worker->cannot_save()
+             : task.node + " is unreachable";
+}
+
 wire::WhyResponse TaskRequests::Explain(const DirectTask& task) const {
   wire::WhyResponse why;
   *why.mutable_process() = Describe(task);
@@ -388,7 +434,7 @@ wire::WhyResponse TaskRequests::Explain(const DirectTask& task) const {
     now.set_time(InSeconds(SystemClock().Real()));
     now.set_text("waits for " + hooks_.waits_for(task));
   }
-  why.set_cantmove(context_.setup.has_saving() ? "" : kNoCheckpoints);
+  why.set_cantmove(WhyImmovable(task));
   for (const std::string& node : workers_.Names()) {
     if (node != why.process().where()) {
       wire::Place& place = *why.add_places();

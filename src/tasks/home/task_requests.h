@@ -74,6 +74,8 @@ class TaskRequests {
   bool AnswerAll(Waiting& waiting, const DirectTask& task,
                  wire::Response response);
   [[nodiscard]] wire::ProcessStatus Describe(const DirectTask& task) const;
+  [[nodiscard]] wire::ProcessesResponse List(std::uint64_t most_bytes) const;
+  [[nodiscard]] std::string WhyImmovable(const DirectTask& task) const;
   [[nodiscard]] wire::WhyResponse Explain(const DirectTask& task) const;
   [[nodiscard]] std::string ObstacleFor(const DirectTask& task,
                                         const std::string& node) const;

@@ -149,6 +149,7 @@ Status Worker::OnWelcome(const Welcome& welcome) {
   if (const auto check = std::exchange(check_, nullptr);
       check && !welcome.file_answer().empty()) {
     SSI_ASSIGN(unshared_, check->Judge(welcome.file_answer()));
+    cannot_save_ = welcome.cannot_save();
   }
   if (!welcome.error().empty()) {
     return Fail(ErrorCode::kDenied, "{}", welcome.error());

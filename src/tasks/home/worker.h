@@ -90,6 +90,8 @@ class Worker : public std::enable_shared_from_this<Worker> {
   [[nodiscard]] const std::vector<std::string>& unshared() const {
     return unshared_;
   }
+  // Why its node cannot save tasks despite --checkpoint, or "".
+  [[nodiscard]] const std::string& cannot_save() const { return cannot_save_; }
   // Why it has ended early: kDenied if the node is of no use to this batch.
   [[nodiscard]] const std::optional<Error>& failure() const { return failure_; }
 
@@ -130,6 +132,7 @@ class Worker : public std::enable_shared_from_this<Worker> {
   std::unique_ptr<proto::Channel> channel_;
   std::shared_ptr<SharingCheck> check_;
   std::vector<std::string> unshared_;
+  std::string cannot_save_;
 
   std::optional<std::uint32_t> wanted_;  // as last sent
   std::size_t slots_ = 0;
