@@ -2,6 +2,7 @@
 
 #include <cstdlib>
 
+#include "base/files.h"
 #include "tasks/home/direct_executor.h"
 #include "tasks/home/prefix.h"
 #include "tasks/home/suggestion.h"
@@ -62,9 +63,17 @@ std::optional<std::string> ResolveDirectOptions(BatchFlags& flags,
 }
 
 bool IsRecursiveMake(const BatchFlags& flags) {
-  return flags.options.direct && !flags.has_file() &&
-         std::getenv("MAKELEVEL") != nullptr &&
-         tasks::RunsMake(flags.options.command);
+  const char* level = std::getenv("MAKELEVEL");
+  if (!flags.options.direct || flags.has_file() || level == nullptr) {
+    return false;
+  }
+  // A make that a recipe has started through a script inherits SHELL=ssirun. It
+  // would wait for a second slot while it holds the first.
+  const char* options = std::getenv("MAKEFLAGS");
+  const bool is_within_recipe =
+      std::getenv("SSI_TASK") != nullptr && ParseNumber<int>(level) > 1 &&
+      options != nullptr && !std::string_view(options).contains("--jobserver-");
+  return is_within_recipe || tasks::RunsMake(flags.options.command);
 }
 
 }  // namespace ssi

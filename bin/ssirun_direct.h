@@ -19,7 +19,8 @@ void AddDirectOptions(CLI::App& app, BatchFlags& flags);
 std::optional<std::string> ResolveDirectOptions(BatchFlags& flags,
                                                 const JobOptions& job);
 
-// Whether this is a recipe that calls make again, which then runs at home.
+// Whether this is a recipe that runs where its make does: one that calls make
+// again, or one of a sub-make within a task.
 bool IsRecursiveMake(const BatchFlags& flags);
 
 }  // namespace ssi
