@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
+#include <filesystem>
 
 #include "batch/shell_words.h"
 #include "checkpoint/files/client_caches.h"
@@ -46,7 +46,8 @@ std::string LineWarnings::CheckAppends(const batch::Task& task) {
   for (std::size_t i = 1;
        i < words.size() && appended_.size() < kMaxRememberedPaths; ++i) {
     const batch::ShellWord& before = words[i - 1];
-    const std::string& name = words[i].text;
+    const std::string name =
+        words[i].text.substr(words[i].text.starts_with("./") ? 2 : 0);
     has_left_directory = has_left_directory || before.text == "cd";
     const bool appends = before.is_operator ? before.text.ends_with(">>")
                                             : i > 1 && before.text == "-a" &&
@@ -92,7 +93,11 @@ bool LineWarnings::IsLocalScratch(std::string directory) const {
 }
 
 std::string LineWarnings::CheckPaths(const batch::Task& task) {
-  for (const std::string& path : PathWords(task.line, caller_.home)) {
+  for (std::string path : PathWords(task.line, caller_.home)) {
+    if (has_private_tmp_ && path.starts_with("../")) {
+      path = (std::filesystem::path(caller_.working_directory) / path)
+                 .lexically_normal();
+    }
     if (!path.starts_with('/') ||
         IsInOrBelow(path, caller_.working_directory) ||
         IsInOrBelow(path, caller_.home) ||
