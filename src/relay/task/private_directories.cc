@@ -64,6 +64,9 @@ checkpoint::TaskState PlanAround(const RealDirectories& wanted) {
       plan.add_real_directories(path);
     }
   }
+  if (IsPrivatePath(plan, kNodeRuntime)) {
+    plan.add_real_directories(kNodeRuntime);
+  }
   return plan;
 }
 
@@ -124,7 +127,7 @@ checkpoint::TaskState PlanDirectories(const TaskRelay::Spec& spec,
   RealDirectories wanted{
       {working_directory, DirectoryOf(spec.checkpoints.directory),
        spec.programs, DirectoryOf(criu)},
-      {VariableOf(spec, "HOME")}};
+      {VariableOf(spec, "HOME"), VariableOf(spec, "PWD")}};
   wanted.required.insert(spec.real_directories.begin(),
                          spec.real_directories.end());
   if (spec.command.front().starts_with('/')) {
@@ -151,7 +154,12 @@ Status OpenHiddenDirectories(const std::string& storage) {
 Status MountDirectories(const checkpoint::TaskState& plan) {
   std::map<std::string, UniqueFd> real;
   for (const std::string& path : plan.real_directories()) {
-    SSI_ASSIGN(real[path], Open(path, O_PATH | O_DIRECTORY));
+    if (path != kNodeRuntime) {
+      SSI_ASSIGN(real[path], Open(path, O_PATH | O_DIRECTORY));
+    } else if (auto runtime = Open(DirectoryOf(ControlSocketPath()),
+                                   O_PATH | O_DIRECTORY)) {
+      real[path] = *std::move(runtime);
+    }
   }
   for (const std::string& path : plan.private_directories()) {
     SSI_TRY(MountPrivate(path));

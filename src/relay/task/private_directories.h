@@ -18,6 +18,9 @@ inline constexpr int kNodeMemoryFd = 5;  // the node's /dev/shm
 // and does not lead into the real directories that are mounted among them.
 inline constexpr const char* kPrivateStorage = "/proc/1/fd/4";
 inline constexpr const char* kNodeMemory = "/proc/1/fd/5";
+// Shows the directory of the current node's control socket, whose own path may
+// differ from node to node.
+inline constexpr const char* kNodeRuntime = "/var/tmp/.ssi-node";
 
 // Creates the directory for a task's private files, on this node's storage.
 Result<checkpoint::ScratchDirectory> MakePrivateStorage();

@@ -39,6 +39,14 @@ Result<pid_t> SpawnTaskCommand(const TaskPlan& plan) {
     });
     environment.push_back("TMPDIR=" + own[0]);
   }
+  for (std::string& variable : environment) {
+    if (variable.starts_with("SSI_CONTROL=/") &&
+        std::ranges::count(plan.directories.real_directories(), kNodeRuntime) >
+            0) {
+      variable = fmt::format("SSI_CONTROL={}{}", kNodeRuntime,
+                             variable.substr(variable.rfind('/')));
+    }
+  }
   std::vector<char*> variables = ArgumentsOf(environment);
   char** const ours = std::exchange(environ, variables.data());  // for its PATH
   const SpawnOptions options{

@@ -205,7 +205,14 @@ class ForkedTask final : public TaskRelay {
           {End::Kind::kExited,
            head.kind == Kind::kExited ? W_EXITCODE(head.value, 0) : head.value,
            ""});
-      grace_.Start(kBackgroundGrace, [this] { KillProcesses(); });
+      grace_.Start(kBackgroundGrace, [this] {
+        if (!Processes().empty()) {
+          Call(hooks_.on_notice,
+               std::string("its background processes were killed: under "
+                           "--checkpoint a task must wait for them"));
+        }
+        KillProcesses();
+      });
     } else if (head.kind == Kind::kResumed) {
       Call(hooks_.on_thawed);
     } else if (state_ == State::kRunning) {
