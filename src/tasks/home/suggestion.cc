@@ -1,11 +1,15 @@
 #include "tasks/home/suggestion.h"
 
+#include <unistd.h>
+
 #include <algorithm>
-#include <map>
 #include <memory>
 
 #include "balancer/switches.h"
 #include "base/paths.h"
+#include "job/processes.h"
+#include "process/procfs/stat_fields.h"
+#include "process/procfs/threads.h"
 #include "proto/control_link.h"
 #include "tasks/home/worker.h"
 
@@ -15,6 +19,27 @@ namespace {
 
 // Half a second apart. The balancer needs less to move what it can.
 constexpr int kLooksBeforeSuggestion = 10;
+
+constexpr double kMinCpusOfLines = 0.5;
+
+// What this batch has used at home. The node's load would miss short lines, and
+// count other users' programs.
+struct BatchCpuTime {
+  static BatchCpuTime Read() {
+    BatchCpuTime time{SystemClock().Monotonic()};
+    for (const pid_t pid : WithDescendants({::getpid()})) {
+      if (const auto stat = StatFields::Read(HostPid{pid})) {
+        // Fields 16 and 17 are for the children that it has reaped.
+        time.used += stat->user_time() + stat->system_time() + stat->Time(16) +
+                     stat->Time(17);
+      }
+    }
+    return time;
+  }
+
+  Nanos at{};
+  Nanos used{};
+};
 
 class Suggestion {
  public:
@@ -50,13 +75,13 @@ class Suggestion {
         (probe_ && probe_->state() != Worker::State::kEnded)) {
       return;
     }
-    std::vector<std::string> idle = IdleBesideBusyHome(nodes);
+    std::vector<std::string> idle = IdleOtherNodes(nodes);
     std::erase_if(idle, [this](const std::string& node) {
       return std::ranges::count(probed_, node) > 0 ||
              (!near_.empty() && std::ranges::count(near_, node) == 0);
     });
     looks_ = idle.empty() ? std::max(looks_ - 1, 0) : looks_ + 1;
-    if (!idle.empty() && looks_ >= kLooksBeforeSuggestion) {
+    if (!idle.empty() && looks_ >= kLooksBeforeSuggestion && AreLinesBusy()) {
       --probes_left_;
       probed_.push_back(idle.front());
       context_.request.set_home(nodes.nodes(0).info().name());
@@ -67,10 +92,19 @@ class Suggestion {
   }
 
  private:
+  // Judges the time since the last call.
+  bool AreLinesBusy() {
+    looks_ = 0;
+    const BatchCpuTime before = std::exchange(cpu_time_, BatchCpuTime::Read());
+    return InSeconds(cpu_time_.used - before.used) >=
+           kMinCpusOfLines * InSeconds(cpu_time_.at - before.at);
+  }
+
   std::vector<std::string> near_;
   batch::Executor::Client& client_;
   proto::ControlLink link_;
   Worker::Context context_;
+  BatchCpuTime cpu_time_{SystemClock().Monotonic()};
   int looks_ = 0;
   int probes_left_ = 3;
   std::vector<std::string> probed_;
@@ -79,17 +113,14 @@ class Suggestion {
 
 }  // namespace
 
-std::vector<std::string> IdleBesideBusyHome(const wire::NodesResponse& nodes) {
+std::vector<std::string> IdleOtherNodes(const wire::NodesResponse& nodes) {
   std::vector<std::string> idle;
   for (int i = 1; i < nodes.nodes_size(); ++i) {
-    // Lines too short to be sampled count as the owner's, so the jobs bound it.
-    const wire::NodeLoad& home = nodes.nodes(0).load();
-    const double busy_at_home = std::min<double>(home.runnable(), home.jobs());
     const wire::NodeStatus& node = nodes.nodes(i);
-    if (busy_at_home >= 0.75 && node.state() == "up" &&
+    if (node.state() == "up" &&
         balancer::WhyClosed(node.load().switches()).empty() &&
-        node.load().guests() == 0 &&
-        node.load().runnable() < 0.5 * node.info().cpus_size()) {
+        std::max<double>(node.load().runnable(), node.load().guests()) <
+            0.5 * node.info().cpus_size()) {
       idle.push_back(node.info().name());
     }
   }

@@ -11,9 +11,8 @@
 
 namespace ssi::tasks {
 
-// Returns the idle nodes if the lines are busy at home, the first of `nodes`.
-// Pure.
-std::vector<std::string> IdleBesideBusyHome(const wire::NodesResponse& nodes);
+// The first of `nodes` is home. Pure.
+std::vector<std::string> IdleOtherNodes(const wire::NodesResponse& nodes);
 
 // `near` is as in Options.
 batch::NodeObserver MakeSuggestion(const std::vector<std::string>& near,
