@@ -1,0 +1,138 @@
+# shellcheck shell=bash
+# Direct tasks outlive their ssirun, and each runs once.
+
+# Leaves line a done, b and c running, and d waiting.
+kill_batch() {
+  up
+  printf 'hold %s; echo %s\n' a a b b c c d d >tasks
+  touch a.go
+  start --joblog log -S2 tasks
+  await_starts 3
+  eventually grep 'hold a' log
+  kill_ssirun
+}
+
+check_rest() {
+  touch go
+  exits 0 ssirun "$@"
+  same "$(sorted out), $(starts)" "b c d, 4"
+  left_nothing
+}
+
+sample_resume_while_running() {
+  kill_batch
+  exits 125 direct -q tasks
+  has err --resume
+  start --resume --joblog log -q tasks
+  await_starts 4
+  touch go
+  ends 0
+  same "$(sorted out), $(starts)" "b c d, 4"
+  same "$(cut -f1 log | sorted)" "1 2 3 4 Seq"
+  exits 0 direct --resume -q tasks
+  same "$(starts)" 4
+  left_nothing
+}
+
+long_resume_in_a_new_cluster() {
+  kill_batch
+  touch go
+  await_no_holder
+  ssictl local down >/dev/null
+  up
+  check_rest --direct --resume -q tasks
+}
+
+sample_failed_list() {
+  kill_batch
+  check_rest --direct -q tasks.failed
+}
+
+long_failed_list_without_direct() {
+  kill_batch
+  check_rest -q tasks.failed
+}
+
+long_torn_journal() {
+  kill_batch
+  printf '0123456789abcdef done 2' >>.tasks.journal
+  check_rest --direct --resume -q tasks
+}
+
+long_edited_file() {
+  kill_batch
+  printf 'hold %s; echo %s\n' e e c c a a >tasks
+  touch c.go e.go
+  exits 0 direct --resume -q tasks
+  same "$(sorted out), $(starts), $(holders)" "c e, 4, "
+}
+
+long_killed_again_and_again() {
+  up
+  seq -f 'sleep 0.01; echo %g >>all.runs' 400 >tasks
+  has_reached() { (($(starts) >= $1)); }
+  for count in 20 60 100 140 180; do
+    start --resume --joblog log -q tasks
+    eventually has_reached $count
+    kill_ssirun
+  done
+  exits 0 direct --resume --joblog log -q tasks
+  sort -n all.runs | diff - <(seq 400)
+  tail -n +2 log | cut -f1 | sort -n | diff - <(seq 400)
+}
+
+# The second ssirun finds the file emptied, and the later ones append to it.
+check_resumed_command() {
+  up
+  local command=("$@" sh -c 'seq 200000; hold a; echo A; hold b; echo B; hold c; echo C; exit 3')
+  start "${command[@]}"
+  eventually grep 200000 out
+  kill_ssirun
+  touch a.go
+  start --resume "${command[@]}"
+  eventually grep A out
+  kill_ssirun
+  touch b.go
+  spawn ssirun --direct --resume "${command[@]}" >>out 2>err
+  eventually grep B out
+  kill_ssirun
+  await_starts 3
+  touch go
+  await_no_holder
+  spawn ssirun --direct --resume "${command[@]}" >>out 2>err
+  ends 3
+  cmp out <(seq 200000 && printf '%s\n' A B C)
+  same "$(starts)" 3
+  left_nothing
+}
+
+sample_single_command() { check_resumed_command; }
+long_single_command_with_checkpoints() { check_resumed_command --checkpoint saved; }
+
+long_output_after_a_crash() {
+  GRACE=5 up
+  ssictl_on n3 block
+  spawn bash -o pipefail -c 'seq 9 | ssirun --direct sh -c "cat; hold a; echo 10" | cat' >piped 2>&1
+  local piped=$JOB
+  start sh -c 'echo first; uname -n; hold b; echo last'
+  await_starts 2
+  eventually grep n2 out
+  eventually grep -x 9 piped
+  crash n2
+  ssictl_on n3 noblock
+  touch go
+  ends 0
+  same "$(joined out)" "first n3 last"
+  ends 0 "$piped"
+  grep -v ^ssirun: piped | diff - <(seq 10)
+}
+
+long_different_output_in_a_pipe() {
+  GRACE=5 up
+  spawn bash -o pipefail -c 'ssirun --direct sh -c "uname -n; hold a" | cat' >out 2>err
+  eventually test -s out
+  crash "$(<out)"
+  touch go
+  ends 125
+  has err 'mix of two runs'
+}

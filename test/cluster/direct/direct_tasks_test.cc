@@ -1,0 +1,102 @@
+// Direct tasks on a local cluster. The cases are shell functions in cases/; see
+// the script `run`.
+#include <string>
+
+#include <catch2/catch.hpp>
+
+#include "support/child.h"
+#include "support/criu.h"
+
+namespace ssi::test {
+namespace {
+
+void CheckGroup(const std::string& group, const std::string& pattern) {
+  Spawn spawn;
+  spawn.command = {"sh",
+                   "-c",
+                   R"(PATH=$0:$PATH exec "$@")",
+                   SSI_BIN_DIR,
+                   std::string(SSI_SOURCE_DIR) + "/test/cluster/direct/run",
+                   group,
+                   pattern};
+  const std::string end = Describe(Child(spawn).Wait(std::chrono::minutes(9)));
+  if (end == "exit 77") {
+    SkipTest("needs user namespaces");
+  }
+  CHECK(end == "exit 0");
+}
+
+TEST_CASE("a direct batch gives the results of a plain one", "[sample]") {
+  CheckGroup("batches", "^sample");
+}
+
+TEST_CASE("a direct batch copes with unusual output and processes") {
+  (void)CriuOrSkip();
+  CheckGroup("batches", "^long");
+}
+
+TEST_CASE("direct tasks go where there are room and files", "[sample]") {
+  CheckGroup("placement", "^sample");
+}
+
+TEST_CASE("direct tasks wait for a node") {
+  CheckGroup("placement", "^long");
+}
+
+TEST_CASE("direct tasks outlive their ssirun", "[sample]") {
+  CheckGroup("resuming", "^sample");
+}
+
+TEST_CASE("direct tasks are recorded once after crashes") {
+  (void)CriuOrSkip();
+  CheckGroup("resuming", "^long");
+}
+
+TEST_CASE("a direct command behaves like a native one", "[sample]") {
+  CheckGroup("commands", "^sample");
+}
+
+TEST_CASE("a direct command can be signalled, limited and repeated") {
+  (void)CriuOrSkip();
+  CheckGroup("commands", "^long");
+}
+
+TEST_CASE("a saved task goes on elsewhere", "[sample]") {
+  (void)CriuOrSkip();
+  CheckGroup("saving", "^sample");
+}
+
+TEST_CASE("a saved task survives the end of its node") {
+  (void)CriuOrSkip();
+  CheckGroup("saving", "^long");
+}
+
+TEST_CASE("ssictl, ssimon and the page know direct tasks", "[sample]") {
+  CheckGroup("watching", "^sample");
+}
+
+TEST_CASE("tasks are listed in great numbers, and without their ssirun") {
+  CheckGroup("watching", "^long_tasks");
+}
+
+TEST_CASE("direct tasks are suggested only where they help") {
+  CheckGroup("watching", "^long_.*suggestion");
+}
+
+TEST_CASE("the recipes for xargs and make work", "[sample]") {
+  SkipTestWithout("make");
+  CheckGroup("recipes", "^sample");
+}
+
+TEST_CASE("a make within a recipe keeps to its slot") {
+  SkipTestWithout("make");
+  CheckGroup("recipes", "^long_make");
+}
+
+TEST_CASE("the recipe for Snakemake works") {
+  SkipTestWithout("snakemake");
+  CheckGroup("recipes", "^long_snakemake");
+}
+
+}  // namespace
+}  // namespace ssi::test
