@@ -25,20 +25,6 @@ constexpr Nanos kMaxLinger = 2s;
 // A node that shuts down may signal a task before its host.
 constexpr Nanos kShutdownSkew = 250ms;
 
-CheckpointOptions CheckpointOptionsOf(const SaveSettings& settings) {
-  CheckpointOptions options;
-  if (settings.every() >= 0) {
-    options.every = Nanos(settings.every());
-  }
-  if (settings.keep() > 0) {
-    options.keep = settings.keep();
-  }
-  if (settings.limit() >= 0) {
-    options.save_limit = static_cast<std::uint64_t>(settings.limit());
-  }
-  return options;
-}
-
 }  // namespace
 
 HostedTask::HostedTask(HostContext& context, StartTask start,

@@ -72,4 +72,18 @@ std::vector<unsigned> UsableCpus(const std::vector<unsigned>& slot,
   return cpus;
 }
 
+CheckpointOptions CheckpointOptionsOf(const SaveSettings& settings) {
+  CheckpointOptions options;
+  if (settings.every() >= 0) {
+    options.every = Nanos(settings.every());
+  }
+  if (settings.keep() > 0) {
+    options.keep = settings.keep();
+  }
+  if (settings.limit() >= 0) {
+    options.save_limit = static_cast<std::uint64_t>(settings.limit());
+  }
+  return options;
+}
+
 }  // namespace ssi::tasks

@@ -1,10 +1,12 @@
-// Starts a direct task that needs no relay, with vfork(2).
+// Prepares the start of a direct task, and starts one that needs no relay with
+// vfork(2).
 #ifndef SSI_TASKS_HOST_SPAWN_TASK_H_
 #define SSI_TASKS_HOST_SPAWN_TASK_H_
 
 #include <vector>
 
 #include "relay/task/task_relay.h"
+#include "tasks/tasks.pb.h"
 
 namespace ssi::tasks {
 
@@ -16,6 +18,8 @@ Result<pid_t> SpawnTask(const TaskRelay::Spec& spec);
 // more than it has. Pure.
 std::vector<unsigned> UsableCpus(const std::vector<unsigned>& slot,
                                  const std::vector<unsigned>& allowed);
+
+CheckpointOptions CheckpointOptionsOf(const SaveSettings& settings);
 
 }  // namespace ssi::tasks
 
