@@ -19,7 +19,7 @@ ssi_library(tasks COLD
           home/task_table.cc home/worker.cc home/worker_set.cc
           host/environment.cc host/eviction.cc host/guard.cc host/held_slots.cc
           host/home_link.cc host/host_log.cc host/hosted_task.cc
-          host/input_pipe.cc host/late_output.cc host/output_pipe.cc
+          host/input_pipe.cc host/kill_switch.cc host/late_output.cc host/output_pipe.cc
           host/output_spool.cc host/spawn_task.cc host/task_host.cc lease.cc
           named_paths.cc run_directory.cc
           home/suggestion.cc

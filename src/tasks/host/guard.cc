@@ -5,6 +5,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <ctime>
 #include <new>
 #include <optional>
 #include <set>
@@ -15,6 +16,7 @@
 
 #include "base/check.h"
 #include "base/loop.h"
+#include "base/unique_fd.h"
 #include "base/worker_threads.h"
 #include "job/front/front.h"
 #include "job/processes.h"
@@ -31,6 +33,7 @@ Status HostLease::Acquire(const std::string& directory, Nanos lease_time) {
   directory.copy(directory_.data(), directory_.size() - 1);
   lease_time_ = lease_time;
   renewed_at_ = now;
+  ::kill(guard_, SIGCHLD);  // wakes it, to set its timer
   return {};
 }
 
@@ -51,8 +54,14 @@ void HostLease::AwaitValid() const {
 // Threads: the main thread, and one for each renewal.
 class HostGuard {
  public:
-  explicit HostGuard(HostLease& lease) : lease_(lease) {
+  HostGuard(HostLease& lease, int pipe) : lease_(lease) {
     lease_.guard_ = ::getpid();
+    lease_.guard_pipe_ = pipe;
+    sigevent expiry{};
+    expiry.sigev_notify = SIGEV_SIGNAL;
+    expiry.sigev_signo = SIGKILL;
+    SSI_CHECK(::timer_create(CLOCK_BOOTTIME, &expiry, &watchdog_) == 0,
+              "create the timer of the lease");
   }
 
   [[noreturn]] void Run(pid_t host) {
@@ -107,10 +116,21 @@ class HostGuard {
     });
   }
 
+  // Zero disarms it.
+  void SetWatchdog(Nanos deadline) {
+    const itimerspec when{{}, InTimespec(deadline)};
+    ::timer_settime(watchdog_, TIMER_ABSTIME, &when, nullptr);
+  }
+
   // Stops the tasks rather than killing them: the file server may only be
-  // restarting, or the batch system may have suspended this node.
+  // restarting.
   void Enforce() {
+    if (!lease_.IsHeld()) {
+      return;
+    }
     if (!lease_.IsExpired()) {
+      // Clock rates may differ by 2 %.
+      SetWatchdog(lease_.renewed_at_.load() + lease_.lease_time_ / 102 * 100);
       for (const pid_t pid : std::exchange(stopped_, {})) {
         ::kill(pid, SIGCONT);
       }
@@ -123,9 +143,11 @@ class HostGuard {
         ::kill(pid, SIGSTOP);
       }
     }
+    SetWatchdog(Nanos(0));
   }
 
   HostLease& lease_;
+  timer_t watchdog_{};
   std::atomic<Renewal> renewal_ = Renewal::kIdle;
   std::uint64_t number_ = 0;  // belongs to the renewal under way
   std::set<pid_t> stopped_;
@@ -145,13 +167,16 @@ void RunGuarded(int daemon, const std::function<void(HostLease&)>& host) {
                         MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   SSI_CHECK(shared != MAP_FAILED, "map the lease");
   HostLease& lease = *new (shared) HostLease();
-  HostGuard guard(lease);
+  auto pipe = MakePipe();
+  SSI_CHECK(pipe.has_value(), "create the guard's pipe");
+  HostGuard guard(lease, pipe->out.get());
   const pid_t pid = ::fork();
   if (pid < 0) {
     spdlog::warn("{}", SystemError(errno, "fork a task host").message);
     ::_exit(1);
   }
   if (pid == 0) {
+    pipe->in.Reset();
     ::prctl(PR_SET_PDEATHSIG, kGuardKilledSignal);
     ::prctl(PR_SET_CHILD_SUBREAPER, 1);
     host(lease);

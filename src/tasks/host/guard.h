@@ -1,6 +1,8 @@
 // The parent process of a task host. It renews the host's lease (tasks/lease.h)
 // and ends the tasks if the lease or the host is lost. It is a process of its
-// own, so that it works while the host waits for a file server.
+// own, so that it works while the host waits for a file server. If it gets
+// no chance to act, as on a suspended node, a timer kills it, and the tasks die
+// with it (kill_switch.h).
 #ifndef SSI_TASKS_HOST_GUARD_H_
 #define SSI_TASKS_HOST_GUARD_H_
 
@@ -24,6 +26,8 @@ class HostLease {
   Status Acquire(const std::string& directory, Nanos lease_time);
   // Blocks while the lease may have passed to another node, as after a suspend.
   void AwaitValid() const;
+  // The read end of a pipe whose only writer is the guard.
+  [[nodiscard]] int guard_pipe() const { return guard_pipe_; }
 
  private:
   friend class HostGuard;
@@ -38,6 +42,7 @@ class HostLease {
   std::array<char, PATH_MAX> directory_{};
   Nanos lease_time_{};
   pid_t guard_ = 0;
+  int guard_pipe_ = -1;
   std::atomic<Nanos> renewed_at_{};
 };
 

@@ -1,6 +1,7 @@
 #include "tasks/host/task_host.h"
 
 #include <fcntl.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -25,6 +26,7 @@
 #include "tasks/host/held_slots.h"
 #include "tasks/host/home_link.h"
 #include "tasks/host/host_log.h"
+#include "tasks/host/kill_switch.h"
 #include "tasks/host/late_output.h"
 #include "tasks/host/spawn_task.h"
 #include "tasks/lease.h"
@@ -46,7 +48,7 @@ constexpr Nanos kTimeToFinish = 10s;
 void MakeRoomForTasks(std::size_t tasks) {
   rlimit files{};
   if (::getrlimit(RLIMIT_NOFILE, &files) == 0 &&
-      files.rlim_cur < 64 + 8 * tasks) {
+      files.rlim_cur < 64 + 10 * tasks) {
     RaiseFileLimit();
   }
 }
@@ -106,6 +108,7 @@ class TaskHost {
   std::uint32_t slots_known_at_home_ = 0;
   std::optional<PathRefresh> refresh_;
   HostedTasks tasks_;
+  std::map<std::uint64_t, KillSwitch> kill_switches_;
   Eviction eviction_;
   LateOutput late_output_;
   Timer connection_limit_;
@@ -322,6 +325,10 @@ Status TaskHost::Prepare(const BatchSetup& setup, Welcome& welcome) {
     welcome.set_cannot_save(
         context_.can_save ? "" : context_.can_save.error().message);
   }
+  if (context_.can_save) {
+    // An init ignores a KillSwitch, but its namespace dies with this process.
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  }
 
   const std::string directory = context_.run.Host(node_.job());
   if (::mkdir(directory.c_str(), 0700) != 0) {
@@ -380,6 +387,10 @@ void TaskHost::Start(const StartTask& start) {
   // Pinning is on request only: other users' nodes may be on the same CPUs.
   task->Start(context_.setup.cpus() == 0 ? std::vector<unsigned>()
                                          : UsableCpus(*cpus, AllowedCpus()));
+  if (!context_.can_save && task->child() != 0) {
+    kill_switches_.try_emplace(start.id().task(), task->child(),
+                               context_.lease.guard_pipe());
+  }
   ListTasksSoon();
 }
 
@@ -387,6 +398,7 @@ void TaskHost::OnOver(const TaskEvent& end) {
   const std::uint64_t id = end.id().task();
   const auto task = tasks_.extract(id).mapped();
   context_.loop.Post([task] {});  // it is the caller
+  kill_switches_.erase(id);
   auto pipes = task->ReleasePipes();
   late_output_.Add(0, std::move(pipes[0]));
   late_output_.Add(1, std::move(pipes[1]));
