@@ -66,7 +66,12 @@ void EndLease(const std::string& directory) {
 }
 
 bool LeaseWatch::HasEnded(const Clock& clock, Nanos lease_time) {
+  const Nanos asked_at = clock.Monotonic();
   const auto name = FindLease(directory_);
+  // The host could not renew while the file server was away.
+  if (!name || clock.Monotonic() - asked_at > lease_time / 2) {
+    since_ = clock.Monotonic();
+  }
   if (!name) {
     return false;
   }
