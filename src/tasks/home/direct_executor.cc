@@ -272,6 +272,8 @@ void DirectExecutor::Review(DirectTask& task) {
     const auto& [node, reason] = *task.unfit.begin();
     EndHere(task, TaskEvent::FAILED, 0,
             fmt::format("no node can run it ({}: {})", node, reason));
+  } else if (workers_.AreAllAmong(task.unfit)) {
+    task.RetryUnfit(SystemClock().Monotonic());
   }
 }
 
@@ -418,15 +420,9 @@ void DirectExecutor::End(DirectTask& task, const TaskEvent& end) {
 
 void DirectExecutor::EndHere(DirectTask& task, TaskEvent::Kind kind, int signal,
                              const std::string& text) {
-  TaskEvent end;
-  end.set_kind(kind);
-  *end.mutable_id() = task.id;
+  TaskEvent end = task.EndEvent(kind, SystemClock().Real());
   end.set_text(text);
   end.set_wait_status(signal);
-  end.set_started_at(
-      (task.started_at == Nanos(0) ? SystemClock().Real() : task.started_at)
-          .count());
-  end.set_run_time(task.run_time.count());
   End(task, end);
 }
 

@@ -27,6 +27,26 @@ void DirectTask::Account(const TaskEvent& event) {
   }
 }
 
+void DirectTask::RetryUnfit(Nanos now) {
+  constexpr Nanos kLongestPause = std::chrono::minutes(30);
+  if (!unfit_since) {
+    unfit_since = now;
+  } else if (now - *unfit_since >= unfit_pause) {
+    unfit.clear();
+    unfit_since.reset();
+    unfit_pause = std::min(2 * unfit_pause, kLongestPause);
+  }
+}
+
+TaskEvent DirectTask::EndEvent(TaskEvent::Kind kind, Nanos now) const {
+  TaskEvent end;
+  end.set_kind(kind);
+  *end.mutable_id() = id;
+  end.set_started_at((started_at == Nanos(0) ? now : started_at).count());
+  end.set_run_time(run_time.count());
+  return end;
+}
+
 void DirectTask::Note(Nanos now, const std::string& text) {
   constexpr std::size_t kMaxEntries = 30;
   if (history.size() == kMaxEntries) {

@@ -32,6 +32,11 @@ struct DirectTask {
   [[nodiscard]] bool IsSupersededBy(const StartId& other) const;
   // Takes note of progress that a loss can no longer take away.
   void Account(const TaskEvent& event);
+  // Called while no node can resume it. Gives them another try after pauses
+  // that double, since the cause may pass, as with a full disk.
+  void RetryUnfit(Nanos now);
+  // For an end that no host reports.
+  [[nodiscard]] TaskEvent EndEvent(TaskEvent::Kind kind, Nanos now) const;
   void Note(Nanos now, const std::string& text);
 
   batch::Task task;
@@ -49,6 +54,8 @@ struct DirectTask {
   unsigned moves = 0;
   std::string target;                        // from `ssictl migrate`
   std::map<std::string, std::string> unfit;  // nodes, with the reasons
+  std::optional<Nanos> unfit_since;
+  Nanos unfit_pause = std::chrono::seconds(10);
 
   TaskUsage usage;
   double earlier_cpu_seconds = 0;
