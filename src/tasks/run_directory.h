@@ -3,6 +3,7 @@
 //
 //   host-ID/log          TaskEvent records (undo/log/record_file.h)
 //   host-ID/lease-N      see lease.h
+//   host-ID/log-limit    the last record that counts, if the host was lost
 //   saved/TASK/          the checkpoints of a task
 //   programs/            the programs that they need
 //   output-TASK.FD       the output of a task that can be saved
@@ -36,6 +37,9 @@ class RunDirectory {
   }
   [[nodiscard]] std::string Log(const std::string& id) const {
     return Host(id) + "/log";
+  }
+  [[nodiscard]] std::string LogLimit(const std::string& id) const {
+    return Host(id) + "/log-limit";
   }
   [[nodiscard]] std::string Programs() const { return path_ + "/programs"; }
   [[nodiscard]] std::string Saved() const { return path_ + "/saved"; }

@@ -1,8 +1,10 @@
 #include "tasks/home/worker.h"
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
+#include "base/files.h"
 #include "migration/limits.h"
 #include "tasks/messages.h"
 #include "tasks/named_paths.h"
@@ -49,6 +51,9 @@ void Worker::Open(const std::string& node, std::uint32_t wanted) {
 
 void Worker::Inherit() {
   origin_ = Origin::kUnread;
+  if (const auto limit = ReadFile(context_.run.LogLimit(id_))) {
+    std::from_chars(limit->data(), limit->data() + limit->size(), log_limit_);
+  }
   Enter(State::kUnreachable);
   Poll();
 }
@@ -279,6 +284,12 @@ void Worker::Poll() {
   const bool has_ended = lease_.HasEnded(clock_, lease_time_);
   const bool is_read = ReadLog().has_value();
   if (is_read && (has_ended || (running_.empty() && AreTasksKnown()))) {
+    // A result that arrives later, from the node's cache, must not make
+    // --resume kill the start that is writing the same files again.
+    if (!running_.empty() && last_record_ < log_limit_) {
+      (void)WriteFileAtomically(context_.run.LogLimit(id_),
+                                std::to_string(last_record_), 0600);
+    }
     Enter(State::kEnded);
     for (const auto& [task, id] : std::map(running_)) {
       EndStart(id, TaskEvent::INTERRUPTED);
@@ -306,6 +317,7 @@ Status Worker::ReadLog() {
   const auto each = [this, before](std::uint64_t position,
                                    const std::string& record) {
     if (TaskEvent event; std::exchange(last_record_, position) != position &&
+                         position <= log_limit_ &&
                          event.ParseFromString(record)) {
       // The earlier ssirun came back after that DETACHED.
       origin_ = event.kind() == TaskEvent::ATTACHED ? before : origin_;

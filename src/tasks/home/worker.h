@@ -142,6 +142,7 @@ class Worker : public std::enable_shared_from_this<Worker> {
   Nanos lease_time_;
   bool is_cancelled_ = false;
   std::uint64_t last_record_ = 0;  // its position in the log
+  std::uint64_t log_limit_ = UINT64_MAX;
 };
 
 }  // namespace ssi::tasks
