@@ -4,12 +4,43 @@
 
 #include <cstdlib>
 #include <filesystem>
+#include <thread>
 
 #include "base/clock.h"
 #include "base/paths.h"
 #include "checkpoint/files/client_caches.h"
+#include "checkpoint/store/layout.h"
 
 namespace ssi::tasks {
+
+namespace {
+
+bool IsDisplacedData(const std::string& name) {
+  return name.ends_with(".rolled-back");
+}
+
+// Returns false if anything else remains.
+bool RemoveAllBut(const std::filesystem::path& directory, auto is_kept) {
+  const auto names = NamesIn(directory);
+  if (!names) {
+    return false;
+  }
+  bool is_done = true;
+  bool keeps_any = false;
+  for (const std::string& name : *names) {
+    if (is_kept(name)) {
+      keeps_any = true;
+    } else {
+      std::error_code error;
+      std::filesystem::remove_all(directory / name, error);
+      is_done = is_done && !error;
+    }
+  }
+  return is_done &&
+         (keeps_any || ::rmdir(directory.c_str()) == 0 || errno == ENOENT);
+}
+
+}  // namespace
 
 Result<std::vector<std::string>> NamesIn(const std::string& directory) {
   std::vector<std::string> names;
@@ -82,7 +113,15 @@ Result<std::vector<std::string>> RunDirectory::HostIds() const {
 
 Result<std::size_t> RunDirectory::CountSaved() const {
   SSI_ASSIGN(const auto names, NamesIn(Saved()));
-  return names.size();
+  std::size_t count = 0;
+  for (const std::string& name : names) {
+    if (!IsDisplacedData(name)) {
+      SSI_ASSIGN(const auto numbers,
+                 checkpoint::CheckpointsIn(Saved() + "/" + name));
+      count += numbers.empty() ? 0U : 1U;
+    }
+  }
+  return count;
 }
 
 void RunDirectory::RemoveCheckpoints(std::uint64_t task) const {
@@ -93,13 +132,16 @@ void RunDirectory::RemoveCheckpoints(std::uint64_t task) const {
 }
 
 void RunDirectory::Remove() const {
-  // A host may rename its lease meanwhile.
-  std::error_code error;
-  for (int tries = 0; tries < 10; ++tries) {
-    std::filesystem::remove_all(path_, error);
-    if (!error) {
+  // A host may rename its lease meanwhile. On NFS, the log of a host on this
+  // node stays under another name until that has exited.
+  for (int tries = 0; tries < 50; ++tries) {
+    const bool is_cleared = RemoveAllBut(Saved(), IsDisplacedData);
+    if (RemoveAllBut(path_,
+                     [](const std::string& name) { return name == "saved"; }) &&
+        is_cleared) {
       return;
     }
+    std::this_thread::sleep_for(std::chrono::milliseconds(tries));
   }
 }
 

@@ -5,6 +5,7 @@
 //   host-ID/lease-N      see lease.h
 //   host-ID/log-limit    the last record that counts, if the host was lost
 //   saved/TASK/          the checkpoints of a task
+//   saved/TASK.rolled-back/  the data that its rollbacks have displaced
 //   programs/            the programs that they need
 //   output-TASK.FD       the output of a task that can be saved
 //   output-TASK.FD.TRY   the output of one attempt, for home to print
@@ -53,6 +54,7 @@ class RunDirectory {
   [[nodiscard]] Result<std::size_t> CountSaved() const;
 
   void RemoveCheckpoints(std::uint64_t task) const;
+  // Keeps only the data that rollbacks have displaced.
   void Remove() const;
 
  private:

@@ -22,6 +22,10 @@ Result<RunDirectory> OpenRun(batch::Executor::Client& client, Options& options,
       (void)client.SetRunDirectory("");
       return std::unexpected(made.error());
     }
+    if (!checkpoints.empty()) {
+      // Before any NFS client can remember it as missing.
+      (void)MakeMissingDirectories(run.Saved());
+    }
     return run;
   }
   RunDirectory run(client.run_directory());
@@ -58,6 +62,12 @@ void CloseRun(batch::Executor::Client& client, const RunDirectory& run,
         run.path()));
   } else {
     run.Remove();
+    if (::access(run.Saved().c_str(), F_OK) == 0) {
+      client.Say(
+          fmt::format("the files that rollbacks have replaced are in {}; "
+                      "remove it if you do not need them",
+                      run.path()));
+    }
     (void)client.SetRunDirectory("");
   }
 }
