@@ -310,6 +310,7 @@ void DirectExecutor::OnReady(Worker& worker, const Welcome& welcome) {
     }
     worker.Send(message);
     if (phase_ != Phase::kWorking || may_be_stopped_ || worker.is_inherited()) {
+      command.set_only_if_stopped(phase_ == Phase::kWorking);
       phase_ == Phase::kWorking ? command.set_signal(SIGCONT)
                                 : command.set_cancel(cancel_signal_);
       worker.Send(message);

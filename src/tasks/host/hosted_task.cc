@@ -194,7 +194,11 @@ void HostedTask::OnHomeGone() {
 void HostedTask::OnCommand(const TaskCommand& command) {
   switch (command.what_case()) {
     case TaskCommand::kSignal:
-      PassOn(command.signal());
+      if (is_stopped_ || !command.only_if_stopped()) {
+        PassOn(command.signal());
+      }
+      is_stopped_ = command.signal() == SIGSTOP ||
+                    (is_stopped_ && command.signal() != SIGCONT);
       break;
     case TaskCommand::kCancel:
       Cancel(command.cancel());

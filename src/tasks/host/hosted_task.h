@@ -95,7 +95,8 @@ class HostedTask {
   std::string reason_;
   bool signalled_ = false;  // for its verdict; no checkpoint may follow
   int wait_status_ = 0;
-  Timer limit_;  // the timeout, then the wait for SIGKILL
+  bool is_stopped_ = false;  // by home
+  Timer limit_;              // the timeout, then the wait for SIGKILL
   Timer linger_;
 };
 
