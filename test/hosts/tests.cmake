@@ -12,3 +12,14 @@ ssi_test(restart_objects_test LABEL cluster TIMEOUT 400
   SOURCES hosts/restart_objects_test.cc hosts/hosts.cc
   DEPS ssi_test_support ssi::base)
 add_dependencies(restart_objects_test ssid ssirun ssictl hosts_switch)
+
+# Each file in direct/cases is a test of direct tasks under failures.
+file(GLOB direct_cases CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_LIST_DIR}/direct/cases
+     ${CMAKE_CURRENT_LIST_DIR}/direct/cases/*)
+foreach(name IN LISTS direct_cases)
+  add_test(NAME direct_failures.${name}
+    COMMAND ${CMAKE_CURRENT_LIST_DIR}/direct/run-case ${name})
+  set_tests_properties(direct_failures.${name} PROPERTIES
+    LABELS long TIMEOUT 600 SKIP_RETURN_CODE 77 RUN_SERIAL TRUE
+    ENVIRONMENT SSI_BUILD=${PROJECT_BINARY_DIR})
+endforeach()
