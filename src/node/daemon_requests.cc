@@ -265,8 +265,10 @@ void Daemon::OnRequest(const wire::Request& request, Respond respond) {
     case wire::Request::kFiles:
       respond(OpenFiles());
       return;
+    case wire::Request::kSuspension:
     case wire::Request::kJobEnded:
     case wire::Request::kReplica:
+    case wire::Request::kWorkers:
     case wire::Request::WHAT_NOT_SET:
       respond(ErrorResponse("this ssid does not support the request"));
       return;
