@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "call_tracer/inject_filter.h"
+#include "call_tracer/signal_shield.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"
@@ -22,6 +23,19 @@ std::uint64_t FilterCountOf(HostPid thread) {
 HostPid EventThreadOf(HostPid thread) {
   return HostPid{
       static_cast<pid_t>(Tracee(thread).GetEventMessage().value_or(0))};
+}
+
+// A suppressed signal has only woken the thread.
+Stop BehindShield(const Tracee& thread, const Stop& stop) {
+  SignalShield* shield = SignalShield::Current();
+  if (shield == nullptr) {
+    return stop;
+  }
+  shield->AwaitRelease();
+  return stop.kind == Stop::Kind::kSignal &&
+                 shield->Suppresses(thread, stop.value)
+             ? Stop{Stop::Kind::kInterrupted}
+             : stop;
 }
 
 }  // namespace
@@ -255,7 +269,7 @@ bool CallTracer::Serve(HostPid tid, const Stop& stop) {
   } else if (thread.loan) {
     Resume(thread);
   } else {
-    OnOwnStop(thread, stop);
+    OnOwnStop(thread, BehindShield(thread.tracee, stop));
   }
   return true;
 }

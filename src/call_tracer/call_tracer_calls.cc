@@ -5,6 +5,7 @@
 
 #include "call_tracer/call_tracer.h"
 #include "call_tracer/inject_filter.h"
+#include "call_tracer/signal_shield.h"
 #include "call_tracer/trapped_calls.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/status_text.h"
@@ -84,6 +85,9 @@ CallTracer::Verdict CallTracer::Examine(HostPid thread, std::uint64_t nr,
   if (call == nullptr) {
     // The program's own filter asks for a tracer, and it has none.
     return {Verdict::Action::kSkip, -ENOSYS};
+  }
+  if (SignalShield* shield = SignalShield::Current()) {
+    shield->OnCall(thread, nr, args);
   }
   if (call->kind && !IsInspectable(thread)) {
     observer_.OnUnobservable(ReadThreadName(thread).value_or("a process") +
@@ -187,6 +191,9 @@ void CallTracer::HandOver(Thread& thread) {
     thread.wanted_until.reset();
     (void)tracee.Interrupt();
     return;
+  }
+  if (SignalShield* shield = SignalShield::Current()) {
+    shield->OnBypassed();
   }
   if (tracee.Detach()) {
     threads_.erase(tracee.pid());

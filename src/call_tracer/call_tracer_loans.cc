@@ -1,5 +1,6 @@
 // CallTracer: lending threads to other users of Tracee, and to CRIU.
 #include "call_tracer/call_tracer.h"
+#include "call_tracer/signal_shield.h"
 #include "process/procfs/threads.h"
 
 namespace ssi {
@@ -45,6 +46,10 @@ std::optional<Status> CallTracer::Request(int request, HostPid thread,
     case PTRACE_SYSCALL:
     case PTRACE_SINGLESTEP:
       its->loan->resumed_by = request;
+      if (SignalShield* shield = SignalShield::Current();
+          shield != nullptr && data == SIGTERM) {
+        shield->OnBypassed();
+      }
       return std::nullopt;
     default:
       return std::nullopt;
@@ -59,6 +64,10 @@ Status CallTracer::EndLoan(Thread& thread, int signal) {
     SSI_TRY(tracee.Detach());
     threads_.erase(tracee.pid());
     return {};
+  }
+  if (SignalShield* shield = SignalShield::Current();
+      shield != nullptr && shield->Suppresses(tracee, signal)) {
+    signal = 0;
   }
   thread.loan.reset();
   (void)UpdateOptions(thread);

@@ -137,6 +137,10 @@ constexpr TrappedCall kCalls[] = {
     {SYS_epoll_pwait2},
     {SYS_semtimedop},
     {SYS_rt_sigtimedwait},
+    // For signal_shield.h.
+    {SYS_rt_sigpending},
+    {SYS_signalfd},
+    {SYS_signalfd4},
     {SYS_ptrace, {}, {}, {Is(0, PTRACE_TRACEME)}},
     {SYS_ptrace, {}, {}, {Is(0, PTRACE_ATTACH)}},
     {SYS_ptrace, {}, {}, {Is(0, PTRACE_SEIZE)}},

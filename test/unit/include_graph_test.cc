@@ -49,7 +49,7 @@ const Edges kAllowed = {
     {"web", {"base", "proto"}},
     {"relay",
      {"base", "process", "memory", "proto", "fs", "migration", "deputy", "job",
-      "remote", "checkpoint", "undo"}},
+      "remote", "checkpoint", "undo", "call_tracer"}},
     {"tasks",
      {"base", "process", "proto", "fs", "migration", "balancer", "batch", "job",
       "checkpoint", "undo", "relay"}},

@@ -222,9 +222,12 @@ int PassCapabilitiesToExec() {
   }
   pid_t child = ::fork();
   if (child == 0) {
-    sigset_t none;
-    sigemptyset(&none);
-    ::sigprocmask(SIG_SETMASK, &none, nullptr);
+    // A batch system may send these to every process, just when a save matters.
+    sigset_t notices;
+    sigemptyset(&notices);
+    sigaddset(&notices, SIGTERM);
+    sigaddset(&notices, SIGTSTP);
+    ::sigprocmask(SIG_SETMASK, &notices, nullptr);
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     ::_exit(main());
   }

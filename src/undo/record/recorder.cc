@@ -1,5 +1,6 @@
 #include "undo/record/recorder.h"
 
+#include "call_tracer/signal_shield.h"
 #include "process/procfs/threads.h"
 #include "undo/record/content_changes.h"
 #include "undo/record/name_changes.h"
@@ -51,6 +52,9 @@ Result<unsigned> Recorder::BeginSegment(std::span<const HostPid> processes,
       return std::unexpected(
           traced.error().WithContext("record the job's changes"));
     }
+  }
+  if (SignalShield* shield = SignalShield::Current()) {
+    shield->OnAttached(processes);
   }
   followed_.clear();
   previous_ = std::exchange(recording_, std::move(next));

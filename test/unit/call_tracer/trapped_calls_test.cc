@@ -92,7 +92,7 @@ constexpr std::string_view kHarmless =
     "file_getattr name_to_handle_at chdir fchdir chroot execve execveat close "
     "fsync fdatasync syncfs sync_file_range "
     // These write to no regular file.
-    "tee vmsplice epoll_ctl signalfd signalfd4 timerfd_settime timerfd_gettime "
+    "tee vmsplice epoll_ctl timerfd_settime timerfd_gettime "
     "inotify_add_watch inotify_rm_watch fanotify_mark mq_open mq_unlink "
     "mq_timedsend mq_timedreceive mq_notify mq_getsetattr pidfd_send_signal "
     "process_madvise process_mrelease connect accept accept4 listen shutdown "
