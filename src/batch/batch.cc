@@ -57,6 +57,9 @@ class Batch final : public Executor::Client {
     ledger_.SetRunDirectory(path);
     return {};
   }
+  void RemoveWhenRecorded(const std::string& path) override {
+    obsolete_.push_back(path);
+  }
 
  private:
   [[nodiscard]] bool single() const { return !options_.command.empty(); }
@@ -88,6 +91,7 @@ class Batch final : public Executor::Client {
   OutputCollector output_;
   UserSignals signals_;
   std::unique_ptr<LineSource> source_;
+  std::vector<std::string> obsolete_;  // until all results are printed
   Later later_;
   Timer tick_;
   Timer retry_timer_;
@@ -208,6 +212,11 @@ void Batch::ChooseExecutor() {
 
 void Batch::Tick() {
   tick_.Start(kTick, [this] { Tick(); });
+  if (output_.empty()) {
+    for (const std::string& path : std::exchange(obsolete_, {})) {
+      ledger_.RemoveLater(path);
+    }
+  }
   ledger_.Tick();
   output_.TryAgain();
   PollNodes();

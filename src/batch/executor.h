@@ -84,6 +84,8 @@ class Executor {
     // nowhere. It is synced to the journal, for the ssirun that takes over.
     [[nodiscard]] virtual const std::string& run_directory() const = 0;
     virtual Status SetRunDirectory(const std::string& path) = 0;
+    // Removes a file or an empty directory once the results so far are durable.
+    virtual void RemoveWhenRecorded(const std::string& path) = 0;
   };
 
   virtual ~Executor() = default;

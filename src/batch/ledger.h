@@ -53,6 +53,7 @@ class Ledger {
     return run_directory_;
   }
   void SetRunDirectory(const std::string& path);
+  void RemoveLater(const std::string& path) { journal_->RemoveLater(path); }
 
   // Returns false if the journal lacks some results.
   bool Finish();

@@ -41,6 +41,7 @@ wire::BatchStatus Progress::Describe(const Executor& executor) const {
   status.set_running(counts.running);
   status.set_done(counts.done);
   status.set_failed(counts.failed);
+  status.set_startable(options_.home ? 0 : queue_.Startable(options_.limit()));
   executor.Describe(status);
   return status;
 }

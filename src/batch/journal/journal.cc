@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdio>
 
 #include "base/worker_threads.h"
 
@@ -13,7 +14,7 @@ namespace {
 
 void RemoveFiles(const std::vector<std::string>& paths) {
   for (const std::string& path : paths) {
-    ::unlink(path.c_str());
+    (void)std::remove(path.c_str());
   }
 }
 
