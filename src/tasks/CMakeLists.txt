@@ -22,5 +22,7 @@ ssi_library(tasks COLD
           host/input_pipe.cc host/kill_switch.cc host/late_output.cc host/output_pipe.cc
           host/output_spool.cc host/spawn_task.cc host/task_host.cc lease.cc
           named_paths.cc run_directory.cc
-          home/suggestion.cc
+          home/pool_outlook.cc home/progress_rules.cc home/suggestion.cc
+          home/triage.cc host/host_context.cc host/hosted_task_end.cc
+          host/save_history.cc host/task_list.cc
   DEPS ssi::balancer ssi::batch ssi::relay ssi::task_messages)

@@ -42,6 +42,8 @@ class LeaseWatch {
 
   // Returns true once the host's tasks cannot run any more.
   bool HasEnded(const Clock& clock, Nanos lease_time);
+  // The time so far does not count, since the host is known to be suspended.
+  void Extend(const Clock& clock) { since_ = clock.Monotonic(); }
   void Cancel() const;
 
  private:

@@ -111,6 +111,17 @@ Result<std::vector<std::string>> RunDirectory::HostIds() const {
   return ids;
 }
 
+std::vector<std::string> RunDirectory::PathsOfHost(
+    const std::string& id) const {
+  std::vector paths = {Log(id)};  // it must not outlast its limit
+  for (const std::string& name :
+       NamesIn(Host(id)).value_or(std::vector<std::string>())) {
+    paths.push_back(Host(id) + "/" + name);
+  }
+  paths.push_back(Host(id));
+  return paths;
+}
+
 Result<std::size_t> RunDirectory::CountSaved() const {
   SSI_ASSIGN(const auto names, NamesIn(Saved()));
   std::size_t count = 0;

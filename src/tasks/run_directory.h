@@ -51,6 +51,10 @@ class RunDirectory {
   [[nodiscard]] std::string Output(const StartId& id, std::size_t stream) const;
 
   [[nodiscard]] Result<std::vector<std::string>> HostIds() const;
+  // The files and the directory of a host, in the order in which to remove
+  // them.
+  [[nodiscard]] std::vector<std::string> PathsOfHost(
+      const std::string& id) const;
   [[nodiscard]] Result<std::size_t> CountSaved() const;
 
   void RemoveCheckpoints(std::uint64_t task) const;

@@ -116,6 +116,24 @@ Status MountPrivate(const std::string& path) {
 
 }  // namespace
 
+std::uint64_t SizeOfPrivateStorage(const std::string& storage) {
+  namespace fs = std::filesystem;
+  int files_left = 1000;
+  std::uint64_t bytes = 0;
+  std::error_code error;
+  for (fs::recursive_directory_iterator
+           at(storage, fs::directory_options::skip_permission_denied, error),
+       end;
+       !error && at != end && files_left > 0;
+       at.increment(error), --files_left) {
+    struct stat info {};
+    if (::lstat(at->path().c_str(), &info) == 0 && S_ISREG(info.st_mode)) {
+      bytes += static_cast<std::uint64_t>(info.st_blocks) * S_BLKSIZE;
+    }
+  }
+  return bytes;
+}
+
 Result<checkpoint::ScratchDirectory> MakePrivateStorage() {
   static const std::string parent = PrepareStorageParent();
   return checkpoint::ScratchDirectory::MakeIn(parent);

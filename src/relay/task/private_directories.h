@@ -25,6 +25,9 @@ inline constexpr const char* kNodeRuntime = "/var/tmp/.ssi-node";
 // Creates the directory for a task's private files, on this node's storage.
 Result<checkpoint::ScratchDirectory> MakePrivateStorage();
 
+// Returns the bytes in use there. Gives up after a few milliseconds.
+std::uint64_t SizeOfPrivateStorage(const std::string& storage);
+
 // Chooses the private directories and the real ones below them. Repeated calls
 // for the tasks of a batch do no I/O.
 checkpoint::TaskState PlanDirectories(const TaskRelay::Spec& spec,

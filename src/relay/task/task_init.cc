@@ -214,6 +214,9 @@ Result<JobOptions> SetUpTask(
   if (!plan.spec.cpus.empty()) {
     SetCpus(0, plan.spec.cpus);
   }
+  if (plan.spec.is_shielded) {
+    plan.shield->Install();
+  }
   JobOptions options;
   options.command = plan.spec.command;
   options.checkpoints = plan.spec.checkpoints;

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "call_tracer/signal_shield.h"
 #include "checkpoint/space/time_namespace.h"
 #include "job/job_options.h"
 #include "relay/task/task_relay.h"
@@ -23,6 +24,7 @@ struct TaskPlan {
   std::string storage;  // for the private files
   checkpoint::TaskState directories;
   pid_t first_pid = 0;
+  std::shared_ptr<SignalShield> shield;
 };
 
 // Call first in a child of the task host. Installs the task's streams and

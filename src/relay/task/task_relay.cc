@@ -62,6 +62,7 @@ class ForkedTask final : public TaskRelay {
         hooks_(std::move(hooks)),
         storage_(std::move(storage)),
         grace_(loop),
+        settle_timer_(loop),
         later_(loop) {}
 
   // The private files are removed only once nothing can add to them.
@@ -77,6 +78,7 @@ class ForkedTask final : public TaskRelay {
   ForkedTask& operator=(const ForkedTask&) = delete;
 
   Status Fork(const TaskPlan& plan) {
+    shield_ = plan.spec.is_shielded ? plan.shield : nullptr;
     SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_SEQPACKET));
     SSI_TRY(SetNonBlocking(sockets.first.get(), true));
     if (IsReallyMissing(plan.spec.checkpoints.directory)) {
@@ -133,6 +135,20 @@ class ForkedTask final : public TaskRelay {
     std::ranges::stable_partition(
         roots, [this](pid_t pid) { return pid == command_; });
     return WithDescendants(std::move(roots));
+  }
+
+  [[nodiscard]] bool IsShielded() const override {
+    return shield_ && shield_->IsComplete();
+  }
+
+  [[nodiscard]] bool HasPendingSigterm() const override {
+    return std::ranges::any_of(Processes(), [](pid_t pid) {
+      return HasPendingSignal(HostPid{pid}, SIGTERM);
+    });
+  }
+
+  [[nodiscard]] std::uint64_t PrivateFileSize() const override {
+    return storage_ ? SizeOfPrivateStorage(storage_->path()) : 0;
   }
 
   void Kill() override {
@@ -214,6 +230,7 @@ class ForkedTask final : public TaskRelay {
         KillProcesses();
       });
     } else if (head.kind == Kind::kResumed) {
+      settle_timer_.Stop();
       Call(hooks_.on_thawed);
     } else if (state_ == State::kRunning) {
       OnCheckpointMessage(head, text);
@@ -244,7 +261,10 @@ class ForkedTask final : public TaskRelay {
   }
 
   void OnCheckpointMessage(const FrontMessage& head, const std::string& text) {
-    if (head.kind == Kind::kSettle) {
+    if (head.kind == Kind::kSettle && shield_ && !IsShielded()) {
+      // The task may have got a SIGTERM that its host is about to get.
+      settle_timer_.Start(kShutdownSkew, [this, head] { Settle(head.value); });
+    } else if (head.kind == Kind::kSettle) {
       Settle(head.value);
     } else if (head.kind == Kind::kSaved) {
       Call(hooks_.on_checkpoint, static_cast<unsigned>(head.value));
@@ -328,6 +348,7 @@ class ForkedTask final : public TaskRelay {
     if (state_ < State::kEnding) {
       state_ = State::kEnding;
       end_ = std::move(end);
+      settle_timer_.Stop();
     }
   }
 
@@ -357,7 +378,9 @@ class ForkedTask final : public TaskRelay {
   bool told_unsavable_ = false;
   UniqueFd socket_;
   std::optional<ReadWatch> watch_;  // of the socket, then of `init_fd_`
+  std::shared_ptr<SignalShield> shield_;
   Timer grace_;
+  Timer settle_timer_;
   Later later_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };
@@ -397,12 +420,14 @@ Result<std::unique_ptr<TaskRelay>> TaskRelay::Start(Loop& loop,
   }
   SSI_ASSIGN(const auto criu, CriuForTasks());
   SSI_ASSIGN(auto storage, MakePrivateStorage());
+  SSI_ASSIGN(const auto shield, SignalShield::Make(spec.hold));
   const TaskPlan plan{spec,
                       directory,
                       criu.path,
                       storage.path(),
                       PlanDirectories(spec, directory, criu.path),
-                      checkpoint::RandomFirstPid()};
+                      checkpoint::RandomFirstPid(),
+                      shield};
   auto task =
       std::make_unique<ForkedTask>(loop, std::move(hooks), std::move(storage));
   SSI_TRY(task->Fork(plan));

@@ -6,6 +6,7 @@
 #include <sys/types.h>
 
 #include <array>
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -17,6 +18,9 @@
 #include "job/whole/checkpoint_options.h"
 
 namespace ssi {
+
+// A node that shuts down may signal a task this long before its host.
+inline constexpr Nanos kShutdownSkew = std::chrono::milliseconds(250);
 
 // Owner:   the task host, a single-threaded child subreaper. Destruction kills
 //          the task.
@@ -39,6 +43,9 @@ class TaskRelay {
     std::string programs;  // for the saved programs of all tasks of the batch
     // Stay the real ones, even below the task's private /tmp.
     std::vector<std::string> real_directories;
+    // From its first checkpoint on; see call_tracer/signal_shield.h.
+    bool is_shielded = false;
+    const std::atomic<bool>* hold = nullptr;
   };
 
   struct End {
@@ -88,6 +95,12 @@ class TaskRelay {
 
   // Returns the task's own processes by the node's pids, its command first.
   [[nodiscard]] virtual std::vector<pid_t> Processes() const = 0;
+  // Whether no SIGTERM from its node can have reached it since it became
+  // traced.
+  [[nodiscard]] virtual bool IsShielded() const = 0;
+  [[nodiscard]] virtual bool HasPendingSigterm() const = 0;
+  // The bytes in its /tmp, /var/tmp and /dev/shm; too few if it has many files.
+  [[nodiscard]] virtual std::uint64_t PrivateFileSize() const = 0;
   // Kills the task, even while it is being saved or restored. It ends as
   // kExited,
   // by SIGKILL unless its command has exited before.

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <csignal>
 #include <ranges>
+#include <thread>
 
 #include <fmt/ranges.h>
 
@@ -21,6 +22,7 @@
 #include "checkpoint/files/roll_back.h"
 #include "checkpoint/files/task_files.h"
 #include "checkpoint/machine.h"
+#include "checkpoint/processes/process_tree.h"
 #include "checkpoint/sockets/tcp_restore.h"
 #include "checkpoint/space/job_namespaces.h"
 #include "checkpoint/space/setup_report.h"
@@ -52,6 +54,15 @@ Result<T> ForGood(Result<T> result) {
 
 void NotifyTaskUser(const std::string& text) {
   SendTaskMessage(kTaskSocketFd, {FrontMessage::Kind::kLog}, text);
+}
+
+// Whether the node has signalled all its processes, which CRIU may not survive.
+// This process blocks every signal.
+bool WasSignalledByNode() {
+  std::this_thread::sleep_for(kShutdownSkew);
+  const HostPid self{::getpid()};
+  return HasPendingSignal(self, SIGTERM) || HasPendingSignal(self, SIGTSTP) ||
+         HasPendingSignal(self, SIGCONT);
 }
 
 // Returns the newest checkpoint that is not damaged.
@@ -114,6 +125,12 @@ class TaskRestorer {
     SSI_TRY(RestorePrivateFiles());
     SSI_TRY(ForGood(was_stopped_ ? CheckSharedFiles() : RollBackSharedFiles()));
     SSI_ASSIGN(const pid_t command, RestoreProcesses());
+    // The last node's SIGTERM may have arrived during the dump.
+    if (std::ranges::any_of(
+            checkpoint::TreeBelow(HostPid{command}),
+            [](HostPid pid) { return HasPendingSignal(pid, SIGTERM); })) {
+      plan_.shield->Install();
+    }
     // CRIU has waited for any other holder of the locks.
     SSI_TRY(CheckLockedFilesUnchanged(state_));
     SSI_TRY(job_.store().MarkRunning());
@@ -202,6 +219,9 @@ class TaskRestorer {
     auto command = job_.Restore(plan_.criu);
     if (command) {
       return command;
+    }
+    if (WasSignalledByNode()) {
+      return Fail(ErrorCode::kRetry, "a signal interrupted its restore");
     }
     const std::string marker = checkpoint::TemporaryPath(
         job_.store().directory(), job_.number(), "failed");

@@ -50,7 +50,9 @@ class DirectExecutor final : public batch::Executor {
 
   void Dispatch();
   [[nodiscard]] bool MayStart() const;
-  [[nodiscard]] bool HasStrayTasks() const;
+  [[nodiscard]] bool HasWaitingWork() const {
+    return client_.Startable() + tasks_.waiting().size() > 0;
+  }
   [[nodiscard]] std::size_t Startable() const;
   DirectTask* TakeLine();
   void StartOn(Worker& worker, DirectTask& task);
@@ -75,6 +77,7 @@ class DirectExecutor final : public batch::Executor {
   bool may_be_stopped_ = false;  // by Ctrl-Z
   TaskTable tasks_;
   WorkerSet workers_;
+  Triage triage_{tasks_, workers_};
   Reporter reporter_;
   TaskRequests requests_;
   TaskStreams streams_;
@@ -91,8 +94,8 @@ DirectExecutor::DirectExecutor(Loop& loop, Client& client, Options options)
       options_(std::move(options)),
       context_{.loop = loop},
       workers_(context_, options_,
-               [this](const std::string& text) { client_.Say(text); }),
-      reporter_(client, options_, workers_),
+               std::bind_front(&Reporter::OnRefused, &reporter_)),
+      reporter_(client, options_, workers_, triage_),
       requests_(context_, options_, tasks_, workers_,
                 {[this](DirectTask& task, int signal) {
                    EndHere(task, TaskEvent::EXITED, signal);
@@ -124,6 +127,8 @@ DirectExecutor::DirectExecutor(Loop& loop, Client& client, Options options)
   context_.on_event = std::bind_front(&DirectExecutor::OnEvent, this);
   context_.on_message = std::bind_front(&DirectExecutor::OnMessage, this);
   context_.on_ready = std::bind_front(&DirectExecutor::OnReady, this);
+  context_.may_be_suspended =
+      std::bind_front(&WorkerSet::MayBeSuspended, &workers_);
   context_.on_change = [this] {
     StartMore();
   };
@@ -165,22 +170,13 @@ void DirectExecutor::StartMore() {
 
 bool DirectExecutor::MayStart() const {
   return phase_ == Phase::kWorking && !options_.only_collects &&
-         workers_.AreTasksKnown() && !HasStrayTasks();
-}
-
-// Whether a task still runs whose line has been edited or cancelled. Its
-// successor would write to the same files.
-bool DirectExecutor::HasStrayTasks() const {
-  return std::ranges::any_of(workers_.all(), [this](const auto& worker) {
-    return worker->is_inherited() &&
-           std::ranges::any_of(worker->running(), [this](const auto& start) {
-             return !tasks_.all().contains(start.first);
-           });
-  });
+         workers_.AreTasksKnown() && !triage_.HasStrayTasks();
 }
 
 std::size_t DirectExecutor::Startable() const {
-  return tasks_.waiting().size() < kMaxSetAside ? client_.Startable() : 0;
+  return tasks_.waiting().size() < kMaxSetAside && triage_.AdmitsLines()
+             ? client_.Startable()
+             : 0;
 }
 
 DirectTask* DirectExecutor::TakeLine() {
@@ -204,7 +200,7 @@ void DirectExecutor::Dispatch() {
       Abandon(*worker);
     }
     while (worker->FreeSlots() > 0 && MayStart()) {
-      DirectTask* task = tasks_.NextFor(worker->node());
+      DirectTask* task = triage_.NextFor(worker->node());
       task = task != nullptr ? task : TakeLine();
       if (task == nullptr) {
         break;
@@ -219,11 +215,12 @@ void DirectExecutor::Dispatch() {
   const std::size_t lines = Startable();
   const std::size_t waiting = MayStart() ? lines + tasks_.waiting().size() : 0;
   workers_.Adjust(waiting, [&](const std::string& node) {
-    return waiting == 0 ? 0 : lines + tasks_.CountFor(node);
+    return waiting == 0 ? 0 : lines + triage_.CountFor(node);
   });
-  if (waiting > 0 && workers_.AreAllRefused()) {
-    client_.OnFailure(
-        {ErrorCode::kDenied, "no node can run direct tasks for this command"});
+  if (const auto reason =
+          MayStart() && HasWaitingWork() ? triage_.WhyBatchFails() : "";
+      !reason.empty()) {
+    client_.OnFailure({ErrorCode::kDenied, reason});
   }
   if (is_awaited_ && Idle()) {
     client_.OnIdle();
@@ -237,12 +234,8 @@ void DirectExecutor::StartOn(Worker& worker, DirectTask& task) {
     task.unfit[worker.node()] = "it does not share " + path;
     return;
   }
-  StartTask start;
-  *start.mutable_id() = task.id;
+  StartTask start = task.NextStart();
   start.set_number(requests_.NumberOf(task));
-  start.set_line_number(task.task.line_number);
-  start.set_started_at(task.started_at.count());
-  start.set_run_time(task.run_time.count());
   if (LiveOutput* output = streams_.OutputOf(task.task.id)) {
     output->Restart();
     output->Describe(start);
@@ -256,6 +249,8 @@ void DirectExecutor::StartOn(Worker& worker, DirectTask& task) {
     return;
   }
   tasks_.OnStarted(task, worker.id(), worker.node());
+  task.progress.OnStarted(workers_.pools().TermsOf(worker.node()),
+                          SystemClock().Monotonic());
   reporter_.Note(task, (task.has_checkpoint ? "resumed on " : "started on ") +
                            worker.node());
 }
@@ -268,12 +263,8 @@ void DirectExecutor::Review(DirectTask& task) {
   } else if (options_.only_collects && workers_.AreTasksKnown()) {
     client_.PutBack(task.task.id);
     tasks_.Remove(task.task.id);
-  } else if (!task.has_checkpoint && workers_.AreAllAmong(task.unfit)) {
-    const auto& [node, reason] = *task.unfit.begin();
-    EndHere(task, TaskEvent::FAILED, 0,
-            fmt::format("no node can run it ({}: {})", node, reason));
-  } else if (workers_.AreAllAmong(task.unfit)) {
-    task.RetryUnfit(SystemClock().Monotonic());
+  } else if (const auto reason = triage_.Review(task); !reason.empty()) {
+    EndHere(task, TaskEvent::FAILED, 0, reason);
   }
 }
 
@@ -346,6 +337,7 @@ void DirectExecutor::OnEvent(Worker& worker, const TaskEvent& event) {
     return;
   }
   task->Account(event);
+  triage_.OnEvent(*task, worker, event);
   // What an earlier ssirun has cancelled is not done.
   const bool is_result =
       EndsAttempt(event.kind()) &&
@@ -360,11 +352,9 @@ void DirectExecutor::OnEvent(Worker& worker, const TaskEvent& event) {
   } else if (EndsStart(event.kind())) {
     tasks_.Requeue(*task, event);
     requests_.OnStartEnded(*task, event);
-    if (task->losses >= TaskTable::kMaxLosses && !worker.is_inherited()) {
-      EndHere(*task, TaskEvent::FAILED, 0,
-              fmt::format(
-                  "interrupted {} times without being saved, last on {} ({})",
-                  task->losses, task->node, event.text()));
+    if (const auto reason = worker.is_inherited() ? "" : triage_.Review(*task);
+        !reason.empty()) {
+      EndHere(*task, TaskEvent::FAILED, 0, reason);
     } else if (phase_ == Phase::kWorking) {
       reporter_.OnRequeued(*task, event);
     }
@@ -400,8 +390,7 @@ void DirectExecutor::OnMessage(const Worker& worker, const ToHome& message) {
     reporter_.Warn(*task, notice.text());
   } else if (!requests_.OnNotice(*task, notice) &&
              notice.kind() == TaskNotice::NOT_SAVED) {
-    reporter_.Warn(*task, fmt::format("not saved on {}: {}", worker.node(),
-                                      notice.text()));
+    reporter_.OnNotSaved(*task, notice.text());
   }
 }
 
@@ -434,9 +423,7 @@ void DirectExecutor::Cancel(int signal) {
   std::ranges::for_each(workers_.all(), &Worker::Cancel);
   TaskCommand command;
   command.set_cancel(signal);
-  for (const auto& [id, task] : tasks_.all()) {
-    Command(workers_, task, command);
-  }
+  CommandAll(workers_, tasks_, command);
   StartMore();
 }
 
@@ -453,16 +440,18 @@ void DirectExecutor::Signal(int signal) {
   may_be_stopped_ = may_be_stopped_ || signal == SIGSTOP;
   TaskCommand command;
   command.set_signal(signal);
-  for (const auto& [id, task] : tasks_.all()) {
-    Command(workers_, task, command);
-  }
+  CommandAll(workers_, tasks_, command);
 }
 
 void DirectExecutor::OnNodes(const Result<wire::NodesResponse>& nodes) {
   workers_.OnNodes(nodes);
-  const bool waits = phase_ == Phase::kWorking && !options_.only_collects &&
-                     client_.Startable() + tasks_.waiting().size() > 0;
-  reporter_.Look(waits || !workers_.AreTasksKnown()
+  if (MayStart()) {
+    PruneRun(client_, context_.run, tasks_, workers_);
+  }
+  const bool waits =
+      phase_ == Phase::kWorking && !options_.only_collects && HasWaitingWork();
+  reporter_.Look(waits || !workers_.AreTasksKnown() ||
+                         (!nodes && workers_.HasUnreachable())
                      ? reporter_.Shortage(tasks_.First())
                      : "");
   StartMore();

@@ -1,9 +1,12 @@
 #include "tasks/home/reporter.h"
 
 #include <algorithm>
+#include <bit>
+#include <cctype>
 #include <utility>
 
 #include "base/files.h"
+#include "base/text_format.h"
 
 namespace ssi::tasks {
 
@@ -11,8 +14,29 @@ namespace {
 
 constexpr unsigned kMaxRepeats = 5;
 constexpr Nanos kReportDelay = std::chrono::seconds(1);
+constexpr Nanos kFirstReminder = std::chrono::hours(6);
 
 }  // namespace
+
+std::string Reporter::KindOf(std::string text, const std::string& node) const {
+  if (!workers_.pools().has_pools()) {
+    return text;
+  }
+  if (const auto at = text.find(node); at != std::string::npos) {
+    text.erase(at, node.size());
+  }
+  std::erase_if(text, [](unsigned char c) { return std::isdigit(c) != 0; });
+  return text;
+}
+
+void Reporter::SayRarely(const std::string& text, const std::string& node) {
+  const unsigned count = ++repeats_[KindOf(text, node)];
+  if (options_.verbose || count <= kMaxRepeats) {
+    client_.Say(text);
+  } else if (std::has_single_bit(count)) {
+    client_.Say(fmt::format("{} ({} times so far)", text, count));
+  }
+}
 
 void Reporter::Note(DirectTask& task, const std::string& text) {
   task.Note(clock_.Real(), text);
@@ -23,7 +47,7 @@ void Reporter::Note(DirectTask& task, const std::string& text) {
 
 void Reporter::Warn(DirectTask& task, const std::string& text) {
   Note(task, text);
-  const unsigned count = ++repeats_[text];
+  const unsigned count = ++repeats_[KindOf(text, task.node)];
   if (!options_.verbose && count <= kMaxRepeats) {
     client_.Say(fmt::format(
         "{}: {}{}", task.Name(), text,
@@ -44,10 +68,20 @@ void Reporter::OnRequeued(DirectTask& task, const TaskEvent& end) {
   }
 }
 
+void Reporter::OnNotSaved(DirectTask& task, const std::string& reason) {
+  if (std::exchange(task.not_saved, reason) != reason) {
+    Warn(task, fmt::format("not saved on {}: {}", task.node, reason));
+  }
+}
+
+void Reporter::OnRefused(const std::string& node, const std::string& reason) {
+  SayRarely(fmt::format("node {} is not used: {}", node, reason), node);
+}
+
 void Reporter::OnReady(const Worker& worker, const Welcome& welcome,
                        const CallerPaths& caller) {
   if (unreachable_.erase(worker.id()) > 0) {
-    client_.Say(fmt::format("node {} is back", worker.node()));
+    SayRarely(fmt::format("node {} is back", worker.node()), worker.node());
   }
   if (!welcome.cannot_save().empty() &&
       ++repeats_[welcome.cannot_save()] == 1) {
@@ -66,23 +100,37 @@ void Reporter::OnReady(const Worker& worker, const Welcome& welcome,
 }
 
 void Reporter::Look(const std::string& shortage) {
+  std::erase_if(unreachable_, [this](const std::string& host) {
+    return workers_.Find(host) == nullptr;
+  });
   for (const auto& worker : workers_.all()) {
     if (worker->state() == Worker::State::kUnreachable &&
         worker->TimeInState() > kReportDelay && !worker->running().empty() &&
         unreachable_.insert(worker->id()).second) {
-      client_.Say(
-          fmt::format("node {} is unreachable; its tasks run on there for as "
-                      "long as it renews its lease",
-                      worker->node()));
+      SayRarely(fmt::format(
+                    "node {} is {}", worker->node(),
+                    workers_.pools().IsSuspended(worker->node())
+                        ? "suspended by the batch system; its tasks wait there"
+                        : "unreachable; its tasks run on there for as long as "
+                          "it renews its lease"),
+                worker->node());
     }
   }
-  if (std::exchange(shortage_, shortage) != shortage) {
+  if (const std::string kind = KindOf(shortage, "");
+      std::exchange(shortage_, kind) != kind) {
     shortage_since_ = clock_.Monotonic();
+    report_after_ = kReportDelay;
   }
-  if (!shortage.empty() && shortage_since_ &&
-      clock_.Monotonic() - *shortage_since_ > kReportDelay) {
-    shortage_since_.reset();
-    client_.Say("waiting for " + shortage);
+  if (shortage.empty() ||
+      clock_.Monotonic() - shortage_since_ <= report_after_) {
+    return;
+  }
+  if (report_after_ == kReportDelay) {
+    SayRarely("waiting for " + shortage);
+    report_after_ = kFirstReminder;
+  } else {
+    client_.Say("still waiting for " + shortage);
+    report_after_ *= 2;
   }
 }
 
@@ -92,8 +140,16 @@ void Reporter::Describe(const TaskTable& tasks,
   status.set_running(status.running() -
                      std::min<std::uint64_t>(status.running(), waiting.size()));
   wire::DirectBatch& direct = *status.mutable_direct();
-  direct.set_ready(
-      options_.only_collects ? 0 : client_.Startable() + waiting.size());
+  const std::size_t lines = triage_.AdmitsLines() ? client_.Startable() : 0;
+  direct.set_ready(options_.only_collects ? 0 : lines + waiting.size());
+  status.set_startable(direct.ready());
+  direct.set_unfit(static_cast<std::uint64_t>(
+      std::ranges::count_if(waiting, [this](const DirectTask* task) {
+        return triage_.NeedsOtherNode(*task);
+      })));
+  for (const std::string& node : workers_.Refused()) {
+    direct.add_refused(node);
+  }
   direct.set_saved(static_cast<std::uint64_t>(
       std::ranges::count(waiting, true, &DirectTask::has_checkpoint)));
   direct.set_waits_for(direct.ready() == 0 ? "" : WaitsFor(tasks.First()));
@@ -111,6 +167,12 @@ std::string Reporter::Shortage(const DirectTask* task) const {
     return fmt::format("a node that can resume {} ({}: {})", task->Name(), node,
                        reason);
   }
+  if (shortage.empty() && task != nullptr && workers_.pools().ExpectsWorker() &&
+      triage_.NeedsOtherNode(*task)) {
+    return fmt::format("a worker with {} left for {}: {}",
+                       FormatDuration(task->progress.TimeNeeded()),
+                       task->Name(), workers_.pools().Describe());
+  }
   return shortage;
 }
 
@@ -119,11 +181,13 @@ std::string Reporter::WaitsFor(const DirectTask* task) const {
     return shortage;
   }
   return fmt::format(
-      "{}{}{}",
+      "{}{}{}{}",
       options_.cpus > 1 ? fmt::format("{} free CPUs", options_.cpus)
                         : "a free CPU",
       options_.memory > 0 ? " and " + FormatSize(options_.memory) : "",
-      task != nullptr && !task->target.empty() ? " on " + task->target : "");
+      task != nullptr && !task->target.empty() ? " on " + task->target : "",
+      workers_.pools().ExpectsWorker() ? "; " + workers_.pools().Describe()
+                                       : "");
 }
 
 }  // namespace ssi::tasks

@@ -4,12 +4,12 @@
 #define SSI_TASKS_HOME_REPORTER_H_
 
 #include <map>
-#include <optional>
 #include <set>
 #include <string>
 
 #include "batch/executor.h"
 #include "tasks/home/task_table.h"
+#include "tasks/home/triage.h"
 #include "tasks/home/worker_set.h"
 
 namespace ssi::tasks {
@@ -18,14 +18,19 @@ namespace ssi::tasks {
 class Reporter {
  public:
   Reporter(batch::Executor::Client& client, const Options& options,
-           const WorkerSet& workers)
-      : client_(client), options_(options), workers_(workers) {}
+           const WorkerSet& workers, const Triage& triage)
+      : client_(client),
+        options_(options),
+        workers_(workers),
+        triage_(triage) {}
 
   // Both add to the task's history. Note() prints only under --verbose.
   void Note(DirectTask& task, const std::string& text);
   void Warn(DirectTask& task, const std::string& text);
 
   void OnRequeued(DirectTask& task, const TaskEvent& end);
+  void OnNotSaved(DirectTask& task, const std::string& reason);
+  void OnRefused(const std::string& node, const std::string& reason);
   void OnReady(const Worker& worker, const Welcome& welcome,
                const CallerPaths& caller);
   // Reports unreachable nodes, and a `shortage` that lasts.
@@ -39,14 +44,22 @@ class Reporter {
   [[nodiscard]] std::string WaitsFor(const DirectTask* task) const;
 
  private:
+  // Returns what `text` has in common with the same news of another worker.
+  [[nodiscard]] std::string KindOf(std::string text,
+                                   const std::string& node) const;
+  // Prints ever fewer of the messages of one kind.
+  void SayRarely(const std::string& text, const std::string& node = "");
+
   batch::Executor::Client& client_;
   const Options& options_;
   const WorkerSet& workers_;
+  const Triage& triage_;
   SystemClock clock_;
   std::map<std::string, unsigned> repeats_;
   std::set<std::string> unreachable_;  // hosts
-  std::string shortage_;
-  std::optional<Nanos> shortage_since_;  // until it is reported
+  std::string shortage_;               // its kind
+  Nanos shortage_since_{};
+  Nanos report_after_{};  // from then
 };
 
 }  // namespace ssi::tasks

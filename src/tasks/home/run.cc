@@ -2,6 +2,8 @@
 
 #include <unistd.h>
 
+#include <algorithm>
+
 #include "base/paths.h"
 #include "fs/same_file.h"
 
@@ -44,6 +46,20 @@ Result<RunDirectory> OpenRun(batch::Executor::Client& client, Options& options,
     checkpoints = DirectoryOf(run.path());
   }
   return run;
+}
+
+void PruneRun(batch::Executor::Client& client, const RunDirectory& run,
+              const TaskTable& tasks, WorkerSet& workers) {
+  const auto has_last_start = [&tasks](const std::string& host) {
+    return std::ranges::any_of(tasks.all(), [&](const auto& entry) {
+      return entry.second.host == host;
+    });
+  };
+  for (const std::string& host : workers.TakeObsolete(has_last_start)) {
+    for (const std::string& path : run.PathsOfHost(host)) {
+      client.RemoveWhenRecorded(path);
+    }
+  }
 }
 
 void CloseRun(batch::Executor::Client& client, const RunDirectory& run,

@@ -5,6 +5,8 @@
 #include "batch/executor.h"
 #include "tasks/home/options.h"
 #include "tasks/home/sharing.h"
+#include "tasks/home/task_table.h"
+#include "tasks/home/worker_set.h"
 #include "tasks/run_directory.h"
 
 namespace ssi::tasks {
@@ -19,6 +21,10 @@ Result<RunDirectory> OpenRun(batch::Executor::Client& client, Options& options,
 // Keeps the directory if a later --resume needs it.
 void CloseRun(batch::Executor::Client& client, const RunDirectory& run,
               bool may_be_running);
+
+// Removes the directories of old hosts that --resume would not need.
+void PruneRun(batch::Executor::Client& client, const RunDirectory& run,
+              const TaskTable& tasks, WorkerSet& workers);
 
 }  // namespace ssi::tasks
 

@@ -52,6 +52,13 @@ bool Command(const WorkerSet& workers, const DirectTask& task,
   return true;
 }
 
+void CommandAll(const WorkerSet& workers, const TaskTable& tasks,
+                const TaskCommand& command) {
+  for (const auto& [id, task] : tasks.all()) {
+    Command(workers, task, command);
+  }
+}
+
 Status TaskRequests::Register(bool can_wait) {
   job_.set_job(fmt::format("{:016x}", RandomId()));
   job_.set_supervisor(::getpid());
@@ -74,6 +81,10 @@ Status TaskRequests::Register(bool can_wait) {
   wire::Registered registered;
   auto link = JobLink::Connect(context_.loop, first, registered, hooks);
   if (!link && !can_wait) {
+    if (link.error().code == ErrorCode::kGone) {
+      link.error().message +=
+          "; if you use workers, `ssictl workers` starts it with their pools";
+    }
     return std::unexpected(link.error());
   }
   if (link && registered.first_task() == 0) {
@@ -370,11 +381,12 @@ wire::ProcessStatus TaskRequests::Describe(const DirectTask& task) const {
   } else {
     const Worker* worker = workers_.Find(task.host);
     const bool is_leaving = !task.target.empty() && task.target != task.node;
-    process.set_state(worker != nullptr &&
-                              worker->state() != Worker::State::kReady
-                          ? "unreachable"
-                      : is_leaving ? "saving"
-                                   : "direct");
+    process.set_state(
+        worker != nullptr && worker->state() != Worker::State::kReady
+            ? (workers_.pools().IsSuspended(task.node) ? "suspended"
+                                                       : "unreachable")
+        : is_leaving ? "saving"
+                     : "direct");
     process.set_where(task.node);
     process.set_host_pid(static_cast<std::uint32_t>(task.usage.pid()));
     process.set_memory(task.usage.memory());

@@ -18,6 +18,8 @@ namespace ssi::tasks {
 // that can be reached.
 bool Command(const WorkerSet& workers, const DirectTask& task,
              TaskCommand command);
+void CommandAll(const WorkerSet& workers, const TaskTable& tasks,
+                const TaskCommand& command);
 
 // Owner:   DirectExecutor.
 // Threads: event loop thread only.

@@ -21,7 +21,6 @@ void DirectTask::Account(const TaskEvent& event) {
   if (event.kind() == TaskEvent::CHECKPOINTED ||
       event.kind() == TaskEvent::SAVED) {
     has_checkpoint = true;
-    losses = 0;
     started_at = Nanos(event.started_at());
     run_time = Nanos(event.run_time());
   }
@@ -36,6 +35,15 @@ void DirectTask::RetryUnfit(Nanos now) {
     unfit_since.reset();
     unfit_pause = std::min(2 * unfit_pause, kLongestPause);
   }
+}
+
+StartTask DirectTask::NextStart() const {
+  StartTask start;
+  *start.mutable_id() = id;
+  start.set_line_number(task.line_number);
+  start.set_started_at(started_at.count());
+  start.set_run_time(run_time.count());
+  return start;
 }
 
 TaskEvent DirectTask::EndEvent(TaskEvent::Kind kind, Nanos now) const {
@@ -89,16 +97,14 @@ DirectTask* TaskTable::FindByIndex(std::int32_t index) {
   return found == by_index_.end() ? nullptr : found->second;
 }
 
-DirectTask* TaskTable::NextFor(const std::string& node) {
-  const auto found = std::ranges::find_if(
-      waiting_, [&](const DirectTask* task) { return task->CanStartOn(node); });
+DirectTask* TaskTable::NextFor(
+    const std::string& node,
+    const std::function<bool(const DirectTask&)>& filter) {
+  const auto found =
+      std::ranges::find_if(waiting_, [&](const DirectTask* task) {
+        return task->CanStartOn(node) && (!filter || filter(*task));
+      });
   return found == waiting_.end() ? nullptr : *found;
-}
-
-std::size_t TaskTable::CountFor(const std::string& node) const {
-  return static_cast<std::size_t>(std::ranges::count_if(
-      waiting_,
-      [&](const DirectTask* task) { return task->CanStartOn(node); }));
 }
 
 void TaskTable::OnStarted(DirectTask& task, const std::string& host,
@@ -114,15 +120,15 @@ void TaskTable::Requeue(DirectTask& task, const TaskEvent& end) {
   task.id.set_start(task.id.start() + 1);
   task.earlier_cpu_seconds += end.cpu_seconds();
   task.usage.Clear();
+  task.not_saved.clear();
   waiting_.push_front(&task);
   if (end.kind() == TaskEvent::UNFIT) {
     task.has_checkpoint = true;
     task.unfit[task.node] = end.text();
   } else if (end.kind() == TaskEvent::INTERRUPTED) {
-    ++task.losses;
     // A host that lives on but cannot run it must not use up all its tries.
     if (std::exchange(task.lost_on, task.host) == task.host &&
-        task.losses > 2) {
+        task.progress.losses() > 2) {
       task.unfit[task.node] = end.text();
     }
   }

@@ -5,6 +5,7 @@
 #define SSI_TASKS_HOME_TASK_TABLE_H_
 
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -12,6 +13,7 @@
 #include <vector>
 
 #include "batch/executor.h"
+#include "tasks/home/progress_rules.h"
 #include "tasks/tasks.pb.h"
 
 namespace ssi::tasks {
@@ -35,6 +37,8 @@ struct DirectTask {
   // Called while no node can resume it. Gives them another try after pauses
   // that double, since the cause may pass, as with a full disk.
   void RetryUnfit(Nanos now);
+  // Without its number, script and output.
+  [[nodiscard]] StartTask NextStart() const;
   // For an end that no host reports.
   [[nodiscard]] TaskEvent EndEvent(TaskEvent::Kind kind, Nanos now) const;
   void Note(Nanos now, const std::string& text);
@@ -49,8 +53,9 @@ struct DirectTask {
   Nanos run_time{};
 
   bool has_checkpoint = false;
-  unsigned losses = 0;  // since its last checkpoint
-  std::string lost_on;  // the host of the last one
+  TaskProgress progress;
+  std::string lost_on;    // the host that last interrupted it
+  std::string not_saved;  // the last reason reported for this start
   unsigned moves = 0;
   std::string target;                        // from `ssictl migrate`
   std::map<std::string, std::string> unfit;  // nodes, with the reasons
@@ -64,9 +69,6 @@ struct DirectTask {
 
 class TaskTable {
  public:
-  // A task fails when it has been lost this often without a new checkpoint.
-  static constexpr unsigned kMaxLosses = 5;
-
   // The task waits behind all others.
   DirectTask& Add(batch::Task task);
   void Remove(std::uint64_t id);
@@ -77,8 +79,9 @@ class TaskTable {
     return waiting_.empty() ? nullptr : waiting_.front();
   }
   // Returns the first waiting task that can start there.
-  [[nodiscard]] DirectTask* NextFor(const std::string& node);
-  [[nodiscard]] std::size_t CountFor(const std::string& node) const;
+  [[nodiscard]] DirectTask* NextFor(
+      const std::string& node,
+      const std::function<bool(const DirectTask&)>& filter = nullptr);
   void OnStarted(DirectTask& task, const std::string& host,
                  const std::string& node);
   // For an event that ends a start but not the attempt. The task goes first.

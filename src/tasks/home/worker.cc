@@ -185,6 +185,9 @@ void Worker::OnMessage(const ToHome& message) {
   } else if (message.what_case() == ToHome::kSlots) {
     slots_ = message.slots();
     context_.on_change();
+  } else if (running_.contains(message.slot_freed())) {
+    without_slot_.insert(message.slot_freed());
+    context_.on_change();
   } else if (message.has_event()) {
     OnEvent(message.event());
   } else {
@@ -196,6 +199,7 @@ void Worker::OnEvent(const TaskEvent& event) {
   const auto running = running_.find(event.id().task());
   if (event.kind() == TaskEvent::ATTACHED ||
       event.kind() == TaskEvent::DETACHED) {
+    in_allocation_ = event.in_allocation();
     if (is_inherited()) {
       node_ = event.text();
       lease_time_ = migration::BoundedGrace(Nanos(event.lease_time()));
@@ -209,6 +213,7 @@ void Worker::OnEvent(const TaskEvent& event) {
   } else if (running != running_.end() &&
              IsSameStart(running->second, event.id())) {
     if (EndsStart(event.kind())) {
+      without_slot_.erase(running->first);
       running_.erase(running);
       since_ = state_ == State::kReady ? clock_.Monotonic() : since_;
     }
@@ -243,7 +248,7 @@ std::size_t Worker::FreeSlots() const {
       std::min<std::size_t>(slots_, wanted_.value_or(UINT32_MAX));
   return state_ != State::kReady || is_inherited()
              ? 0
-             : kept - std::min(kept, running_.size());
+             : kept - std::min(kept, UsedSlots());
 }
 
 void Worker::Release() {
@@ -270,6 +275,7 @@ void Worker::OnFailure(const Error& error) {
     failure_ = error;
     Release();
   } else {
+    loss_ = {clock_.Monotonic(), running_.size()};
     Enter(State::kUnreachable);
     Poll();
   }
@@ -280,6 +286,9 @@ void Worker::Cancel() {
 }
 
 void Worker::Poll() {
+  if (!is_cancelled_ && context_.may_be_suspended(*this)) {
+    lease_.Extend(clock_);
+  }
   // In this order, so that the log of a host that has ended is complete.
   const bool has_ended = lease_.HasEnded(clock_, lease_time_);
   const bool is_read = ReadLog().has_value();
@@ -340,6 +349,7 @@ void Worker::EndStart(const StartId& id, TaskEvent::Kind kind) {
   event.set_kind(kind);
   *event.mutable_id() = id;
   event.set_text("its node was lost");
+  event.set_cause(TaskEvent::NODE_LOST);
   OnEvent(event);
 }
 

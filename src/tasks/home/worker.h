@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -52,6 +53,14 @@ class Worker : public std::enable_shared_from_this<Worker> {
     std::function<void(Worker&, const Welcome&)> on_ready{};
     // Its state or its number of slots has changed.
     std::function<void()> on_change{};
+    // Whether its lease does not run out at present.
+    std::function<bool(const Worker&)> may_be_suspended{};
+  };
+
+  // When it last became unreachable, and with how many tasks.
+  struct Loss {
+    Nanos at{};
+    std::size_t tasks = 0;
   };
 
   Worker(Context& context, std::string id);
@@ -80,7 +89,13 @@ class Worker : public std::enable_shared_from_this<Worker> {
     return running_;
   }
   [[nodiscard]] std::size_t slots() const { return slots_; }
+  [[nodiscard]] std::size_t UsedSlots() const {
+    return running_.size() - without_slot_.size();
+  }
   [[nodiscard]] std::size_t FreeSlots() const;
+  [[nodiscard]] const Loss& loss() const { return loss_; }
+  // Known once its log has been read.
+  [[nodiscard]] bool in_allocation() const { return in_allocation_; }
   // Whether running() has all of its tasks.
   [[nodiscard]] bool AreTasksKnown() const {
     return state_ == State::kEnded || origin_ != Origin::kUnread;
@@ -137,7 +152,10 @@ class Worker : public std::enable_shared_from_this<Worker> {
   std::optional<std::uint32_t> wanted_;  // as last sent
   std::size_t slots_ = 0;
   std::map<std::uint64_t, StartId> running_;
+  std::set<std::uint64_t> without_slot_;  // those whose result is held back
 
+  Loss loss_;
+  bool in_allocation_ = false;
   LeaseWatch lease_;
   Nanos lease_time_;
   bool is_cancelled_ = false;

@@ -34,6 +34,7 @@ void WorkerSet::OnNodes(const Result<wire::NodesResponse>& nodes) {
   if (!nodes) {
     return;
   }
+  pools_.OnNodes(*nodes, clock_.Monotonic());
   auto known = std::exchange(nodes_, {});
   for (const wire::NodeStatus& status : nodes->nodes()) {
     const wire::NodeInfo& info = status.info();
@@ -55,6 +56,12 @@ void WorkerSet::OnNodes(const Result<wire::NodesResponse>& nodes) {
     node.closed =
         balancer::WhyClosed(status.load().switches() &
                             ~std::uint32_t{balancer::kFull | balancer::kQuiet});
+    node.in_pool = !info.pool_tag().empty();
+    if (status.suspended()) {
+      node.closed = "it is suspended";
+    } else if (TimeLeftOn(info.name()) < std::chrono::seconds(1)) {
+      node.closed = "its allocation is ending";
+    }
     // Only waiting tasks would find out that a failure has passed.
     if (!node.IsRefused() &&
         clock_.Monotonic() > node.retry_at + kPauseAfterFailure &&
@@ -65,6 +72,41 @@ void WorkerSet::OnNodes(const Result<wire::NodesResponse>& nodes) {
         std::max<double>(status.load().runnable(), status.load().guests()) /
         std::max(info.cpus_size(), 1);
   }
+  PreferLasting();
+}
+
+Nanos WorkerSet::TimeLeftOn(const std::string& node) const {
+  const Nanos left = pools_.TermsOf(node).time_left;
+  return left == Nanos(0) ? Nanos::max() : left;
+}
+
+void WorkerSet::PreferLasting() {
+  Nanos longest{};
+  for (const auto& [name, node] : nodes_) {
+    longest = std::max(longest, TimeLeftOn(name));
+  }
+  for (auto& [name, node] : nodes_) {
+    node.busy += 1 - InSeconds(TimeLeftOn(name)) / InSeconds(longest);
+  }
+  std::ranges::stable_sort(
+      workers_, std::greater(),
+      [this](const auto& worker) { return TimeLeftOn(worker->node()); });
+}
+
+std::vector<std::string> WorkerSet::TakeObsolete(const NameTest& is_needed) {
+  // The newest may still be exiting, and their logs help to explain a failure.
+  constexpr std::ptrdiff_t kKeptHosts = 8;
+  std::vector<std::string> obsolete;
+  for (auto at = ended_.begin(); ended_.end() - at > kKeptHosts;) {
+    if (clock_.Monotonic() - at->second < kIdleHostLimit ||
+        is_needed(at->first)) {
+      ++at;
+    } else {
+      obsolete.push_back(at->first);
+      at = ended_.erase(at);
+    }
+  }
+  return obsolete;
 }
 
 void WorkerSet::RemoveEnded() {
@@ -72,6 +114,7 @@ void WorkerSet::RemoveEnded() {
     if (worker->state() != Worker::State::kEnded) {
       return false;
     }
+    ended_.emplace_back(worker->id(), clock_.Monotonic());
     const auto found = nodes_.find(worker->node());
     if (found != nodes_.end() && worker->failure()) {
       Node& node = found->second;
@@ -81,8 +124,11 @@ void WorkerSet::RemoveEnded() {
           clock_.Monotonic() +
           (node.IsRefused() ? kPauseAfterRefusal : kPauseAfterFailure);
       if (node.IsRefused() && !was_refused) {
-        say_(fmt::format("node {} is not used: {}", worker->node(),
-                         node.failure->message));
+        on_refused_(worker->node(), node.failure->message);
+      }
+      if (node.IsRefused()) {
+        pools_.OnRefused(worker->node(), node.failure->message,
+                         clock_.Monotonic());
       }
     }
     return true;
@@ -97,6 +143,9 @@ void WorkerSet::AdjustOne(Worker& worker, std::size_t demand) {
                     !node->second.IsRefused()))) {
     node->second.failure.reset();
   }
+  if (is_ready && !worker.is_inherited()) {
+    pools_.OnUsable(worker.node());
+  }
   has_had_worker_ = has_had_worker_ || is_ready;
   const bool is_surplus = is_ready ? worker.running().empty() &&
                                          worker.TimeInState() > kIdleHostLimit
@@ -109,8 +158,8 @@ void WorkerSet::AdjustOne(Worker& worker, std::size_t demand) {
   const std::size_t limit = node == nodes_.end()
                                 ? worker.slots()
                                 : std::max<std::size_t>(node->second.slots, 1);
-  worker.SetWanted(static_cast<std::uint32_t>(
-      std::min(limit, worker.running().size() + demand)));
+  worker.SetWanted(
+      static_cast<std::uint32_t>(std::min(limit, worker.UsedSlots() + demand)));
 }
 
 void WorkerSet::Adjust(std::size_t waiting, const Demand& demand) {
@@ -169,6 +218,11 @@ bool WorkerSet::HasTasks() const {
          });
 }
 
+bool WorkerSet::HasUnreachable() const {
+  return std::ranges::count(workers_, Worker::State::kUnreachable,
+                            &Worker::state) > 0;
+}
+
 std::vector<std::string> WorkerSet::Names() const {
   std::vector<std::string> names;
   for (const auto& [name, node] : nodes_) {
@@ -188,10 +242,42 @@ bool WorkerSet::AreAllAmong(
          });
 }
 
-bool WorkerSet::AreAllRefused() const {
-  return !has_had_worker_ && !nodes_.empty() && !HasTasks() &&
-         std::ranges::all_of(
-             nodes_, [](const auto& node) { return node.second.IsRefused(); });
+std::string WorkerSet::WhyAllUseless() const {
+  if (HasTasks() || pools_.ExpectsWorker() ||
+      !std::ranges::all_of(
+          nodes_, [](const auto& node) { return node.second.IsRefused(); })) {
+    return "";
+  }
+  if (const std::string reason = pools_.WhyUseless(); !reason.empty()) {
+    return "no worker can run these tasks: " + reason;
+  }
+  return has_had_worker_ || nodes_.empty()
+             ? ""
+             : "no node can run direct tasks for this command";
+}
+
+std::set<std::string> WorkerSet::Refused() const {
+  std::set<std::string> names = pools_.refused();
+  for (const auto& [name, node] : nodes_) {
+    if (node.IsRefused()) {
+      names.insert(name);
+    }
+  }
+  return names;
+}
+
+bool WorkerSet::AnyOpenNode(const NameTest& test) const {
+  return std::ranges::any_of(nodes_, [&](const auto& node) {
+    return !node.second.IsRefused() && node.second.closed.empty() &&
+           test(node.first);
+  });
+}
+
+// Without the daemon nobody can tell, and no task could start elsewhere anyway.
+bool WorkerSet::MayBeSuspended(const Worker& worker) const {
+  return daemon_error_.empty()
+             ? pools_.IsSuspended(worker.node())
+             : worker.in_allocation() && !options_.only_collects;
 }
 
 std::size_t WorkerSet::Capacity() const {
@@ -218,25 +304,35 @@ std::string WorkerSet::Obstacle(const std::string& node) const {
 }
 
 std::string WorkerSet::Shortage() const {
+  const auto takes_tasks = [this](const auto& node) {
+    return Obstacle(node.first).empty();
+  };
+  if (!daemon_error_.empty()) {
+    return fmt::format(
+        "a node: {}; if you use workers, `ssictl workers` starts it with their "
+        "pools",
+        daemon_error_);
+  }
   for (const auto& worker : workers_) {
     if (!worker->AreTasksKnown()) {
       return fmt::format(
-          "news from {}, which may still be running lines",
-          worker->node().empty() ? "an earlier node" : worker->node());
+          "news from {}, which {}",
+          worker->node().empty() ? "an earlier node" : worker->node(),
+          pools_.IsSuspended(worker->node()) ? "is suspended and may have lines"
+                                             : "may still be running lines");
     }
   }
-  if (!daemon_error_.empty()) {
-    return "a node: " + daemon_error_;
+  if (pools_.ExpectsWorker() && std::ranges::none_of(nodes_, takes_tasks)) {
+    return "a worker: " + pools_.Describe();
   }
   if (nodes_.empty()) {
     return options_.near.empty() ? "a node: direct tasks do not run at home, "
-                                   "and no other node is up (see ssictl up)"
+                                   "and no other node is up (see ssictl up, or "
+                                   "ssictl workers add)"
                                  : fmt::format("a node: none of {} is up",
                                                fmt::join(options_.near, ", "));
   }
-  if (std::ranges::any_of(nodes_, [this](const auto& node) {
-        return Obstacle(node.first).empty();
-      })) {
+  if (std::ranges::any_of(nodes_, takes_tasks)) {
     return "";
   }
   const std::string& first = nodes_.begin()->first;

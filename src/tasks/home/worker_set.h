@@ -3,14 +3,18 @@
 #ifndef SSI_TASKS_HOME_WORKER_SET_H_
 #define SSI_TASKS_HOME_WORKER_SET_H_
 
+#include <cerrno>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "tasks/home/options.h"
+#include "tasks/home/pool_outlook.h"
 #include "tasks/home/worker.h"
 
 namespace ssi::tasks {
@@ -21,17 +25,26 @@ class WorkerSet {
  public:
   // Returns how many waiting tasks could start on a node.
   using Demand = std::function<std::size_t(const std::string& node)>;
+  using OnRefused =
+      std::function<void(const std::string& node, const std::string& reason)>;
+  using NameTest = std::function<bool(const std::string&)>;
 
   WorkerSet(Worker::Context& context, const Options& options,
-            std::function<void(const std::string&)> say)
-      : context_(context), options_(options), say_(std::move(say)) {}
+            OnRefused on_refused)
+      : context_(context),
+        options_(options),
+        on_refused_(std::move(on_refused)),
+        pools_(options) {}
 
   // Takes over the hosts in the run directory.
   Status Inherit();
   void OnNodes(const Result<wire::NodesResponse>& nodes);
   // `waiting` is the number of all waiting tasks. Not to be called from a hook.
   void Adjust(std::size_t waiting, const Demand& demand);
+  // Returns hosts that have ended long ago and are not needed, each once.
+  std::vector<std::string> TakeObsolete(const NameTest& is_needed);
 
+  // Those with the most time left come first.
   [[nodiscard]] const std::vector<std::shared_ptr<Worker>>& all() const {
     return workers_;
   }
@@ -39,12 +52,21 @@ class WorkerSet {
   // No line may start before, since it might be running somewhere.
   [[nodiscard]] bool AreTasksKnown() const;
   [[nodiscard]] bool HasTasks() const;
+  [[nodiscard]] bool HasUnreachable() const;
 
   // Whether there are usable nodes, and `unfit` has them all.
   [[nodiscard]] bool AreAllAmong(
       const std::map<std::string, std::string>& unfit) const;
-  // Whether there are allowed nodes, and none has ever been of use.
-  [[nodiscard]] bool AreAllRefused() const;
+  // Returns why it is pointless to wait for a node, or "".
+  [[nodiscard]] std::string WhyAllUseless() const;
+  [[nodiscard]] std::set<std::string> Refused() const;
+  // Tests the nodes that take tasks at present.
+  [[nodiscard]] bool AnyOpenNode(const NameTest& test) const;
+  [[nodiscard]] bool IsUp(const std::string& node) const {
+    return nodes_.contains(node);
+  }
+  [[nodiscard]] bool MayBeSuspended(const Worker& worker) const;
+  [[nodiscard]] const PoolOutlook& pools() const { return pools_; }
   [[nodiscard]] std::size_t Capacity() const;
   // Returns why no task can go to `node` at present, or "".
   [[nodiscard]] std::string Obstacle(const std::string& node) const;
@@ -57,24 +79,31 @@ class WorkerSet {
     std::uint64_t incarnation = 0;
     std::size_t slots = 0;
     double busy = 0;
+    bool in_pool = false;
     std::string closed;            // why it takes no work at present
     std::optional<Error> failure;  // of its last host
     Nanos retry_at{};
     [[nodiscard]] bool IsRefused() const {
-      return failure && failure->code == ErrorCode::kDenied;
+      return failure && (failure->code == ErrorCode::kDenied ||
+                         (in_pool && (failure->sys_errno == ENOSPC ||
+                                      failure->sys_errno == EDQUOT)));
     }
   };
 
+  [[nodiscard]] Nanos TimeLeftOn(const std::string& node) const;
+  void PreferLasting();
   void RemoveEnded();
   void AdjustOne(Worker& worker, std::size_t demand);
 
   Worker::Context& context_;
   const Options& options_;
-  std::function<void(const std::string&)> say_;
+  OnRefused on_refused_;
+  PoolOutlook pools_;
   SystemClock clock_;
   std::map<std::string, Node> nodes_;  // allowed and up
   std::string daemon_error_;
   std::vector<std::shared_ptr<Worker>> workers_;
+  std::deque<std::pair<std::string, Nanos>> ended_;  // hosts, oldest first
   bool has_had_worker_ = false;
 };
 

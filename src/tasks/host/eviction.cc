@@ -22,6 +22,16 @@ std::deque<std::uint64_t> SaveOrder(std::vector<TaskUsage> tasks) {
   return order;
 }
 
+Nanos TimeToFinish(Nanos deadline) {
+  using std::chrono::seconds;
+  if (deadline <= Nanos(0)) {
+    return seconds(10);  // Slurm allows 30 s
+  }
+  return std::max(
+      Nanos(0),
+      deadline - std::clamp<Nanos>(deadline / 10, seconds(2), seconds(5)));
+}
+
 void Eviction::Save(const std::string& reason) {
   reason_ = reason;
   std::erase_if(failed_at_,
@@ -39,19 +49,33 @@ void Eviction::Save(const std::string& reason) {
   Proceed();
 }
 
-void Eviction::Clear(const std::string& reason, Nanos delay) {
-  if (is_final() && delay > Nanos(0)) {
-    return;
+void Eviction::Clear(const std::string& reason, TaskEvent::Cause cause,
+                     Nanos delay) {
+  if (const Nanos end = SystemClock().Monotonic() + delay; end < ends_at_) {
+    ends_at_ = end;
+    deadline_.Start(delay, [this] {
+      phase_ = Phase::kOverdue;
+      next_round_.Stop();
+      Save(reason_);
+    });
   }
-  deadline_.Start(delay, [this] {
-    phase_ = Phase::kOverdue;
-    Proceed();
-  });
   if (!is_final()) {
     phase_ = Phase::kNodeEnds;
+    cause_ = cause;
+    reason_ = reason;
     failed_at_.clear();
-    Save(reason);
+    // Slurm's SIGCONT follows its SIGTERM, and would thaw the tasks.
+    SaveAllAfter(context_.in_allocation ? kShutdownSkew : Nanos(0));
   }
+}
+
+void Eviction::SaveAllAfter(Nanos pause) {
+  next_round_.Start(pause, [this, pause] {
+    failed_at_.clear();
+    Save(reason_);
+    SaveAllAfter(std::clamp<Nanos>(2 * pause, std::chrono::seconds(1),
+                                   kPauseAfterFailedSave / 2));
+  });
 }
 
 void Eviction::OnOver(std::uint64_t task) {

@@ -20,6 +20,10 @@ using HostedTasks = std::map<std::uint64_t, std::shared_ptr<HostedTask>>;
 // short to save them all. Pure.
 std::deque<std::uint64_t> SaveOrder(std::vector<TaskUsage> tasks);
 
+// Returns for how long tasks that cannot be saved may run on a node that will
+// be killed after `deadline`, which is zero if unknown. Pure.
+Nanos TimeToFinish(Nanos deadline);
+
 // Owner:   TaskHost.
 // Threads: event loop thread only.
 class Eviction {
@@ -28,19 +32,23 @@ class Eviction {
       : context_(context),
         tasks_(tasks),
         deadline_(context.loop),
+        next_round_(context.loop),
         later_(context.loop) {}
 
   // Saves and stops the tasks, a few at a time. The others run on.
   void Save(const std::string& reason);
-  // Likewise, but the others are interrupted after `delay`.
-  void Clear(const std::string& reason, Nanos delay);
+  // Likewise, but the others are interrupted after `delay`, and get further
+  // tries until then. The earliest of several delays counts.
+  void Clear(const std::string& reason, TaskEvent::Cause cause, Nanos delay);
   void OnOver(std::uint64_t task);
 
   [[nodiscard]] bool is_final() const { return phase_ != Phase::kNodeStays; }
+  [[nodiscard]] TaskEvent::Cause cause() const { return cause_; }
 
  private:
   enum class Phase : std::uint8_t { kNodeStays, kNodeEnds, kOverdue };
 
+  void SaveAllAfter(Nanos pause);
   void Proceed();
 
   HostContext& context_;
@@ -50,7 +58,10 @@ class Eviction {
   std::deque<std::uint64_t> queue_;
   std::set<std::uint64_t> saving_;
   std::map<std::uint64_t, Nanos> failed_at_;
+  TaskEvent::Cause cause_ = TaskEvent::OTHER;
+  Nanos ends_at_ = Nanos::max();
   Timer deadline_;
+  Timer next_round_;
   Later later_;
 };
 

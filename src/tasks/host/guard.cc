@@ -37,6 +37,11 @@ Status HostLease::Acquire(const std::string& directory, Nanos lease_time) {
   return {};
 }
 
+void HostLease::ExpectFreeze(Nanos time) {
+  expects_freeze_until_ = SystemClock().Boot() + time;
+  ::kill(guard_, SIGCHLD);
+}
+
 bool HostLease::IsExpired() const {
   return IsHeld() && Age() > SafePartOf(lease_time_);
 }
@@ -67,7 +72,7 @@ class HostGuard {
   [[noreturn]] void Run(pid_t host) {
     std::optional<int> status;
     while (!status && renewal_ != Renewal::kRefused) {
-      Enforce();
+      Enforce(host);
       RenewIfDue();
       status = AwaitExit(host);
     }
@@ -124,11 +129,16 @@ class HostGuard {
 
   // Stops the tasks rather than killing them: the file server may only be
   // restarting.
-  void Enforce() {
+  void Enforce(pid_t host) {
     if (!lease_.IsHeld()) {
       return;
     }
-    if (!lease_.IsExpired()) {
+    // In this order, since the node may be frozen in between.
+    const bool expects_freeze =
+        SystemClock().Boot() < lease_.expects_freeze_until_.load();
+    const bool is_expired = lease_.IsExpired();
+    lease_.holds_tasks_ = expects_freeze || is_expired;
+    if (!lease_.holds_tasks_) {
       // Clock rates may differ by 2 %.
       SetWatchdog(lease_.renewed_at_.load() + lease_.lease_time_ / 102 * 100);
       for (const pid_t pid : std::exchange(stopped_, {})) {
@@ -138,7 +148,11 @@ class HostGuard {
     }
     for (const pid_t pid : WithDescendants(ChildrenOf(::getpid()))) {
       const auto stat = StatFields::Read(HostPid{pid});
-      if (stat && stat->state() != 'T') {
+      if (pid == host && !is_expired) {  // it must hear of the thaw
+        if (stopped_.erase(pid) > 0) {
+          ::kill(pid, SIGCONT);
+        }
+      } else if (stat && stat->state() != 'T') {
         stopped_.insert(pid);
         ::kill(pid, SIGSTOP);
       }
@@ -158,7 +172,7 @@ void RunGuarded(int daemon, const std::function<void(HostLease&)>& host) {
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   ::setsid();
   (void)BlockSignals({SIGCHLD, SIGPIPE, SIGXFSZ, SIGINT, SIGTERM, SIGHUP,
-                      SIGUSR1, SIGUSR2, kGuardKilledSignal});
+                      SIGUSR1, SIGUSR2, SIGTSTP, kGuardKilledSignal});
   // Tasks must not inherit what ssid ignores.
   for (int signal = 1; signal <= SIGSYS; ++signal) {
     (void)::signal(signal, SIG_DFL);

@@ -10,6 +10,7 @@
 #include "base/unique_fd.h"
 #include "tasks/host/environment.h"
 #include "tasks/host/guard.h"
+#include "tasks/host/run_clock.h"
 #include "tasks/run_directory.h"
 #include "tasks/tasks.pb.h"
 
@@ -26,12 +27,28 @@ struct HostContext {
   // Whether tasks run under a relay, and else why they do not.
   Status can_save{};
   std::vector<std::string> real_directories{};  // see TaskRelay::Spec
+  bool in_allocation = false;
+  RunClock clock{};
+  // Whoever signals the host has signalled its tasks too.
+  bool got_sigterm = false;
+  Nanos short_task_time{};  // see SaveHistory::NextCheckpoint()
 
   // Drops the message while home is not connected.
   std::function<void(const ToHome&)> send{};
   // Logs an event and then sends it.
   std::function<void(const TaskEvent&)> record{};
   std::function<Status()> sync_log{};
+  std::function<void(std::uint64_t task)> free_slot{};
+
+  // Enters the working directory, and sets what follows from the setup.
+  Status Adopt(const BatchSetup& given);
+
+  // Includes a signal that the event loop has yet to read.
+  [[nodiscard]] bool WasSignalled() const {
+    sigset_t pending;
+    return got_sigterm ||
+           (::sigpending(&pending) == 0 && sigismember(&pending, SIGTERM) == 1);
+  }
 
   void Notify(TaskNotice::Kind kind, std::uint64_t task,
               const std::string& text, unsigned number = 0) const {

@@ -4,28 +4,14 @@
 
 #include <algorithm>
 
-#include "batch/line_processes.h"
 #include "job/processes.h"
 #include "process/procfs/private_memory.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
 #include "tasks/host/spawn_task.h"
-#include "tasks/messages.h"
 #include "tasks/named_paths.h"
 
 namespace ssi::tasks {
-
-namespace {
-
-using namespace std::chrono_literals;
-
-constexpr Nanos kTimeToTerminate = 5s;
-// For processes that outlive the command and hold its output, as with >(gzip).
-constexpr Nanos kMaxLinger = 2s;
-// A node that shuts down may signal a task before its host.
-constexpr Nanos kShutdownSkew = 250ms;
-
-}  // namespace
 
 HostedTask::HostedTask(HostContext& context, StartTask start,
                        std::function<void(const TaskEvent&)> on_over)
@@ -46,8 +32,7 @@ TaskEvent HostedTask::Event(TaskEvent::Kind kind) const {
   event.set_kind(kind);
   *event.mutable_id() = start_.id();
   event.set_started_at(start_.started_at());
-  event.set_run_time(start_.run_time() +
-                     (SystemClock().Monotonic() - began_).count());
+  event.set_run_time(start_.run_time() + Age().count());
   event.set_cpu_seconds(saved_cpu_seconds_);
   return event;
 }
@@ -73,15 +58,10 @@ void HostedTask::Start(const std::vector<unsigned>& cpus) {
   if (const Status launched = Launch(cpus); !launched) {
     SetVerdict(TaskEvent::INTERRUPTED, launched.error().message);
     state_ = State::kExited;
-    linger_.Start(1s, [this] { Finish(); });  // the shortage may pass
+    linger_.Start(std::chrono::seconds(1),
+                  [this] { Finish(); });  // the shortage may pass
   } else if (context_.setup.timeout() > 0) {
-    limit_.Start(Nanos(context_.setup.timeout() - start_.run_time()), [this] {
-      if (state_ < State::kExited) {
-        SetVerdict(TaskEvent::TIMED_OUT, "");
-        Signal(SIGTERM);
-        KillAfter(kTimeToTerminate);
-      }
-    });
+    AwaitTimeout();
   }
 }
 
@@ -104,6 +84,8 @@ TaskRelay::Spec HostedTask::SpecFor(const std::vector<unsigned>& cpus) const {
     spec.checkpoints.directory = context_.run.Checkpoints(start_.id().task());
     spec.programs = context_.run.Programs();
     spec.real_directories = context_.real_directories;
+    spec.is_shielded = context_.in_allocation;
+    spec.hold = &context_.lease.holds_tasks();
   }
   return spec;
 }
@@ -150,6 +132,7 @@ TaskRelay::Hooks HostedTask::RelayHooks() {
     }
   };
   hooks.on_checkpoint = [this](unsigned /*number*/) {
+    saves_.OnSaved(Age());
     context_.record(Event(TaskEvent::CHECKPOINTED));
   };
   hooks.on_notice = [this](const std::string& text) {
@@ -163,6 +146,7 @@ TaskRelay::Hooks HostedTask::RelayHooks() {
 
 void HostedTask::OnRunning(const TaskRelay::StreamOffsets& offsets) {
   state_ = State::kRunning;
+  saves_.OnRunning(Age(), relay_ && relay_->IsShielded());
   for (std::size_t i = 0; i < outputs_.size(); ++i) {
     if (const Status begun = outputs_.at(i).Begin(offsets.at(i + 1)); !begun) {
       SetVerdict(TaskEvent::FAILED, begun.error().message);
@@ -239,10 +223,12 @@ void HostedTask::OnCommand(const TaskCommand& command) {
 }
 
 Result<TaskRelay::StreamOffsets> HostedTask::SettleStreams() {
-  if (signalled_) {
+  InterruptIfSignalled();
+  if (signalled_ || (context_.WasSignalled() && relay_->HasPendingSigterm())) {
     return Fail(ErrorCode::kGone, "it has been asked to terminate");
   }
   context_.lease.AwaitValid();
+  saves_.OnFrozen(Age());
   TaskRelay::StreamOffsets offsets{input_ ? input_->Suspend() : 0};
   SSI_ASSIGN(offsets[STDOUT_FILENO], outputs_[0].Settle());
   SSI_ASSIGN(offsets[STDERR_FILENO], outputs_[1].Settle());
@@ -264,9 +250,54 @@ void HostedTask::Checkpoint() {
   }
 }
 
+void HostedTask::Tick() {
+  constexpr Nanos kFullDiskLimit = std::chrono::minutes(10);
+  if (state_ != State::kRunning || verdict_ != TaskEvent::EXITED) {
+    return;
+  }
+  for (const OutputPipe& pipe : outputs_) {
+    if (const auto why = pipe.WhyBlockedFor(kFullDiskLimit); !why.empty()) {
+      SetVerdict(
+          TaskEvent::FAILED,
+          fmt::format(
+              "its output cannot be stored ({}): make room, and add --resume",
+              why));
+      Signal(SIGKILL);
+      return;
+    }
+  }
+  if (relay_ && !awaits_early_checkpoint_) {
+    CheckpointEarly();
+  }
+}
+
+void HostedTask::CheckpointEarly() {
+  const Nanos every(
+      SettingsOf(CheckpointOptionsOf(context_.setup.saving()), std::nullopt)
+          .every());
+  const auto is_due = [&](std::uint64_t bytes) {
+    return Age() >=
+           saves_.NextCheckpoint(every, bytes, context_.short_task_time)
+               .value_or(Nanos::max());
+  };
+  if (!is_due(0) || !is_due(BytesToSave())) {  // the first test is cheaper
+    return;
+  }
+  awaits_early_checkpoint_ = true;
+  relay_->Checkpoint([this](const Result<unsigned>& number) {
+    awaits_early_checkpoint_ = false;
+    if (!number && saves_.OnFailed(Age(), number.error().message)) {
+      context_.Notify(
+          TaskNotice::WARNING, start_.id().task(),
+          "the task cannot be saved at present: " + number.error().message);
+    }
+  });
+}
+
 void HostedTask::SaveAndStop(const std::string& reason,
                              const std::function<void()>& failed) {
   const auto report = [this, failed](const Error& error) {
+    saves_.OnFailed(Age(), error.message);
     context_.Notify(TaskNotice::NOT_SAVED, start_.id().task(), error.message);
     failed();
   };
@@ -280,10 +311,14 @@ void HostedTask::SaveAndStop(const std::string& reason,
   }
 }
 
+std::uint64_t HostedTask::BytesToSave() const {
+  return Usage().memory() + (relay_ ? relay_->PrivateFileSize() : 0);
+}
+
 TaskUsage HostedTask::Usage() const {
   TaskUsage usage;
   usage.set_task(start_.id().task());
-  usage.set_seconds(InSeconds(SystemClock().Monotonic() - began_));
+  usage.set_seconds(InSeconds(Age()));
   if (child() == 0) {
     return usage;
   }
@@ -300,195 +335,6 @@ TaskUsage HostedTask::Usage() const {
     }
   }
   return usage;
-}
-
-// ---- ending -----------------------------------------------------------------
-
-std::vector<pid_t> HostedTask::Processes() const {
-  if (relay_) {
-    return state_ < State::kExited ? relay_->Processes() : std::vector<pid_t>();
-  }
-  return child_ == 0 ? std::vector<pid_t>()
-                     : batch::ProcessesOfLine(child_, Marker());
-}
-
-// A signal such as SIGUSR1 is meant for a handler in the command, and would
-// kill its children.
-void HostedTask::PassOn(int signal) {
-  constexpr std::array kForAll = {SIGHUP,  SIGINT,  SIGQUIT, SIGKILL,
-                                  SIGTERM, SIGCONT, SIGSTOP, SIGTSTP};
-  if (context_.setup.command().empty() ||
-      std::ranges::count(kForAll, signal) > 0) {
-    // The kernel discards SIGTSTP for an orphaned process group.
-    Signal(signal == SIGTSTP ? SIGSTOP : signal);
-  } else if (state_ == State::kRunning) {
-    const auto processes = relay_ ? relay_->Processes() : std::vector{child_};
-    if (!processes.empty()) {
-      ::kill(processes.front(), signal);
-    }
-  }
-}
-
-void HostedTask::Signal(int signal) {
-  const bool ends =
-      verdict_ != TaskEvent::EXITED && signal != SIGSTOP && signal != SIGCONT;
-  signalled_ = signalled_ || ends;
-  if (relay_ && state_ < State::kExited && ends &&
-      (signal == SIGKILL || state_ == State::kStarting)) {
-    relay_->Kill();
-    return;
-  }
-  std::vector<pid_t> targets = Processes();
-  // A signal to the group also reaches a child that is just being forked.
-  if (!relay_ && std::erase_if(targets, [this](pid_t pid) {
-                   return ::getpgid(pid) == child_;
-                 }) > 0) {
-    targets.insert(targets.begin(), -child_);
-  }
-  for (const pid_t pid : targets) {
-    ::kill(pid, signal);
-    if (ends) {
-      ::kill(pid, SIGCONT);
-    }
-  }
-  if (signal == SIGKILL) {
-    KillAfter(100ms);  // for those that were forked meanwhile
-  }
-}
-
-void HostedTask::KillAfter(Nanos delay) {
-  limit_.Start(delay, [this] { Signal(SIGKILL); });
-}
-
-void HostedTask::SetVerdict(TaskEvent::Kind kind, const std::string& text) {
-  if (verdict_ == TaskEvent::EXITED) {
-    verdict_ = kind;
-    reason_ = text;
-  }
-}
-
-// SIGTERM and SIGHUP may mean that the login node is shutting down, so the task
-// is saved for --resume first.
-void HostedTask::Cancel(int signal) {
-  const bool saves = relay_ && state_ == State::kRunning &&
-                     verdict_ == TaskEvent::EXITED &&
-                     (signal == SIGTERM || signal == SIGHUP);
-  SetVerdict(TaskEvent::CANCELLED, "");
-  if (saves) {
-    relay_->Checkpoint(
-        [this, signal](const auto& /*number*/) { Signal(signal); });
-  } else {
-    Signal(signal);
-  }
-}
-
-void HostedTask::Interrupt(const std::string& reason) {
-  SetVerdict(TaskEvent::INTERRUPTED, reason);
-  Signal(SIGKILL);
-}
-
-void HostedTask::OnChildExited(int wait_status) {
-  if (relay_) {
-    relay_->OnChildExited(wait_status);
-  } else {
-    OnExited(wait_status);
-  }
-}
-
-void HostedTask::OnRelayEnded(const TaskRelay::End& end) {
-  using Kind = TaskRelay::End::Kind;
-  if (end.kind == Kind::kSaved) {
-    SetVerdict(TaskEvent::SAVED, reason_);
-  } else if (end.kind != Kind::kExited) {
-    SetVerdict(
-        end.kind == Kind::kUnfit ? TaskEvent::UNFIT : TaskEvent::INTERRUPTED,
-        end.reason);
-  }
-  OnExited(end.wait_status);
-}
-
-void HostedTask::OnExited(int wait_status) {
-  state_ = State::kExited;
-  wait_status_ = wait_status;
-  if (verdict_ == TaskEvent::EXITED &&
-      (DiedOf(wait_status, SIGTERM) || DiedOf(wait_status, SIGKILL))) {
-    linger_.Start(kShutdownSkew,
-                  [this] { AwaitOtherProcesses(kShutdownSkew); });
-  } else {
-    AwaitOtherProcesses(0s);
-  }
-}
-
-void HostedTask::AwaitOtherProcesses(Nanos waited) {
-  const bool waits =
-      verdict_ == TaskEvent::EXITED
-          ? !relay_ && waited < kMaxLinger &&
-                std::ranges::any_of(outputs_, &OutputPipe::HasWriters)
-          : !Processes().empty();
-  if (!waits) {
-    if (!relay_ && !context_.setup.command().empty() &&
-        std::ranges::any_of(outputs_, &OutputPipe::HasWriters)) {
-      context_.Notify(TaskNotice::WARNING, start_.id().task(),
-                      "it has left background processes, whose further output "
-                      "is lost; wait for them, or redirect it");
-    }
-    Finish();
-    return;
-  }
-  // A shell's background jobs ignore SIGINT.
-  if (verdict_ != TaskEvent::EXITED && waited > 6 * kTimeToTerminate) {
-    Signal(SIGKILL);
-  }
-  const Nanos pause = std::clamp<Nanos>(waited / 2, 1ms, 200ms);
-  linger_.Start(pause,
-                [this, total = waited + pause] { AwaitOtherProcesses(total); });
-}
-
-void HostedTask::AddOutput(TaskEvent& end) {
-  const bool may_resume = KeepsCheckpoints(end) && MayHaveCheckpoints();
-  if (may_resume && end.kind() == TaskEvent::CANCELLED &&
-      !context_.setup.streams_output()) {
-    return;  // it is printed in one piece when the task has ended
-  }
-  for (OutputPipe& pipe : outputs_) {
-    auto output = pipe.Finish(may_resume);
-    if (!output) {
-      end.set_kind(TaskEvent::FAILED);
-      end.set_text("its output is lost: " + output.error().message);
-    }
-    *end.add_output() = std::move(output).value_or(SpooledOutput());
-  }
-}
-
-void HostedTask::Finish() {
-  state_ = State::kOver;
-  limit_.Stop();
-  context_.lease.AwaitValid();
-  TaskEvent end = Event(verdict_);
-  end.set_text(reason_);
-  end.set_wait_status(wait_status_);
-  end.set_input(input_ ? input_->Suspend() : 0);
-  if (EndsAttempt(verdict_)) {
-    AddOutput(end);
-  }
-  end.set_has_saved_state(
-      relay_ && (MayHaveCheckpoints() ||
-                 std::ranges::any_of(end.output(), [](const auto& output) {
-                   return output.end() > 0;
-                 })));
-  on_over_(end);
-}
-
-std::array<UniqueFd, 2> HostedTask::ReleasePipes() {
-  std::array<UniqueFd, 2> pipes;
-  for (std::size_t i = 0; i < pipes.size(); ++i) {
-    const bool is_held = !relay_ && outputs_.at(i).HasWriters();
-    UniqueFd pipe = outputs_.at(i).Release();
-    if (is_held) {
-      pipes.at(i) = std::move(pipe);
-    }
-  }
-  return pipes;
 }
 
 }  // namespace ssi::tasks

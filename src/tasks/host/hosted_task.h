@@ -14,8 +14,11 @@
 #include "tasks/host/host_context.h"
 #include "tasks/host/input_pipe.h"
 #include "tasks/host/output_pipe.h"
+#include "tasks/host/save_history.h"
 
 namespace ssi::tasks {
+
+inline constexpr const char* kNodeShutsDown = "its node is shutting down";
 
 // Owner:   TaskHost.
 // Threads: event loop thread only.
@@ -43,11 +46,18 @@ class HostedTask {
                    const std::function<void()>& failed);
   // Kills the task, which then starts again elsewhere.
   void Interrupt(const std::string& reason);
+  // Does so if the task may have seen its node's SIGTERM. Neither its state nor
+  // its exit status is to be trusted then.
+  void InterruptIfSignalled();
+  // Call every second in an allocation.
+  void Tick();
 
   // Returns the pipes that its background processes still hold.
   std::array<UniqueFd, 2> ReleasePipes();
 
   [[nodiscard]] TaskUsage Usage() const;
+  // Its memory and private files.
+  [[nodiscard]] std::uint64_t BytesToSave() const;
   [[nodiscard]] const StartTask& start() const { return start_; }
   // The child of this process that stands for the task; 0 once it is reaped.
   [[nodiscard]] pid_t child() const {
@@ -63,7 +73,11 @@ class HostedTask {
   void FollowOutput();
   Result<TaskRelay::StreamOffsets> SettleStreams();
   void Checkpoint();
+  void CheckpointEarly();
+  [[nodiscard]] Nanos Age() const { return context_.clock.Now() - began_; }
 
+  // ---- hosted_task_end.cc ----
+  void AwaitTimeout();
   void Cancel(int signal);
   // The first verdict replaces EXITED.
   void SetVerdict(TaskEvent::Kind kind, const std::string& text);
@@ -76,6 +90,7 @@ class HostedTask {
   void OnRelayEnded(const TaskRelay::End& end);
   void OnExited(int wait_status);
   void AwaitOtherProcesses(Nanos waited);
+  void AwaitNodeSignal();
   void Finish();
   void AddOutput(TaskEvent& end);
   [[nodiscard]] TaskEvent Event(TaskEvent::Kind kind) const;
@@ -85,7 +100,9 @@ class HostedTask {
   StartTask start_;
   std::function<void(const TaskEvent&)> on_over_;
   State state_ = State::kStarting;
-  Nanos began_ = SystemClock().Monotonic();
+  Nanos began_ = context_.clock.Now();
+  SaveHistory saves_;
+  bool awaits_early_checkpoint_ = false;
   double saved_cpu_seconds_ = 0;
   pid_t child_ = 0;
   std::array<OutputPipe, 2> outputs_;

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include <utility>
 
 namespace ssi::tasks {
 
@@ -105,13 +106,20 @@ void OutputPipe::Send() {
   }
 }
 
+std::string OutputPipe::WhyBlockedFor(Nanos time) const {
+  return context_.clock.Now() - failing_since_ >= time ? failure_ : "";
+}
+
 bool OutputPipe::SpillIfLarge() {
+  const bool has_failed = !std::exchange(failure_, "").empty();
   if (spool_.in_memory() <= (window_ ? 2 * kOutputWindow : kMaxInlineOutput)) {
     return true;
   }
   context_.lease.AwaitValid();
   const Status spilled = spool_.Spill();
   if (!spilled) {
+    failure_ = spilled.error().message;
+    failing_since_ = has_failed ? failing_since_ : context_.clock.Now();
     if (!retry_) {
       retry_.emplace(context_.loop);
       context_.Notify(TaskNotice::WARNING, id_.task(),

@@ -34,6 +34,8 @@ class OutputPipe {
   // attempt can still resume it.
   Result<SpooledOutput> Finish(bool keeps_spool);
 
+  // Returns why it has been unable to store output for `time`, or "".
+  [[nodiscard]] std::string WhyBlockedFor(Nanos time) const;
   [[nodiscard]] bool HasWriters() const;
   // Stops reading, and returns the pipe.
   UniqueFd Release();
@@ -59,6 +61,8 @@ class OutputPipe {
   std::unique_ptr<ReadWatch> watch_;
   std::optional<Window> window_;
   std::optional<Timer> retry_;  // exists once the disk has been full
+  std::string failure_;         // of the last attempt to store output
+  Nanos failing_since_{};
 };
 
 }  // namespace ssi::tasks

@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <sstream>
 
 #include <spdlog/spdlog.h>
 
@@ -16,11 +15,7 @@
 #include "base/fd_reserve.h"
 #include "base/log.h"
 #include "base/message_socket.h"
-#include "base/paths.h"
-#include "batch/script.h"
 #include "fs/answer_question.h"
-#include "fs/same_file.h"
-#include "job/processes.h"
 #include "migration/limits.h"
 #include "tasks/host/eviction.h"
 #include "tasks/host/held_slots.h"
@@ -29,6 +24,7 @@
 #include "tasks/host/kill_switch.h"
 #include "tasks/host/late_output.h"
 #include "tasks/host/spawn_task.h"
+#include "tasks/host/task_list.h"
 #include "tasks/lease.h"
 #include "tasks/messages.h"
 #include "tasks/named_paths.h"
@@ -41,8 +37,8 @@ using namespace std::chrono_literals;
 
 constexpr Nanos kFirstConnectionLimit = 15s;
 constexpr Nanos kTaskListInterval = 200ms;
-// For tasks that cannot be saved, when their node leaves. Slurm allows 30 s.
-constexpr Nanos kTimeToFinish = 10s;
+// Slurm freezes a job 2 s after its notice.
+constexpr Nanos kFreezeNoticeLimit = 15s;
 
 // Tasks inherit the limit, so it is raised only if their pipes need it.
 void MakeRoomForTasks(std::size_t tasks) {
@@ -51,21 +47,6 @@ void MakeRoomForTasks(std::size_t tasks) {
       files.rlim_cur < 64 + 10 * tasks) {
     RaiseFileLimit();
   }
-}
-
-// Returns the directories that a private /tmp must not hide.
-std::vector<std::string> RealDirectories(const HostContext& context) {
-  std::vector<std::string> directories = {context.setup.working_directory(),
-                                          context.run.path(),
-                                          DirectoryOf(ControlSocketPath())};
-  std::istringstream others(ValueIn(context.environment, "HOME") + ":" +
-                            ValueIn(context.environment, "PATH"));
-  for (std::string directory; std::getline(others, directory, ':');) {
-    if (directory.starts_with('/') && ::access(directory.c_str(), X_OK) == 0) {
-      directories.push_back(directory);
-    }
-  }
-  return directories;
 }
 
 // Owner:   RunTaskHost().
@@ -78,7 +59,11 @@ class TaskHost {
  private:
   void OnDaemonMessage(std::span<const std::byte> data,
                        std::vector<UniqueFd> fds);
-  void OnLeave(const wire::GuestsLeave& leave, Nanos time_to_finish);
+  void OnLeave(const wire::GuestsLeave& leave);
+  void Evict(const std::string& reason, TaskEvent::Cause cause,
+             Nanos time_to_finish);
+  void OnSuspension(bool is_suspended);
+  void Tick(unsigned count);
   void SendToDaemon(const wire::GuestMessage& message);
   void ListTasks();
   void ListTasksSoon();
@@ -91,7 +76,7 @@ class TaskHost {
   void Report(const TaskEvent& event);
 
   void Start(const StartTask& start);
-  void OnOver(const TaskEvent& end);
+  void OnOver(TaskEvent end);
   void OnSignal(int signal);
   void UpdateSlots();
   void ExitIfDone();
@@ -113,6 +98,8 @@ class TaskHost {
   LateOutput late_output_;
   Timer connection_limit_;
   Timer list_timer_;
+  Timer thaw_timer_;
+  Timer tick_;
 };
 
 TaskHost::TaskHost(Loop& loop, UniqueFd daemon, HostLease& lease)
@@ -120,10 +107,7 @@ TaskHost::TaskHost(Loop& loop, UniqueFd daemon, HostLease& lease)
       daemon_(loop, std::move(daemon),
               std::bind_front(&TaskHost::OnDaemonMessage, this),
               [this] {
-                wire::GuestsLeave leave;
-                leave.set_reason("the ssid of its node has exited");
-                leave.set_node_ends(true);
-                OnLeave(leave, 0s);
+                Evict("the ssid of its node has exited", TaskEvent::NOTICE, 0s);
               }),
       home_(loop, {std::bind_front(&TaskHost::OnHomeMessage, this),
                    [this] {
@@ -133,7 +117,9 @@ TaskHost::TaskHost(Loop& loop, UniqueFd daemon, HostLease& lease)
       eviction_(context_, tasks_),
       late_output_(loop, home_),
       connection_limit_(loop),
-      list_timer_(loop) {
+      list_timer_(loop),
+      thaw_timer_(loop),
+      tick_(loop) {
   context_.send = [this](const ToHome& message) {
     home_.Send(message);
   };
@@ -142,6 +128,13 @@ TaskHost::TaskHost(Loop& loop, UniqueFd daemon, HostLease& lease)
     if (event.kind() != TaskEvent::STARTED) {
       Report(event);
     }
+  };
+  context_.free_slot = [this](std::uint64_t task) {
+    slots_.Free(task);
+    UpdateSlots();
+    ToHome message;
+    message.set_slot_freed(task);
+    home_.Send(message);
   };
   context_.sync_log = [this] {
     return log_.Sync();
@@ -171,6 +164,8 @@ void TaskHost::OnDaemonMessage(std::span<const std::byte> data,
   }
   if (message.has_setup()) {
     node_ = message.setup();
+    context_.in_allocation = !node_.batch_job().empty();
+    Tick(1);
   } else if (message.has_session()) {
     home_.SetKey(message.session().key());
   } else if (message.has_connection() && fds.size() == 1) {
@@ -181,19 +176,54 @@ void TaskHost::OnDaemonMessage(std::span<const std::byte> data,
     MakeRoomForTasks(slots_.held());
     UpdateSlots();
   } else if (message.has_leave()) {
-    OnLeave(message.leave(), kTimeToFinish);
+    OnLeave(message.leave());
+  } else if (message.has_suspension()) {
+    OnSuspension(message.suspension().suspended());
   }
 }
 
-void TaskHost::OnLeave(const wire::GuestsLeave& leave, Nanos time_to_finish) {
+void TaskHost::OnLeave(const wire::GuestsLeave& leave) {
   if (leave.node_ends()) {
-    eviction_.Clear(leave.reason(), time_to_finish);
-    UpdateSlots();
-    ExitIfDone();
+    Evict(leave.reason(),
+          leave.deadline() > 0 ? TaskEvent::TIME_LIMIT : TaskEvent::NOTICE,
+          TimeToFinish(InNanos(leave.deadline())));
   } else {
     eviction_.Save(leave.reason());
   }
   ListTasks();
+}
+
+void TaskHost::Evict(const std::string& reason, TaskEvent::Cause cause,
+                     Nanos time_to_finish) {
+  if (!eviction_.is_final()) {
+    OnSuspension(false);
+  }
+  eviction_.Clear(reason, cause, time_to_finish);
+  UpdateSlots();
+  ExitIfDone();
+}
+
+void TaskHost::OnSuspension(bool is_suspended) {
+  context_.lease.ExpectFreeze(is_suspended ? kFreezeNoticeLimit : 0s);
+  if (is_suspended) {
+    context_.clock.Suspend();
+    thaw_timer_.Start(kFreezeNoticeLimit, [this] { context_.clock.Resume(); });
+  } else {
+    context_.clock.Resume();
+  }
+}
+
+void TaskHost::Tick(unsigned count) {
+  if (!context_.in_allocation || eviction_.is_final()) {
+    return;
+  }
+  for (const auto& [id, task] : tasks_) {
+    task->Tick();
+  }
+  if (count % 3 == 0) {
+    ListTasksSoon();
+  }
+  tick_.Start(1s, [this, count] { Tick(count + 1); });
 }
 
 void TaskHost::SendToDaemon(const wire::GuestMessage& message) {
@@ -203,28 +233,7 @@ void TaskHost::SendToDaemon(const wire::GuestMessage& message) {
 }
 
 void TaskHost::ListTasks() {
-  wire::GuestMessage message;
-  auto& list = *message.mutable_processes();
-  // The list must fit into one message.
-  const std::size_t longest =
-      MessageSocket::kMaxMessage / 3 / (tasks_.size() + 1);
-  for (const auto& [id, task] : tasks_) {
-    wire::ProcessStatus& process = *list.add_processes();
-    process.set_pid(task->start().number());
-    process.set_command(OneLine(task->start().script().substr(0, longest)));
-    process.set_job(node_.job());
-    process.set_home(node_.home());
-    process.set_where(node_.node());
-    process.set_state("direct");
-    process.set_guest(true);
-    process.set_host_pid(static_cast<std::uint32_t>(task->child()));
-    wire::DirectTask& direct = *process.mutable_direct();
-    direct.set_batch(context_.setup.batch());
-    direct.set_line(task->start().line_number());
-    direct.set_cpus(std::max(context_.setup.cpus(), 1U));
-    direct.set_memory(context_.setup.memory());
-  }
-  SendToDaemon(message);
+  SendToDaemon(TaskListOf(tasks_, context_, node_));
 }
 
 void TaskHost::ListTasksSoon() {
@@ -302,32 +311,14 @@ Status TaskHost::Prepare(const BatchSetup& setup, Welcome& welcome) {
     return {};
   }
 
-  context_.setup = setup;
-  context_.run = RunDirectory(setup.run_directory());
-  context_.environment =
-      TaskEnvironment({setup.environment().begin(), setup.environment().end()},
-                      OwnEnvironment(), setup.cpus());
-  SetVariable(context_.environment, "SSI_CONTROL", ControlSocketPath());
-  SSI_ASSIGN(context_.null, Open("/dev/null", O_RDONLY));
-  if (::access(setup.shell().c_str(), X_OK) != 0) {
-    context_.setup.set_shell(batch::ShellForLines());
-  }
-  if (::chdir(setup.working_directory().c_str()) != 0) {
-    return FailErrno(errno, "enter {}", setup.working_directory());
-  }
+  SSI_TRY(context_.Adopt(setup));
   refresh_.emplace(setup.working_directory(),
                    ValueIn(context_.environment, "HOME"));
-  context_.can_save =
-      Fail(ErrorCode::kUnsupported, "it was started without --checkpoint");
-  if (setup.has_saving()) {
-    context_.real_directories = RealDirectories(context_);
-    context_.can_save = TaskRelay::CheckSupport();
-    welcome.set_cannot_save(
-        context_.can_save ? "" : context_.can_save.error().message);
-  }
   if (context_.can_save) {
     // An init ignores a KillSwitch, but its namespace dies with this process.
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  } else if (setup.has_saving()) {
+    welcome.set_cannot_save(context_.can_save.error().message);
   }
 
   const std::string directory = context_.run.Host(node_.job());
@@ -344,6 +335,7 @@ void TaskHost::LogAttachment(TaskEvent::Kind kind) {
   TaskEvent event;
   event.set_kind(kind);
   event.set_text(node_.node());
+  event.set_in_allocation(context_.in_allocation);
   event.set_lease_time(LeaseTime().count());
   log_.Add(event);
 }
@@ -379,6 +371,7 @@ void TaskHost::Start(const StartTask& start) {
     context_.record(declined);
     return;
   }
+  MakeRoomForTasks(tasks_.size() + 1);  // some may have freed their slots
   refresh_->AddLine(start.script());
   refresh_->Run();
   const auto task = std::make_shared<HostedTask>(
@@ -394,7 +387,8 @@ void TaskHost::Start(const StartTask& start) {
   ListTasksSoon();
 }
 
-void TaskHost::OnOver(const TaskEvent& end) {
+void TaskHost::OnOver(TaskEvent end) {
+  end.set_cause(eviction_.cause());
   const std::uint64_t id = end.id().task();
   const auto task = tasks_.extract(id).mapped();
   context_.loop.Post([task] {});  // it is the caller
@@ -417,15 +411,14 @@ void TaskHost::OnOver(const TaskEvent& end) {
 
 void TaskHost::OnSignal(int signal) {
   if (signal != SIGCHLD) {
-    // Whoever signals this process has signalled the tasks too. They are busy
-    // with that, so neither their state nor their exit status is to be trusted.
-    const std::string reason = "its node is shutting down";
+    context_.got_sigterm = true;
     for (const auto& [id, task] : tasks_) {
-      task->Interrupt(reason);
+      signal == SIGTERM ? task->InterruptIfSignalled()
+                        : task->Interrupt(kNodeShutsDown);
     }
-    eviction_.Clear(reason, 0s);
-    UpdateSlots();
-    ExitIfDone();
+    Evict(kNodeShutsDown,
+          signal == SIGTERM ? TaskEvent::NOTICE : TaskEvent::OTHER,
+          TimeToFinish(0s));
     return;
   }
   int status = 0;

@@ -1,4 +1,4 @@
 ssi_test(tasks_unit_test LABEL unit
   SOURCES unit/tasks/lease_test.cc unit/tasks/placement_test.cc
-          unit/tasks/repeat_filter_test.cc
+          unit/tasks/progress_test.cc unit/tasks/repeat_filter_test.cc
   DEPS ssi::tasks ssi_test_support)

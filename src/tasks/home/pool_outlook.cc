@@ -1,0 +1,167 @@
+#include "tasks/home/pool_outlook.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/ranges.h>
+
+#include "base/files.h"
+
+namespace ssi::tasks {
+
+namespace {
+
+// A worker is fresh for this part of its time.
+constexpr int kFreshDivisor = 10;
+constexpr Nanos kShortestFreshTime = std::chrono::seconds(10);
+
+std::string StateOfPool(const wire::WorkerPool& pool) {
+  if (pool.state() == "paused") {
+    return fmt::format("pool {} is paused: {}{}", pool.name(), pool.reason(),
+                       pool.reason().contains("workers resume")
+                           ? ""
+                           : " (see ssictl workers resume)");
+  }
+  for (const char* state : {"starting", "queued", "suspended"}) {
+    const auto job =
+        std::ranges::find(pool.workers(), state, &wire::WorkerJob::state);
+    if (job != pool.workers().end()) {
+      return fmt::format(
+          "job {} of pool {} is {}{}", job->job(), pool.name(), state,
+          job->reason().empty() ? "" : " (" + job->reason() + ")");
+    }
+  }
+  return fmt::format("pool {}: {}", pool.name(), pool.reason());
+}
+
+}  // namespace
+
+void PoolOutlook::OnNodes(const wire::NodesResponse& nodes, Nanos now) {
+  pools_.clear();
+  suspended_.clear();
+  for (const wire::WorkerPool& pool : nodes.pools()) {
+    if (pool.state() != "removing" && options_.near.empty()) {
+      pools_.push_back(pool);
+    }
+    for (const wire::WorkerJob& job : pool.workers()) {
+      if (job.state() == "suspended" && !job.node().empty()) {
+        suspended_.insert(job.node());
+      }
+    }
+  }
+  const auto known = std::exchange(nodes_, {});
+  for (const wire::NodeStatus& status : nodes.nodes()) {
+    const wire::NodeInfo& info = status.info();
+    // A node of home's own allocation lasts as long as the batch.
+    const Nanos left = info.batch_job() == nodes.nodes(0).info().batch_job() &&
+                               !info.batch_job().empty()
+                           ? Nanos(0)
+                           : InNanos(status.load().time_left());
+    Node& node = nodes_[info.name()];
+    if (known.contains(info.name())) {
+      node = known.at(info.name());
+    } else {
+      node.terms.joined_at = now;
+      node.was_seen_new = !known.empty() || HasJustBegun(info.name());
+    }
+    node.terms.time_left = left;
+    node.terms.in_allocation = !info.batch_job().empty();
+    node.terms.in_pool = !info.pool_tag().empty();
+    node.terms.is_fresh =
+        node.terms.in_pool && node.was_seen_new &&
+        now - node.terms.joined_at <=
+            std::max(left / kFreshDivisor, kShortestFreshTime);
+    if (status.suspended()) {
+      suspended_.insert(info.name());
+    }
+  }
+  for (const wire::WorkerPool& pool : nodes.pools()) {
+    for (const std::string& name : pool.ended()) {
+      suspended_.erase(name);
+    }
+  }
+}
+
+bool PoolOutlook::HasJustBegun(const std::string& node) const {
+  return std::ranges::any_of(pools_, [&](const wire::WorkerPool& pool) {
+    const auto job =
+        std::ranges::find(pool.workers(), node, &wire::WorkerJob::node);
+    return job != pool.workers().end() && pool.time_limit() > 0 &&
+           pool.time_limit() - job->time_left() <=
+               pool.time_limit() / kFreshDivisor;
+  });
+}
+
+// Once a worker has been of use, a refusal may be the fault of one machine.
+void PoolOutlook::OnRefused(const std::string& node, const std::string& reason,
+                            Nanos now) {
+  const NodeTerms terms = TermsOf(node);
+  if (terms.in_pool && !refusals_.AreUsedUp() &&
+      refusals_.Add(has_had_worker_ ? terms.joined_at : now, now,
+                    node + ": " + reason)) {
+    refused_.insert(node);
+  }
+}
+
+void PoolOutlook::OnUsable(const std::string& node) {
+  if (TermsOf(node).in_pool) {
+    has_had_worker_ = true;
+    refusals_ = {};
+    refused_.clear();
+  }
+}
+
+NodeTerms PoolOutlook::TermsOf(const std::string& node) const {
+  const auto found = nodes_.find(node);
+  return found == nodes_.end() ? NodeTerms() : found->second.terms;
+}
+
+bool PoolOutlook::Fits(const wire::WorkerPool& pool) const {
+  return pool.cpus() == 0 ||
+         (pool.cpus() >= options_.cpus &&
+          (pool.memory() == 0 || pool.memory() >= options_.memory));
+}
+
+bool PoolOutlook::ExpectsWorkerSoon() const {
+  return !refusals_.AreUsedUp() &&
+         std::ranges::any_of(pools_, [this](const wire::WorkerPool& pool) {
+           return pool.state() == "active" && Fits(pool);
+         });
+}
+
+std::string PoolOutlook::WhyUseless() const {
+  if (pools_.empty()) {
+    return "";
+  }
+  if (std::ranges::none_of(pools_,
+                           [this](const auto& pool) { return Fits(pool); })) {
+    const wire::WorkerPool& pool = pools_.front();
+    const bool lacks_cpus = pool.cpus() < options_.cpus;
+    return fmt::format(
+        "a task needs {}, and the workers of pool {} have {}: lower {}, or add "
+        "larger ones with ssictl workers add",
+        lacks_cpus ? fmt::format("{} CPUs", options_.cpus)
+                   : FormatSize(options_.memory),
+        pool.name(),
+        lacks_cpus ? std::to_string(pool.cpus()) : FormatSize(pool.memory()),
+        lacks_cpus ? "--cpus" : "--mem");
+  }
+  return refusals_.AreUsedUp()
+             ? fmt::format(
+                   "{} tries in a row have failed on workers, the last on {}; "
+                   "change that, and add --resume",
+                   FailureRounds::kLimit, refusals_.reason())
+             : "";
+}
+
+std::string PoolOutlook::Describe() const {
+  std::vector<std::string> states;
+  for (const wire::WorkerPool& pool : pools_) {
+    if (Fits(pool)) {
+      states.push_back(StateOfPool(pool));
+    }
+  }
+  return fmt::to_string(fmt::join(states, "; "));
+}
+
+}  // namespace ssi::tasks
