@@ -3,5 +3,5 @@ ssi_library(balancer
           call_rates.cc history.cc job_tree.cc load_board.cc member_table.cc
           membership.cc gossip_queue.cc owner_priority.cc policy.cc probing.cc
           program_stats.cc rater.cc decide_several.cc slot_ledger.cc
-          switches.cc task_nodes.cc
+          successor.cc switches.cc task_nodes.cc
   DEPS ssi::base)

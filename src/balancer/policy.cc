@@ -276,9 +276,11 @@ Finding Chooser::Judge(const ProcessView& process, const NodeView& here) {
   finding.pid = process.pid;
   bool crowded = rater_.IsShortOfMemory(process, here);
   bool waits = WaitsForHome(process);
-  if (here.keeps) {
+  if (here.keeps || here.suspended) {
     finding.kind = Kind::kKept;
-    finding.why = fmt::format("{} is set to keep its processes", here.name);
+    finding.why =
+        fmt::format("{} is {}", here.name,
+                    here.suspended ? "suspended" : "set to keep its processes");
     return finding;
   }
   const Nanos residence =
@@ -300,6 +302,13 @@ Finding Chooser::Judge(const ProcessView& process, const NodeView& here) {
     return finding;
   }
   finding.nodes = RateNodes(process);
+  if (here.is_worker && here.name != home_ && !crowded && !waits) {
+    for (Candidate& one : finding.nodes) {
+      if (one.node == home_) {
+        one.closed = "it has workers to compute for it";
+      }
+    }
+  }
   if (crowded) {
     JudgeByMemory(process, here, finding);
   } else {

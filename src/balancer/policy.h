@@ -38,7 +38,12 @@ struct NodeView {
   // Guests there see CPU features that home lacks. Code that they load may
   // select instructions that keep them from resuming at home.
   bool has_extra_cpu_features = false;
-  Costs costs{};  // of the link between home and this node
+  Costs costs{};             // of the link between home and this node
+  std::string allocation{};  // the batch job that it runs in, if any
+  // Until it must begin to leave that; nullopt if it lasts as long as home.
+  std::optional<Nanos> time_left{};
+  bool is_worker = false;  // of a pool, which exists to keep work off home
+  bool suspended = false;  // by the batch system
 };
 
 // A migratable process of one of this node's jobs.

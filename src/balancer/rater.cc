@@ -128,17 +128,34 @@ bool Rater::IsShortOfMemory(const ProcessView& process,
           node.memory_pressure > settings_.memory_pressure);
 }
 
-std::string Rater::WhyNot(const ProcessView& process,
-                          const NodeView& node) const {
+std::string WhyClosedTo(const ProcessView& process, const NodeView& node,
+                        const std::string& home) {
+  if (node.suspended) {
+    return "the batch system has suspended it";
+  }
   if (!node.closed.empty()) {
     return node.closed;
   }
   if (std::ranges::find(process.refused, node.name) != process.refused.end()) {
     return "it could not go there a moment ago";
   }
-  if (!process.near.empty() && node.name != home_ &&
+  if (!process.near.empty() && node.name != home &&
       std::ranges::find(process.near, node.name) == process.near.end()) {
     return "its job is not to be there";
+  }
+  constexpr int kMinStayPerMove = 10;
+  const Nanos move =
+      node.costs.MigrationTime(process.memory) +
+      (process.whole ? Settings().min_whole_job_downtime : Nanos(0));
+  return node.time_left && *node.time_left < kMinStayPerMove * move
+             ? "its allocation ends too soon"
+             : "";
+}
+
+std::string Rater::WhyNot(const ProcessView& process,
+                          const NodeView& node) const {
+  if (std::string closed = WhyClosedTo(process, node, home_); !closed.empty()) {
+    return closed;
   }
   // The node must still have enough memory after the process arrives.
   auto total = static_cast<double>(node.memory_total);

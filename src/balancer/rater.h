@@ -20,6 +20,11 @@ struct Room {
 };
 Room GuestCapacity(const NodeView& node, double threads);
 
+// Returns why the process may not migrate to `node` even if its memory fits
+// there; empty if it may.
+std::string WhyClosedTo(const ProcessView& process, const NodeView& node,
+                        const std::string& home);
+
 // Owner:   one decision; the constructor's arguments must outlive it.
 // Threads: none of its own; a plain value.
 class Rater {

@@ -51,6 +51,8 @@ class Deputy final : private MemoryUser {
     // A syscall accesses the memory of `other`, which may be remote. Brings
     // `other` home and calls `then`. Returns false if that is unnecessary.
     std::function<bool(HostPid other, std::function<void()> then)> bring_home;
+    // The allocation of its node ends. Must migrate it, or call `send_home`.
+    std::function<void(std::function<void()> send_home)> evicted;
     // Creates the deputy for a new child.
     std::function<Deputy&(HostPid child)> born;
     // A forwarded syscall has sent a signal. Called just before its reply.

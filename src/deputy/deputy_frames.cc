@@ -9,6 +9,7 @@
 #include "deputy/deputy.h"
 #include "migration/move_wire.h"
 #include "process/cpu/cpu_features.h"
+#include "proto/allocation_frames.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
 #include "supervisor/call_payload.h"
@@ -185,6 +186,13 @@ Status Deputy::HandleFrame(const proto::FrameHeader& header,
   }
   if (header.type == session::kComeHome) {
     return OnComeHome(payload);
+  }
+  if (header.type == proto::kNodeEnds) {
+    MarkUrgent();  // a repeated request ends the pre-copy
+    hooks_.evicted([this, copy = std::vector(payload.begin(), payload.end())] {
+      (void)OnComeHome(copy);
+    });
+    return {};
   }
   if (header.type == session::kUsage) {
     return OnUsage(header.id, payload);

@@ -68,6 +68,7 @@ Deputy& JobMembers::DeputyOf(pid_t pid) {
         }
       });
     };
+    hooks.evicted = std::bind_front(&JobMembers::Evict, this, pid);
     hooks.born = [this](HostPid child) -> Deputy& {
       return DeputyOf(Raw(child));
     };
@@ -111,6 +112,38 @@ bool JobMembers::BringHome(pid_t pid, std::function<void()> then, int tries) {
       job_.node(), "another process is accessing its memory",
       [look_again](const Deputy::MoveResult& /*result*/) { look_again(); });
   return true;
+}
+
+void JobMembers::Evict(pid_t pid, std::function<void()> send_home) {
+  if (!job_.link || !deputies_.contains(pid)) {
+    send_home();
+    return;
+  }
+  Deputy& deputy = DeputyOf(pid);
+  Eviction::Subject subject;
+  subject.pid = job_.pids.ToNode(pid);
+  subject.node = deputy.Where();
+  subject.memory = deputy.MemoryAway();
+  subject.presence = [&deputy, node = subject.node] {
+    using enum Eviction::Presence;
+    if (!deputy.Away() || deputy.Where() != node) {
+      return kGone;
+    }
+    return deputy.Unsettled() ? kMigrating : kThere;
+  };
+  subject.move = [this, pid, &deputy](const std::string& node,
+                                      const Eviction::OnTried& tried) {
+    if (auto& load = asked_[pid].load) {
+      load->set_memory(deputy.MemoryAway());
+    }
+    deputy.Move(node, Eviction::kReason,
+                [tried](const Deputy::MoveResult& result) {
+                  tried(result.outcome == migration::Outcome::kStayed);
+                });
+  };
+  subject.send_home = std::move(send_home);
+  evictions_.try_emplace(pid, job_.loop)
+      .first->second.Request(*job_.link, std::move(subject));
 }
 
 void JobMembers::DescribeTo(wire::Enter& enter) {
@@ -166,6 +199,7 @@ void JobMembers::OnEndedAtHome(pid_t pid) {
 void JobMembers::Retire(pid_t pid) {
   steered_.erase(pid);
   asked_.erase(pid);
+  evictions_.erase(pid);
   auto found = deputies_.find(pid);
   found->second->OnEnded();
   // A zombie gets a new deputy each time it is queried (ssictl why).

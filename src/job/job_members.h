@@ -13,6 +13,7 @@
 
 #include "deputy/deputy.h"
 #include "deputy/usage.h"
+#include "job/eviction.h"
 #include "job/job.h"
 
 namespace ssi {
@@ -70,6 +71,7 @@ class JobMembers {
   [[nodiscard]] std::vector<pid_t> AdoptedMembers() const;
   // Returns false, without calling `then`, if the process is already at home.
   bool BringHome(pid_t pid, std::function<void()> then, int tries = 0);
+  void Evict(pid_t pid, std::function<void()> send_home);
   void OnEndedAtHome(pid_t pid);
   void Retire(pid_t pid);
   void ReportExit(const Deputy& deputy);
@@ -81,6 +83,7 @@ class JobMembers {
   std::map<pid_t, std::unique_ptr<HomeUsage>> home_usage_;  // for --stats
   std::set<pid_t> steered_;
   std::map<pid_t, Asked> asked_;
+  std::map<pid_t, Eviction> evictions_;
   std::vector<wire::ProcessStats> ended_;  // only if WantsStats()
   Deputies deputies_;
   std::vector<std::unique_ptr<Deputy>> retired_;

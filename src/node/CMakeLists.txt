@@ -6,6 +6,7 @@ ssi_library(node COLD
           control/control_sockets.cc daemon.cc daemon_requests.cc
           daemon_sessions.cc balancing/overload_detector.cc balancing/views.cc
           balancing/decision_log.cc membership/discovery.cc
+          balancing/successors.cc
           hosting/preemption_handler.cc membership/event_log.cc
           membership/gossip_routes.cc membership/gossip_wire.cc
           hosting/cgroup_limits.cc hosting/guest_hosts.cc check/obstacles.cc

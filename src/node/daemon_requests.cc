@@ -68,6 +68,11 @@ wire::Registered Daemon::OnRegister(const wire::RegisterJob& job) {
 
 // Handles a request about a process of this node's jobs. The job answers it.
 void Daemon::OnProcessRequest(const wire::Request& request, Respond respond) {
+  if (!request.move().evicted_from().empty()) {
+    respond(balancing_->PickSuccessor(request.move(),
+                                      control_->JobOf(request.move().pid())));
+    return;
+  }
   if (!request.move().node().empty() && !peers_->Knows(request.move().node())) {
     respond(ErrorResponse(fmt::format("no node {} in this cluster; it has {}",
                                       request.move().node(), peers_->Names()),

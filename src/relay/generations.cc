@@ -298,6 +298,7 @@ Result<Generations::Generation> Generations::StartRemote(
   away.where = moved;
   away.front = options_.front;
   away.command = options_.command;
+  away.near = options_.near;
   away.checkpoints = options_.checkpoints.directory;
   away.goes_back = options_.saving.goes_back();
   away.verbose = options_.verbose;

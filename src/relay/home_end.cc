@@ -24,6 +24,7 @@
 #include "job/processes.h"
 #include "job/whole/checkpoint_options.h"
 #include "migration/limits.h"
+#include "proto/allocation_frames.h"
 #include "proto/message.h"
 
 namespace ssi {
@@ -224,20 +225,19 @@ void HomeEnd::OnFrame(const proto::FrameHeader& header,
   if (streams_.OnFrame(header, payload)) {
     return;
   }
+  const std::string text(reinterpret_cast<const char*>(payload.data()),
+                         payload.size());
   if (header.type == kTunnelMessage && payload.size() >= sizeof(FrontMessage)) {
-    OnMessage({reinterpret_cast<const char*>(payload.data()), payload.size()});
+    OnMessage(text);
   } else if (header.type == kTunnelOffset) {
     OnFileOffset(header.id, payload);
   } else if (header.type == kTunnelClosed) {
     over_ = true;
     Pass();
   } else if (header.type == kTunnelLeave) {
-    wire::Request home;
-    auto& move = *home.mutable_move();
-    move.set_asker(wire::MoveRequest::ITS_NODE);
-    move.set_reason(std::string(reinterpret_cast<const char*>(payload.data()),
-                                payload.size()));
-    OnRequest(home);
+    Evacuate("", text);
+  } else if (header.type == proto::kNodeEnds) {
+    OnNodeEnds(header.id, text);
   }
 }
 

@@ -19,6 +19,7 @@
 #include "base/loop.h"
 #include "base/message_socket.h"
 #include "base/unique_fd.h"
+#include "job/eviction.h"
 #include "job/front/front.h"
 #include "job/job_link.h"
 #include "proto/whole.pb.h"
@@ -32,8 +33,9 @@ struct MigratedJob {
   wire::JobMoved where;
   pid_t front = -1;  // ssirun
   std::vector<std::string> command;
-  std::string checkpoints;  // checkpoint directory; may be empty
-  bool goes_back = false;   // restart automatically if the node is lost
+  std::vector<std::string> near;  // as in wire::RegisterJob
+  std::string checkpoints;        // checkpoint directory; may be empty
+  bool goes_back = false;         // restart automatically if the node is lost
   bool verbose = false;
   bool debug = false;
 };
@@ -80,6 +82,12 @@ class HomeEnd {
   void OnLost(const std::string& reason);
 
   void OnRequest(const wire::Request& request);
+  // Requests a migration on behalf of the job's node; to home if `node` is
+  // empty.
+  void Evacuate(const std::string& node, const std::string& reason,
+                std::uint64_t request_id = 0);
+  void OnNodeEnds(std::uint64_t memory, const std::string& reason);
+  void Respond(const wire::Response& response);
   void OpenSession(const wire::Request& request);
   void Forward(const wire::Request& request);
   void OnResponse(std::string_view text);
@@ -98,6 +106,8 @@ class HomeEnd {
   Streams files_;      // files that the remote job accesses directly
   std::vector<int> network_outputs_;  // among files_
   Timer cache_timer_{loop_};
+  Eviction eviction_{loop_};
+  Eviction::OnTried on_evicted_;
   // Messages from the job host, held until the preceding output is delivered.
   std::vector<std::string> messages_;
   bool over_ = false;  // the job host will send nothing more

@@ -3,6 +3,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "base/after.h"
 #include "base/files.h"
 #include "base/ids.h"
 #include "base/version.h"
@@ -12,6 +13,13 @@
 
 namespace ssi {
 
+namespace {
+
+// The daemon's request ids count from 1.
+constexpr std::uint64_t kEvictionRequest = std::uint64_t{1} << 62;
+
+}  // namespace
+
 wire::RegisterJob HomeEnd::Registration() const {
   wire::RegisterJob job;
   job.set_release(SSI_VERSION);
@@ -19,6 +27,7 @@ wire::RegisterJob HomeEnd::Registration() const {
   job.set_supervisor(::getpid());
   job.set_front(job_.front);
   job.set_whole(true);
+  job.mutable_near()->Add(job_.near.begin(), job_.near.end());
   return job;
 }
 
@@ -50,6 +59,46 @@ void HomeEnd::OnRequest(const wire::Request& request) {
   }
 }
 
+void HomeEnd::Evacuate(const std::string& node, const std::string& reason,
+                       std::uint64_t request_id) {
+  wire::Request request;
+  request.set_id(request_id);
+  request.mutable_move()->set_asker(wire::MoveRequest::ITS_NODE);
+  request.mutable_move()->set_node(node);
+  request.mutable_move()->set_reason(reason);
+  OpenSession(request);
+}
+
+void HomeEnd::OnNodeEnds(std::uint64_t memory, const std::string& reason) {
+  Eviction::Subject subject;
+  subject.pid = job_.front;
+  subject.node = job_.where.node();
+  subject.memory = memory;
+  subject.presence = [this] {
+    return over_ ? Eviction::Presence::kGone : Eviction::Presence::kThere;
+  };
+  subject.move = [this](const std::string& node, Eviction::OnTried tried) {
+    on_evicted_ = std::move(tried);
+    Evacuate(node, Eviction::kReason, kEvictionRequest);
+  };
+  subject.send_home = [this, reason] {
+    Evacuate("", reason);
+  };
+  // Slurm's SIGCONT and second SIGTERM must not find the job stopped for CRIU.
+  constexpr std::chrono::milliseconds kSignalBurst{250};
+  After(loop_, kSignalBurst,
+        [this, subject] { eviction_.Request(*link_, subject); });
+}
+
+void HomeEnd::Respond(const wire::Response& response) {
+  if (response.id() != kEvictionRequest) {
+    link_->Respond(response);
+  } else if (const auto tried = std::exchange(on_evicted_, nullptr)) {
+    tried(response.move().outcome() != wire::MoveResponse::MOVED &&
+          response.move().refusal() != wire::REFUSAL_ANOTHER);
+  }
+}
+
 // Only the home node decides where the job migrates.
 void HomeEnd::OpenSession(const wire::Request& request) {
   const std::string& home = registered_.node();
@@ -59,7 +108,7 @@ void HomeEnd::OpenSession(const wire::Request& request) {
   }
   auto respond = [this, id = request.id()](wire::Response response) {
     response.set_id(id);
-    link_->Respond(response);
+    Respond(response);
   };
   const std::string& node = move.move().node();
   if (node == job_.where.node()) {
@@ -126,7 +175,7 @@ void HomeEnd::OnResponse(std::string_view text) {
       job.set_away(job.processes());
     }
   }
-  link_->Respond(response);
+  Respond(response);
 }
 
 }  // namespace ssi

@@ -198,7 +198,7 @@ void JobHost::OnDaemon(std::span<const std::byte> data,
   }
   Status status;
   if (message.has_leave()) {
-    Send(kTunnelLeave, 0, std::as_bytes(std::span(message.leave().reason())));
+    AskToLeave(message.leave());
   } else if (message.has_setup()) {
     setup_ = message.setup();
   } else if (message.has_session() &&

@@ -97,6 +97,7 @@ class JobHost {
   // Returns false if the message is for home to print.
   [[nodiscard]] bool PrintHere(std::string_view text) const;
   void SendFileOffsets();
+  void AskToLeave(const wire::GuestsLeave& leave);
   void WatchHome();
   void ExitIfFlushed();
   void End(const std::string& reason);

@@ -14,7 +14,11 @@
 #include "base/unix_socket.h"
 #include "checkpoint/files/other_writers.h"
 #include "checkpoint/streams/settled_streams.h"
+#include "job/processes.h"
 #include "migration/limits.h"
+#include "process/procfs/private_memory.h"
+#include "process/procfs/threads.h"
+#include "proto/allocation_frames.h"
 #include "relay/job_host.h"
 
 namespace ssi {
@@ -164,6 +168,15 @@ void JobHost::Send(proto::FrameType type, std::uint64_t stream,
   if (channel_ && open_) {
     channel_->Send(type, 0, stream, payload);
   }
+}
+
+void JobHost::AskToLeave(const wire::GuestsLeave& leave) {
+  std::uint64_t memory = 0;
+  for (const pid_t pid : WithDescendants(ChildrenOf(Raw(supervisor_pid_)))) {
+    memory += PrivateMemoryOf(HostPid{pid});
+  }
+  Send(leave.node_ends() ? proto::kNodeEnds : kTunnelLeave, memory,
+       std::as_bytes(std::span(leave.reason())));
 }
 
 // The watchdog covers the case that this process hangs.

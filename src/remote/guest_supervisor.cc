@@ -101,7 +101,8 @@ void GuestSupervisor::OnMessage(std::span<const std::byte> data,
     case wire::GuestMessage::kLeave:
       for (auto& [id, member] : RemoteProcesses()) {
         if (message.leave().pid() == 0 || message.leave().pid() == member.pid) {
-          member.remote_process->AskToLeave(message.leave().reason());
+          member.remote_process->AskToLeave(message.leave().reason(),
+                                            message.leave().node_ends());
         }
       }
       Report();  // tells the daemon which guests are here

@@ -8,6 +8,7 @@
 #include "migration/image_wire.h"
 #include "migration/limits.h"
 #include "migration/move_wire.h"
+#include "proto/allocation_frames.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
 
@@ -384,13 +385,14 @@ void RemoteProcess::PollStops() {
   }
 }
 
-void RemoteProcess::AskToLeave(const std::string& reason) {
+void RemoteProcess::AskToLeave(const std::string& reason, bool node_ends) {
   if (process_.guest && process_.guest->Running()) {
     wire::ComeHome come;
     come.set_number(-1);
     come.set_reason(reason);
     come.set_stay_home(true);
-    process_.Transmit(proto::session::kComeHome, come);
+    process_.Transmit(node_ends ? proto::kNodeEnds : proto::session::kComeHome,
+                      come);
   }
 }
 

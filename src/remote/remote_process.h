@@ -69,8 +69,8 @@ class RemoteProcess : private migration::MigrationDriver::Site {
 
   // Must be called after each SIGCHLD.
   void PollStops();
-  // Asks home to take the process back.
-  void AskToLeave(const std::string& reason);
+  // Asks home to take the process back, or to any node if `node_ends`.
+  void AskToLeave(const std::string& reason, bool node_ends = false);
   void FreezeGuest(bool frozen);
   // Handles session::kInvalidate.
   void OnInvalidate(std::uint32_t version);

@@ -132,7 +132,7 @@ std::vector<balancer::NodeView> Balancing::ViewNodes(
       return process.where == node.info().name();
     };
     if (node.age() <= oldest || std::ranges::any_of(processes, is_there)) {
-      views.push_back(ViewOf(node, views.empty(), costs_));
+      views.push_back(ViewFromHome(node, nodes.nodes(0), costs_));
       views.back().has_extra_cpu_features =
           !ExtraCpuFeatures(home_cpu, node.info().cpu_features()).empty();
     }
@@ -163,6 +163,16 @@ std::string Balancing::BestNode(const balancer::ProcessView& process) {
   auto nodes = ViewNodes({});
   return balancer::Place(nodes, process, nodes.front().name, {},
                          [this](std::size_t below) { return Random(below); });
+}
+
+wire::Response Balancing::PickSuccessor(wire::MoveRequest move,
+                                        const std::string& job) {
+  const auto known = known_.find(move.pid());
+  move.mutable_load()->set_work(known == known_.end() ? 1 : known->second.work);
+  wire::Response response;
+  response.mutable_move()->set_node(
+      successors_.Pick(move, hooks_.job(job), hooks_.nodes(), clock_.Boot()));
+  return response;
 }
 
 void Balancing::Measure(wire::ProcessesResponse& processes) {
@@ -216,6 +226,7 @@ void Balancing::Count(const wire::ProcessStatus& process,
   // A remote node reports only after a second. Until then, assume CPU-bound.
   bool sent = !rates.measured && process.where() != process.home();
   own_work_[process.where()] += sent ? 1 : rates.work;
+  known_[process.pid()].work = rates.measured ? rates.work : 1;
   if (const auto* job = hooks_.job(process.job())) {
     std::uint64_t need = DeclaredMemory(*job, rates.work);
     known_[process.pid()].need = need;

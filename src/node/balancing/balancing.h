@@ -20,6 +20,7 @@
 #include "node/balancing/exec_placement.h"
 #include "node/balancing/overload_detector.h"
 #include "node/balancing/process_meter.h"
+#include "node/balancing/successors.h"
 #include "node/membership/link_meter.h"
 #include "proto/control.pb.h"
 
@@ -62,6 +63,8 @@ class Balancing {
   // Returns the cheapest node on which to start a program. Unknown fields of
   // `process` may be left unset.
   std::string BestNode(const balancer::ProcessView& process);
+  // Answers a request with `evicted_from` about a process of `job`.
+  wire::Response PickSuccessor(wire::MoveRequest move, const std::string& job);
   // Fills in the rates in a list of this node's processes.
   void Measure(wire::ProcessesResponse& processes);
   // Adds the balancer's findings on a process, with figures.
@@ -84,6 +87,7 @@ class Balancing {
     Nanos pause{};
     std::vector<std::string> refused;   // nodes under backoff; empty: all
     std::optional<std::uint64_t> need;  // NeedOf(), once sampled
+    double work = 1;                    // in threads, once measured
     bool steered = false;               // placed by the user
     DecisionLog decisions;
   };
@@ -143,6 +147,7 @@ class Balancing {
   };
   std::map<std::int32_t, Moving> moving_;
   balancer::Departures departures_;
+  Successors successors_{costs_, departures_};
   std::mt19937_64 random_;
   ExecPlacement exec_placement_;
   OverloadDetector overload_;

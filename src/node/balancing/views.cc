@@ -45,6 +45,22 @@ balancer::NodeView ViewOf(const wire::NodeStatus& node, bool self,
   view.shares = (node.load().switches() & balancer::kShares) != 0;
   view.one_home = (node.load().switches() & balancer::kOneHome) != 0;
   view.costs = costs.Of(view.name);
+  view.allocation = node.info().batch_job();
+  view.is_worker = !node.info().pool_tag().empty();
+  view.suspended = !self && node.suspended();
+  return view;
+}
+
+balancer::NodeView ViewFromHome(const wire::NodeStatus& node,
+                                const wire::NodeStatus& home,
+                                const balancer::LinkCostTable& costs) {
+  balancer::NodeView view = ViewOf(node, &node == &home, costs);
+  const bool ends_with_home =
+      &node == &home ||
+      (!view.allocation.empty() && view.allocation == home.info().batch_job());
+  if (node.load().time_left() > 0 && !ends_with_home) {
+    view.time_left = InNanos(node.load().time_left());
+  }
   return view;
 }
 

@@ -13,6 +13,10 @@ namespace ssi {
 // `self` is true for the local node.
 balancer::NodeView ViewOf(const wire::NodeStatus& node, bool self,
                           const balancer::LinkCostTable& costs);
+// Adds the node's time left. `home` is an element of the same list.
+balancer::NodeView ViewFromHome(const wire::NodeStatus& node,
+                                const wire::NodeStatus& home,
+                                const balancer::LinkCostTable& costs);
 balancer::ProcessView ViewOf(const wire::ProcessStatus& process,
                              const ProcessMeter::Rates& rates);
 
