@@ -123,9 +123,9 @@ void Reconnector::TryAgain(const Error& error) {
 }
 
 void Reconnector::WatchGrace() {
-  if (hooks_.connected()) {
-    // A new connection exists but the peer has not yet reported what it missed.
-    // Data sent on it may have arrived.
+  // On a new connection, data may arrive before the peer reports what it
+  // missed.
+  if (hooks_.connected() || suspended_) {
     lost_at_ = clock_.Boot();
   }
   Nanos left = lost_at_ + grace_ - clock_.Boot();
@@ -138,6 +138,16 @@ void Reconnector::WatchGrace() {
   }
   grace_timer_.Start(std::min(left, kGracePollInterval),
                      [this] { WatchGrace(); });
+}
+
+void Reconnector::SetSuspended(bool suspended) {
+  if (std::exchange(suspended_, suspended) && !suspended) {
+    lost_at_ = clock_.Boot();
+    pause_ = Nanos(0);
+    if (retry_timer_.running()) {
+      retry_timer_.Start(pause_, [this] { Connect(); });
+    }
+  }
 }
 
 void Reconnector::OnBack() {

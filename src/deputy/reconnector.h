@@ -68,6 +68,10 @@ class Reconnector {
   void Begin(const wire::SessionOpened& where);
   // Returns the channel's callbacks, except `on_frame`, which the owner sets.
   proto::ResumableChannel::Callbacks Callbacks();
+  // The grace period does not run while the batch system has suspended the
+  // node, and begins again afterwards.
+  void SetSuspended(bool suspended);
+  [[nodiscard]] bool suspended() const { return suspended_; }
   // Stops reconnecting. No hook is called afterwards.
   void Stop();
 
@@ -88,6 +92,7 @@ class Reconnector {
   Nanos grace_;
   Hooks hooks_;
   State state_ = State::kNowhere;
+  bool suspended_ = false;
   wire::SessionOpened where_;
   std::unique_ptr<proto::Dial> dial_;
 

@@ -7,6 +7,7 @@
 
 #include "base/fault.h"
 #include "migration/limits.h"
+#include "proto/allocation_frames.h"
 #include "proto/key.h"
 #include "proto/session_frames.h"
 
@@ -89,6 +90,16 @@ void RemoteJobLink::Open(const wire::OpenSession& request) {
   });
 }
 
+void RemoteJobLink::SetSuspended(bool suspended) {
+  if (suspended && !line_.suspended() && !members_.empty()) {
+    spdlog::warn(
+        "the batch system has suspended {}; the processes there wait until it "
+        "resumes",
+        node_);
+  }
+  line_.SetSuspended(suspended);
+}
+
 void RemoteJobLink::OnAsked(const Result<wire::SessionOpened>& where) {
   if (line_.state() != Reconnector::State::kNowhere) {
     return;
@@ -138,6 +149,8 @@ proto::SharedChannel::Callbacks RemoteJobLink::ChannelCallbacks() {
       ownerships_.HandleMessage(header.id, payload);
     } else if (header.type == proto::session::kNeedBytes) {
       OnNeedBytes(static_cast<std::uint32_t>(header.id));
+    } else if (header.type == proto::kEcho) {
+      channel_.Send(proto::kEcho, header.id);
     }
   };
   return callbacks;

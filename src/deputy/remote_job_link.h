@@ -94,6 +94,8 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
 
   void Join(Member& member);
   void Part(Member& member);
+  // See Reconnector::SetSuspended.
+  void SetSuspended(bool suspended);
 
   [[nodiscard]] const std::string& node() const { return node_; }
   [[nodiscard]] Nanos grace() const { return places_.grace; }

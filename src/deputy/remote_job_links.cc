@@ -10,6 +10,13 @@ void RemoteJobLinks::Invalidate(std::uint32_t version) {
   }
 }
 
+void RemoteJobLinks::OnSuspension(const wire::Suspension& suspension) {
+  if (const auto link = remote_jobs_.find(suspension.node());
+      link != remote_jobs_.end()) {
+    link->second->SetSuspended(suspension.suspended());
+  }
+}
+
 std::shared_ptr<RemoteJobLink> RemoteJobLinks::To(
     const wire::OpenSession& request) {
   if (auto idle = remote_jobs_.find(request.node());

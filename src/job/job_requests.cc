@@ -90,6 +90,10 @@ void JobRequests::OnRequest(const wire::Request& request) {
     case wire::Request::kJobs:
       OnJobsRequest(request);
       return;
+    case wire::Request::kSuspension:
+      job_.context->remote_jobs->OnSuspension(request.suspension());
+      job_.Respond(request, {});
+      return;
     default: {
       wire::Response response;
       response.set_error("the job does not support this request");

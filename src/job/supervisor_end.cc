@@ -54,6 +54,8 @@ void HomeSupervisor::OnFrontMessage(const FrontMessage& message,
   } else if (message.kind == FrontMessage::Kind::kSignal ||
              message.kind == FrontMessage::Kind::kGroupSignal) {
     SignalCommand(message);
+  } else if (message.kind == FrontMessage::Kind::kPause && !fds.empty()) {
+    space_.PauseUntilReadable(fds.front());
   } else if (message.kind == FrontMessage::Kind::kAwake) {
     front_stops_.OnAwake();
   } else if (job_.options.task) {

@@ -12,6 +12,8 @@ namespace ssi::proto {
 // payload is a ComeHome. For a whole job it is the reason, and the id is the
 // size of its memory.
 inline constexpr FrameType kNodeEnds{70};
+// Empty. Home sends it back with the same id (remote/home_contact.h).
+inline constexpr FrameType kEcho{71};
 
 }  // namespace ssi::proto
 

@@ -199,7 +199,8 @@ void HomeEnd::Connect() {
     OnFrame(header, payload);
   };
   hooks.lost = [this](const Error& error) {
-    if (!over_) {
+    outage_reported_ = !over_ && !session_->reconnector().suspended();
+    if (outage_reported_) {
       spdlog::warn(
           "{} is unreachable ({}); the job continues there, and blocks only on "
           "its standard streams",
@@ -207,8 +208,9 @@ void HomeEnd::Connect() {
     }
   };
   hooks.back = [this](Nanos after) {
-    spdlog::warn("{} is back after {:.1f} s", job_.where.node(),
-                 InSeconds(after));
+    spdlog::log(outage_reported_ ? spdlog::level::warn : spdlog::level::info,
+                "{} is back after {:.1f} s", job_.where.node(),
+                InSeconds(after));
   };
   hooks.closed = [this](const Error& error) {
     OnLost(error.message);
@@ -238,6 +240,8 @@ void HomeEnd::OnFrame(const proto::FrameHeader& header,
     Evacuate("", text);
   } else if (header.type == proto::kNodeEnds) {
     OnNodeEnds(header.id, text);
+  } else if (header.type == proto::kEcho) {
+    session_->channel().Send(proto::kEcho, 0, header.id, payload);
   }
 }
 

@@ -87,6 +87,7 @@ class HomeEnd {
   void Evacuate(const std::string& node, const std::string& reason,
                 std::uint64_t request_id = 0);
   void OnNodeEnds(std::uint64_t memory, const std::string& reason);
+  void OnSuspension(const wire::Suspension& suspension);
   void Respond(const wire::Response& response);
   void OpenSession(const wire::Request& request);
   void Forward(const wire::Request& request);
@@ -110,6 +111,7 @@ class HomeEnd {
   Eviction::OnTried on_evicted_;
   // Messages from the job host, held until the preceding output is delivered.
   std::vector<std::string> messages_;
+  bool outage_reported_ = false;
   bool over_ = false;  // the job host will send nothing more
 };
 

@@ -3,6 +3,8 @@
 #include <cerrno>
 #include <utility>
 
+#include <spdlog/spdlog.h>
+
 #include "base/after.h"
 #include "base/files.h"
 #include "base/ids.h"
@@ -54,9 +56,26 @@ void HomeEnd::ConnectDaemon() {
 void HomeEnd::OnRequest(const wire::Request& request) {
   if (request.has_move()) {
     OpenSession(request);
+  } else if (request.has_suspension()) {
+    OnSuspension(request.suspension());
+    wire::Response response;
+    response.set_id(request.id());
+    Respond(response);
   } else {
     Forward(request);
   }
+}
+
+void HomeEnd::OnSuspension(const wire::Suspension& suspension) {
+  if (!session_ || suspension.node() != job_.where.node()) {
+    return;
+  }
+  if (suspension.suspended() && !session_->reconnector().suspended()) {
+    spdlog::warn(
+        "the batch system has suspended {}; the job waits until it resumes",
+        suspension.node());
+  }
+  session_->reconnector().SetSuspended(suspension.suspended());
 }
 
 void HomeEnd::Evacuate(const std::string& node, const std::string& reason,

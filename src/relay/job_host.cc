@@ -199,6 +199,8 @@ void JobHost::OnDaemon(std::span<const std::byte> data,
   Status status;
   if (message.has_leave()) {
     AskToLeave(message.leave());
+  } else if (message.has_suspension()) {
+    OnSuspension(message.suspension().suspended());
   } else if (message.has_setup()) {
     setup_ = message.setup();
   } else if (message.has_session() &&
@@ -324,8 +326,8 @@ Status JobHost::Begin() {
   space_.emplace(std::move(space));
   SSI_ASSIGN(watchdog_, Watchdog::Start(migration::WatchdogTimeoutFor(
                             InNanos(setup_.grace_seconds()))));
-  heard_ = clock_.Boot();
-  watchdog_->Heard(heard_);
+  contact_.OnData(clock_.Boot());
+  watchdog_->Heard(contact_.SilentSince());
   SSI_ASSIGN(UniqueFd init, PidFdOpen(Raw(space_->init())));
   SSI_TRY(watchdog_->Guard(init));
   SSI_ASSIGN(UniqueFd proc, Open("/proc", O_RDONLY | O_DIRECTORY));
@@ -415,8 +417,8 @@ int RunJobHost(int daemon) {
   // Die with the daemon, taking the job along: without ssid there is no node.
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   ::prctl(PR_SET_NAME, "ssi-job-host");
-  (void)BlockSignals(
-      {SIGCHLD, SIGPIPE, SIGINT, SIGTERM, SIGHUP, SIGCONT, SIGUSR1, SIGUSR2});
+  (void)BlockSignals({SIGCHLD, SIGPIPE, SIGINT, SIGTERM, SIGHUP, SIGCONT,
+                      SIGUSR1, SIGUSR2, SIGTSTP});
   LogToStderr("ssid job host", LogLevel::kInfo);
   Loop loop;
   {

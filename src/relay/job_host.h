@@ -33,6 +33,7 @@
 #include "relay/memory_server.h"
 #include "relay/restarted_job.h"
 #include "relay/stream_tunnel.h"
+#include "remote/home_contact.h"
 #include "remote/sandbox/watchdog.h"
 
 namespace ssi {
@@ -98,6 +99,9 @@ class JobHost {
   [[nodiscard]] bool PrintHere(std::string_view text) const;
   void SendFileOffsets();
   void AskToLeave(const wire::GuestsLeave& leave);
+  void OnSuspension(bool suspended);
+  void OnEcho(std::uint64_t id);
+  void ReplayEarlyMessages();
   void WatchHome();
   void ExitIfFlushed();
   void End(const std::string& reason);
@@ -114,7 +118,8 @@ class JobHost {
   std::unique_ptr<proto::ResumableChannel> channel_;
   bool open_ = false;  // the channel has opened at least once
   std::unique_ptr<Watchdog> watchdog_;
-  Nanos heard_{};  // last contact with home, CLOCK_BOOTTIME
+  HomeContact contact_{clock_.Boot()};
+  UniqueFd resume_;  // the pipe of kPause, while the job is paused
 
   std::optional<checkpoint::HostLock> lock_;  // if the job has checkpoints
   std::optional<RestartedJob> job_;

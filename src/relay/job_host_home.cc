@@ -146,8 +146,8 @@ void JobHost::AcceptHomeChannel(UniqueFd socket,
       OnFrame(header, payload);
     };
     callbacks.on_received = [this] {
-      heard_ = clock_.Boot();
-      watchdog_->Heard(heard_);
+      contact_.OnData(clock_.Boot());
+      watchdog_->Heard(contact_.SilentSince());
       ExitIfFlushed();
     };
     callbacks.on_ended = [this](const Error& error) {
@@ -179,16 +179,49 @@ void JobHost::AskToLeave(const wire::GuestsLeave& leave) {
        std::as_bytes(std::span(leave.reason())));
 }
 
+void JobHost::OnSuspension(bool suspended) {
+  if (!open_) {
+    if (suspended) {
+      End("the node is suspended");  // the job continues on the source
+    }
+    return;
+  }
+  if (suspended && state_ == State::kRunning && !resume_.valid()) {
+    auto pipe = MakePipe();
+    if (!pipe) {
+      return;  // the grace period runs on
+    }
+    resume_ = std::move(pipe->in);
+    std::vector<UniqueFd> fds;
+    fds.push_back(std::move(pipe->out));
+    Tell({Kind::kPause, 0}, {}, std::move(fds));
+  }
+  if (const auto echo = contact_.OnSuspension(suspended, clock_.Boot())) {
+    Send(proto::kEcho, *echo, {});
+  }
+  watchdog_->Heard(contact_.SilentSince());
+}
+
+void JobHost::OnEcho(std::uint64_t id) {
+  contact_.OnEcho(id);
+  if (contact_.MayRun() && resume_.valid()) {
+    (void)WriteAll(resume_.get(), "", 1);
+    resume_.Reset();
+  }
+  ReplayEarlyMessages();
+}
+
 // The watchdog covers the case that this process hangs.
 void JobHost::WatchHome() {
   const Nanos grace = InNanos(setup_.grace_seconds());
-  if (clock_.Boot() - heard_ > migration::GuestTimeoutFor(grace)) {
+  const Nanos silence = clock_.Boot() - contact_.SilentSince();
+  if (silence > migration::GuestTimeoutFor(grace)) {
     spdlog::error("terminating job {}: its home node is unreachable",
                   setup_.job());
     End("its home node is unreachable");
     return;
   }
-  if (lock_ && clock_.Boot() - heard_ > checkpoint::HostLock::kSilence &&
+  if (lock_ && silence > checkpoint::HostLock::kSilence &&
       lock_->IsSuperseded()) {
     spdlog::error("terminating job {}: its home node no longer holds its lock",
                   setup_.job());
@@ -213,6 +246,8 @@ void JobHost::OnFrame(const proto::FrameHeader& header,
     winsize size{};
     std::memcpy(&size, payload.data(), sizeof size);
     streams_->SetWindow(size);
+  } else if (header.type == proto::kEcho) {
+    OnEcho(header.id);
   } else if (header.type == kTunnelClosed) {
     supervisor_.reset();  // it sees its front end as gone
     OnSupervisorOver();
@@ -233,16 +268,21 @@ void JobHost::OnMessage(std::span<const std::byte> payload) {
     }
     return;
   }
-  if (state_ == State::kStopped && message.kind != Kind::kGo) {
+  if (state_ == State::kStopped &&
+      (message.kind != Kind::kGo || !contact_.MayRun())) {
     early_.emplace_back(TextOf(payload));
     return;
   }
   Tell(message, text);
   if (message.kind == Kind::kGo) {
     state_ = State::kRunning;
-    for (const auto& early : std::exchange(early_, {})) {
-      OnMessage(std::as_bytes(std::span(early)));
-    }
+    ReplayEarlyMessages();
+  }
+}
+
+void JobHost::ReplayEarlyMessages() {
+  for (const auto& early : std::exchange(early_, {})) {
+    OnMessage(std::as_bytes(std::span(early)));
   }
 }
 

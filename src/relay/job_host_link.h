@@ -37,6 +37,7 @@ class JobHostLink {
 
   // Frames sent while disconnected are queued for the next connection.
   [[nodiscard]] proto::ResumableChannel& channel() { return channel_; }
+  [[nodiscard]] Reconnector& reconnector() { return reconnector_; }
 
  private:
   Reconnector::Hooks ReconnectorHooks();

@@ -108,9 +108,13 @@ void GuestSupervisor::OnMessage(std::span<const std::byte> data,
       Report();  // tells the daemon which guests are here
       break;
     case wire::GuestMessage::kFreeze:
-      for (auto& [id, member] : RemoteProcesses()) {
-        member.remote_process->FreezeGuest(message.freeze().frozen() ||
-                                           member.too_large);
+      if (remote_job_) {
+        remote_job_->SetFrozenForOwner(message.freeze().frozen());
+      }
+      break;
+    case wire::GuestMessage::kSuspension:
+      if (remote_job_) {
+        remote_job_->SetSuspended(message.suspension().suspended());
       }
       break;
     default:
@@ -326,7 +330,7 @@ int RunGuestSupervisor(int daemon) {
   ::prctl(PR_SET_NAME, "ssi-guests");
   ::prctl(PR_SET_TIMERSLACK, 1);
   (void)BlockSignals(
-      {SIGCHLD, SIGPIPE, SIGINT, SIGTERM, SIGHUP, SIGUSR1, SIGUSR2});
+      {SIGCHLD, SIGPIPE, SIGINT, SIGTERM, SIGHUP, SIGUSR1, SIGUSR2, SIGTSTP});
   LogToStderr("ssid guests", LogLevel::kInfo);
   RaiseFileLimit();
   ReserveSpareFds();

@@ -10,6 +10,7 @@
 #include <spdlog/spdlog.h>
 
 #include "migration/limits.h"
+#include "proto/allocation_frames.h"
 #include "proto/message.h"
 #include "proto/session_context.h"
 #include "proto/session_frames.h"
@@ -41,12 +42,13 @@ RemoteJob::RemoteJob(RemoteContext context, std::string job, proto::Key key,
                 channel_.Send(proto::session::kOwnership, ownership,
                               std::as_bytes(std::span(&word, 1)), bytes);
               }),
-      heard_at_(context.clock.Boot()),
-      last_check_(heard_at_),
-      previous_check_(heard_at_),
+      contact_(context.clock.Boot()),
+      last_check_(contact_.SilentSince()),
+      previous_check_(last_check_),
       home_timer_(context.loop),
       later_(context.loop) {
   context_.files.UseHome(&bytes_);
+  context_.watchdog.Heard(contact_.SilentSince());
   WatchHome();
 }
 
@@ -138,6 +140,9 @@ void RemoteJob::OnFrame(const proto::FrameHeader& header,
     OnInvalidate(static_cast<std::uint32_t>(header.id));
   } else if (header.type == proto::session::kDropBulk) {
     bulk_links_.Drop(header.id);
+  } else if (header.type == proto::kEcho) {
+    contact_.OnEcho(header.id);
+    UpdatePauses();
   } else {
     status = Fail(ErrorCode::kProtocol, "frame type {} for an unknown process",
                   static_cast<unsigned>(header.type));
@@ -198,7 +203,13 @@ RemoteProcess& RemoteJob::AddProcess(std::uint64_t stream, std::int32_t pid,
   member.remote_process = std::make_unique<RemoteProcess>(
       context_, fmt::format("job {} process {}", job_, pid),
       RemoteProcess::Callbacks{channel_, stream, bulk_links_, shared_, first},
-      RemoteProcess::Hooks{hooks_.arrived, [this, stream] {
+      RemoteProcess::Hooks{[this] {
+                             if (!contact_.MayRun()) {
+                               UpdatePauses();
+                             }
+                             hooks_.arrived();
+                           },
+                           [this, stream] {
                              OnProcessEnded(stream);
                            }});
   return *member.remote_process;
@@ -255,22 +266,43 @@ void RemoteJob::OnProcessEnded(std::uint64_t stream) {
   }
 }
 
+void RemoteJob::SetFrozenForOwner(bool frozen) {
+  frozen_for_owner_ = frozen;
+  UpdatePauses();
+}
+
+void RemoteJob::UpdatePauses() {
+  for (auto& [stream, member] : processes_) {
+    member.remote_process->FreezeGuest(frozen_for_owner_ || member.too_large ||
+                                       !contact_.MayRun());
+  }
+}
+
 // ---- liveness of home -------------------------------------------------------
+
+void RemoteJob::SetSuspended(bool suspended) {
+  if (const auto echo =
+          contact_.OnSuspension(suspended, context_.clock.Boot())) {
+    channel_.Send(proto::kEcho, *echo);
+  }
+  context_.watchdog.Heard(contact_.SilentSince());
+  UpdatePauses();
+}
 
 // Data read now is only known to be newer than the second-to-last check. If
 // this process was stopped, that is long ago, and home may have given up on the
 // connection since.
 void RemoteJob::OnReceived() {
-  heard_at_ = std::max(heard_at_, previous_check_);
+  contact_.OnData(previous_check_);
   if (SinceHeard() > migration::GuestTimeoutFor(context_.policy.grace)) {
     WatchHome();
     return;
   }
-  context_.watchdog.Heard(heard_at_);
+  context_.watchdog.Heard(contact_.SilentSince());
 }
 
 Nanos RemoteJob::SinceHeard() const {
-  return context_.clock.Boot() - heard_at_;
+  return context_.clock.Boot() - contact_.SilentSince();
 }
 
 void RemoteJob::WatchHome() {

@@ -19,6 +19,7 @@
 #include "proto/key.h"
 #include "proto/shared_channel.h"
 #include "remote/bulk_link_table.h"
+#include "remote/home_contact.h"
 #include "remote/remote_process.h"
 
 namespace ssi {
@@ -62,6 +63,9 @@ class RemoteJob {
   // Takes a connection that has passed the greeting.
   Status Connect(const wire::GuestConnection& connection, UniqueFd socket);
   void Admit(const wire::GuestAdmission& admission);
+  // The guests are paused while either holds.
+  void SetFrozenForOwner(bool frozen);
+  void SetSuspended(bool suspended);
   [[nodiscard]] std::map<std::uint64_t, Member>& remote_processes() {
     return processes_;
   }
@@ -80,6 +84,7 @@ class RemoteJob {
   Status OnImageConnection(std::uint64_t stream, UniqueFd socket,
                            const wire::GuestConnection& connection);
   void OnProcessEnded(std::uint64_t stream);
+  void UpdatePauses();
   void OnReceived();
   [[nodiscard]] Nanos SinceHeard() const;
   void WatchHome();
@@ -96,7 +101,8 @@ class RemoteJob {
   RemoteJobMemory shared_;
   std::map<std::uint64_t, Member> processes_;
   bool over_ = false;
-  Nanos heard_at_;        // BOOTTIME of the last data from home
+  bool frozen_for_owner_ = false;
+  HomeContact contact_;
   Nanos last_check_;      // last liveness check
   Nanos previous_check_;  // the check before that
   Timer home_timer_;

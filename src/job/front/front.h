@@ -76,6 +76,10 @@ struct FrontMessage {
     // To the relay, from a job that has migrated as a whole: a wire::JobStats
     // for --stats.
     kStats = 27,
+    // From a job host whose node is suspended, with a pipe: keep the job
+    // stopped
+    // until a byte arrives.
+    kPause = 50,
 
     // Between a direct task and its TaskRelay. The first two request a
     // checkpoint, one at a time. The reply is kTaken with its number, or

@@ -425,9 +425,12 @@ void JobDeparture::GiveUp(const Error& error) {
   std::exchange(end_, nullptr)(std::unexpected(error));
 }
 
-void JobDeparture::OnCommandExited() {
+void JobDeparture::Abort(const std::string& reason) {
+  if (state_ == State::kCopying) {
+    quiescer_.Cancel();
+  }
   if (state_ == State::kAsking || state_ == State::kCopying) {
-    GiveUp(Error{ErrorCode::kGone, "the job has ended", 0});
+    GiveUp(Error{ErrorCode::kGone, reason, 0});
   }
 }
 

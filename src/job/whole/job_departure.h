@@ -72,7 +72,7 @@ class JobDeparture {
   void Begin(Destination to, OnEnd end);
   // Aborts a migration and resumes the remaining processes, unless the relay is
   // already deciding which copy continues.
-  void OnCommandExited();
+  void Abort(const std::string& reason);
   // The relay's decisions.
   void OnStays(const std::string& reason);
   // Kills the local copy of the job and waits for its exit. OnLeft() follows.

@@ -57,6 +57,8 @@ class NamespacedJob {
   void PlaceWhole(const std::string& best);
   [[nodiscard]] bool IsWhole(const wire::MoveRequest& move) const;
   void OnWholeMoveRequest(const wire::Request& request);
+  // Handles FrontMessage::Kind::kPause. Blocks.
+  void PauseUntilReadable(const UniqueFd& pipe);
   // Null if the job cannot be dumped.
   [[nodiscard]] JobDeparture* departure() { return departure_.get(); }
   [[nodiscard]] const wire::JobHistory& history() const { return history_; }

@@ -193,7 +193,7 @@ void NamespacedJob::OnEnded(bool well) {
   }
   checkpoints_.reset();
   if (departure_) {
-    departure_->OnCommandExited();
+    departure_->Abort("the job has ended");
   }
   on_settled_ = nullptr;
 }

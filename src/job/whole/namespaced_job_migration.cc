@@ -8,8 +8,11 @@
 
 #include <spdlog/spdlog.h>
 
+#include "base/exit_status.h"
 #include "base/files.h"
+#include "checkpoint/processes/stopped_job.h"
 #include "job/stats.h"
+#include "job/whole/departure_checks.h"
 #include "job/whole/namespaced_job.h"
 #include "job/whole/open_host.h"
 #include "process/procfs/private_memory.h"
@@ -119,6 +122,29 @@ void NamespacedJob::Depart(const wire::Request& request) {
     // The local copy of the job is stopped, and dies with its pid namespace.
     job_.loop.Post([] { ::_exit(0); });
   });
+}
+
+// The batch system may send SIGCONT to every process. The job is traced then,
+// and cannot leave its stop while its tracer blocks here.
+void NamespacedJob::PauseUntilReadable(const UniqueFd& pipe) {
+  if (job_.main_status) {
+    return;
+  }
+  if (departure_) {
+    departure_->Abort("its node is suspended");
+  }
+  const HostPid root{job_.main};
+  const auto stopped =
+      checkpoint::StoppedJob::Stop(root, std::chrono::seconds(5));
+  const auto processes = stopped ? LivingOf(root) : std::vector<HostPid>();
+  if (char byte = 0; !ReadAll(pipe.get(), &byte, 1)) {
+    KillDescendants();
+    ::_exit(kOwnFailure);
+  }
+  // Undo such a SIGCONT: what the user had stopped stays stopped.
+  for (const HostPid pid : processes) {
+    (void)checkpoint::EnforceGroupStop(pid);
+  }
 }
 
 void NamespacedJob::PlaceWhole(const std::string& best) {

@@ -187,10 +187,10 @@ bool AwaySignals::RestoreSiginfo(int signal) {
 }
 
 // Some batch systems send these signals to all processes of a batch job before
-// killing it. They are meant for the node's ssid, which sends the guests home.
+// killing or suspending it. They are meant for the node's ssid.
 bool AwaySignals::IsBatchWarning(int signal) const {
   if (signal != SIGUSR1 && signal != SIGUSR2 && signal != SIGTERM &&
-      signal != SIGCONT) {
+      signal != SIGCONT && signal != SIGTSTP) {
     return false;
   }
   auto info = thread_.Info();

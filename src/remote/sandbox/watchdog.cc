@@ -142,7 +142,7 @@ void Watchdog::Heard(std::chrono::nanoseconds at) {
 }
 
 Status Watchdog::Guard(const UniqueFd& init_pid_fd) {
-  heard_->store(BootNow());
+  heard_->store(std::max(heard_->load(), BootNow()));  // may be suspended
   std::array<std::byte, 1> data{};
   std::array fds{init_pid_fd.get()};
   return SendWithFds(socket_.get(), data, fds);
