@@ -243,7 +243,8 @@ std::optional<int> HomeSupervisor::Execute(Launch& launch) {
     return FailStart(started.error().message, kOwnFailure);
   }
   // The front end knows that a job which has migrated here is stopped.
-  is_stopped_ |= job_.options.undo_log && IsGroupStopped(HostPid{job_.main});
+  is_stopped_ |= IsHeldBySharedTracer(HostPid{job_.main}) &&
+                 IsGroupStopped(HostPid{job_.main});
   int error = started->exec_error;
   if (error != 0) {
     return FailStart(WhyNotExecuted(job_.options.command[0], error),

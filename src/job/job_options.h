@@ -79,6 +79,9 @@ struct JobOptions {
   bool moves_whole = false;  // --engine criu
   std::string away_from;     // home node, if the whole job migrated here
   wire::JobHistory history;  // whole-job migrations
+  // Whether it is kept from the signals of this node's batch system.
+  enum class Shield : std::uint8_t { kNo, kIfTraced, kAlways };
+  Shield shield = Shield::kNo;
   // A borrowed fd for the node's /proc, if this process and CMD run in the
   // job's own namespaces (src/checkpoint). They then see neither the front end
   // nor its terminal.

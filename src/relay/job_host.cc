@@ -93,6 +93,17 @@ std::vector<std::string> WhyNotHere(const checkpoint::Manifest& about,
   return reasons;
 }
 
+// Tracing slows a job down. Where Slurm tracks processes by cgroup, it signals
+// only ssid by default.
+JobOptions::Shield ShieldFor(const wire::GuestSetup& setup) {
+  if (setup.batch_job().empty()) {
+    return JobOptions::Shield::kNo;
+  }
+  return ReadFile("/proc/self/cgroup").value_or("").contains("/step_")
+             ? JobOptions::Shield::kIfTraced
+             : JobOptions::Shield::kAlways;
+}
+
 }  // namespace
 
 // The incoming job, received on a worker thread.
@@ -348,6 +359,7 @@ Status JobHost::Begin() {
   options.moves_whole = true;
   options.away_from = terms.home();
   options.history = terms.history();
+  options.shield = ShieldFor(setup_);
   options.undo_log = job_->UndoLog();
   options.restore = [this, criu = criu.path] {
     return job_->Restore(criu);

@@ -392,7 +392,9 @@ void JobDeparture::Send() {
                           image->arrived.error());
       },
       [this, history] {
-        if (PendingKillsBelow(root_) != image_->kills) {
+        if (PendingKillsBelow(root_) != image_->kills ||
+            !std::ranges::all_of(LivingOf(root_),
+                                 checkpoint::IsStoppedOrGone)) {
           GiveUp(Error{ErrorCode::kRetry,
                        "one of its processes got a signal meanwhile", 0});
           return;

@@ -2,9 +2,11 @@
 
 #include <spdlog/spdlog.h>
 
+#include "call_tracer/signal_shield.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/stopped_job.h"
 #include "fs/mounts.h"
+#include "job/whole/departure_checks.h"
 #include "undo/record/recorder.h"
 
 namespace ssi {
@@ -35,9 +37,7 @@ JobUndoLog::JobUndoLog(Loop& loop, std::string store,
 
 JobUndoLog::~JobUndoLog() = default;
 
-Result<unsigned> JobUndoLog::BeginSegment(const checkpoint::UndoState& state,
-                                          const checkpoint::Manifest& manifest,
-                                          const std::string& directory) {
+void JobUndoLog::MakeRecorder(const checkpoint::UndoState& state) {
   if (!recorder_) {
     recorder_ = std::make_unique<undo::Recorder>(
         loop_,
@@ -46,6 +46,33 @@ Result<unsigned> JobUndoLog::BeginSegment(const checkpoint::UndoState& state,
             about_.settings().save_limit(), state,
             std::bind_front(&JobUndoLog::OnGap, this), about_.task()});
   }
+}
+
+Status JobUndoLog::InstallShield() {
+  SSI_ASSIGN(shield_, SignalShield::Make(nullptr));
+  shield_->Install();
+  return {};
+}
+
+bool JobUndoLog::IsShielded() const {
+  return shield_ && shield_->IsComplete();
+}
+
+Status JobUndoLog::Trace() {
+  MakeRecorder({});
+  for (const HostPid pid : LivingOf(root_)) {
+    SSI_TRY(checkpoint::AwaitGroupStop(pid));
+    SSI_TRY(recorder_->tracer().Attach(pid, {}));
+  }
+  shield_->OnAttached(LivingOf(root_));
+  return {};
+}
+
+Result<unsigned> JobUndoLog::BeginSegment(const checkpoint::UndoState& state,
+                                          const checkpoint::Manifest& manifest,
+                                          const std::string& directory) {
+  MakeRecorder(state);
+  is_recording_ = true;
   const std::vector<HostPid> processes = checkpoint::TreeBelow(root_);
   for (const HostPid pid : processes) {
     SSI_TRY(checkpoint::AwaitGroupStop(pid));
@@ -66,8 +93,9 @@ void JobUndoLog::ContinueAfterRestore(const checkpoint::UndoState& state,
 }
 
 Status JobUndoLog::BeginAt(checkpoint::TakenCheckpoint& taken) {
-  std::ranges::copy(recorder_ ? recorder_->LocalDirectories() : LocalDisks(),
-                    std::back_inserter(taken.written_directories));
+  std::ranges::copy(
+      is_recording_ ? recorder_->LocalDirectories() : LocalDisks(),
+      std::back_inserter(taken.written_directories));
   taken.written_directories.push_back(about_.working_directory());
   SSI_ASSIGN(const unsigned segment,
              BeginSegment({}, taken.manifest, taken.draft.directory()));
@@ -76,7 +104,7 @@ Status JobUndoLog::BeginAt(checkpoint::TakenCheckpoint& taken) {
 }
 
 void JobUndoLog::PrepareToLeave(checkpoint::Manifest& image) {
-  if (recorder_) {
+  if (is_recording_) {
     *image.mutable_undo() = recorder_->PrepareToLeave();
   }
 }

@@ -1,6 +1,6 @@
-// Keeps the undo log of a job with checkpoints (src/undo). A job is neither
-// traced nor recorded before its first checkpoint. Used by NamespacedJob and
-// JobCheckpoints.
+// Keeps the undo log of a job with checkpoints (src/undo). A job is not
+// recorded before its first checkpoint, and until then is traced only to shield
+// it from a batch system. Used by NamespacedJob and JobCheckpoints.
 #ifndef SSI_JOB_WHOLE_JOB_UNDO_LOG_H_
 #define SSI_JOB_WHOLE_JOB_UNDO_LOG_H_
 
@@ -12,6 +12,7 @@
 
 namespace ssi {
 
+class SignalShield;
 namespace undo {
 class Recorder;
 }
@@ -36,6 +37,12 @@ class JobUndoLog {
   Status BeginAt(checkpoint::TakenCheckpoint& taken);
   void PrepareToLeave(checkpoint::Manifest& image);
 
+  // See SignalShield. Call it before the job is traced.
+  Status InstallShield();
+  [[nodiscard]] bool IsShielded() const;
+  // Traces the stopped job for its shield, without recording yet.
+  Status Trace();
+
   // Call after BeginAt(), before the checkpoint is committed.
   Status Commit();
   // Call once no process of the job is left.
@@ -46,6 +53,7 @@ class JobUndoLog {
   bool Poll();
 
  private:
+  void MakeRecorder(const checkpoint::UndoState& state);
   Result<unsigned> BeginSegment(const checkpoint::UndoState& state,
                                 const checkpoint::Manifest& manifest,
                                 const std::string& directory);
@@ -56,8 +64,10 @@ class JobUndoLog {
   checkpoint::Manifest about_;
   HostPid root_;
   std::function<void()> on_gap_;
+  std::shared_ptr<SignalShield> shield_;
   std::unique_ptr<undo::Recorder> recorder_;
   std::string last_warning_;
+  bool is_recording_ = false;
   bool has_gap_ = false;  // in this segment
 };
 

@@ -31,7 +31,7 @@ class NamespacedJob {
 
   // Call before CMD starts or resumes.
   void BeginUndoLog();
-  // Null if the job has no checkpoints.
+  // Null if the job has neither checkpoints nor a shield.
   [[nodiscard]] JobUndoLog* undo_log() { return undo_log_.get(); }
   // `on_resumed` is called whenever the job resumes after being stopped.
   Status Begin(std::function<void()> on_resumed);

@@ -38,7 +38,9 @@ std::int64_t NamespacedJob::JobStartedAt() const {
 }
 
 void NamespacedJob::BeginUndoLog() {
-  if (job_.options.checkpoints.directory.empty()) {
+  using Shield = JobOptions::Shield;
+  if (job_.options.checkpoints.directory.empty() &&
+      job_.options.shield != Shield::kAlways) {
     return;
   }
   undo_log_ = std::make_unique<JobUndoLog>(job_.loop,
@@ -48,9 +50,18 @@ void NamespacedJob::BeginUndoLog() {
                                                checkpoints_->TakeSoon();
                                              }
                                            });
+  Status shielded = job_.options.shield == Shield::kNo
+                        ? Status()
+                        : undo_log_->InstallShield();
   if (const auto& restored = job_.options.undo_log) {
     undo_log_->ContinueAfterRestore(restored->state, restored->manifest,
                                     restored->directory);
+  } else if (shielded && job_.options.shield == Shield::kAlways) {
+    shielded = undo_log_->Trace();
+  }
+  if (!shielded) {
+    spdlog::warn("the end of {}'s allocation may kill the job: {}", job_.node(),
+                 shielded.error().message);
   }
 }
 
