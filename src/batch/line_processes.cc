@@ -109,8 +109,10 @@ void LineProcesses::Signal(int signal,
   std::erase_if(others, [&](pid_t pid) {
     // The line's ssirun would pass the signal on a second time.
     const bool forwards = pid == leader_ && signal != SIGKILL;
+    // This tells a supervisor that it is too late for a checkpoint.
+    const bool must_know = signal == SIGTERM && IsOurProgram(pid, "ssi-home");
     return (leader_ > 0 && ::getpgid(pid) == leader_) ||
-           IsOurProgram(pid, forwards ? "ssi" : "ssi-");
+           (!must_know && IsOurProgram(pid, forwards ? "ssi" : "ssi-"));
   });
   if (leader_ > 0) {
     ::kill(-leader_, signal);

@@ -11,6 +11,7 @@ ssi_library(job COLD
           whole/directory_metadata.cc whole/gathering.cc whole/image_transfer.cc
           whole/job_checkpoints.cc whole/job_departure.cc whole/job_quiescer.cc
           whole/namespaced_job_checkpoints.cc whole/namespaced_job_migration.cc
+          whole/termination.cc
           whole/open_host.cc whole/departure_checks.cc whole/job_undo_log.cc
           whole/task_saves.cc
   DEPS ssi::deputy ssi::home_calls ssi::stand_in ssi::base ssi::checkpoint

@@ -21,15 +21,6 @@ namespace {
 // end no longer waits for them.
 constexpr Nanos kExitGrace = std::chrono::milliseconds(50);
 
-// Consumes `signal`, which is blocked here, and returns whether it was pending.
-bool ConsumePendingSignal(int signal) {
-  sigset_t set;
-  sigemptyset(&set);
-  sigaddset(&set, signal);
-  const timespec now{};
-  return signal != SIGCHLD && ::sigtimedwait(&set, nullptr, &now) == signal;
-}
-
 }  // namespace
 
 void HomeSupervisor::OnFrontMessage(const FrontMessage& message,
@@ -76,9 +67,15 @@ void HomeSupervisor::SignalCommand(const FrontMessage& message) {
     return;
   }
   const bool for_group = message.kind == FrontMessage::Kind::kGroupSignal;
+  if (signal == SIGTERM &&
+      space_.SaveBeforeSigterm(for_group ? Termination::Receiver::kGroup
+                                         : Termination::Receiver::kCommand)) {
+    return;
+  }
   // If this process got the signal too, it was sent to every process of a tree
   // or cgroup, and CMD already has it.
-  if (ConsumePendingSignal(signal) && for_group) {
+  if (ConsumePendingSignal(signal) && for_group &&
+      job_.options.away_from.empty()) {
     return;
   }
   const bool to_group = for_group || stops || signal == SIGCONT;
@@ -120,7 +117,8 @@ void HomeSupervisor::OnFrontGone() {
 
 bool HomeSupervisor::RestartFromCheckpoint(const std::string& reason) {
   const unsigned last = space_.LastCheckpoint();
-  if (!job_.options.saving.goes_back() || last == 0 || job_.main_status) {
+  if (!job_.options.saving.goes_back() || last == 0 || job_.main_status ||
+      space_.IsTerminating()) {
     return false;
   }
   // No process gets to react to the loss: the relay kills them all, including

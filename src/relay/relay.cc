@@ -196,6 +196,8 @@ bool Relay::OnGenerationMessage(FrontKind kind, std::string text) {
     if (stats.ParseFromString(text) && on_stats) {
       on_stats(std::move(stats));
     }
+  } else if (kind == FrontKind::kTerminated) {
+    terminated_ = true;
   } else if (kind == FrontKind::kResumed) {
     Hold(false);
   } else {

@@ -84,8 +84,8 @@ class Relay {
   [[nodiscard]] const checkpoint::Streams::FdFlags& files() const {
     return streams_.files();
   }
-  // Whether CMD exited with status 0.
-  [[nodiscard]] bool ended_well() const { return ended_well_; }
+  // Whether CMD exited with status 0, and not because of SIGTERM.
+  [[nodiscard]] bool ended_well() const { return ended_well_ && !terminated_; }
   // Call once the job is gone: forwards the output left in its pipes.
   void Finish();
 
@@ -153,6 +153,7 @@ class Relay {
   bool held_ = false;
   bool input_ended_ = false;  // at the time of kRestartFromCheckpoint
   bool ended_well_ = false;
+  bool terminated_ = false;  // see kTerminated
 };
 
 }  // namespace ssi

@@ -129,6 +129,14 @@ void StandardError::Write(pid_t pid, std::string_view text) const {
   }
 }
 
+bool ConsumePendingSignal(int signal) {
+  sigset_t set;
+  sigemptyset(&set);
+  sigaddset(&set, signal);
+  const timespec now{};
+  return signal != SIGCHLD && ::sigtimedwait(&set, nullptr, &now) == signal;
+}
+
 void KillDescendants() {
   for (;;) {
     // The children of a killed process are reparented to us, and are found in

@@ -80,6 +80,8 @@ struct FrontMessage {
     // stopped
     // until a byte arrives.
     kPause = 50,
+    // To the relay, before CMD's exit: SIGTERM may have cut its work short.
+    kTerminated = 51,
 
     // Between a direct task and its TaskRelay. The first two request a
     // checkpoint, one at a time. The reply is kTaken with its number, or
@@ -195,6 +197,9 @@ class StandardError {
   dev_t device_ = 0;
   ino_t file_ = 0;  // 0: it was closed
 };
+
+// Consumes `signal`, which is blocked here, and returns whether it was pending.
+bool ConsumePendingSignal(int signal);
 
 // Kills every descendant of this process and reaps its children, again and
 // again until nothing new appears. Needs to be a child subreaper.

@@ -75,6 +75,12 @@ void JobCheckpoints::TakeSoon() {
 }
 
 void JobCheckpoints::Take(OnTaken taken, Ending ending) {
+  if (!taken && plan_.may_be_dying()) {
+    WaitForNext();
+    return;
+  }
+  is_requested_ =
+      (busy() && is_requested_) || (taken && ending == Ending::kResume);
   asked_.push_back(std::move(taken));
   if (asked_.size() > 1) {
     return;
@@ -83,6 +89,19 @@ void JobCheckpoints::Take(OnTaken taken, Ending ending) {
   early_timer_.Stop();
   ending_ = ending;
   Attempt();
+}
+
+void JobCheckpoints::Thaw() {
+  ending_ = Ending::kResume;
+  if (std::exchange(keeps_frozen_, false) && quiescer_.Holds()) {
+    quiescer_.End();
+  }
+}
+
+Status JobCheckpoints::CheckNotDying() const {
+  return !is_requested_ && plan_.may_be_dying()
+             ? Fail(ErrorCode::kRetry, "its processes have got SIGTERM")
+             : Status();
 }
 
 void JobCheckpoints::Attempt() {
@@ -156,6 +175,7 @@ void JobCheckpoints::Work(std::function<Status()> work,
 
 // Called while the job is still running.
 Status JobCheckpoints::Prepare() {
+  SSI_TRY(CheckNotDying());
   SSI_ASSIGN(auto begun,
              checkpoint::BeginCheckpoint(store_, place_, plan_.root));
   SSI_TRY(begun.dump->AwaitReady());
@@ -179,6 +199,7 @@ Result<checkpoint::TakenCheckpoint> JobCheckpoints::Dump(
              checkpoint::TakeCheckpoint(store_, std::move(begun), plan_.root,
                                         files_, streams, plan_.about));
   SSI_TRY(plan_.task != nullptr ? plan_.task->OnDumped(taken) : Status());
+  SSI_TRY(CheckNotDying());
   SSI_TRY(plan_.undo_log->BeginAt(taken));
   return taken;
 }
@@ -189,6 +210,7 @@ void JobCheckpoints::Copy(const Result<checkpoint::StoppedStreams>& streams) {
     return;
   }
   auto taken = Dump(*streams);
+  keeps_frozen_ = ending_ == Ending::kStop;
   if (ending_ == Ending::kResume) {
     taken_.stood_still = quiescer_.End();
   }
@@ -259,8 +281,9 @@ void JobCheckpoints::ReportFailure(const Error& error, unsigned last) {
     }
     return;
   }
-  // Do not repeat the same warning at each attempt.
-  const bool is_known = failure_ == error.message;
+  // Do not repeat the same warning at each attempt, nor that of Termination.
+  const bool is_known =
+      failure_ == error.message || ending_ == Ending::kStop || !CheckNotDying();
   failure_ = error.message;
   spdlog::log(is_known ? spdlog::level::debug : spdlog::level::warn,
               "no checkpoint, the job continues: {}; {}", failure_,

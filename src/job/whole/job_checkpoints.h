@@ -61,6 +61,8 @@ class JobCheckpoints {
     checkpoint::Manifest about;  // job, node, command, directories, settings
     JobUndoLog* undo_log = nullptr;  // borrowed
     TaskSaves* task = nullptr;       // borrowed; only for a direct task
+    // While true, only a checkpoint that the user requests is taken.
+    std::function<bool()> may_be_dying;
   };
   struct Taken {
     unsigned number = 0;
@@ -88,6 +90,8 @@ class JobCheckpoints {
   // If a checkpoint is already in progress, `taken` gets its result.
   // It is null for a periodic one, which is written at a lower priority.
   void Take(OnTaken taken, Ending ending = Ending::kResume);
+  // Revokes Ending::kStop, during or after that checkpoint.
+  void Thaw();
   // Advances the next periodic checkpoint, less so each time.
   void TakeSoon();
   // Fails the outstanding requests. Destroy this object afterwards.
@@ -116,6 +120,7 @@ class JobCheckpoints {
   void Work(std::function<Status()> work, std::function<void()> then);
   void ScanDirectories();
   void StopJob();
+  [[nodiscard]] Status CheckNotDying() const;
   Status Prepare();
   void Copy(const Result<checkpoint::StoppedStreams>& streams);
   Result<checkpoint::TakenCheckpoint> Dump(
@@ -139,6 +144,8 @@ class JobCheckpoints {
   std::optional<checkpoint::BegunCheckpoint> begun_;
   std::optional<checkpoint::TakenCheckpoint> copied_;
   Ending ending_ = Ending::kResume;
+  bool is_requested_ = false;  // the current checkpoint, by the user
+  bool keeps_frozen_ = false;  // under Ending::kStop
   Taken taken_;
   Taken newest_;
   std::string failure_;

@@ -17,6 +17,7 @@
 #include "job/whole/job_quiescer.h"
 #include "job/whole/job_undo_log.h"
 #include "job/whole/task_saves.h"
+#include "job/whole/termination.h"
 
 namespace ssi {
 
@@ -44,6 +45,12 @@ class NamespacedJob {
 
   // ---- checkpoints ----
   void OnCheckpointRequest(const wire::Request& request);
+  // Returns false if the caller must deliver the signal itself.
+  bool SaveBeforeSigterm(Termination::Receiver receiver);
+  [[nodiscard]] bool IsTerminating() {
+    return termination_ &&
+           (termination_->IsSaving() || termination_->MayBeDying());
+  }
   void OnStreamsSettled(std::int32_t number, std::string_view text,
                         const std::vector<UniqueFd>& fds);
   void OnTaskMessage(const FrontMessage& message, std::string_view text);
@@ -94,6 +101,7 @@ class NamespacedJob {
   std::unique_ptr<JobQuiescer> quiescer_;
   std::unique_ptr<TaskSaves> task_;  // only for a direct task
   std::unique_ptr<JobCheckpoints> checkpoints_;
+  std::unique_ptr<Termination> termination_;  // not for a direct task
   std::unique_ptr<JobDeparture> departure_;
   struct Replicas {
     bool under_way = false;

@@ -130,6 +130,9 @@ Status NamespacedJob::BeginCheckpoints(const std::string& criu,
     plan.files.directories.push_back(about.temporary_directory());
   }
   plan.undo_log = undo_log_.get();
+  plan.may_be_dying = [this] {
+    return termination_ && termination_->MayBeDying();
+  };
   plan.files.left_out = wanted.directory;
   plan.files.job_started_at = JobStartedAt();
   plan.files.limit = settings.save_limit();
@@ -145,6 +148,10 @@ Status NamespacedJob::BeginCheckpoints(const std::string& criu,
                        static_cast<int>(checkpoints_->newest().number));
                    ReplicateCheckpoint();
                  }));
+  if (!task_) {
+    termination_ =
+        std::make_unique<Termination>(job_, *checkpoints_, *undo_log_);
+  }
   if (task_ && job_.options.task->is_checkpoint_due) {
     checkpoints_->Take(nullptr);
   }
@@ -191,17 +198,20 @@ void NamespacedJob::ReplicateCheckpoint() {
 // Replicas are deleted only on success: a killed job may need a restart,
 // because its machine may be shutting down.
 void NamespacedJob::OnEnded(bool well) {
-  if (well && job_.link && job_.options.saving.replicas() > 0) {
-    wire::Request request;
-    request.mutable_copy()->set_directory(job_.options.checkpoints.directory);
-    job_.link->Ask(std::move(request), [](const auto& /*response*/) {});
-  }
   if (quiescer_) {
     quiescer_->Cancel();  // its callbacks point into the objects below
   }
   if (checkpoints_) {
     checkpoints_->OnCommandExited();
   }
+  if (termination_ && termination_->OnCommandExited()) {
+    job_.front->Tell(FrontMessage::Kind::kTerminated, 0);
+  } else if (well && job_.link && job_.options.saving.replicas() > 0) {
+    wire::Request request;
+    request.mutable_copy()->set_directory(job_.options.checkpoints.directory);
+    job_.link->Ask(std::move(request), [](const auto& /*response*/) {});
+  }
+  termination_.reset();
   checkpoints_.reset();
   if (departure_) {
     departure_->Abort("the job has ended");
@@ -275,6 +285,14 @@ void NamespacedJob::OnCheckpointRequest(const wire::Request& request) {
         }
         job_.Respond(request, std::move(response));
       });
+}
+
+bool NamespacedJob::SaveBeforeSigterm(Termination::Receiver receiver) {
+  if (termination_) {
+    departure_->Abort("it has got SIGTERM");
+    termination_->OnSigterm(receiver);
+  }
+  return termination_ != nullptr;
 }
 
 void NamespacedJob::DescribeCheckpoints(wire::JobStatus& job) const {

@@ -54,6 +54,8 @@ void NamespacedJob::OnWholeMoveRequest(const wire::Request& request) {
         MigrationRefusal(
             node, "it cannot be saved on this node: see its startup messages",
             EBUSY));
+  } else if (termination_ && termination_->IsSaving()) {
+    AnswerMove(request, MigrationRefusal(node, "it has got SIGTERM", EBUSY));
   } else if (departure_->busy()) {
     auto refused = MigrationRefusal(node, "it is already migrating", EBUSY);
     refused.mutable_move()->set_refusal(wire::REFUSAL_ANOTHER);
