@@ -91,6 +91,8 @@ class Chooser {
   Finding Judge(const ProcessView& process, const NodeView& here);
   void JudgeByMemory(const ProcessView& process, const NodeView& here,
                      Finding& finding);
+  // Returns whether it has proposed to move the process from home to a worker.
+  bool OffloadToWorker(const ProcessView& process, Finding& finding);
   void JudgeBySpeed(const ProcessView& process, Finding& finding);
   [[nodiscard]] std::string WhyHere(const ProcessView& process,
                                     const Candidate& here,
@@ -199,6 +201,28 @@ void Chooser::JudgeByMemory(const ProcessView& process, const NodeView& here,
       finding, process, *there, fmt::format("{} is short of memory", here.name),
       static_cast<double>(process.Needs()) +
           std::max(0.0, process.growth) * InSeconds(settings_.memory_horizon));
+}
+
+// A pool submits workers for such a process, even if home is idle.
+bool Chooser::OffloadToWorker(const ProcessView& process, Finding& finding) {
+  constexpr std::chrono::seconds kLongRunning{5};
+  if (process.where != home_ || process.used < kLongRunning ||
+      FindNode(home_)->is_worker) {
+    return false;
+  }
+  for (const Candidate& one : finding.nodes) {
+    const NodeView& node = *FindNode(one.node);
+    // A process that would wait for home would soon be brought back.
+    if (node.is_worker && one.closed.empty() &&
+        HasFreeCpus(node, process.work) &&
+        rater_.Overhead(process, node) < settings_.max_waiting &&
+        Sending(process, one) < process.used) {
+      Propose(finding, process, one, "a worker has a free CPU",
+              InSeconds(process.used));
+      return true;
+    }
+  }
+  return false;
 }
 
 void Chooser::JudgeBySpeed(const ProcessView& process, Finding& finding) {
@@ -311,7 +335,7 @@ Finding Chooser::Judge(const ProcessView& process, const NodeView& here) {
   }
   if (crowded) {
     JudgeByMemory(process, here, finding);
-  } else {
+  } else if (!OffloadToWorker(process, finding)) {
     JudgeBySpeed(process, finding);
   }
   return finding;

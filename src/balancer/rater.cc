@@ -36,6 +36,11 @@ Room GuestCapacity(const NodeView& node, double threads) {
   return {std::max(kLeast * node.cpus, node.cpus - first), threads - first};
 }
 
+bool HasFreeCpus(const NodeView& node, double work) {
+  constexpr double kLoadNoise = 0.5;
+  return node.runnable + std::min(work, node.cpus) <= node.cpus + kLoadNoise;
+}
+
 Rater::Rater(const std::vector<NodeView>& nodes, const std::string& home,
              const Settings& settings)
     : nodes_(nodes), home_(home), settings_(settings) {

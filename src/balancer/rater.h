@@ -20,6 +20,9 @@ struct Room {
 };
 Room GuestCapacity(const NodeView& node, double threads);
 
+// Whether `work` more threads, or as many as it has CPUs, fit on the node.
+bool HasFreeCpus(const NodeView& node, double work);
+
 // Returns why the process may not migrate to `node` even if its memory fits
 // there; empty if it may.
 std::string WhyClosedTo(const ProcessView& process, const NodeView& node,
@@ -44,6 +47,11 @@ class Rater {
   // Returns the expected speed on `node`; 1 is a dedicated reference CPU.
   [[nodiscard]] double Speed(const ProcessView& process,
                              const NodeView& node) const;
+  // Seconds of waiting for home per second of CPU time on `node`.
+  [[nodiscard]] double Overhead(const ProcessView& process,
+                                const NodeView& node) const {
+    return LinkOverhead(process, node).Sum();
+  }
   // Describes the main overhead of running on `node`; empty if it is
   // negligible.
   [[nodiscard]] std::string Obstacle(const ProcessView& process,

@@ -11,9 +11,7 @@ namespace {
 
 // Lower is better.
 auto RankAsSuccessor(const NodeView& node, double work) {
-  constexpr double kLoadNoise = 0.5;
-  const bool is_full =
-      node.runnable + std::min(work, node.cpus) > node.cpus + kLoadNoise;
+  const bool is_full = !HasFreeCpus(node, work);
   const Nanos stay = is_full ? Nanos(0) : node.time_left.value_or(Nanos::max());
   return std::tuple(is_full, -stay, (node.runnable + work) / node.cpus);
 }

@@ -47,6 +47,26 @@ std::string Chosen(const std::vector<NodeView>& nodes,
                 : "";
 }
 
+TEST_CASE("a long computation leaves an idle home for a free worker") {
+  std::vector nodes = {Node("n1", 1), Node("n2", 0)};
+  nodes[1].is_worker = true;
+  ProcessView loop = Loop(1, "n1");
+  REQUIRE(Chosen(nodes, {loop}) == "1 n1 -> n2");
+  SECTION("no worker") {
+    nodes[1].is_worker = false;
+  }
+  SECTION("full") {
+    nodes[1].runnable = 1;
+  }
+  SECTION("young") {
+    loop.used = 2s;
+  }
+  SECTION("many calls") {
+    loop.home_calls = 5000;
+  }
+  CHECK(Chosen(nodes, {loop}).empty());
+}
+
 TEST_CASE("one of two loops goes to the idle node") {
   CHECK(Chosen({Node("n1", 2), Node("n2", 0)},
                {Loop(1, "n1"), Loop(2, "n1")}) == "1 n1 -> n2");
