@@ -26,6 +26,7 @@ struct Load {
   std::uint16_t switches = 0;      // bits of switches.h
   std::uint64_t memory_total = 0;  // bytes
   std::uint64_t memory_free = 0;
+  float time_left = 0;  // seconds until it leaves; 0: no limit
   friend bool operator==(const Load&, const Load&) = default;
 };
 

@@ -44,6 +44,13 @@ void MemberTable::Set(const Member& member) {
   digest_ += DigestOf(member);
 }
 
+void MemberTable::Remove(NodeId node) {
+  if (const Member* member = Find(node)) {
+    digest_ -= DigestOf(*member);
+    members_.erase(members_.begin() + (member - members_.data()));
+  }
+}
+
 void MemberTable::Add(std::vector<Member> members) {
   for (const auto& member : members) {
     digest_ += DigestOf(member);

@@ -35,6 +35,7 @@ class MemberTable {
 
   [[nodiscard]] const Member* Find(NodeId node) const;
   void Set(const Member& member);
+  void Remove(NodeId node);
   // Inserts members that are not in the table yet.
   void Add(std::vector<Member> members);
   [[nodiscard]] std::span<const Member> members() const { return members_; }

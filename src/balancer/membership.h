@@ -126,6 +126,10 @@ class Membership {
   // Announces this node's new state: kUp, kLeaving or, finally, kDown.
   void Announce(State state, Moment now, Actions& actions);
 
+  // Removes a member that is down. Unless all nodes do, the next exchange of
+  // states brings it back.
+  void Forget(NodeId node) { table_.Remove(node); }
+
   [[nodiscard]] const Member& self() const { return self_; }
   // Sorted by id; excludes this node.
   [[nodiscard]] std::span<const Member> members() const {

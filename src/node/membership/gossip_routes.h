@@ -48,6 +48,7 @@ class GossipRoutes {
   // Sets the address that a node advertises.
   void SetAddress(balancer::NodeId node, const std::string& name,
                   const std::string& address);
+  void Forget(balancer::NodeId node) { routes_.erase(node); }
   void Send(balancer::NodeId to, const balancer::Datagram& datagram,
             const InfoOf& info_of);
   void OnLinkMessage(balancer::NodeId from, std::span<const std::byte> message);

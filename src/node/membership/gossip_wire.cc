@@ -38,6 +38,8 @@ wire::NodeInfo Brief(const wire::NodeInfo& info) {
   brief.set_name(info.name());
   brief.set_address(info.address());
   brief.set_incarnation(info.incarnation());
+  brief.set_batch_job(info.batch_job());
+  brief.set_pool_tag(info.pool_tag());
   return brief;
 }
 
@@ -95,6 +97,7 @@ void Put(const balancer::AgedLoad& aged, wire::GossipLoad& out) {
   out.set_switches(load.switches);
   out.set_memory_total(load.memory_total);
   out.set_memory_free(load.memory_free);
+  out.set_time_left(load.time_left);
 }
 
 std::optional<balancer::AgedLoad> Get(const wire::GossipLoad& in) {
@@ -104,6 +107,9 @@ std::optional<balancer::AgedLoad> Get(const wire::GossipLoad& in) {
     if (!IsSane(value)) {
       return std::nullopt;
     }
+  }
+  if (!std::isfinite(in.time_left()) || in.time_left() < 0) {
+    return std::nullopt;
   }
   balancer::AgedLoad aged;
   aged.node = NodeId{in.node()};
@@ -120,6 +126,7 @@ std::optional<balancer::AgedLoad> Get(const wire::GossipLoad& in) {
   load.switches = Short(in.switches());
   load.memory_total = in.memory_total();
   load.memory_free = in.memory_free();
+  load.time_left = in.time_left();
   return aged;
 }
 
@@ -156,6 +163,7 @@ balancer::Load ToLoad(const wire::NodeLoad& load, const wire::NodeInfo& info) {
   out.switches = Short(load.switches());
   out.memory_total = info.memory_total();
   out.memory_free = load.memory_free();
+  out.time_left = static_cast<float>(load.time_left());
   return out;
 }
 
@@ -170,6 +178,7 @@ wire::NodeLoad FromLoad(const balancer::Load& load) {
   out.set_jobs(load.jobs);
   out.set_switches(load.switches);
   out.set_memory_free(load.memory_free);
+  out.set_time_left(load.time_left);
   return out;
 }
 
@@ -252,14 +261,17 @@ std::vector<std::vector<std::byte>> EncodeState(
   std::vector<std::vector<std::byte>> frames;
   wire::ClusterState part;
   auto finish = [&] {
+    part.set_forgets_workers(true);
     if (auto bytes = proto::EncodeMessage(part)) {
       frames.push_back(*std::move(bytes));
     }
     part.Clear();
   };
-  auto introduce = [&](NodeId node) {
-    if (const auto* info = info_of(node)) {
-      *part.add_infos() = *info;
+  auto introduce = [&](const balancer::Member& member) {
+    if (const auto* info = info_of(member.node)) {
+      const bool is_ended_worker = member.state == balancer::State::kDown &&
+                                   !member.silent && !info->pool_tag().empty();
+      *part.add_infos() = is_ended_worker ? Brief(*info) : *info;
     }
   };
   for (const auto& member : state.members) {
@@ -269,7 +281,7 @@ std::vector<std::vector<std::byte>> EncodeState(
     added.set_round(member.round);
     added.set_state(static_cast<std::uint32_t>(member.state));
     added.set_suspected(member.silent);
-    introduce(member.node);
+    introduce(member);
     if (static_cast<std::size_t>(part.members_size()) == kStatePart) {
       finish();
     }
@@ -297,6 +309,7 @@ std::optional<DecodedState> DecodeState(std::span<const std::byte> bytes) {
     heard.state.members.push_back({NodeId{member.node()}, member.incarnation(),
                                    member.round(), *state, member.suspected()});
   }
+  heard.forgets_workers = in.forgets_workers();
   heard.infos.assign(in.infos().begin(), in.infos().end());
   return heard;
 }
