@@ -313,9 +313,11 @@ void AddDepartures(CLI::App& app, int& status) {
       ->type_name("SECONDS")
       ->check(CLI::Range(0.001, 1e6))
       ->capture_default_str();
-  leave->callback([limit, &status] {
+  leave->callback([leave, limit, &status] {
     wire::Request request;
-    request.mutable_leave()->set_limit_seconds(*limit);
+    // The daemon knows the default, which is longer in an allocation.
+    request.mutable_leave()->set_limit_seconds(
+        leave->count("--limit") > 0 ? *limit : 0);
     auto ssid = up::FindSsid();
     status = Depart(request, "this node has left the cluster");
     // Wait for the exit: the next command may start an ssid at the same

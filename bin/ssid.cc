@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <filesystem>
 #include <map>
 #include <memory>
 #include <string_view>
@@ -28,6 +29,7 @@
 #include "tasks/host/task_host.h"
 #include "up/host_list.h"
 #include "up/start_ssid.h"
+#include "up/worker_options.h"
 
 namespace {
 
@@ -79,6 +81,8 @@ struct Resources {
   std::string hours;
   std::string owner = "leave";
   std::string ends_with;
+  double time_limit = 0;
+  double idle = 300;
 };
 
 void AddResources(CLI::App& app, Resources& resources,
@@ -127,6 +131,25 @@ void AddResources(CLI::App& app, Resources& resources,
                  "them are not sent home on SIGUSR1")
       ->type_name("NODES")
       ->check(CheckNodes);
+}
+
+void AddAllocation(CLI::App& app, Resources& resources,
+                   ssi::DaemonOptions& options) {
+  app.add_option(
+         "--time-limit", resources.time_limit,
+         "Time until this node's allocation ends, if Slurm does not tell")
+      ->type_name("SECONDS")
+      ->check(CLI::Range(0.0, 1e9));
+  auto* worker =
+      app.add_option("--worker", options.allocation.pool,
+                     "Run as a worker of the pool in DIR; see ssictl workers")
+          ->type_name("DIR");
+  app.add_option("--idle", resources.idle,
+                 "Make a worker exit soon after this long without work")
+      ->type_name("SECONDS")
+      ->check(CLI::Range(0.0, 1e9))
+      ->capture_default_str()
+      ->needs(worker);
 }
 
 // Adds the options that allow other nodes more than running sandboxed guests.
@@ -199,6 +222,46 @@ void Take(const Resources& resources, ssi::DaemonOptions& options) {
                         options.static_directories.end());
 }
 
+// Sets what --worker implies, unless the user has chosen otherwise.
+void TakeWorkerDefaults(const CLI::App& app, ssi::DaemonOptions& options) {
+  std::string& pool = options.allocation.pool;
+  std::error_code ignored;
+  pool = (std::filesystem::absolute(pool, ignored) / "")
+             .lexically_normal()
+             .parent_path();
+  const auto around = ssi::up::CurrentBatchEnvironment();
+  const auto share = ssi::up::WorkerShare(around);
+  const auto imply = [&app](const char* name, auto& option, const auto& value) {
+    if (app.count(name) == 0) {
+      option = value;
+    }
+  };
+  const std::string& job = options.allocation.job;
+  imply("--name", options.name, ssi::up::WorkerName(around, job));
+  imply("--key", options.key_path, pool + "/key");
+  imply("--listen", options.listen, "0.0.0.0:0");
+  imply("--owner", options.owner, ssi::OwnerRule::kShare);
+  imply("--cpus", options.cpus,
+        ssi::up::WorkerCpus(ssi::AllowedCpus(), share.cpus,
+                            std::strtoull(job.c_str(), nullptr, 10)));
+  imply("--home-cpus", options.home_cpus, options.cpus);
+  if (share.memory < ssi::MemoryTotal(options)) {  // no cgroup enforces it
+    imply("--memory-size", options.memory_size, share.memory);
+  }
+  options.accept_jobs = true;
+  options.foreground = true;
+}
+
+void TakeAllocation(const CLI::App& app, const Resources& resources,
+                    ssi::DaemonOptions& options) {
+  options.allocation.idle = ssi::InNanos(resources.idle);
+  ssi::up::ReadBatchJob(ssi::up::CurrentBatchEnvironment(), ssi::SystemClock(),
+                        ssi::InNanos(resources.time_limit), options.allocation);
+  if (options.allocation.is_worker()) {
+    TakeWorkerDefaults(app, options);
+  }
+}
+
 void WarnOfIneffectiveOptions(const CLI::App& app,
                               const ssi::DaemonOptions& options) {
   const auto allowed = ssi::AllowedCpus();
@@ -246,8 +309,9 @@ ssi::HelpPage Help() {
                   {"--join", "--listen", "--name", "--config", "--owner"}},
                  {"Network", {"--advertise", "--discover", "--key", "--grace"}},
                  {"Resources",
-                  {"--cpus", "--home-cpus", "--memory-size", "--speed",
-                   "--ends-with"}},
+                  {"--cpus", "--home-cpus", "--memory-size", "--speed"}},
+                 {"Batch systems",
+                  {"--ends-with", "--time-limit", "--worker", "--idle"}},
                  {"Guests",
                   {"--no-guests", "--max-guests", "--memory", "--guest-memory",
                    "--hours", "--accept-jobs", "--no-accept-jobs",
@@ -319,6 +383,7 @@ int main(int argc, char** argv) {
   app.add_flag("--foreground", options.foreground,
                "Stay in the foreground and log to stderr");
   AddResources(app, resources, options);
+  AddAllocation(app, resources, options);
   app.add_flag("--no-guests", no_guests, "Accept no guests");
   bool refuses_jobs = false;
   AddTrust(app, options, refuses_jobs);
@@ -350,6 +415,7 @@ int main(int argc, char** argv) {
     return *ends;
   }
   Take(resources, options);
+  TakeAllocation(app, resources, options);
   options.grace = std::chrono::seconds(static_cast<long>(grace));
   options.accept_guests = !no_guests;
   options.balance = !no_balance;

@@ -8,10 +8,6 @@ namespace ssi::balancer {
 
 namespace {
 constexpr double kMaxWork = 1000;  // threads of one process
-// Minimum ratio of the expected time on this node to the transfer time. At a
-// ratio of four, a process that runs twice as fast here just breaks even on the
-// two transfers.
-constexpr double kMinResidenceToTransferRatio = 10;
 }  // namespace
 
 void Arrivals::Forget(Nanos now) {

@@ -14,6 +14,11 @@
 
 namespace ssi::balancer {
 
+// Minimum ratio of the expected time on this node to the transfer time. At a
+// ratio of four, a process that runs twice as fast here just breaks even on the
+// two transfers.
+constexpr double kMinResidenceToTransferRatio = 10;
+
 struct Arrival {
   std::string job;
   std::int32_t pid = 0;

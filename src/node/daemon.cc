@@ -19,6 +19,8 @@ namespace {
 // How long a node that shuts down waits for slow guests. systemd kills it after
 // 90 s (DefaultTimeoutStopSec).
 constexpr Nanos kLeaveLimit = std::chrono::seconds(60);
+// In an allocation it waits for as long as the batch system lets it.
+constexpr Nanos kLeaveLimitInAllocation = std::chrono::days(365);
 
 }  // namespace
 
@@ -82,12 +84,14 @@ Status Daemon::Start() {
   replicas_ = std::make_unique<Replicas>(loop_, options_.name, *peers_);
   StartRouters();
   StartHosting();
+  PrepareAllocationWatch();
   peers_->Start(listener_->address(), options_.join);
   if (options_.discover) {
     SSI_TRY(StartDiscovery());
   }
   guests_->Prepare();
   StartBalancing();
+  SSI_TRY(allocation_->Start());
   StartPreemptionHandler();
   SSI_TRY(StartWeb());  // last: it queries the nodes at once
   spdlog::info("node {} listens on {}, control socket {}", options_.name,
@@ -102,6 +106,9 @@ void Daemon::StartHosts() {
   };
   guest_hooks.refresh_limits = [this] {
     hosting_->SetLimits();
+  };
+  guest_hooks.why_refused = [this](const balancer::Arrival& guest) {
+    return allocation_->WhyRefused(guest.home, guest.memory, guest.seconds);
   };
   guests_ = std::make_unique<GuestHosts>(loop_, clock_, options_,
                                          std::move(guest_hooks));
@@ -173,6 +180,7 @@ wire::NodeLoad Daemon::AdvertisedLoad() const {
 
 wire::NodeLoad Daemon::Load() const {
   auto load = hosting_->Load();
+  load.set_time_left(allocation_->TimeLeft());
   load.set_jobs(static_cast<std::uint32_t>(
       control_->jobs().size() + control_->direct_batches().jobs().size()));
   return load;
@@ -181,6 +189,7 @@ wire::NodeLoad Daemon::Load() const {
 wire::NodesResponse Daemon::Nodes() {
   wire::NodesResponse nodes;
   peers_->List(nodes);
+  suspensions_->Mark(nodes);
   // A quiet node still shows its own load locally.
   *nodes.mutable_nodes(0)->mutable_load() = Load();
   for (auto& node : *nodes.mutable_nodes()) {
@@ -220,8 +229,25 @@ void Daemon::StartHosting() {
   hooks.promised = [this]() -> std::uint64_t {
     return balancing_ ? balancing_->promised() : 0;
   };
+  hooks.closed_to = [this](const std::string& home) {
+    return allocation_->WhyRefused(home);
+  };
   hosting_ = std::make_unique<Hosting>(loop_, clock_, options_, *guests_,
                                        *task_hosts_, std::move(hooks));
+}
+
+void Daemon::PrepareAllocationWatch() {
+  work_ = std::make_unique<NodeWork>(*guests_, *job_hosts_, *task_hosts_,
+                                     *hosting_, *control_,
+                                     std::bind_front(&Daemon::OnRequest, this));
+  suspensions_ = std::make_unique<Suspensions>(
+      loop_, clock_, DaemonSuspensionHooks(loop_, *peers_, *control_));
+  allocation_ = std::make_unique<AllocationWatch>(
+      loop_, clock_, options_, *peers_, *work_,
+      AllocationWatch::Hooks{
+          [this] { Leave({}, [](const auto&) {}); },
+          std::bind_front(&Steering::leaving, steering_.get()),
+          std::bind_front(&Suspensions::OnAnnouncement, suspensions_.get())});
 }
 
 // Sets the hooks that Balancing and Steering have in common.
@@ -301,10 +327,12 @@ void Daemon::StartSteering() {
   SetProcessHooks(hooks);
   hooks.processes = std::bind_front(&Daemon::ListWithHostedTasks, this);
   hooks.ask_guests_to_leave = [this](const std::string& reason) {
-    guests_->AskToLeave(reason);
-    job_hosts_->AskToLeave(reason);
-    hosting_->SetLimits();
-    task_hosts_->AskToLeave(reason, steering_->leaving());
+    if (steering_->leaving()) {
+      allocation_->Evacuate(reason);
+    } else {
+      work_->EvictGuests(LeaveBecause(reason));
+      work_->EvictTasks(LeaveBecause(reason));
+    }
   };
   hooks.knows_guests = [this] {
     return guests_->IsGuestListCurrent() && task_hosts_->IsVacated();
@@ -334,10 +362,11 @@ void Daemon::StartPreemptionHandler() {
   hooks.ask_guests_to_leave =
       [this](const std::string& reason,
              const std::vector<std::string>& exempt_homes) {
-        guests_->AskToLeave(reason, exempt_homes);
-        job_hosts_->AskToLeave(reason, exempt_homes);
-        hosting_->SetLimits();
-        task_hosts_->AskToLeave(reason, steering_->leaving());
+        work_->EvictGuests(LeaveBecause(reason, /*node_ends=*/true),
+                           [&](const std::string& home) {
+                             return std::ranges::count(exempt_homes, home) == 0;
+                           });
+        work_->EvictTasks(LeaveBecause(reason, steering_->leaving()));
       };
   hooks.knows_guests = [this] {
     return guests_->IsGuestListCurrent() && task_hosts_->IsVacated();
@@ -365,6 +394,10 @@ void Daemon::OnSignal(const signalfd_siginfo& info) {
       preemption_->Begin([](const auto&) {});
       return;
     case SIGTERM:
+      if (options_.allocation.exists()) {
+        allocation_->OnNotice();
+        return;
+      }
       // Slurm sends SIGTERM twice, up to 80 ms apart. A human is slower.
       if (!first_sigterm_ || clock_.Monotonic() - *first_sigterm_ >
                                  std::chrono::milliseconds(500)) {
@@ -390,7 +423,8 @@ void Daemon::Leave(const wire::LeaveRequest& request, Respond respond) {
   spdlog::info(
       "leaving the cluster: guests and this node's processes return home "
       "first");
-  Nanos limit = kLeaveLimit;
+  Nanos limit =
+      options_.allocation.exists() ? kLeaveLimitInAllocation : kLeaveLimit;
   if (request.limit_seconds() > 0) {
     limit = std::chrono::duration_cast<Nanos>(
         std::chrono::duration<double>(std::min(request.limit_seconds(), 1e6)));

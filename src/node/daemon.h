@@ -16,6 +16,7 @@
 #include "base/loop.h"
 #include "base/result.h"
 #include "node/adopting/adoptions.h"
+#include "node/allocation/allocation_watch.h"
 #include "node/balancing/balancing.h"
 #include "node/balancing/home_affinity.h"
 #include "node/balancing/migration_log.h"
@@ -35,6 +36,7 @@
 #include "node/log_deduplicator.h"
 #include "node/membership/discovery.h"
 #include "node/membership/peers.h"
+#include "node/membership/suspensions.h"
 #include "node/options.h"
 #include "proto/greeting.h"
 #include "proto/key.h"
@@ -93,6 +95,7 @@ class Daemon {
   void StartHosts();
   void StartRouters();
   void StartHosting();
+  void PrepareAllocationWatch();
   // Lists what Steering and PreemptionHandler wait for.
   void ListWithHostedTasks(Respond respond);
   template <typename Hooks>
@@ -126,6 +129,9 @@ class Daemon {
   std::unique_ptr<Steering> steering_;
   std::unique_ptr<PreemptionHandler> preemption_;
   std::unique_ptr<Hosting> hosting_;
+  std::unique_ptr<NodeWork> work_;
+  std::unique_ptr<Suspensions> suspensions_;
+  std::unique_ptr<AllocationWatch> allocation_;
   std::unique_ptr<Replicas> replicas_;
   std::unique_ptr<Balancing> balancing_;
   std::unique_ptr<ClusterRequests> cluster_;

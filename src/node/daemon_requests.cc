@@ -292,6 +292,11 @@ void Daemon::OnPeerRequest(const wire::Request& request,
     respond(wire::Response());  // the peer only measures the latency
     return;
   }
+  if (request.has_suspension()) {
+    suspensions_->OnAnnouncement(request.suspension());
+    respond(wire::Response());
+    return;
+  }
   if (request.has_replica()) {
     replicas_->OnRequest(request.replica(), respond);
     return;

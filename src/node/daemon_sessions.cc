@@ -90,8 +90,12 @@ Result<wire::SessionOpened> Daemon::OpenForJob(
                 "{} takes no whole jobs (ssid --accept-jobs)", options_.name);
   }
   const auto load = Load();
-  const std::string closed =
+  std::string closed =
       balancer::WhyClosed(load.switches() & ~std::uint32_t{balancer::kQuiet});
+  if (closed.empty()) {
+    closed =
+        allocation_->WhyRefused(open.home(), open.memory(), open.seconds());
+  }
   if (!closed.empty()) {
     return Fail(ErrorCode::kDenied, "{}: {}", options_.name, closed);
   }

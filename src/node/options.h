@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,21 @@ constexpr const char* kDefaultListen = "0.0.0.0:7421";
 enum class OwnerRule : std::uint8_t { kLeave, kFreeze, kShare };
 // "leave", "freeze" or "share".
 Result<OwnerRule> ParseOwnerRule(const std::string& text);
+
+// The batch job in which the daemon runs.
+struct AllocationOptions {
+  std::string job;  // its id
+  bool is_slurm = false;
+  // In CLOCK_BOOTTIME; applies if the batch system cannot be asked.
+  std::optional<std::chrono::nanoseconds> end;
+  std::string pool;                 // the directory of a worker's pool
+  std::chrono::nanoseconds idle{};  // after which home releases a worker
+
+  [[nodiscard]] bool is_worker() const { return !pool.empty(); }
+  [[nodiscard]] bool exists() const {
+    return !job.empty() || end || is_worker();
+  }
+};
 
 struct DaemonOptions {
   std::string name;  // default: the host's name
@@ -54,6 +70,7 @@ struct DaemonOptions {
   // Nodes that terminate together with this one, such as those of one batch
   // job.
   std::vector<std::string> ends_with;
+  AllocationOptions allocation;
   // Directories that all nodes share, with writes visible everywhere at once.
   std::vector<std::string> shared;
   std::vector<std::string> static_directories;  // the unchanging subset

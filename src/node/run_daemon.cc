@@ -74,12 +74,25 @@ Result<proto::Key> ReadKey(const std::string& path) {
   return key;
 }
 
+Result<proto::Key> ReadPoolKey(const std::string& path) {
+  auto key = proto::Key::Load(path);
+  if (!key) {
+    return Fail(key.error().code,
+                "cannot join home: {}; the pool's directory must be on a file "
+                "system that the compute nodes share",
+                key.error().message);
+  }
+  return key;
+}
+
 Status Serve(DaemonOptions options, const UniqueFd& background) {
   // Probe the sandbox first: the child of a non-dumpable process cannot write
   // its own uid_map unless it runs as root (proc(5)).
   const auto sandbox = StrongestSandbox(
       options.weak_sandbox ? SandboxKind::kFilter : SandboxKind::kLandlock);
-  SSI_ASSIGN(proto::Key key, ReadKey(options.key_path));
+  SSI_ASSIGN(proto::Key key, options.allocation.is_worker()
+                                 ? ReadPoolKey(options.key_path)
+                                 : ReadKey(options.key_path));
   // Keeps other processes from reading the key from memory.
   ::prctl(PR_SET_DUMPABLE, 0);
   PinTo(0, options.cpus);  // inherited by all guests
@@ -129,6 +142,20 @@ Status Serve(DaemonOptions options, const UniqueFd& background) {
   return {};
 }
 
+// A worker inherits home's environment, and may share its machine with others.
+Status ServeAsWorker(DaemonOptions options) {
+  std::string directory = fmt::format("/tmp/ssi-{}-worker-XXXXXX", ::getuid());
+  if (::mkdtemp(directory.data()) == nullptr) {
+    return FailErrno(errno, "create {}", directory);
+  }
+  ::setenv("SSI_RUNTIME_DIR", directory.c_str(), 1);
+  ::unsetenv("SSI_CONTROL");
+  Status status = Serve(std::move(options), UniqueFd());
+  std::error_code ignored;
+  std::filesystem::remove_all(directory, ignored);
+  return status;
+}
+
 }  // namespace
 
 int RunDaemon(DaemonOptions options) {
@@ -148,7 +175,10 @@ int RunDaemon(DaemonOptions options) {
   (void)::signal(SIGCHLD, SIG_DFL);
   (void)BlockSignals(
       {SIGCHLD, SIGTERM, SIGINT, SIGHUP, SIGPIPE, SIGUSR1, SIGUSR2});
-  if (auto status = Serve(std::move(options), background); !status) {
+  const Status status = options.allocation.is_worker()
+                            ? ServeAsWorker(std::move(options))
+                            : Serve(std::move(options), background);
+  if (!status) {
     spdlog::error("{}", status.error().message);
     return 1;
   }

@@ -6,5 +6,5 @@ ssi_library(up COLD
           slurm_down.cc slurm_up.cc srun_step.cc ssh_session.cc ssh_command.cc
           start_ssid.cc fan_out.cc file_lock.cc host_session.cc
           daemon_options.cc replace_ssid.cc shared_libraries.cc cluster_plan.cc
-          placements.cc
+          placements.cc worker_options.cc
   DEPS ssi::base ssi::node ssi::proto PkgConfig::libxxhash PkgConfig::libzstd)

@@ -11,7 +11,6 @@
 #include <spdlog/spdlog.h>
 
 #include "node/hosting/releases.h"
-#include "node/hosting/sessions.h"
 #include "proto/message.h"
 
 namespace ssi {
@@ -119,6 +118,7 @@ void GuestHosts::SetUp(const Host& host) {
   wire::GuestMessage message;
   auto& setup = *message.mutable_setup();
   setup.set_node(options_.name);
+  setup.set_batch_job(options_.allocation.job);
   setup.set_job(host.job);
   setup.set_home(host.home);
   setup.set_memory_limit(options_.memory != 0 ? options_.memory
@@ -137,6 +137,9 @@ void GuestHosts::SetUp(const Host& host) {
 
 Status GuestHosts::Admit(const balancer::Arrival& arrival) {
   hooks_.refresh_limits();
+  if (const std::string why = hooks_.why_refused(arrival); !why.empty()) {
+    return Fail(ErrorCode::kDenied, "{}", Sentence(options_.name, why));
+  }
   auto expected = arrivals_.Expect(arrival, guests(), limits_, clock_.Boot());
   if (!expected) {
     return Fail(expected.error().code, "{}",
@@ -342,16 +345,15 @@ bool GuestHosts::IsGuestListCurrent() const {
                               [](const auto& host) { return host->asked; });
 }
 
-void GuestHosts::AskToLeave(const std::string& reason,
-                            const std::vector<std::string>& exempt_homes) {
+void GuestHosts::AskToLeave(const wire::GuestsLeave& leave,
+                            const HomeFilter& from) {
+  wire::GuestMessage message;
+  *message.mutable_leave() = leave;
   for (const auto& host : hosts_) {
-    if (std::ranges::find(exempt_homes, host->home) != exempt_homes.end()) {
-      continue;
+    if (from(host->home)) {
+      host->asked = true;
+      Send(*host, message);
     }
-    host->asked = true;
-    wire::GuestMessage message;
-    message.mutable_leave()->set_reason(reason);
-    Send(*host, message);
   }
 }
 
@@ -387,6 +389,10 @@ void GuestHosts::AskLargestToLeave(const std::string& reason) {
 void GuestHosts::Freeze(bool frozen) {
   wire::GuestMessage message;
   message.mutable_freeze()->set_frozen(frozen);
+  SendToAll(message);
+}
+
+void GuestHosts::SendToAll(const wire::GuestMessage& message) const {
   for (const auto& host : hosts_) {
     Send(*host, message);
   }

@@ -17,6 +17,7 @@
 #include "base/loop.h"
 #include "base/message_socket.h"
 #include "base/result.h"
+#include "node/hosting/sessions.h"
 #include "node/options.h"
 #include "proto/control.pb.h"
 #include "proto/greeting.h"
@@ -34,6 +35,8 @@ class GuestHosts {
     std::function<bool(const std::string& node)> is_up;
     // Called before each admission; must call SetLimits().
     std::function<void()> refresh_limits;
+    // Returns why the guest could not stay long enough, or "".
+    std::function<std::string(const balancer::Arrival&)> why_refused;
   };
   GuestHosts(Loop& loop, const Clock& clock, const DaemonOptions& options,
              Hooks hooks);
@@ -58,10 +61,9 @@ class GuestHosts {
   void OnNodeDown(const std::string& node);
   // Call after SIGCHLD.
   void Reap();
-  // Asks all guests to return home, except those from the nodes in
-  // `exempt_homes`.
-  void AskToLeave(const std::string& reason,
-                  const std::vector<std::string>& exempt_homes = {});
+  void AskToLeave(const wire::GuestsLeave& leave,
+                  const HomeFilter& from = AnyHome);
+  void SendToAll(const wire::GuestMessage& message) const;
   // Returns whether List() includes all guests that were asked to leave.
   [[nodiscard]] bool IsGuestListCurrent() const;
 
@@ -73,6 +75,7 @@ class GuestHosts {
   void Freeze(bool frozen);
 
   [[nodiscard]] bool Has(const proto::SessionId& session) const;
+  [[nodiscard]] bool HasSessions() const { return !sessions_.empty(); }
   [[nodiscard]] unsigned guests() const;
   // Number of home nodes of the jobs that have or had guests here.
   [[nodiscard]] std::size_t homes() const;

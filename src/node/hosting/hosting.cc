@@ -29,7 +29,16 @@ constexpr Nanos kEvictionRetryInterval = 2s;
 // guest is evicted. Its home node should react earlier (balancer/policy.h).
 constexpr double kMinFree = 0.05;
 
-std::uint64_t MemoryOf(const std::vector<pid_t>& heads) {
+// Returns an empty list for the whole machine, which is cheaper to measure.
+std::vector<unsigned> CpusToWatch(const DaemonOptions& options) {
+  auto cpus = options.cpus.empty() ? AllowedCpus() : options.cpus;
+  bool all = static_cast<long>(cpus.size()) >= ::sysconf(_SC_NPROCESSORS_ONLN);
+  return all ? std::vector<unsigned>() : cpus;
+}
+
+}  // namespace
+
+std::uint64_t MemoryOfTrees(const std::vector<pid_t>& heads) {
   auto is_head = [&heads](pid_t pid) {
     return std::ranges::count(heads, pid) > 0;
   };
@@ -42,15 +51,6 @@ std::uint64_t MemoryOf(const std::vector<pid_t>& heads) {
   }
   return sum;
 }
-
-// Returns an empty list for the whole machine, which is cheaper to measure.
-std::vector<unsigned> CpusToWatch(const DaemonOptions& options) {
-  auto cpus = options.cpus.empty() ? AllowedCpus() : options.cpus;
-  bool all = static_cast<long>(cpus.size()) >= ::sysconf(_SC_NPROCESSORS_ONLN);
-  return all ? std::vector<unsigned>() : cpus;
-}
-
-}  // namespace
 
 Hosting::Hosting(Loop& loop, const Clock& clock, const DaemonOptions& options,
                  GuestHosts& guests, TaskHosts& tasks, Hooks hooks)
@@ -97,7 +97,7 @@ void Hosting::ReadMemory() {
   }
   // For a node that is part of a machine, only its own processes count.
   const std::uint64_t used =
-      guests_.memory() + tasks_.memory() + MemoryOf(hooks_.heads());
+      guests_.memory() + tasks_.memory() + MemoryOfTrees(hooks_.heads());
   memory_free_ = memory_total_ - std::min(used, memory_total_);
 }
 
@@ -141,6 +141,7 @@ void Hosting::SetTaskLimits(const std::string& closed) {
     limits.refused = "it takes no direct tasks (ssid --accept-jobs)";
   }
   limits.closed = closed;
+  limits.closed_to = hooks_.closed_to;
   const std::uint64_t memory = within(memory_total_, options_.guest_memory);
   limits.largest_task = {task_cpus_, within(memory, options_.memory), 1};
   limits.capacity = {
@@ -179,10 +180,11 @@ void Hosting::SetLimits() {
   guests_.SetLimits(limits);
 }
 
-// `ends_with` indicates a batch job. The batch system may count retained pages
-// as used and kill the job for them.
+// `ends_with` too indicates a batch job. The batch system may count retained
+// pages as used and kill the job for them.
 bool Hosting::HasSpareMemory() const {
-  return options_.ends_with.empty() && MemoryLeft() > memory_total_ / 4;
+  return options_.ends_with.empty() && !options_.allocation.exists() &&
+         MemoryLeft() > memory_total_ / 4;
 }
 
 void Hosting::EnforceOwnerPriority() {
@@ -206,10 +208,10 @@ void Hosting::EnforceOwnerPriority() {
   const std::string why =
       balancer::WhyClosed(now & (balancer::kOwner | balancer::kHours));
   const std::string reason = fmt::format("{}: {}", options_.name, why);
-  tasks_.AskToLeave(reason, /*node_ends=*/false);
+  tasks_.AskToLeave(LeaveBecause(reason));
   if (evicts_guests) {
     spdlog::info("sending {} guests home: {}", guests_.guests(), why);
-    guests_.AskToLeave(reason);
+    guests_.AskToLeave(LeaveBecause(reason));
   }
 }
 

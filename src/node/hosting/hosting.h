@@ -21,6 +21,9 @@
 
 namespace ssi {
 
+// Returns the private memory of `heads` and their descendants.
+std::uint64_t MemoryOfTrees(const std::vector<pid_t>& heads);
+
 // The load comprises the runnable threads, the owner's share of them, and
 // memory, within the cgroup limits.
 //
@@ -39,6 +42,8 @@ class Hosting {
     std::function<std::uint32_t()> switches;
     // Returns the memory that this node's jobs have declared but not yet used.
     std::function<std::uint64_t()> promised;
+    // As in TaskLimits.
+    std::function<std::string(const std::string& home)> closed_to;
   };
 
   Hosting(Loop& loop, const Clock& clock, const DaemonOptions& options,

@@ -1,15 +1,11 @@
 #include "node/hosting/job_hosts.h"
 
-#include <algorithm>
-#include <vector>
-
-#include "node/hosting/sessions.h"
-
 namespace ssi {
 
 Result<wire::SessionOpened> JobHosts::Open(const wire::OpenSession& request) {
   wire::GuestSetup setup;
   setup.set_node(options_.name);
+  setup.set_batch_job(options_.allocation.job);
   setup.set_job(request.job());
   setup.set_home(request.home());
   setup.set_grace_seconds(GraceFor(options_, request));
@@ -29,12 +25,12 @@ void JobHosts::EndJob(const std::string& job) {
   });
 }
 
-void JobHosts::AskToLeave(const std::string& reason,
-                          const std::vector<std::string>& exempt_homes) {
+void JobHosts::AskToLeave(const wire::GuestsLeave& leave,
+                          const HomeFilter& from) {
   wire::GuestMessage message;
-  message.mutable_leave()->set_reason(reason);
+  *message.mutable_leave() = leave;
   for (const auto& [id, job] : jobs_) {
-    if (std::ranges::find(exempt_homes, job.home()) == exempt_homes.end()) {
+    if (from(job.home())) {
       hosts_.Send(id, message);
     }
   }

@@ -6,11 +6,11 @@
 
 #include <map>
 #include <string>
-#include <vector>
 
 #include "base/loop.h"
 #include "base/result.h"
 #include "node/hosting/session_hosts.h"
+#include "node/hosting/sessions.h"
 #include "node/options.h"
 #include "proto/control.pb.h"
 
@@ -35,10 +35,8 @@ class JobHosts {
   [[nodiscard]] SessionHosts& hosts() { return hosts_; }
   // Called when the home node reports that the job has exited.
   void EndJob(const std::string& job);
-  // Asks all jobs to return home, except those from the nodes in
-  // `exempt_homes`.
-  void AskToLeave(const std::string& reason,
-                  const std::vector<std::string>& exempt_homes = {});
+  void AskToLeave(const wire::GuestsLeave& leave,
+                  const HomeFilter& from = AnyHome);
   // Adds an entry for each job from another home node.
   void List(wire::ProcessesResponse& list) const;
 

@@ -51,6 +51,20 @@ void SessionHosts::Send(const std::string& session,
   }
 }
 
+void SessionHosts::SendToAll(const wire::GuestMessage& message) const {
+  for (const auto& [session, host] : hosts_) {
+    Send(session, message);
+  }
+}
+
+std::vector<pid_t> SessionHosts::Pids() const {
+  std::vector<pid_t> pids;
+  for (const auto& [session, host] : hosts_) {
+    pids.push_back(host.pid);
+  }
+  return pids;
+}
+
 bool SessionHosts::Has(const proto::SessionId& session) const {
   return hosts_.contains(TextOf(session));
 }

@@ -48,6 +48,8 @@ class SessionHosts {
   void Connect(proto::Greeted greeted);
   void Send(const std::string& session, const wire::GuestMessage& message,
             std::vector<UniqueFd> fds = {}) const;
+  void SendToAll(const wire::GuestMessage& message) const;
+  [[nodiscard]] std::vector<pid_t> Pids() const;
   void End(const std::string& session) { hosts_.erase(session); }
   [[nodiscard]] pid_t PidOf(const std::string& session) const {
     return hosts_.at(session).pid;

@@ -32,6 +32,13 @@ void RaiseDaemonFileLimit() {
   RaiseFileLimit();
 }
 
+wire::GuestsLeave LeaveBecause(const std::string& reason, bool node_ends) {
+  wire::GuestsLeave leave;
+  leave.set_reason(reason);
+  leave.set_node_ends(node_ends);
+  return leave;
+}
+
 std::string TextOf(const proto::SessionId& session) {
   return {reinterpret_cast<const char*>(session.data()), session.size()};
 }

@@ -5,6 +5,7 @@
 
 #include <sys/types.h>
 
+#include <functional>
 #include <string>
 
 #include "base/result.h"
@@ -15,6 +16,15 @@
 #include "proto/preamble.h"
 
 namespace ssi {
+
+// Selects sessions by their home node.
+using HomeFilter = std::function<bool(const std::string& home)>;
+inline bool AnyHome(const std::string& /*home*/) {
+  return true;
+}
+
+wire::GuestsLeave LeaveBecause(const std::string& reason,
+                               bool node_ends = false);
 
 // Returns a session with a random id and key. The requester fills in the
 // address.

@@ -33,9 +33,12 @@ void TaskAdmission::SetLimits(TaskLimits limits) {
   std::vector<std::string> expired;
   for (auto& [host, entry] : entries_) {
     if (entry.state == State::kWaiting && now >= entry.deadline) {
-      StopWaiting(entry, NoRoom());
+      StopWaiting(entry, NoRoom(entry.request));
     }
-    if ((is_closed && !entry.has_process()) ||
+    if (entry.has_process()) {
+      UpdateDemand(entry);
+    }
+    if ((!WhyClosedTo(entry.request).empty() && !entry.has_process()) ||
         (entry.state != State::kConnected && now >= entry.deadline)) {
       expired.push_back(host);
     }
@@ -69,11 +72,25 @@ std::string TaskAdmission::WhyRefused(
   return "";
 }
 
-wire::Response TaskAdmission::NoRoom() const {
-  return limits_.closed.empty()
+std::string TaskAdmission::WhyClosedTo(
+    const wire::TaskHostRequest& request) const {
+  return limits_.closed.empty() && limits_.closed_to
+             ? limits_.closed_to(request.home())
+             : limits_.closed;
+}
+
+wire::Response TaskAdmission::NoRoom(
+    const wire::TaskHostRequest& request) const {
+  const std::string closed = WhyClosedTo(request);
+  return closed.empty()
              ? TaskHostVerdict(wire::TaskHostResponse::BUSY,
                                "it has no room for another task")
-             : TaskHostVerdict(wire::TaskHostResponse::CLOSED, limits_.closed);
+             : TaskHostVerdict(wire::TaskHostResponse::CLOSED, closed);
+}
+
+void TaskAdmission::UpdateDemand(const Entry& entry) {
+  ledger_.Want(entry.request.host(),
+               WhyClosedTo(entry.request).empty() ? entry.request.wanted() : 0);
 }
 
 void TaskAdmission::OnRequest(const wire::TaskHostRequest& request,
@@ -94,9 +111,9 @@ void TaskAdmission::OnRequest(const wire::TaskHostRequest& request,
     respond(TaskHostVerdict(wire::TaskHostResponse::NONE));
   } else if (const std::string why = WhyRefused(request); !why.empty()) {
     respond(TaskHostVerdict(wire::TaskHostResponse::REFUSED, why));
-  } else if (!limits_.closed.empty() ||
+  } else if (!WhyClosedTo(request).empty() ||
              (entry == nullptr && entries_.size() >= kLongestQueue)) {
-    respond(NoRoom());
+    respond(NoRoom(request));
   } else {
     Enqueue(request, respond);
   }
@@ -108,12 +125,13 @@ void TaskAdmission::Enqueue(const wire::TaskHostRequest& request,
   if (!entries_.contains(host)) {
     ledger_.Add(host, std::max(1U, request.cpus()), request.memory());
   }
-  ledger_.Want(host, std::max(1U, request.wanted()));
   Entry& entry = entries_[host];
-  StopWaiting(entry, NoRoom());
+  StopWaiting(entry, NoRoom(entry.request));
   entry.state = State::kWaiting;
   entry.deadline = clock_.Boot() + kWaitLimit;
   entry.request = request;
+  entry.request.set_wanted(std::max(1U, request.wanted()));
+  UpdateDemand(entry);
   entry.respond = respond;
   if (request.mode() == wire::TaskHostRequest::TRY) {
     // Drop a failed attempt before any host hears of a lower quota.
@@ -156,7 +174,7 @@ void TaskAdmission::StartIfGranted(Entry& entry) {
 
 void TaskAdmission::Drop(const std::string& host) {
   Entry& entry = entries_.at(host);
-  StopWaiting(entry, NoRoom());
+  StopWaiting(entry, NoRoom(entry.request));
   if (entry.has_process()) {
     hooks_.end(entry.session.session());
   }
@@ -189,7 +207,9 @@ void TaskAdmission::OnConnected(const std::string& host) {
 }
 
 void TaskAdmission::OnUse(const std::string& host, const wire::SlotUse& use) {
-  ledger_.Want(host, use.wanted());
+  Entry& entry = entries_.at(host);
+  entry.request.set_wanted(use.wanted());
+  UpdateDemand(entry);
   for (const wire::Slot& slot : use.returned()) {
     if (!slot.cpus().empty()) {
       ledger_.Return(host, slot.cpus(0));

@@ -21,6 +21,8 @@ struct TaskLimits {
   std::string closed;   // why it takes none at present
   balancer::Resources largest_task;
   balancer::Resources capacity;  // for all tasks, at present
+  // If set, returns why it takes none from this home at present, or "".
+  std::function<std::string(const std::string& home)> closed_to{};
 };
 
 wire::Response TaskHostVerdict(wire::TaskHostResponse::Verdict verdict,
@@ -72,10 +74,10 @@ class TaskAdmission {
   };
   struct Entry {
     State state = State::kAwaitingRepeat;
-    Nanos deadline{};  // of each state but kConnected
-    wire::TaskHostRequest request;
-    Respond respond;        // in kWaiting
-    wire::SlotGrant grant;  // not yet sent
+    Nanos deadline{};               // of each state but kConnected
+    wire::TaskHostRequest request;  // with the latest `wanted`
+    Respond respond;                // in kWaiting
+    wire::SlotGrant grant;          // not yet sent
     wire::SessionOpened session;
 
     [[nodiscard]] bool has_process() const {
@@ -85,7 +87,11 @@ class TaskAdmission {
 
   [[nodiscard]] std::string WhyRefused(
       const wire::TaskHostRequest& request) const;
-  [[nodiscard]] wire::Response NoRoom() const;
+  [[nodiscard]] std::string WhyClosedTo(
+      const wire::TaskHostRequest& request) const;
+  [[nodiscard]] wire::Response NoRoom(
+      const wire::TaskHostRequest& request) const;
+  void UpdateDemand(const Entry& entry);
   void Enqueue(const wire::TaskHostRequest& request, const Respond& respond);
   void StopWaiting(Entry& entry, const wire::Response& response);
   void StartIfGranted(Entry& entry);

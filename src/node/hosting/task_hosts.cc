@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "base/cpus.h"
-#include "node/hosting/sessions.h"
 #include "node/membership/reachable_address.h"
 #include "process/procfs/stat_fields.h"
 
@@ -30,6 +29,7 @@ TaskAdmission::Hooks TaskHosts::AdmissionHooks() {
                        const wire::SlotGrant& grant) {
     wire::GuestMessage message;
     *message.mutable_grant() = grant;
+    grants_ += grant.more().empty() ? 0U : 1U;
     processes_.Send(session, message);
   };
   hooks.end = [this](const std::string& session) {
@@ -43,6 +43,7 @@ Result<wire::SessionOpened> TaskHosts::Start(
     const wire::TaskHostRequest& request) {
   wire::GuestSetup setup;
   setup.set_node(options_.name);
+  setup.set_batch_job(options_.allocation.job);
   setup.set_job(request.host());
   setup.set_home(request.home());
   setup.set_grace_seconds(InSeconds(options_.grace));
@@ -88,13 +89,15 @@ void TaskHosts::OnExited(const std::string& session) {
   admission_.OnExited(id);
 }
 
-void TaskHosts::AskToLeave(const std::string& reason, bool node_ends) {
+void TaskHosts::AskToLeave(const wire::GuestsLeave& leave,
+                           const HomeFilter& from) {
   wire::GuestMessage message;
-  message.mutable_leave()->set_reason(reason);
-  message.mutable_leave()->set_node_ends(node_ends);
+  *message.mutable_leave() = leave;
   for (auto& [session, host] : hosts_) {
-    host.owes_list = true;
-    processes_.Send(session, message);
+    if (from(host.home)) {
+      host.owes_list = true;
+      processes_.Send(session, message);
+    }
   }
 }
 

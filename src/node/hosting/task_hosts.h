@@ -11,6 +11,7 @@
 
 #include "base/loop.h"
 #include "node/hosting/session_hosts.h"
+#include "node/hosting/sessions.h"
 #include "node/hosting/task_admission.h"
 #include "node/options.h"
 
@@ -33,13 +34,19 @@ class TaskHosts {
   // Hands over a connection for which Has() is true.
   void Connect(proto::Greeted greeted);
 
-  // Asks all hosts to save and stop their tasks. Close the node first.
-  void AskToLeave(const std::string& reason, bool node_ends);
+  // Asks hosts to save and stop their tasks. Close the node first.
+  void AskToLeave(const wire::GuestsLeave& leave,
+                  const HomeFilter& from = AnyHome);
+  void SendToAll(const wire::GuestMessage& message) const {
+    processes_.SendToAll(message);
+  }
   // Returns whether all have answered, and returned their slots. List() cannot
   // show that no task runs, since it lags behind.
   [[nodiscard]] bool IsVacated() const;
 
   void List(wire::ProcessesResponse& list) const;
+  // How often a host has been given slots.
+  [[nodiscard]] std::uint64_t grants() const { return grants_; }
   // Total memory of all tasks, as last reported.
   [[nodiscard]] std::uint64_t memory() const;
   // Returns the task to which a process of this node belongs, or nullopt if it
@@ -63,6 +70,7 @@ class TaskHosts {
   const DaemonOptions& options_;
   std::string local_address_;
   std::map<std::string, Host> hosts_;  // by session
+  std::uint64_t grants_ = 0;
   SessionHosts processes_;
   TaskAdmission admission_;
 };

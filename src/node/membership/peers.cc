@@ -21,6 +21,16 @@ bool IsLiveMember(const Member& member) {
   return member.state != State::kDown && member.state != State::kNeverUp;
 }
 
+// Counts the time left down, but not to 0, which means no limit.
+balancer::Load LoadAtPresent(const balancer::AgedLoad& aged) {
+  balancer::Load load = aged.load;
+  if (load.time_left > 0) {
+    load.time_left = std::max(
+        load.time_left - static_cast<float>(InSeconds(aged.age)), 0.001F);
+  }
+  return load;
+}
+
 }  // namespace
 
 Peers::Peers(Loop& loop, const Clock& clock, const proto::Key& cluster_key,
@@ -74,6 +84,7 @@ void Peers::Tick() {
   tick_.Start(kMaintenanceInterval, [this] { Tick(); });
   links_.Tick();
   RepeatEndedJobs();
+  ForgetEndedWorkers();
   bool alone = !AnyUp();
   for (const auto& [address, wanted] : std::map(join_targets_)) {
     if (!wanted.trying && (alone || !wanted.reached)) {
@@ -114,6 +125,17 @@ void Peers::TryJoin(const std::string& address, OnDone done) {
     SendState(*node, true);
     done({});
   });
+}
+
+void Peers::JoinOnce(const std::string& address,
+                     std::function<void(const Result<std::string>&)> then) {
+  links_.Open({"", address},
+              [this, then = std::move(then)](const Result<std::string>& node) {
+                if (node) {
+                  SendState(*node, true);
+                }
+                then(node);
+              });
 }
 
 // ---- requests ---------------------------------------------------------------
@@ -208,12 +230,19 @@ std::string Peers::Names() const {
   std::vector<std::string> names;
   names.reserve(peers_.size());
   for (const auto& [id, peer] : peers_) {
-    names.push_back(peer.info.name());
+    if (!IsHidden(peer)) {
+      names.push_back(peer.info.name());
+    }
   }
   std::ranges::sort(names);
   return names.empty()
              ? self_.name()
              : fmt::format("{}, {}", self_.name(), fmt::join(names, ", "));
+}
+
+Nanos Peers::LastHeard(const std::string& node) const {
+  const Peer* peer = FindPeer(node);
+  return peer != nullptr && IsUp(node) ? peer->heard : Nanos(0);
 }
 
 std::string Peers::AddressOf(const std::string& node) const {
@@ -248,12 +277,12 @@ void Peers::List(wire::NodesResponse& nodes) const {
   std::map<balancer::NodeId, balancer::Load> loads;
   for (const auto& aged :
        board_.Newest(balancer::LoadBoard::kMaxLoads, clock_.Boot())) {
-    loads.emplace(aged.node, aged.load);
+    loads.emplace(aged.node, LoadAtPresent(aged));
   }
   std::vector<wire::NodeStatus> others;
   for (const auto& member : membership_.members()) {
     auto peer = peers_.find(member.node);
-    if (peer == peers_.end()) {
+    if (peer == peers_.end() || IsHidden(peer->second)) {
       continue;
     }
     auto& status = others.emplace_back();

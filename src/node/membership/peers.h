@@ -56,6 +56,9 @@ class Peers {
   // Joins through the member at `address`. Retries while this node has no
   // peers.
   void Join(const std::string& address, OnDone done);
+  // Makes one attempt, and passes the member's name to `then`.
+  void JoinOnce(const std::string& address,
+                std::function<void(const Result<std::string>&)> then);
   void Accept(proto::Greeted greeted) { links_.Accept(std::move(greeted)); }
   // Announces that this node is shutting down and sending its guests home.
   void AnnounceLeaving() { Announce(balancer::State::kLeaving); }
@@ -78,7 +81,13 @@ class Peers {
   [[nodiscard]] std::set<std::string> Up() const;
   [[nodiscard]] bool Knows(const std::string& node) const;
   [[nodiscard]] std::string Names() const;
-  // Lists all nodes, this one first.
+  // Returns nullptr for an unknown node.
+  [[nodiscard]] const wire::NodeInfo* FindInfo(const std::string& node) const {
+    return InfoOfNode(balancer::IdOf(node));
+  }
+  // Returns when another node last reported its load (CLOCK_BOOTTIME), or 0.
+  [[nodiscard]] Nanos LastHeard(const std::string& node) const;
+  // Lists the nodes, this one first. Omits workers soon after they go down.
   void List(wire::NodesResponse& nodes) const;
   [[nodiscard]] wire::EventsResponse Events() const;
   // Returns the node's address, or an empty string if it is unknown.
@@ -90,6 +99,8 @@ class Peers {
     wire::NodeInfo info;
     Nanos heard{};                     // time of its newest report
     std::set<std::string> ended_jobs;  // not yet acknowledged
+    Nanos listed_until{};              // if it is a worker
+    bool never_forgets = false;        // of release 0.4 or earlier
   };
   struct JoinTarget {
     bool reached = false;
@@ -117,6 +128,10 @@ class Peers {
                              const Result<std::string>& there);
   [[nodiscard]] const wire::NodeInfo* InfoOfNode(balancer::NodeId node) const;
   void SetTimer();
+
+  // ---- workers that have ended (peers_forgetting.cc)
+  [[nodiscard]] bool IsHidden(const Peer& peer) const;
+  void ForgetEndedWorkers();
 
   // ---- the rest (peers.cc)
   void Tick();

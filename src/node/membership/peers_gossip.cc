@@ -22,6 +22,8 @@ using balancer::State;
 
 // Minimum interval between state exchanges with unknown senders.
 constexpr Nanos kUnknownSenderSyncInterval = 1s;
+// How long a worker that is down remains in the list of nodes.
+constexpr Nanos kEndedWorkerListTime = 30s;
 
 }  // namespace
 
@@ -103,9 +105,14 @@ void Peers::OnChange(const Member& member) {
     return;
   }
   const wire::NodeInfo& info = peer->second.info;
+  Nanos& listed_until = peer->second.listed_until;
+  listed_until =
+      member.state == State::kDown
+          ? std::min(listed_until, clock_.Boot() + kEndedWorkerListTime)
+          : Nanos::max();
   if (member.state == State::kUp) {
     spdlog::info("node {} is up at {}", info.name(), info.address());
-  } else {
+  } else if (!IsHidden(peer->second)) {
     spdlog::info("node {} is {}{}", info.name(), NameOf(member.state),
                  member.silent ? ": it does not answer" : "");
   }
@@ -148,6 +155,10 @@ void Peers::Learn(const wire::NodeInfo& info, bool from_itself) {
   bool same = info.incarnation() == peer.info.incarnation();
   bool more_features =
       peer.info.cpu_features().empty() && !info.cpu_features().empty();
+  // Release 0.4 drops the tag from a brief introduction.
+  if (same && peer.info.pool_tag().empty()) {
+    peer.info.set_pool_tag(info.pool_tag());
+  }
   bool fuller = same && !info.version().empty() &&
                 (from_itself || peer.info.version().empty() || more_features);
   if (!is_new && !newer && !fuller) {
@@ -155,6 +166,7 @@ void Peers::Learn(const wire::NodeInfo& info, bool from_itself) {
   }
   if (newer && !is_new) {
     peer.ended_jobs.clear();  // their guests died with the old ssid
+    peer.never_forgets = false;
     hooks_.down(info.name());
   }
   // An address from the node itself takes precedence over a second-hand one.
@@ -260,6 +272,10 @@ void Peers::OnFrame(const std::string& node, const proto::FrameHeader& header,
   if (!heard) {
     spdlog::warn("cannot decode the state sent by node {}", node);
     return;
+  }
+  if (const auto sender = peers_.find(balancer::IdOf(node));
+      sender != peers_.end()) {
+    sender->second.never_forgets = !heard->forgets_workers;
   }
   for (const auto& info : heard->infos) {
     if (info.name() != node) {  // keep the address from its hello

@@ -54,6 +54,9 @@ wire::NodeInfo DescribeSelf(const DaemonOptions& options,
     info.add_cpus(cpu);
   }
   info.set_sandbox(options.sandbox);
+  info.set_batch_job(options.allocation.job);
+  const std::string& pool = options.allocation.pool;
+  info.set_pool_tag(pool.substr(pool.rfind('/') + 1));
   info.set_memory_total(MemoryTotal(options));
   auto features = CpuFeatureSet::Of(CpuHere());
   features.shows_home = CpuidTrap::Works();

@@ -1,0 +1,82 @@
+#include "node/allocation/home_finder.h"
+
+#include <fcntl.h>
+
+#include <ranges>
+#include <sstream>
+#include <utility>
+
+#include <fmt/ranges.h>
+#include <spdlog/spdlog.h>
+
+#include "base/files.h"
+
+namespace ssi {
+
+void HomeFinder::Tick(Nanos now) {
+  now_ = now;
+  if (IsHomeUp()) {
+    untried_.clear();
+    failures_.clear();
+  } else if (!untried_.empty()) {
+    Try(untried_.front());
+    untried_.pop_front();
+  } else if (now >= next_read_) {
+    next_read_ = Nanos::max();
+    reader_.Run<Result<std::string>>(
+        [path = path_] {
+          // Opening the directory makes NFS notice that the file was replaced.
+          (void)Open(path.substr(0, path.rfind('/')), O_RDONLY | O_DIRECTORY);
+          return ReadFile(path, std::size_t{1} << 16);
+        },
+        std::bind_front(&HomeFinder::OnFile, this));
+  }
+}
+
+void HomeFinder::OnFile(const Result<std::string>& text) {
+  next_read_ = now_ + std::chrono::seconds(2);
+  if (!text) {
+    OnFailure(path_, text.error().message);
+    return;
+  }
+  std::istringstream words(*text);
+  words >> home_;
+  for (std::string address; words >> address;) {
+    untried_.push_back(address);
+  }
+  if (untried_.empty()) {
+    OnFailure(path_, path_ + " has no address");
+    return;
+  }
+  failures_.erase(path_);
+  Tick(now_);
+}
+
+void HomeFinder::Try(const std::string& address) {
+  if (!trying_.insert(address).second) {
+    return;
+  }
+  peers_.JoinOnce(address, [this, address](const Result<std::string>& node) {
+    trying_.erase(address);
+    if (!IsHomeUp() && node != home_) {
+      OnFailure(address, fmt::format("{} at {}: {}", home_, address,
+                                     node ? "the node there is " + *node
+                                          : node.error().message));
+    }
+  });
+}
+
+void HomeFinder::OnFailure(const std::string& subject, const std::string& why) {
+  if (std::exchange(failures_[subject], why) != why) {
+    spdlog::warn("cannot join home: {}", why);
+  }
+}
+
+std::string HomeFinder::Trouble() const {
+  return failures_.empty()
+             ? "no answer"
+             : fmt::format("{}",
+                           fmt::join(std::views::values(failures_), "; "));
+}
+
+}  // namespace ssi
