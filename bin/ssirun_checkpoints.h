@@ -9,6 +9,7 @@
 #include <CLI/CLI.hpp>
 
 #include "job/whole/checkpoint_options.h"
+#include "period.h"
 
 namespace ssi {
 
@@ -30,11 +31,6 @@ void AddCheckpointOptions(CLI::App& app, CheckpointFlags& line);
 // if CMD was given. Returns an error message, or nullopt.
 std::optional<std::string> ResolveCheckpointOptions(CheckpointFlags& line,
                                                     bool has_command);
-
-// Parses "90", "30s", "10m", "1.5h" or "1d". Zero is valid.
-std::optional<Nanos> ParsePeriod(std::string_view text);
-// CLI11 validator. Returns an empty string if `text` is valid.
-std::string CheckPeriod(const std::string& text);
 
 }  // namespace ssi
 
