@@ -1,0 +1,73 @@
+#include "workers/job_script.h"
+
+#include <fmt/format.h>
+
+#include "base/shell_quote.h"
+#include "workers/worker_directory.h"
+
+namespace ssi::workers {
+
+namespace {
+
+// ssid runs as a step, because only steps hear of GraceTime. A step that asks
+// for nothing gets the whole allocation, so srun must not see the job's
+// per-task settings. ssid reads the job's size from the SSI_SLURM_ variables.
+constexpr const char* kSlurmLaunch = R"sh(
+for name in JOB_ID JOB_NODELIST JOB_CPUS_PER_NODE MEM_PER_NODE MEM_PER_CPU; do
+  eval "export SSI_SLURM_$name=\"\$SLURM_$name\""
+done
+gpus=${SLURM_GPUS_PER_TASK:+$SLURM_GPUS_ON_NODE}
+for name in $(env | sed -nE 's/^((SLURM|SRUN)_[A-Za-z0-9_]*)=.*/\1/p'); do
+  case $name in
+    SLURM_JOB* | SLURM_NODELIST | SLURM_NODE_ALIASES | SLURM_CONF* | SLURM_JWT) ;;
+    SLURM_*CLUSTER* | SLURM_STEPMGR | SLURM_SACK_* | SLURM_SUBMIT_* | SLURM_TMPDIR) ;;
+    *) unset "$name" ;;
+  esac
+done
+export SLURM_OOM_KILL_STEP=0
+exec srun --nodes=1 --ntasks=1 --overlap --cpu-bind=none --mem=0 --mpi=none \
+  --export=ALL ${gpus:+"--gpus-per-task=$gpus"} "$@"
+)sh";
+
+}  // namespace
+
+std::string JobScript(const Settings& settings, const std::string& directory) {
+  const bool is_pbs = settings.system() == "pbs";
+  std::string script = "#!/bin/sh\n";
+  if (is_pbs) {
+    script += fmt::format("exec >{} 2>&1\n",
+                          LogPath(ShellQuote(directory), "\"$PBS_JOBID\""));
+  }
+  // PBS, and Slurm with --export=NONE, do not pass on the environment.
+  for (const auto& entry : settings.environment()) {
+    if (!entry.starts_with("SLURM_") && !entry.starts_with("SBATCH_") &&
+        !entry.starts_with("KRB5")) {
+      script += fmt::format("export {}\n", ShellQuote(entry));
+    }
+  }
+  // An AppArmor profile or file capabilities apply only to installed programs.
+  script += fmt::format(
+      "unset SSI_RUNTIME_DIR SSI_CONTROL\n"
+      "ssid={}\n"
+      "[ \"$(\"$ssid\" --version 2>/dev/null)\" = {} ] || ssid={}\n",
+      ShellQuote(settings.ssid().installed()),
+      ShellQuote(settings.ssid().version()),
+      ShellQuote(settings.ssid().copy()));
+  if (settings.has_criu()) {
+    script +=
+        fmt::format("export SSI_CRIU={}\n[ -x \"$SSI_CRIU\" ] || SSI_CRIU={}\n",
+                    ShellQuote(settings.criu().installed()),
+                    ShellQuote(settings.criu().copy()));
+  }
+  script += fmt::format("set -- \"$ssid\" --foreground --worker {} --idle {}",
+                        ShellQuote(directory), settings.idle_seconds());
+  if (settings.time_limit() > 0) {
+    script += fmt::format(" --time-limit {}", settings.time_limit());
+  }
+  for (const auto& word : settings.ssid_options()) {
+    script += " " + ShellQuote(word);
+  }
+  return script + (is_pbs ? "\nexec \"$@\"\n" : kSlurmLaunch);
+}
+
+}  // namespace ssi::workers

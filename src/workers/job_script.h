@@ -1,0 +1,17 @@
+// The batch script that starts a pool's worker. Administrators can read batch
+// scripts, so it holds no secret.
+#ifndef SSI_WORKERS_JOB_SCRIPT_H_
+#define SSI_WORKERS_JOB_SCRIPT_H_
+
+#include <string>
+
+#include "workers/pool.pb.h"
+
+namespace ssi::workers {
+
+// `directory` is the worker directory.
+std::string JobScript(const Settings& settings, const std::string& directory);
+
+}  // namespace ssi::workers
+
+#endif  // SSI_WORKERS_JOB_SCRIPT_H_
