@@ -36,6 +36,7 @@
 #include "ssictl_steering.h"
 #include "ssictl_up.h"
 #include "ssictl_web.h"
+#include "ssictl_workers.h"
 #include "up/ask_pass.h"
 
 namespace {
@@ -350,7 +351,8 @@ ssi::HelpPage Help() {
       .usage = "",
       .groups =
           {{"Common commands", {"up", "down", "ps", "migrate", "why"}},
-           {"Set up a cluster", {"check", "local", "init", "join", "leave"}},
+           {"Set up a cluster",
+            {"workers", "check", "local", "init", "join", "leave"}},
            {"Control processes", {"home", "where", "lock", "unlock", "kill"}},
            {"Checkpoints", {"jobs", "checkpoint", "ends-soon", "get-criu"}},
            {"Monitor", {"status", "nodes", "cpus", "events", "web", "metrics"}},
@@ -398,6 +400,7 @@ int main(int argc, char** argv) {
   AddWhy(app, status);
   AddCluster(app, status);
   ssi::AddUp(app, status);
+  ssi::AddWorkers(app, status);
   ssi::AddJobs(app, status);
   ssi::AddSteering(app, status);
   ssi::AddKill(app, status);

@@ -70,13 +70,14 @@ _ssictl() {
     [[ $part == -* ]] || words+=("$part")
   done
   if [[ $word == -* ]]; then
-    choice=$(_ssi_options "${words[@]:0:2}")
+    [[ ${words[1]-} == workers ]] || words=("${words[@]:0:2}")
+    choice=$(_ssi_options "${words[@]:0:3}")
   elif [[ ${COMP_WORDS[COMP_CWORD - 1]} == --near ]]; then
     choice=$(_ssi_nodes)
   else
     case ${#words[@]},${words[1]-} in
       1,) choice=$(_ssi_subcommands ssictl) ;;
-      2,local) choice=$(_ssi_subcommands ssictl local) ;;
+      2,local | 2,workers) choice=$(_ssi_subcommands "${words[@]}") ;;
       2,migrate | 2,home | 2,lock | 2,unlock | 2,where | 2,why | 2,kill | \
         2,checkpoint)
         choice=$(_ssi_processes) ;;

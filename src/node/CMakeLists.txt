@@ -32,9 +32,11 @@ ssi_library(node COLD
           allocation/home_finder.cc allocation/slurm_job_query.cc
           allocation/suspension_announcer.cc hosting/node_work.cc
           membership/peers_forgetting.cc membership/suspensions.cc
+          pools/daemon_pools.cc pools/demand_meter.cc pools/drain.cc
+          pools/home_addresses.cc pools/pools.cc pools/work_survey.cc
           hosting/releases.cc control/status_summary.cc control/client_pids.cc
           hosting/task_admission.cc hosting/task_hosts.cc
           control/task_number_blocks.cc control/task_router.cc
   ALONE membership/links.cc membership/self.cc
   DEPS ssi::balancer ssi::base ssi::checkpoint ssi::fs ssi::migration ssi::process ssi::proto
-       ssi::supervisor ssi::remote ssi::job ssi::web)
+       ssi::supervisor ssi::remote ssi::job ssi::web ssi::workers)

@@ -11,6 +11,7 @@
 #include "base/paths.h"
 #include "fs/shared_directories.h"
 #include "node/membership/self.h"
+#include "node/pools/pools.h"
 
 namespace ssi {
 
@@ -82,6 +83,7 @@ Status Daemon::Start() {
       loop_, clock_, options_.name, *control_,
       [this] { return (steering_->switches() & balancer::kAdopt) != 0; });
   replicas_ = std::make_unique<Replicas>(loop_, options_.name, *peers_);
+  StartPools();
   StartRouters();
   StartHosting();
   PrepareAllocationWatch();
@@ -197,6 +199,7 @@ wire::NodesResponse Daemon::Nodes() {
       *node.add_switches() = std::move(name);
     }
   }
+  pools_->AddTo(nodes);
   return nodes;
 }
 
@@ -339,12 +342,15 @@ void Daemon::StartSteering() {
   };
   hooks.leaving = [this] {
     peers_->AnnounceLeaving();
+    pools_->Stop();
   };
   hooks.left = [this] {
-    peers_->AnnounceDown();
-    spdlog::info("left the cluster");
-    // Stop only after the messages just queued.
-    loop_.Post([this] { loop_.stop(); });
+    pools_->AwaitStop([this] {
+      peers_->AnnounceDown();
+      spdlog::info("left the cluster");
+      // Stop only after the messages just queued.
+      loop_.Post([this] { loop_.stop(); });
+    });
   };
   steering_ = std::make_unique<Steering>(
       loop_, std::move(hooks),

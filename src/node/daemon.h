@@ -45,6 +45,8 @@
 
 namespace ssi {
 
+class Pools;
+
 // The daemon is the only process that holds the cluster key.
 //
 // Owner:   RunDaemon().
@@ -103,6 +105,7 @@ class Daemon {
   void StartBalancing();
   void StartSteering();
   void StartPreemptionHandler();
+  void StartPools();
   void OnSignal(const signalfd_siginfo& info);
   void OnTerminationSignal();
   void Leave(const wire::LeaveRequest& request, Respond respond);
@@ -140,6 +143,7 @@ class Daemon {
   MigrationLog moves_;
   std::optional<MigrationLogFile> migration_log_file_;
   BatchList batches_;
+  std::unique_ptr<Pools> pools_;
   // For each job of this node, the nodes where it has or had guests.
   std::map<std::string, std::set<std::string>> hosts_of_;
   LogDeduplicator repeats_;

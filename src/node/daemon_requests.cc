@@ -10,6 +10,7 @@
 #include "node/balancing/job_hints.h"
 #include "node/daemon.h"
 #include "node/hosting/releases.h"
+#include "node/pools/pools.h"
 
 namespace ssi {
 
@@ -261,6 +262,9 @@ void Daemon::OnRequest(const wire::Request& request, Respond respond) {
     case wire::Request::kBatch:
       respond(AsResponse(batches_.Hear(request.batch())));
       return;
+    case wire::Request::kWorkers:
+      pools_->OnRequest(request.workers(), respond);
+      return;
     case wire::Request::kWeb:
       respond(web_->IssueLink(request.web()));
       return;
@@ -273,7 +277,6 @@ void Daemon::OnRequest(const wire::Request& request, Respond respond) {
     case wire::Request::kSuspension:
     case wire::Request::kJobEnded:
     case wire::Request::kReplica:
-    case wire::Request::kWorkers:
     case wire::Request::WHAT_NOT_SET:
       respond(ErrorResponse("this ssid does not support the request"));
       return;

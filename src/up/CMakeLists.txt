@@ -4,7 +4,7 @@ ssi_library(up COLD
           host_range.cc saved_cluster.cc key_check.cc leave_all.cc logout.cc
           node_choice.cc node_script.cc passwords.cc programs.cc report.cc
           slurm_down.cc slurm_up.cc srun_step.cc ssh_session.cc ssh_command.cc
-          start_ssid.cc fan_out.cc file_lock.cc host_session.cc
+          start_ssid.cc fan_out.cc file_lock.cc host_session.cc pool_setup.cc
           daemon_options.cc replace_ssid.cc shared_libraries.cc cluster_plan.cc
           placements.cc worker_options.cc
   DEPS ssi::base ssi::node ssi::proto PkgConfig::libxxhash PkgConfig::libzstd)

@@ -21,7 +21,7 @@ void WriteTo(int fd, const std::string& text) {
 
 void Report::Line(const std::string& text) {
   Progress("");
-  WriteTo(STDOUT_FILENO, text + "\n");
+  WriteTo(output_, text + "\n");
 }
 
 void Report::Failure(const std::string& text) {

@@ -15,15 +15,15 @@ class Report {
   // Refresh interval of the progress line.
   static constexpr std::chrono::milliseconds kShowEvery{200};
 
-  // Set `shows_progress` if stderr is a terminal.
-  explicit Report(bool shows_progress) : shows_progress_(shows_progress) {}
+  // Set `shows_progress` if stderr is a terminal. Line() writes to `output`.
+  explicit Report(bool shows_progress, int output = 1)
+      : shows_progress_(shows_progress), output_(output) {}
   ~Report() { Progress(""); }
   Report(const Report&) = delete;
   Report& operator=(const Report&) = delete;
   Report(Report&&) = delete;
   Report& operator=(Report&&) = delete;
 
-  // Prints a line to stdout.
   void Line(const std::string& text);
   // Prints an error to stderr.
   void Failure(const std::string& text);
@@ -36,6 +36,7 @@ class Report {
 
  private:
   bool shows_progress_;
+  int output_;
   bool told_copying_ = false;
   bool told_no_locks_ = false;
   std::string shown_;

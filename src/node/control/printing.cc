@@ -47,17 +47,6 @@ std::string Table(const std::vector<Row>& rows) {
   return text;
 }
 
-std::string ClockTime(double seconds) {
-  auto time = static_cast<time_t>(seconds);
-  std::tm parts{};
-  ::localtime_r(&time, &parts);
-  std::array<char, 32> text{};
-  (void)std::strftime(text.data(), text.size(), "%F %T", &parts);
-  return fmt::format(
-      "{}.{:03}", text.data(),
-      static_cast<int>((seconds - static_cast<double>(time)) * 1000));
-}
-
 const std::string kHead = "    ";
 
 // Returns the display name of a process, job or batch.
@@ -209,6 +198,17 @@ std::string AsJson(const google::protobuf::Message& message, bool whitespace) {
 
 std::string AsJson(const google::protobuf::Message& message) {
   return AsJson(message, true);
+}
+
+std::string ClockTime(double seconds) {
+  auto time = static_cast<time_t>(seconds);
+  std::tm parts{};
+  ::localtime_r(&time, &parts);
+  std::array<char, 32> text{};
+  (void)std::strftime(text.data(), text.size(), "%F %T", &parts);
+  return fmt::format(
+      "{}.{:03}", text.data(),
+      static_cast<int>((seconds - static_cast<double>(time)) * 1000));
 }
 
 std::string AsJsonLine(const google::protobuf::Message& message) {

@@ -17,6 +17,9 @@ std::string AsJson(const google::protobuf::Message& message);
 // The same on one line.
 std::string AsJsonLine(const google::protobuf::Message& message);
 
+// Formats seconds since the epoch as local time.
+std::string ClockTime(double seconds);
+
 std::string NodesTable(const wire::NodesResponse& nodes);
 // One line per event.
 std::string EventsText(const wire::EventsResponse& events);

@@ -98,12 +98,12 @@ TEST_CASE("subcommands of ssictl and their options are those of its man page",
   auto page = SubcommandsOfPage(PageOf("ssictl"));
   Words of_help;
   for (const auto& name : SubcommandsOfHelp(HelpOf("ssictl", ""))) {
-    if (name != "local") {
+    if (name != "local" && name != "workers") {
       of_help.insert(name);
       continue;
     }
     for (const auto& below : SubcommandsOfHelp(HelpOf("ssictl", name))) {
-      of_help.insert("local " + below);
+      of_help.insert(name + " " + below);
     }
   }
   Words of_page;

@@ -1,0 +1,14 @@
+// `ssictl workers`, which manages the daemon's pools of batch jobs
+// (src/node/pools). Registered by ssictl.cc.
+#ifndef SSI_BIN_SSICTL_WORKERS_H_
+#define SSI_BIN_SSICTL_WORKERS_H_
+
+#include <CLI/CLI.hpp>
+
+namespace ssi {
+
+void AddWorkers(CLI::App& app, int& status);
+
+}  // namespace ssi
+
+#endif  // SSI_BIN_SSICTL_WORKERS_H_

@@ -1,0 +1,156 @@
+#include "up/pool_setup.h"
+
+#include <unistd.h>
+
+#include <filesystem>
+
+#include "base/files.h"
+#include "base/paths.h"
+#include "base/program_output.h"
+#include "base/version.h"
+#include "up/cluster_up.h"
+#include "up/daemon_options.h"
+#include "up/programs.h"
+#include "up/start_ssid.h"
+#include "workers/batch_system.h"
+
+namespace ssi::up {
+
+namespace {
+
+std::string AbsolutePath(const std::string& path) {
+  std::error_code ignored;
+  return (std::filesystem::absolute(path, ignored) / "")
+      .lexically_normal()
+      .parent_path();
+}
+
+Result<std::string> DetectBatchSystem(const workers::CommandContext& context) {
+  // Slurm comes first, because it may provide a qsub too.
+  for (const auto& [command, system] :
+       {std::pair("sbatch", "slurm"), std::pair("qsub", "pbs")}) {
+    if (RunCommand({"command", "-v", command}, context).status == 0) {
+      return system;
+    }
+  }
+  return Fail(ErrorCode::kUnsupported,
+              "neither sbatch nor qsub is in PATH: run this on a login node of "
+              "a Slurm or PBS cluster");
+}
+
+Status CheckWorkerOptions(const workers::Settings& settings) {
+  const std::vector<std::string> options(settings.ssid_options().begin(),
+                                         settings.ssid_options().end());
+  for (const auto& word : options) {
+    for (const char* own : {"--name", "--key", "--worker", "--idle"}) {
+      if (word.substr(0, word.find('=')) == own) {
+        return Fail(ErrorCode::kInvalid, "--ssid: the pool sets {} itself",
+                    own);
+      }
+    }
+  }
+  const Status valid = CheckSsidOptions(WithoutConfigFile(options));
+  return valid ? valid : std::unexpected(valid.error().WithContext("--ssid"));
+}
+
+// Installs the programs below `parent`, as on a host of `ssictl up`.
+Result<std::string> CopyPrograms(const std::string& parent,
+                                 const workers::CommandContext& context) {
+  SSI_ASSIGN(Programs programs, Programs::Here());
+  std::string target = parent + "/" + programs.name();
+  if (::access((target + "/ssid").c_str(), X_OK) == 0) {
+    return target;
+  }
+  SSI_ASSIGN(const auto archive, programs.Archive());
+  const std::string draft = fmt::format("{}/new-{:x}", parent, RandomId());
+  SSI_TRY(MakeMissingDirectories(draft));
+  Status done = WriteFileAtomically(draft + "/ssictl", *archive, 0700);
+  if (done) {
+    const auto output = RunCommand(
+        {draft + "/ssictl", "node", "unpack", draft, target}, context);
+    done = output.status == 0 ? done : output.Failure(ErrorCode::kSystem);
+  }
+  std::error_code ignored;
+  std::filesystem::remove_all(draft, ignored);
+  if (!done) {
+    return std::unexpected(done.error().WithContext(
+        "cannot copy the programs for the workers (try another --dir)"));
+  }
+  return target;
+}
+
+Status SharePrograms(workers::Settings& settings, const std::string& criu,
+                     const workers::CommandContext& context) {
+  SSI_ASSIGN(const auto copies,
+             CopyPrograms(settings.directory() + "/programs", context));
+  workers::Program& ssid = *settings.mutable_ssid();
+  ssid.set_installed(ProgramDirectory() + "/ssid");
+  ssid.set_copy(copies + "/ssid");
+  SSI_ASSIGN(const auto version,
+             CaptureProgramOutput({ssid.installed(), "--version"}));
+  ssid.set_version(workers::QuoteOutput(version.text));
+  settings.set_release(SSI_VERSION);
+  const auto bundle = BundledCriuDirectory(ProgramDirectory());
+  if (criu.empty() || (bundle && criu == *bundle + "/criu")) {
+    return {};
+  }
+  SSI_ASSIGN(const std::string bytes, ReadFile(criu));
+  const std::string copy =
+      fmt::format("{}/criu-{:x}", copies, std::hash<std::string>()(bytes));
+  settings.mutable_criu()->set_installed(AbsolutePath(criu));
+  settings.mutable_criu()->set_copy(copy);
+  return ::access(copy.c_str(), X_OK) == 0
+             ? Status()
+             : WriteFileAtomically(copy, bytes, 0700);
+}
+
+}  // namespace
+
+Status FillPoolDefaults(workers::Settings& settings) {
+  const auto environment = workers::PoolEnvironment(environ);
+  settings.mutable_environment()->Add(environment.begin(), environment.end());
+  if (settings.system().empty()) {
+    SSI_ASSIGN(*settings.mutable_system(),
+               DetectBatchSystem({environment, "/", workers::kCommandTimeout}));
+  }
+  if (settings.directory().empty()) {
+    SSI_ASSIGN(const std::string state, StateDir());
+    settings.set_directory(state + "/workers");
+  }
+  settings.set_directory(AbsolutePath(settings.directory()));
+  return {};
+}
+
+Result<std::string> PreparePool(workers::Settings& settings,
+                                const std::string& criu) {
+  SSI_TRY(CheckWorkerOptions(settings));
+  SSI_TRY(MakeMissingDirectories(settings.directory()));
+  SSI_ASSIGN(const auto checked,
+             MakeBatchSystem(settings, settings.directory())->Check());
+  settings.set_time_limit(checked.time_limit);
+  SSI_TRY(SharePrograms(
+      settings, criu,
+      {workers::PoolEnvironment(environ), "/", std::chrono::minutes(10)}));
+  return checked.warning;
+}
+
+Status EnsurePoolHome(const workers::Settings& settings, Report& report) {
+  SSI_ASSIGN(const auto running, FindSsid());
+  if (running) {
+    return {};
+  }
+  SSI_ASSIGN(const UniqueFd lock, LockCluster(report));
+  SSI_ASSIGN(SavedCluster cluster, LoadCluster());
+  if (auto given = ClusterWideOptions(
+          {settings.ssid_options().begin(), settings.ssid_options().end()});
+      !given.empty()) {
+    cluster.home.options = std::move(given);
+  }
+  SSI_ASSIGN(const proto::Key key, EnsureKey(report));
+  SSI_TRY(EnsureHome(key, cluster.home, OptionSource::kSaved, Outdated::kKeep,
+                     report));
+  cluster.is_up = true;
+  return SaveCluster(cluster);
+}
+
+}  // namespace ssi::up
