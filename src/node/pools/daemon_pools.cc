@@ -16,7 +16,8 @@ void Daemon::StartPools() {
   hooks.work.job =
       std::bind_front(&ControlServer::RegistrationOf, control_.get());
   hooks.nodes = std::bind_front(&Daemon::Nodes, this);
-  hooks.on_report = [](const std::string&, bool, Nanos) {
+  hooks.on_report = [this](const std::string& node, bool suspended, Nanos at) {
+    suspensions_->OnBatchSystemReport(node, suspended, at);
   };
   pools_ = std::make_unique<Pools>(loop_, clock_, self_, key_, batches_,
                                    std::move(hooks));
