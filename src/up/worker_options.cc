@@ -49,15 +49,9 @@ std::string WorkerName(const BatchEnvironment& around, const std::string& job) {
 }
 
 AllocatedNode WorkerShare(const BatchEnvironment& around) {
-  // The job's script saves the variables that srun overwrites.
-  BatchEnvironment of_job = around;
-  if (!around.variable("SSI_SLURM_JOB_NODELIST").empty()) {
-    of_job.variable = [&around](const std::string& name) {
-      return around.variable("SSI_" + name);
-    };
-  }
   AllocatedNode share;
-  const auto allocation = FindAllocation(of_job).value_or(std::nullopt);
+  const auto allocation =
+      FindAllocation(ImportJobVariables(around)).value_or(std::nullopt);
   if (allocation) {
     share.cpus = allocation->nodes.front().cpus;
     share.memory = allocation->nodes.front().memory;
