@@ -43,6 +43,16 @@ TEST_CASE("direct tasks wait for a node") {
   CheckGroup("placement", "^long");
 }
 
+TEST_CASE("a worker evacuates at its leave time or a notice", "[sample]") {
+  (void)CriuOrSkip();
+  CheckGroup("allocated_nodes", "^sample");
+}
+
+TEST_CASE("nodes follow the changes of their allocation and their home") {
+  (void)CriuOrSkip();
+  CheckGroup("allocated_nodes", "^long");
+}
+
 TEST_CASE("direct tasks outlive their ssirun", "[sample]") {
   CheckGroup("resuming", "^sample");
 }

@@ -6,6 +6,7 @@
 #include <catch2/catch.hpp>
 
 #include "up/srun_step.h"
+#include "up/worker_options.h"
 
 namespace ssi::up {
 namespace {
@@ -36,6 +37,38 @@ TEST_CASE("outside of a job there is no allocation") {
   auto found = FindAllocation(With({{"JOB_ID", "7"}, {"SLURM_CONF", "/x"}}));
   REQUIRE(found);
   CHECK_FALSE(*found);
+}
+
+TEST_CASE("a worker has a valid name that ends with its job") {
+  CHECK(WorkerName(With({}), "17[3].pbs.cluster.org") == "node7-17_3");
+  CHECK(WorkerName(With({{"SLURMD_NODENAME", std::string(90, 'n')}}), "123") ==
+        std::string(60, 'n') + "-123");
+}
+
+TEST_CASE("a worker has its job's CPUs, and no nominal memory limit") {
+  Variables job = {{"SSI_SLURM_JOB_ID", "7"},
+                   {"SSI_SLURM_JOB_NODELIST", "c"},
+                   {"SSI_SLURM_JOB_CPUS_PER_NODE", "64"},
+                   {"SSI_SLURM_MEM_PER_CPU", "1"},
+                   {"SLURM_CPUS_ON_NODE", "1"}};
+  CHECK(WorkerShare(With(job)) == AllocatedNode{"", 64, 0});
+  job["SSI_SLURM_MEM_PER_CPU"] = "100";
+  CHECK(WorkerShare(With(job)).memory == 6400 * kMegabyte);
+  CHECK(WorkerShare(With({{"NCPUS", "3"}})).cpus == 3);
+  CHECK(WorkerCpus({0, 1}, 3, 0) == std::vector<unsigned>{0, 1, 1023});
+}
+
+TEST_CASE("a daemon beside salloc is not in the allocation") {
+  const SystemClock clock;
+  Variables job = {{"SLURM_JOB_ID", "7"}, {"SLURM_JOB_END_TIME", "4000000000"}};
+  AllocationOptions allocation;
+  ReadBatchJob(With(job), clock, {}, allocation);
+  CHECK_FALSE(allocation.exists());
+  job["SLURMD_NODENAME"] = "c";
+  ReadBatchJob(With(job), clock, {}, allocation);
+  CHECK(allocation.job == "7");
+  CHECK(InSeconds(allocation.end.value() - clock.Boot() + clock.Real()) ==
+        Approx(4e9).epsilon(1e-9));
 }
 
 TEST_CASE("Slurm: nodes in ranges, CPUs with repetitions") {

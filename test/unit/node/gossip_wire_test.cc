@@ -75,6 +75,7 @@ balancer::AgedLoad LoadOf(NodeId node, std::mt19937_64& random) {
   aged.load.cpus = 64;
   aged.load.guests = static_cast<std::uint16_t>(random() % 100);
   aged.load.jobs = 3;
+  aged.load.time_left = 3e6F;
   aged.load.switches = 8;
   aged.load.memory_total = random() >> 20;
   aged.load.memory_free = aged.load.memory_total / 3;

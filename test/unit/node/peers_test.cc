@@ -44,6 +44,7 @@ class Node {
         incarnation != 0 ? incarnation
                          : static_cast<std::uint64_t>(clock_.Real().count()));
     info.add_cpus(0);
+    info.set_pool_tag(name.starts_with("worker") ? "tag" : "");
     info.set_cpu_features(kFeatures);
     Peers::Hooks hooks;
     hooks.load = [this] {
@@ -185,6 +186,34 @@ TEST_CASE("nodes that join one by one all know each other", "[node]") {
   CHECK(nodes[0]->gone.contains("n3"));
   const auto& news = nodes[0]->news.events();
   CHECK(news[news.size() - 1].reason() == "left");
+}
+
+TEST_CASE("all nodes forget a worker that has left the history", "[node]") {
+  Loop loop;
+  auto nodes = Start(loop, 2);
+  for (const char* name : {"worker-1", "n3"}) {
+    Node ending(loop, name, {nodes[0]->address()});
+    REQUIRE(RunUntil(loop, [&] {
+      return nodes[1]->StateOf(name) == "up" && ending.StateOf("n2") == "up";
+    }));
+    ending.peers().AnnounceDown();
+    REQUIRE(RunUntil(loop, [&] { return nodes[0]->StateOf(name) == "down"; }));
+  }
+  nodes.push_back(std::make_unique<Node>(loop, "worker-2",
+                                         std::vector{nodes[0]->address()}));
+  REQUIRE(RunUntil(loop, [&] { return AllUp(nodes) && Agree(nodes); }));
+  CHECK(nodes[2]->peers().Knows("worker-1"));
+  CHECK(nodes[2]->peers().Names() == "worker-2, n1, n2, n3");
+  for (std::size_t i = 0; i < balancer::History::kMaxEvents; ++i) {
+    nodes[1]->peers().AnnounceLeaving();
+    loop.poll();
+  }
+  CHECK(RunUntil(loop, [&] {
+    return std::ranges::none_of(nodes, [](const auto& node) {
+      return node->peers().Knows("worker-1");
+    });
+  }));
+  CHECK(nodes[0]->peers().Names() == "n1, n2, n3, worker-2");
 }
 
 TEST_CASE("fields that a datagram omits are not forgotten", "[node]") {

@@ -18,6 +18,7 @@ struct Worker {
     Asked request;
     request.set_mode(mode);
     request.set_host(host);
+    request.set_home(host);
     request.set_cpus(cpus);
     request.set_memory(memory);
     request.set_wanted(9);
@@ -102,6 +103,19 @@ TEST_CASE("only a task host that was never connected is ended") {
   CHECK(node.Ask(Asked::CANCEL, "c") == "c NONE;");
   CHECK(node.Pass(std::chrono::hours(1)) == "");
   CHECK(node.admission.Reserved().cpus == 2);
+}
+
+TEST_CASE("a node can be closed to some homes only") {
+  Worker node;
+  node.Ask(Asked::TRY, "a");
+  node.limits.closed_to = [](const std::string& home) {
+    return home == "c" ? "" : "it ends";
+  };
+  CHECK(node.Pass({}) == "a +0/0;");
+  CHECK(node.Ask(Asked::TRY, "b") == "b CLOSED;");
+  CHECK(node.Ask(Asked::TRY, "c") == "c BUSY;");
+  node.limits.closed_to = nullptr;
+  CHECK(node.Pass({}) == "a +0/2;");
 }
 
 TEST_CASE("a closed node takes its slots back until it opens") {

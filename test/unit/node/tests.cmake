@@ -8,6 +8,9 @@ ssi_test(steering_test LABEL unit
           unit/node/home_counters_test.cc unit/node/program_test.cc
           unit/node/link_meter_test.cc
   DEPS ssi::node ssi_test_support)
+ssi_test(allocation_clock_test LABEL unit
+  SOURCES unit/node/allocation_clock_test.cc unit/node/suspensions_test.cc
+  DEPS ssi::node ssi_test_support)
 ssi_test(control_sockets_test LABEL unit
   SOURCES unit/node/control_sockets_test.cc
   DEPS ssi::node ssi_test_support)
