@@ -49,7 +49,7 @@ void TaskProgress::OnEvent(const TaskEvent& event, Nanos now, bool was_alone) {
     unsaved_ = {};
     saved_at_ = now;
   } else if (event.kind() == TaskEvent::SAVED) {
-    OnSaved(event);
+    OnSaved(event, now);
   } else if (event.kind() == TaskEvent::INTERRUPTED) {
     OnInterrupted(event, now, was_alone);
   } else if (event.kind() == TaskEvent::UNFIT && terms_.in_pool) {
@@ -57,14 +57,17 @@ void TaskProgress::OnEvent(const TaskEvent& event, Nanos now, bool was_alone) {
   }
 }
 
-void TaskProgress::OnSaved(const TaskEvent& end) {
+void TaskProgress::OnSaved(const TaskEvent& end, Nanos now) {
   if (HasAdvanced(end)) {
     move_time_ = Nanos(end.move_time());
     idle_penalty_ = 0;
     return;
   }
   move_time_ = std::max(move_time_, Nanos(end.move_time()));
-  if (end.cause() == TaskEvent::TIME_LIMIT) {
+  // A pool may replace a worker well before its time limit.
+  const bool had_its_time =
+      terms_.time_left > Nanos(0) && now - started_at_ >= terms_.time_left / 3;
+  if (end.cause() == TaskEvent::TIME_LIMIT || had_its_time) {
     unsaved_.longest_run = 2 * terms_.time_left;
     idle_penalty_ += terms_.is_fresh ? kIdleAllocationPenalty : kBadLuckPenalty;
   } else if (end.cause() == TaskEvent::NOTICE && terms_.in_allocation) {

@@ -68,7 +68,7 @@ class TaskProgress {
     std::string last_loss;
   };
 
-  void OnSaved(const TaskEvent& end);
+  void OnSaved(const TaskEvent& end, Nanos now);
   void OnInterrupted(const TaskEvent& end, Nanos now, bool was_alone);
 
   NodeTerms terms_;

@@ -55,6 +55,8 @@ TEST_CASE("checkpoints keep a task alive only if it runs between them") {
                 {checkpoint, EndBy(TaskEvent::TIME_LIMIT, 9min)}) == 100);
   auto saved = EndBy(TaskEvent::TIME_LIMIT, 0s, TaskEvent::SAVED);
   CHECK(TriesOf(kFreshWorker, {checkpoint, saved}) == 3);
+  CHECK(TriesOf({2min, true, true, true},
+                {EndBy(TaskEvent::OTHER, 0s, TaskEvent::SAVED)}) == 3);
   saved.set_saved_time(Nanos(1min).count());
   CHECK(TriesOf(kFreshWorker, {checkpoint, saved}) == 100);
   CHECK(TriesOf(kFreshWorker,
