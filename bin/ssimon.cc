@@ -41,6 +41,7 @@ int PrintOnce(bool json, bool all) {
     ssi::wire::Overview overview;
     *overview.mutable_nodes() = model->nodes.nodes();
     *overview.mutable_processes() = model->processes.processes();
+    *overview.mutable_pools() = model->nodes.pools();
     text = ssi::AsJson(overview);
   } else {
     text = ssi::monitor::RenderAll(*model, Width());

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "monitor/tables.h"
+#include "proto/pool_text.h"
 
 namespace ssi::monitor {
 
@@ -19,10 +20,31 @@ struct Layout {
   std::size_t processes = 0;
 };
 
+// Returns at most `most` lines about direct tasks and workers.
+std::vector<std::string> FooterTexts(const Model& model, std::size_t most) {
+  std::vector<std::string> texts;
+  if (model.direct.batches > 0) {
+    texts.push_back("direct tasks: " + model.direct.Text());
+  }
+  for (const auto& pool : model.nodes.pools()) {
+    texts.push_back(proto::PoolSummary(pool));
+    for (const auto& worker : pool.workers()) {
+      texts.push_back("  " + proto::WorkerSummary(worker));
+    }
+  }
+  if (texts.size() > most) {
+    texts.resize(most);
+    if (most > 2) {
+      texts.back() = "  (ssictl workers lists the rest)";
+    }
+  }
+  return texts;
+}
+
 // Splits the screen between the lists. If both do not fit, the nodes get at
 // most half, unless their list has the focus.
 Layout Divide(const Model& model, std::size_t height) {
-  const std::size_t fixed = kFixedLines + (model.direct.batches > 0 ? 1 : 0);
+  const std::size_t fixed = kFixedLines + FooterTexts(model, height / 3).size();
   std::size_t room = height > fixed ? height - fixed : 0;
   auto nodes = static_cast<std::size_t>(model.nodes.nodes_size());
   std::size_t processes = Listed(model).size();
@@ -68,11 +90,6 @@ Line TitleLine(const Model& model, std::size_t width) {
   return model.trouble.empty()
              ? Line{{Fit(Title(model), width), Style::kPlain}}
              : Line{{Fit(Printable(model.trouble), width), Style::kBad}};
-}
-
-Line DirectTasksLine(const Model& model, std::size_t width) {
-  return {{Fit(Printable("direct tasks: " + model.direct.Text()), width),
-           Style::kPlain}};
 }
 
 Line BottomLine(const Model& model, std::size_t width) {
@@ -165,8 +182,8 @@ std::vector<Line> Render(const Model& model, std::size_t width,
   screen.push_back(std::move(processes.heading));
   AddPage(screen, std::move(processes.rows), processes.chosen,
           layout.processes);
-  if (model.direct.batches > 0) {
-    screen.push_back(DirectTasksLine(model, width));
+  for (const std::string& text : FooterTexts(model, height / 3)) {
+    screen.push_back({{Fit(Printable(text), width), Style::kPlain}});
   }
   screen.resize(std::max<std::size_t>(height, 1) - 1);
   screen.push_back(BottomLine(model, width));
@@ -209,8 +226,8 @@ std::string RenderAll(const Model& model, std::size_t width) {
       text += PlainText(row) + "\n";
     }
   }
-  if (model.direct.batches > 0) {
-    text += PlainText(DirectTasksLine(model, width)) + "\n";
+  for (const std::string& line : FooterTexts(model, SIZE_MAX)) {
+    text += Printable(line) + "\n";
   }
   return text;
 }

@@ -68,6 +68,8 @@ void TakeAnswer(wire::Response response, wire::Picture& picture) {
   if (response.has_nodes()) {
     Append(*response.mutable_nodes()->mutable_nodes(),
            *picture.mutable_nodes());
+    Append(*response.mutable_nodes()->mutable_pools(),
+           *picture.mutable_pools());
   } else if (response.has_processes()) {
     auto& processes = *response.mutable_processes();
     Append(*processes.mutable_processes(), *picture.mutable_processes());

@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "proto/direct_totals.h"
+#include "proto/pool_text.h"
 
 namespace ssi {
 
@@ -90,11 +91,20 @@ std::string StatusSummary(const StatusFacts& facts) {
   if (direct.batches > 0) {
     text += "direct:     " + direct.Text() + "\n";
   }
+  for (const auto& pool : facts.nodes.pools()) {
+    text += "workers:    " + proto::PoolSummary(pool) + "\n";
+    for (const auto& worker : pool.workers()) {
+      text += "              " + proto::WorkerSummary(worker) + "\n";
+    }
+  }
   for (const std::string& problem : Problems(facts)) {
     text += "problem:    " + problem + "\n";
   }
   return text + "\nNext: " +
-         (up < 2 ? "`ssictl up HOST...` adds nodes.\n"
+         (!facts.nodes.pools().empty()
+              ? "`ssirun --direct CMD` runs on a worker; `ssictl workers log` "
+                "has the decisions.\n"
+          : up < 2 ? "`ssictl up HOST...` adds nodes.\n"
           : jobs == 0 && direct.batches == 0
               ? "`ssirun CMD` starts a job, and `ssirun -q FILE` one "
                 "for each line.\n"

@@ -8,7 +8,7 @@ import {
   continuePast, matches, moveKey, newMoves, readPast, readPicture, summarize, tellMoves,
   tellOutcome,
 } from "./model.js";
-import { showBatches, showJobs, showMoves } from "./news.js";
+import { showBatches, showJobs, showMoves, showWorkers } from "./news.js";
 import { Table } from "./table.js";
 
 const byId = (id) => document.getElementById(id);
@@ -109,6 +109,7 @@ function onPicture(picture) {
   showMoves(view.moves);
   showJobs(view.jobs, view.time);
   showBatches(view.batches);
+  showWorkers(view.pools);
   tellNews(view.moves);
   menus.refresh();
   performance.measure("update", "update");

@@ -1,7 +1,7 @@
 // The page's data model, built from control.proto messages in JSON form: empty
 // and zero fields are omitted, and 64-bit integers are strings. Uses no browser
 // APIs.
-import { count, shortCommand } from "./format.js";
+import { count, duration, shortCommand } from "./format.js";
 
 // The bits of balancer/switches.h, keyed by the names that nodes report.
 export const kSwitches = { block: 1, stay: 64, lstay: 128 };
@@ -72,6 +72,7 @@ export function readPicture(picture) {
     moves: picture.moves ?? [],
     jobs: (picture.jobs ?? []).filter((job) => !job.is_replica),
     batches: picture.batches ?? [],
+    pools: picture.pools ?? [],
     unheard: picture.unheard ?? [],
   };
 }
@@ -108,6 +109,24 @@ export function tellDirectBatch({ direct }) {
     direct?.saved && `${direct.saved} saved`,
     direct?.waits_for && `${direct.ready ?? 0} waiting: ${direct.waits_for}`,
   ].filter(Boolean).join(" · ");
+}
+
+// Returns a row for the pool, and one for each of its workers.
+export function poolRows(pool) {
+  const hours = (value) => `${(value ?? 0).toFixed(1)} CPU hours`;
+  const workers = pool.workers ?? [];
+  const row = (key, name, facts) =>
+    ({ key: `${pool.name}/${key}`, name, text: facts.filter(Boolean).join(" · ") });
+  return [
+    row("", `Pool ${pool.name}`,
+      [pool.state, `${workers.length} of ${pool.max}`, hours(pool.cpu_hours), pool.reason]),
+    ...workers.map((worker, index) => row(index, worker.node || `Job ${worker.job ?? ""}`, [
+      worker.state,
+      worker.reason,
+      worker.time_left > 0 && `${duration(worker.time_left)} left`,
+      worker.cpu_hours > 0 && hours(worker.cpu_hours),
+    ])),
+  ];
 }
 
 // ---- finding and sorting ---------------------------------------------------

@@ -1,8 +1,8 @@
 // The sidebar: recent migrations with their reasons, jobs with their
-// checkpoints, and batches.
+// checkpoints, batches and workers.
 import { keep, make, setText } from "./dom.js";
 import { clock, count, duration, milliseconds, shortCommand } from "./format.js";
-import { moveKey, tellDirectBatch } from "./model.js";
+import { moveKey, poolRows, tellDirectBatch } from "./model.js";
 
 const kMostMoves = 40;
 const kMostJobs = 30;
@@ -79,4 +79,14 @@ export function showBatches(batches) {
     (batch) => make("li", {}, make("b"),
       make("progress", { "aria-label": `Progress of ${batch.name}` }), make("p")),
     fillBatch);
+}
+
+export function showWorkers(pools) {
+  byId("workers-part").hidden = pools.length === 0;
+  keep(byId("workers"), pools.flatMap(poolRows), (row) => row.key,
+    () => make("li", {}, make("b"), make("p")),
+    ({ children: [name, about] }, row) => {
+      setText(name, row.name);
+      setText(about, row.text);
+    });
 }

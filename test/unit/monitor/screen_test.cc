@@ -54,6 +54,18 @@ TEST_CASE("direct tasks are shown with their whole number, and counted") {
   }
 }
 
+TEST_CASE("workers are listed, in at most a third of the screen") {
+  Model model = SmallCluster();
+  auto& pool = *model.nodes.add_pools();
+  for (int job = 4700; job < 4720; ++job) {
+    pool.add_workers()->set_job(std::to_string(job));
+  }
+  CHECK_THAT(Screen(model, 80, 24), Catch::Contains("4705") &&
+                                        !Catch::Contains("4706") &&
+                                        Catch::Contains("lists the rest"));
+  CHECK_THAT(RenderAll(model, 80), Catch::Contains("4719"));
+}
+
 TEST_CASE("colors mark full nodes and remote or selected processes") {
   Model model = SmallCluster();
   auto lines = Render(model, 80, 24);

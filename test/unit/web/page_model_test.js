@@ -56,6 +56,15 @@ async function main() {
   assert.equal(model.tellDirectBatch({ direct: { ready: "5", saved: "2", waits_for: "no room" } }),
     "direct · 2 saved · 5 waiting: no room");
 
+  const rows = model.poolRows({ name: "short", state: "active", max: 8, cpu_hours: 12.5, workers: [
+    { job: "7", node: "b-7", state: "running", time_left: 30, cpu_hours: 2 },
+    { job: "8", state: "queued", reason: "Priority" },
+  ] });
+  assert.deepEqual(rows.map((row) => `${row.name}: ${row.text}`), [
+    "Pool short: active · 2 of 8 · 12.5 CPU hours",
+    "b-7: running · 30 s left · 2.0 CPU hours",
+    "Job 8: queued · Priority"]);
+
   const moved = (number) => ({ home: "n1", number: String(number), command: "sort",
     hop: { moved: true, from: "n1", to: "n2", time: number } });
   const seen = new Set([moved(1), moved(2)].map(model.moveKey));
