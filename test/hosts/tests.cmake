@@ -23,3 +23,14 @@ foreach(name IN LISTS direct_cases)
     LABELS long TIMEOUT 600 SKIP_RETURN_CODE 77 RUN_SERIAL TRUE
     ENVIRONMENT SSI_BUILD=${PROJECT_BINARY_DIR})
 endforeach()
+
+# Stories of `ssictl workers` with a real Slurm. They mostly wait for its clock.
+foreach(name IN ITEMS long-job many-lines guest)
+  foreach(tracking IN ITEMS cgroup linuxproc)
+    add_test(NAME allocations.${name}.${tracking}
+      COMMAND ${CMAKE_CURRENT_LIST_DIR}/direct/run-case ../slurm/${name} ${tracking})
+    set_tests_properties(allocations.${name}.${tracking} PROPERTIES
+      LABELS long TIMEOUT 900 SKIP_RETURN_CODE 77
+      ENVIRONMENT SSI_BUILD=${PROJECT_BINARY_DIR})
+  endforeach()
+endforeach()
