@@ -215,7 +215,7 @@ bool Chooser::OffloadToWorker(const ProcessView& process, Finding& finding) {
     // A process that would wait for home would soon be brought back.
     if (node.is_worker && one.closed.empty() &&
         HasFreeCpus(node, process.work) &&
-        rater_.Overhead(process, node) < settings_.max_waiting &&
+        rater_.Overhead(process, node) < settings_.max_waiting_on_worker / 3 &&
         Sending(process, one) < process.used) {
       Propose(finding, process, one, "a worker has a free CPU",
               InSeconds(process.used));
@@ -326,7 +326,8 @@ Finding Chooser::Judge(const ProcessView& process, const NodeView& here) {
     return finding;
   }
   finding.nodes = RateNodes(process);
-  if (here.is_worker && here.name != home_ && !crowded && !waits) {
+  if (here.is_worker && here.name != home_ && !crowded &&
+      process.waiting <= settings_.max_waiting_on_worker) {
     for (Candidate& one : finding.nodes) {
       if (one.node == home_) {
         one.closed = "it has workers to compute for it";

@@ -67,6 +67,17 @@ TEST_CASE("a long computation leaves an idle home for a free worker") {
   CHECK(Chosen(nodes, {loop}).empty());
 }
 
+TEST_CASE("a guest leaves a worker for home only if it mostly waits for home") {
+  std::vector nodes = {Node("n1", 0), Node("n2", 1)};
+  nodes[1].is_worker = true;
+  ProcessView loop = Loop(1, "n2");
+  loop.home_calls = 5000;
+  loop.waiting = 0.1;
+  CHECK(Chosen(nodes, {loop}).empty());
+  loop.waiting = 0.7;
+  CHECK(Chosen(nodes, {loop}) == "1 n2 -> n1");
+}
+
 TEST_CASE("one of two loops goes to the idle node") {
   CHECK(Chosen({Node("n1", 2), Node("n2", 0)},
                {Loop(1, "n1"), Loop(2, "n1")}) == "1 n1 -> n2");
