@@ -306,6 +306,11 @@ std::string WhyNotAllowed(const Pool& pool, const Demand& demand,
     return "one job is tried at a time until a worker joins again";
   }
   for (const Job& job : pool.jobs()) {
+    if (job.state == JobState::kSuspended && job.node.guests == 0 &&
+        pool.now() - job.since < kSettleTime) {
+      return fmt::format("it may be on job {}, which has just been suspended",
+                         job.record.id());
+    }
     if (job.record.node().empty() && job.IsAboutToEnd() &&
         (job.started_at > 0 || job.state == JobState::kDeparted)) {
       return fmt::format("job {} has not joined, and must end first",

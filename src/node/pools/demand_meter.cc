@@ -140,14 +140,21 @@ std::map<std::string, workers::WorkerNode> WorkersOf(
     }
     const wire::NodeLoad& load = node.load();
     const auto cpus = static_cast<unsigned>(node.info().cpus_size());
+    // A node that is frozen cannot report its last arrivals.
+    const auto sent =
+        std::ranges::count_if(work.processes, [&](const auto& process) {
+          return node.suspended() && process.where() == node.info().name();
+        });
+    const unsigned guests =
+        std::max(load.guests(), static_cast<unsigned>(sent));
     found[node.info().batch_job()] = {
         .state = StateOfWorker(node),
         .name = node.info().name(),
         .cpus = cpus,
         .memory = node.info().memory_total(),
-        .guests = load.guests(),
+        .guests = guests,
         .busy_cpus = static_cast<unsigned>(
-            std::min<double>(cpus, std::ceil(load.guests() * guest_size))),
+            std::min<double>(cpus, std::ceil(guests * guest_size))),
         .leaves_at = load.time_left() > 0 ? now + load.time_left() : 0,
         .is_open =
             (load.switches() & (balancer::kNoGuests | balancer::kFull)) == 0};
