@@ -24,8 +24,7 @@ constexpr const char* kTooLateToSave =
     "the job was not saved, because the signal has also reached its processes";
 
 bool IgnoresSigterm(HostPid pid) {
-  const auto queues = ReadSignalQueues(pid);
-  return queues && queues->Ignores(SIGTERM);
+  return Ignores(pid, SIGTERM);
 }
 
 }  // namespace

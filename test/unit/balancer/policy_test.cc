@@ -5,6 +5,9 @@
 
 #include <catch2/catch.hpp>
 
+#include "balancer/departures.h"
+#include "balancer/successor.h"
+
 namespace ssi::balancer {
 namespace {
 
@@ -83,6 +86,82 @@ TEST_CASE("one of two loops goes to the idle node") {
                {Loop(1, "n1"), Loop(2, "n1")}) == "1 n1 -> n2");
   CHECK(Chosen({Node("n1", 1), Node("n2", 1)},
                {Loop(1, "n1"), Loop(2, "n2")}) == "");
+}
+
+TEST_CASE("a node that is suspended or ends too soon is no target") {
+  std::vector nodes = {Node("n1", 2), Node("n2", 0)};
+  const ProcessView loop = Loop(1, "n1");
+  const Nanos move = Costs().MigrationTime(loop.memory);
+  nodes[1].time_left = 9 * move;
+  CHECK(Chosen(nodes, {loop}).empty());
+  nodes[1].time_left = 11 * move;
+  CHECK(Chosen(nodes, {loop}) == "1 n1 -> n2");
+  nodes[1].suspended = true;
+  CHECK(Chosen(nodes, {loop}).empty());
+}
+
+TEST_CASE("a guest leaves a crowded worker for home only if it waits for it") {
+  std::vector nodes = {Node("n1", 0), Node("n2", 3)};
+  ProcessView guest = Loop(1, "n2");
+  CHECK(Chosen(nodes, {guest}) == "1 n2 -> n1");
+  nodes[1].is_worker = true;
+  CHECK(Chosen(nodes, {guest}).empty());
+  guest.waiting = 0.5;
+  CHECK(Chosen(nodes, {guest}) == "1 n2 -> n1");
+  nodes[1].suspended = true;
+  CHECK(Chosen(nodes, {guest}).empty());
+}
+
+TEST_CASE("a successor has a free CPU if possible, and outlasts the source") {
+  std::vector nodes = {Node("n1", 0), Node("old", 1), Node("full", 1),
+                       Node("free", 0)};
+  nodes[1].allocation = "7";
+  nodes[3].time_left = 1h;
+  ProcessView guest = Loop(1, "old");
+  REQUIRE(ChooseSuccessor(nodes, guest) == "free");
+  std::string expected = "full";
+  SECTION("same allocation") {
+    nodes[3].allocation = "7";
+  }
+  SECTION("no time") {
+    nodes[3].time_left = 1ms;
+  }
+  SECTION("no memory") {
+    nodes[3].memory_free = guest.memory - 1;
+  }
+  SECTION("suspended") {
+    nodes[3].suspended = true;
+  }
+  SECTION("not near") {
+    guest.near = {"old", "full"};
+  }
+  SECTION("another stays longer") {
+    nodes[2].runnable = 0.2;
+  }
+  SECTION("all have refused") {
+    guest.refused = {"full", "free"};
+    expected = "home";
+  }
+  SECTION("home ends too") {
+    nodes[0].allocation = "7";
+    expected = "home";
+  }
+  CHECK(ChooseSuccessor(nodes, guest).value_or("home") == expected);
+}
+
+TEST_CASE("a crowd is spread over its successors by their CPUs") {
+  Departures departures;
+  int on_small = 0;
+  for (int pid = 1; pid <= 16; ++pid) {
+    std::vector nodes = {Node("n1", 0), Node("small", 0, 2),
+                         Node("large", 0, 6)};
+    departures.Count(nodes, 0s);
+    const auto to = ChooseSuccessor(nodes, Loop(pid, "old"));
+    REQUIRE(to);
+    departures.Add({pid, "old", *to, ""}, Loop(pid, "old"), 0s);
+    on_small += to == "small" ? 1 : 0;
+  }
+  CHECK(on_small == 4);
 }
 
 TEST_CASE("Choose makes the choice of Decide") {
