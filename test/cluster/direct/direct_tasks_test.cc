@@ -81,6 +81,16 @@ TEST_CASE("a saved task survives the end of its node") {
   CheckGroup("saving", "^long");
 }
 
+TEST_CASE("a task is saved although every process gets SIGTERM", "[sample]") {
+  (void)CriuOrSkip();
+  CheckGroup("allocations", "^sample");
+}
+
+TEST_CASE("tasks outlive their allocations, or stop using them") {
+  (void)CriuOrSkip();
+  CheckGroup("allocations", "^long");
+}
+
 TEST_CASE("ssictl, ssimon and the page know direct tasks", "[sample]") {
   CheckGroup("watching", "^sample");
 }
