@@ -27,7 +27,9 @@ std::optional<workers::Resumable> ResumableBatch(
     return std::nullopt;
   }
   std::string command = fmt::format("cd {} && ssirun", ShellQuote(directory));
-  if (words.size() < 2 || words[1] != "--resume") {
+  // A --resume in the batch's name is an option of the user's command.
+  if (std::ranges::count(words, "--resume") <=
+      (batch.name().contains("--resume") ? 1 : 0)) {
     command += " --resume";
   }
   for (std::size_t i = 1; i < words.size(); ++i) {
