@@ -176,7 +176,8 @@ void PlanRemoval(const Pool& pool, Plan& plan) {
   for (const Job& job : pool.jobs()) {
     if (pool.record().state() == PoolRecord::CANCELLING || job.IsAwaited() ||
         job.IsAboutToEnd() ||
-        (job.state == JobState::kSuspended && job.node.guests == 0)) {
+        (job.state == JobState::kSuspended && job.node.guests == 0 &&
+         !plan.has_demand)) {
       OrderCancel(pool, job, reason, plan);
     } else if (job.state == JobState::kRunning) {
       plan.drain.push_back({job.record.serial(), reason});

@@ -241,6 +241,9 @@ void Pool::OnPresent(Job& job, const WorkerNode& node) {
       Log(fmt::format("job {} is suspended", job.record.id()));
     }
     Enter(job, kSuspended, "");
+    if (node.guests == 0) {
+      return;  // the membership may drop the load of a silent node
+    }
   } else if (!job.IsMember()) {
     Log(fmt::format("job {} is back", job.record.id()));
     Enter(job, kRunning, "");

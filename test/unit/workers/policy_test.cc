@@ -149,7 +149,7 @@ TEST_CASE("a suspended worker is no supply for waiting work") {
   site.tasks().count = 1;
   site.Run(10);
   auto nodes = site.RunTasks();
-  nodes["1"].state = WorkerNode::State::kSuspended;
+  nodes["1"] = {WorkerNode::State::kSuspended};  // with no load report
   site.pool.Observe(nodes);
   CHECK_FALSE(Decide({&site.pool}, site.demand)[0].submits);
   site.tasks().count = 2;
