@@ -11,6 +11,20 @@
 
 namespace ssi {
 
+namespace {
+
+// Each of a batch system's two SIGTERMs may kill `criu --version`, and the job
+// could then never leave this node.
+Result<checkpoint::Criu> FindCriuDespiteSignals() {
+  auto criu = checkpoint::FindCriu();
+  for (int retries = 2; !criu && retries > 0; --retries) {
+    criu = checkpoint::FindCriu();
+  }
+  return criu;
+}
+
+}  // namespace
+
 checkpoint::Manifest NamespacedJob::About() const {
   checkpoint::Manifest about;
   std::error_code failed;
@@ -69,7 +83,7 @@ Status NamespacedJob::Begin(std::function<void()> on_resumed) {
   SSI_ASSIGN(auto criu, job_.options.task
                             ? Result<checkpoint::Criu>(
                                   checkpoint::Criu{job_.options.task->criu, {}})
-                            : checkpoint::FindCriu());
+                            : FindCriuDespiteSignals());
   JobQuiescer::Hooks hooks;
   hooks.deputies = [this] {
     std::vector<Deputy*> all;
