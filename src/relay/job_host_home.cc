@@ -175,7 +175,8 @@ void JobHost::AskToLeave(const wire::GuestsLeave& leave) {
   for (const pid_t pid : WithDescendants(ChildrenOf(Raw(supervisor_pid_)))) {
     memory += PrivateMemoryOf(HostPid{pid});
   }
-  Send(leave.node_ends() ? proto::kNodeEnds : kTunnelLeave, memory,
+  const bool moves_on = leave.node_ends() && !setup_.batch_job().empty();
+  Send(moves_on ? proto::kNodeEnds : kTunnelLeave, memory,
        std::as_bytes(std::span(leave.reason())));
 }
 

@@ -101,8 +101,9 @@ void GuestSupervisor::OnMessage(std::span<const std::byte> data,
     case wire::GuestMessage::kLeave:
       for (auto& [id, member] : RemoteProcesses()) {
         if (message.leave().pid() == 0 || message.leave().pid() == member.pid) {
-          member.remote_process->AskToLeave(message.leave().reason(),
-                                            message.leave().node_ends());
+          member.remote_process->AskToLeave(
+              message.leave().reason(),
+              in_allocation_ && message.leave().node_ends());
         }
       }
       Report();  // tells the daemon which guests are here
@@ -137,6 +138,7 @@ Status GuestSupervisor::OnSetup(const wire::GuestSetup& setup) {
   policy_.sandbox =
       SandboxKindNamed(setup.sandbox()).value_or(SandboxKind::kNamespaces);
   job_ = setup.job();
+  in_allocation_ = !setup.batch_job().empty();
   if (!watchdog_) {
     SSI_ASSIGN(watchdog_,
                Watchdog::Start(migration::WatchdogTimeoutFor(policy_.grace)));

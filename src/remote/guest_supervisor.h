@@ -62,6 +62,7 @@ class GuestSupervisor {
   std::unique_ptr<SignalSource> signals_;
   GuestPolicy policy_;
   std::string job_;
+  bool in_allocation_ = false;  // of a batch system
   std::unique_ptr<Watchdog> watchdog_;
   SharedDirectories directories_;  // shared with the job's home
   std::unique_ptr<HashCache> hashes_;
