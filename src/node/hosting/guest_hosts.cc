@@ -1,6 +1,7 @@
 #include "node/hosting/guest_hosts.h"
 
 #include <signal.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 

@@ -151,7 +151,6 @@ class Site {
   std::string criu_ = CriuOrSkip();
   TemporaryDirectory work_;
 
- protected:
   Cluster cluster{1, {"--grace", "5"}};
   std::string saved = cluster.directory() + "/saved";
 
