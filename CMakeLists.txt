@@ -119,6 +119,22 @@ function(ssi_library name)
   ssi_compile_settings(ssi_${name})
 endfunction()
 
+# ssi_messages(<name> a.proto ...) defines a library of generated protobuf code,
+# without our warning flags. Its headers are "DIRECTORY/a.pb.h"; the .proto
+# files import each other by bare name.
+function(ssi_messages name)
+  add_library(ssi_${name} STATIC)
+  add_library(ssi::${name} ALIAS ssi_${name})
+  ssi_cold(ssi_${name})
+  target_link_libraries(ssi_${name} PUBLIC protobuf::libprotobuf ssi_sanitize)
+  target_include_directories(ssi_${name} SYSTEM PUBLIC ${PROJECT_BINARY_DIR}/src)
+  # The generated files define the same file-local names.
+  set_target_properties(ssi_${name} PROPERTIES UNITY_BUILD OFF)
+  list(TRANSFORM ARGN PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/ OUTPUT_VARIABLE protos)
+  protobuf_generate(TARGET ssi_${name} LANGUAGE cpp PROTOS ${protos}
+                    PROTOC_OUT_DIR ${CMAKE_CURRENT_BINARY_DIR})
+endfunction()
+
 # The settings that executables share with the libraries.
 function(ssi_compile_settings target)
   if(SSI_PCH)

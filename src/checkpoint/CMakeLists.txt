@@ -14,22 +14,8 @@ target_link_options(hidden_areas PRIVATE -Wl,--as-needed -s)
 set_target_properties(hidden_areas PROPERTIES
   PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 
-# Generated protobuf code is a separate target, without our warning flags.
-add_library(ssi_checkpoint_messages STATIC)
-add_library(ssi::checkpoint_messages ALIAS ssi_checkpoint_messages)
-ssi_cold(ssi_checkpoint_messages)
-target_link_libraries(ssi_checkpoint_messages
-                      PUBLIC protobuf::libprotobuf ssi_sanitize)
-target_include_directories(ssi_checkpoint_messages
-                           SYSTEM PUBLIC ${PROJECT_BINARY_DIR}/src)
-file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/src/checkpoint)
-set_target_properties(ssi_checkpoint_messages PROPERTIES UNITY_BUILD OFF)
-protobuf_generate(TARGET ssi_checkpoint_messages LANGUAGE cpp
-  PROTOS ${CMAKE_CURRENT_SOURCE_DIR}/criu_images.proto
-         ${CMAKE_CURRENT_SOURCE_DIR}/criu_rpc.proto
-         ${CMAKE_CURRENT_SOURCE_DIR}/manifest.proto
-         ${CMAKE_CURRENT_SOURCE_DIR}/undo.proto
-  PROTOC_OUT_DIR ${PROJECT_BINARY_DIR}/src/checkpoint)
+ssi_messages(checkpoint_messages criu_images.proto criu_rpc.proto manifest.proto
+  undo.proto)
 
 ssi_library(checkpoint COLD
   SOURCES

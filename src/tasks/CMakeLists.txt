@@ -1,15 +1,4 @@
-# Generated protobuf code is a separate target, without our warning flags.
-add_library(ssi_task_messages STATIC)
-add_library(ssi::task_messages ALIAS ssi_task_messages)
-ssi_cold(ssi_task_messages)
-target_link_libraries(ssi_task_messages PUBLIC protobuf::libprotobuf ssi_sanitize)
-target_include_directories(ssi_task_messages
-                           SYSTEM PUBLIC ${PROJECT_BINARY_DIR}/src)
-file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/src/tasks)
-set_target_properties(ssi_task_messages PROPERTIES UNITY_BUILD OFF)
-protobuf_generate(TARGET ssi_task_messages LANGUAGE cpp
-  PROTOS ${CMAKE_CURRENT_SOURCE_DIR}/tasks.proto
-  PROTOC_OUT_DIR ${PROJECT_BINARY_DIR}/src/tasks)
+ssi_messages(task_messages tasks.proto)
 
 ssi_library(tasks COLD
   SOURCES home/batch_setup.cc home/direct_executor.cc home/input_source.cc
