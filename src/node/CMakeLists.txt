@@ -28,12 +28,12 @@ ssi_library(node COLD
           check/probe_criu.cc adopting/adoption_history.cc
           adopting/supervisor_launcher.cc adopting/adoptions.cc
           adopting/process_origin.cc adopting/active_processes.cc
+          pools/daemon_pools.cc pools/demand_meter.cc pools/drain.cc
+          pools/home_addresses.cc pools/pools.cc pools/work_survey.cc
           allocation/allocation_clock.cc allocation/allocation_watch.cc
           allocation/home_finder.cc allocation/slurm_job_query.cc
           allocation/suspension_announcer.cc hosting/node_work.cc
           membership/peers_forgetting.cc membership/suspensions.cc
-          pools/daemon_pools.cc pools/demand_meter.cc pools/drain.cc
-          pools/home_addresses.cc pools/pools.cc pools/work_survey.cc
           hosting/releases.cc control/status_summary.cc control/client_pids.cc
           hosting/task_admission.cc hosting/task_hosts.cc
           control/task_number_blocks.cc control/task_router.cc

@@ -41,7 +41,10 @@ std::vector<std::string> Problems(const StatusFacts& facts) {
   };
   using Node = const wire::NodeStatus&;
   add("not up", "`ssictl events` says why; `ssictl up` restarts nodes",
-      [](Node node) { return node.state() != "up"; });
+      [](Node node) {
+        return node.state() != "up" && !node.suspended() &&
+               node.info().pool_tag().empty();
+      });
   add("another release", "`ssictl up` upgrades", [&facts](Node node) {
     return node.state() == "up" && node.info().version() != facts.release;
   });
