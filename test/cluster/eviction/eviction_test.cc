@@ -151,6 +151,7 @@ class Site {
   std::string criu_ = CriuOrSkip();
   TemporaryDirectory work_;
 
+ public:
   Cluster cluster{1, {"--grace", "5"}};
   std::string saved = cluster.directory() + "/saved";
 
