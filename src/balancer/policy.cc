@@ -327,7 +327,7 @@ Finding Chooser::Judge(const ProcessView& process, const NodeView& here) {
   }
   finding.nodes = RateNodes(process);
   if (here.is_worker && here.name != home_ && !crowded &&
-      process.waiting <= settings_.max_waiting_on_worker) {
+      process.waiting < settings_.max_waiting_on_worker) {
     for (Candidate& one : finding.nodes) {
       if (one.node == home_) {
         one.closed = "it has workers to compute for it";

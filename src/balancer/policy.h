@@ -90,8 +90,8 @@ struct Settings {
   // A process that waits for home for more than this fraction of its time
   // migrates without delay, and for a smaller speedup.
   double max_waiting = 0.05;
-  // From a worker it returns home only above this fraction. It goes there only
-  // well below it, since an estimate at home cannot see all of its calls.
+  // From a worker it returns home only from this fraction on. It goes there
+  // only well below it, since an estimate at home cannot see all of its calls.
   double max_waiting_on_worker = 0.5;
   double min_gain_when_waiting = 1.05;
   // Extra speedup required of a node with CPU features that home lacks.

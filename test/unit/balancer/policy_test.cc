@@ -74,10 +74,12 @@ TEST_CASE("a guest leaves a worker for home only if it mostly waits for home") {
   std::vector nodes = {Node("n1", 0), Node("n2", 1)};
   nodes[1].is_worker = true;
   ProcessView loop = Loop(1, "n2");
-  loop.home_calls = 5000;
-  loop.waiting = 0.1;
-  CHECK(Chosen(nodes, {loop}).empty());
-  loop.waiting = 0.7;
+  nodes[1].costs.call = 1ms;
+  loop.waiting = GENERATE(0.3, 0.7);
+  nodes[1].runnable = loop.work = 1 - loop.waiting;
+  loop.home_calls = 1000 * loop.waiting / loop.work;
+  CHECK(Chosen(nodes, {loop}) == (loop.waiting < 0.5 ? "" : "1 n2 -> n1"));
+  nodes[1].is_worker = false;
   CHECK(Chosen(nodes, {loop}) == "1 n2 -> n1");
 }
 
