@@ -1,5 +1,6 @@
 #include "batch/output.h"
 
+#include <fcntl.h>
 #include <limits.h>
 #include <unistd.h>
 
@@ -61,11 +62,15 @@ Output::Target::Target(Loop& loop, int number)
     : fd(number), descriptor(loop.context()), terminal(::isatty(number) == 1) {
   if (WasStreamOpen(fd)) {
     descriptor.assign(fd);
+    was_blocking = (::fcntl(fd, F_GETFL) & O_NONBLOCK) == 0;
   }
 }
 
 Output::Target::~Target() {
   if (descriptor.is_open()) {
+    if (was_blocking && descriptor.native_non_blocking()) {
+      (void)SetNonBlocking(fd, false);
+    }
     (void)descriptor.release();  // not ours to close
   }
 }

@@ -87,6 +87,7 @@ class Output {
     bool terminal;
     bool waits = true;  // pollable; false for a file
     bool lost = false;
+    bool was_blocking = false;  // Asio changes that, for the next writer too
   };
   enum class State : unsigned char {
     kIdle,    // nothing to write

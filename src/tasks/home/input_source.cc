@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/epoll.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
@@ -51,8 +52,18 @@ void InputSource::Peek(std::uint64_t offset, OnData on_data) {
     on_data(std::move(data));
     return;
   }
+  if (!readiness_.valid()) {
+    readiness_.Reset(::epoll_create1(EPOLL_CLOEXEC));
+    epoll_event readable{.events = EPOLLIN, .data = {}};
+    if (::epoll_ctl(readiness_.get(), EPOLL_CTL_ADD, fd_, &readable) != 0) {
+      const int error = errno;
+      readiness_.Reset();
+      on_data(FailErrno(error, "wait for standard input"));
+      return;
+    }
+  }
   watch_ = std::make_unique<ReadWatch>(
-      loop_, fd_,
+      loop_, readiness_.get(),
       [this, offset, on_data = std::move(on_data)] { Peek(offset, on_data); });
 }
 

@@ -44,6 +44,9 @@ class InputSource {
   std::uint64_t consumed_ = 0;
   std::string
       history_;  // the last bytes consumed, for a task that starts again
+  // An epoll instance with `fd_`. Asio makes what it watches non-blocking,
+  // which the other readers of the input do not expect.
+  UniqueFd readiness_;
   std::unique_ptr<ReadWatch> watch_;
 };
 

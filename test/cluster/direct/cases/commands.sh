@@ -16,6 +16,20 @@ sample_status_and_arguments() {
   left_nothing
 }
 
+sample_streams_stay_blocking() {
+  up
+  flags() { grep -h flags "/proc/$BASHPID/fdinfo/"[02]; }
+  mkfifo silent
+  echo 'echo text >&2' >tasks
+  {
+    (flags) >before
+    ssirun --direct sleep 0.2
+    ssirun --direct -q tasks
+    (flags) >after
+  } <>silent 2>&1 | cat >out
+  cmp before after
+}
+
 sample_input() {
   up
   head -c 3000000 /dev/urandom >data
