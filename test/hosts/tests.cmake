@@ -25,7 +25,7 @@ foreach(name IN LISTS direct_cases)
 endforeach()
 
 # Stories of `ssictl workers` with a real Slurm. They mostly wait for its clock.
-foreach(name IN ITEMS long-job many-lines guest)
+foreach(name IN ITEMS long-job many-lines guest full-quota commands)
   foreach(tracking IN ITEMS cgroup linuxproc)
     add_test(NAME allocations.${name}.${tracking}
       COMMAND ${CMAKE_CURRENT_LIST_DIR}/direct/run-case ../slurm/${name} ${tracking})
