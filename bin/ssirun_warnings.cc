@@ -6,9 +6,10 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "base/file_system_types.h"
+#include "base/mounts.h"
 #include "command_line.h"
 #include "fs/file_stat.h"
-#include "fs/mounts.h"
 
 namespace ssi {
 
@@ -19,7 +20,7 @@ bool IsWritableAndWeaklyCoherent(const std::string& directory) {
   const Mounts mounts = ReadMounts().value_or(Mounts());
   struct statvfs system {};
   return file && mounts.contains(file->mount) &&
-         IsWeaklyCoherent(mounts.at(file->mount).type) &&
+         FindFileSystemType(mounts.at(file->mount).type).IsWeaklyCoherent() &&
          ::statvfs(directory.c_str(), &system) == 0 &&
          (system.f_flag & ST_RDONLY) == 0;
 }

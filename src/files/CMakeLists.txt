@@ -41,6 +41,7 @@ ssi_library(files_home
           home/home_files.cc home/job_directories.cc
           home/write_behind.cc home/file_leases.cc home/map_replies.cc
           home/open_files.cc home/file_data_server.cc home/async_writer.cc
-          home/path_state.cc home/write_behind_policy.cc
+          home/path_state.cc
+          route/file_route.cc route/routed_file.cc
   DEPS ssi::base ssi::process ssi::proto ssi::fs ssi::supervisor ssi::migration
        ssi::stand_in)

@@ -11,7 +11,6 @@ ssi_library(fs
     hash_cache.cc
     file_stat.cc
     marker_files.cc
-    mounts.cc
     same_file.cc
     shared_directories.cc
     with_timeout.cc

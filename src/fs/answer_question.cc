@@ -10,11 +10,12 @@
 #include <thread>
 #include <vector>
 
+#include "base/file_system_types.h"
+#include "base/mounts.h"
 #include "base/paths.h"
 #include "base/unique_fd.h"
 #include "fs/file_stat.h"
 #include "fs/hash_cache.h"
-#include "fs/mounts.h"
 #include "fs/same_file.h"
 #include "fs/with_timeout.h"
 
@@ -133,7 +134,8 @@ class Answerer {
       directory = DirectoryOf(directory);
       look = StatFile(directory);
     }
-    if (!look || !IsWeaklyCoherent(mounts_[look->mount].type)) {
+    if (!look ||
+        !FindFileSystemType(mounts_[look->mount].type).IsWeaklyCoherent()) {
       return false;
     }
     (void)Open(directory, O_RDONLY | O_DIRECTORY);

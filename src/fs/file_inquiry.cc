@@ -11,10 +11,10 @@
 #include <set>
 #include <utility>
 
+#include "base/mounts.h"
 #include "base/paths.h"
 #include "fs/file_stat.h"
 #include "fs/hash_cache.h"
-#include "fs/mounts.h"
 #include "fs/same_file.h"
 #include "fs/with_timeout.h"
 

@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
+#include "base/mounts.h"
 #include "fs/file_question.pb.h"
 #include "fs/file_stat.h"
-#include "fs/mounts.h"
 
 namespace ssi {
 

@@ -11,9 +11,9 @@
 #include <system_error>
 
 #include "base/disabled_features.h"
+#include "base/file_system_types.h"
 #include "fs/answer_question.h"
 #include "fs/file_stat.h"
-#include "fs/local_file_system.h"
 #include "fs/same_file.h"
 #include "fs/with_timeout.h"
 
@@ -46,18 +46,18 @@ Result<SharedDirectory> InspectDirectory(const std::string& given_path,
     return Fail(ErrorCode::kInvalid, "{} is not a directory", path);
   }
   auto mounted = mounts.find(look.mount);
+  const FileSystemType type =
+      FindFileSystemType(mounted == mounts.end() ? "" : mounted->second.type);
   struct statfs system {};
-  const bool is_local = ::statfs(path.c_str(), &system) == 0 && IsLocal(system);
+  ::statfs(path.c_str(), &system);
   return SharedDirectory{
-      path,
-      look.mount,
-      mounted == mounts.end() || IsWeaklyCoherent(mounted->second.type) ||
-          IsFeatureDisabled("coherence"),
-      look.file_system,
-      !is_local,
-      (system.f_flags & ST_RDONLY) != 0,
-      false,
-      mounted != mounts.end() && mounted->second.type == "ceph"};
+      .path = path,
+      .mount = look.mount,
+      .shows_late = type.IsWeaklyCoherent() || IsFeatureDisabled("coherence"),
+      .device = look.file_system,
+      .waits = !type.Has(FileSystemType::kReportsChanges),
+      .read_only = (system.f_flags & ST_RDONLY) != 0,
+      .appends_race = type.Has(FileSystemType::kAppendsRace)};
 }
 
 }  // namespace
@@ -95,7 +95,7 @@ std::vector<std::string> DirectoriesToShare(
     const std::vector<std::string>& declared, const Mounts& mounts) {
   std::vector<std::string> directories = declared;
   for (const auto& [number, mounted] : mounts) {
-    if (IsClusterFileSystem(mounted.type)) {
+    if (FindFileSystemType(mounted.type).IsCluster()) {
       directories.push_back(mounted.point);
     }
   }

@@ -11,10 +11,10 @@
 #include <string>
 #include <vector>
 
+#include "base/mounts.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
 #include "fs/file_inquiry.h"
-#include "fs/mounts.h"
 
 namespace ssi {
 

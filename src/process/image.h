@@ -60,7 +60,7 @@ struct MappedFile {
   // if `shared` is also set.
   bool at_home = false;
   // The exception to `at_home`: other nodes may map the file directly
-  // (HasCoherentMappings).
+  // (FileSystemType::kCoherentMappings).
   bool is_mapped_alike = false;
   std::uint32_t version = 0;  // of its contents; the same for all processes
   FileCheck check = FileCheck::kTimes;

@@ -10,8 +10,8 @@
 #include <array>
 #include <string_view>
 
+#include "base/file_system_types.h"
 #include "fs/file_stat.h"
-#include "fs/local_file_system.h"
 #include "process/memory/vmas.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
@@ -52,8 +52,7 @@ bool HasWriters(const UniqueFd& file) {
     return true;  // leases do not count the descriptor of memfd_create
   }
   // NFS refuses a lease with EAGAIN whenever it holds no delegation.
-  struct statfs system {};
-  if (::fstatfs(file.get(), &system) == 0 && IsLocal(system)) {
+  if (FileSystemTypeOf(file.get()).Has(FileSystemType::kReportsChanges)) {
     if (const auto is_open = IsOpenToWrite(file)) {
       return *is_open;
     }

@@ -8,7 +8,7 @@
 #include <cerrno>
 #include <utility>
 
-#include "fs/local_file_system.h"
+#include "base/file_system_types.h"
 
 namespace ssi {
 
@@ -109,9 +109,9 @@ std::uint32_t MappedFiles::AddAtHome(const Vma& vma) {
   MappedFile& file = entries_.at(id).file;
   file.at_home = true;
   struct statfs system {};
-  file.is_mapped_alike = !vma.Deleted() &&
-                         ::statfs(vma.name.c_str(), &system) == 0 &&
-                         HasCoherentMappings(system);
+  file.is_mapped_alike =
+      !vma.Deleted() && ::statfs(vma.name.c_str(), &system) == 0 &&
+      FindFileSystemType(system).Has(FileSystemType::kCoherentMappings);
   file.shared = !vma.Has(kVmaMayWrite);
   return id;
 }

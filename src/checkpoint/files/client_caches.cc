@@ -1,7 +1,6 @@
 #include "checkpoint/files/client_caches.h"
 
 #include <fcntl.h>
-#include <linux/magic.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
 #include <unistd.h>
@@ -11,6 +10,7 @@
 #include <filesystem>
 #include <set>
 
+#include "base/file_system_types.h"
 #include "base/unique_fd.h"
 #include "checkpoint/processes/process_facts.h"
 #include "checkpoint/store/directories.h"
@@ -20,28 +20,13 @@
 namespace ssi::checkpoint {
 namespace {
 
-enum class Sharing : std::uint8_t { kNone, kCoherent, kCached };
+using Sharing = FileSystemType::Sharing;
 
 Sharing SharingOf(const std::string& path) {
   struct statfs system {};
-  if (::statfs(path.c_str(), &system) != 0) {
-    return Sharing::kNone;
-  }
-  switch (static_cast<std::uint32_t>(system.f_type)) {
-    case NFS_SUPER_MAGIC:
-    case V9FS_MAGIC:
-    case 0x65735546:  // FUSE
-    case 0xff534d42:  // CIFS
-    case 0xfe534d42:  // SMB2
-    case 0x19830326:  // BeeGFS
-      return Sharing::kCached;
-    case 0x0bd00bd0:  // Lustre
-    case 0x47504653:  // GPFS
-    case 0x00c36400:  // CephFS
-      return Sharing::kCoherent;
-    default:
-      return Sharing::kNone;
-  }
+  return ::statfs(path.c_str(), &system) == 0
+             ? FindFileSystemType(system).sharing
+             : Sharing::kUnknown;
 }
 
 // Fetches the attributes. For a changed directory, that also invalidates the
@@ -167,7 +152,8 @@ class Revalidation {
 }  // namespace
 
 bool IsOnNetworkFileSystem(const std::string& path) {
-  return SharingOf(path) != Sharing::kNone;
+  const Sharing sharing = SharingOf(path);
+  return sharing == Sharing::kCoherent || sharing == Sharing::kCached;
 }
 
 Status FlushJobFiles(std::span<const HostPid> processes, Manifest& manifest) {

@@ -11,9 +11,9 @@
 #include <sstream>
 #include <thread>
 
+#include "base/mounts.h"
 #include "checkpoint/files/kept_programs.h"
 #include "checkpoint/objects/relinked_files.h"
-#include "fs/mounts.h"
 #include "fs/same_file.h"
 #include "fs/with_timeout.h"
 #include "process/procfs/fd_info.h"

@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <map>
 
+#include "base/mounts.h"
 #include "checkpoint/processes/process_tree.h"
 #include "fs/file_stat.h"
-#include "fs/mounts.h"
 #include "process/descriptors/file_descriptions.h"
 #include "process/procfs/proc_files.h"
 

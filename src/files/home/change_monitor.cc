@@ -5,7 +5,7 @@
 
 #include <utility>
 
-#include "fs/mounts.h"
+#include "base/mounts.h"
 #include "fs/same_file.h"
 #include "proto/session_frames.h"
 

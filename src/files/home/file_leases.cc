@@ -15,9 +15,9 @@
 #include <string_view>
 
 #include "base/fd_reserve.h"
+#include "base/file_system_types.h"
 #include "files/home/open_files.h"
 #include "fs/file_stat.h"
-#include "fs/local_file_system.h"
 #include "process/procfs/proc_files.h"
 #include "proto/session_frames.h"
 #include "stand_in/file_versions.h"
@@ -26,8 +26,6 @@ namespace ssi {
 
 namespace {
 
-// A lease costs about 0.2 ms, as much as three or four forwarded reads.
-constexpr std::int64_t kMinLeaseSize = 64 << 10;
 // This many bytes are sent along with the lease.
 constexpr std::size_t kFirstBytes = 32 << 10;
 // Each lease uses one of the supervisor's fds.
@@ -59,23 +57,6 @@ std::size_t ReadBegin(const UniqueFd& file, std::span<std::byte> room) {
 }
 
 }  // namespace
-
-std::optional<SharedFile> FileLeases::Find(HostPid pid, int fd) {
-  const std::string path = FdPath(pid, fd);
-  struct stat info {};
-  struct statfs system {};
-  if (::stat(path.c_str(), &info) != 0 || !S_ISREG(info.st_mode) ||
-      info.st_nlink == 0 || info.st_size < kMinLeaseSize ||
-      ::statfs(path.c_str(), &system) != 0 || !IsLocal(system)) {
-    return std::nullopt;
-  }
-  auto open = InspectOpenFile(pid, fd);
-  if (!open || (open->file.flags & (O_ACCMODE | O_DIRECT)) != O_RDONLY ||
-      open->file.position + kMinLeaseSize > info.st_size) {
-    return std::nullopt;
-  }
-  return std::move(open->file);
-}
 
 bool FileLeases::Grant(HostPid pid, SharedFile& file) {
   if (files_.size() >= kMaxLeases) {

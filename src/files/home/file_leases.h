@@ -39,11 +39,7 @@ class FileLeases {
   FileLeases(FileWatch& watch, Send send)
       : watch_(watch), send_(std::move(send)) {}
 
-  // Returns the file behind an fd if it qualifies for a lease. Returns nullopt
-  // if home must read it, or if so little is left that reading at home is
-  // faster.
-  static std::optional<SharedFile> Find(HostPid pid, int fd);
-  // Leases a file that Find() returned. Returns false if that is not possible.
+  // Returns false if the file cannot be leased.
   bool Grant(HostPid pid, SharedFile& file);
   // Sends the first bytes of the file.
   void SendFirstBytes(const SharedFile& file);

@@ -27,11 +27,14 @@ namespace session = proto::session;
 
 HomeFiles::HomeFiles(Parts parts)
     : parts_(std::move(parts)),
-      writes_(parts_.loop, parts_.pid, parts_.name,
-              {parts_.made,
-               [this](int fd) {
-                 SendWriteMode(session::kWriteBehindDenied, fd);
-               }}),
+      writes_(
+          parts_.loop, parts_.pid, parts_.name,
+          {parts_.made,
+           [this](int fd) { SendWriteMode(session::kWriteBehindDenied, fd); },
+           [this](int fd) {
+             return Route(fd, FileAccess::kWrite, {}).route.kind ==
+                    FileRoute::Kind::kWriteBehind;
+           }}),
       workers_(parts_.loop) {
   if (parts_.watch != nullptr) {
     leases_ = std::make_unique<FileLeases>(
@@ -102,20 +105,29 @@ HomeFiles::Node HomeFiles::Restrict(Node node) const {
                              CoherentDirectories(parts_.directories).empty()};
 }
 
+RoutedFile HomeFiles::Route(int fd, FileAccess access, Node node) const {
+  return RouteOpenFile(
+      parts_.pid, fd, access, parts_.directories,
+      {.read_cache = leases_ != nullptr,
+       .write_behind = parts_.write_behind_enabled,
+       .node_has_fuse = node.supports_leases,
+       .no_dfsa =
+           node.knows_directories ? SlowCause::kNone : SlowCause::kNotShared});
+}
+
 std::vector<SharedFile> HomeFiles::FilesToMigrate(Node node) {
   why_no_dfsa_ = WhyNoDfsa();
   node = Restrict(node);
   const HostPid pid = parts_.pid;
   std::set<int> to_lease;
   auto look = [&](int fd) {
-    auto file = node.knows_directories
-                    ? InspectSharedFile(pid, fd, parts_.directories)
-                    : std::nullopt;
-    if (!file && leases_ && node.supports_leases) {
-      file = FileLeases::Find(pid, fd);
+    RoutedFile routed = Route(fd, FileAccess::kRead, node);
+    if (routed.route.kind == FileRoute::Kind::kCached) {
       to_lease.insert(fd);
     }
-    return file;
+    return routed.route.kind == FileRoute::Kind::kForwarded
+               ? std::nullopt
+               : std::optional(std::move(routed.file));
   };
   std::vector<SharedFile> files = FindDevices(pid);
   for (auto& file : FindExclusiveFiles(pid, parts_.front, look)) {
@@ -199,16 +211,14 @@ void HomeFiles::OpenNext(wire::OpenedThere left, wire::OpenedThere failed) {
 
 std::optional<SharedFile> HomeFiles::Offer(int fd, Node node) {
   const HostPid pid = parts_.pid;
-  if (auto shared = node.knows_directories
-                        ? InspectSharedFile(pid, fd, parts_.directories)
-                        : std::nullopt) {
-    return shared;
+  RoutedFile routed = Route(fd, FileAccess::kRead, node);
+  if (routed.route.kind == FileRoute::Kind::kDirect) {
+    return routed.file;
   }
-  auto file = leases_ && node.supports_leases ? FileLeases::Find(pid, fd)
-                                              : std::nullopt;
-  if (file && leases_->Grant(pid, *file)) {
-    leases_->SendFirstBytes(*file);
-    return file;
+  if (routed.route.kind == FileRoute::Kind::kCached &&
+      leases_->Grant(pid, routed.file)) {
+    leases_->SendFirstBytes(routed.file);
+    return routed.file;
   }
   auto device = InspectDevice(pid, fd);
   return device && HasPrivateFdTable(pid) ? device : std::nullopt;
@@ -253,8 +263,7 @@ Status HomeFiles::OnFrame(const proto::FrameHeader& header,
     parts_.mapped.Remove(static_cast<std::uint32_t>(header.id));
   } else if (header.type == session::kAskWriteBehind) {
     const int fd = static_cast<int>(header.id);
-    const bool allowed = parts_.write_behind_enabled &&
-                         !CanOvertakeWrites(fd) && writes_.Allow(fd);
+    const bool allowed = !CanOvertakeWrites(fd) && writes_.Allow(fd);
     SendWriteMode(
         allowed ? session::kWriteBehindAllowed : session::kWriteBehindDenied,
         fd);

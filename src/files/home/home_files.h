@@ -17,6 +17,7 @@
 #include "base/worker_threads.h"
 #include "files/home/file_leases.h"
 #include "files/home/write_behind.h"
+#include "files/route/routed_file.h"
 #include "fs/file_watch.h"
 #include "fs/hash_cache.h"
 #include "fs/shared_directories.h"
@@ -106,6 +107,7 @@ class HomeFiles {
   [[nodiscard]] bool CanOvertakeWrites(int fd) const;
   [[nodiscard]] bool CanOvertakeInvalidation(const MappedFile& file) const;
   [[nodiscard]] std::string WhyNoDfsa() const;
+  [[nodiscard]] RoutedFile Route(int fd, FileAccess access, Node node) const;
   [[nodiscard]] Node Restrict(Node node) const;
   void OnMapFile(const wire::MapFileRequest& request);
   void SendUsedFds();

@@ -109,26 +109,6 @@ std::optional<OpenFile> InspectOpenFile(HostPid pid, int fd) {
   return InspectOpenFile(pid, fd, FdTarget(pid, fd));
 }
 
-std::optional<SharedFile> InspectSharedFile(
-    HostPid pid, int fd, const SharedDirectories& directories) {
-  std::string path = FdTarget(pid, fd);
-  if (!MayBeShared(directories, path)) {
-    return std::nullopt;
-  }
-  auto open = InspectOpenFile(pid, fd, std::move(path));
-  const SharedDirectory* directory =
-      open ? FindDirectory(directories, open->file.path, open->mount) : nullptr;
-  if (directory == nullptr) {
-    return std::nullopt;
-  }
-  const bool reads = (open->file.flags & O_ACCMODE) == O_RDONLY;
-  const bool appends = (open->file.flags & O_APPEND) != 0;
-  return (directory->shows_late && !reads) ||
-                 (directory->appends_race && appends)
-             ? std::nullopt
-             : std::optional(std::move(open->file));
-}
-
 std::optional<SharedFile> InspectDevice(HostPid pid, int fd) {
   const Device device = DeviceOf(pid, fd);
   auto open = device == Device::kNone ? std::nullopt : InspectOpenFile(pid, fd);

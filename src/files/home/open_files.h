@@ -23,11 +23,6 @@ struct OpenFile {
 };
 std::optional<OpenFile> InspectOpenFile(HostPid pid, int fd);
 
-// Returns the file behind an fd that the process itself has just opened, if it
-// is in a shared directory. Never blocks on a file server.
-std::optional<SharedFile> InspectSharedFile(
-    HostPid pid, int fd, const SharedDirectories& directories);
-
 // Returns the file behind an fd if it is a device that every node has. Skips a
 // read-only /dev/null, the standard input of most jobs, which is at EOF at
 // once.

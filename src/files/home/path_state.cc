@@ -11,9 +11,9 @@
 #include <set>
 #include <string>
 
+#include "base/mounts.h"
 #include "files/home/open_files.h"
 #include "fs/file_stat.h"
-#include "fs/mounts.h"
 #include "fs/same_file.h"
 #include "process/descriptors/file_descriptions.h"
 #include "process/procfs/fd_info.h"

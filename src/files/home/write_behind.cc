@@ -9,7 +9,6 @@
 
 #include "base/fd_reserve.h"
 #include "files/home/open_files.h"
-#include "files/home/write_behind_policy.h"
 #include "process/descriptors/async_write.h"
 #include "supervisor/call_payload.h"
 #include "supervisor/file_use.h"
@@ -19,7 +18,7 @@ namespace ssi {
 // ---- the writes -------------------------------------------------------------
 
 bool WriteBehind::Allow(int fd) {
-  if (!AllowsWriteBehind(pid_, fd)) {
+  if (!hooks_.qualifies(fd)) {
     return false;
   }
   if (!writer_) {
@@ -56,7 +55,7 @@ Status WriteBehind::OnWrite(std::span<const std::byte> payload) {
   bytes_since_check_ += data.size();
   if (bytes_since_check_ > kCheckInterval) {
     bytes_since_check_ = 0;
-    if (!AllowsWriteBehind(pid_, write.number)) {
+    if (!hooks_.qualifies(write.number)) {
       hooks_.must_wait(write.number);
     }
   }

@@ -32,6 +32,8 @@ class WriteBehind {
     std::function<void(int call)> made;
     // Makes the process's writes to this fd synchronous again.
     std::function<void(int fd)> must_wait;
+    // Whether the route of this fd is write-behind.
+    std::function<bool(int fd)> qualifies;
   };
   // `name` is the process name, for messages.
   WriteBehind(Loop& loop, HostPid pid, std::string name, Hooks hooks)

@@ -6,7 +6,7 @@
 
 #include "files/home/file_leases.h"
 #include "files/home/open_files.h"
-#include "files/home/write_behind_policy.h"
+#include "files/route/routed_file.h"
 #include "process/memory/memory.h"
 #include "process/procfs/proc_files.h"
 #include "supervisor/call_table.h"
@@ -68,13 +68,16 @@ DataRoute PredictDataCall(HostPid process, int call, int descriptor,
     return DataRoute::kAsTable;
   }
   if (MayBeShared(Seen(directories), open->file.path) ||
-      FileLeases::Find(process, descriptor) ||
+      RouteOpenFile(process, descriptor, FileAccess::kRead, {}, {})
+              .route.kind == FileRoute::Kind::kCached ||
       InspectDevice(process, descriptor)) {
     return DataRoute::kThere;
   }
   const auto does = supervisor::FileCallOf(call);
   const bool writes = does.use == supervisor::FileUse::kWrites && does.is_plain;
-  return writes && AllowsWriteBehind(process, descriptor)
+  return writes &&
+                 RouteOpenFile(process, descriptor, FileAccess::kWrite, {}, {})
+                         .route.kind == FileRoute::Kind::kWriteBehind
              ? DataRoute::kWriteBehind
              : DataRoute::kAsTable;
 }

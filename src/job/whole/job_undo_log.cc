@@ -2,10 +2,11 @@
 
 #include <spdlog/spdlog.h>
 
+#include "base/file_system_types.h"
+#include "base/mounts.h"
 #include "call_tracer/signal_shield.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/stopped_job.h"
-#include "fs/mounts.h"
 #include "job/whole/departure_checks.h"
 #include "undo/record/recorder.h"
 
@@ -17,7 +18,8 @@ namespace {
 std::vector<std::string> LocalDisks() {
   std::vector<std::string> points;
   for (const auto& [id, mount] : ReadMounts().value_or(Mounts())) {
-    if (mount.source.starts_with("/dev/") && !IsClusterFileSystem(mount.type)) {
+    if (mount.source.starts_with("/dev/") &&
+        !FindFileSystemType(mount.type).IsCluster()) {
       points.push_back(mount.point);
     }
   }

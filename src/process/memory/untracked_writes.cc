@@ -7,11 +7,10 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
-#include <sstream>
-#include <string_view>
 
+#include "base/file_system_types.h"
 #include "base/files.h"
+#include "base/mounts.h"
 #include "process/kernel.h"
 #include "process/memory/memory_runs.h"
 #include "process/procfs/fd_info.h"
@@ -23,25 +22,6 @@ namespace ssi {
 
 namespace {
 
-// File systems that only copy from the page cache, unless O_DIRECT is set.
-constexpr auto kBufferedTypes = std::to_array<std::string_view>(
-    {"btrfs", "cgroup", "cgroup2", "ext2", "ext3", "ext4", "nfs", "nfs4",
-     "proc", "squashfs", "sysfs", "tmpfs", "xfs"});
-
-// Empty if the mount is not listed (proc_pid_mountinfo(5)).
-std::string TypeOfMount(const std::string& mountinfo, std::uint64_t mount) {
-  const std::string start = fmt::format("{} ", mount);
-  std::istringstream lines(mountinfo);
-  for (std::string line; std::getline(lines, line);) {
-    if (const auto at = line.find(" - ");
-        line.starts_with(start) && at != std::string::npos) {
-      const std::string rest = line.substr(at + 3);
-      return rest.substr(0, rest.find(' '));
-    }
-  }
-  return "";
-}
-
 // Two kinds of files are on no listed mount, and are known to be buffered:
 // memfds, and those of a guest's own FUSE mount, whose names are numbers.
 bool IsUnlistedAndBuffered(const std::string& name) {
@@ -51,7 +31,7 @@ bool IsUnlistedAndBuffered(const std::string& name) {
           ParseNumber<std::uint64_t>(first_word.substr(1)));
 }
 
-bool MayPin(HostPid pid, int fd, const std::string& mountinfo) {
+bool MayPin(HostPid pid, int fd, const Mounts& mounts) {
   const FdInfo info = FdInfo::Read(pid, fd);
   if (!info.IsReadable()) {
     return false;
@@ -59,9 +39,10 @@ bool MayPin(HostPid pid, int fd, const std::string& mountinfo) {
   if ((info.flags & O_DIRECT) != 0) {
     return true;
   }
-  const std::string type = TypeOfMount(mountinfo, info.mount);
-  if (type.empty() ? IsUnlistedAndBuffered(FdTarget(pid, fd))
-                   : std::ranges::count(kBufferedTypes, type) != 0) {
+  const auto mount = mounts.find(info.mount);
+  if (mount == mounts.end() ? IsUnlistedAndBuffered(FdTarget(pid, fd))
+                            : FindFileSystemType(mount->second.type)
+                                  .Has(FileSystemType::kCopiesReads)) {
     return false;
   }
   struct statx file {};
@@ -73,10 +54,10 @@ bool MayPin(HostPid pid, int fd, const std::string& mountinfo) {
 bool MayPinReadBuffers(HostPid pid) {
   const HostPid living = LivingThread(pid);
   // A guest's files were opened in its supervisor's mount namespace.
-  const std::string mountinfo = ReadProc(living, "mountinfo").value_or("") +
-                                ReadFile("/proc/self/mountinfo").value_or("");
+  Mounts mounts = ReadMounts().value_or(Mounts());
+  mounts.merge(ParseMounts(ReadProc(living, "mountinfo").value_or("")));
   return std::ranges::any_of(DescriptorsOf(living), [&](int fd) {
-    return MayPin(living, fd, mountinfo);
+    return MayPin(living, fd, mounts);
   });
 }
 

@@ -12,9 +12,9 @@
 
 #include "base/check.h"
 #include "base/disabled_features.h"
+#include "base/file_system_types.h"
 #include "files/away/local_files.h"
 #include "fs/file_stat.h"
-#include "fs/local_file_system.h"
 
 namespace ssi {
 
@@ -52,9 +52,8 @@ std::optional<UniqueFd> RemoteJobMemory::OpenCoherent(
   const SharedDirectory* directory =
       opened && look ? FindDirectory(directories_, file.path, look->mount)
                      : nullptr;
-  struct statfs system {};
   if (directory == nullptr || directory->shows_late ||
-      ::fstatfs(opened->get(), &system) != 0 || !HasCoherentMappings(system)) {
+      !FileSystemTypeOf(opened->get()).Has(FileSystemType::kCoherentMappings)) {
     return std::nullopt;
   }
   return *std::move(opened);

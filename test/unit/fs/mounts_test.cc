@@ -1,6 +1,8 @@
-#include "fs/mounts.h"
+#include "base/mounts.h"
 
 #include <catch2/catch.hpp>
+
+#include "base/file_system_types.h"
 
 namespace ssi {
 namespace {
@@ -35,10 +37,10 @@ TEST_CASE("a source can name a server that is the same for all nodes") {
 }
 
 TEST_CASE("network file systems count as showing changes late") {
-  CHECK(IsWeaklyCoherent("nfs4"));
-  CHECK(IsWeaklyCoherent("fuse.sshfs"));
-  CHECK_FALSE(IsWeaklyCoherent("ext4"));
-  CHECK_FALSE(IsWeaklyCoherent("lustre"));
+  CHECK(FindFileSystemType("nfs4").IsWeaklyCoherent());
+  CHECK(FindFileSystemType("fuse.sshfs").IsWeaklyCoherent());
+  CHECK_FALSE(FindFileSystemType("ext4").IsWeaklyCoherent());
+  CHECK_FALSE(FindFileSystemType("lustre").IsWeaklyCoherent());
 }
 
 }  // namespace

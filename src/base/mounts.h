@@ -1,8 +1,6 @@
-// Parses /proc/self/mountinfo and classifies file system types by their cache
-// coherence. Used to find shared directories, and by file inquiries and
-// checkpoints.
-#ifndef SSI_FS_MOUNTS_H_
-#define SSI_FS_MOUNTS_H_
+// Parses the mount table (proc_pid_mountinfo(5)).
+#ifndef SSI_BASE_MOUNTS_H_
+#define SSI_BASE_MOUNTS_H_
 
 #include <cstdint>
 #include <map>
@@ -28,12 +26,6 @@ Result<Mounts> ReadMounts();
 // Whether `source` names a server that is the same for every node, so that
 // equal sources mean the same file system.
 bool NamesServer(std::string_view source);
-// Whether another node's changes may take seconds to become visible.
-bool IsWeaklyCoherent(std::string_view type);
-// Whether this is a cluster file system, on which each node sees the writes of
-// the others immediately.
-bool IsClusterFileSystem(std::string_view type);
-
 }  // namespace ssi
 
-#endif  // SSI_FS_MOUNTS_H_
+#endif  // SSI_BASE_MOUNTS_H_

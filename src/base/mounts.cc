@@ -1,4 +1,4 @@
-#include "fs/mounts.h"
+#include "base/mounts.h"
 
 #include <algorithm>
 #include <array>
@@ -22,13 +22,6 @@ std::string Unescape(std::string_view text) {
   }
   return out;
 }
-
-// File systems that are local, or coherent across nodes.
-constexpr std::array<std::string_view, 22> kCoherentTypes = {
-    "bcachefs", "btrfs", "ceph",    "devpts", "devtmpfs", "erofs",
-    "exfat",    "ext2",  "ext3",    "ext4",   "f2fs",     "gpfs",
-    "lustre",   "proc",  "overlay", "ramfs",  "squashfs", "sysfs",
-    "tmpfs",    "vfat",  "xfs",     "zfs"};
 
 }  // namespace
 
@@ -79,15 +72,6 @@ bool NamesServer(std::string_view source) {
   source = source.substr(source.find('@') + 1);  // npos + 1 is 0
   return !source.empty() && !source.starts_with("localhost") &&
          !source.starts_with("127.") && source != "[::1]" && source != "::1";
-}
-
-bool IsClusterFileSystem(std::string_view type) {
-  return type == "lustre" || type == "ceph" || type == "gpfs";
-}
-
-bool IsWeaklyCoherent(std::string_view type) {
-  return std::find(kCoherentTypes.begin(), kCoherentTypes.end(), type) ==
-         kCoherentTypes.end();
 }
 
 }  // namespace ssi

@@ -1,0 +1,96 @@
+#include "files/route/file_route.h"
+
+#include <fcntl.h>
+
+#include <initializer_list>
+#include <utility>
+
+namespace ssi {
+
+namespace {
+
+// Caching a file costs about 0.2 ms, as much as three or four forwarded reads.
+constexpr std::int64_t kMinCachedSize = 64 << 10;
+// With less free space than this, the next write may fail.
+constexpr std::uint64_t kMinFreeSpace = std::uint64_t{256} << 20;
+
+SlowCause FirstThatHolds(
+    std::initializer_list<std::pair<bool, SlowCause>> causes) {
+  for (const auto& [holds, cause] : causes) {
+    if (holds) {
+      return cause;
+    }
+  }
+  return SlowCause::kNone;
+}
+
+bool IsReadOnly(const FileFacts& file) {
+  return (file.flags & O_ACCMODE) == O_RDONLY;
+}
+
+SlowCause WhyNotDirect(const FileFacts& file, const RouteContext& context) {
+  if (!file.directory) {
+    return SlowCause::kNotShared;
+  }
+  return FirstThatHolds({
+      {context.no_dfsa != SlowCause::kNone, context.no_dfsa},
+      {file.directory->shows_late && !IsReadOnly(file),
+       SlowCause::kOpenForWriting},
+      {file.directory->appends_race && (file.flags & O_APPEND) != 0,
+       SlowCause::kOpenFlags},
+  });
+}
+
+SlowCause WhyNotCached(const FileFacts& file, const RouteContext& context) {
+  return FirstThatHolds({
+      {!IsReadOnly(file), SlowCause::kOpenForWriting},
+      {(file.flags & O_DIRECT) != 0, SlowCause::kOpenFlags},
+      {file.is_unlinked, SlowCause::kUnlinked},
+      {file.bytes_left < kMinCachedSize, SlowCause::kSmall},
+      {!file.file_system.Has(FileSystemType::kReportsChanges),
+       SlowCause::kFileSystemType},
+      {!context.read_cache, SlowCause::kNoReadahead},
+      {!context.node_has_fuse, SlowCause::kNoFuse},
+  });
+}
+
+// The write must be expected to complete in full.
+SlowCause WhyNoWriteBehind(const FileFacts& file, const RouteContext& context) {
+  return FirstThatHolds({
+      {IsReadOnly(file) || (file.flags & (O_SYNC | O_DSYNC | O_DIRECT)) != 0,
+       SlowCause::kOpenFlags},
+      {file.is_unlinked, SlowCause::kUnlinked},
+      {!file.file_system.Has(FileSystemType::kBuffersWrites),
+       SlowCause::kFileSystemType},
+      {!context.write_behind, SlowCause::kNoWriteBehind},
+      {file.shares_fd_table, SlowCause::kSharedFdTable},
+      {file.has_size_limit, SlowCause::kSizeLimit},
+      {file.free_space <= kMinFreeSpace, SlowCause::kLowSpace},
+  });
+}
+
+}  // namespace
+
+FileRoute RouteOf(FileAccess access, const FileFacts& file,
+                  const RouteContext& context) {
+  using Kind = FileRoute::Kind;
+  const auto unless = [](SlowCause cause, Kind kind) {
+    return FileRoute{cause == SlowCause::kNone ? kind : Kind::kForwarded,
+                     cause};
+  };
+  if (file.kind == FileFacts::Kind::kCommonDevice) {
+    return {Kind::kDirect};
+  }
+  if (file.kind == FileFacts::Kind::kOther) {
+    return {Kind::kForwarded, SlowCause::kNotRegular};
+  }
+  const SlowCause not_direct = WhyNotDirect(file, context);
+  if (not_direct == SlowCause::kNone || access == FileAccess::kPath) {
+    return unless(not_direct, Kind::kDirect);
+  }
+  return access == FileAccess::kRead
+             ? unless(WhyNotCached(file, context), Kind::kCached)
+             : unless(WhyNoWriteBehind(file, context), Kind::kWriteBehind);
+}
+
+}  // namespace ssi

@@ -1,0 +1,74 @@
+// Decides how a guest's calls on a file are served, and why they wait for home
+// if they do. A pure function of the job, the node and the file. HomeFiles acts
+// on it; `--explain`, `--stats` and `ssictl why` report it.
+#ifndef SSI_FILES_ROUTE_FILE_ROUTE_H_
+#define SSI_FILES_ROUTE_FILE_ROUTE_H_
+
+#include <cstdint>
+#include <optional>
+
+#include "base/file_system_types.h"
+#include "fs/shared_directories.h"
+
+namespace ssi {
+
+enum class FileAccess : std::uint8_t { kRead, kWrite, kPath };
+
+// Why calls are forwarded.
+enum class SlowCause : std::uint8_t {
+  kNone,
+  // The job and the node.
+  kNoReadahead,
+  kNoWriteBehind,
+  kNoFuse,
+  kNotShared,
+  // The process.
+  kSizeLimit,
+  kSharedFdTable,
+  // The file system.
+  kFileSystemType,
+  kLowSpace,
+  // The file.
+  kNotRegular,
+  kUnlinked,
+  kSmall,
+  kOpenFlags,
+  kOpenForWriting,
+};
+
+struct FileRoute {
+  enum class Kind : std::uint8_t { kForwarded, kDirect, kCached, kWriteBehind };
+  Kind kind = Kind::kForwarded;
+  SlowCause cause = SlowCause::kNone;  // for kForwarded
+  bool operator==(const FileRoute&) const = default;
+};
+
+// What holds for all files of a process on its current node.
+struct RouteContext {
+  bool read_cache = true;  // the job's options
+  bool write_behind = true;
+  bool node_has_fuse = true;
+  // Why the process does not use the shared directories.
+  SlowCause no_dfsa = SlowCause::kNone;
+};
+
+struct FileFacts {
+  enum class Kind : std::uint8_t { kRegular, kCommonDevice, kOther };
+  Kind kind = Kind::kRegular;
+  int flags = 0;                               // of open(2)
+  std::optional<SharedDirectory> directory{};  // that contains it
+  // The rest may take a file server to learn, and does not matter for kDirect.
+  FileSystemType file_system{};
+  bool is_unlinked = false;
+  std::int64_t bytes_left = 0;  // after the offset
+  std::uint64_t free_space = 0;
+  bool has_size_limit = false;
+  bool shares_fd_table = false;
+};
+
+FileRoute RouteOf(FileAccess access, const FileFacts& file,
+                  const RouteContext& context);
+
+}  // namespace ssi
+
+#endif  // SSI_FILES_ROUTE_FILE_ROUTE_H_
