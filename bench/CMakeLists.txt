@@ -25,7 +25,7 @@ set_target_properties(bench_simulate PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bench OUTPUT_NAME simulate)
 
 add_custom_target(bench DEPENDS bench_floors bench_simulate ssid ssirun ssictl)
-ssi_bench_guest(births)
+ssi_bench_guest(forks)
 ssi_bench_guest(calls)
 ssi_bench_guest(spin)
 ssi_bench_guest(resident)

@@ -1,23 +1,18 @@
-"""What the rows need, looked for before the first one begins."""
+"""Checks for what the groups need, before the first one begins."""
+import os
 import pathlib
 import shutil
 import subprocess
 import sys
 
-# Without these a row would fail.
-PROGRAMS = {"files": ("tar", "git"), "start": ("timeout", "xargs"),
-            "balance": ("awk", "xargs"), "short": ("xargs", "make", "g++"),
-            "ways": ("seq", "sed", "sort"), "undo": ("make", "g++", "ar", "tar")}
-BUILT = ("bin/ssirun", "bin/ssictl", "bench/births", "bench/calls",
-         "bench/floors", "bench/resident", "bench/rewrite", "bench/spin",
-         "bench/transfer")
-# Without these a part of it is left out.
-PEERS = {"calls": ("strace", "proot"), "files": ("sshfs",), "tasks": ("parallel",),
-         "servers": ("redis-server", "memcached", "nginx", "node")}
+PROGRAMS = {"setting": ("mawk",), "files": ("tar",), "balance": ("make", "g++"),
+            "undo": ("make", "g++", "ar", "tar")}
+BUILT = ("bin/ssirun", "bin/ssictl", "bench/forks", "bench/calls", "bench/floors",
+         "bench/resident", "bench/rewrite", "bench/spin", "bench/transfer")
 
 
 def python_with_numpy() -> str | None:
-    for python in (sys.executable, "/usr/bin/python3"):
+    for python in ("/usr/bin/python3", sys.executable):
         if shutil.which(python) and subprocess.run(
                 [python, "-c", "import numpy"], check=False,
                 stderr=subprocess.DEVNULL).returncode == 0:
@@ -25,24 +20,14 @@ def python_with_numpy() -> str | None:
     return None
 
 
-def missing(table: dict[str, tuple[str, ...]], rows: list[str]) -> list[str]:
-    return sorted({program for row in rows for program in table.get(row, ())
-                   if shutil.which(program) is None})
-
-
-def check(build: pathlib.Path, rows: list[str]) -> None:
-    """Ends the run where it could not get through."""
+def check(build: pathlib.Path, groups: list[str]) -> None:
+    if len(os.sched_getaffinity(0)) < 2:
+        sys.exit("bench/run: two CPUs are needed, one for each node")
     for name in BUILT:
-        if rows == ["tasks"] and name.startswith("bench/"):
-            continue
-        if not (build / name).exists():
+        if not (build / name).exists() and (groups != ["tasks"] or "bin/" in name):
             sys.exit(f"bench/run: {build / name} is missing: "
                      f"cmake --build {build} --target installed bench")
-    if lacking := missing(PROGRAMS, rows):
-        sys.exit(f"bench/run: install {', '.join(lacking)}, or leave their "
-                 "rows out with --only")
-    peers = missing(PEERS, rows)
-    if {"files", "ways"} & set(rows) and python_with_numpy() is None:
-        peers.append("numpy")
-    if peers:
-        print(f"not installed, so not measured: {', '.join(peers)}", flush=True)
+    if missing := {program for group in groups for program in PROGRAMS.get(group, ())
+                   if shutil.which(program) is None}:
+        sys.exit(f"bench/run: install {', '.join(sorted(missing))}, or leave their "
+                 "groups out with --only")

@@ -10,14 +10,14 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterator
-from typing import Protocol
 
 import metered_hosts
+from harness import Bench, Row
 from metered_hosts import ADDRESSES, HOME, WORKERS, Cost, Hosts, wait_until
 
 SLOTS = 4  # of each worker, while costs are measured
 WIDE = 256  # declared CPUs of all workers, for sleeping tasks
-TRIVIAL = "trivial task"
+TRIVIAL = "`echo`"
 PIPELINE = ("gzip -dc in.gz | awk '{print $1}' | "
             "LC_ALL=C sort --parallel=1 -S 100M -u | cksum")
 BATCH = "ssirun --direct -q tasks"
@@ -26,25 +26,16 @@ XARGS = f"xargs -a tasks -d '\\n' -P{WIDE} -n1 ssirun --direct bash -c"
 Costs = dict[str, Cost]  # by workload
 
 
-class Report(Protocol):
-    bin: pathlib.Path
-
-    def note(self, text: str) -> None: ...
-
-    def row(self, what: str, ours: float, reference: float, unit: str,
-            budget: str, limit: float | None, against: str) -> None: ...
-
-
 class Tasks:
-    def __init__(self, report: Report, hosts: Hosts) -> None:
-        self.report = report
+    def __init__(self, bench: Bench, hosts: Hosts) -> None:
+        self.bench = bench
         self.hosts = hosts
         hosts.run("seq 1000000 | awk '{print $1 * 7919 % 100003, $1}' | "
                   "gzip -1 >in.gz")
         hosts.run("cp /bin/sleep nap")  # the machines have a sleep of their own
-        self.lines = {TRIVIAL: "/bin/echo ok", "pipeline": PIPELINE}
+        self.lines = {TRIVIAL: "/bin/echo ok", "A pipeline": PIPELINE}
         if python := self.python_with("pandas"):
-            self.lines["import pandas"] = (
+            self.lines["`import pandas`"] = (
                 f"{python} -c 'import pandas; print(pandas.__version__)'")
         self.outputs = {}
         for name, line in self.lines.items():
@@ -59,7 +50,7 @@ class Tasks:
             with contextlib.suppress(ValueError):
                 self.hosts.run(f"{python} -c 'import {module}' 2>/dev/null")
                 return python
-        self.report.note(f"Python's {module} is not installed: not measured")
+        self.bench.skip(f"the rows with {module}", "that Python module")
         return None
 
     def cost(self, run: Callable[[], None], count: int, name: str = TRIVIAL,
@@ -87,7 +78,7 @@ class Tasks:
 
     def parallel(self) -> Costs:
         if not (program := shutil.which("parallel")):
-            self.report.note("GNU parallel is not installed: not measured")
+            self.bench.skip("GNU parallel", "`parallel`")
             return {}
         ssh = "ssh -oControlMaster=auto -oControlPath=~/%h -oControlPersist=yes"
         for worker in WORKERS:
@@ -126,36 +117,30 @@ class Tasks:
         native = self.native().workers_ms
         self.start_nodes(SLOTS)
         ours = self.costs(self.command(BATCH), 10_000)
-        for name, cost in ours.items():
-            for peer, theirs in peers.items():
-                if theirs:
-                    self.report_home(name, cost, peer, theirs[name])
-        self.report.row("trivial task, worker's CPU", ours[TRIVIAL].workers_ms,
-                        native, "ms", "<= 1.5 x native", 1.5 * native, "bash -c")
-        if self.has_criu():
+        self.report_home(ours, peers)
+        self.bench.add(Row(f"{TRIVIAL}: the worker's CPU time", ours[TRIVIAL].workers_ms,
+                           "ms", "`bash -c`", native, 1.5))
+        if self.bench.criu():
             saved = self.cost(self.command(
                 "ssirun --direct --checkpoint saved -q tasks"), 500)
-            self.report.row("the same with --checkpoint", saved.workers_ms,
-                            native, "ms", "<= 5 x native", 5 * native, "bash -c")
+            self.bench.add(Row("The same with `--checkpoint`", saved.workers_ms, "ms",
+                               "`bash -c`", native, 5))
+        else:
+            self.bench.skip("tasks with `--checkpoint`", "CRIU")
         single = self.cost(self.command(XARGS), 2 * WIDE)
-        self.report.row(f"xargs -P{WIDE}, home's CPU", single.home_ms,
-                        ours[TRIVIAL].home_ms, "ms", "-", None, "--direct -q")
+        self.bench.add(Row("`ssirun --direct` as a prefix: home's CPU time",
+                           single.home_ms, "ms"))
 
-    def has_criu(self) -> bool:
-        if os.environ.get("SSI_CRIU") or subprocess.run(
-                [metered_hosts.SCRIPT.with_name("get-criu"), "--where"],
-                check=False, capture_output=True).returncode == 0:
-            return True
-        self.report.note("no criu: tasks with --checkpoint are not measured")
-        return False
-
-    def report_home(self, name: str, ours: Cost, peer: str, theirs: Cost) -> None:
-        judged = name == TRIVIAL and peer == "dask"
-        self.report.row(f"{name}, home's CPU", ours.home_ms, theirs.home_ms,
-                        "ms", "<= 0.5 x dask" if judged else "-",
-                        theirs.home_ms / 2 if judged else None, peer)
-        self.report.row(f"{name}, through home", ours.home_kb, theirs.home_kb,
-                        "KB", "<= 10 KB", 10, peer)
+    def report_home(self, ours: Costs, peers: dict[str, Costs]) -> None:
+        for peer, theirs in peers.items():
+            if theirs:
+                self.bench.add(Row(
+                    f"{TRIVIAL}: home's CPU time", ours[TRIVIAL].home_ms, "ms", peer,
+                    theirs[TRIVIAL].home_ms, 0.5 if peer == "dask" else None))
+        for name, cost in ours.items():
+            dask = peers["dask"].get(name)
+            self.bench.add(Row(f"{name}: bytes through home", cost.home_kb, "KB", "dask",
+                               dask.home_kb if dask else None, max_value=10))
 
     @contextlib.contextmanager
     def sleeping(self, command: str, seconds: int, count: int) -> Iterator[None]:
@@ -177,9 +162,8 @@ class Tasks:
             while time.monotonic() < end:
                 busy.append(self.hosts.count("nap"))
                 time.sleep(0.07)
-        self.report.row(f"tasks of 2 s, idle CPUs, {what}",
-                        WIDE - statistics.mean(busy), WIDE, "",
-                        "-" if limit is None else f"<= {limit}", limit, "declared")
+        self.bench.add(Row(f"Tasks of 2 s under `{what}`: idle CPUs of {WIDE}",
+                           WIDE - statistics.mean(busy), "", max_value=limit))
 
     def report_million_lines(self) -> None:
         def is_all_read() -> bool:
@@ -195,23 +179,23 @@ class Tasks:
             wait_until("the file is read", is_all_read)
             statuses = list(self.hosts.statuses(HOME))
             size = self.hosts.path("/srv/tasks").stat().st_size
-        self.report.row(f"processes at home, {WIDE} tasks", len(statuses), for_one,
-                        "", "no more", for_one, "one task")
+        self.bench.add(Row(f"Processes at home for {WIDE} tasks", len(statuses), "",
+                           "one task", for_one, 1))
         peak = sum(int(status.get("VmHWM", "0").split()[0]) * 1024
                    for status in statuses if status["Pid"] not in others)
-        self.report.row("a million lines, home's memory", peak / 1e6, size / 1e6,
-                        "MB", "<= 100 MB", 100, "the task file")
+        self.bench.add(Row("A million waiting lines: home's memory", peak / 1e6, "MB",
+                           "the task file", size / 1e6, max_value=100))
 
 
-def measure(report: Report) -> None:
+def measure(bench: Bench) -> None:
     cgroup = metered_hosts.own_cgroup()
     if os.geteuid() != 0 or cgroup is None:
-        report.note("direct tasks need root and cgroup2: not measured")
+        bench.skip("direct tasks", "root and cgroup2")
         return
-    hosts = Hosts(report.bin.parent, cgroup)
+    hosts = Hosts(bench.build, cgroup)
     try:
         hosts.up()
-        tasks = Tasks(report, hosts)
+        tasks = Tasks(bench, hosts)
         tasks.report_costs()
         tasks.start_nodes(WIDE // len(WORKERS))
         tasks.report_idle_cpus("-q", BATCH, WIDE - 245)

@@ -1,6 +1,5 @@
 """The cost of the undo log, which a job has from its first checkpoint on."""
 import contextlib
-import functools
 import io
 import os
 import pathlib
@@ -10,18 +9,19 @@ import sys
 import tarfile
 import tempfile
 import time
-from collections.abc import Callable, Iterator
-from typing import Any
+from collections.abc import Iterator
 
 import undo_job
+from harness import Bench, Cluster
 
 PROGRAM = [sys.executable, "-S", undo_job.__file__]
 OTHERS_FILES = 100_000
 # Row, command and budget. The inputs are in the parent directory.
 WORKLOADS = (
-    ("simulation", shlex.join([*PROGRAM, "simulate"]), 1.03),
-    ("make of 6 files", "make -f ../Makefile", 1.1),
-    ("untar of 1000 files", "tar -xf ../files.tar", 2.5))
+    ("A simulation", shlex.join([*PROGRAM, "simulate"]), 1.03),
+    ("`make` of 6 files", "make -f ../Makefile", 1.1),
+    ("untar of 1,000 files", "tar -xf ../files.tar", 2.5),
+    (f"{undo_job.LINES:,} lines of output", shlex.join([*PROGRAM, "print"]), None))
 
 
 def tree_cpu_seconds(pid: int) -> float:
@@ -34,8 +34,8 @@ def tree_cpu_seconds(pid: int) -> float:
 
 
 class Job:
-    def __init__(self, node: Any, process: "subprocess.Popen[bytes]") -> None:
-        self.node, self.process = node, process
+    def __init__(self, cluster: Cluster, process: "subprocess.Popen[bytes]") -> None:
+        self.cluster, self.process = cluster, process
 
     def run(self, command: str) -> float:
         """Returns the CPU seconds of job, supervisor and ssirun so far."""
@@ -45,34 +45,33 @@ class Job:
                 tree_cpu_seconds(self.process.pid))
 
     def checkpoint(self) -> None:
-        self.node.output("ssictl", "checkpoint", self.process.pid)
+        self.cluster.output(["ssictl", "checkpoint", self.process.pid])
 
 
 @contextlib.contextmanager
-def started_job(node: Any, directory: str) -> Iterator[Job]:
-    with (tempfile.TemporaryDirectory(dir=node.folder) as saved,
+def started_job(cluster: Cluster, directory: str | pathlib.Path) -> Iterator[Job]:
+    with (tempfile.TemporaryDirectory(dir=cluster.directory) as saved,
           open(f"{directory}/out", "wb") as out,
-          subprocess.Popen(
-              node.words("ssirun", "--checkpoint", saved, "--every", "0",
-                         *PROGRAM, "serve"),
-              env=node.env, cwd=directory, bufsize=0, stdin=subprocess.PIPE,
+          cluster.start(
+              ["ssirun", "--checkpoint", saved, "--every", 0, *PROGRAM, "serve"],
+              cwd=directory, bufsize=0, stdin=subprocess.PIPE,
               stdout=out, stderr=subprocess.PIPE) as process):
-        job = Job(node, process)
+        job = Job(cluster, process)
         job.run("true")
         yield job
 
 
-def cpu_milliseconds(node: Any, command: str, with_log: bool) -> float:
+def cpu_milliseconds(cluster: Cluster, command: str, with_log: bool) -> float:
     # Kept until the end: ext4 is slow to allocate inodes beside deleted ones.
-    with started_job(node, tempfile.mkdtemp(dir=node.work)) as job:
+    with started_job(cluster, tempfile.mkdtemp(dir=cluster.work)) as job:
         if with_log:
             job.checkpoint()
         before = job.run("true")
         return (job.run(command) - before) * 1e3
 
 
-def checkpoint_milliseconds(node: Any, crowded: bool) -> float:
-    with started_job(node, node.work / ("crowded" if crowded else "empty")) as job:
+def checkpoint_milliseconds(cluster: Cluster, crowded: bool) -> float:
+    with started_job(cluster, cluster.work / ("crowded" if crowded else "empty")) as job:
         begin = time.monotonic()
         job.checkpoint()
         return (time.monotonic() - begin) * 1e3
@@ -97,27 +96,17 @@ def write_inputs(directory: pathlib.Path) -> None:
     os.sync()
 
 
-def compare(bench: Any, what: str, run: Callable[[bool], float],
-            budget: float | None, unit: str = "ms",
-            against: str = "CPU time without a log") -> None:
-    for way, found in bench.in_turns({"ours": lambda: run(True),
-                                      "reference": lambda: run(False)}):
-        bench.sample(f"{what}: {way}", found)
-    reference = bench.median(f"{what}: reference")
-    bench.row(what, bench.median(f"{what}: ours"), reference, unit,
-              f"<= {budget} x" if budget else "-",
-              budget and budget * reference, against)
-
-
-def measure(bench: Any, node: Any) -> None:
-    write_inputs(node.work)
-    for what, command, budget in WORKLOADS:
-        compare(bench, f"undo log, {what}",
-                functools.partial(cpu_milliseconds, node, command), budget)
-    printing = shlex.join([*PROGRAM, "print"])
-    compare(bench, "undo log, a line of output",
-            lambda log: cpu_milliseconds(node, printing, log) * 1e3 / undo_job.LINES,
-            None, unit="us")
-    compare(bench, f"checkpoint beside {OTHERS_FILES} files",
-            functools.partial(checkpoint_milliseconds, node), 1.2,
-            against="empty directory")
+def measure(bench: Bench) -> None:
+    if not bench.criu():
+        bench.skip("the undo log", "CRIU")
+        return
+    with bench.cluster("--no-balance") as cluster:
+        write_inputs(cluster.work)
+        for what, command, budget in WORKLOADS:
+            bench.compare(what, lambda: cpu_milliseconds(cluster, command, True), "ms",
+                          "no log", lambda: cpu_milliseconds(cluster, command, False),
+                          budget)
+        bench.compare(f"First checkpoint beside {OTHERS_FILES:,} files (elapsed)",
+                      lambda: checkpoint_milliseconds(cluster, True), "ms",
+                      "empty directory", lambda: checkpoint_milliseconds(cluster, False),
+                      1.2)
