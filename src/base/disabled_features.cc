@@ -10,7 +10,11 @@ std::set<std::string, std::less<>> DisabledFeatures() {
   const char* probe = std::getenv("SSI_PROBE");
   std::istringstream stream(probe == nullptr ? "" : probe);
   for (std::string word; std::getline(stream, word, ',');) {
-    if (word.starts_with('-')) {
+    if (word == "rhel9" || word == "-rhel9") {
+      // What RHEL 9.5 lacks. Later releases have Landlock.
+      names.insert({"landlock", "pagemap_scan", "procmap_query", "rseq_lengths",
+                    "so_buf_lock", "wait_killable", "wp_async"});
+    } else if (word.starts_with('-')) {
       names.insert(word.substr(1));
     }
   }

@@ -8,6 +8,7 @@
 #include <array>
 #include <cerrno>
 
+#include "base/disabled_features.h"
 #include "base/files.h"
 #include "process/kernel.h"
 #include "process/procfs/proc_files.h"
@@ -207,6 +208,9 @@ std::vector<Vma> PartsOutside(const Vma& vma,
 Result<std::optional<Vma>> VmaFinder::Query(HostPid thread,
                                             std::uint64_t address) const {
   if (!maps_.valid()) {
+    if (IsFeatureDisabled("procmap_query")) {
+      return Fail(ErrorCode::kUnsupported, "no PROCMAP_QUERY");
+    }
     SSI_ASSIGN(maps_, Open(ProcPath(thread, "maps"), O_RDONLY));
   }
   MapQuery query;
