@@ -40,6 +40,8 @@ long MakeTransfer(Feature how, int fd, long from, long count) {
   switch (how) {
     case kRead:
       return read(fd, bytes, size);
+    case kStatic:
+      return readv(fd, halves.data(), halves.size());
     case kPread:
       return pread(fd, bytes, size, from * kWord);
     case kPwrite:
@@ -64,8 +66,7 @@ int FlagsFor(Feature how) {
   }
 }
 
-void Transfer(Feature how) {
-  const int slot = SomeSlot(FlagsFor(how));
+void Transfer(Feature how, int slot) {
   Description& open = *model.holder->open[slot];
   File* file = open.file;
   const int fd = model.holder->fd[slot];
@@ -84,7 +85,10 @@ void Transfer(Feature how) {
       (Writes(how) ? file->base + kSlack : file->size) - from, 0L, asked);
   if (!Writes(how)) {
     model.now.file = file;
-    SSI_EXPECT(MakeTransfer(how, fd, from, asked), count * kWord);
+    // Only static files are read with readv, so call counts tell them apart.
+    const Feature call =
+        how == kRead && file->id < kStaticFiles ? kStatic : how;
+    SSI_EXPECT(MakeTransfer(call, fd, from, asked), count * kWord);
     Compare(file, from, count);
   } else if (count > 0) {
     PrepareWrite(how, file, from, count);
@@ -198,6 +202,28 @@ int SomeSlot(int flags) {
   return OpenSlot(Random(kSlots), flags);
 }
 
+void CheckLastWrite() {
+  const Event& last = model.focus;
+  const long count = std::min(last.to, last.file->size) - last.from;
+  for (int i = 0; i < kSlots && count > 0; ++i) {
+    const int slot = (model.holder->recent_slot + i) % kSlots;
+    const Description* open = model.holder->open[slot];
+    if (open != nullptr && open->file == last.file &&
+        (open->flags & O_ACCMODE) != O_WRONLY) {
+      model.now.what = kPread;
+      model.now.file = last.file;
+      SSI_EXPECT(MakeTransfer(kPread, model.holder->fd[slot], last.from, count),
+                 count * kWord);
+      Compare(last.file, last.from, count);
+      return;
+    }
+  }
+}
+
+void PrimeCache() {
+  Transfer(kRead, OpenSlot(Random(kSlots), O_RDONLY));
+}
+
 void SendAndClose(int slot) {
   Pass(kSend, slot);
   SetSlot(slot, nullptr, -1);
@@ -236,8 +262,11 @@ void OperateOnDescriptors(Feature what) {
     case kTruncate:
       Truncate();
       break;
+    case kStatic:
+      Transfer(what, OpenStaticFile(OneIn(4) ? slot : kTemporary));
+      break;
     default:
-      Transfer(what);
+      Transfer(what, SomeSlot(FlagsFor(what)));
   }
 }
 

@@ -22,10 +22,16 @@ enum Feature : int {
   kFutex,
   kYield,
   kSpin,
+  kNamedSemaphore,
+  kShmWord,
   kFlock,
   kRecordLock,
   kNewFile,
   kFileData,
+  kRenamed,
+  kFileSize,
+  kFileMap,   // a store to a mapped file
+  kFileView,  // a write to a file that the next holder has mapped
   // Operations; those up to kTruncate change a file's contents.
   kWrite,
   kWritev,
@@ -37,6 +43,7 @@ enum Feature : int {
   kFsync,
   kRead,
   kPread,
+  kStatic,  // opens and reads a file that nobody changes
   kFstat,
   kOpen,
   kClose,
@@ -75,6 +82,14 @@ enum Feature : int {
   kOutsider,     // process 0, which does not run under ssi, takes part
   kInherit,      // the others share a descriptor and memory from the start
   kInFlight,     // they have memory whose only descriptor waits in a socket
+  // Settings, which "random" never chooses.
+  kTopOnly,    // only files in "top" are used, apart from the channels
+  kAllLarge,   // all files are large enough to be cached
+  kFewWrites,  // the launched processes mostly read
+  kShort,      // fewer turns
+  kRace,   // each turn begins with the last write, and prepares the next race
+  kSaved,  // they have their own pid namespace, and await a checkpoint
+  kSavedAgain,  // they ask for another one halfway
   kFeatureCount
 };
 
@@ -84,21 +99,24 @@ struct FeatureInfo {
 };
 constexpr int kMaxWeight = 24;
 constexpr auto kFeatures = std::to_array<FeatureInfo>(
-    {{"pipe", 1},     {"socket", 2},     {"signal", 2},   {"sem", 4},
-     {"futex", 4},    {"yield", 20},     {"spin", 4},     {"flock", 2},
-     {"fcntl", 2},    {"newfile", 6},    {"filedata", 4}, {"write", 12},
-     {"writev", 6},   {"pwrite", 20},    {"append", 10},  {"exec", 1},
-     {"store", 16},   {"ftruncate", 4},  {"fsync", 1},    {"read", 12},
-     {"pread", 24},   {"fstat", 6},      {"open", 3},     {"close", 3},
-     {"dup", 2},      {"send", 3},       {"receive", 2},  {"load", 24},
-     {"mapro", 2},    {"mapprivate", 2}, {"maprw", 1},    {"munmap", 1},
-     {"shm", 1},      {"memfd", 1},      {"sysv", 1},     {"stat", 6},
-     {"access", 4},   {"readdir", 3},    {"rewrite", 2},  {"replace", 2},
-     {"recreate", 2}, {"unlink", 1},     {"rename", 1},   {"link", 1},
-     {"rotate", 8},   {"symlink", 2},    {"follow", 4},   {"mount", 6},
-     {"newdir", 1},   {"newtop", 1},     {"child"},       {"thread"},
-     {"idlethread"},  {"reopen"},        {"keepwriters"}, {"outside"},
-     {"inherit"},     {"inflight"}});
+    {{"pipe", 1},       {"socket", 2},   {"signal", 2},   {"sem", 4},
+     {"futex", 4},      {"yield", 20},   {"spin", 4},     {"namedsem", 4},
+     {"shmword", 4},    {"flock", 2},    {"fcntl", 2},    {"newfile", 6},
+     {"filedata", 4},   {"renamed", 2},  {"filesize", 2}, {"filemap", 4},
+     {"fileview", 4},   {"write", 12},   {"writev", 6},   {"pwrite", 20},
+     {"append", 10},    {"exec", 1},     {"store", 16},   {"ftruncate", 4},
+     {"fsync", 1},      {"read", 12},    {"pread", 24},   {"static", 3},
+     {"fstat", 6},      {"open", 3},     {"close", 3},    {"dup", 2},
+     {"send", 3},       {"receive", 2},  {"load", 24},    {"mapro", 2},
+     {"mapprivate", 2}, {"maprw", 1},    {"munmap", 1},   {"shm", 1},
+     {"memfd", 1},      {"sysv", 1},     {"stat", 6},     {"access", 4},
+     {"readdir", 3},    {"rewrite", 2},  {"replace", 2},  {"recreate", 2},
+     {"unlink", 1},     {"rename", 1},   {"link", 1},     {"rotate", 8},
+     {"symlink", 2},    {"follow", 4},   {"mount", 6},    {"newdir", 1},
+     {"newtop", 1},     {"child"},       {"thread"},      {"idlethread"},
+     {"reopen"},        {"keepwriters"}, {"outside"},     {"inherit"},
+     {"inflight"},      {"toponly"},     {"large"},       {"fewwrites"},
+     {"short"},         {"race"},        {"saved"},       {"savedagain"}});
 static_assert(kFeatures.size() == kFeatureCount);
 
 using Features = std::bitset<kFeatureCount>;

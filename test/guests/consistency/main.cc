@@ -5,13 +5,17 @@
 //
 // Four processes pass a token by random channels. Only its holder acts, so the
 // seed determines every result. The features are those of feature_list.h;
-// "random" lets the seed choose. Process 0 is started directly and the others
-// by LAUNCHER; their pids are then printed, and they begin once the file
-// "ready" exists. Run it in an empty directory.
+// "-NAME" removes one, and "random" lets the seed choose. Process 0 is started
+// directly and the others by LAUNCHER; their pids are then printed, and they
+// begin once the file "ready" exists. Run it in an empty directory.
+//
+// With "saved" it first prints "../saved", and waits for that file. With
+// "savedagain" it prints "halfway", and does not end before "saved-again"
+// exists.
 
 #include <fcntl.h>
+#include <sys/prctl.h>
 #include <sys/shm.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -30,16 +34,32 @@
 namespace consistency {
 namespace {
 
-constexpr int kSteps = 200;
 constexpr int kMaxOperations = 24;
-constexpr int kReports = kPipes + 2 * kProcesses;
 // Set for the launched processes.
 constexpr const char* kSegmentVariable = "CONSISTENCY_SEGMENT";
+
+Feature MostlyRead(Feature what) {
+  return Changes(what) && model.enabled[kFewWrites] && model.now.process != 0 &&
+                 !OneIn(8)
+             ? kRead
+             : what;
+}
+
+// The outsider has none of the others' anonymous memory, and no pid in their
+// namespace.
+Feature DrawChannel(int from, int to) {
+  const Feature channel = Draw(kPipe, kFileView);
+  if (channel >= kSemaphore && channel <= kSpin && (from == 0 || to == 0)) {
+    return kPipe;
+  }
+  return channel == kSignal && to == 0 && model.enabled[kSaved] ? kPipe
+                                                                : channel;
+}
 
 void Operate(int first, int count) {
   for (int operation = first; operation < first + count; ++operation) {
     Reseed(model.now.step, operation);
-    const Feature what = model.now.what = Draw(kWrite, kNewRoot);
+    const Feature what = model.now.what = MostlyRead(Draw(kWrite, kNewRoot));
     model.now.file = nullptr;
     if (what >= kStat) {
       OperateOnNames(what);
@@ -69,8 +89,7 @@ void OperateInChild(int count) {
   SSI_EXPECT(guest::Reap(child), 0);
 }
 
-void TakeTurn() {
-  const int count = 1 + Random(OneIn(4) ? kMaxOperations : 6);
+void OperateSomewhere(int count) {
   const bool in_thread = OneIn(4) && model.enabled[kThread];
   if (OneIn(16) && model.enabled[kChild]) {
     OperateInChild(1 + Random(8));
@@ -82,22 +101,40 @@ void TakeTurn() {
   }
 }
 
+// Any forwarded call flushes and revalidates. A race therefore needs a write
+// just before the handover, and its read just after.
+void TakeTurn() {
+  if (!model.enabled[kRace]) {
+    OperateSomewhere(1 + Random(OneIn(4) ? kMaxOperations : 6));
+    return;
+  }
+  CheckLastWrite();
+  OperateSomewhere(Random(4));
+  model.now.what = MostlyRead(kPwrite);
+  if (model.now.what == kRead) {
+    PrimeCache();
+  } else {
+    OperateOnDescriptors(kPwrite);
+    SetSlot(kTemporary, nullptr, -1);
+  }
+}
+
 void Play() {
   Event& now = model.now;
+  const int steps = model.enabled[kShort] ? 60 : 200;
   now.process = 1;
-  for (now.step = 1; now.step <= kSteps; ++now.step) {
+  for (now.step = 1; now.step <= steps; ++now.step) {
     Reseed(now.step, 0);
     int next = (now.process + 1 + Random(kProcesses - 1)) % kProcesses;
     if (next == 0 && !model.enabled[kOutsider]) {
       next = now.process % (kProcesses - 1) + 1;
     }
-    Feature channel = Draw(kPipe, kFileData);
-    if (channel >= kSemaphore && channel <= kSpin &&
-        (next == 0 || now.process == 0)) {
-      channel = kPipe;
-    }
+    Feature channel = DrawChannel(now.process, next);
     model.acting = now.process == model.me;
     model.holder = &model.processes[now.process];
+    if (model.acting && now.step == steps / 2 && model.enabled[kSavedAgain]) {
+      puts("halfway");
+    }
     if (model.acting) {
       PrepareToGive(channel, next);
     }
@@ -122,6 +159,7 @@ void SetUp(bool is_launched) {
   Reseed(0, 1);
   model.holder = &model.processes[1];
   model.acting = !is_launched;
+  CreateStaticFiles();
   model.segment = NewFile();
   for (int name = 0; name < 4; ++name) {
     Create(name);
@@ -150,10 +188,11 @@ void RunProcess(int number) {
   if (model.enabled[kIdleThread]) {
     std::thread(pause).detach();
   }
-  const std::array<int, 2> report{number, getpid()};
-  SSI_MUST(write(kReports + 1, report.data(), sizeof report));
-  SSI_MUST(read(kPipes + 2 * number, model.pids.data(), sizeof model.pids));
+  Join();
   Play();
+  if (model.now.process == number && model.enabled[kSavedAgain]) {
+    guest::Stage("../saved-again");
+  }
   // All stay until the last turn is over.
   for (int i = 0; i < kProcesses && model.now.process == number; ++i) {
     Notify(kSockets, i);
@@ -163,8 +202,12 @@ void RunProcess(int number) {
 }
 
 void RunLaunched() {
+  if (model.enabled[kSaved]) {
+    guest::Stage("../saved");
+  }
+  ReceivePairs();
   SetUp(true);
-  // Writable shared memory switches write-behind off, so some runs have none.
+  // Writable shared memory restricts write-behind, so some runs have none.
   if (model.enabled[kSemaphore] || model.enabled[kFutex] ||
       model.enabled[kYield] || model.enabled[kSpin]) {
     MapChannelMemory();
@@ -175,23 +218,14 @@ void RunLaunched() {
   RunProcess(1);
 }
 
-void MakeInheritedState() {
+void BlockTokenSignal() {
   sigset_t signals;
   sigemptyset(&signals);
   sigaddset(&signals, SIGUSR1);
   sigprocmask(SIG_BLOCK, &signals, nullptr);
-  for (const int first : {kPipes, kSockets, kMailboxes}) {
-    for (int at = first; at <= first + 2 * kProcesses;) {
-      std::array<int, 2> pair{};
-      SSI_MUST(first == kPipes
-                   ? pipe(pair.data())
-                   : socketpair(AF_UNIX, SOCK_STREAM, 0, pair.data()));
-      for (const int end : pair) {
-        SSI_MUST(dup2(end, at++));
-        close(end);
-      }
-    }
-  }
+}
+
+void CreateSegment() {
   // It lasts for as long as this process has it attached.
   model.segment_id =
       SSI_OK(shmget(IPC_PRIVATE, model.segment->base * kWord, 0600));
@@ -218,26 +252,41 @@ void CheckFinalContents() {
 
 void Supervise(std::vector<char*> command) {
   SetUp(false);
-  MakeInheritedState();
-  guest::Fork([] { RunProcess(0); });
+  CreateSegment();
+  CreatePairs();
+  CreateChannelObjects();
   command.push_back(nullptr);
-  guest::Fork([&command] { SSI_MUST(execvp(command[0], command.data())); });
-  for (int i = 0; i < kProcesses; ++i) {
-    std::array<int, 2> report{};
-    SSI_MUST(read(kReports, report.data(), sizeof report));
-    model.pids[report[0]] = report[1];
-  }
+  guest::Fork([&command] {
+    SSI_MUST(prctl(PR_SET_PDEATHSIG, SIGKILL));
+    SSI_MUST(execvp(command[0], command.data()));
+  });
+  SendPairs();
+  guest::Fork([] {
+    SSI_MUST(prctl(PR_SET_PDEATHSIG, SIGKILL));
+    RunProcess(0);
+  });
+  AwaitAll();
+  UnlinkChannelObjects();
   if (!model.is_native) {
     printf("%d %d %d\n", model.pids[1], model.pids[2], model.pids[3]);
     guest::Stage("../ready");
   }
-  // Process 1 comes last: it begins at once, and its token uses the same pipes.
-  for (const int i : {0, 2, 3, 1}) {
-    SSI_MUST(write(kPipes + 2 * i + 1, model.pids.data(), sizeof model.pids));
-  }
+  StartAll();
   ReapAll();
   CheckFinalContents();
   puts("PASS");
+}
+
+void EnableAtRandom() {
+  model.enabled.set(kPwrite).set(kLoad);
+  for (int i = 0; i < kTopOnly; ++i) {
+    // Enough runs must remain that have no such mapping.
+    const bool maps = i == kNamedSemaphore || i == kShmWord || i == kFileMap ||
+                      i == kFileView;
+    if (OneIn(maps ? 8 : 2) && i != kMount && i != kStatic) {
+      model.enabled.set(i);
+    }
+  }
 }
 
 void Enable(const std::string& list) {
@@ -249,21 +298,16 @@ void Enable(const std::string& list) {
     // A removed file that is open keeps its directory from being removed there.
     if (name == "nfs") {
       model.enabled.reset(kNewDirectory).reset(kNewRoot);
-      continue;
-    }
-    if (name != "random") {
+    } else if (name == "random") {
+      EnableAtRandom();
+    } else {
+      const bool removes = name.starts_with('-');
+      name.erase(0, removes ? 1 : 0);
       const auto* found = std::ranges::find_if(
           kFeatures,
           [&name](const FeatureInfo& one) { return name == one.name; });
       SSI_TRUE(found != kFeatures.end());
-      model.enabled.set(found - kFeatures.begin());
-      continue;
-    }
-    model.enabled.set(kPwrite).set(kLoad);
-    for (int i = 0; i < kFeatureCount; ++i) {
-      if (OneIn(2) && i != kMount) {
-        model.enabled.set(i);
-      }
+      model.enabled.set(found - kFeatures.begin(), !removes);
     }
   }
 }
@@ -277,6 +321,7 @@ int Main(std::span<char*> words) {
   model.seed = strtoul(words[1], nullptr, 10);
   model.is_native = words.size() == 3;
   Enable(words[2]);
+  BlockTokenSignal();
   if (const char* segment = getenv(kSegmentVariable)) {
     model.root = std::filesystem::current_path().parent_path();
     model.segment_id = atoi(segment);

@@ -52,7 +52,7 @@ Feature Draw(Feature first, Feature last) {
 }
 
 File* NewFile() {
-  const long size = OneIn(2) ? kLarge : kSmall;
+  const long size = OneIn(2) || model.enabled[kAllLarge] ? kLarge : kSmall;
   return &model.files.emplace_back(
       File{static_cast<int>(model.files.size()), size, size});
 }

@@ -25,6 +25,7 @@ constexpr int kSlots = 4;           // descriptors of a process
 constexpr int kTemporary = kSlots;  // one more, for a single operation
 constexpr int kMappings = 3;
 constexpr int kNames = 8;
+constexpr int kStaticFiles = 3;  // the first ones of Model::files
 // Sizes and offsets count words of 8 bytes.
 constexpr long kWord = 8;
 constexpr long kSmall = 1024;
@@ -72,11 +73,13 @@ struct Process {
   std::array<Mapping, kMappings> mappings{};
 };
 
+using Pids = std::array<pid_t, kProcesses>;
+
 struct Model {
   std::uint64_t seed = 0;
   Features enabled;
   std::string root;  // the parent of the working directory
-  std::array<pid_t, kProcesses> pids{};
+  Pids pids{};       // 0 for one outside of this pid namespace
   int me = -1;
   bool acting = false;  // this process holds the token
   bool is_native = true;

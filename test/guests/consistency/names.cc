@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <filesystem>
 #include <utility>
 
 #include "operations.h"
@@ -146,14 +147,12 @@ void UseMount() {
   }
 }
 
-}  // namespace
-
-std::string PathOf(int name) {
-  return Locate(std::string(DirectoryOf(name)) +
-                (name / 2 % 2 == 0 ? "/f" : "/g"));
+std::filesystem::path StaticPath(int id) {
+  return std::filesystem::path(model.root).parent_path() / "static" /
+         std::to_string(id) / "data";
 }
 
-int SomeName() {
+int AnyName() {
   const auto* written = std::ranges::find(model.names, model.focus.file);
   if (OneIn(2) && written != model.names.end()) {
     return static_cast<int>(written - model.names.begin());
@@ -161,6 +160,43 @@ int SomeName() {
   return OneIn(8)
              ? Random(kNames)
              : static_cast<int>((model.seed + Random(model.name_spread)) % 4);
+}
+
+}  // namespace
+
+void CreateStaticFiles() {
+  for (int id = 0; id < kStaticFiles; ++id) {
+    File& file = model.files.emplace_back(File{id, kSmall, kSmall});
+    PrepareWrite(kWrite, &file, 0, kSmall);
+    const auto path = StaticPath(id);
+    if (model.acting && model.enabled[kStatic] &&
+        std::filesystem::create_directories(path.parent_path())) {
+      const auto fd =
+          static_cast<int>(SSI_MUST(open(path.c_str(), kCreateFlags, 0600)));
+      SSI_EXPECT(write(fd, model.buffer.data(), kSmall * kWord),
+                 kSmall * kWord);
+      SSI_MUST(close(fd));
+    }
+  }
+}
+
+// Searches for it first, as an interpreter does for a module.
+int OpenStaticFile(int slot) {
+  File* file = &model.files[Random(kStaticFiles)];
+  CheckSize(StaticPath(kStaticFiles), nullptr);
+  CheckSize(StaticPath(file->id), file);
+  SetSlot(slot, Describe(file, O_RDONLY),
+          SSI_DO(open(StaticPath(file->id).c_str(), O_RDONLY)));
+  return slot;
+}
+
+std::string PathOf(int name) {
+  return Locate(std::string(DirectoryOf(name)) +
+                (name / 2 % 2 == 0 ? "/f" : "/g"));
+}
+
+int SomeName() {
+  return model.enabled[kTopOnly] ? AnyName() & ~1 : AnyName();
 }
 
 void Create(int name) {

@@ -15,6 +15,10 @@ namespace consistency {
 
 // ---- descriptors.cc ----
 void OperateOnDescriptors(Feature what);
+// Reads it through a descriptor that is already open, preferably the newest.
+void CheckLastWrite();
+// Reads through a new descriptor, so that the node caches the file again.
+void PrimeCache();
 // Closes the slot's previous descriptor.
 void SetSlot(int slot, Description* description, long fd);
 int OpenSlot(int slot, int flags);
@@ -43,11 +47,17 @@ int SomeName();
 // Absolute or relative, in turns.
 std::string PathOf(int name);
 void Create(int name);
+// The tree "../static" is the same for all seeds, and only the first writes it.
+void CreateStaticFiles();
+int OpenStaticFile(int slot);
 
 // ---- channels.cc ----
 // Before the launched processes fork; process 0 has no such memory.
 void MapChannelMemory();
 void OpenChannelFiles();
+// The named objects of the channels exist until all have opened them.
+void CreateChannelObjects();
+void UnlinkChannelObjects();
 void Notify(int pairs, int process);
 void AwaitNotice(int pairs);
 // Called before the turn. Nothing but Give may follow its operations: any other
@@ -55,6 +65,18 @@ void AwaitNotice(int pairs);
 void PrepareToGive(Feature channel, int to);
 void Give(Feature channel, int to);
 void Take(Feature channel);
+
+// ---- rendezvous.cc ----
+// Returns a name for this run's objects that is unique on the machine.
+std::string RunName();
+// In the first process: creates the pipes and sockets of the channels.
+void CreatePairs();
+void SendPairs();
+void ReceivePairs();
+// Reports this process to the first, and waits for StartAll.
+void Join();
+void AwaitAll();
+void StartAll();
 
 }  // namespace consistency
 
