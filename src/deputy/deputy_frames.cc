@@ -11,6 +11,7 @@
 #include "process/cpu/cpu_features.h"
 #include "proto/allocation_frames.h"
 #include "proto/message.h"
+#include "proto/order_frames.h"
 #include "proto/session_frames.h"
 #include "supervisor/call_payload.h"
 
@@ -84,6 +85,11 @@ void Deputy::OnFrame(const proto::FrameHeader& header,
 
 void Deputy::TakeFrame(const proto::FrameHeader& header,
                        std::span<const std::byte> payload) {
+  // A migration or a fork acts as a fence too (files/order/access_order.h).
+  if (header.type == session::kFence || header.type == session::kSettled ||
+      header.type == session::kLife) {
+    context_.changes->Check();
+  }
   auto status = HandleFrame(header, payload);
   if (!status) {
     spdlog::error("process {}: node {}: {}", Raw(process_.pid),

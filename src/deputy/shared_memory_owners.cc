@@ -84,6 +84,9 @@ void SharedMemoryOwners::HandleMessage(std::uint64_t number,
     ownership.is_needed = true;
   } else if (word->kind == Kind::kGone || (comes && word->kind == Kind::kAll)) {
     End(number);
+  } else if (word->kind == Kind::kComes) {  // the node asks to return it
+    ownership.when_home.emplace_back([] {});
+    RecallIfWanted(number);
   } else if (word->kind == Kind::kMore && ownership.state == State::kGoing) {
     SendMore(number, std::max(word->offset, ownership.part.address));
   } else if (word->kind == Kind::kBytes && comes) {

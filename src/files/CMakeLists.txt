@@ -32,6 +32,8 @@ ssi_library(files_away
           fast_path/handler_blob.S fast_path/fast_path.cc
           fast_path/fast_path_directories.cc fast_path/deferred_opens.cc
           fast_path/unwind.cc fast_path/write_ring.cc
+          away/file_calls_order.cc order/access_order.cc order/fences.cc
+          order/call_effects.cc
   ALONE away/path_operations.cc away/path_calls.cc
   DEPS ssi::base ssi::process ssi::proto ssi::fs ssi::supervisor ssi::migration
        PkgConfig::fuse3)

@@ -1,13 +1,15 @@
 #include "files/file_table.h"
 
 #include <algorithm>
+#include <atomic>
 #include <utility>
 
 namespace ssi {
 
 // ---- fd states --------------------------------------------------------------
 
-void FileTable::MirrorTo(std::span<State> shown) {
+void FileTable::MirrorTo(std::span<State> shown, std::span<bool> is_static) {
+  shown_static_ = is_static;
   shown_ = shown;
   for (const auto& [fd, entry] : entries_) {
     Set(fd, entry.state);
@@ -15,8 +17,12 @@ void FileTable::MirrorTo(std::span<State> shown) {
 }
 
 FileTable::Entry& FileTable::Set(int fd, State state) {
-  if (static_cast<std::size_t>(fd) < shown_.size()) {
-    shown_[static_cast<std::size_t>(fd)] = state;
+  const auto at = static_cast<std::size_t>(fd);
+  if (at < shown_static_.size()) {
+    shown_static_[at] = IsStatic(fd);
+  }
+  if (at < shown_.size()) {
+    std::atomic_ref(shown_[at]).store(state);
   }
   Entry& entry = entries_[fd];
   entry.state = state;
@@ -35,6 +41,18 @@ bool FileTable::IsHere(int fd) const {
 bool FileTable::HasPosition(int fd) const {
   const State state = StateOf(fd);
   return state == State::kShared || state == State::kLeased;
+}
+
+bool FileTable::IsStatic(int fd) const {
+  const auto found = entries_.find(fd);
+  return found != entries_.end() && found->second.here &&
+         found->second.here->contents == Contents::kStatic;
+}
+
+bool FileTable::HasChannel() const {
+  return std::ranges::any_of(entries_, [this](const auto& one) {
+    return one.second.state == State::kShared && !IsStatic(one.first);
+  });
 }
 
 std::vector<int> FileTable::Between(int first, int last) const {
@@ -83,8 +101,9 @@ FileTable::Entry& FileTable::Clear(int fd) {
   return entry = {.filter = entry.filter};
 }
 
-void FileTable::Add(const SharedFile& file, Opened opened) {
-  const auto here = std::make_shared<Here>(Here{file, std::move(opened)});
+void FileTable::Add(const SharedFile& file, Opened opened, Contents contents) {
+  const auto here =
+      std::make_shared<Here>(Here{file, std::move(opened), contents});
   const State state = file.device != Device::kNone ? State::kDevice
                       : file.lease != 0            ? State::kLeased
                                                    : State::kShared;
@@ -183,7 +202,7 @@ void FileTable::LetThrough(std::span<const int> fds) {
 bool FileTable::StopFilter(std::span<const int> fds) {
   constexpr std::size_t kMaxSelectiveFilters = 4;
   if (std::ranges::all_of(fds, [this](int fd) {
-        return entries_.at(fd).filter == Filter::kStops;
+        return entries_.at(fd).filter == Filter::kStops || IsTraced(fd);
       })) {
     return true;
   }
@@ -205,11 +224,16 @@ bool FileTable::MayChange(Selection some) {
   return StopFilter(FdsOf(some));
 }
 
+bool FileTable::IsTraced(int fd) const {
+  const auto found = entries_.find(fd);
+  return found != entries_.end() && found->second.filter == Filter::kTraces;
+}
+
 std::vector<int> FileTable::TakeStopped() {
   std::vector<int> fds;
   for (auto& [fd, entry] : entries_) {
     if (entry.filter == Filter::kStopPending) {
-      entry.filter = Filter::kStops;
+      entry.filter = Filter::kTraces;
       fds.push_back(fd);
     }
   }
@@ -246,10 +270,21 @@ FileTable::Write FileTable::OnWrite(int fd, std::uint64_t size) {
   return Write::kAsk;
 }
 
-void FileTable::OnWriteBehindAllowed(int fd) {
-  if (StateOf(fd) == State::kWaits) {
-    Set(fd, State::kWriteBehind);
+void FileTable::OnWriteBehindAllowed(int fd, std::uint64_t inode) {
+  const bool is_local =
+      inode != 0 && std::ranges::any_of(entries_, [inode](const auto& one) {
+        return one.second.state == State::kShared &&
+               one.second.here->file.inode == inode;
+      });
+  if (StateOf(fd) == State::kWaits && !is_local) {
+    Set(fd, State::kWriteBehind).inode = inode;
   }
+}
+
+bool FileTable::WritesBehindTo(std::uint64_t inode) const {
+  return std::ranges::any_of(entries_, [inode](const auto& one) {
+    return one.second.state == State::kWriteBehind && one.second.inode == inode;
+  });
 }
 
 void FileTable::OnWriteBehindDenied(int fd) {

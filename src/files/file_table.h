@@ -54,12 +54,16 @@ class FileTable {
     return {Selection::Kind::kFile, fd};
   }
 
-  // Mirrors the states of the lowest fds into `shown` from now on.
-  void MirrorTo(std::span<State> shown);
+  // Mirrors the states of the lowest fds into `shown` from now on, and
+  // IsStatic into `is_static`.
+  void MirrorTo(std::span<State> shown, std::span<bool> is_static = {});
 
   [[nodiscard]] State StateOf(int fd) const;
   [[nodiscard]] bool IsHere(int fd) const;
   [[nodiscard]] bool HasPosition(int fd) const;
+  [[nodiscard]] bool IsStatic(int fd) const;
+  // Whether any local file is shared and not static.
+  [[nodiscard]] bool HasChannel() const;
   [[nodiscard]] std::vector<int> FdsOf(Selection some) const;
   // Returns one fd for each local file.
   [[nodiscard]] std::vector<int> Files() const;
@@ -75,7 +79,9 @@ class FileTable {
 
   // ---- fds open in the guest's kernel ----
   // Records that the guest has `opened` under the fds of `file`.
-  void Add(const SharedFile& file, Opened opened);
+  enum class Contents : std::uint8_t { kMayChange, kStatic };
+  void Add(const SharedFile& file, Opened opened,
+           Contents contents = Contents::kMayChange);
   // Records that `copy` is a duplicate of `fd`.
   void Copy(int fd, int copy);
   // Hands these fds back to home. They stay open in the guest, hidden from the
@@ -102,6 +108,9 @@ class FileTable {
   // the filter still lets one of them through; the call must then wait.
   [[nodiscard]] bool MayChange(int first, int last);
   [[nodiscard]] bool MayChange(Selection some);
+  [[nodiscard]] bool StopFilter(std::span<const int> fds);
+  // Whether the filter once let the fd through, and no longer does.
+  [[nodiscard]] bool IsTraced(int fd) const;
   // Returns the fds that the filter must start to trap, and marks them trapped.
   std::vector<int> TakeStopped();
   // Counts a notified call on a local file. Periodically returns the total for
@@ -114,7 +123,10 @@ class FileTable {
   enum class Write : std::uint8_t { kWait, kAsk, kPost };
   Write OnWrite(int fd, std::uint64_t size);
   void CountWriteBehind(std::uint64_t size) { write_behind_bytes_ += size; }
-  void OnWriteBehindAllowed(int fd);
+  // `inode` is 0 if no shared directory can contain the file. A file never has
+  // both write-behind and a local fd, which would not show those writes.
+  void OnWriteBehindAllowed(int fd, std::uint64_t inode = 0);
+  [[nodiscard]] bool WritesBehindTo(std::uint64_t inode) const;
   void OnWriteBehindDenied(int fd);
   // Resets the write-behind state because the files or their flags may change.
   void ForgetWrites(int first, int last);
@@ -122,10 +134,16 @@ class FileTable {
  private:
   // Whether an fd that was handed back to home is still open in the guest.
   enum class Left : std::uint8_t { kNothing, kUnseen, kToClose };
-  enum class Filter : std::uint8_t { kStops, kLetsThrough, kStopPending };
+  enum class Filter : std::uint8_t {
+    kStops,
+    kLetsThrough,
+    kStopPending,
+    kTraces
+  };
   struct Here {
     SharedFile file;
     Opened opened;
+    Contents contents = Contents::kMayChange;
     std::uint64_t notified = 0;
   };
   struct Entry {
@@ -133,6 +151,7 @@ class FileTable {
     Left left = Left::kNothing;
     Filter filter = Filter::kStops;
     std::shared_ptr<Here> here{};
+    std::uint64_t inode = 0;  // for kWriteBehind
   };
   struct Closing {
     int first;
@@ -141,12 +160,12 @@ class FileTable {
   };
 
   [[nodiscard]] std::vector<int> Between(int first, int last) const;
-  bool StopFilter(std::span<const int> fds);
   Entry& Clear(int fd);
   Entry& Set(int fd, State state);
 
   std::map<int, Entry> entries_;  // fds without an entry are at home
   std::span<State> shown_;
+  std::span<bool> shown_static_;
   std::vector<Closing> closing_;
   std::size_t stops_ = 0;  // number of additional filters
   std::uint64_t write_behind_bytes_ =

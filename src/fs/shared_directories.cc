@@ -169,8 +169,9 @@ SharedDirectories FindDirectories(const FileQuestion& question,
       // This node may be home's file server.
       const AskedFile& at_home = question.files(i);
       directory->shows_late |= at_home.shows_late();
-      if (!directory->shows_late || at_home.is_static() ||
-          (at_home.read_only() && directory->read_only)) {
+      directory->is_static =
+          at_home.is_static() || (at_home.read_only() && directory->read_only);
+      if (!directory->shows_late || directory->is_static) {
         same.push_back(*std::move(directory));
       }
     }

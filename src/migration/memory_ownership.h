@@ -16,7 +16,7 @@
 //     |   (the users resume)                  |
 //
 // kGone ends the exchange at any point: the remote job has no user left, or no
-// room.
+// room. The remote job may itself send kComes, to have the object recalled.
 #ifndef SSI_MIGRATION_MEMORY_OWNERSHIP_H_
 #define SSI_MIGRATION_MEMORY_OWNERSHIP_H_
 

@@ -152,12 +152,6 @@ bool MappedFiles::Has(std::uint64_t device, std::uint64_t inode) const {
   });
 }
 
-bool MappedFiles::HasWritableSharedMemory() const {
-  return std::ranges::any_of(entries_, [](const auto& entry) {
-    return entry.second.file.at_home && !entry.second.file.shared;
-  });
-}
-
 bool MappedFiles::HasKeptData() const {
   return std::ranges::any_of(
       entries_, [](const auto& entry) { return entry.second.kept.size != 0; });

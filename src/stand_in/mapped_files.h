@@ -57,8 +57,6 @@ class MappedFiles {
   [[nodiscard]] const MappedFile* Get(std::uint32_t id) const;
   [[nodiscard]] std::vector<const MappedFile*> All() const;
   [[nodiscard]] bool Has(std::uint64_t device, std::uint64_t inode) const;
-  // Whether the process has a shared mapping that it may write to.
-  [[nodiscard]] bool HasWritableSharedMemory() const;
   // Returns -1 for a kept mapping without a copy.
   [[nodiscard]] int fd(std::uint32_t id) const;
 

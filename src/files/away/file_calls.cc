@@ -57,6 +57,8 @@ FileCalls::~FileCalls() {
 // ---- routing ----------------------------------------------------------------
 
 bool FileCalls::WaitsForFastPath(const Notification& call) {
+  files_.fences().OnThreadSeen(call.thread);
+  traced_ = traced_ == Traced::kToNotify ? Traced::kNotified : Traced::kNo;
   const FastPath::Next next = files_.fast_path().OnNotified(call, thread_);
   if (next == FastPath::Next::kStops) {
     thread_.Answer(kRestartNoIntr);
@@ -130,6 +132,7 @@ void FileCalls::Follow(const Notification& call) {
     names.EndChange();
   }
   call_ = call;
+  is_fenced_ = false;
   file_call_ = supervisor::FileCallOf(call.number, call.args);
   if (call.number == SYS_mlockall && (call.args[0] & MCL_FUTURE) != 0) {
     files_.mapper().OnLockFuture();
@@ -288,11 +291,12 @@ bool FileCalls::OnData() {
     return file_call_.use == FileUse::kWrites && file_call_.is_plain &&
            TryWriteBehind();
   }
-  if (files_.LetsThrough() && IsWorthReturningHome()) {
+  if (traced_ == Traced::kNo && files_.WouldLetThrough(file_call_.number) &&
+      IsWorthReturningHome()) {
     thread_.ComeHome(
         call_, "to get native access to its open files when it migrates again");
   } else {
-    ExecuteLocally();
+    ExecuteInOrder();
   }
   return true;
 }
@@ -327,10 +331,18 @@ bool FileCalls::TryWriteBehind() {
   if (write != FileTable::Write::kPost) {
     return false;
   }
+  if (files_.order().untrapped().releases) {
+    const bool restarts = files_.fences().CountWait({.releases = true});
+    if (restarts) {
+      RestartWhenAllStopped(call_.thread);
+    }
+    return restarts;
+  }
   std::vector<std::byte> data(size);
   if (!ReadMemory(call_.thread, RemoteAddr{call_.args[1]}, data)) {
     return false;
   }
+  files_.order().OnWriteBehind();
   AsyncWrite head;
   head.number = file_call_.number;
   head.offset = positioned ? call_.args[3] : AsyncWrite::kAtPosition;
@@ -347,7 +359,7 @@ bool FileCalls::TryWriteBehind() {
 // the new offset of the local file.
 bool FileCalls::OnMove() {
   if (table_.IsHere(file_call_.number) && table_.IsHere(file_call_.other)) {
-    ExecuteLocally();
+    ExecuteInOrder();
     return true;
   }
   const int fd =
@@ -421,35 +433,50 @@ bool FileCalls::OnPathCall() {
   if (!found) {
     return false;
   }
+  const AccessEffects effects = EffectsOfPathCall(*found);
+  if (effects.acquires && files_.fences().IsSuspended()) {
+    return false;
+  }
+  if (WaitsForOrder(effects)) {
+    return true;
+  }
   if (!found->waits) {
-    return DeliverPathResult(found->to, found->make());
+    return DeliverPathResult(found->to, effects, found->make());
   }
   workers_.Run<std::optional<PathCall::Made>>(
       [make = found->make] {
         (void)::unshare(CLONE_FS);  // gives this thread its own umask
         return make();
       },
-      [this, to = found->to](const auto& made) {
-        if (!DeliverPathResult(to, made)) {
+      [this, effects, to = found->to](const auto& made) {
+        if (!DeliverPathResult(to, effects, made)) {
           SendHome();
         }
       });
   return true;
 }
 
-bool FileCalls::DeliverPathResult(RemoteAddr to,
+bool FileCalls::DeliverPathResult(RemoteAddr to, AccessEffects effects,
                                   const std::optional<PathCall::Made>& made) {
   if (!made) {
     return false;
   }
   files_.fast_path().CountMissed();
   thread_.Count(call_, GuestThreadInterface::Made::kHere);
+  if (effects.acquires) {
+    files_.fences().OnAcquired();
+  }
   const bool written =
       made->bytes.empty() || WriteMemory(call_.thread, to, made->bytes);
   if (written && made->result == 0) {
     files_.fast_path_directories().OnStatResult(call_);
   }
-  thread_.Answer(written ? made->result : -EFAULT);
+  const std::int64_t result = written ? made->result : -EFAULT;
+  if (effects.acquires && files_.fences().IsSuspended()) {
+    AnswerAfterFence(result);  // another thread has mapped a file meanwhile
+  } else {
+    thread_.Answer(result);
+  }
   return true;
 }
 

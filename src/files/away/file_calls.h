@@ -41,9 +41,16 @@ class FileCalls {
   void Map(const Notification& call);
   // Answers a call that Take() declined and home has executed.
   void OnHomeResult(std::int64_t result);
+  // Decides on a data call in a seccomp stop (FileTable::IsTraced). Returns
+  // false if it must be notified instead.
+  bool MayRunTraced(const Notification& call);
+  // A signal handler may acquire between a fence and the restarted call.
+  void BeforeSignal() { traced_ = Traced::kNo; }
 
  private:
   using Finish = GuestThreadInterface::Finish;
+  // A traced call on a local fd that is notified instead is then restarted.
+  enum class Traced : std::uint8_t { kNo, kToNotify, kNotified, kCleared };
 
   void Follow(const Notification& call);
   [[nodiscard]] std::optional<FileTable::Selection> FilesToReturn() const;
@@ -57,6 +64,11 @@ class FileCalls {
   void SendOffset(int fd);
   void SendAwaitedOffsets(int first, int last);
   void SendOffsetForFdinfo();
+
+  bool WaitsForOrder(AccessEffects effects);
+  void ExecuteInOrder();
+  [[nodiscard]] AccessEffects EffectsOfPathCall(const PathCall& call) const;
+  void AnswerAfterFence(std::int64_t result);
 
   bool OnData();
   [[nodiscard]] bool IsWorthReturningHome() const;
@@ -77,7 +89,7 @@ class FileCalls {
   bool RequestPathState();
   void BeforeOpen();
   bool OnPathCall();
-  bool DeliverPathResult(RemoteAddr to,
+  bool DeliverPathResult(RemoteAddr to, AccessEffects effects,
                          const std::optional<PathCall::Made>& made);
 
   RemoteFiles& files_;
@@ -86,6 +98,8 @@ class FileCalls {
   // The current or most recent call.
   Notification call_;
   supervisor::FileCall file_call_;
+  Traced traced_ = Traced::kNo;
+  bool is_fenced_ = false;          // a fence has been made for this call
   bool has_pending_close_ = false;  // home may not have executed it yet
   WorkerThreads workers_;           // for work that may block on a file server
 };

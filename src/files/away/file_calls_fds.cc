@@ -148,14 +148,22 @@ bool FileCalls::Put(const FileTable::Opened& opened, int fd) {
 
 void FileCalls::OnOpened(std::int64_t result) {
   const auto file = files_.TakeOffer(result);
-  auto take = [this, file, result](const FileTable::Opened& opened) {
-    if (Put(opened, static_cast<int>(result))) {
-      table_.Add(*file, opened);
-    }
-    thread_.Answer(result);
-  };
   const bool is_shared =
       file && file->lease == 0 && file->device == Device::kNone;
+  auto take = [this, file, is_shared, result](const FileTable::Opened& opened) {
+    if ((!is_shared || files_.MayUseDirectly(*file)) &&
+        Put(opened, static_cast<int>(result))) {
+      files_.Add(*file, opened);
+    }
+    // Another thread may have written the file and begun to close it.
+    if (is_shared && !files_.guest().HasOneThread() &&
+        files_.order().HasReachableWrites() &&
+        files_.order().NeedsFence({.releases = true})) {
+      AnswerAfterFence(result);
+    } else {
+      thread_.Answer(result);
+    }
+  };
   constexpr int kCostOfOpen = 8;  // notifications
   files_.fast_path().CountMissed(is_shared ? kCostOfOpen : 0);
   if (!file || (is_shared && files_.guest().IsSizeLimited())) {

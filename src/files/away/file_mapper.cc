@@ -170,7 +170,8 @@ void FileMapper::Ask() {
   request.set_size(static_cast<std::uint32_t>(std::min<std::uint64_t>(
       needed_.size, std::numeric_limits<std::uint32_t>::max())));
   if (const auto bytes = proto::EncodeMessage(request)) {
-    guest_.Send(proto::session::kMapFile, 0, {*bytes});
+    guest_.Send(proto::session::kMapFile, table_.HasChannel() ? 1 : 0,
+                {*bytes});
   }
 }
 

@@ -27,6 +27,7 @@ class ConfinedTree;
 class FileServer;
 class LocalFiles;
 struct MappedFile;
+struct MemorySharers;
 struct Vma;
 
 // The sandbox, which all guests of a remote job share.
@@ -39,6 +40,7 @@ class SandboxInterface {
   std::shared_ptr<const ConfinedTree>& confined_tree() {
     return confined_tree_;
   }
+  std::weak_ptr<MemorySharers>& memory_sharers() { return memory_sharers_; }
   // Known fast path call sites in a C library: file offset -> syscall number.
   using Library = std::pair<std::string, std::uint64_t>;  // path, local inode
   using CallSites = std::map<std::uint64_t, int>;
@@ -52,6 +54,7 @@ class SandboxInterface {
 
  private:
   std::shared_ptr<const ConfinedTree> confined_tree_;
+  std::weak_ptr<MemorySharers> memory_sharers_;
   std::map<Library, CallSites> call_sites_;
 };
 
@@ -87,6 +90,8 @@ class GuestProcessInterface {
   virtual void OnMapped(std::uint64_t address, const MappedFile& file) = 0;
   // Lets home close the data files that the process no longer has mapped.
   virtual void ReleaseUnmappedData() = 0;
+  // Reports calls that waited for home because this node owns shared memory.
+  virtual void OnSlowedByMemory(int calls) = 0;
   // Called when a pending file operation completes other than by a frame.
   virtual void OnFilesReady() = 0;
   // Whether the seccomp filter lets the fast path make path calls.

@@ -72,7 +72,8 @@ Result<UniqueFd> LocalFiles::OpenServed(const MappedFile& file) {
 }
 
 Result<LocalFiles::Entry> LocalFiles::MakeEntry(const MappedFile& file) {
-  const SharedDirectories coherent = CoherentDirectories(directories_);
+  SharedDirectories coherent = directories_;  // static ones too
+  std::erase_if(coherent, [](const auto& one) { return one.shows_late; });
   if (file.inode != 0 && MayBeShared(coherent, file.path) &&
       !file.path.ends_with(" (deleted)")) {
     auto itself = OpenShared(coherent, file.path, file.inode, O_RDONLY);

@@ -63,6 +63,8 @@ class PathCallDecoder {
     PathCall call;
     call.waits = place->in.waits;
     call.lookups_only = place->in.lookups_only;
+    call.is_static = place->in.is_static;
+    call.has_path = !place->at.path.empty();
     call.to = RemoteAddr{to};
     call.make = [place = *std::move(place), make = std::move(make)] {
       return make(place);

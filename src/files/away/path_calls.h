@@ -33,6 +33,8 @@ struct PathCall {
   RemoteAddr to{};  // guest address for the output
   bool waits = true;
   bool lookups_only = false;  // see SharedFileSystem::lookups_only
+  bool is_static = false;
+  bool has_path = true;  // otherwise it is about an open file
 };
 
 Notification InAtForm(Notification call);  // supervisor/at_form.h

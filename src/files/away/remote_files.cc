@@ -4,12 +4,15 @@
 #include <sched.h>
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "files/away/open_locally.h"
+#include "files/order/channels.h"
 #include "migration/image_wire.h"
 #include "process/procfs/fd_info.h"
 #include "proto/message.h"
+#include "proto/order_frames.h"
 #include "proto/session_frames.h"
 #include "supervisor/file_filter.h"
 
@@ -37,7 +40,8 @@ RemoteFiles::RemoteFiles(Loop& loop, GuestProcessInterface& guest,
       mapper_(guest, table_),
       fast_path_(guest,
                  [this](fast_path::Page& page) {
-                   table_.MirrorTo(page.files);
+                   table_.MirrorTo(page.files, page.is_static);
+                   order_.MirrorTo(page.order);
                    fast_path_directories_.OnOpen(page);
                    deferred_.OnOpen(page);
                    ring_.OnOpen(page);
@@ -48,7 +52,8 @@ RemoteFiles::RemoteFiles(Loop& loop, GuestProcessInterface& guest,
                  [this] {
                    OnThreadQuiescent();
                  }}),
-      ring_(loop, guest, table_),
+      ring_(loop, guest, table_, order_),
+      fences_({loop, guest, directories, table_, order_, ring_}),
       workers_(loop) {}
 
 // ---- arrival ----------------------------------------------------------------
@@ -58,6 +63,7 @@ std::span<const FileTable::Opened> RemoteFiles::Arrive(
   arriving_ = std::move(files);
   opened_ = std::move(opened);
   opened_.resize(arriving_.size());
+  fences_.OnMappingsChanged();
   for (std::size_t i = 0; i < arriving_.size(); ++i) {
     if (std::ranges::any_of(arriving_[i].fds, supervisor::IsReservedFd)) {
       opened_[i] = nullptr;
@@ -68,10 +74,21 @@ std::span<const FileTable::Opened> RemoteFiles::Arrive(
   return opened_;
 }
 
+bool RemoteFiles::WouldLetThrough(int fd) const {
+  return max_let_through_ != 0 &&
+         (table_.StateOf(fd) != FileState::kLeased || !order_.HasAcquired());
+}
+
+// Of acquires and cached reads, at least one kind must be trapped.
 std::vector<int> RemoteFiles::ToLetThrough() const {
+  const bool acquires =
+      order_.HasAcquired() ||
+      std::ranges::any_of(arriving_, [this](const SharedFile& file) {
+        return file.lease == 0 && IsInChannel(directories_, file.path);
+      });
   std::vector<int> fds;
   for (std::size_t i = 0; i < opened_.size(); ++i) {
-    if (opened_[i]) {
+    if (opened_[i] && !(acquires && arriving_[i].lease != 0)) {
       const auto& more = arriving_[i].fds;
       fds.insert(fds.end(), more.begin(), more.end());
     }
@@ -82,7 +99,8 @@ std::vector<int> RemoteFiles::ToLetThrough() const {
 }
 
 void RemoteFiles::OnInstalled(const std::set<int>& placed) {
-  table_.LetThrough(ToLetThrough());
+  const std::vector<int> let_through = ToLetThrough();
+  table_.LetThrough(let_through);
   auto is_placed = [&placed](int fd) {
     return placed.contains(fd);
   };
@@ -90,7 +108,7 @@ void RemoteFiles::OnInstalled(const std::set<int>& placed) {
   for (std::size_t i = 0; i < opened_.size(); ++i) {
     const SharedFile& file = arriving_[i];
     if (opened_[i] && std::ranges::all_of(file.fds, is_placed)) {
-      table_.Add(file, opened_[i]);
+      Add(file, opened_[i]);
       continue;
     }
     for (int fd : file.fds) {
@@ -100,6 +118,15 @@ void RemoteFiles::OnInstalled(const std::set<int>& placed) {
   }
   opened_.clear();
   arriving_ = std::move(homes);
+  fences_.OnLetThrough(let_through);
+}
+
+void RemoteFiles::Add(const SharedFile& file, FileTable::Opened opened) {
+  table_.Add(file, std::move(opened),
+             IsInChannel(directories_, file.path)
+                 ? FileTable::Contents::kMayChange
+                 : FileTable::Contents::kStatic);
+  fences_.Update();
 }
 
 // Sends home the offsets of the files that could not be installed here.
@@ -133,7 +160,8 @@ void RemoteFiles::BeforeClone(std::uint64_t flags) {
 
 RemoteFiles::Inherited RemoteFiles::ForChild(std::uint64_t flags) {
   Inherited child{table_.ForChild(), names_.ForChild(),
-                  fast_path_.ForChild((flags & CLONE_VM) != 0)};
+                  fast_path_.ForChild((flags & CLONE_VM) != 0),
+                  fences_.IsSuspended()};
   if ((flags & (CLONE_FS | CLONE_FILES)) != 0) {
     names_.LeaveToHome();
     child.names.LeaveToHome();
@@ -145,6 +173,11 @@ RemoteFiles::Inherited RemoteFiles::ForChild(std::uint64_t flags) {
 void RemoteFiles::Inherit(Inherited inherited) {
   table_ = std::move(inherited.table);
   names_ = std::move(inherited.names);
+  fences_.SetSuspended(inherited.is_dfsa_suspended);
+  fences_.OnMappingsChanged();
+  if (inherited.fast_path.vfork_token) {
+    fences_.OnVforkChild();
+  }
   fast_path_.Inherit(std::move(inherited.fast_path));
 }
 
@@ -192,7 +225,8 @@ bool RemoteFiles::Takes(proto::FrameType type) {
          type == session::kLeaseRevoked || type == session::kMapFileReply ||
          type == session::kWriteBehindAllowed ||
          type == session::kWriteBehindDenied ||
-         type == session::kTakenNumbers || type == session::kOpenedThere;
+         type == session::kTakenNumbers || type == session::kOpenedThere ||
+         type == session::kFence || type == session::kSuspendDfsa;
 }
 
 Status RemoteFiles::OnFrame(const proto::FrameHeader& header,
@@ -201,6 +235,12 @@ Status RemoteFiles::OnFrame(const proto::FrameHeader& header,
     wire::SharedFile file;
     SSI_TRY(proto::DecodeMessage(payload, file));
     SSI_ASSIGN(offered_, migration::SharedFileFromWire(file));
+  } else if (header.type == session::kFence) {
+    fences_.OnReply(leaving_.empty() && revoked_leases_.empty()
+                        ? AccessOrder::Cache::kCurrent
+                        : AccessOrder::Cache::kStale);
+  } else if (header.type == session::kSuspendDfsa) {
+    SuspendDfsa(header.id != 0);
   } else if (header.type == session::kOpenDirectory) {
     wire::OpenDirectory directory;
     SSI_TRY(proto::DecodeMessage(payload, directory));
@@ -227,16 +267,46 @@ Status RemoteFiles::OnFrame(const proto::FrameHeader& header,
     GiveBack(static_cast<std::uint32_t>(header.id));
   } else if (header.type == session::kWriteBehindAllowed && !mapper_.Busy()) {
     // During an mmap the grant could be for the very file being mapped.
-    table_.OnWriteBehindAllowed(static_cast<int>(header.id));
+    OnWriteBehindAllowed(static_cast<int>(header.id), payload);
   } else {
     table_.OnWriteBehindDenied(static_cast<int>(header.id));
   }
   return {};
 }
 
+void RemoteFiles::OnWriteBehindAllowed(int fd,
+                                       std::span<const std::byte> payload) {
+  std::uint64_t inode = 0;
+  if (payload.size() == sizeof inode) {
+    std::memcpy(&inode, payload.data(), sizeof inode);
+  }
+  if (inode != 0) {
+    order_.OnReachableWrites();
+  }
+  table_.OnWriteBehindAllowed(fd, inode);
+}
+
+void RemoteFiles::SuspendDfsa(bool suspends) {
+  fences_.SetSuspended(suspends);
+  if (!suspends) {
+    names_.BeginChange();  // home may have left out the coherent directories
+    names_.EndChange();
+    fast_path_directories_.Follow();
+  } else if (!guest_.HasOneThread() || table_.HasChannel()) {
+    // Another thread may be in a lookup, or may just have opened a file.
+    Leave(table_.HasChannel() ? FileTable::kWithPosition : FileTable::kNone,
+          HostPid{}, nullptr);
+  }
+}
+
 std::optional<SharedFile> RemoteFiles::TakeOffer(std::int64_t fd) {
   auto offered = std::exchange(offered_, std::nullopt);
   return offered && offered->fds[0] == fd ? offered : std::nullopt;
+}
+
+bool RemoteFiles::MayUseDirectly(const SharedFile& file) const {
+  return !table_.WritesBehindTo(file.inode) &&
+         !(fences_.IsSuspended() && IsInChannel(directories_, file.path));
 }
 
 void RemoteFiles::OnOpenDirectory(const wire::OpenDirectory& directory) {
@@ -259,6 +329,7 @@ void RemoteFiles::OnNames(std::uint64_t question, const wire::Names& names) {
       },
       [this, question](auto opened) {
         names_.Learn(question, std::move(opened));
+        fences_.Update();
       });
 }
 
@@ -294,6 +365,7 @@ void RemoteFiles::Leave(FileTable::Selection some, HostPid asker,
 }
 
 void RemoteFiles::OnThreadQuiescent() {
+  fences_.OnThreadQuiescent();
   if (leaving_.empty() || !guest_.IsStill() || deferred_.IsReplaying()) {
     return;
   }

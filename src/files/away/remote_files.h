@@ -22,6 +22,7 @@
 #include "files/fast_path/fast_path.h"
 #include "files/fast_path/write_ring.h"
 #include "files/file_table.h"
+#include "files/order/fences.h"
 #include "fs/shared_directories.h"
 #include "process/image.h"
 #include "supervisor/file_filter.h"
@@ -50,6 +51,9 @@ class RemoteFiles {
   }
   [[nodiscard]] DeferredOpens& deferred() { return deferred_; }
   [[nodiscard]] WriteRing& ring() { return ring_; }
+  [[nodiscard]] AccessOrder& order() { return order_; }
+  [[nodiscard]] Fences& fences() { return fences_; }
+  [[nodiscard]] const Fences& fences() const { return fences_; }
   [[nodiscard]] GuestProcessInterface& guest() { return guest_; }
   [[nodiscard]] const SharedDirectories& directories() const {
     return directories_;
@@ -62,7 +66,8 @@ class RemoteFiles {
       std::vector<SharedFile> files, std::vector<FileTable::Opened> opened);
   // Makes all reads and writes go through the fast path or the supervisor.
   void LetNothingThrough() { max_let_through_ = 0; }
-  [[nodiscard]] bool LetsThrough() const { return max_let_through_ != 0; }
+  // Whether the filter would let this local fd through after a new arrival.
+  [[nodiscard]] bool WouldLetThrough(int fd) const;
   [[nodiscard]] std::vector<int> ToLetThrough() const;
   // Records the fds installed in the local process. Other files stay at home.
   void OnInstalled(const std::set<int>& placed);
@@ -73,6 +78,7 @@ class RemoteFiles {
     FileTable table;
     SharedPaths names;
     FastPath::Inherited fast_path;
+    bool is_dfsa_suspended = false;
   };
   // Returns the files to hand back to home before a clone(2) with these flags.
   static std::optional<FileTable::Selection> FilesToReturnForClone(
@@ -87,7 +93,7 @@ class RemoteFiles {
   void OnFreezing();
   // Whether an exchange with home must finish before the process can leave.
   [[nodiscard]] bool IsBusy() const {
-    return !leaving_.empty() || mapper_.Busy();
+    return !leaving_.empty() || mapper_.Busy() || fences_.IsBusy();
   }
   // Returns the local files with their current offsets.
   [[nodiscard]] std::vector<SharedFile> Describe() const;
@@ -103,6 +109,10 @@ class RemoteFiles {
   // Returns the file that home opened as this fd in the call just answered, if
   // home offered it for local use.
   std::optional<SharedFile> TakeOffer(std::int64_t fd);
+  // Whether a shared file that home has offered can still be accepted.
+  [[nodiscard]] bool MayUseDirectly(const SharedFile& file) const;
+  // Records that the guest has `opened` under the fds of `file`.
+  void Add(const SharedFile& file, FileTable::Opened opened);
   // Opens a leased file. Returns null on failure.
   FileTable::Opened OpenLeased(const SharedFile& file);
   // Returns the current offset of a local file.
@@ -123,6 +133,8 @@ class RemoteFiles {
     std::function<void()> then;
   };
 
+  void OnWriteBehindAllowed(int fd, std::span<const std::byte> payload);
+  void SuspendDfsa(bool suspends);
   void OnOpenDirectory(const wire::OpenDirectory& directory);
   void OnNames(std::uint64_t question, const wire::Names& names);
   void GiveBack(std::uint32_t lease);
@@ -136,7 +148,9 @@ class RemoteFiles {
   FastPath fast_path_;
   FastPathDirectories fast_path_directories_;
   DeferredOpens deferred_;
+  AccessOrder order_;
   WriteRing ring_;
+  Fences fences_;
   // The image's files; after OnInstalled, only those that stay at home.
   std::vector<SharedFile> arriving_;
   std::vector<FileTable::Opened> opened_;

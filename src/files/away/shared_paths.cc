@@ -50,10 +50,16 @@ std::optional<SharedPaths::Place> SharedPaths::FindFrom(
   auto root = std::ranges::find_if(roots_, [&directory](const Root& one) {
     return one.directory.mount == directory.mount;
   });
-  return root == roots_.end()
-             ? std::nullopt
-             : std::optional(
-                   Place{{directory.opened, std::move(path)}, root->in});
+  if (root == roots_.end()) {
+    return std::nullopt;
+  }
+  Place place{{directory.opened, std::move(path)}, root->in};
+  // The directory may be in any root of that mount.
+  place.in.is_static =
+      std::ranges::all_of(roots_, [&directory](const Root& one) {
+        return one.directory.mount != directory.mount || one.in.is_static;
+      });
+  return place;
 }
 
 std::optional<SharedPaths::Place> SharedPaths::Find(int directory,

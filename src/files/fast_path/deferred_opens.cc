@@ -229,7 +229,7 @@ void DeferredOpens::Take(int fd, const PendingOpen& told) {
   } else if (told.is_directory) {
     page_->fd_slots[fd] = FdSlot::kDirectory;
   } else {
-    table_.Add(file, told.found.opened);
+    table_.Add(file, told.found.opened, FileTable::Contents::kStatic);
   }
 }
 

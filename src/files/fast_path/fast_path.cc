@@ -83,6 +83,13 @@ FastPath::Next FastPath::OnNotified(const Notification& call,
   return waiting_.empty() ? ConsiderCallSite(call) : Next::kStopAllThreads;
 }
 
+bool FastPath::WantsToSee(const Notification& call) const {
+  const auto seen = seen_.find(Raw(call.behind) - 2);
+  return state_ != State::kNone && fast_path::Takes(call.number) &&
+         seen_.size() < kMaxCallSites &&
+         (!waiting_.empty() || seen == seen_.end() || seen->second != kDone);
+}
+
 // The memfd is sealed so that the guest cannot truncate it under our mapping.
 FastPath::Next FastPath::BeginToMap(GuestThreadInterface& thread) {
   state_ = State::kNone;

@@ -61,6 +61,9 @@ class FastPath {
   // be restarted after this thread, or all threads, have stopped.
   enum class Next : std::uint8_t { kNothing, kStops, kStopAllThreads };
   Next OnNotified(const Notification& call, GuestThreadInterface& thread);
+  // Whether a call in a seccomp stop should be notified, to get its site
+  // patched.
+  [[nodiscard]] bool WantsToSee(const Notification& call) const;
   // Called at a stop in which calls can be injected.
   void OnStopped(HostPid thread);
   // Patches the queued call sites. No thread may be running.

@@ -13,6 +13,7 @@
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <unistd.h>
 
 #include "files/fast_path/shared_page.h"
 
@@ -53,6 +54,7 @@ class Call {
  public:
   Call(Frame& frame, volatile Page& page) : frame_(frame), page_(page) {}
   int64_t Make();
+  [[nodiscard]] bool acquires() const { return acquires_; }
 
  private:
   [[nodiscard]] uint64_t Arg(size_t at) const { return args_[at]; }
@@ -99,7 +101,29 @@ class Call {
   }
   // A process that sees a change must also see all earlier write-behind data.
   [[nodiscard]] bool MayChange() const {
-    return page_.ring.end == page_.ring.sent;
+    return page_.ring.end == page_.ring.sent && page_.order.may_release;
+  }
+  [[nodiscard]] bool MayReadCache() const {
+    return page_.order.may_read_cache &&
+           page_.order.acquires == page_.order.fenced_acquires;
+  }
+  // Returns false if the call must fall back (files/order/access_order.h).
+  [[nodiscard]] bool Acquire() {
+    const AcquireMode mode = page_.order.acquire_mode;
+    acquires_ = mode == AcquireMode::kCount;
+    return mode != AcquireMode::kTrap;
+  }
+  [[nodiscard]] bool LookAt(PathArg at) {
+    return at.path != 0 && (at.is_static || Acquire());
+  }
+  [[nodiscard]] bool MayStat(PathArg at) {
+    return LookAt(at) && (page_.order.may_always_stat ||
+                          *At<char>(at.path) == 0 || MayChange());
+  }
+  [[nodiscard]] bool IsStatic(uint64_t fd) const {
+    return IsDeferred(SlotOf(fd)) ||
+           (FileOf(fd) == FileState::kShared &&
+            page_.is_static[static_cast<uint32_t>(fd)]);
   }
   // False while there are deferred opens, which home must still be able to
   // replay.
@@ -126,9 +150,8 @@ class Call {
   void SetUmask() const;
 
   int64_t OnLookup();
-  [[nodiscard]] int64_t Stat(PathArg path_arg, uint64_t to,
-                             uint64_t flags) const;
-  [[nodiscard]] int64_t Statx() const;
+  [[nodiscard]] int64_t Stat(PathArg path_arg, uint64_t to, uint64_t flags);
+  [[nodiscard]] int64_t Statx();
 
   int64_t OnChange();
   int64_t OnRemoval();
@@ -146,12 +169,21 @@ class Call {
   uint64_t nr_ = frame_.number;  // the program's call, or its *at form
   const uint64_t* args_ = frame_.args;
   uint64_t at_args_[supervisor::AtForm::kArgs] = {};
+  bool acquires_ = false;
 };
 
 // ---- descriptors ------------------------------------------------------------
 
 int64_t Call::OnData() {
   const FileState file = FileOf(Arg(0));
+  const bool reads =
+      nr_ != SYS_fadvise64 && (nr_ != SYS_lseek || Arg(2) != SEEK_SET);
+  if (reads &&
+      (file == FileState::kLeased
+           ? !MayReadCache()
+           : file == FileState::kShared && !IsStatic(Arg(0)) && !Acquire())) {
+    return kFallBack;
+  }
   const bool is_here = IsShared(Arg(0)) || file == FileState::kLeased ||
                        file == FileState::kDevice;
   return is_here || (nr_ == SYS_lseek && IsDeferred(SlotOf(Arg(0))))
@@ -257,7 +289,7 @@ int64_t Call::Open(PathArg path_arg, uint64_t flags) {
   constexpr uint32_t kKnown =
       O_NOCTTY | O_NONBLOCK | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC | kLargeFile;
   const auto how = static_cast<uint32_t>(flags);
-  if (path_arg.path == 0 || (how & ~kKnown) != 0) {
+  if ((how & ~kKnown) != 0 || !LookAt(path_arg)) {
     return kFallBack;
   }
   const int64_t fd = NextFd();
@@ -342,7 +374,7 @@ PathArg Call::Find(uint64_t directory, uint64_t path) const {
 PathArg Call::File(uint64_t fd) const {
   const bool is_here =
       page_.root_count != 0 && (IsShared(fd) || IsDirectory(fd));
-  return {fd, is_here ? AddressOf("") : 0};
+  return {fd, is_here ? AddressOf("") : 0, IsStatic(fd)};
 }
 
 PathArg Call::PathOrFd(uint64_t flags) const {
@@ -382,9 +414,9 @@ bool Call::FindOwner(uint64_t key, uint32_t& user, uint32_t& group) const {
   return was && owner.key == key;
 }
 
-int64_t Call::Stat(PathArg path_arg, uint64_t to, uint64_t flags) const {
+int64_t Call::Stat(PathArg path_arg, uint64_t to, uint64_t flags) {
   const int64_t result =
-      path_arg.path == 0
+      !MayStat(path_arg)
           ? kFallBack
           : Query(SYS_newfstatat, path_arg.directory, path_arg.path, to, flags);
   if (result != 0) {
@@ -403,11 +435,11 @@ int64_t Call::Stat(PathArg path_arg, uint64_t to, uint64_t flags) const {
              : kFallBack;
 }
 
-int64_t Call::Statx() const {
+int64_t Call::Statx() {
   constexpr uint32_t kKnown = STATX_BASIC_STATS | STATX_BTIME | STATX_MNT_ID;
   const PathArg path_arg = PathOrFd(Arg(2));
   const int64_t result =
-      path_arg.path == 0 || (static_cast<uint32_t>(Arg(3)) & ~kKnown) != 0
+      !MayStat(path_arg) || (static_cast<uint32_t>(Arg(3)) & ~kKnown) != 0
           ? kFallBack
           : Query(SYS_statx, path_arg.directory, path_arg.path, Arg(2), Arg(3),
                   Arg(4));
@@ -448,13 +480,13 @@ int64_t Call::OnLookup() {
     case SYS_readlinkat: {
       const PathArg at = PathAt(0);
       const int64_t result =
-          at.path == 0 ? kFallBack
-                       : Query(nr_, at.directory, at.path, Arg(2), Arg(3));
+          !LookAt(at) ? kFallBack
+                      : Query(nr_, at.directory, at.path, Arg(2), Arg(3));
       return nr_ == SYS_readlinkat && result == -EINVAL ? result
                                                         : IfConclusive(result);
     }
     default:
-      return MayChange() ? OnChange() : kFallBack;
+      return MayChange() && Acquire() ? OnChange() : kFallBack;
   }
 }
 
@@ -557,9 +589,13 @@ struct Return {
 };
 
 extern "C" Return FastPathMain(Frame* frame, volatile Page* page) {
-  const int64_t result = Call(*frame, *page).Make();
+  Call call(*frame, *page);
+  const int64_t result = call.Make();
   if (result == kFallBack) {
     return {frame->number, frame->call};
+  }
+  if (call.acquires()) {
+    __atomic_add_fetch(&page->order.acquires, 1, __ATOMIC_SEQ_CST);
   }
   page->made[frame->number] = page->made[frame->number] + 1;
   return {static_cast<uint64_t>(result), frame->call + 2};

@@ -18,6 +18,7 @@
 #include <stdint.h>
 
 #include "files/file_state.h"
+#include "files/order/order_state.h"
 #include "supervisor/at_form.h"
 #include "supervisor/reserved_fds.h"
 
@@ -128,6 +129,8 @@ constexpr size_t kCalls = 456;  // above every syscall number handled
 struct Page {
   FileState files[kFirstReservedFd];
   FdSlot fd_slots[kFirstReservedFd];
+  bool is_static[kFirstReservedFd];  // for FileState::kShared
+  OrderState order;
   uint32_t opens_below;  // a deferred open may return fds below this
   uint32_t opened;       // deferred opens so far
   uint32_t root_count;   // 0 while paths cannot be resolved locally

@@ -96,6 +96,9 @@ std::optional<Registers> Unwind(HostPid thread, const Registers& registers,
       .compare_exchange_strong(holder, Ring::kIdle);
   Registers out = Before(raw, *frame, *at);
   if (Finish(*frame, *page)) {
+    if (page->order.acquire_mode != AcquireMode::kIgnore) {
+      ++std::atomic_ref(page->order.acquires);  // it may not be counted yet
+    }
     // Never leave a restart code: the kernel would then execute whatever call
     // the untrusted frame names.
     out.SetInterrupted(frame->number, frame->made);

@@ -19,7 +19,8 @@ constexpr std::chrono::milliseconds kTick{4};
 
 bool WriteRing::Shut() {
   std::uint64_t holder = Ring::kIdle;
-  return std::atomic_ref(ring_->holder)
+  return ring_ == nullptr ||
+         std::atomic_ref(ring_->holder)
              .compare_exchange_strong(holder, Ring::kShut) ||
          holder == Ring::kShut;
 }
@@ -49,6 +50,7 @@ void WriteRing::OnTick(bool was_idle) {
 
 void WriteRing::Send() {
   if (!joined_.empty()) {
+    order_.OnWriteBehind();
     table_.CountWriteBehind(joined_.size());
     guest_.Send(proto::session::kWrite, 0,
                 {std::as_bytes(std::span(&head_, 1)), joined_});
@@ -88,7 +90,8 @@ void WriteRing::Empty() {
     ++writes_;
   }
   Send();
-  ring_->sent = sent_ = end;
+  sent_ = end;
+  std::atomic_ref(ring_->sent).store(end);  // after OnWriteBehind
 }
 
 }  // namespace ssi

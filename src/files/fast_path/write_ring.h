@@ -12,6 +12,7 @@
 #include "files/away/guest_interfaces.h"
 #include "files/fast_path/shared_page.h"
 #include "files/file_table.h"
+#include "files/order/access_order.h"
 #include "process/descriptors/async_write.h"
 
 namespace ssi {
@@ -24,22 +25,24 @@ namespace ssi {
 // Threads: event loop thread only. Guest threads may write concurrently.
 class WriteRing {
  public:
-  WriteRing(Loop& loop, GuestProcessInterface& guest, FileTable& table)
-      : guest_(guest), table_(table), timer_(loop) {}
+  WriteRing(Loop& loop, GuestProcessInterface& guest, FileTable& table,
+            AccessOrder& order)
+      : guest_(guest), table_(table), order_(order), timer_(loop) {}
 
   void OnOpen(fast_path::Page& page) { ring_ = &page.ring; }
   // Opens the ring after a notified write-behind call, since more may follow.
   void Offer();
   void Empty();
-
- private:
   // Returns false while a guest thread is writing.
   bool Shut();
+
+ private:
   void OnTick(bool was_idle);
   void Send();
 
   GuestProcessInterface& guest_;
   FileTable& table_;
+  AccessOrder& order_;
   fast_path::Ring* ring_ = nullptr;
   std::uint64_t sent_ = 0;
   std::uint64_t writes_ = 0;  // since the last tick

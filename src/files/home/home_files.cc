@@ -11,14 +11,18 @@
 #include "files/home/map_replies.h"
 #include "files/home/open_files.h"
 #include "files/home/path_state.h"
+#include "files/order/channels.h"
 #include "fs/same_file.h"
 #include "migration/image_wire.h"
+#include "migration/memory_ownership.h"
 #include "process/descriptors/file_descriptions.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/threads.h"
 #include "proto/message.h"
+#include "proto/order_frames.h"
 #include "proto/session_frames.h"
+#include "supervisor/call_table.h"
 #include "supervisor/file_use.h"
 
 namespace ssi {
@@ -81,10 +85,7 @@ std::string HomeFiles::WhyNoDfsa() const {
                          file->path);
     }
   }
-  const SharedDirectories coherent = CoherentDirectories(parts_.directories);
-  return !coherent.empty() && AreWatched(coherent)
-             ? "a process at home may be watching them (inotify)"
-             : "";
+  return is_watched_ ? "a process at home may be watching them (inotify)" : "";
 }
 
 bool HomeFiles::HasRenamedMapping() const {
@@ -98,26 +99,37 @@ bool HomeFiles::HasRenamedMapping() const {
   });
 }
 
-// A lease revocation could be overtaken too; see CanOvertakeInvalidation.
-HomeFiles::Node HomeFiles::Restrict(Node node) const {
-  return {.knows_directories = node.knows_directories && why_no_dfsa_.empty(),
-          .supports_leases = node.supports_leases &&
-                             CoherentDirectories(parts_.directories).empty()};
+SharedDirectories HomeFiles::UsableDirectories() const {
+  SharedDirectories directories = parts_.directories;
+  if (!why_no_dfsa_.empty()) {
+    std::erase_if(directories, IsChannel);
+  }
+  return directories;
 }
 
 RoutedFile HomeFiles::Route(int fd, FileAccess access, Node node) const {
-  return RouteOpenFile(
-      parts_.pid, fd, access, parts_.directories,
-      {.read_cache = leases_ != nullptr,
-       .write_behind = parts_.write_behind_enabled,
-       .node_has_fuse = node.supports_leases,
-       .no_dfsa =
-           node.knows_directories ? SlowCause::kNone : SlowCause::kNotShared});
+  const RouteContext context{
+      .read_cache = leases_ != nullptr,
+      .write_behind = parts_.write_behind_enabled,
+      .node_has_fuse = node.supports_leases,
+      .no_dfsa =
+          node.knows_directories ? SlowCause::kNone : SlowCause::kNotShared,
+      .no_coherent_dfsa = why_no_dfsa_.empty() ? SlowCause::kNone
+                          : is_watched_        ? SlowCause::kWatched
+                                               : SlowCause::kMapsHomeFile};
+  RoutedFile routed =
+      RouteOpenFile(parts_.pid, fd, access, parts_.directories, context);
+  if (routed.route.kind == FileRoute::Kind::kWriteBehind) {
+    routed.facts.is_mapped = IsMappedOnNode(fd);
+    routed.route = RouteOf(access, routed.facts, context);
+  }
+  return routed;
 }
 
 std::vector<SharedFile> HomeFiles::FilesToMigrate(Node node) {
+  const SharedDirectories coherent = CoherentDirectories(parts_.directories);
+  is_watched_ = !coherent.empty() && AreWatched(coherent);
   why_no_dfsa_ = WhyNoDfsa();
-  node = Restrict(node);
   const HostPid pid = parts_.pid;
   std::set<int> to_lease;
   auto look = [&](int fd) {
@@ -158,7 +170,6 @@ void HomeFiles::OnFdCreated(int call, int fd, Node node) {
   if (supervisor::FileCallOf(call).use != supervisor::FileUse::kOpens) {
     return;
   }
-  node = Restrict(node);
   if (auto file = Offer(fd, node)) {
     wire::SharedFile out;
     migration::SharedFileToWire(*file, out);
@@ -168,7 +179,7 @@ void HomeFiles::OnFdCreated(int call, int fd, Node node) {
     }
   } else if (auto directory =
                  node.knows_directories
-                     ? InspectOpenDirectory(parts_.pid, fd, parts_.directories)
+                     ? InspectOpenDirectory(parts_.pid, fd, UsableDirectories())
                      : std::nullopt) {
     Transmit(session::kOpenDirectory, *directory);
     SendUsedFds();
@@ -231,21 +242,43 @@ void HomeFiles::ReleaseClosed() {
 }
 
 bool HomeFiles::AcceptsAfterReturn(proto::FrameType type) {
-  return type == session::kWrite;
+  return type == session::kWrite || type == session::kFence;
 }
 
 ExportedFile HomeFiles::FindExported(std::uint32_t file) const {
   return leases_ ? leases_->FindExported(file) : ExportedFile();
 }
 
-void HomeFiles::OnMapFile(const wire::MapFileRequest& request) {
+// Memory that the node may own comes back only with the process.
+bool HomeFiles::CanSuspendDfsa() const {
+  using migration::SharedObject;
+  return std::ranges::none_of(parts_.mapped.All(), [](const MappedFile* file) {
+    return file->at_home && SharedObject::Of(file->in_maps.device,
+                                             file->in_maps.inode, file->path)
+                                    .kind == SharedObject::Kind::kAnonymous;
+  });
+}
+
+void HomeFiles::UpdateDfsa() {
+  const bool was_suspended = !std::exchange(why_no_dfsa_, WhyNoDfsa()).empty();
+  if (was_suspended == why_no_dfsa_.empty()) {
+    parts_.send(session::kSuspendDfsa, was_suspended ? 0 : 1, {{}});
+  }
+}
+
+void HomeFiles::OnMapFile(const wire::MapFileRequest& request,
+                          bool has_direct_files) {
   auto reply = ReplyToMap(parts_.pid, request, parts_.mapped, parts_.hashes);
   const MappedFile* file = parts_.mapped.Get(reply.file().id());
   if (file != nullptr && why_no_dfsa_.empty() &&
       CanOvertakeInvalidation(*file)) {
-    reply.set_come_home(
-        "it maps a data file from the home node while using shared "
-        "directories");
+    if (!has_direct_files && CanSuspendDfsa()) {
+      UpdateDfsa();
+    } else {
+      reply.set_come_home(
+          "it maps a data file from the home node while using shared "
+          "directories");
+    }
   }
   Transmit(session::kMapFileReply, reply);
 }
@@ -258,15 +291,16 @@ Status HomeFiles::OnFrame(const proto::FrameHeader& header,
   if (header.type == session::kMapFile) {
     wire::MapFileRequest request;
     SSI_TRY(proto::DecodeMessage(payload, request));
-    OnMapFile(request);
+    OnMapFile(request, header.id != 0);
   } else if (header.type == session::kUnmapped) {
     parts_.mapped.Remove(static_cast<std::uint32_t>(header.id));
+    if (!why_no_dfsa_.empty()) {
+      UpdateDfsa();
+    }
+  } else if (header.type == session::kFence) {
+    OnFence(header.id);
   } else if (header.type == session::kAskWriteBehind) {
-    const int fd = static_cast<int>(header.id);
-    const bool allowed = !CanOvertakeWrites(fd) && writes_.Allow(fd);
-    SendWriteMode(
-        allowed ? session::kWriteBehindAllowed : session::kWriteBehindDenied,
-        fd);
+    OnAskWriteBehind(static_cast<int>(header.id));
   } else if (header.type == session::kAskNames) {
     OnPathStateRequest(header.id);
   } else if (header.type == session::kAskUsedFds) {
@@ -280,26 +314,59 @@ Status HomeFiles::OnFrame(const proto::FrameHeader& header,
   return {};
 }
 
-// Write-behind is ordered only with the process's later messages to home.
-// Shared memory, files in a shared directory and the process's own mapping of
-// the file bypass home, so a reader could learn of a write through them and
-// then read the old data.
-bool HomeFiles::CanOvertakeWrites(int fd) const {
+// The deputy has waited for the writes and checked for changes. The round trip
+// counts as the call that needed it.
+void HomeFiles::OnFence(std::uint64_t call) {
+  parts_.loop.EventArrived();
+  if (const auto* row = supervisor::FindCall(static_cast<int>(call))) {
+    parts_.made(row->nr);
+  }
+  parts_.send(session::kFence, call, {{}});
+  parts_.loop.Expect();
+}
+
+void HomeFiles::OnAskWriteBehind(int fd) {
+  if (!writes_.Allow(fd)) {
+    SendWriteMode(session::kWriteBehindDenied, fd);
+    return;
+  }
+  const std::uint64_t inode = InodeIfReachable(fd);
+  parts_.send(session::kWriteBehindAllowed, static_cast<std::uint64_t>(fd),
+              {std::as_bytes(std::span(&inode, 1))});
+}
+
+// Such a mapping would not show a write that is still on its way.
+bool HomeFiles::IsMappedOnNode(int fd) const {
+  struct stat info {};
+  return ::stat(FdPath(parts_.pid, fd).c_str(), &info) != 0 ||
+         parts_.mapped.Has(info.st_dev, info.st_ino) ||
+         std::ranges::any_of(parts_.mapped.All(), [&](const MappedFile* file) {
+           return file->is_mapped_alike && file->in_maps.inode == info.st_ino &&
+                  MayBeShared(parts_.directories, file->path);
+         });
+}
+
+// Returns 0 unless the file is in a shared directory, or a link or a rename
+// could put it there.
+std::uint64_t HomeFiles::InodeIfReachable(int fd) const {
   const std::string link = FdPath(parts_.pid, fd);
-  struct stat file {};
-  return !parts_.directories.empty() ||
-         parts_.mapped.HasWritableSharedMemory() ||
-         ::stat(link.c_str(), &file) != 0 ||
-         parts_.mapped.Has(file.st_dev, file.st_ino);
+  struct stat info {};
+  if (parts_.directories.empty() || ::stat(link.c_str(), &info) != 0) {
+    return 0;
+  }
+  const bool is_reachable =
+      MayBeShared(parts_.directories, TargetOf(link)) ||
+      std::ranges::any_of(parts_.directories, [&info](const auto& directory) {
+        return IsChannel(directory) && directory.device == info.st_dev;
+      });
+  return is_reachable ? info.st_ino : 0;
 }
 
 // Sends the state that the node needs to execute path calls in shared
 // directories itself.
 void HomeFiles::OnPathStateRequest(std::uint64_t question) {
   workers_.Run<wire::Names>(
-      [pid = parts_.pid, directories = why_no_dfsa_.empty()
-                                           ? parts_.directories
-                                           : SharedDirectories()] {
+      [pid = parts_.pid, directories = UsableDirectories()] {
         return DescribePathState(pid, directories);
       },
       [this, question](const wire::Names& names) {

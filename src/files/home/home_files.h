@@ -71,11 +71,12 @@ class HomeFiles {
 
   // Returns the files that the stopped process can use directly on `node`.
   std::vector<SharedFile> FilesToMigrate(Node node);
-  // The reason why the process accesses the shared directories through home
-  // until its next departure; empty if it uses DFSA.
+  // The reason why the process accesses the coherent shared directories
+  // through home; empty if it uses DFSA.
   [[nodiscard]] const std::string& why_no_dfsa() const { return why_no_dfsa_; }
   void InheritFrom(const HomeFiles& parent) {
     why_no_dfsa_ = parent.why_no_dfsa_;
+    is_watched_ = parent.is_watched_;
   }
   // Whether a file that the process mapped from a shared directory has since
   // been renamed or removed. Another node could not open it.
@@ -104,12 +105,17 @@ class HomeFiles {
  private:
   // Returns the file behind a newly opened fd if `node` can use it directly.
   std::optional<SharedFile> Offer(int fd, Node node);
-  [[nodiscard]] bool CanOvertakeWrites(int fd) const;
+  void OnFence(std::uint64_t call);
+  void OnAskWriteBehind(int fd);
+  [[nodiscard]] bool IsMappedOnNode(int fd) const;
+  [[nodiscard]] std::uint64_t InodeIfReachable(int fd) const;
   [[nodiscard]] bool CanOvertakeInvalidation(const MappedFile& file) const;
   [[nodiscard]] std::string WhyNoDfsa() const;
   [[nodiscard]] RoutedFile Route(int fd, FileAccess access, Node node) const;
-  [[nodiscard]] Node Restrict(Node node) const;
-  void OnMapFile(const wire::MapFileRequest& request);
+  [[nodiscard]] SharedDirectories UsableDirectories() const;
+  [[nodiscard]] bool CanSuspendDfsa() const;
+  void UpdateDfsa();
+  void OnMapFile(const wire::MapFileRequest& request, bool has_direct_files);
   void SendUsedFds();
   void OpenNext(wire::OpenedThere left, wire::OpenedThere failed);
   void OnPathStateRequest(std::uint64_t question);
@@ -123,6 +129,7 @@ class HomeFiles {
   WriteBehind writes_;
   bool fds_requested_ = false;
   std::string why_no_dfsa_;
+  bool is_watched_ = false;  // a coherent directory, at the last departure
   WorkerThreads workers_;
 };
 

@@ -5,6 +5,8 @@
 #include <initializer_list>
 #include <utility>
 
+#include "files/order/channels.h"
+
 namespace ssi {
 
 namespace {
@@ -34,6 +36,9 @@ SlowCause WhyNotDirect(const FileFacts& file, const RouteContext& context) {
   }
   return FirstThatHolds({
       {context.no_dfsa != SlowCause::kNone, context.no_dfsa},
+      {context.no_coherent_dfsa != SlowCause::kNone &&
+           IsChannel(*file.directory),
+       context.no_coherent_dfsa},
       {file.directory->shows_late && !IsReadOnly(file),
        SlowCause::kOpenForWriting},
       {file.directory->appends_race && (file.flags & O_APPEND) != 0,
@@ -66,6 +71,7 @@ SlowCause WhyNoWriteBehind(const FileFacts& file, const RouteContext& context) {
       {file.shares_fd_table, SlowCause::kSharedFdTable},
       {file.has_size_limit, SlowCause::kSizeLimit},
       {file.free_space <= kMinFreeSpace, SlowCause::kLowSpace},
+      {file.is_mapped, SlowCause::kMapped},
   });
 }
 

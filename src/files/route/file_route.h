@@ -25,6 +25,8 @@ enum class SlowCause : std::uint8_t {
   // The process.
   kSizeLimit,
   kSharedFdTable,
+  kMapsHomeFile,
+  kWatched,
   // The file system.
   kFileSystemType,
   kLowSpace,
@@ -34,6 +36,7 @@ enum class SlowCause : std::uint8_t {
   kSmall,
   kOpenFlags,
   kOpenForWriting,
+  kMapped,
 };
 
 struct FileRoute {
@@ -50,6 +53,8 @@ struct RouteContext {
   bool node_has_fuse = true;
   // Why the process does not use the shared directories.
   SlowCause no_dfsa = SlowCause::kNone;
+  // The same for the coherent ones only.
+  SlowCause no_coherent_dfsa = SlowCause::kNone;
 };
 
 struct FileFacts {
@@ -64,6 +69,7 @@ struct FileFacts {
   std::uint64_t free_space = 0;
   bool has_size_limit = false;
   bool shares_fd_table = false;
+  bool is_mapped = false;  // by the process, on its node
 };
 
 FileRoute RouteOf(FileAccess access, const FileFacts& file,

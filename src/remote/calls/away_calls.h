@@ -86,6 +86,7 @@ class AwayCalls final : private GuestThreadInterface {
   void OnCall(const Notification& call);
   // Stops the thread and requests a return home for the notified syscall.
   void ComeHome(const Notification& call, std::string_view reason) override;
+  [[nodiscard]] FileCalls& files() { return files_; }
   // Refers to the current or most recent syscall.
   [[nodiscard]] bool UsesSharedMemory() const { return uses_shared_memory_; }
   // Interrupts a local sleep. Forwarded syscalls are not affected.

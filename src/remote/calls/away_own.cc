@@ -5,6 +5,7 @@
 
 #include <cerrno>
 
+#include "process/kernel.h"
 #include "remote/calls/away_calls.h"
 #include "remote/memory/process_vm_copy.h"
 
@@ -47,10 +48,20 @@ bool AwayCalls::AnsweredHere(const Notification& call,
 bool AwayCalls::CopiedHere(const Notification& call) {
   const bool copies = call.number == SYS_process_vm_readv ||
                       call.number == SYS_process_vm_writev;
-  const auto other = copies ? parts_.shared_areas.job_memory().FindUser(
-                                  HomePid{static_cast<pid_t>(call.args[0])})
-                            : std::nullopt;
-  const auto copied = other ? EmulateProcessVmCopy(call, *other) : std::nullopt;
+  const HomePid pid{static_cast<pid_t>(call.args[0])};
+  SharedMemoryUser* other = copies && parts_.shared_areas.Any()
+                                ? parts_.shared_areas.job_memory().FindUser(pid)
+                                : nullptr;
+  if (other == nullptr) {
+    return false;
+  }
+  // The copy bypasses home, so both sides' write-behind must be complete.
+  parts_.files.fences().ExposeMemory();
+  if (!other->ExposeMemory() || !parts_.files.fences().MayShareMemory()) {
+    Answer(kRestartNoIntr);
+    return true;
+  }
+  const auto copied = EmulateProcessVmCopy(call, *other->ThreadIfPid(pid));
   if (copied) {
     ++current_->answered_here;
     Answer(*copied);

@@ -201,6 +201,7 @@ Status Guest::Finish() {
 void Guest::MakeParts() {
   signal_state_ = SignalState(tracked_image_.actions);
   files_.OnInstalled(body_->placed_files());
+  OrderFilesWithMemory();
   body_->SetExtraRuntimeRanges(
       [this] { return files_.fast_path().RuntimeRanges(); });
   if (!calls_) {

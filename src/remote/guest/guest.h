@@ -201,6 +201,9 @@ class Guest final : private GuestProcessInterface, private SharedMemoryUser {
   LocalFiles& local_files() override { return places_.files; }
   [[nodiscard]] bool AllowsPathCalls() const override;
   SandboxInterface& sandbox() override { return places_.sandbox; }
+  void OnSlowedByMemory(int calls) override;
+  bool ExposeMemory() override;
+  void OrderFilesWithMemory();
   Status StopFileCalls(GuestTask& task);
   void CloseLeftFiles(const GuestTask& task);
   void OnFileCall(GuestTask& task, const Registers& registers);

@@ -52,6 +52,20 @@ bool Guest::AllowsPathCalls() const {
   return !IsPlain() && AreDevicesSafe();
 }
 
+void Guest::OnSlowedByMemory(int calls) {
+  shared_areas_.CountSlowedCalls(calls);
+}
+
+bool Guest::ExposeMemory() {
+  files_.fences().ExposeMemory();
+  return files_.fences().MayShareMemory();
+}
+
+void Guest::OrderFilesWithMemory() {
+  files_.fences().OnSharedMemory(shared_areas_.CoherentEffects(),
+                                 shared_areas_.AnyOwnedHere());
+}
+
 void Guest::HoldThreads(HostPid spared) {
   process_holds_ |= GuestThread::kHoldFiles;
   for (auto& [here, task] : tasks_) {
@@ -119,8 +133,12 @@ void Guest::CloseLeftFiles(const GuestTask& task) {
 void Guest::OnFileCall(GuestTask& task, const Registers& registers) {
   NoteStop(task);
   task.away_signals.OnCallTaken();
-  const auto fd = static_cast<int>(registers.args()[0]);
-  if (files_.table().IsHere(fd) || files_.deferred().IsFile(fd)) {
+  Notification call;
+  call.thread = task.here();
+  call.number = static_cast<int>(registers.call_number());
+  call.args = registers.args();
+  call.behind = registers.ip();
+  if (task.calls.files().MayRunTraced(call)) {
     task.thread.LeaveStop();
   } else {
     task.thread.NotifyInstead();

@@ -20,6 +20,11 @@ void Guest::PinMappedFiles() {
 void Guest::OnMapped(std::uint64_t address, const MappedFile& file) {
   if (pins_.emplace(file.id, places_.files.PinOf(file)).second) {
     tracked_image_.files.push_back(file);
+    files_.fences().OnMappingsChanged();
+  }
+  if (const AccessEffects untrapped = files_.order().untrapped();
+      untrapped.acquires && untrapped.reads_cache) {
+    Recall("it maps a file in a shared directory while it reads cached files");
   }
   if (const auto learned = body_->LearnFile(address, file.id); !learned) {
     spdlog::error("guest: {}", learned.error().message);
@@ -70,6 +75,7 @@ void Guest::ReleaseUnmappedData() {
     pins_.erase(id);
     Send(proto::session::kUnmapped, id, {{}});
   }
+  files_.fences().OnMappingsChanged();
   places_.files.Trim();
 }
 

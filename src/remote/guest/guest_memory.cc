@@ -80,6 +80,7 @@ void EndFutexWait(const Tracee& tracee, const SharedMappings& areas) {
 
 void Guest::HoldForMemory() {
   Hold(GuestThread::kHoldMemory);
+  OrderFilesWithMemory();
   for (auto& [here, task] : tasks_) {
     if (task->thread.place() == GuestThread::Place::kNotified &&
         task->calls.UsesSharedMemory()) {
@@ -90,6 +91,9 @@ void Guest::HoldForMemory() {
 }
 
 bool Guest::IsStoppedForMemory() const {
+  if (!files_.fences().MayShareMemory()) {
+    return false;
+  }
   return !life_.IsOver() && std::ranges::all_of(tasks_, [](const auto& entry) {
     const GuestTask& task = *entry.second;
     return task.thread.Stopped()
@@ -118,6 +122,7 @@ void Guest::OnMemoryLeaves() {
 }
 
 void Guest::OnMemorySettled() {
+  OrderFilesWithMemory();
   if (!shared_areas_.AnyInTransit()) {
     Drop(GuestThread::kHoldMemory);
   }

@@ -146,6 +146,7 @@ void Guest::OnSignalStop(GuestTask& task, int signal) {
     ComeHomeForSignal(task, "it reads past the former end of a mapped file");
   } else {
     task.calls.BeforeSignal();
+    task.calls.files().BeforeSignal();
     if (!task.away_signals.OnDeliveryStop(signal)) {
       ComeHomeForSignal(task, "a signal stops it");
     }
@@ -171,6 +172,7 @@ void Guest::ComeHomeForSignal(GuestTask& task, const std::string& reason) {
 // would turn into EINTR. The syscall never started, so force a restart.
 void Guest::NoteStop(GuestTask& task) {
   const Tracee& tracee = task.thread.tracee();
+  files_.fences().OnThreadSeen(task.here());
   bool answered = task.thread.OnStopped();
   auto registers = tracee.GetRegisters();
   if (answered || !registers || !registers->InCall() ||

@@ -15,6 +15,7 @@
 #include "base/file_system_types.h"
 #include "files/away/local_files.h"
 #include "fs/file_stat.h"
+#include "process/kernel.h"
 
 namespace ssi {
 
@@ -122,15 +123,15 @@ void RemoteJobMemory::OnGone(std::uint64_t number) {
   OnStill();
 }
 
-std::optional<HostPid> RemoteJobMemory::FindUser(HomePid pid) const {
+SharedMemoryUser* RemoteJobMemory::FindUser(HomePid pid) const {
   for (const auto& [number, ownership] : ownerships_) {
-    for (const SharedMemoryUser* user : ownership.users) {
-      if (const auto thread = user->ThreadIfPid(pid)) {
-        return thread;
+    for (SharedMemoryUser* user : ownership.users) {
+      if (user->ThreadIfPid(pid)) {
+        return user;
       }
     }
   }
-  return std::nullopt;
+  return nullptr;
 }
 
 // ---- requests ---------------------------------------------------------------
@@ -158,6 +159,22 @@ bool RemoteJobMemory::Need(Ownership& ownership) {
     Ask(ownership, OwnershipMessage::Kind::kNeeds);
   }
   return asks;
+}
+
+// A page costs about as much to transfer as a call to forward. The limit grows
+// eightfold with each return, so memory that is in use soon stays.
+void RemoteJobMemory::CountSlowedCalls(Ownership& ownership, int calls) {
+  constexpr std::uint64_t kMinCalls = 32;
+  if (ownership.state != State::kHere) {
+    return;
+  }
+  ownership.slowed_calls += static_cast<std::uint64_t>(calls);
+  if ((ownership.slowed_calls >> (3 * ownership.returns)) >=
+      kMinCalls + ownership.size / kPageSize) {
+    ownership.slowed_calls = 0;
+    ++ownership.returns;
+    send_message_(ownership.number, {OwnershipMessage::Kind::kComes}, {});
+  }
 }
 
 Status RemoteJobMemory::HandleMessage(std::uint64_t number,

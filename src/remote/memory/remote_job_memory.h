@@ -34,6 +34,9 @@ class SharedMemoryUser {
   // Returns a live thread if this guest is process `pid` and runs here.
   [[nodiscard]] virtual std::optional<HostPid> ThreadIfPid(
       HomePid pid) const = 0;
+  // Announces that another guest will access its private memory. Returns false
+  // while that must wait.
+  virtual bool ExposeMemory() = 0;
   // Returns false if the local kernel's tids and clocks differ from the
   // program's. It would not release a robust lock whose holder dies, and would
   // time out futex waits wrongly, so the memory must stay at home.
@@ -78,6 +81,10 @@ class RemoteJobMemory {
     // Time of home's last refusal, and the backoff until the next request.
     std::optional<Nanos> refused{};
     Nanos pause{};
+    // File calls that have waited for home because the object is here, and how
+    // often it has been returned for that reason.
+    std::uint64_t slowed_calls = 0;
+    int returns = 0;
 
     [[nodiscard]] bool IsMoving() const {
       return state >= State::kToArrive && state <= State::kLeaving &&
@@ -98,13 +105,16 @@ class RemoteJobMemory {
                                const MappedFile& file);
   // Unregisters `user`. Call the returned function once its process is reaped.
   std::function<void()> Part(SharedMemoryUser& user);
-  [[nodiscard]] std::optional<HostPid> FindUser(HomePid pid) const;
+  [[nodiscard]] SharedMemoryUser* FindUser(HomePid pid) const;
 
   // Requests ownership after a remote access, subject to backoff.
   void Want(Ownership& ownership);
   // Requests ownership when a remote access is not possible. Returns true if
   // home was asked; the users then get OnMemorySettled().
   bool Need(Ownership& ownership);
+  // Returns the object to home once it has slowed enough file calls. Whether it
+  // is still in use shows only then.
+  void CountSlowedCalls(Ownership& ownership, int calls);
   // Call when a user may have stopped.
   void OnStill();
   Status HandleMessage(std::uint64_t number,

@@ -57,6 +57,10 @@ Status SharedMappings::Join(const ProcessImage& image, SharedMemoryUser& user) {
                  job_memory_.Join(*file, user));
       areas_.push_back(
           {{area.vma.start, area.vma.size()}, file->id, ownership});
+      if (ownership->state == RemoteJobMemory::State::kCoherent) {
+        coherent_.acquires = true;
+        coherent_.releases |= !file->shared;
+      }
     }
   }
   return {};
@@ -72,6 +76,18 @@ Result<UniqueFd> SharedMappings::Open(const MappedFile& file) const {
 bool SharedMappings::AnyInTransit() const {
   return std::ranges::any_of(
       areas_, [](const Area& area) { return area.ownership->IsMoving(); });
+}
+
+bool SharedMappings::AnyOwnedHere() const {
+  return AnyInTransit() || std::ranges::any_of(areas_, [](const Area& area) {
+           return area.ownership->state == RemoteJobMemory::State::kHere;
+         });
+}
+
+void SharedMappings::CountSlowedCalls(int calls) const {
+  for (const Area& area : areas_) {
+    job_memory_.CountSlowedCalls(*area.ownership, calls);
+  }
 }
 
 std::vector<MemoryRun> SharedMappings::Runs() const {

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "files/order/access_order.h"
 #include "process/image.h"
 #include "remote/memory/remote_job_memory.h"
 #include "supervisor/notifications.h"
@@ -43,6 +44,12 @@ class SharedMappings {
 
   [[nodiscard]] bool Any() const { return !areas_.empty(); }
   [[nodiscard]] bool AnyInTransit() const;
+  // Includes memory in transit.
+  [[nodiscard]] bool AnyOwnedHere() const;
+  // What the process can do through files that both nodes map.
+  [[nodiscard]] AccessEffects CoherentEffects() const { return coherent_; }
+  // See RemoteJobMemory::CountSlowedCalls.
+  void CountSlowedCalls(int calls) const;
   // These two describe the mappings at the time of arrival.
   [[nodiscard]] std::vector<MemoryRun> Runs() const;
   [[nodiscard]] bool Had(std::uint64_t address) const {
@@ -67,6 +74,7 @@ class SharedMappings {
 
   RemoteJobMemory& job_memory_;
   std::vector<Area> areas_;
+  AccessEffects coherent_;
   VmaFinder vmas_;
 };
 

@@ -10,3 +10,11 @@ ssi_test(exact_test LABEL cluster TIMEOUT 200 ALL_SAMPLE
   DEPS ssi_test_support
   GUESTS mapped_changes odd_processes shared_locks special_memory write_order)
 add_dependencies(exact_test ssid ssirun ssictl without)
+
+ssi_guest(side_channels)
+ssi_guest(side_channels_static STATIC SOURCE side_channels)
+ssi_test(fences_test LABEL cluster TIMEOUT 200 ALL_SAMPLE
+  SOURCES cluster/exact/fences_test.cc cluster/exact/staged_run.cc
+  DEPS ssi_test_support
+  GUESTS side_channels side_channels_static)
+add_dependencies(fences_test ssid ssirun ssictl)

@@ -137,6 +137,7 @@ void FilesRig::Stop() {
   for (int number : away_->table().TakeToClose()) {
     guest_.erase(number);
   }
+  away_->OnThreadQuiescent();
 }
 
 // ---- moves and forks --------------------------------------------------------

@@ -92,6 +92,7 @@ class FilesRig final : private GuestProcessInterface,
   }
   void OnMapped(std::uint64_t /*address*/,
                 const MappedFile& /*file*/) override {}
+  void OnSlowedByMemory(int /*calls*/) override {}
   void OnFilesReady() override {}
   LocalFiles& local_files() override { return local_; }
   void ReleaseUnmappedData() override {}
