@@ -39,12 +39,9 @@ Mounts ParseMounts(std::string_view mountinfo) {
     MountedFileSystem mounted;
     std::istringstream first(line);
     std::string skipped;
-    for (int i = 0; i < 4; ++i) {
-      first >> skipped;
-    }
-    first >> mounted.point;
+    first >> skipped >> skipped >> mounted.device >> skipped >> mounted.point;
     mounted.point = Unescape(mounted.point);
-    rest >> mounted.type >> mounted.source;
+    rest >> mounted.type >> mounted.source >> mounted.options;
     if (number) {
       mounted.source = Unescape(mounted.source);
       mounts.emplace(*number, std::move(mounted));

@@ -12,9 +12,11 @@
 namespace ssi {
 
 struct MountedFileSystem {
-  std::string type;     // "nfs4"
-  std::string source;   // "server:/home"
-  std::string point{};  // where it is mounted: "/home"
+  std::string type;       // "nfs4"
+  std::string source;     // "server:/home"
+  std::string point{};    // where it is mounted: "/home"
+  std::string device{};   // "0:53"
+  std::string options{};  // of the file system: "rw,vers=4.2"
 };
 // By mount id, which statx(2) reports too.
 using Mounts = std::map<std::uint64_t, MountedFileSystem>;

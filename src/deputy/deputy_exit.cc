@@ -55,6 +55,7 @@ void Deputy::ReportLoss(const std::string& why) {
 void Deputy::MirrorExit(const wire::Exit& exit) {
   Feed(placement::RemoteExited{});
   WatchEnd();
+  process_.open_files->reads().Clear();
   process_.threads.GiveUpOffers();  // or the threads would never stop
   auto status = exit.killed() ? process_.stand_in->DieBySignal(exit.code())
                               : process_.stand_in->Exit(exit.code());
@@ -74,6 +75,7 @@ void Deputy::OnEnded() {
   wait_timer_.Stop();
   usage_.End();
   EndRemote();
+  process_.open_files->reads().Clear();
   SettleUsage();
   context_.children.OnEnded(process_.pid, process_.history.CpuAway());
   process_.history.CountHomeCalls(process_.threads.Counts());

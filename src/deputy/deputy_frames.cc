@@ -130,6 +130,7 @@ Status Deputy::OnCall(HomeThread& thread, const proto::FrameHeader& header,
     CallHooks().reply(header.id, reply);
     return {};
   }
+  process_.open_files->reads().BeforeCall(header.id, payload);
   const bool following = (header.flags & session::kFollowing) != 0;
   if (const HostPid other = ProcessVmTarget(payload);
       other != HostPid{} && other != process_.pid) {
@@ -213,7 +214,7 @@ Status Deputy::OnUsage(std::uint64_t passed,
   usage_.OnReport(usage);
   if (Away() && process_.stand_in && !usage.cpu_only()) {
     process_.stand_in->NotePeakRss(usage.peak_rss());
-    process_.open_files->ReleaseClosed();
+    process_.open_files->reads().DropClosed();
   }
   if (move_) {
     move_->OnUsage(usage_.memory(), passed);

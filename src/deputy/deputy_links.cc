@@ -65,9 +65,6 @@ RemoteLink::Hooks Deputy::HooksOf(const std::string& node,
       OnFrame(header, payload);
     }
   };
-  hooks.to_give = [this](std::uint32_t file) {
-    return process_.open_files->FindExported(file);
-  };
   hooks.lost = [this, node](const Error& error) {
     OnSessionLost(node, error);
   };

@@ -109,7 +109,6 @@ void Deputy::AbortOnward(const std::string& reason,
 void Deputy::SwitchSessions() {
   SettleUsage();
   std::swap(process_.session, process_.other_session);
-  process_.open_files->OnArrived();
   usage_.Arrive();
   Feed(placement::Switched{});
 }
@@ -145,7 +144,6 @@ void Deputy::BecomeAway() {
   for (const auto& thread : process_.stand_in->threads()) {
     AddThread(*thread);
   }
-  process_.open_files->OnArrived();
   usage_.Begin();
   MonitorFiles();
   if (const auto& why = process_.open_files->why_no_dfsa(); !why.empty()) {
@@ -218,6 +216,7 @@ void Deputy::AfterFailedMove(Direction direction) {
       // The peer abandons the link, so the next migration needs a new one.
       DropIdleSession();
       process_.files.Clear();
+      process_.open_files->reads().Clear();
       return;
     case Direction::kOnward:
       DropOtherSession();

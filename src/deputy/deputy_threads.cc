@@ -44,7 +44,7 @@ bool IsOurChild(HostPid process) {
 CallServer::Hooks Deputy::CallHooks() {
   CallServer::Hooks hooks;
   hooks.reply = [this](std::uint64_t id, const supervisor::CallReply& reply) {
-    context_.changes->Check();
+    context_.changes->Check(&process_.open_files->reads());
     if (const auto result =
             process_.open_files->writes().Amend(id, reply.head.result);
         result != reply.head.result) {

@@ -19,6 +19,10 @@ using namespace std::chrono_literals;
 
 // An empty remote job is kept this long for reuse.
 constexpr Nanos kEmptyLimit = 10s;
+// Longer if its read cache is worth it. Meanwhile a worker from the batch
+// system does not count as idle.
+constexpr Nanos kEmptyLimitWithCache = 2min;
+constexpr std::uint64_t kMinCacheToKeep = 4 << 20;
 // Maximum size of the pool of bulk connections.
 constexpr std::size_t kMaxIdle = 8;
 
@@ -37,7 +41,7 @@ RemoteJobLink::RemoteJobLink(Places places, std::string node,
                     channel_.Send(proto::session::kOwnership, ownership,
                                   std::as_bytes(std::span(&word, 1)), bytes);
                   }),
-      pages_(std::make_shared<FileDataServer>(places_.mapped)),
+      pages_(std::make_shared<FileDataServer>(places_.mapped, places_.cached)),
       pages_timer_(places_.loop),
       empty_timer_(places_.loop) {}
 
@@ -55,7 +59,9 @@ void RemoteJobLink::Part(Member& member) {
 
 void RemoteJobLink::StartIdleTimer() {
   if (members_.empty() && line_.state() != Reconnector::State::kOver) {
-    empty_timer_.Start(kEmptyLimit, [this] { End(); });
+    const bool has_cache = pages_->cached_bytes() >= kMinCacheToKeep;
+    empty_timer_.Start(has_cache ? kEmptyLimitWithCache : kEmptyLimit,
+                       [this] { End(); });
   }
 }
 
@@ -147,8 +153,6 @@ proto::SharedChannel::Callbacks RemoteJobLink::ChannelCallbacks() {
                               std::span<const std::byte> payload) {
     if (header.type == proto::session::kOwnership) {
       ownerships_.HandleMessage(header.id, payload);
-    } else if (header.type == proto::session::kNeedBytes) {
-      OnNeedBytes(static_cast<std::uint32_t>(header.id));
     } else if (header.type == proto::kEcho) {
       channel_.Send(proto::kEcho, header.id);
     }
@@ -225,14 +229,6 @@ void RemoteJobLink::DropBulk(Memory memory) {
 }
 
 // ---- file contents ----------------------------------------------------------
-
-void RemoteJobLink::OnNeedBytes(std::uint32_t file) {
-  ExportedFile found;
-  for (const Member* member : members_) {
-    found = found.descriptor.expired() ? member->FindExported(file) : found;
-  }
-  pages_->Give(file, found);
-}
 
 // Called again as soon as the connection breaks, since a guest may be waiting
 // for a page.

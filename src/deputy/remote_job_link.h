@@ -25,7 +25,7 @@
 
 namespace ssi {
 
-// A remote job is kept for 10 s after its last process has left, and a process
+// A remote job is kept a while after its last process has left, and a process
 // that arrives meanwhile reuses it: home announces a new stream on the
 // multiplexed syscall channel (proto/stream_scheduler.h), the guest supervisor
 // asks its daemon for admission, and an idle bulk connection is taken from the
@@ -46,6 +46,8 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
     Ask ask;
     std::shared_ptr<const FileVersions> mapped =
         std::make_shared<FileVersions>();
+    std::shared_ptr<const CachedVersions> cached =
+        std::make_shared<CachedVersions>();
     std::shared_ptr<MemoryUsers> users = std::make_shared<MemoryUsers>();
   };
 
@@ -70,9 +72,6 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
     virtual void OnRefused(const Error& error) = 0;
     // The remote job is dead, or will be before it can be reached.
     virtual void OnOver(const Error& error) = 0;
-    // See HomeFiles::FindExported.
-    [[nodiscard]] virtual ExportedFile FindExported(
-        std::uint32_t file) const = 0;
   };
 
   // A bulk connection and the id that both ends know it by.
@@ -146,7 +145,6 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   proto::SharedChannel::Callbacks ChannelCallbacks();
   void OnAsked(const Result<wire::SessionOpened>& where);
   void OnLost(const Error& error);
-  void OnNeedBytes(std::uint32_t file);
   void ConnectPages();
   Status ServePages();
   void OnPagesLost();

@@ -35,7 +35,6 @@ class RemoteLink : private RemoteJobLink::Member {
     std::function<void(const Error&)> lost;
     std::function<void(Nanos after)> back;
     std::function<void(const Error&)> closed;
-    std::function<ExportedFile(std::uint32_t file)> to_give;
   };
 
   // The sender of the first image. A third node opens its own bulk connection,
@@ -128,9 +127,6 @@ class RemoteLink : private RemoteJobLink::Member {
   void OnBack(Nanos after) override;
   void OnRefused(const Error& error) override;
   void OnOver(const Error& error) override;
-  [[nodiscard]] ExportedFile FindExported(std::uint32_t file) const override {
-    return hooks_.to_give(file);
-  }
 
   [[nodiscard]] bool HasBulk() const {
     return memory_ && memory_->client->link().Good();

@@ -23,7 +23,7 @@ set_source_files_properties(fast_path/handler_blob.S PROPERTIES
   OBJECT_DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/fast_path_code.bin)
 
 ssi_library(files_away
-  SOURCES file_table.cc away/remote_files.cc away/leased_files.cc
+  SOURCES file_table.cc away/remote_files.cc cache/node_cache.cc
           away/file_calls.cc away/file_calls_fds.cc away/file_server.cc
           away/local_files.cc away/path_operations.cc away/path_calls.cc
           away/open_locally.cc away/file_data_client.cc away/readahead_buffer.cc
@@ -39,9 +39,11 @@ ssi_library(files_away
        PkgConfig::fuse3)
 
 ssi_library(files_home
-  SOURCES home/change_monitor.cc home/directory_watchers.cc
+  SOURCES cache/cached_reads.cc cache/cached_version.cc cache/home_cache.cc
+          cache/nfs_attributes.cc
+          home/change_monitor.cc home/directory_watchers.cc
           home/home_files.cc home/job_directories.cc
-          home/write_behind.cc home/file_leases.cc home/map_replies.cc
+          home/write_behind.cc home/map_replies.cc
           home/open_files.cc home/file_data_server.cc home/async_writer.cc
           home/path_state.cc
           route/file_route.cc route/routed_file.cc

@@ -1,4 +1,4 @@
-// Wire format for fetching the contents of a leased or mapped home file. A
+// Wire format for fetching the contents of a cached or mapped home file. A
 // thread on the remote node (away/file_data_client.h) sends requests to a
 // thread at home (home/file_data_server.h) on a dedicated connection. Replies
 // arrive in request order. Both are sent as raw structs.
@@ -20,8 +20,9 @@ struct FileDataRequest {
 
 // Reply header. The data follows, and is shorter than requested at end of file.
 struct FileDataReply {
-  std::int64_t result = 0;  // byte count, file offset, or -errno
-  // Nonzero if the file has changed since it was leased.
+  // Byte count, file offset, or -errno. -EBADF: no process has the file open.
+  std::int64_t result = 0;
+  // Nonzero if the cached version must no longer be used.
   std::uint64_t has_changed = 0;
 };
 

@@ -1,5 +1,5 @@
 // File identity from fstat(2) and SHA-256 of file contents (OpenSSL). Used by
-// HashCache, file leases and checkpoints to detect changed or identical files.
+// HashCache, HomeCache and checkpoints to detect changed or identical files.
 #ifndef SSI_FS_FILE_HASH_H_
 #define SSI_FS_FILE_HASH_H_
 

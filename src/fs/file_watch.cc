@@ -89,20 +89,17 @@ void FileWatch::Hear(int file, std::uint32_t events) {
   if (found == files_.end()) {
     return;
   }
-  if ((events & IN_IGNORED) != 0) {  // its file system is gone
-    files_.erase(found);
-    return;
-  }
   std::erase_if(found->second, [](const auto& one) { return one.expired(); });
   const auto watchers = found->second;
-  if (watchers.empty()) {
+  if (watchers.empty() || (events & IN_IGNORED) != 0) {
     ::inotify_rm_watch(events_.get(), file);
     files_.erase(found);
   }
   for (const auto& one : watchers) {
     if (const Watched tell = one.lock()) {
-      (*tell)((events & (IN_MODIFY | IN_CLOSE_WRITE)) != 0 ? What::kWritten
-                                                           : What::kOpened);
+      (*tell)((events & (IN_MODIFY | IN_CLOSE_WRITE | IN_IGNORED)) != 0
+                  ? What::kWritten
+                  : What::kOpened);
     }
   }
 }

@@ -1,5 +1,5 @@
 // Wrapper around inotify(7) that reports when any process on this node opens or
-// writes a watched file. FileLeases and FileVersions use it to invalidate the
+// writes a watched file. HomeCache and FileVersions use it to invalidate the
 // copies on remote nodes.
 #ifndef SSI_FS_FILE_WATCH_H_
 #define SSI_FS_FILE_WATCH_H_
@@ -23,6 +23,7 @@ namespace ssi {
 // Threads: event loop thread only.
 class FileWatch {
  public:
+  // kWritten is also the last event of a file that is removed or unmounted.
   enum class What : std::uint8_t { kOpened, kWritten };
   using Tell = std::function<void(What)>;
   // Releasing this handle cancels the watch.

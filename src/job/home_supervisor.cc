@@ -202,7 +202,8 @@ std::optional<int> HomeSupervisor::Start(Launch launch) {
       job_.options.home_clock,
       std::make_unique<RemoteJobLinks>(
           RemoteJobLink::Places{job_.loop, job_.clock, grace, ask,
-                                changes->versions()},
+                                changes->versions(),
+                                changes->cache().versions()},
           describe),
       MakeDirectories(), HostPid{job_.options.front}, std::move(changes),
       job_.options.lease_files && !job_.options.InOwnNamespaces(),

@@ -33,10 +33,9 @@ RemoteJob::RemoteJob(RemoteContext context, std::string job, proto::Key key,
       channel_(context.loop, ChannelCallbacks(),
                migration::IdleTimeoutFor(context.policy.grace)),
       bulk_links_(context.loop),
-      bytes_(context.loop, context.sandbox,
-             [this](std::uint32_t file) {
-               channel_.Send(proto::session::kNeedBytes, file);
-             }),
+      bytes_(context.loop, context.sandbox),
+      cache_(context.sandbox, bytes_,
+             [this](std::uint32_t version) { OnInvalidate(version); }),
       shared_(context.clock, context.directories,
               [this](auto ownership, const auto& word, auto bytes) {
                 channel_.Send(proto::session::kOwnership, ownership,
@@ -47,13 +46,13 @@ RemoteJob::RemoteJob(RemoteContext context, std::string job, proto::Key key,
       previous_check_(last_check_),
       home_timer_(context.loop),
       later_(context.loop) {
-  context_.files.UseHome(&bytes_);
+  context_.files.UseHome(&bytes_, &cache_);
   context_.watchdog.Heard(contact_.SilentSince());
   WatchHome();
 }
 
 RemoteJob::~RemoteJob() {
-  context_.files.UseHome(nullptr);
+  context_.files.UseHome(nullptr, nullptr);
 }
 
 void RemoteJob::Tell(const std::function<void(RemoteProcess&)>& what) {
@@ -161,6 +160,7 @@ Status RemoteJob::OnPages(std::uint64_t number) {
 void RemoteJob::OnInvalidate(std::uint32_t version) {
   if (version != proto::session::kMountsChanged) {
     context_.files.MarkStale(version);
+    cache_.Evict(version);
   }
   Tell([version](RemoteProcess& remote_process) {
     remote_process.OnInvalidate(version);

@@ -15,6 +15,7 @@
 #include "base/ids.h"
 #include "base/loop.h"
 #include "files/away/home_file_fetcher.h"
+#include "files/cache/node_cache.h"
 #include "proto/control.pb.h"
 #include "proto/key.h"
 #include "proto/shared_channel.h"
@@ -98,6 +99,7 @@ class RemoteJob {
   proto::SharedChannel channel_;
   BulkLinkTable bulk_links_;
   HomeFileFetcher bytes_;
+  NodeCache cache_;
   RemoteJobMemory shared_;
   std::map<std::uint64_t, Member> processes_;
   bool over_ = false;

@@ -46,7 +46,7 @@ std::optional<std::uint64_t> DigestOf(int fd, const MemoryRun& range);
 // All versions of one job. A stale copy is never updated; the processes that
 // use it are recalled.
 //
-// Owner:   shared by the job's ChangeMonitor, MappedFiles and PageGivers.
+// Owner:   shared by the job's ChangeMonitor, MappedFiles and FileDataServers.
 // Threads: event loop thread only, except for FindSource.
 class FileVersions {
  public:
@@ -57,8 +57,8 @@ class FileVersions {
   FileVersions(FileWatch& watch, OnStale on_stale)
       : watch_(&watch), on_stale_(std::move(on_stale)) {}
 
-  // Returns an id that is unique among the job's versions, mapped files and
-  // leased files.
+  // Returns an id that is unique among the job's mapped files and versions,
+  // including those of the read cache.
   static std::uint32_t NewNumber();
 
   // The current version of a regular file, which stays open while it is held.

@@ -77,6 +77,7 @@ class FileServer::Session {
     }
   }
   void InvalidateEntry(fuse_ino_t file);
+  void TrimBuffers(std::uint64_t limit);
   void Remove(fuse_ino_t file);
   bool RemoveIfClosed(fuse_ino_t file);
 
@@ -294,6 +295,13 @@ void FileServer::Session::InvalidateEntry(fuse_ino_t file) {
                                      name.size());
 }
 
+void FileServer::Session::TrimBuffers(std::uint64_t limit) {
+  const std::scoped_lock lock(mutex_);
+  for (auto file = files_.rbegin(); file != files_.rend(); ++file) {
+    limit -= std::min(limit, file->second->served().TrimBuffer(limit));
+  }
+}
+
 void FileServer::Session::Remove(fuse_ino_t file) {
   With(file, [](File& there) { there.served().End(EIO); });
   const std::scoped_lock lock(mutex_);
@@ -339,6 +347,10 @@ void FileServer::Reply(std::uint64_t file, std::uint64_t question,
 
 void FileServer::FailOutsiders(std::uint64_t file) {
   session_->With(file, [](auto& there) { there.served().FailOutsiders(EIO); });
+}
+
+void FileServer::TrimBuffers(std::uint64_t limit) {
+  session_->TrimBuffers(limit);
 }
 
 void FileServer::Remove(std::uint64_t file) {

@@ -1,7 +1,7 @@
 // Puts home's files into this node's page cache: a read-only FUSE file system
-// exposes leased and mapped files to the processes of a sandbox. The page cache
+// exposes cached and mapped files to the processes of a sandbox. The page cache
 // then serves repeated reads without the supervisor, and only a page cache miss
-// goes to home. The sandbox starts it; HomeFileFetcher and LeasedFiles add and
+// goes to home. The sandbox starts it; HomeFileFetcher and NodeCache add and
 // remove the files.
 #ifndef SSI_FILES_AWAY_FILE_SERVER_H_
 #define SSI_FILES_AWAY_FILE_SERVER_H_
@@ -59,6 +59,8 @@ class FileServer {
   // Fails the pending reads of processes outside the sandbox. Used when no
   // reply can arrive until the event loop has run. Thread-safe.
   void FailOutsiders(std::uint64_t file);
+  // Discards unread readahead beyond `limit` bytes, oldest files first.
+  void TrimBuffers(std::uint64_t limit);
   // Removes the file and fails its pending requests.
   void Remove(std::uint64_t file);
   // Returns false and keeps the file if it has been reopened meanwhile.

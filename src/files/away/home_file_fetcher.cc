@@ -10,11 +10,8 @@
 
 namespace ssi {
 
-HomeFileFetcher::HomeFileFetcher(Loop& loop, SandboxInterface& sandbox, Ask ask)
-    : loop_(loop),
-      sandbox_(sandbox),
-      ask_(std::move(ask)),
-      pages_([this] { OnBroken(); }) {}
+HomeFileFetcher::HomeFileFetcher(Loop& loop, SandboxInterface& sandbox)
+    : loop_(loop), sandbox_(sandbox), pages_([this] { OnBroken(); }) {}
 
 HomeFileFetcher::~HomeFileFetcher() {
   for (const Mapped& one : mapped_) {
@@ -25,7 +22,6 @@ HomeFileFetcher::~HomeFileFetcher() {
 void HomeFileFetcher::Fill(std::uint32_t file, const MemoryRun& part,
                            const std::shared_ptr<const UniqueFd>& to,
                            const std::function<void(const Status&)>& done) {
-  ask_(file);
   const auto status = std::make_shared<Status>();
   const std::uint64_t end = part.address + part.size;
   for (std::uint64_t at = part.address; at < end;
@@ -50,46 +46,40 @@ void HomeFileFetcher::Fill(std::uint32_t file, const MemoryRun& part,
 
 void HomeFileFetcher::WhenReachable(std::uint32_t file,
                                     const std::function<void()>& done) {
-  ask_(file);
   pages_.Ask({file, 1, 0},
              [this, done](const auto&, bool) { loop_.Post(done); });
 }
 
-FileServer::Fetch HomeFileFetcher::FetchOf(
-    std::uint32_t file, const std::shared_ptr<FileServer>& server,
-    std::function<void()> changed) {
-  return
-      [this, file, weak = std::weak_ptr(server), changed = std::move(changed)](
-          std::uint64_t name, const ServedFile::Question& question) {
-        auto reply = [weak, name, id = question.id](ServedFile::Answer answer) {
-          if (const auto there = weak.lock()) {
-            there->Reply(name, id, std::move(answer));
-          }
-        };
-        pages_.Ask({file, static_cast<std::uint32_t>(question.range.size),
-                    question.range.offset, question.whence},
-                   [this, reply, changed](auto answer, bool has_changed) {
-                     misses_ += answer.error == ESTALE ? 1U : 0U;
-                     if (!has_changed || !changed) {
-                       reply(std::move(answer));
-                       return;
-                     }
-                     loop_.Post([reply, changed, answer = std::move(answer)] {
-                       changed();
-                       reply(answer);
-                     });
-                   });
-      };
+FileServer::Fetch HomeFileFetcher::FetchOf(Source source) {
+  return std::bind_front(&HomeFileFetcher::Fetch, this, std::move(source));
 }
 
-std::uint64_t HomeFileFetcher::ServeLeased(
-    const std::shared_ptr<FileServer>& server, const SharedFile& file,
-    std::string begin, std::function<void()> changed,
-    std::function<void()> closed) {
-  ask_(file.lease);
-  return server->Add(file.leased_size, std::move(begin),
-                     {.fetch = FetchOf(file.lease, server, std::move(changed)),
-                      .closed = std::move(closed)});
+void HomeFileFetcher::Fetch(const Source& source, std::uint64_t name,
+                            const ServedFile::Question& question) {
+  auto reply = [weak = source.server, name,
+                id = question.id](ServedFile::Answer answer) {
+    if (const auto server = weak.lock()) {
+      server->Reply(name, id, std::move(answer));
+    }
+  };
+  const std::uint64_t opens = source.opens ? source.opens->load() : 0;
+  auto take = [=, this](ServedFile::Answer answer, bool has_changed) {
+    if (answer.error == EBADF && source.opens && *source.opens != opens) {
+      // Readahead outlived its reader, and the next one may be waiting for it.
+      Fetch(source, name, question);
+    } else if (has_changed && source.changed) {
+      loop_.Post([reply, changed = source.changed, answer = std::move(answer)] {
+        changed();
+        reply(answer);
+      });
+    } else {
+      misses_ += answer.error == ESTALE ? 1U : 0U;
+      reply(std::move(answer));
+    }
+  };
+  pages_.Ask({source.version, static_cast<std::uint32_t>(question.range.size),
+              question.range.offset, question.whence},
+             std::move(take));
 }
 
 Result<UniqueFd> HomeFileFetcher::ServeMapped(const MappedFile& file) {
@@ -102,9 +92,8 @@ Result<UniqueFd> HomeFileFetcher::ServeMapped(const MappedFile& file) {
     misses_ += connected ? 0U : 1U;
     return connected;
   };
-  const std::uint64_t name = server->Add(
-      file.size, "", {FetchOf(file.version, server, nullptr), reachable});
-  ask_(file.version);
+  const std::uint64_t name =
+      server->Add(file.size, "", {FetchOf({file.version, server}), reachable});
   SSI_ASSIGN(UniqueFd opened, sandbox_.OpenServed(name));
   server->OnOpened(name);
   const std::scoped_lock lock(mutex_);

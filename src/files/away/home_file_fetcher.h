@@ -1,6 +1,6 @@
 // Fetches the contents of home files for all guests of a remote job. Connects
 // FileDataClient, which receives the data, to the FUSE FileServer or to a
-// memfd. Used by LeasedFiles, LocalFiles and FileMapper.
+// memfd. Used by NodeCache, LocalFiles and FileMapper.
 #ifndef SSI_FILES_AWAY_HOME_FILE_FETCHER_H_
 #define SSI_FILES_AWAY_HOME_FILE_FETCHER_H_
 
@@ -22,16 +22,14 @@
 
 namespace ssi {
 
-// Leased files and large mapped files are fetched on demand; a small file is
+// Cached files and large mapped files are fetched on demand; a small file is
 // fetched before it is mapped. Files that this node has are not fetched.
 //
 // Owner:   the remote job. LocalFiles holds the mapped files.
 // Threads: event loop thread only.
 class HomeFileFetcher {
  public:
-  // Asks home to start serving this file (FileDataRequest::file).
-  using Ask = std::function<void(std::uint32_t file)>;
-  HomeFileFetcher(Loop& loop, SandboxInterface& sandbox, Ask ask);
+  HomeFileFetcher(Loop& loop, SandboxInterface& sandbox);
   ~HomeFileFetcher();
   HomeFileFetcher(const HomeFileFetcher&) = delete;
   HomeFileFetcher& operator=(const HomeFileFetcher&) = delete;
@@ -50,12 +48,15 @@ class HomeFileFetcher {
             const std::shared_ptr<const UniqueFd>& to,
             const std::function<void(const Status&)>& done);
 
-  // Adds a leased file to `server` and returns its id there. If the file has
-  // changed since it was leased, `changed` runs before new data is delivered.
-  std::uint64_t ServeLeased(const std::shared_ptr<FileServer>& server,
-                            const SharedFile& file, std::string begin,
-                            std::function<void()> changed,
-                            std::function<void()> closed);
+  struct Source {
+    std::uint32_t version = 0;
+    std::weak_ptr<FileServer> server;
+    // The rest is for the read cache. If the file is no longer that version,
+    // `changed` runs on the event loop before the data is delivered.
+    std::function<void()> changed{};
+    std::shared_ptr<const std::atomic<std::uint64_t>> opens{};  // so far
+  };
+  FileServer::Fetch FetchOf(Source source);
 
   Result<UniqueFd> ServeMapped(const MappedFile& file);
   // Calls `done` once a byte of the file has arrived, which shows that the
@@ -70,14 +71,12 @@ class HomeFileFetcher {
     std::shared_ptr<FileServer> server;
     std::uint64_t name = 0;
   };
-  FileServer::Fetch FetchOf(std::uint32_t file,
-                            const std::shared_ptr<FileServer>& server,
-                            std::function<void()> changed);
+  void Fetch(const Source& source, std::uint64_t name,
+             const ServedFile::Question& question);
   void OnBroken();
 
   Loop& loop_;
   SandboxInterface& sandbox_;
-  Ask ask_;
   std::atomic<std::uint64_t> misses_{0};
   std::mutex mutex_;
   std::vector<Mapped> mapped_;  // guarded by mutex_

@@ -54,7 +54,8 @@ Result<UniqueFd> LocalFiles::OpenIdentical(const MappedFile& file) {
   return fd;
 }
 
-void LocalFiles::UseHome(HomeFileFetcher* home) {
+void LocalFiles::UseHome(HomeFileFetcher* home, NodeCache* cache) {
+  cache_ = cache;
   home_ = home;
   serves_ = false;
   std::erase_if(entries_, [](const auto& one) {

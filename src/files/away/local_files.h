@@ -23,6 +23,7 @@
 namespace ssi {
 
 class HomeFileFetcher;
+class NodeCache;
 
 // Entries are kept for later hops of the same job, so that data is sent once.
 //
@@ -35,10 +36,11 @@ class LocalFiles {
       : hashes_(hashes), directories_(directories) {}
 
   // Replaces the data source, and drops the files that the old one served.
-  void UseHome(HomeFileFetcher* home);
+  void UseHome(HomeFileFetcher* home, NodeCache* cache);
   // Enables on-demand fetching of large files.
   void ServeLarge() { serves_ = true; }
   [[nodiscard]] HomeFileFetcher& home() const { return *home_; }
+  [[nodiscard]] NodeCache& cache() const { return *cache_; }
 
   // Finds or creates the local file for `file`. `needed` lists the ranges
   // (offset and size) that must be readable. Returns true if they already are.
@@ -65,6 +67,9 @@ class LocalFiles {
   void Trim();
 
   void MarkStale(std::uint32_t version);
+  [[nodiscard]] bool IsStale(std::uint32_t version) const {
+    return stale_.contains(version);
+  }
   // Whether the local copy of a prepared file may differ from home's file.
   [[nodiscard]] bool IsStale(const MappedFile& file) const;
 
@@ -103,6 +108,7 @@ class LocalFiles {
   Result<UniqueFd> OpenServed(const MappedFile& file);
 
   HomeFileFetcher* home_ = nullptr;  // set while the remote job exists
+  NodeCache* cache_ = nullptr;       // likewise
   bool serves_ = false;
   HashCache& hashes_;
   const SharedDirectories& directories_;

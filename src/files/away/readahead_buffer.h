@@ -40,6 +40,7 @@ class ReadaheadBuffer {
   void Drop(const FileRange& read);
   // Discards all buffered data.
   void Clear();
+  [[nodiscard]] std::uint64_t size() const { return bytes_; }
 
  private:
   [[nodiscard]] std::vector<FileRange> Missing(const FileRange& range) const;

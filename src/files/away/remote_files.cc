@@ -7,7 +7,9 @@
 #include <cstring>
 #include <utility>
 
+#include "files/away/local_files.h"
 #include "files/away/open_locally.h"
+#include "files/cache/node_cache.h"
 #include "files/order/channels.h"
 #include "migration/image_wire.h"
 #include "process/procfs/fd_info.h"
@@ -36,7 +38,6 @@ RemoteFiles::RemoteFiles(Loop& loop, GuestProcessInterface& guest,
                          const SharedDirectories& directories)
     : guest_(guest),
       directories_(directories),
-      leased_(guest, [this](std::uint32_t lease) { GiveBack(lease); }),
       mapper_(guest, table_),
       fast_path_(guest,
                  [this](fast_path::Page& page) {
@@ -211,18 +212,12 @@ void RemoteFiles::SendOffsets() {
   }
 }
 
-void RemoteFiles::OnResumed() {
-  for (std::uint32_t lease : std::exchange(revoked_leases_, {})) {
-    GiveBack(lease);
-  }
-}
-
 // ---- frames from home -------------------------------------------------------
 
 bool RemoteFiles::Takes(proto::FrameType type) {
   return type == session::kSharedFile || type == session::kOpenDirectory ||
          type == session::kNames || type == session::kLeaseBegin ||
-         type == session::kLeaseRevoked || type == session::kMapFileReply ||
+         type == session::kMapFileReply ||
          type == session::kWriteBehindAllowed ||
          type == session::kWriteBehindDenied ||
          type == session::kTakenNumbers || type == session::kOpenedThere ||
@@ -236,7 +231,7 @@ Status RemoteFiles::OnFrame(const proto::FrameHeader& header,
     SSI_TRY(proto::DecodeMessage(payload, file));
     SSI_ASSIGN(offered_, migration::SharedFileFromWire(file));
   } else if (header.type == session::kFence) {
-    fences_.OnReply(leaving_.empty() && revoked_leases_.empty()
+    fences_.OnReply(leaving_.empty() && !guest_.IsFreezing()
                         ? AccessOrder::Cache::kCurrent
                         : AccessOrder::Cache::kStale);
   } else if (header.type == session::kSuspendDfsa) {
@@ -262,9 +257,8 @@ Status RemoteFiles::OnFrame(const proto::FrameHeader& header,
     SSI_TRY(proto::DecodeMessage(payload, reply));
     return mapper_.OnReply(reply);
   } else if (header.type == session::kLeaseBegin) {
-    leased_.OnBegin(static_cast<std::uint32_t>(header.id), payload);
-  } else if (header.type == session::kLeaseRevoked) {
-    GiveBack(static_cast<std::uint32_t>(header.id));
+    guest_.local_files().cache().SetFirstBytes(
+        static_cast<std::uint32_t>(header.id), payload);
   } else if (header.type == session::kWriteBehindAllowed && !mapper_.Busy()) {
     // During an mmap the grant could be for the very file being mapped.
     OnWriteBehindAllowed(static_cast<int>(header.id), payload);
@@ -334,7 +328,11 @@ void RemoteFiles::OnNames(std::uint64_t question, const wire::Names& names) {
 }
 
 FileTable::Opened RemoteFiles::OpenLeased(const SharedFile& file) {
-  return AtPosition(leased_.Open(file), file);
+  const LocalFiles& local = guest_.local_files();
+  return local.IsStale(file.lease)
+             ? nullptr
+             : AtPosition(local.cache().Open(file.lease, file.leased_size),
+                          file);
 }
 
 // ---- handing files back to home ---------------------------------------------
@@ -342,16 +340,13 @@ FileTable::Opened RemoteFiles::OpenLeased(const SharedFile& file) {
 // Later messages from home may depend on the file's new contents, so no thread
 // resumes until the file has been handed back. A process that is migrating does
 // this at its destination.
-void RemoteFiles::GiveBack(std::uint32_t lease) {
+void RemoteFiles::HandBackStale() {
   if (guest_.IsFreezing()) {
-    revoked_leases_.push_back(lease);
     return;
   }
-  if (offered_ && offered_->lease == lease) {
-    offered_.reset();
-  }
   for (int fd : table_.Files()) {
-    if (table_.IsHere(fd) && table_.FileOf(fd).lease == lease) {
+    if (table_.IsHere(fd) &&
+        guest_.local_files().IsStale(table_.FileOf(fd).lease)) {
       Leave(FileTable::File(fd), HostPid{}, nullptr);
     }
   }

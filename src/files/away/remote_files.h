@@ -1,5 +1,5 @@
 // Remote side of a migrated process's file handling; HomeFiles is the home
-// side. Holds the fd table, leases, file mapper and fast path of one guest.
+// side. Holds the fd table, file mapper and fast path of one guest.
 // Guest calls it on arrival, fork and departure and for frames from home;
 // FileCalls calls it for the threads' system calls.
 #ifndef SSI_FILES_AWAY_REMOTE_FILES_H_
@@ -16,7 +16,6 @@
 #include "base/worker_threads.h"
 #include "files/away/file_mapper.h"
 #include "files/away/guest_interfaces.h"
-#include "files/away/leased_files.h"
 #include "files/away/shared_paths.h"
 #include "files/fast_path/deferred_opens.h"
 #include "files/fast_path/fast_path.h"
@@ -99,8 +98,6 @@ class RemoteFiles {
   [[nodiscard]] std::vector<SharedFile> Describe() const;
   // Sends the file offsets to home, which needs them for an execve.
   void SendOffsets();
-  // Called when a migration is aborted and the process stays on this node.
-  void OnResumed();
 
   // ---- while the process runs ----
   static bool Takes(proto::FrameType type);
@@ -115,6 +112,8 @@ class RemoteFiles {
   void Add(const SharedFile& file, FileTable::Opened opened);
   // Opens a leased file. Returns null on failure.
   FileTable::Opened OpenLeased(const SharedFile& file);
+  // Hands the cached files that have been invalidated back to home.
+  void HandBackStale();
   // Returns the current offset of a local file.
   [[nodiscard]] Change PositionOf(int fd) const;
   // Hands the selected files back to home and replays all deferred opens there.
@@ -137,13 +136,11 @@ class RemoteFiles {
   void SuspendDfsa(bool suspends);
   void OnOpenDirectory(const wire::OpenDirectory& directory);
   void OnNames(std::uint64_t question, const wire::Names& names);
-  void GiveBack(std::uint32_t lease);
 
   GuestProcessInterface& guest_;
   const SharedDirectories& directories_;
   FileTable table_;
   SharedPaths names_;
-  LeasedFiles leased_;
   FileMapper mapper_;
   FastPath fast_path_;
   FastPathDirectories fast_path_directories_;
@@ -157,7 +154,6 @@ class RemoteFiles {
   std::size_t max_let_through_ = supervisor::kMaxLetThrough;
   std::optional<SharedFile> offered_;
   std::vector<Leaving> leaving_;
-  std::vector<std::uint32_t> revoked_leases_;  // leases to return if it resumes
   WorkerThreads workers_;
 };
 

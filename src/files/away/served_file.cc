@@ -92,6 +92,13 @@ void ServedFile::FailOverlapping(const FileRange& range, int error) {
   });
 }
 
+std::uint64_t ServedFile::TrimBuffer(std::uint64_t limit) {
+  if (window_.size() > limit && waiting_.empty()) {
+    window_.Clear();
+  }
+  return window_.size();
+}
+
 void ServedFile::End(int error) {
   for (const auto& one : std::exchange(waiting_, {})) {
     callbacks_.Fail(one.by, error);

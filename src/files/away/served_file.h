@@ -60,6 +60,8 @@ class ServedFile {
   void FailOutsiders(int error);
   void Seek(Request by, std::uint64_t from, int whence);
   void Reply(std::uint64_t question, Answer answer);
+  // Empties an idle buffer of more than `limit` bytes. Returns what is left.
+  std::uint64_t TrimBuffer(std::uint64_t limit);
   // Fails all pending requests; no more replies will arrive.
   void End(int error);
   [[nodiscard]] std::uint64_t size() const { return size_; }

@@ -31,6 +31,7 @@ ChangeMonitor::ChangeMonitor(Loop& loop, FileVersions::OnStale invalidate)
     : invalidate_(std::move(invalidate)),
       watch_(loop),
       versions_(std::make_shared<FileVersions>(watch_, invalidate_)),
+      cache_(loop, watch_, invalidate_),
       timer_(loop) {}
 
 void ChangeMonitor::Start(const SharedDirectories& directories) {
@@ -55,8 +56,13 @@ void ChangeMonitor::StartTimer() {
   });
 }
 
-void ChangeMonitor::Check() {
+void ChangeMonitor::Check(const CachedReads* receiver) {
   watch_.Look();
+  if (receiver != nullptr) {
+    receiver->Check();
+  } else {
+    cache_.CheckAll();
+  }
   versions_->CheckContents();
   CheckMounts();
   std::erase_if(probes_, [this](const auto& weak) {

@@ -1,7 +1,7 @@
-// Detects changes at home that invalidate what other nodes have cached: leased
-// files, mapped files, and the mounts in shared directories. Uses inotify(7)
-// and poll(2) on /proc/self/mountinfo. The deputies of a job share one
-// instance.
+// Detects changes at home that invalidate what other nodes have cached: files
+// that are read or mapped, and the mounts in shared directories. Uses
+// inotify(7) and poll(2) on /proc/self/mountinfo. The deputies of a job share
+// one instance.
 #ifndef SSI_FILES_HOME_CHANGE_MONITOR_H_
 #define SSI_FILES_HOME_CHANGE_MONITOR_H_
 
@@ -13,6 +13,8 @@
 
 #include "base/loop.h"
 #include "base/unique_fd.h"
+#include "files/cache/cached_reads.h"
+#include "files/cache/home_cache.h"
 #include "fs/file_watch.h"
 #include "fs/shared_directories.h"
 #include "stand_in/file_versions.h"
@@ -31,14 +33,16 @@ class ChangeMonitor {
   // nodes.
   ChangeMonitor(Loop& loop, FileVersions::OnStale invalidate);
 
-  [[nodiscard]] FileWatch& watch() { return watch_; }
+  [[nodiscard]] HomeCache& cache() { return cache_; }
   [[nodiscard]] const std::shared_ptr<FileVersions>& versions() const {
     return versions_;
   }
 
   // Called when a process that may use `directories` has left home.
   void Start(const SharedDirectories& directories);
-  void Check();
+  // Before a message to one process, `receiver` spares the checks of cached
+  // files that cannot concern it.
+  void Check(const CachedReads* receiver = nullptr);
 
   // An additional check that returns stale versions. It stays active while the
   // caller holds the result of AddProbe.
@@ -52,6 +56,7 @@ class ChangeMonitor {
   FileVersions::OnStale invalidate_;
   FileWatch watch_;
   std::shared_ptr<FileVersions> versions_;
+  HomeCache cache_;
   std::vector<std::weak_ptr<const Probe>> probes_;
   SharedDirectories directories_;
   UniqueFd mountinfo_;

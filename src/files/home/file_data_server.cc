@@ -1,12 +1,13 @@
 #include "files/home/file_data_server.h"
 
+#include <fcntl.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
-#include <chrono>
-#include <utility>
 #include <vector>
+
+#include "files/cache/nfs_attributes.h"
 
 namespace ssi {
 
@@ -34,26 +35,27 @@ std::int64_t Seek(int file, const FileDataRequest& wanted) {
   return at < 0 ? -errno : at;
 }
 
-}  // namespace
-
-void FileDataServer::Give(std::uint32_t file, ExportedFile given) {
-  constexpr std::size_t kMany = 4096;
-  const std::scoped_lock lock(mutex_);
-  if (files_.size() >= kMany) {
-    std::erase_if(
-        files_, [](auto& entry) { return entry.second.descriptor.expired(); });
-  }
-  files_[file] = std::move(given);
-  given_.notify_all();
+std::int64_t ReadOrSeek(const UniqueFd& file, const FileDataRequest& wanted,
+                        std::span<std::byte> into) {
+  return wanted.whence != 0 ? Seek(file.get(), wanted)
+                            : ReadAt(file.get(), into, wanted.offset);
 }
 
-// Waits, because a request can arrive before the event loop registers the file.
-ExportedFile FileDataServer::Find(std::uint32_t file) {
-  constexpr std::chrono::seconds kLimit{2};
-  std::unique_lock lock(mutex_);
-  given_.wait_for(lock, kLimit, [&] { return files_.contains(file); });
-  const auto found = files_.find(file);
-  return found == files_.end() ? ExportedFile() : found->second;
+}  // namespace
+
+FileDataReply FileDataServer::ReadCached(const FileDataRequest& wanted,
+                                         std::span<std::byte> into) {
+  const auto version = cached_->Find(wanted.file);
+  const auto file = version ? version->SettledFd() : nullptr;
+  if (!file) {
+    return {-EBADF};
+  }
+  const std::int64_t result = ReadOrSeek(*file, wanted, into);
+  cached_bytes_ += into.size();
+  const bool has_changed =
+      result == -ESTALE ||
+      StatIdentity(*file, AT_STATX_DONT_SYNC) != version->identity();
+  return {result, has_changed ? 1U : 0U};
 }
 
 // Checking after the read suffices: a write updates the timestamps before the
@@ -61,27 +63,23 @@ ExportedFile FileDataServer::Find(std::uint32_t file) {
 FileDataReply FileDataServer::Read(const FileDataRequest& wanted,
                                    std::span<std::byte> into) {
   const auto mapped = mapped_->FindSource(wanted.file);
-  const ExportedFile given =
-      mapped ? ExportedFile{mapped->fd} : Find(wanted.file);
-  const auto file = given.descriptor.lock();
+  if (!mapped) {
+    return ReadCached(wanted, into);
+  }
+  const auto file = mapped->fd.lock();
   if (!file) {
     return {-EIO};
   }
-  const std::int64_t result = wanted.whence != 0
-                                  ? Seek(file->get(), wanted)
-                                  : ReadAt(file->get(), into, wanted.offset);
+  const std::int64_t result = ReadOrSeek(*file, wanted, into);
   // A node retries after our ESTALE, so a file server's ESTALE must look
   // different.
   if (result == -ESTALE) {
     return {-EIO};
   }
-  if (mapped && mapped->HasChanged()) {
+  if (mapped->HasChanged()) {
     return {-ESTALE};  // new pages must not appear beside old ones
   }
-  const bool has_changed =
-      given.when_leased &&
-      IdentifyFile(file->get()).value_or(FileIdentity()) != given.when_leased;
-  return {result, has_changed ? 1U : 0U};
+  return {result};
 }
 
 void FileDataServer::Serve(proto::BulkStream& stream) {

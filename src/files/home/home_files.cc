@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <set>
+#include <map>
 #include <utility>
 
 #include "files/home/directory_watchers.h"
@@ -31,6 +31,7 @@ namespace session = proto::session;
 
 HomeFiles::HomeFiles(Parts parts)
     : parts_(std::move(parts)),
+      reads_(parts_.cache, parts_.pid, parts_.mapped),
       writes_(
           parts_.loop, parts_.pid, parts_.name,
           {parts_.made,
@@ -39,14 +40,7 @@ HomeFiles::HomeFiles(Parts parts)
              return Route(fd, FileAccess::kWrite, {}).route.kind ==
                     FileRoute::Kind::kWriteBehind;
            }}),
-      workers_(parts_.loop) {
-  if (parts_.watch != nullptr) {
-    leases_ = std::make_unique<FileLeases>(
-        *parts_.watch, [this](auto type, std::uint32_t file, auto bytes) {
-          parts_.send(type, file, {bytes});
-        });
-  }
-}
+      workers_(parts_.loop) {}
 
 void HomeFiles::Transmit(proto::FrameType type,
                          const google::protobuf::MessageLite& message,
@@ -109,7 +103,7 @@ SharedDirectories HomeFiles::UsableDirectories() const {
 
 RoutedFile HomeFiles::Route(int fd, FileAccess access, Node node) const {
   const RouteContext context{
-      .read_cache = leases_ != nullptr,
+      .read_cache = parts_.cache != nullptr,
       .write_behind = parts_.write_behind_enabled,
       .node_has_fuse = node.supports_leases,
       .no_dfsa =
@@ -131,11 +125,11 @@ std::vector<SharedFile> HomeFiles::FilesToMigrate(Node node) {
   is_watched_ = !coherent.empty() && AreWatched(coherent);
   why_no_dfsa_ = WhyNoDfsa();
   const HostPid pid = parts_.pid;
-  std::set<int> to_lease;
+  std::map<int, FileSystemType> to_cache;
   auto look = [&](int fd) {
     RoutedFile routed = Route(fd, FileAccess::kRead, node);
     if (routed.route.kind == FileRoute::Kind::kCached) {
-      to_lease.insert(fd);
+      to_cache[fd] = routed.facts.file_system;
     }
     return routed.route.kind == FileRoute::Kind::kForwarded
                ? std::nullopt
@@ -143,24 +137,17 @@ std::vector<SharedFile> HomeFiles::FilesToMigrate(Node node) {
   };
   std::vector<SharedFile> files = FindDevices(pid);
   for (auto& file : FindExclusiveFiles(pid, parts_.front, look)) {
-    if (!to_lease.contains(file.fds[0]) || leases_->Grant(pid, file)) {
+    if (!to_cache.contains(file.fds[0]) ||
+        reads_.Add(file, to_cache[file.fds[0]]) == SlowCause::kNone) {
       files.push_back(std::move(file));
     }
   }
   return files;
 }
 
-void HomeFiles::OnArrived() {
-  if (leases_) {
-    leases_->ResendRevocations();
-  }
-}
-
 std::string HomeFiles::OnBack() {
   parts_.mapped.Clear();
-  if (leases_) {
-    leases_->TakeBack();
-  }
+  reads_.Clear();
   return writes_.TakeUnreportedError();
 }
 
@@ -227,26 +214,18 @@ std::optional<SharedFile> HomeFiles::Offer(int fd, Node node) {
     return routed.file;
   }
   if (routed.route.kind == FileRoute::Kind::kCached &&
-      leases_->Grant(pid, routed.file)) {
-    leases_->SendFirstBytes(routed.file);
+      reads_.Add(routed.file, routed.facts.file_system) == SlowCause::kNone) {
+    if (const auto bytes = reads_.FirstBytes(); !bytes.empty()) {
+      parts_.send(session::kLeaseBegin, routed.file.lease, {bytes});
+    }
     return routed.file;
   }
   auto device = InspectDevice(pid, fd);
   return device && HasPrivateFdTable(pid) ? device : std::nullopt;
 }
 
-void HomeFiles::ReleaseClosed() {
-  if (leases_) {
-    leases_->DropClosed(LivingThread(parts_.pid));
-  }
-}
-
 bool HomeFiles::AcceptsAfterReturn(proto::FrameType type) {
   return type == session::kWrite || type == session::kFence;
-}
-
-ExportedFile HomeFiles::FindExported(std::uint32_t file) const {
-  return leases_ ? leases_->FindExported(file) : ExportedFile();
 }
 
 // Memory that the node may own comes back only with the process.
@@ -326,6 +305,7 @@ void HomeFiles::OnFence(std::uint64_t call) {
 }
 
 void HomeFiles::OnAskWriteBehind(int fd) {
+  reads_.BeforeWriteBehind(fd);
   if (!writes_.Allow(fd)) {
     SendWriteMode(session::kWriteBehindDenied, fd);
     return;

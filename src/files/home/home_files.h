@@ -15,10 +15,9 @@
 
 #include "base/loop.h"
 #include "base/worker_threads.h"
-#include "files/home/file_leases.h"
+#include "files/cache/cached_reads.h"
 #include "files/home/write_behind.h"
 #include "files/route/routed_file.h"
-#include "fs/file_watch.h"
 #include "fs/hash_cache.h"
 #include "fs/shared_directories.h"
 #include "process/image.h"
@@ -38,7 +37,7 @@ class HomeFiles {
     std::string name;                      // process name, for messages
     HostPid front{};                       // ssirun
     const SharedDirectories& directories;  // candidates for DFSA
-    FileWatch* watch = nullptr;            // null disables leases
+    HomeCache* cache = nullptr;            // null disables the read cache
     bool write_behind_enabled = false;     // enables write-behind
     MappedFiles& mapped;
     HashCache& hashes;
@@ -81,8 +80,6 @@ class HomeFiles {
   // Whether a file that the process mapped from a shared directory has since
   // been renamed or removed. Another node could not open it.
   [[nodiscard]] bool HasRenamedMapping() const;
-  // Resends the revocations that the node may have missed during the migration.
-  void OnArrived();
   // Called when the process is back at home or has executed a program. Returns
   // the result of WriteBehind::TakeUnreportedError.
   std::string OnBack();
@@ -90,16 +87,13 @@ class HomeFiles {
   // Called when a forwarded call has created an fd. Describes the file to the
   // node ahead of the reply.
   void OnFdCreated(int call, int fd, Node node);
-  // Call periodically: a removed file keeps its blocks while it is leased.
-  void ReleaseClosed();
   // Whether this frame type is accepted from a process that is no longer
   // remote.
   static bool AcceptsAfterReturn(proto::FrameType type);
   // Ignores frames that are not about files.
   Status OnFrame(const proto::FrameHeader& header,
                  std::span<const std::byte> payload);
-  // Returns the leased file with this id (FileDataRequest::file).
-  [[nodiscard]] ExportedFile FindExported(std::uint32_t file) const;
+  [[nodiscard]] CachedReads& reads() { return reads_; }
   [[nodiscard]] WriteBehind& writes() { return writes_; }
 
  private:
@@ -125,7 +119,7 @@ class HomeFiles {
   void SendWriteMode(proto::FrameType type, int fd) const;
 
   Parts parts_;
-  std::unique_ptr<FileLeases> leases_;  // null if leases are disabled
+  CachedReads reads_;
   WriteBehind writes_;
   bool fds_requested_ = false;
   std::string why_no_dfsa_;

@@ -52,7 +52,8 @@ SlowCause WhyNotCached(const FileFacts& file, const RouteContext& context) {
       {(file.flags & O_DIRECT) != 0, SlowCause::kOpenFlags},
       {file.is_unlinked, SlowCause::kUnlinked},
       {file.bytes_left < kMinCachedSize, SlowCause::kSmall},
-      {!file.file_system.Has(FileSystemType::kReportsChanges),
+      {!file.file_system.Has(FileSystemType::kReportsChanges) &&
+           !file.file_system.Has(FileSystemType::kCloseToOpen),
        SlowCause::kFileSystemType},
       {!context.read_cache, SlowCause::kNoReadahead},
       {!context.node_has_fuse, SlowCause::kNoFuse},

@@ -37,6 +37,11 @@ enum class SlowCause : std::uint8_t {
   kOpenFlags,
   kOpenForWriting,
   kMapped,
+  // The read cache, which learns these when it opens the file.
+  kNoAttributeCache,
+  kMayChange,
+  kCannotWatch,
+  kLibrary,
 };
 
 struct FileRoute {

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "files/home/file_leases.h"
 #include "files/home/open_files.h"
 #include "files/route/routed_file.h"
 #include "process/memory/memory.h"

@@ -326,7 +326,7 @@ bool Guest::InVfork() const {
 
 void Guest::Resume() {
   life_.Feed(Life::kResume);
-  files_.OnResumed();
+  files_.HandBackStale();
   for (auto& [here, task] : tasks_) {
     if (task->in_seccomp_stop) {
       (void)LeaveSeccompStop(*task);  // it will request the return again

@@ -80,6 +80,7 @@ void Guest::ReleaseUnmappedData() {
 }
 
 void Guest::RecallIfStale() {
+  files_.HandBackStale();
   std::optional<std::set<std::uint32_t>> unmapped;
   for (const MappedFile& file : tracked_image_.files) {
     if (recalled_for_ || !places_.files.IsStale(file)) {

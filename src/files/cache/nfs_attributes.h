@@ -1,0 +1,31 @@
+// Asks the NFS client what it knows about a file (nfs(5), "Attribute caching").
+// The client keeps a file's pages for as long as its attributes stay the same,
+// and HomeCache lets other nodes do likewise.
+#ifndef SSI_FILES_CACHE_NFS_ATTRIBUTES_H_
+#define SSI_FILES_CACHE_NFS_ATTRIBUTES_H_
+
+#include <optional>
+#include <string_view>
+
+#include "base/clock.h"
+#include "base/unique_fd.h"
+#include "fs/file_hash.h"
+
+namespace ssi {
+
+// `sync` is one of the AT_STATX_* flags of statx(2).
+std::optional<FileIdentity> StatIdentity(const UniqueFd& file, int sync);
+
+// Whether the client would still read the pages that it had for `identity`.
+// Waits for the server only if this node has modified pages of the file.
+bool IsUnchangedOnClient(const UniqueFd& file, const FileIdentity& identity);
+
+// The shortest time for which a mount with these options trusts attributes.
+Nanos AttributeLifetime(std::string_view options);
+
+// How long from `now` a file could change again without a new `ctime`.
+Nanos TimeToSettle(Nanos ctime, Nanos now);
+
+}  // namespace ssi
+
+#endif  // SSI_FILES_CACHE_NFS_ATTRIBUTES_H_
