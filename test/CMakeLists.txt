@@ -156,7 +156,7 @@ function(ssi_test name)
 endfunction()
 
 # The cases SPEC of a cluster test once more, with a node 2 whose kernel is made
-# to look older than Linux 5.19.
+# to look like RHEL 9's.
 function(ssi_test_older_kernel name label timeout)
   cmake_parse_arguments(PARSE_ARGV 3 arg "ALONE" "SPEC" "")
   set(processors 1)
@@ -166,7 +166,7 @@ function(ssi_test_older_kernel name label timeout)
   ssi_discover(${name} ${label} ${timeout} SPEC ${arg_SPEC} ALONE ${arg_ALONE}
                PROCESSORS ${processors}
                PREFIX "${name} older kernel." ARGUMENTS --order decl
-               ENVIRONMENT SSI_LOCAL_PROBE=-wait_killable,-pagemap_scan)
+               ENVIRONMENT SSI_LOCAL_PROBE=rhel9)
 endfunction()
 
 # ssi_discover(<test> <label> <timeout, s> [SPEC cases] [ALONE bool]

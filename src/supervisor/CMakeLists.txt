@@ -5,5 +5,5 @@ ssi_library(supervisor
           marshal_in.cc marshal_out.cc message_replies.cc message_requests.cc
           notifications.cc option_args.cc pieces.cc process_memory.cc
           request_ipc.cc request_parts.cc request_structs.cc table_docs.cc
-          table_labels.cc transfers.cc
+          protection_cache.cc table_labels.cc transfers.cc
   DEPS ssi::balancer ssi::base ssi::process PkgConfig::libseccomp)

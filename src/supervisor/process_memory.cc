@@ -20,6 +20,17 @@ std::size_t WithinPage(RemoteAddr address, std::size_t size) {
   return std::min<std::uint64_t>(size, kPageSize - Raw(address) % kPageSize);
 }
 
+// Reads one byte of each page.
+bool CanReadAll(HostPid pid, RemoteAddr at, std::size_t length) {
+  std::vector<MemoryRun> bytes;
+  for (std::size_t done = 0; done < length;
+       done += WithinPage(at + done, length - done)) {
+    bytes.push_back({Raw(at) + done, 1});
+  }
+  std::vector<std::byte> unused(bytes.size());
+  return ReadRuns(pid, bytes, unused).has_value();
+}
+
 }  // namespace
 
 // One call suffices if the whole range is readable. A call that faults midway
@@ -75,6 +86,12 @@ bool ProcessMemory::GrowStack(RemoteAddr at) const {
 // Checks the mappings instead of writing, so it cannot race with a signal or
 // with another thread's store, only with a change of mappings.
 std::size_t ProcessMemory::Writable(RemoteAddr at, std::size_t length) {
+  if (cache_ != nullptr) {
+    return cache_->IsWritableIfReadable({Raw(at), length}) &&
+                   CanReadAll(pid_, at, length)
+               ? length
+               : WritableWithoutQuery(at, length);
+  }
   std::size_t done = 0;
   while (done < length) {
     auto vma = vmas_.Query(pid_, Raw(at) + done);
@@ -102,6 +119,9 @@ std::size_t ProcessMemory::WritableWithoutQuery(RemoteAddr at,
   }
   if (!vmas) {
     return length;
+  }
+  if (cache_ != nullptr) {
+    cache_->Update(*vmas);
   }
   std::size_t done = 0;
   while (done < length) {

@@ -7,13 +7,17 @@
 #include "base/ids.h"
 #include "process/memory/vmas.h"
 #include "supervisor/guest_memory.h"
+#include "supervisor/protection_cache.h"
 
 namespace ssi {
 
 // Accesses respect the process's own page protections.
 class ProcessMemory final : public supervisor::GuestMemory {
  public:
-  explicit ProcessMemory(HostPid pid) : pid_(pid) {}
+  // Borrows `cache`, which takes the place of PROCMAP_QUERY.
+  explicit ProcessMemory(HostPid pid,
+                         supervisor::ProtectionCache* cache = nullptr)
+      : pid_(pid), cache_(cache) {}
   std::size_t Read(RemoteAddr from, std::span<std::byte> into) override;
   std::size_t Write(RemoteAddr to, std::span<const std::byte> data) override;
   std::size_t Writable(RemoteAddr at, std::size_t length) override;
@@ -26,6 +30,7 @@ class ProcessMemory final : public supervisor::GuestMemory {
   [[nodiscard]] bool GrowStack(RemoteAddr at) const;
 
   HostPid pid_;
+  supervisor::ProtectionCache* cache_;
   VmaFinder vmas_;
 };
 

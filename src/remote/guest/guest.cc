@@ -176,6 +176,9 @@ Status Guest::Finish() {
   }
   filter = supervisor::NotifyOnMemory(shared_areas_.Runs(), body_->own_page(),
                                       filter);
+  if (supervisor::NeedsProtectionCache()) {
+    filter = supervisor::NotifyOnReadOnly(body_->own_page(), filter);
+  }
   if (places_.in_place) {
     static_assert(Body::kOwnSize + FastPath::kSize < kWindowSize);
     filter = supervisor::LetFastPathPass(body_->fast_path(),

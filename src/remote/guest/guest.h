@@ -29,6 +29,7 @@
 #include "remote/guest/own_files.h"
 #include "remote/sandbox/shared_sandbox.h"
 #include "supervisor/new_task.h"
+#include "supervisor/protection_cache.h"
 
 namespace ssi {
 
@@ -289,6 +290,7 @@ class Guest final : private GuestProcessInterface, private SharedMemoryUser {
   std::optional<OwnFiles> own_files_;
   RemoteFiles files_;
   SharedMappings shared_areas_;
+  supervisor::ProtectionCache protections_;
   std::map<std::uint32_t, LocalFiles::Pin> pins_;  // by MappedFile::id
   std::optional<std::string> recalled_for_;
   Tasks tasks_;

@@ -39,6 +39,9 @@ void Guest::TellHome(const Change& change) {
 
 Result<std::int64_t> Guest::Inject(HostPid thread, std::uint64_t nr,
                                    const CallArgs& args) {
+  if (supervisor::MakesReadOnly(static_cast<int>(nr), args)) {
+    protections_.Invalidate();
+  }
   return body_->Inject(Tracee(thread), nr, args);
 }
 

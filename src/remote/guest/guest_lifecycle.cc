@@ -477,6 +477,7 @@ void Guest::OnTaskEnded(HostPid here) {
     return;
   }
   files_.mapper().OnThreadGone(found->first);
+  protections_.OnCallEnded(here);
   for (const auto& [key, counted] : found->second->calls.counts()) {
     exited_thread_counts_[key] += counted;
   }

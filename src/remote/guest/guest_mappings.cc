@@ -18,6 +18,7 @@ void Guest::PinMappedFiles() {
 }
 
 void Guest::OnMapped(std::uint64_t address, const MappedFile& file) {
+  protections_.Invalidate();
   if (pins_.emplace(file.id, places_.files.PinOf(file)).second) {
     tracked_image_.files.push_back(file);
     files_.fences().OnMappingsChanged();

@@ -57,7 +57,12 @@ void Guest::OnCall(const Notification& call) {
 
 void Guest::TakeCall(GuestTask& task, const Notification& call) {
   task.touched.clear();
-  task.calls.OnCall(call);
+  protections_.OnCall(call);
+  if (supervisor::MakesReadOnly(call.number, call.args)) {
+    task.thread.ContinueInKernel();
+  } else {
+    task.calls.OnCall(call);
+  }
   if (DiscardsSignals(call, signal_state_, tasks_)) {
     task.thread.RequestStop();  // to find out which were discarded
   }
@@ -182,6 +187,7 @@ void Guest::NoteStop(GuestTask& task) {
   auto nr = static_cast<int>(registers->call_number());
   auto decision = DecideHere(*registers);
   bool notified = decision.call_class != supervisor::CallClass::kLocal ||
+                  supervisor::MakesReadOnly(nr, registers->args()) ||
                   supervisor::FindHomeClockCall(nr, registers->args()) ||
                   (supervisor::MayUseSharedMemory(nr) &&
                    shared_areas_.Had(registers->args()[0]));
@@ -247,6 +253,7 @@ void Guest::OnSeccompStop(GuestTask& task) {
   using supervisor::TraceReason;
   switch (static_cast<TraceReason>(*reason)) {
     case TraceReason::kLife:
+      protections_.Invalidate();  // a vfork child can change the mappings
       OnLifecycleCall(task, *registers);
       return;
     case TraceReason::kAdapted:

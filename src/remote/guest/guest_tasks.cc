@@ -80,7 +80,8 @@ GuestTask& Guest::AddTask(HomePid tid, const Tracee& tracee,
       [this](auto type, auto flags, auto id, auto parts) {
         places_.channel.Send(type, flags, id, parts);
       },
-      std::make_unique<ProcessMemory>(here),
+      std::make_unique<ProcessMemory>(
+          here, supervisor::NeedsProtectionCache() ? &protections_ : nullptr),
       tid,
       [this](const ClockFloor& home) { return BehindHome(home); },
       *own_files_};

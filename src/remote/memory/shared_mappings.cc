@@ -109,8 +109,7 @@ SharedMappings::Use SharedMappings::At(HostPid thread,
                                        std::uint64_t address) const {
   using State = RemoteJobMemory::State;
   const Area* area = Find(address);
-  const auto vma = area != nullptr ? vmas_.At(thread, address) : std::nullopt;
-  if (!vma || vma->kind != Vma::Kind::kShared) {
+  if (area == nullptr || !vmas_.Contains(thread, address)) {
     return {};
   }
   const State state = area->ownership->state;

@@ -9,6 +9,7 @@
 
 #include "files/order/access_order.h"
 #include "process/image.h"
+#include "process/memory/shared_vmas.h"
 #include "remote/memory/remote_job_memory.h"
 #include "supervisor/notifications.h"
 
@@ -75,7 +76,7 @@ class SharedMappings {
   RemoteJobMemory& job_memory_;
   std::vector<Area> areas_;
   AccessEffects coherent_;
-  VmaFinder vmas_;
+  SharedVmas vmas_;
 };
 
 }  // namespace ssi

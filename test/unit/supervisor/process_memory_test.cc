@@ -2,6 +2,7 @@
 #include "supervisor/process_memory.h"
 
 #include <sys/mman.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <array>
@@ -30,6 +31,21 @@ TEST_CASE("the writable extent is known before writing", "[memory]") {
   CHECK(memory.WritableWithoutQuery(last, 50) == 0);
   CHECK(memory.AllWritable(std::array<GuestRange, 2>{
             {{RemoteAddr{Word(&memory)}, 8}, {last, 8}}}) == 8);
+}
+
+TEST_CASE("with a cache, only a notified change rereads the mappings",
+          "[memory]") {
+  const HostPid self{::getpid()};
+  ProtectionCache cache;
+  ProcessMemory memory(self, &cache);
+  EdgePage edge;
+  const RemoteAddr page{Word(edge.Last(kPage))};
+  CHECK(memory.Writable(page, kPage) == kPage);
+  CHECK(memory.Writable(page, kPage + 1) == kPage);
+  REQUIRE(::mprotect(edge.Last(kPage), kPage, PROT_READ) == 0);
+  CHECK(memory.Writable(page, kPage) == kPage);
+  cache.OnCall({0, self, SYS_mprotect, {Raw(page), kPage, PROT_READ}, {}});
+  CHECK(memory.Writable(page, kPage) == 0);
 }
 
 TEST_CASE("a stack grows for what is read into it", "[memory]") {
