@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/files.h"
+#include "memory/pre_copy.h"
 #include "process/time/cpu_time.h"
 
 namespace ssi {
@@ -24,14 +25,16 @@ void History::Add(const Hop& hop) {
   if (moves_.size() < kMaxMoves) {
     moves_.push_back(hop);
   }
-  Note(hop.at, hop.moved
-                   ? fmt::format("moved {} -> {} in {:.1f} ms, frozen {:.1f} "
-                                 "ms, {} ({})",
-                                 hop.from, hop.to, Milliseconds(hop.whole),
-                                 Milliseconds(hop.frozen),
-                                 FormatSize(hop.bytes), hop.reason)
-                   : fmt::format("not moved {} -> {}: {}", hop.from, hop.to,
-                                 hop.reason));
+  Note(hop.at,
+       hop.moved
+           ? fmt::format("moved {} -> {} in {:.1f} ms, frozen {:.1f} "
+                         "ms, {} ({})",
+                         hop.from, hop.to, Milliseconds(hop.whole),
+                         Milliseconds(hop.frozen),
+                         memory::DescribeTransfer(hop.bytes, hop.frozen_bytes),
+                         hop.reason)
+           : fmt::format("not moved {} -> {}: {}", hop.from, hop.to,
+                         hop.reason));
 }
 
 void History::Note(Nanos at, std::string text) {

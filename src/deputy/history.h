@@ -22,11 +22,12 @@ struct Hop {
   std::string from;
   std::string to;
   bool moved = false;
-  std::string reason;       // why it was requested, or why it failed
-  Nanos at{};               // realtime
-  Nanos whole{};            // from the decision to RUNNING
-  Nanos frozen{};           // from the freeze to RUNNING
-  std::uint64_t bytes = 0;  // of pages and files
+  std::string reason;              // why it was requested, or why it failed
+  Nanos at{};                      // realtime
+  Nanos whole{};                   // from the decision to RUNNING
+  Nanos frozen{};                  // from the freeze to RUNNING
+  std::uint64_t bytes = 0;         // of pages and files
+  std::uint64_t frozen_bytes = 0;  // those that were not pre-copied
 };
 
 // Counts of the syscalls made remotely, by class and syscall number. Calls that

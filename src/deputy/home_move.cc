@@ -157,6 +157,7 @@ Status HomeMove::OnFrame(Link link, std::span<const std::byte> payload) {
   progress_.Step(context_.clock.Monotonic());
   if (wire_move.has_held() && IsOnward()) {
     figures_.bytes = wire_move.held().bytes();
+    figures_.frozen_bytes = wire_move.held().frozen_bytes();
   }
   if (wire_move.has_accept() && plan_.directories) {
     SessionWith(Role::kTarget)->NoteDirectories();
@@ -455,6 +456,7 @@ void HomeMove::RecordHop(const migration::Finished& finished) {
   hop_.whole = now - figures_.began;
   hop_.frozen = figures_.froze == Nanos(0) ? Nanos(0) : now - figures_.froze;
   hop_.bytes = figures_.bytes;
+  hop_.frozen_bytes = figures_.frozen_bytes;
   process_.history.Add(hop_);
 }
 

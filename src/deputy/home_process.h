@@ -106,7 +106,8 @@ struct HomeProcess {
 struct MoveStats {
   Nanos began{};  // the monotonic clock
   Nanos froze{};
-  std::uint64_t bytes = 0;  // of pages and files; expected, then actual
+  std::uint64_t bytes = 0;         // of pages and files; expected, then actual
+  std::uint64_t frozen_bytes = 0;  // those that were not pre-copied
 };
 
 }  // namespace ssi

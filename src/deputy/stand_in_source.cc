@@ -194,6 +194,7 @@ void StandInSource::SendImage() {
       [this, result] {
         if (*result) {
           figures_.bytes = (*result)->bytes;
+          figures_.frozen_bytes = (*result)->frozen_bytes;
           hooks_.tell(migration::ImageSent{(*result)->checksum});
         } else {
           Fail(result->error().message);

@@ -261,6 +261,7 @@ void StandInTarget::ReadContents(CapturedProcess image,
         checksum_ = (*read)->checksum;
         figures_.bytes =
             (*read)->bytes + (pre_copy_ ? pre_copy_->staged.received : 0);
+        figures_.frozen_bytes = (*read)->bytes;
         hooks_.tell(migration::ImageArrived{});
       });
 }

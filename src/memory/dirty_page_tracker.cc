@@ -12,7 +12,10 @@
 #include <mutex>
 
 #include "base/disabled_features.h"
+#include "memory/soft_dirty.h"
 #include "process/kernel.h"
+#include "process/memory/large_areas.h"
+#include "process/memory/memory_runs.h"
 #include "process/memory/page_scan.h"
 #include "process/memory/untracked_writes.h"
 #include "process/procfs/proc_files.h"
@@ -39,25 +42,24 @@ void Append(const PageRegion& region, std::vector<MemoryRun>& runs) {
   }
 }
 
+bool CanScanFor(std::uint64_t category) {
+  auto pagemap = Open("/proc/self/pagemap", O_RDONLY);
+  PageRegion region{};
+  PagemapScanArg scan{};
+  scan.size = sizeof scan;
+  scan.start = PageDown(reinterpret_cast<std::uint64_t>(&region));
+  scan.end = scan.start + kPageSize;
+  scan.vec = reinterpret_cast<std::uint64_t>(&region);
+  scan.vec_len = 1;
+  scan.category_mask = scan.return_mask = category;
+  return pagemap && ::ioctl(pagemap->get(), kPagemapScan, &scan) >= 0;
+}
+
 // Returns the scan category of guard pages (MADV_GUARD_INSTALL), or 0 before
 // Linux 6.15, which lacks it.
 std::uint64_t GuardCategory() {
-  static const std::uint64_t known = [] {
-    auto pagemap = Open("/proc/self/pagemap", O_RDONLY);
-    PageRegion region{};
-    PagemapScanArg scan{};
-    scan.size = sizeof scan;
-    scan.start = reinterpret_cast<std::uint64_t>(&region) / kPageSize;
-    scan.start *= kPageSize;
-    scan.end = scan.start + kPageSize;
-    scan.vec = reinterpret_cast<std::uint64_t>(&region);
-    scan.vec_len = 1;
-    scan.category_mask = kPageIsGuard;
-    scan.return_mask = kPageIsGuard;
-    return pagemap && ::ioctl(pagemap->get(), kPagemapScan, &scan) >= 0
-               ? kPageIsGuard
-               : 0;
-  }();
+  static const std::uint64_t known =
+      CanScanFor(kPageIsGuard) ? kPageIsGuard : 0;
   return known;
 }
 
@@ -152,10 +154,7 @@ Result<UniqueFd> OpenPagemap(HostPid pid) {
 }  // namespace
 
 Result<DirtyPageTracker> DirtyPageTracker::Begin(Injector& calls, HostPid pid) {
-  DirtyPageTracker without(pid);
-  if (IsFeatureDisabled("pagemap_scan")) {
-    return without;
-  }
+  DirtyPageTracker without(pid, Method::kHashesOnly);
   SSI_ASSIGN(std::int64_t made,
              calls.Call(SYS_userfaultfd, {O_CLOEXEC | UFFD_USER_MODE_ONLY}));
   if (made < 0) {
@@ -165,20 +164,69 @@ Result<DirtyPageTracker> DirtyPageTracker::Begin(Injector& calls, HostPid pid) {
   auto userfault = PidFdGetFd(process.get(), static_cast<int>(made));
   SSI_TRY(
       calls.MustCall("close", SYS_close, {static_cast<std::uint64_t>(made)}));
-  uffdio_api api{UFFD_API, kWriteProtectAsync, 0};
-  if (!userfault || ::ioctl(userfault->get(), UFFDIO_API, &api) != 0) {
-    return without;
+  const bool may_protect = !IsFeatureDisabled("pagemap_scan") &&
+                           !IsFeatureDisabled("wp_async") &&
+                           CanScanFor(kPageIsWritten);
+  uffdio_api api{};
+  auto enable = [&](std::uint64_t features) {
+    api = {UFFD_API, features, 0};
+    return userfault && ::ioctl(userfault->get(), UFFDIO_API, &api) == 0;
+  };
+  // Some kernels accept a feature that they were built without.
+  const bool is_enabled = may_protect && enable(kWriteProtectAsync);
+  if (is_enabled && (api.features & kWriteProtectAsync) != 0) {
+    return DirtyPageTracker(pid, Method::kWriteProtect, *std::move(userfault));
   }
-  return DirtyPageTracker(pid, *std::move(userfault));
+  if (HasSoftDirtyBits() && (is_enabled || enable(0))) {
+    return DirtyPageTracker(pid, Method::kSoftDirty, *std::move(userfault));
+  }
+  return without;
+}
+
+std::vector<Vma> DirtyPageTracker::BeginRound() {
+  if (method_ == Method::kSoftDirty) {
+    marker_ = ClearSoftDirtyBits(pid_);
+    method_ = marker_ ? Method::kSoftDirty : Method::kHashesOnly;
+  }
+  auto vmas = (marker_ ? ReadVmas(pid_) : ReadVmaRanges(pid_))
+                  .value_or(std::vector<Vma>());
+  vma_count_ = vmas.size();
+  return vmas;
+}
+
+// mremap moves whole page tables without making their pages soft-dirty. It does
+// end a registration with userfaultfd, so one is made only to show that the
+// mapping has stayed in place.
+Status DirtyPageTracker::TakeAll(const Vma& area,
+                                 std::vector<MemoryRun>& written) const {
+  // Register() may read all mappings. Each costs as much as hashing this.
+  constexpr std::uint64_t kBytesPerVma = 2 * kPageSize;
+  std::vector<MemoryRun> contents;
+  SSI_TRY(AddContents(pid_, area, contents));
+  if (marker_ && !area.Has(kVmaUserfault) &&
+      SizeOf(contents) >= vma_count_ * kBytesPerVma) {
+    (void)Register(area);
+  }
+  written.insert(written.end(), contents.begin(), contents.end());
+  return {};
+}
+
+std::vector<MemoryRun> DirtyPageTracker::CleanPages(
+    const std::vector<MemoryRun>& taken) const {
+  if (!marker_) {
+    return {};
+  }
+  auto vmas = ReadVmas(pid_).value_or(std::vector<Vma>());
+  std::erase_if(vmas, [](const Vma& vma) {
+    return !vma.Has(kVmaUserfault) || vma.Has(kVmaMergeable);
+  });
+  return SoftCleanPages(pid_, *marker_, IntersectRuns(taken, RunsOf(vmas)));
 }
 
 // The program may have changed the mapping by now. Registering part of a VMA
 // splits it, which would make the program's mremap fail, so check the
 // neighbouring VMAs just before and after.
 bool DirtyPageTracker::Register(const Vma& area) const {
-  if (!tracks()) {
-    return false;
-  }
   const VmaFinder finder;
   auto neighbours = [&] {
     return std::pair(finder.At(pid_, area.start - 1).value_or(Vma()),
@@ -200,11 +248,14 @@ bool DirtyPageTracker::Register(const Vma& area) const {
 
 Status DirtyPageTracker::Take(const Vma& area,
                               std::vector<MemoryRun>& written) const {
+  if (!IsExact()) {
+    return TakeAll(area, written);
+  }
   // Reopened each time, because the fd stays bound to the address space that
   // the process had at open.
   SSI_ASSIGN(UniqueFd pagemap, OpenPagemap(pid_));
   std::vector<MemoryRun> found;
-  if (tracks() && IsFullyTracked(pagemap.get(), area) &&
+  if (IsFullyTracked(pagemap.get(), area) &&
       WriteProtect(pagemap.get(), area, found)) {
     written.insert(written.end(), found.begin(), found.end());
     return {};
@@ -228,7 +279,7 @@ void DirtyPageTracker::AddPossiblyDirty(const Vma& area,
   scan.category_mask = scan.return_mask = kPageIsWritten;
   const auto pagemap = OpenPagemap(pid_);
   std::vector<MemoryRun> found;
-  if (!tracks() || !pagemap ||
+  if (!IsExact() || !pagemap ||
       !ScanEach(pagemap->get(), scan, [&found](const PageRegion& region) {
         Append(region, found);
       })) {
@@ -239,7 +290,7 @@ void DirtyPageTracker::AddPossiblyDirty(const Vma& area,
 }
 
 Status DirtyPageTracker::Look(const Vma& area, Pages& pages) const {
-  if (!tracks()) {
+  if (!IsExact()) {
     const std::size_t before = pages.contents.size();
     SSI_TRY(AddContents(pid_, area, pages.contents));
     pages.written.insert(

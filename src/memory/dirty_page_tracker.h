@@ -1,9 +1,17 @@
 // Dirty page tracking for a running process, using asynchronous userfaultfd(2)
 // write protection and the PAGEMAP_SCAN ioctl (Linux 6.7). The stand-in and
 // Body start a tracker; PreCopyRounds queries it.
+//
+// Other kernels only allow a conservative answer, which the caller refines by
+// comparing hashes (page_hash_table.h). Soft-dirty bits cannot be read and
+// cleared in one step, and stopping the process for that could interrupt its
+// calls. So each round clears the bits and then reports all pages. The bits are
+// only read after the freeze, to spare most of the last comparison.
 #ifndef SSI_MEMORY_DIRTY_PAGE_TRACKER_H_
 #define SSI_MEMORY_DIRTY_PAGE_TRACKER_H_
 
+#include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "base/ids.h"
@@ -23,18 +31,31 @@ namespace ssi {
 //             thread, one at a time.
 // Invariants: the process holds no fd for the userfaultfd. Destroying this
 //             object removes the write protection.
-// Errors:     none if tracking is unavailable (before Linux 6.7) or the process
-//             has called exec; all pages then count as dirty.
+// Errors:     none if the process has called exec;
+//             all pages then count as dirty.
 class DirtyPageTracker {
  public:
+  enum class Method : std::uint8_t {
+    kNone,          // no pre-copy
+    kWriteProtect,  // exact
+    kSoftDirty,     // all pages count as dirty, except CleanPages()
+    kHashesOnly,    // all pages count as dirty
+  };
+
   // Creates a tracker that reports all pages as dirty.
   explicit DirtyPageTracker(HostPid pid) : pid_(pid) {}
   // Starts tracking. `calls` injects syscalls into the stopped process.
   static Result<DirtyPageTracker> Begin(Injector& calls, HostPid pid);
 
   [[nodiscard]] HostPid pid() const { return pid_; }
-  // Returns true if the kernel tracks writes.
-  [[nodiscard]] bool tracks() const { return userfault_.valid(); }
+  [[nodiscard]] Method method() const { return method_; }
+  [[nodiscard]] bool tracks() const { return method_ != Method::kNone; }
+  [[nodiscard]] bool IsExact() const {
+    return method_ == Method::kWriteProtect;
+  }
+
+  // Call before each round of Take(). Returns the process's mappings.
+  std::vector<Vma> BeginRound();
 
   // Appends, in address order, the populated pages of a private anonymous
   // mapping that are dirty since the last Take() or were never reported, and
@@ -51,14 +72,23 @@ class DirtyPageTracker {
   // Appends all pages that may be dirty, including some unpopulated ones. Ten
   // times faster than Look().
   void AddPossiblyDirty(const Vma& area, std::vector<MemoryRun>& runs) const;
+  // Returns those of `taken`, the pages that the last round reported, that are
+  // unchanged since then by their soft-dirty bits. Meant for a stopped process.
+  [[nodiscard]] std::vector<MemoryRun> CleanPages(
+      const std::vector<MemoryRun>& taken) const;
 
  private:
-  DirtyPageTracker(HostPid pid, UniqueFd userfault)
-      : pid_(pid), userfault_(std::move(userfault)) {}
+  DirtyPageTracker(HostPid pid, Method method, UniqueFd userfault = {})
+      : pid_(pid), method_(method), userfault_(std::move(userfault)) {}
   [[nodiscard]] bool Register(const Vma& area) const;
+  Status TakeAll(const Vma& area, std::vector<MemoryRun>& written) const;
 
   HostPid pid_;
-  UniqueFd userfault_;  // invalid if tracking is unavailable
+  Method method_ = Method::kNone;
+  UniqueFd userfault_;
+  // For kSoftDirty, as of BeginRound().
+  std::optional<std::uint64_t> marker_;
+  std::size_t vma_count_ = 0;
 };
 
 }  // namespace ssi

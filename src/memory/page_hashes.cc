@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include <xxhash.h>
-
 #include "base/clock.h"
 #include "base/ids.h"
 #include "memory/page_writer.h"
@@ -17,19 +15,6 @@ namespace {
 // Memory covered by one kPageHashes record, each of which costs a round trip.
 constexpr std::uint64_t kBytesPerHashBatch = std::uint64_t{32} << 20;
 constexpr std::size_t kPiece = PageReader::kBatchSize;
-
-struct PageHash {
-  std::uint64_t address = 0;
-  std::uint64_t low = 0;
-  std::uint64_t high = 0;
-  bool operator==(const PageHash&) const = default;
-};
-
-PageHash HashPage(std::uint64_t address, std::span<const std::byte> page,
-                  std::uint64_t seed) {
-  const auto hash = XXH3_128bits_withSeed(page.data(), page.size(), seed);
-  return {address, hash.low64, hash.high64};
-}
 
 // Hashes the pages of `runs`. Skips zero pages, which are never sent, and pages
 // that have just been unmapped.
@@ -57,7 +42,7 @@ std::vector<PageHash> HashPages(HostPid from,
 // Appends the pages that need not be sent.
 Status ReadAnswer(proto::BulkStream& stream,
                   const std::vector<PageHash>& hashes,
-                  std::vector<MemoryRun>& there) {
+                  std::vector<MemoryRun>& there, PageHashTable* matched) {
   std::vector<std::byte> buffer;
   SSI_ASSIGN(const Record answer, ReadRecord(stream, buffer));
   if (answer.type != RecordType::kAck ||
@@ -67,6 +52,9 @@ Status ReadAnswer(proto::BulkStream& stream,
   for (std::size_t i = 0; i < hashes.size(); ++i) {
     if (answer.payload[i] != std::byte{0}) {
       there.push_back({hashes[i].address, kPageSize});
+      if (matched != nullptr) {
+        matched->Add(hashes[i]);
+      }
     }
   }
   return {};
@@ -134,11 +122,15 @@ class HashMatcher {
 
 Result<std::vector<MemoryRun>> SendPageHashes(
     proto::BulkStream& stream, std::span<const std::byte> payload, HostPid from,
-    const std::vector<MemoryRun>& pages, const std::atomic<bool>& enough) {
+    const std::vector<MemoryRun>& pages, const std::atomic<bool>& enough,
+    PageHashTable* matched) {
   if (payload.size() < sizeof(std::uint64_t)) {
     return Fail(ErrorCode::kProtocol, "bulk: no list of retained pages");
   }
   const std::uint64_t seed = ArrayOf<std::uint64_t>(payload).front();
+  if (matched != nullptr) {
+    *matched = PageHashTable(seed);
+  }
   auto runs = IntersectRuns(
       pages, UniteRuns(ArrayOf<MemoryRun>(payload.subspan(sizeof seed)), {}));
   std::vector<MemoryRun> there;
@@ -150,7 +142,7 @@ Result<std::vector<MemoryRun>> SendPageHashes(
     while (hashes.empty() && next < runs.size() && !enough) {
       hashes = HashPages(from, PopRuns(runs, next, kBytesPerHashBatch), seed);
     }
-    SSI_TRY(last.empty() ? Status() : ReadAnswer(stream, last, there));
+    SSI_TRY(last.empty() ? Status() : ReadAnswer(stream, last, there, matched));
     last = std::move(hashes);
     SSI_TRY(WriteRecord(stream, RecordType::kPageHashes,
                         {std::as_bytes(std::span(last))}));

@@ -18,6 +18,7 @@
 #include <span>
 #include <vector>
 
+#include "memory/page_hash_table.h"
 #include "memory/staging_area.h"
 #include "proto/bulk_stream.h"
 
@@ -25,10 +26,11 @@ namespace ssi::memory {
 
 // Sender side, after a kRetained record with `payload`. Returns the subset of
 // `pages` of process `from` that need not be sent. Setting `enough` stops it
-// early.
+// early. `matched` is replaced with the hashes of that subset.
 Result<std::vector<MemoryRun>> SendPageHashes(
     proto::BulkStream& stream, std::span<const std::byte> payload, HostPid from,
-    const std::vector<MemoryRun>& pages, const std::atomic<bool>& enough);
+    const std::vector<MemoryRun>& pages, const std::atomic<bool>& enough,
+    PageHashTable* matched = nullptr);
 
 // Receiver side; a no-op without retained pages. `retained` locates them in
 // process `in`, and `targets` gives each page's destination in that process.

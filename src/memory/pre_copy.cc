@@ -26,10 +26,23 @@ std::string PreCopyOutcome::Describe() const {
   if (rounds == 0) {
     return "";
   }
+  const char* how = "";
+  if (method == DirtyPageTracker::Method::kSoftDirty) {
+    how = ", using soft-dirty bits";
+  } else if (method == DirtyPageTracker::Method::kHashesOnly) {
+    how = ", using page hashes";
+  }
   return fmt::format(
-      "{} pre-copied while it ran, in {} round{}{}", FormatSize(sent), rounds,
-      rounds == 1 ? "" : "s",
+      "{} pre-copied while it ran, in {} round{}{}{}", FormatSize(sent), rounds,
+      rounds == 1 ? "" : "s", how,
       spared == 0 ? "" : "; the home node had retained " + FormatSize(spared));
+}
+
+std::string DescribeTransfer(std::uint64_t bytes, std::uint64_t while_frozen) {
+  return while_frozen == 0 || while_frozen >= bytes
+             ? FormatSize(bytes)
+             : fmt::format("{}, {} of it while frozen", FormatSize(bytes),
+                           FormatSize(while_frozen));
 }
 
 std::vector<HostPid> PreCopySender::WorthTracking(
@@ -65,7 +78,12 @@ Result<bool> PreCopySender::SendRound(proto::BulkStream& stream) {
     if (process.rounds.tracks()) {
       const auto [gone, written] = process.rounds.Take();
       SSI_TRY(WriteRunRecords(stream, RecordType::kUnmapped, process.id, gone));
-      process.dirty = IntersectRuns(written, process.accepted);
+      process.hashes.Remove(gone);
+      SSI_ASSIGN(
+          process.dirty,
+          DropUnchanged(stream, process,
+                        IntersectRuns(written, process.accepted), expedited_));
+      outcome_.method = process.rounds.tracker().method();
       rounds_.back() += SizeOf(process.dirty);
     }
   }
@@ -90,13 +108,30 @@ Result<bool> PreCopySender::SendRound(proto::BulkStream& stream) {
 std::uint64_t PreCopySender::DirtyBytes() const {
   std::uint64_t bytes = 0;
   for (const Process& process : processes_) {
-    const auto vmas = process.rounds.tracks() ? ReadVmaRanges(process.pid())
-                                              : std::vector<Vma>();
-    const auto pages =
-        process.rounds.Rest(LargeAreas(vmas.value_or(std::vector<Vma>())));
-    bytes += pages ? SizeOf(pages->written) : 0;
+    bytes += process.rounds.EstimateDirtyBytes();
   }
   return bytes;
+}
+
+Result<std::vector<MemoryRun>> PreCopySender::DropUnchanged(
+    proto::BulkStream& stream, const Process& process,
+    std::vector<MemoryRun> runs, const std::atomic<bool>& enough) {
+  constexpr std::uint64_t kBytesPerCheck = std::uint64_t{32} << 20;
+  if (!process.rounds.NeedsHashes()) {
+    return runs;
+  }
+  outcome_.compared = SizeOf(runs);
+  std::vector<MemoryRun> changed;
+  for (std::size_t next = 0; next < runs.size();) {
+    auto some = PopRuns(runs, next, kBytesPerCheck);
+    if (!enough) {
+      some = process.hashes.Changed(process.pid(), some);
+      // An empty record counts as progress, and fails after a cancellation.
+      SSI_TRY(WritePages(stream, process.id, {}));
+    }
+    changed.insert(changed.end(), some.begin(), some.end());
+  }
+  return UniteRuns(changed, {});
 }
 
 // After each quarter of the round, gives up if the program keeps dirtying the
@@ -130,7 +165,7 @@ Status PreCopySender::SendDirty(proto::BulkStream& stream, Process& process,
 // Zero pages are sent in full if an earlier round may have sent other contents,
 // so a staging area can ignore kZeros.
 Result<bool> PreCopySender::SendPages(proto::BulkStream& stream,
-                                      const Process& process,
+                                      Process& process,
                                       const std::vector<MemoryRun>& runs) {
   PageReader reader(process.pid(),
                     {runs, {}, IntersectRuns(runs, process.sent)});
@@ -138,12 +173,18 @@ Result<bool> PreCopySender::SendPages(proto::BulkStream& stream,
   auto batch = reader.Next();
   for (; batch && *batch; batch = reader.Next()) {
     SSI_TRY(WritePages(stream, process.id, **batch));
+    if (process.rounds.NeedsHashes()) {
+      process.hashes.Add(**batch);
+    }
     outcome_.sent += (*batch)->data.size();
     std::ranges::copy((*batch)->runs, std::back_inserter(with_contents));
   }
   if (batch) {
-    SSI_TRY(WriteRunRecords(stream, RecordType::kZeros, process.id,
-                            SubtractRuns(runs, UniteRuns(with_contents, {}))));
+    const auto zeros = SubtractRuns(runs, UniteRuns(with_contents, {}));
+    SSI_TRY(WriteRunRecords(stream, RecordType::kZeros, process.id, zeros));
+    if (process.rounds.NeedsHashes()) {
+      process.hashes.AddZeros(zeros);
+    }
   }
   return batch.has_value();
 }
@@ -161,9 +202,11 @@ Result<std::vector<MemoryRun>> PreCopySender::Settle(HostPid pid) {
 }
 
 Status PreCopySender::SendRest(proto::BulkStream& stream) {
-  for (const Process& process : processes_) {
+  for (Process& process : processes_) {
     SSI_ASSIGN(const auto pages, process.rounds.Rest(process.settled));
-    SSI_ASSIGN(const bool was_read, SendPages(stream, process, pages.written));
+    SSI_ASSIGN(const auto changed,
+               DropUnchanged(stream, process, pages.written));
+    SSI_ASSIGN(const bool was_read, SendPages(stream, process, changed));
     if (!was_read) {
       return Fail(ErrorCode::kSystem, "memory of process {} cannot be read",
                   Raw(process.id));

@@ -25,6 +25,8 @@
 #include <string>
 #include <vector>
 
+#include "base/clock.h"
+#include "base/ids.h"
 #include "memory/pre_copy_rounds.h"
 #include "memory/staging_area.h"
 #include "proto/bulk_stream.h"
@@ -43,13 +45,18 @@ bool IsWorthPreCopy(HostPid pid);
 // Statistics of a pre-copy.
 struct PreCopyOutcome {
   std::uint64_t rounds = 0;
-  std::uint64_t sent = 0;    // bytes
-  std::uint64_t spared = 0;  // bytes the receiver had (page_hashes.h)
-  std::uint64_t outrun = 0;  // dirty bytes left if it did not converge
+  std::uint64_t sent = 0;      // bytes
+  std::uint64_t spared = 0;    // bytes the receiver had (page_hashes.h)
+  std::uint64_t outrun = 0;    // dirty bytes left if it did not converge
+  std::uint64_t compared = 0;  // bytes checked by hash in the last pass
+  DirtyPageTracker::Method method = DirtyPageTracker::Method::kNone;
 
   // Returns a line for the process's history; empty if there were no rounds.
   [[nodiscard]] std::string Describe() const;
 };
+
+// Returns the size of a transfer, for a history line.
+std::string DescribeTransfer(std::uint64_t bytes, std::uint64_t while_frozen);
 
 // Owner:      shared by the migration's source and its bulk work.
 // Threads:    one at a time; Expedite() from any thread.
@@ -90,14 +97,21 @@ class PreCopySender {
     std::vector<MemoryRun> dirty{};  // to be sent in this round
     std::vector<MemoryRun> sent{};   // in earlier rounds
     std::vector<Vma> settled{};
+    // What the receiver has, if rounds.NeedsHashes().
+    PageHashTable hashes{RandomId()};
     [[nodiscard]] HostPid pid() const { return rounds.pid(); }
   };
 
   Status OfferStagingArea(proto::BulkStream& stream, Process& process);
+  // Returns `runs` without the pages that the receiver has. Once `enough` is
+  // set, it stops looking for them.
+  Result<std::vector<MemoryRun>> DropUnchanged(
+      proto::BulkStream& stream, const Process& process,
+      std::vector<MemoryRun> runs, const std::atomic<bool>& enough = false);
   Status SendDirty(proto::BulkStream& stream, Process& process,
                    std::uint64_t& done);
   // Returns false if some of the pages cannot be read.
-  Result<bool> SendPages(proto::BulkStream& stream, const Process& process,
+  Result<bool> SendPages(proto::BulkStream& stream, Process& process,
                          const std::vector<MemoryRun>& runs);
   [[nodiscard]] std::uint64_t DirtyBytes() const;
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "memory/dirty_page_tracker.h"
+#include "memory/page_hash_table.h"
 
 namespace ssi {
 
@@ -19,8 +20,12 @@ class PreCopyRounds {
   explicit PreCopyRounds(DirtyPageTracker tracker)
       : tracker_(std::move(tracker)) {}
   [[nodiscard]] HostPid pid() const { return tracker_.pid(); }
-  // If false, all pages count as dirty in every round.
+  [[nodiscard]] const DirtyPageTracker& tracker() const { return tracker_; }
   [[nodiscard]] bool tracks() const { return tracker_.tracks(); }
+  // If true, the pages reported below only may be dirty.
+  [[nodiscard]] bool NeedsHashes() const {
+    return tracks() && !tracker_.IsExact();
+  }
 
   struct Changes {
     std::vector<MemoryRun> gone;  // unmapped ranges
@@ -31,19 +36,27 @@ class PreCopyRounds {
   // Marks runs as dirty again, for example because they were not sent after
   // all.
   void MarkDirty(const std::vector<MemoryRun>& runs);
-  // Scans without starting a round; `written` is what Take() would report.
-  // Exact if the process is stopped.
+  // Scans without starting a round; `written` is complete if the process is
+  // stopped.
   [[nodiscard]] Result<DirtyPageTracker::Pages> Rest(
       const std::vector<Vma>& areas) const;
   // Returns only the dirty pages, for a caller that knows the populated ones.
   [[nodiscard]] std::vector<MemoryRun> DirtyPagesOf(
       const std::vector<Vma>& areas,
       const std::vector<MemoryRun>& contents) const;
+  // Returns about how many bytes have changed since Take().
+  [[nodiscard]] std::uint64_t EstimateDirtyBytes() const;
 
  private:
+  void HashSample();
+
   DirtyPageTracker tracker_;
   std::vector<MemoryRun> areas_;         // as they were last seen
   std::vector<MemoryRun> forced_dirty_;  // dirty regardless of the tracker
+  // If NeedsHashes(): the pages of the last round, and a sample of them.
+  std::vector<MemoryRun> taken_;
+  std::vector<MemoryRun> sample_;
+  memory::PageHashTable sample_hashes_{0};
 };
 
 // Returns true if another round would reduce the downtime, given the dirty

@@ -51,7 +51,8 @@ Status PreCopySender::OfferStagingArea(proto::BulkStream& stream,
     SSI_ASSIGN(
         process.sent,
         SendPageHashes(stream, answer.payload, rounds.pid(),
-                       IntersectRuns(all, process.accepted), expedited_));
+                       IntersectRuns(all, process.accepted), expedited_,
+                       rounds.NeedsHashes() ? &process.hashes : nullptr));
     rounds.MarkDirty(SubtractRuns(all, process.sent));
     outcome_.spared = SizeOf(process.sent);
     SSI_ASSIGN(answer, ReadRecord(stream, buffer));
@@ -98,8 +99,10 @@ Result<CapturedMemory> PreCopySender::EndStaging(
   const auto contents = UniteRuns(rest.contents, {});
   const auto there = IntersectRuns(process.sent, RunsOf(areas));
   const auto stale = SubtractRuns(there, contents);
-  const auto written =
-      process.rounds.DirtyPagesOf(areas, IntersectRuns(there, contents));
+  SSI_ASSIGN(const auto written,
+             DropUnchanged(stream, process,
+                           process.rounds.DirtyPagesOf(
+                               areas, IntersectRuns(there, contents))));
   rest.contents = SubtractRuns(contents, SubtractRuns(there, written));
   rest.over_files = UniteRuns(rest.over_files, written);
   std::vector<MemoryRun> taken;

@@ -369,6 +369,7 @@ Result<SendResult> StreamImage(proto::BulkStream& stream,
   }
   SSI_TRY(sender.Pages(memory));
   SSI_ASSIGN(SendResult sent, sender.End());
+  sent.frozen_bytes = sent.bytes;
   sent.bytes += pre_copy == nullptr ? 0 : pre_copy->outcome().sent;
   return sent;
 }

@@ -40,7 +40,8 @@ struct FileSource {
 
 struct SendResult {
   Checksum checksum{};
-  std::uint64_t bytes = 0;  // of pages and files
+  std::uint64_t bytes = 0;         // of pages and files
+  std::uint64_t frozen_bytes = 0;  // those that were not pre-copied
 };
 
 // Returns the total size of the pages that the image announces.

@@ -172,7 +172,7 @@ void GuestSource::OnSent(const Result<migration::SendResult>& sent) {
     Fail(sent ? passed.error().message : sent.error().message);
     return;
   }
-  sent_bytes_ = sent->bytes;
+  sent_ = *sent;
   hooks_.tell(migration::ImageSent{sent->checksum});
 }
 

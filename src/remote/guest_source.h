@@ -46,7 +46,7 @@ class GuestSource : public migration::SourceEndpoint {
     return outbound_ ? outbound_->link().BytesTransferred() : 0;
   }
   // Size of the last image sent.
-  [[nodiscard]] std::uint64_t sent_bytes() const { return sent_bytes_; }
+  [[nodiscard]] const migration::SendResult& sent() const { return sent_; }
 
   void Freeze() override;
   void Settle() override;
@@ -69,7 +69,7 @@ class GuestSource : public migration::SourceEndpoint {
   Hooks hooks_;
   Route route_ = Route::kHome;
   std::unique_ptr<migration::BulkClient> outbound_;
-  std::uint64_t sent_bytes_ = 0;
+  migration::SendResult sent_;
   std::uint64_t move_ = 0;  // id of the migration being pre-copied
   std::shared_ptr<memory::PreCopySender> pre_copy_;
   // The bulk connection to home that pre-copy uses. Home may assign another one

@@ -270,7 +270,8 @@ void RemoteProcess::Transmit(Role from, Role /*to*/,
   wire::Move move;
   migration::ToWire(from, message, {}, move);
   if (move.has_held()) {
-    move.mutable_held()->set_bytes(source_.sent_bytes());
+    move.mutable_held()->set_bytes(source_.sent().bytes);
+    move.mutable_held()->set_frozen_bytes(source_.sent().frozen_bytes);
   }
   process_.Transmit(proto::session::kMove, move);
 }

@@ -90,9 +90,19 @@ struct JobDeparture::Image {
     return files;
   }
 
+  // Completes the history's line about this migration.
+  void NoteTransfer(std::uint64_t pre_copied) {
+    auto& lines = *terms.mutable_history()->mutable_lines();
+    if (pre_copied != 0 && !lines.empty()) {
+      *lines.rbegin()->mutable_text() +=
+          "; " + memory::DescribeTransfer(bytes, bytes - pre_copied);
+    }
+  }
+
   checkpoint::ScratchDirectory directory;
   checkpoint::Store store;
   wire::JobAnswer answer;
+  wire::JobTerms terms;
   wire::JobArrived arrived;
   std::vector<std::string> relayed;  // standard streams via home
   std::vector<int> own_files;        // those that the target opens itself
@@ -364,16 +374,16 @@ void JobDeparture::AwaitUnlocked(Nanos tried) {
 }
 
 void JobDeparture::Send() {
-  const wire::JobHistory history = to_.history();
-  wire::JobTerms terms = plan_.terms;
-  *terms.mutable_history() = history;
+  image_->terms = plan_.terms;
+  *image_->terms.mutable_history() = to_.history();
   AwaitProgress(migration::JobRestoreLimit(MemoryBelow(root_)),
                 "did not restore the job in time");
   Work(
-      [image = image_, node = to_.node, terms = std::move(terms),
-       processes = LivingOf(root_), own = plan_.about.temporary_directory()](
+      [image = image_, node = to_.node, processes = LivingOf(root_),
+       own = plan_.about.temporary_directory()](
           proto::BulkStream& stream) -> Status {
         SSI_TRY(checkpoint::FlushJobFiles(processes, image->taken->manifest));
+        const std::uint64_t pre_copied = image->sender.outcome().sent;
         SSI_TRY(image->sender.SendRest(stream));
         SSI_TRY(checkpoint::FinishImage(
             image->store, *std::exchange(image->taken, std::nullopt)));
@@ -384,14 +394,15 @@ void JobDeparture::Send() {
         SSI_ASSIGN(image->bytes,
                    SendFiles(stream, image->directory.path(), files));
         image->bytes += image->sender.outcome().sent;
-        SSI_TRY(SendMessage(stream, terms));
+        image->NoteTransfer(pre_copied);
+        SSI_TRY(SendMessage(stream, image->terms));
         SSI_TRY(ReceiveMessage(stream, image->arrived));
         return image->arrived.error().empty()
                    ? Status()
                    : Fail(ErrorCode::kDenied, "{}: {}", node,
                           image->arrived.error());
       },
-      [this, history] {
+      [this] {
         if (PendingKillsBelow(root_) != image_->kills ||
             !std::ranges::all_of(LivingOf(root_),
                                  checkpoint::IsStoppedOrGone)) {
@@ -405,7 +416,7 @@ void JobDeparture::Send() {
         moved.set_node(to_.node);
         *moved.mutable_session() = to_.session;
         moved.set_directory(image_->arrived.directory());
-        *moved.mutable_history() = history;
+        *moved.mutable_history() = image_->terms.history();
         moved.mutable_files()->Add(image_->own_files.begin(),
                                    image_->own_files.end());
         moved.set_yields(image_->answer.boot() == BootId() &&

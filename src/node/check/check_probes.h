@@ -41,6 +41,7 @@ Result<Probed> DescriptorPath();
 Result<Probed> PageTable();
 Result<Probed> PageTableScan();
 Result<Probed> DirtyTracking();
+Result<Probed> SoftDirty();
 Result<Probed> MemoryLayout();
 Result<Probed> MovedVdso();
 Result<Probed> ExecutableMemfd();

@@ -138,10 +138,15 @@ constexpr std::array kMemoryRows = {
              "Page tables are read page by page: about 25 ms more for each "
              "GiB while a process is stopped. Use Linux 6.7 or newer."},
     CheckRow{"wp_async", "dirty page tracking (Linux 6.7)",
-             "pre-copy of large processes", kOptional, "pagemap_scan",
-             kNoObstacle, probes::DirtyTracking,
-             "A process is stopped while all its memory is sent. Use Linux "
-             "6.7 or newer and allow userfaultfd."},
+             "pre-copy without hashing", kOptional, "pagemap_scan", kNoObstacle,
+             probes::DirtyTracking,
+             "Pre-copy finds changed pages by hashing all memory in each "
+             "round. Use Linux 6.7 or newer and allow userfaultfd."},
+    CheckRow{"soft_dirty", "soft-dirty bits", "short downtime without wp_async",
+             kOptional, "pagemap", kNoObstacle, probes::SoftDirty,
+             "Without wp_async, a process is stopped while all its memory is "
+             "hashed: some tenths of a second for each GiB. Use a kernel built "
+             "with CONFIG_MEM_SOFT_DIRTY and allow userfaultfd."},
     CheckRow{"mm_map", "setting the memory layout (PR_SET_MM_MAP)",
              "restoring heap and arguments", kRequired, "", kNoObstacle,
              probes::MemoryLayout,

@@ -17,7 +17,9 @@
 #include <cstring>
 #include <optional>
 
+#include "base/disabled_features.h"
 #include "base/unique_fd.h"
+#include "memory/soft_dirty.h"
 #include "node/check/check_probes.h"
 #include "node/check/probe_helper.h"
 #include "process/kernel.h"
@@ -87,8 +89,8 @@ Result<std::pair<int, PageRegion>> ScanPages(const std::byte* pages,
   return std::pair(count, regions[0]);
 }
 
-// Registers the pages for asynchronous userfaultfd write protection.
-Result<UniqueFd> TrackWrites(const std::byte* pages) {
+// Registers the pages for userfaultfd write protection.
+Result<UniqueFd> TrackWrites(const std::byte* pages, std::uint64_t features) {
   UniqueFd uffd(static_cast<int>(
       ::syscall(SYS_userfaultfd, O_CLOEXEC | O_NONBLOCK | kUffdUserModeOnly)));
   if (!uffd.valid()) {
@@ -96,7 +98,7 @@ Result<UniqueFd> TrackWrites(const std::byte* pages) {
   }
   uffdio_api api{};
   api.api = UFFD_API;
-  api.features = kUffdWpAsync | kUffdWpUnpopulated;
+  api.features = features;
   if (::ioctl(uffd.get(), UFFDIO_API, &api) != 0) {
     return FailErrno(errno, "userfaultfd: WP_ASYNC");
   }
@@ -184,7 +186,8 @@ Result<Probed> PageTableScan() {
 
 Result<Probed> DirtyTracking() {
   SSI_ASSIGN(std::byte * pages, MapPages());
-  SSI_ASSIGN(UniqueFd uffd, TrackWrites(pages));
+  SSI_ASSIGN(UniqueFd uffd,
+             TrackWrites(pages, kUffdWpAsync | kUffdWpUnpopulated));
   SSI_TRY(
       ScanPages(pages, kPageIsWritten, kScanWpMatching | kScanCheckWpAsync));
   SSI_ASSIGN(auto before, ScanPages(pages, kPageIsWritten, 0));
@@ -193,6 +196,30 @@ Result<Probed> DirtyTracking() {
   if (before.first != 0 || after.first != 1 ||
       !IsUsedPage(pages, after.second.start, after.second.end)) {
     return Fail(ErrorCode::kUnsupported, "it does not report dirty pages");
+  }
+  return Probed{};
+}
+
+Result<Probed> SoftDirty() {
+  if (!IsFeatureDisabled("pagemap_scan") && !IsFeatureDisabled("wp_async") &&
+      DirtyTracking()) {
+    return Probed{"not needed"};
+  }
+  if (!HasSoftDirtyBits()) {
+    return Fail(ErrorCode::kUnsupported, "not in this kernel");
+  }
+  SSI_ASSIGN(std::byte * pages, MapPages());
+  SSI_ASSIGN(const UniqueFd uffd, TrackWrites(pages, 0));
+  const HostPid self{::getpid()};
+  const auto marker = ClearSoftDirtyBits(self);
+  if (!marker) {
+    return Fail(ErrorCode::kUnsupported, "they cannot be cleared");
+  }
+  const std::vector<MemoryRun> all = {{AddressOf(pages), kPages * kPageSize}};
+  const bool was_clean = !SoftCleanPages(self, *marker, all).empty();
+  pages[kUsedPage * kPageSize] = std::byte{2};
+  if (!was_clean || !SoftCleanPages(self, *marker, all).empty()) {
+    return Fail(ErrorCode::kUnsupported, "they do not report dirty pages");
   }
   return Probed{};
 }

@@ -9,7 +9,9 @@
 #include <cstring>
 
 #include "base/files.h"
+#include "memory/soft_dirty.h"
 #include "process/kernel.h"
+#include "process/memory/untracked_writes.h"
 #include "process/procfs/proc_files.h"
 
 namespace ssi {
@@ -73,6 +75,7 @@ std::int64_t OwnFiles::Write(const OwnFileRequest& asked,
   if (!file) {
     return -EIO;
   }
+  const std::shared_lock unmarked(WriteProtectLock());
   ssize_t n = memory ? ::pwrite(file->get(), data.data(), size, asked.position)
                      : ::write(file->get(), data.data(), size);
   return n < 0 ? -errno : n;
@@ -99,6 +102,11 @@ std::size_t OwnFiles::Reachable(std::int64_t position, std::size_t size) const {
 std::int64_t OwnFiles::ReadPages(std::int64_t position,
                                  std::span<std::byte> out) const {
   constexpr std::uint64_t kFrame = (std::uint64_t{1} << 55) - 1;
+  // Pre-copy may have cleared the soft-dirty bits. Until the program does so
+  // itself, it must find them all set.
+  const std::shared_lock unmarked(WriteProtectLock());
+  const bool is_all_dirty =
+      IsSoftDirty(parts_.body.living(), parts_.body.vdso().local().address);
   std::int64_t n = ReadAt(PathOf("pagemap"), position, out);
   auto others = parts_.body.RuntimeRanges();
   std::uint64_t page =
@@ -111,6 +119,7 @@ std::int64_t OwnFiles::ReadPages(std::int64_t position,
     bool hidden = std::any_of(
         others.begin(), others.end(),
         [page](const auto& run) { return Overlaps(run, page, kPageSize); });
+    entry |= is_all_dirty && entry != 0 ? kPagemapSoftDirtyBit : 0;
     entry = hidden ? 0 : entry & ~kFrame;
     std::memcpy(got.data(), &entry, sizeof entry);
     page += kPageSize;

@@ -1,7 +1,5 @@
 // Tests pre-copy: large memory is sent while the program runs and dirties it.
-#include <linux/userfaultfd.h>
 #include <signal.h>
-#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -14,6 +12,7 @@
 
 #include "cluster/channel/behind_proxy.h"
 #include "cluster/steer/on_node.h"
+#include "support/environment.h"
 #include "support/places.h"
 
 namespace ssi::test {
@@ -24,17 +23,9 @@ using Catch::Contains;
 
 constexpr std::uint64_t kHundredMbit = 12'500'000;
 
-// Before there are nodes: a test that is skipped ends at once.
-void SkipWithoutTracking() {
-  constexpr std::uint64_t kWriteProtectAsync = 1 << 15;  // Linux 6.7
-  const auto fd =
-      static_cast<int>(::syscall(SYS_userfaultfd, UFFD_USER_MODE_ONLY));
-  uffdio_api api{UFFD_API, kWriteProtectAsync, 0};
-  const bool tracks = ::ioctl(fd, UFFDIO_API, &api) == 0;
-  ::close(fd);
-  if (!tracks) {
-    SkipTest("this kernel does not tell which pages are written to");
-  }
+// Runs a case with this kernel's features, and again with those of RHEL 9.
+Environment EachKernel() {
+  return {"SSI_PROBE", GENERATE(as<std::string>(), "", "rhel9")};
 }
 
 class Changing {
@@ -108,7 +99,7 @@ class Changing {
 };
 
 void CheckHops(int laps) {
-  SkipWithoutTracking();
+  const Environment kernel = EachKernel();
   const Cluster cluster(3, {"--no-balance"});
   Changing program(cluster, "briskly");
   for (int lap = 0; lap < laps; ++lap) {
@@ -134,7 +125,6 @@ TEST_CASE("memory dirtied during pre-copy is intact after many migrations",
 
 TEST_CASE("at 100 Mbit/s a process runs during pre-copy, which can be aborted",
           "[sample]") {
-  SkipWithoutTracking();
   BehindProxy nodes({"--no-balance"});
   Cluster& cluster = nodes.cluster();
   Changing program(cluster, "slowly");
@@ -173,7 +163,7 @@ TEST_CASE("at 100 Mbit/s a process runs during pre-copy, which can be aborted",
 
 TEST_CASE(
     "a process that dirties pages too fast is stopped, and why reports it") {
-  SkipWithoutTracking();
+  const Environment kernel = EachKernel();
   BehindProxy nodes({"--no-balance"});
   Changing program(nodes.cluster(), "fast");
   nodes.proxy().Slow(kHundredMbit);
@@ -223,7 +213,7 @@ void CheckRetainedPages(Back way) {
   if (Megabytes(all, "MemAvailable: +") < Megabytes(all, "MemTotal: +") / 2) {
     SkipTest("no pages are left where little memory is free");
   }
-  SkipWithoutTracking();
+  const Environment kernel = EachKernel();
   BehindProxy nodes({"--no-balance"});
   const Cluster& cluster = nodes.cluster();
   Changing program(cluster, "slowly");
@@ -238,6 +228,7 @@ void CheckRetainedPages(Back way) {
   REQUIRE(program.job().MoveTo("n2"));
   CHECK(cluster.SeenComputing("n2"));
   CHECK(sent() > 40);
+  CHECK_THAT(program.Why(), Contains("of it while frozen"));
   CHECK(Eventually([&] { return left() > 30; }, 10s));
   REQUIRE(program.IsWell());
   if (way == Back::kRunning) {
@@ -276,7 +267,6 @@ TEST_CASE("retained pages that the kernel has reclaimed are sent back",
 // have come across, in whichever round that is; or it is over before.
 void CheckBrokenMoves(int moves, unsigned seed) {
   std::mt19937 random(seed);
-  SkipWithoutTracking();
   BehindProxy nodes({"--no-balance"});
   const Cluster& cluster = nodes.cluster();
   Changing program(cluster, "briskly");
@@ -313,6 +303,7 @@ void CheckBrokenMoves(int moves, unsigned seed) {
 }
 
 TEST_CASE("migrations aborted or cut in any pre-copy round lose nothing") {
+  const Environment kernel = EachKernel();
   CheckBrokenMoves(16, 1);
 }
 

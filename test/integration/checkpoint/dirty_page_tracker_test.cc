@@ -129,7 +129,7 @@ TEST_CASE("each dirty page is reported once") {
        }});
   {
     const DirtyPageTracker tracker = child.Track();
-    if (!tracker.tracks()) {
+    if (!tracker.IsExact()) {
       test::MarkSkipped("this kernel does not tell what a process writes");
       return;
     }
@@ -173,7 +173,7 @@ TEST_CASE("a guard page is not reported as dirty") {
     child.Step();
     const Vma area = child.AreaAt(memory);
     REQUIRE(PageScanner::Open(child.pid())->Scan(area, scanned));
-    if (!tracker.tracks() || scanned.guards.empty()) {
+    if (!tracker.IsExact() || scanned.guards.empty()) {
       SkipTest("this kernel does not tell what is a guard");
     }
     CHECK(Taken(tracker, area) == Pages{{0, 5}, {6, 3}});
@@ -196,7 +196,7 @@ TEST_CASE("without kernel support all pages count as dirty") {
   child.Step();
   const DirtyPageTracker tracker = child.Track();
   ::unsetenv("SSI_PROBE");
-  CHECK(!tracker.tracks());
+  CHECK(!tracker.IsExact());
   const Vma area = child.AreaAt(memory);
   CHECK(Taken(tracker, area) == Pages{{0, 1}, {9, 1}});
   CHECK(Taken(tracker, area) == Pages{{0, 1}, {9, 1}});

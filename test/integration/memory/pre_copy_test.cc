@@ -2,6 +2,7 @@
 // discards and unmaps memory at random while its pages are being sent.
 #include "memory/pre_copy.h"
 
+#include <fcntl.h>
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -9,16 +10,20 @@
 #include <unistd.h>
 
 #include <cstring>
+#include <functional>
 #include <future>
 #include <random>
 
 #include <catch2/catch.hpp>
 
+#include "base/files.h"
 #include "checkpoint/memory/job_pre_copy.h"
 #include "memory/page_writer.h"
+#include "memory/soft_dirty.h"
 #include "process/memory/memory_runs.h"
+#include "support/child.h"
+#include "support/environment.h"
 #include "support/seed.h"
-#include "support/skipped.h"
 #include "unit/proto/support.h"
 
 namespace ssi::memory {
@@ -38,13 +43,38 @@ void MapAnew(const MemoryRun& run) {
                MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0);
 }
 
-[[noreturn]] void ChangeMemoryForEver(unsigned seed) {
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-  std::mt19937 random(seed);
-  MapAnew(kArena);
-  std::memset(At(kArena.address), 1, kArena.size);
-  std::array<bool, kSlots> is_unmapped{};
+void Pause() {
   (void)::raise(SIGSTOP);
+}
+
+std::byte* SlotAt(std::size_t slot) {
+  return At(kArena.address + slot * kSlot);
+}
+
+void DiscardAndRead(std::byte* at, std::size_t size) {
+  ::madvise(at, size, MADV_DONTNEED);
+  [[maybe_unused]] const std::byte read = *static_cast<volatile std::byte*>(at);
+}
+
+// Moves a whole page table.
+void MoveSlot(std::size_t from, std::size_t to) {
+  ::mremap(SlotAt(from), kSlot, kSlot, MREMAP_MAYMOVE | MREMAP_FIXED,
+           SlotAt(to));
+  MapAnew({kArena.address + from * kSlot, kSlot});
+}
+
+void ClearOwnBits() {
+  (void)WriteProcFile("/proc/self/clear_refs", "4");
+}
+
+// The best tracking that this kernel has, or that of RHEL 9.
+const char* EachKernel() {
+  return GENERATE(as<const char*>(), "", "rhel9");
+}
+
+[[noreturn]] void ChangeMemoryForEver(unsigned seed) {
+  std::mt19937 random(seed);
+  std::array<bool, kSlots> is_unmapped{};
   for (;;) {
     const std::size_t slot = random() % kSlots;
     const std::uint64_t start = kArena.address + slot * kSlot;
@@ -56,8 +86,10 @@ void MapAnew(const MemoryRun& run) {
       MapAnew({start, kSlot});
     } else if (choice == 0) {
       is_unmapped.at(slot) = ::munmap(At(start), kSlot) == 0;
+    } else if (choice == 1) {
+      MoveSlot(slot, (slot + 1) % kSlots);
     } else if (choice < 50) {
-      ::madvise(At(start + offset), size, MADV_DONTNEED);
+      DiscardAndRead(At(start + offset), size);
     } else {
       std::memset(At(start + offset),
                   choice < 150 ? 0 : static_cast<int>(choice), size);
@@ -65,17 +97,24 @@ void MapAnew(const MemoryRun& run) {
   }
 }
 
-// The child, already tracked and running, and a connection to a receiver in
+// The child, already tracked and stopped, and a connection to a receiver in
 // this process.
 class Source {
  public:
-  explicit Source(unsigned seed) : pid_{::fork()} {
+  explicit Source(const std::function<void()>& program) : pid_{::fork()} {
     if (Raw(pid_) == 0) {
-      ChangeMemoryForEver(seed);
+      ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+      MapAnew(kArena);
+      for (std::size_t slot = 0; slot < kSlots; ++slot) {
+        std::memset(SlotAt(slot), static_cast<int>(slot) + 1, kSlot);
+      }
+      Pause();
+      program();
+      Pause();
+      ::_exit(0);
     }
     ::waitpid(Raw(pid_), nullptr, WUNTRACED);
     REQUIRE(checkpoint::TrackDirtyPages(sender, {pid_}));
-    ::kill(Raw(pid_), SIGCONT);
     std::tie(out, in) = Connect();
     MapAnew(kArena);
   }
@@ -103,10 +142,12 @@ class Source {
   }
 
   [[nodiscard]] HostPid pid() const { return pid_; }
-  // Stops the child, and returns its mappings in the arena.
-  [[nodiscard]] std::vector<Vma> Freeze() const {
-    ::kill(Raw(pid_), SIGSTOP);
+  void Resume() const { ::kill(Raw(pid_), SIGCONT); }
+  void SignalAndAwaitStop(int signal) const {
+    ::kill(Raw(pid_), signal);
     ::waitpid(Raw(pid_), nullptr, WUNTRACED);
+  }
+  [[nodiscard]] std::vector<Vma> ArenaMappings() const {
     std::vector<Vma> vmas = *ReadVmas(pid_);
     std::erase_if(vmas, [](const Vma& vma) {
       return vma.start - kArena.address >= kArena.size;
@@ -126,11 +167,6 @@ class Source {
     }
     return count;
   }
-  void SkipWithoutTracking() const {
-    if (sender.outcome().sent == 0) {
-      test::MarkSkipped("this kernel cannot track dirty pages");
-    }
-  }
 
   PreCopySender sender;
   Stream out;
@@ -140,25 +176,18 @@ class Source {
   HostPid pid_;
 };
 
-// Sends all of a whole job's memory, and returns the mappings at the freeze.
-std::vector<Vma> SendAsJob(Source& source, int rounds) {
+// After the rounds, `signal` must lead to a stop of the child.
+void CheckSentAsJob(Source& source, int rounds, int signal) {
+  MemoryReceiver receiver(4 * kArena.size);
+  auto received = std::async([&] { return receiver.Receive(*source.in); });
   for (int round = 0; round < rounds; ++round) {
     CHECK(source.sender.SendRound(*source.out));
   }
-  source.SkipWithoutTracking();
-  auto vmas = source.Freeze();
+  CHECK(source.sender.outcome().sent > 0);
+  source.SignalAndAwaitStop(signal);
+  const auto vmas = source.ArenaMappings();
   CHECK(source.sender.Settle(source.pid()));
   CHECK(source.sender.SendRest(*source.out));
-  return vmas;
-}
-
-TEST_CASE("a whole job's receiver gets the memory as it was at the freeze") {
-  const unsigned seed = test::TestSeed() + GENERATE(range(0U, 8U));
-  INFO("seed " << seed);
-  Source source(seed);
-  MemoryReceiver receiver(4 * kArena.size);
-  auto received = std::async([&] { return receiver.Receive(*source.in); });
-  const auto vmas = SendAsJob(source, 1 + static_cast<int>(seed % 4));
   REQUIRE(received.get());
   // The target is a child too, because the source's heap is sent as well.
   const HostPid target{::fork()};
@@ -173,6 +202,75 @@ TEST_CASE("a whole job's receiver gets the memory as it was at the freeze") {
   ::kill(Raw(target), SIGKILL);
   ::waitpid(Raw(target), nullptr, 0);
   CHECK(source.CountDifferences(vmas) == 0);
+}
+
+TEST_CASE("a whole job's receiver gets the memory as it was at the freeze") {
+  const test::Environment kernel("SSI_PROBE", EachKernel());
+  const unsigned seed = test::TestSeed() + GENERATE(range(0U, 8U));
+  INFO("seed " << seed);
+  Source source([seed] { ChangeMemoryForEver(seed); });
+  source.Resume();
+  CheckSentAsJob(source, 1 + static_cast<int>(seed % 4), SIGSTOP);
+}
+
+void ChangeWithoutStores() {
+  DiscardAndRead(SlotAt(0), kPageSize);
+  DiscardAndRead(SlotAt(1), kSlot);
+  MoveSlot(2, 3);
+  ::madvise(SlotAt(5), kSlot, MADV_FREE);
+  ::madvise(SlotAt(5), kSlot, MADV_PAGEOUT);
+  ::madvise(SlotAt(5), kSlot, MADV_POPULATE_READ);
+  (void)::getentropy(SlotAt(6), 8);
+}
+
+void StoreAroundOtherCalls() {
+  ::mprotect(SlotAt(0), kSlot, PROT_READ);
+  ::mprotect(SlotAt(0), kSlot, PROT_READ | PROT_WRITE);
+  *SlotAt(0) = *SlotAt(1) = *SlotAt(2) = std::byte{99};
+  ::madvise(SlotAt(1), 2 * kSlot, MADV_PAGEOUT);  // if there is swap space
+  ::madvise(SlotAt(1), kSlot, MADV_POPULATE_READ);
+  if (::fork() == 0) {
+    ::_exit(0);
+  }
+  ::wait(nullptr);
+  *SlotAt(3) = std::byte{99};
+  MapAnew({kArena.address + kArena.size, kSlot});
+  ::munmap(SlotAt(kSlots), kSlot);
+}
+
+TEST_CASE("after the last round, all changes and little else are sent") {
+  const test::Environment kernel("SSI_PROBE", EachKernel());
+  Source source(GENERATE(&ChangeWithoutStores, &StoreAroundOtherCalls));
+  CheckSentAsJob(source, 2, SIGCONT);
+  const PreCopyOutcome& outcome = source.sender.outcome();
+  CHECK(outcome.sent < kArena.size * 3 / 2);
+  CHECK((!HasSoftDirtyBits() || outcome.compared < kArena.size / 2));
+}
+
+TEST_CASE("a program cannot hide a store by clearing its soft-dirty bits") {
+  const test::Environment kernel("SSI_PROBE", "rhel9");
+  Source source([] {
+    *SlotAt(4) = std::byte{99};
+    ClearOwnBits();
+  });
+  CheckSentAsJob(source, 1, SIGCONT);
+}
+
+TEST_CASE("a program that uses its soft-dirty bits keeps them") {
+  if (!HasSoftDirtyBits()) {
+    test::SkipTest("this kernel has no soft-dirty bits");
+  }
+  const test::Environment kernel("SSI_PROBE", "rhel9");
+  const bool has_cleared = GENERATE(true, false);
+  Source source([has_cleared] {
+    has_cleared ? ClearOwnBits()
+                : (void)::open("/proc/self/clear_refs", O_WRONLY | O_CLOEXEC);
+    *SlotAt(0) = std::byte{99};
+    Pause();
+  });
+  source.SignalAndAwaitStop(SIGCONT);
+  CheckSentAsJob(source, 1, SIGCONT);
+  CHECK(IsSoftDirty(source.pid(), kArena.address));
 }
 
 // Does what a guest's supervisor does, in this process.
@@ -198,13 +296,15 @@ Status ReceiveInStagingArea(proto::BulkStream& stream) {
 
 TEST_CASE(
     "a staging area and the image give the memory as it was at the freeze") {
+  const test::Environment kernel("SSI_PROBE", EachKernel());
   const unsigned seed = test::TestSeed() + GENERATE(range(0U, 8U));
   INFO("seed " << seed);
-  Source source(seed);
+  Source source([seed] { ChangeMemoryForEver(seed); });
+  source.Resume();
   auto received = std::async([&] { return ReceiveInStagingArea(*source.in); });
   CHECK(source.sender.SendToStagingArea(*source.out));
-  source.SkipWithoutTracking();
-  const auto vmas = source.Freeze();
+  source.SignalAndAwaitStop(SIGSTOP);
+  const auto vmas = source.ArenaMappings();
   CapturedProcess captured;
   DirtyPageTracker::Pages populated;
   for (const Vma& vma : vmas) {

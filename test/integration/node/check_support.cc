@@ -40,8 +40,9 @@ namespace {
 // Depends on how the machine is set up, not on what its kernel can do.
 bool IsOfTheMachine(const std::string& id) {
   static const std::set<std::string> kIds = {
-      "kernel", "trace_other",  "pagemap_scan", "wp_async",   "open_files",
-      "memory", "clock_source", "futex_waitv",  "cpuid_trap", "criu"};
+      "kernel",     "trace_other", "pagemap_scan", "wp_async",
+      "open_files", "memory",      "clock_source", "futex_waitv",
+      "cpuid_trap", "criu",        "soft_dirty"};
   return kIds.contains(id);
 }
 
