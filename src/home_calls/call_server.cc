@@ -301,19 +301,17 @@ void CallServer::FinishRestart(std::int64_t result) {
 
 Status CallServer::OnRemoteAccess(std::uint64_t id,
                                   std::span<const std::byte> payload) {
-  auto answer = [this, id](const std::optional<RemoteAccess::State>& state) {
+  auto answer = [this, id](const std::optional<RemoteAccess::State>& state,
+                           std::span<const std::byte> operands) {
     CallReply reply;
     if (state) {
       ++counts_[supervisor::kRemoteAccessNumber];
       AddPart(reply, std::as_bytes(std::span(&*state, 1)));
+      AddPart(reply, operands);
     }
     hooks_.reply(id, reply);
   };
-  RemoteAccess remote_access;
-  std::memcpy(&remote_access, payload.data(),
-              std::min(payload.size(), sizeof remote_access));
-  if (payload.size() != sizeof remote_access ||
-      !remote_access_.Begin(remote_access, answer)) {
+  if (!remote_access_.Begin(payload, answer)) {
     return Fail(ErrorCode::kProtocol,
                 "invalid instruction for a remote access");
   }

@@ -6,6 +6,8 @@
 
 #include <functional>
 #include <optional>
+#include <span>
+#include <vector>
 
 #include "home_calls/agent_jobs.h"
 #include "process/memory/memory.h"
@@ -19,14 +21,16 @@ namespace ssi {
 // Owner: CallServer.
 class RemoteAccessJob final : public AgentJob {
  public:
-  // Receives the new state, or nullopt if the instruction cannot run this way.
-  using Done = std::function<void(const std::optional<RemoteAccess::State>&)>;
+  // Receives the new state and the operands, or nullopt if the instruction
+  // cannot run this way.
+  using Done = std::function<void(const std::optional<RemoteAccess::State>&,
+                                  std::span<const std::byte> operands)>;
   RemoteAccessJob(HostPid thread, RemoteAddr agent_code)
       : thread_(thread), agent_code_(agent_code) {}
 
   // Call before submitting the job. Returns false if an access is in progress
-  // or the instruction is not supported.
-  [[nodiscard]] bool Begin(const RemoteAccess& remote_access, Done done);
+  // or the kRemoteAccess frame `request` is invalid.
+  [[nodiscard]] bool Begin(std::span<const std::byte> request, Done done);
   std::size_t Prepare(AgentWindow& window) override;
   void Finished(AgentWindow& window) override;
   // Call when the thread has stopped for a fault. If the instruction caused it,
@@ -34,10 +38,15 @@ class RemoteAccessJob final : public AgentJob {
   std::optional<Registers> Skip(Registers registers);
 
  private:
+  [[nodiscard]] bool PlaceOperands(std::span<std::byte> area) const;
+  // For a copy: the register that points to the guest's private memory.
+  [[nodiscard]] std::size_t PrivatePointer() const;
+
   HostPid thread_;
   RemoteAddr agent_code_;
   RemoteAccess remote_access_;
-  std::size_t length_ = 0;
+  RemoteInstruction instruction_;
+  std::vector<std::byte> operands_;
   std::optional<RemoteAddr> slot_;  // reset on a fault
   Done done_;
   std::optional<MemoryFile> memory_;

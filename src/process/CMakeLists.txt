@@ -20,6 +20,7 @@ ssi_library(process
           time/vdso.cc tracing/abort_rseq.cc tracing/agent_code.S
           tracing/agent_site.cc tracing/agent_window.cc tracing/call_runner.cc
           tracing/injector.cc tracing/registers.cc tracing/remote_access.cc
+          cpu/vector_registers.cc
           tracing/signal_requeue.cc tracing/stop_storm.cc tracing/tracee.cc
           tracing/shared_tracer.cc memory/shared_vmas.cc
           tracing/trap_action.cc tracing/wait_status.cc

@@ -24,7 +24,7 @@ ssi_library(remote
           guest/guest_files.cc guest/guest_lifecycle.cc guest_source.cc
           guest/guest_stops.cc guest_supervisor.cc guest_target.cc
           guest/guest_task.cc guest/guest_tasks.cc guest/guest_thread.cc
-          guest/guest_mappings.cc guest/guest_memory.cc
+          guest/guest_mappings.cc guest/guest_memory.cc guest/faulting_access.cc
           memory/shared_mappings.cc memory/remote_job_memory.cc
           memory/process_vm_copy.cc body/cpuid_patches.cc guest/guest_usage.cc
           body/hidden_faults.cc missing_feature.cc sandbox/landlock.cc

@@ -16,6 +16,8 @@
 #define CALLS  64
 #define CALL_SIZE 64
 #define DATA   16384
+#define COMPONENTS (DATA + 144)
+#define OPERANDS   (DATA + 192)
 #define RUNS_INSTRUCTION -2
 
 #define SYS_FUTEX 202
@@ -85,8 +87,15 @@ ssi_agent_in_call:
 // A job that executes one instruction of the program. The data area starts with
 // the program's flags and registers (RemoteAccess::State) and the address of
 // the instruction, which is followed by `ret`. Meanwhile the agent owns only
-// rsp.
+// rsp. For a vector instruction, COMPONENTS is the mask for the XSAVE area at
+// OPERANDS.
 .Linstruction:
+        mov     COMPONENTS(%rbx), %eax
+        xor     %edx, %edx
+        test    %eax, %eax
+        jz      .Lload
+        xrstor  OPERANDS(%rbx)
+.Lload:
         lea     DATA(%rbx), %rsp
         lea     .Lbehind(%rip), %rax
         mov     %rax, 136(%rsp)
@@ -103,6 +112,12 @@ ssi_agent_in_call:
         pushfq
         lea     -DATA(%rsp), %rbx
         xor     %esp, %esp
+        mov     COMPONENTS(%rbx), %eax
+        xor     %edx, %edx
+        test    %eax, %eax
+        jz      .Lsaved
+        xsave   OPERANDS(%rbx)
+.Lsaved:
         mov     POSTED(%rbx), %r12d
         lea     CALLS(%rbx), %r13
         mov     $1, %r14d

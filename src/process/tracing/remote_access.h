@@ -6,19 +6,25 @@
 #define SSI_PROCESS_TRACING_REMOTE_ACCESS_H_
 
 #include <array>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 
 #include "process/tracing/registers.h"
 
 namespace ssi {
 
-// The payload of a kRemoteAccess frame and of its reply, in its in-memory
-// layout.
+// The start of a kRemoteAccess frame, in its in-memory layout. The reply starts
+// with the new State. In both, the operands of RemoteInstruction::Kind follow.
 struct RemoteAccess {
   // In the order in which the agent loads them (agent_code.S).
   struct State {
+    // Indices into `general`.
+    static constexpr std::size_t kRcx = 1;
+    static constexpr std::size_t kRsi = 5;
+    static constexpr std::size_t kRdi = 6;
     std::uint64_t flags = 0;
     std::array<std::uint64_t, 15> general{};  // all but rsp
   };
@@ -27,9 +33,34 @@ struct RemoteAccess {
 };
 static_assert(sizeof(RemoteAccess) == 144);
 
-// Returns the length of an instruction that can be executed remotely, or 0. It
-// must have one memory operand and use only general registers other than rsp.
-std::size_t LengthOfRemoteAccess(std::span<const std::uint8_t> code);
+struct RemoteInstruction {
+  enum class Kind : std::uint8_t {
+    kGeneral,  // uses general registers only
+    kVector,   // VectorRegisters travel in both directions
+    kFill,     // rep stos
+    // rep movs between private and shared memory. The request has the bytes of
+    // a private source; otherwise the reply has those for the destination.
+    kCopy,
+  };
+  std::size_t length = 0;
+  Kind kind = Kind::kGeneral;
+  std::size_t element = 0;  // kFill, kCopy: bytes for each repetition
+};
+
+// Returns nullopt unless the instruction can be executed remotely: it is a
+// string instruction, or has one memory operand and does not use rsp, x87 or
+// MMX registers.
+std::optional<RemoteInstruction> DecodeRemoteAccess(
+    std::span<const std::uint8_t> code);
+
+// Returns how many bytes a string instruction has yet to store, or 0 if they
+// are too many for a remote access.
+std::size_t StringSize(const RemoteInstruction& instruction,
+                       const RemoteAccess::State& state);
+
+// A thread that uses less CPU time than this for each remote access mostly
+// waits for home.
+inline constexpr std::chrono::microseconds kRemoteAccessCost{100};
 
 // Only the arithmetic flags are transferred, in both directions.
 RemoteAccess::State StateOf(const Registers& registers);

@@ -117,15 +117,15 @@ void Forwarder::ChangeMask(std::uint64_t mask, Finish finish) {
 }
 
 void Forwarder::ForwardRemoteAccess(
-    const RemoteAccess& remote_access,
-    std::function<void(const std::optional<RemoteAccess::State>&)> then) {
+    const RemoteAccess& remote_access, std::span<const std::byte> operands,
+    std::function<void(std::span<const std::byte>)> then) {
   SSI_CHECK(!finish_, "a remote access while a call is under way");
   finish_ = [this, then = std::move(then)](std::int64_t) {
     then(access_result_);
   };
   kind_ = Kind::kRemoteAccess;
   Ask(proto::session::kRemoteAccess, 0,
-      {std::as_bytes(std::span(&remote_access, 1))});
+      {std::as_bytes(std::span(&remote_access, 1)), operands});
 }
 
 void Forwarder::Cancel() {
@@ -156,11 +156,7 @@ Status Forwarder::OnReply(std::uint64_t id,
       End(reply.head.result);
       return {};
     case Kind::kRemoteAccess:
-      access_result_.reset();
-      if (reply.data.size() == sizeof *access_result_) {
-        std::memcpy(&access_result_.emplace(), reply.data.data(),
-                    reply.data.size());
-      }
+      access_result_ = reply.data;
       End(0);
       return {};
     case Kind::kUndo:

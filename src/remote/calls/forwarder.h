@@ -82,11 +82,11 @@ class Forwarder {
   // from home interrupted. For poll, `pending` locates the results.
   void ForwardRestart(const PendingCall& pending, Finish finish);
 
-  // Has home execute one instruction for a stopped thread. `then` gets nullopt
-  // if that failed.
+  // Has home execute one instruction for a stopped thread. `then` gets the
+  // reply, which is empty if that failed.
   void ForwardRemoteAccess(
-      const RemoteAccess& remote_access,
-      std::function<void(const std::optional<RemoteAccess::State>&)> then);
+      const RemoteAccess& remote_access, std::span<const std::byte> operands,
+      std::function<void(std::span<const std::byte>)> then);
 
   // Sets the stand-in's signal mask. Finishes when all signals that this
   // unblocks have been offered.
@@ -154,9 +154,9 @@ class Forwarder {
   Finish finish_;
   Adjust adjust_;
   Kind kind_ = Kind::kCall;
-  std::optional<RemoteAccess::State> access_result_;  // kRemoteAccess
-  PendingCall restarting_;                            // kRestart
-  std::int64_t undo_result_ = 0;                      // kUndo
+  std::span<const std::byte> access_result_;  // kRemoteAccess, during End()
+  PendingCall restarting_;                    // kRestart
+  std::int64_t undo_result_ = 0;              // kUndo
   // The result of a local access to the guest's own /proc files, in the form of
   // a reply from home. kMove then updates the file position at home.
   supervisor::ReplyView made_;

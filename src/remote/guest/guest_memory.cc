@@ -11,7 +11,9 @@
 
 #include "process/kernel.h"
 #include "process/robust_list.h"
+#include "process/time/cpu_time.h"
 #include "remote/body/hidden_faults.h"
+#include "remote/guest/faulting_access.h"
 #include "remote/guest/guest.h"
 #include "supervisor/shared_memory.h"
 
@@ -47,6 +49,35 @@ bool SweepsMemory(GuestTask& task, std::uint64_t address) {
   }
   task.touched.clear();
   return true;
+}
+
+// Detects a thread that does little but copy, such as a busy database client.
+// Locks and counters alone do not send a thread home: it may merely be
+// spinning.
+bool CopiesConstantly(GuestTask& task, const FaultingAccess& access) {
+  constexpr std::int64_t kMinAccesses = 1024;
+  auto& recent = task.recent_accesses;
+  if (++recent.count < kMinAccesses ||
+      access.kind() == RemoteInstruction::Kind::kGeneral) {
+    return false;
+  }
+  const Nanos cpu(TimeOnCpu(task.here()).value_or(0));
+  const bool is_constant = cpu - recent.cpu < recent.count * kRemoteAccessCost;
+  recent = {0, cpu};
+  return is_constant;
+}
+
+// Returns why the thread needs the memory on its own node, or nullptr.
+const char* WhyNotForwarded(GuestTask& task,
+                            const std::optional<FaultingAccess>& access,
+                            std::uint64_t address) {
+  if (access && TakesRobustLock(task.here(), access->request())) {
+    return "it takes a robust lock in shared memory";
+  }
+  return !access || SweepsMemory(task, address) ||
+                 CopiesConstantly(task, *access)
+             ? "it computes on or copies its shared memory"
+             : nullptr;
 }
 
 // Otherwise the kernel would resume the wait through restart_syscall, unseen,
@@ -115,6 +146,7 @@ void Guest::OnMemoryLeaves() {
     Hold(GuestThread::kHoldHome);
     wire::ComeHome come;
     come.set_number(-1);
+    come.set_returns(true);
     come.set_reason(
         "it holds a robust lock, and its shared memory is returning home");
     hooks_.come_home(come);
@@ -152,38 +184,27 @@ bool Guest::OnRemoteAccess(GuestTask& task) {
     return false;
   }
   (void)SuppressFault(*body_, tracee, task.signals);
-  RemoteAccess remote_access{StateOf(*before)};
-  const std::size_t size =
-      ProcessMemory(task.here())
-          .Read(before->ip(),
-                std::as_writable_bytes(std::span(remote_access.code)));
-  const std::size_t length =
-      LengthOfRemoteAccess(std::span(remote_access.code).first(size));
-  const bool is_robust = TakesRobustLock(task.here(), remote_access);
+  auto access = FaultingAccess::Read(tracee, *before, shared_areas_);
   if (life_.IsLeaving() || use.bytes == Bytes::kMoving) {
     task.thread.GoOn();  // it is held, and retries when it resumes
   } else if (use.bytes != Bytes::kAtHome) {
     ComeHomeForSignal(task, "it faulted in its shared memory");
-  } else if (length == 0 || is_robust || SweepsMemory(task, address)) {
+  } else if (const char* why = WhyNotForwarded(task, access, address)) {
     if (shared_areas_.job_memory().Need(*use.ownership)) {
       task.thread.AddHold(GuestThread::kHoldMemory);
       task.thread.LeaveStop();
     } else {
-      ComeHomeForSignal(
-          task, is_robust ? "it takes a robust lock in shared memory"
-                          : "it computes on or copies its shared memory");
+      ComeHomeForSignal(task, why);
     }
   } else {
     task.thread.AddHold(GuestThread::kHoldRemoteAccess);
     task.calls.CountStop(supervisor::CallClass::kHome,
                          supervisor::kRemoteAccessNumber);
     task.forwarder.ForwardRemoteAccess(
-        remote_access,
-        [this, &task, before = *before, length](const auto& state) {
-          if (state) {
-            (void)task.thread.tracee().SetRegisters(
-                AfterRemoteAccess(before, *state, length));
-          } else {
+        access->request(), access->operands(),
+        [this, &task,
+         sent = *access](std::span<const std::byte> reply) mutable {
+          if (!sent.Complete(reply)) {
             ComeHomeForSignal(task, "it faulted in its shared memory");
           }
           task.thread.DropHold(GuestThread::kHoldRemoteAccess);

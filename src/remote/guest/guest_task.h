@@ -77,6 +77,11 @@ struct GuestTask {
   std::shared_ptr<HostPid> vfork;  // set while waiting for a vfork child
   // Addresses of the thread's remote accesses since its last syscall.
   std::set<std::uint64_t> touched;
+  // The number of remote accesses since the thread had used `cpu` on this node.
+  struct {
+    std::int64_t count = 0;
+    Nanos cpu{};
+  } recent_accesses;
 };
 
 }  // namespace ssi
