@@ -36,6 +36,13 @@ constexpr std::uint64_t kStartupTransfers = 500;
 constexpr Nanos kTrialCpuTime = 10s;
 constexpr int kValidityFactor = 10;
 
+// Visits home come in bursts, as when a library starts. Their rate is valid for
+// at most this long, and four times as long after each further brief stay.
+// One burst thus cannot keep an old process at home.
+constexpr Nanos kFirstVisitValidity = 10s;
+constexpr int kVisitValidityGrowth = 4;
+constexpr Nanos kMaxVisitValidity = 24h;
+
 void Smooth(double& average, double latest) {
   average += (latest - average) * kRateSmoothing;
 }
@@ -97,13 +104,22 @@ void CallRates::Away(const RemoteCounts& did, Nanos used) {
   now.returns = static_cast<double>(did.returns) / time / cpu;
   now.bytes = 0;  // included in the cost of the calls
   if (std::exchange(arrived_, false) || !away_) {
-    away_ = RemotePeriod{now, used};
+    const bool was_brief =
+        away_ && away_->used - away_->began < kFirstVisitValidity;
+    away_ = RemotePeriod{
+        now, used, used,
+        was_brief ? std::min(kVisitValidityGrowth * away_->visit_validity,
+                             kMaxVisitValidity)
+                  : kFirstVisitValidity};
     waiting_ = waiting;
     return;
   }
   Smooth(away_->rates.calls, now.calls);
   Smooth(away_->rates.returns, now.returns);
   away_->used = used;
+  if (used - away_->began >= kFirstVisitValidity) {
+    away_->visit_validity = kFirstVisitValidity;
+  }
   Smooth(waiting_, waiting);
 }
 
@@ -125,7 +141,9 @@ CallRates::Rates CallRates::Expected(Nanos used) const {
                    std::max(kTrialCpuTime, kValidityFactor * away_->used);
   if (holds) {
     expected.calls = std::max(expected.calls, away_->rates.calls);
-    expected.returns = std::max(expected.returns, away_->rates.returns);
+    if (used - away_->used < away_->visit_validity) {
+      expected.returns = std::max(expected.returns, away_->rates.returns);
+    }
   } else if (recent_ && used < kTrialCpuTime) {
     expected.calls = std::max(
         expected.calls, recent_->guessed / std::max(kMinCpu, recent_->cpu));

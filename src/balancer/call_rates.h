@@ -72,7 +72,9 @@ class CallRates {
   };
   struct RemotePeriod {
     Rates rates;
-    Nanos used{};  // CPU time when measured
+    Nanos used{};            // CPU time when measured
+    Nanos began{};           // and when first measured
+    Nanos visit_validity{};  // of rates.returns, in CPU time
   };
 
   std::optional<Recent> recent_;

@@ -76,8 +76,8 @@ std::string Rater::Obstacle(const ProcessView& process,
     return "";
   }
   double most = std::max({link.calls, link.bytes, link.returns});
-  return most == link.returns
-             ? "it would return home for each child that it starts"
+  return most == link.returns ? "it would return home too often, as for "
+                                "children or shared memory"
          : most == link.calls ? "its system calls need the home node"
                               : "its I/O goes through the home node";
 }

@@ -62,6 +62,22 @@ TEST_CASE("forks raise the call rate for a limited time") {
   CHECK(call_rates.Expected(64s).returns < 0.1);
 }
 
+TEST_CASE("a burst of visits is soon forgotten, unless it repeats") {
+  CallRates call_rates;
+  Nanos used = 1h;
+  for (const Nanos validity : {10s, 40s, 160s}) {
+    call_rates.Arrive();
+    call_rates.Away({.time = 200ms, .returns = 3}, used);
+    used += validity;
+    CHECK(call_rates.Expected(used - 1s).returns == Approx(15));
+    CHECK(call_rates.Expected(used).returns == 0);
+  }
+  call_rates.Arrive();
+  call_rates.Away({.time = 200ms}, used);
+  call_rates.Away({.time = 200ms, .returns = 3}, used + 1min);
+  CHECK(call_rates.Expected(used + 70s).returns == 0);
+}
+
 TEST_CASE("system time counts as calls until it is measured remotely") {
   CallRates call_rates;
   HomeCounts did = Computing();

@@ -446,7 +446,7 @@ TEST_CASE("a process that forks constantly stays with its children") {
   make.returns = 50;  // for each second of CPU time
   CHECK(Found(nodes, make) ==
         "stays: 0.33 of a CPU here, 0.21 on n2, the best alternative: it would "
-        "return home for each child that it starts");
+        "return home too often, as for children or shared memory");
   make.returns = 0.1;  // it mostly computes
   CHECK(Chosen(nodes, {make}) == "1 n1 -> n2");
 }
