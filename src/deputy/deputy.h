@@ -20,6 +20,7 @@
 #include "deputy/home_move.h"
 #include "deputy/home_process.h"
 #include "deputy/placement_machine.h"
+#include "deputy/visit_children.h"
 #include "proto/session.pb.h"
 #include "stand_in/traced_run.h"
 
@@ -55,6 +56,8 @@ class Deputy final : private MemoryUser {
     std::function<void(std::function<void()> send_home)> evicted;
     // Creates the deputy for a new child.
     std::function<Deputy&(HostPid child)> born;
+    // A child that was forked during a visit home belongs on `node`.
+    std::function<void(HostPid child, const std::string& node)> forked_at_home;
     // A forwarded syscall has sent a signal. Called just before its reply.
     std::function<void(HostPid sender, Task receiver)> signalled;
   };
@@ -85,6 +88,12 @@ class Deputy final : private MemoryUser {
   // Migrates a new program to `node` when it reaches its entry point. It must
   // have been started traced and be stopped at PTRACE_EVENT_EXEC.
   void PlaceAtEntry(const std::string& node);
+  // Sends a process that is settled at home to a node as if after a visit, with
+  // retries.
+  void Assign(placement::Assigned assigned);
+  [[nodiscard]] const placement::Machine& placement_machine() const {
+    return placement_;
+  }
 
   // Passes on at once a signal that the thread `sender` has just sent to this
   // process's thread `receiver`, or to any of them if that is 0.
@@ -160,6 +169,7 @@ class Deputy final : private MemoryUser {
   void Do(const placement::TraceToExec& trace);
   void Do(const placement::EndTrace& end);
   void Do(const placement::TraceCall& trace);
+  void Do(const placement::WatchChildren& watch);
   void Do(const placement::LetRun& let_run);
   void Do(const placement::LetBegin& let_begin);
   void Do(const placement::StartTimer& start);
@@ -168,6 +178,8 @@ class Deputy final : private MemoryUser {
   void Do(const placement::WarnStartsAtHome& tell);
   void Do(const placement::WarnCannotReturn& tell);
   void LeaveHome();
+  void SendChildren();
+  [[nodiscard]] placement::Moved MeasureMove() const;
   void AbortDeparture(const std::string& reason, placement::Obstacle obstacle);
   // Registers `moved` as the pending request. If another one is pending, calls
   // `moved` with a refusal and returns false.
@@ -305,6 +317,7 @@ class Deputy final : private MemoryUser {
   Hooks hooks_;
   HomeProcess process_;
   placement::Machine placement_;
+  VisitChildren visit_children_;
   std::deque<placement::Event> events_;
   bool draining_ = false;
   std::unique_ptr<HomeMove> move_;

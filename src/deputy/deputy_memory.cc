@@ -14,7 +14,8 @@ MemoryUser::Presence Deputy::PresenceOn(const std::string& node) const {
   const bool arrives = state == State::kDeparting ||
                        state == State::kReaching || state == State::kMovingOn;
   const bool is_asked_home = state == State::kReturning && moved_;
-  return !is_asked_home && (arrives ? next_.node : placement_.place()) == node
+  return !is_asked_home && !placement_.IsBlocked() &&
+                 (arrives ? next_.node : placement_.place()) == node
              ? Presence::kEnRoute
              : Presence::kElsewhere;
 }

@@ -141,6 +141,8 @@ void Deputy::BeginMove() {
 
 // The stand-in has been emptied and its agents are running.
 void Deputy::BecomeAway() {
+  SendChildren();  // it kept running during the start of the migration
+  visit_children_.End();
   for (const auto& thread : process_.stand_in->threads()) {
     AddThread(*thread);
   }
@@ -170,7 +172,7 @@ void Deputy::OnMoveFinished(const migration::Finished& finished) {
     case migration::Outcome::kMoved:
       AfterMove(direction);
       sent_ = hops.empty() ? 0 : hops.back().bytes;
-      Feed(placement::Moved{});
+      Feed(MeasureMove());
       return;
     case migration::Outcome::kStayed:
       AfterFailedMove(direction);

@@ -6,7 +6,10 @@
 #include "base/fd_reserve.h"
 #include "deputy/deputy.h"
 #include "process/cpu/cpu_features.h"
+#include "process/procfs/stat_fields.h"
+#include "process/procfs/threads.h"
 #include "supervisor/call_table.h"
+#include "supervisor/shared_memory.h"
 
 namespace ssi {
 
@@ -53,6 +56,11 @@ placement::Obstacle ObstacleOf(const Error& error) {
                                          : placement::Obstacle::kNode;
 }
 
+std::optional<Nanos> StartTimeIfAlive(HostPid pid) {
+  const auto stat = StatFields::Read(pid);
+  return stat && !HasExited(LivingThread(pid)) ? stat->started() : std::nullopt;
+}
+
 }  // namespace
 
 void Deputy::Feed(placement::Event event) {
@@ -83,6 +91,9 @@ void Deputy::Do(const placement::Depart& depart) {
   next_.direction = migration::Direction::kDeparture;
   next_.node = depart.node;
   next_.reason = depart.reason;
+  if (!depart.ends_visit) {
+    visit_children_.End();
+  }
   if (auto why = WhyNotMovable()) {
     AbortDeparture(*why, placement::Obstacle::kProcess);
     return;
@@ -95,6 +106,7 @@ void Deputy::Do(const placement::Depart& depart) {
     AbortDeparture(room.error().message, placement::Obstacle::kProcess);
     return;
   }
+  SendChildren();
   // A return right after an onward migration leaves the link to its source. If
   // that node is the target now, its closing would be taken for the new link's.
   process_.other_session.reset();
@@ -109,6 +121,29 @@ void Deputy::Do(const placement::Depart& depart) {
           AbortDeparture(status.error().message, ObstacleOf(status.error()));
         }
       });
+}
+
+void Deputy::SendChildren() {
+  for (const HostPid child : visit_children_.TakeNew(process_.pid)) {
+    hooks_.forked_at_home(child, next_.node);
+  }
+}
+
+void Deputy::Assign(placement::Assigned assigned) {
+  if (placement_.state() == State::kHome) {
+    visit_children_.Begin(assigned.is_child ? std::vector<pid_t>()
+                                            : ChildrenOf(Raw(process_.pid)));
+    Feed(std::move(assigned));
+  }
+}
+
+placement::Moved Deputy::MeasureMove() const {
+  const auto& hops = process_.history.moves();
+  const CpuTime cpu = CpuAway();
+  const auto accesses =
+      static_cast<std::int64_t>(HomeCalls()[supervisor::kRemoteAccessNumber]);
+  return {hops.empty() ? Nanos(0) : hops.back().frozen,
+          cpu.user + cpu.system - accesses * kRemoteAccessCost};
 }
 
 void Deputy::LeaveHome() {
@@ -152,6 +187,10 @@ void Deputy::Do(const placement::Return& back) {
                  process_.command, name, back.reason);
   } else if (back.need) {
     Note(fmt::format("returns home: {}", back.reason));
+    if (back.need->returns &&
+        back.need->visit() == placement::Visit::kInstruction) {
+      process_.history.CountComeHome(History::kInstruction, back.reason);
+    }
   }
   WithMemoryHome([this] { ReturnWithBulk(); });
 }
@@ -256,6 +295,10 @@ void Deputy::OnTracedRunDone(TracedRun::Result result) {
   });
 }
 
+void Deputy::Do(const placement::WatchChildren& /*watch*/) {
+  visit_children_.Begin(ChildrenOf(Raw(process_.pid)));
+}
+
 void Deputy::Do(const placement::LetRun& /*let_run*/) {
   LetRun();
 }
@@ -266,8 +309,18 @@ void Deputy::Do(const placement::LetBegin& /*let_begin*/) {
   }
 }
 
+// A resting process is untraced, so it can exec, or exit and leave its pid to
+// another, without notice.
 void Deputy::Do(const placement::StartTimer& start) {
-  placement_timer_.Start(start.time, [this] { Feed(placement::TimeUp{}); });
+  placement_timer_.Start(start.time, [this, born = StartTimeIfAlive(pid())] {
+    if (placement_.state() == State::kResting &&
+        (!born || born != StartTimeIfAlive(pid()) ||
+         (placement_.ExecutesAtHome() && !RunsParentsProgram(pid())))) {
+      Feed(placement::Asked{context_.node, "its program has ended"});
+    } else {
+      Feed(placement::TimeUp{});
+    }
+  });
 }
 
 void Deputy::Do(const placement::StopTimer& /*stop*/) {

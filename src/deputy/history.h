@@ -45,6 +45,8 @@ class History {
  public:
   void Add(const Hop& hop);
   void Note(Nanos at, std::string text);
+  // In place of a syscall number: a visit for a faulting instruction.
+  static constexpr int kInstruction = -1;
   void CountComeHome(int nr, const std::string& reason) {
     bool many = came_home_.size() >= kMaxReasons;
     ++came_home_[{nr, many ? "for several reasons" : reason}];

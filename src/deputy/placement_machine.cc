@@ -35,6 +35,7 @@ std::span<const Machine::Rule> Machine::Rules() {
       In<S::kHome, &M::AskedAtHome>(),
       In<S::kHome, &M::OnBegun>(),
       In<S::kHome, &M::OnBorn>(),
+      In<S::kHome, &M::OnAssigned>(),
       In<S::kHome, &M::ChosenAtHome>(),
 
       In<S::kExpecting, &M::AskedWhileExpecting>(),
@@ -219,7 +220,7 @@ void Machine::Leave(const std::string& node, Cause cause, std::string reason,
   state_ = State::kDeparting;
   to_ = node;
   cause_ = cause;
-  out.push_back(Depart{to_, std::move(reason)});
+  out.push_back(Depart{to_, std::move(reason), cause == Cause::kBack});
 }
 
 void Machine::OnBegun(const Begun& begun, Actions& out) {
@@ -265,8 +266,12 @@ void Machine::Departed(const Moved& /*moved*/, Actions& out) {
 }
 
 void Machine::StayedHome(const Stayed& stayed, Actions& out) {
-  state_ = State::kHome;
-  place_ = home_;
+  if (cause_ == Cause::kBack && stayed.obstacle != Obstacle::kNode) {
+    RestAfterRefusal(stayed, out);
+  } else {
+    state_ = State::kHome;
+    place_ = home_;
+  }
   if (cause_ == Cause::kAtStart) {
     out.push_back(WarnStartsAtHome{stayed.reason});
   }

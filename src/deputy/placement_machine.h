@@ -16,6 +16,7 @@
 #include "base/clock.h"
 #include "base/ids.h"
 #include "base/rule_table.h"
+#include "deputy/visit_backoff.h"
 
 namespace ssi::placement {
 
@@ -24,9 +25,16 @@ struct Need {
   // The syscall to execute at home before going back. Without one, the process
   // stays home unless `returns` is set.
   std::optional<int> call;
-  HostPid thread{};      // the calling thread
+  HostPid thread{};      // the thread that needs home; none in a recall
   std::string reason;    // human-readable
-  bool returns = false;  // a recall: go back although there is no call
+  bool returns = false;  // go back although there is no call
+
+  [[nodiscard]] Visit visit() const {
+    if (call) {
+      return Visit::kCall;
+    }
+    return thread == HostPid{} ? Visit::kRecall : Visit::kInstruction;
+  }
 };
 
 // The cause of a refused migration.
@@ -52,6 +60,11 @@ struct Begun {
 struct Born {
   std::string node;
 };
+// The process runs at home but belongs on `node`, and goes there when it can.
+struct Assigned {
+  std::string node;
+  bool is_child = false;  // forked during its parent's visit: like Born
+};
 // The next program executed is to run on `node`, which may be home. An empty
 // `node` cancels the choice.
 struct Chosen {
@@ -68,7 +81,10 @@ struct Reached {};
 // Onward migration: GO is about to be sent to the target.
 struct Switched {};
 // The migration succeeded.
-struct Moved {};
+struct Moved {
+  Nanos downtime{};
+  Nanos work{};  // the sum of Stay::work over all its stays
+};
 // The migration failed or never started.
 struct Stayed {
   std::string reason;
@@ -101,16 +117,17 @@ struct Lost {
 };
 struct Ended {};
 
-using Event =
-    std::variant<Asked, Begun, Born, Chosen, Traced, RunOver, LetGo, Reached,
-                 Switched, Moved, Stayed, NotNow, CanLeave, Needed, TimeUp,
-                 Executing, Executed, NotExecuted, RemoteExited, Lost, Ended>;
+using Event = std::variant<Asked, Begun, Born, Assigned, Chosen, Traced,
+                           RunOver, LetGo, Reached, Switched, Moved, Stayed,
+                           NotNow, CanLeave, Needed, TimeUp, Executing,
+                           Executed, NotExecuted, RemoteExited, Lost, Ended>;
 
 // ---- actions ----------------------------------------------------------------
 
 struct Depart {
   std::string node;
   std::string reason;
+  bool ends_visit = false;
 };
 // Migrate home. `need` is set if it is the cause.
 struct Return {
@@ -133,6 +150,8 @@ struct EndTrace {};
 struct TraceCall {
   Need need;
 };
+// Children that the process forks from now on are to go back with it.
+struct WatchChildren {};
 // Detach and let the process run at home.
 struct LetRun {};
 // Like LetRun, for a new program in its exec stop.
@@ -162,8 +181,8 @@ struct WarnCannotReturn {
 
 using Action =
     std::variant<Depart, Return, GoOn, TraceToEntry, TraceToExec, EndTrace,
-                 TraceCall, LetRun, LetBegin, StartTimer, StopTimer, Answer,
-                 WarnStartsAtHome, WarnCannotReturn>;
+                 TraceCall, WatchChildren, LetRun, LetBegin, StartTimer,
+                 StopTimer, Answer, WarnStartsAtHome, WarnCannotReturn>;
 using Actions = std::vector<Action>;
 
 // A process is at home, remote, migrating, at home for one syscall, or traced
@@ -190,7 +209,7 @@ class Machine {
     kReaching,  // onward: the source is connecting to the target
     kMovingOn,
     kVisiting,  // at home for one syscall
-    kResting,   // at home for a while, because it keeps coming back
+    kResting,   // at home and untraced for a while, before it goes back
     kEnding,    // exiting the way the remote did
     kLost,      // lost with its node
     kEnded,
@@ -209,6 +228,14 @@ class Machine {
   [[nodiscard]] bool IsUnderWay() const;
   // Returns whether the process is at home only temporarily.
   [[nodiscard]] bool IsHomeTemporarily() const;
+  // Returns whether its last attempt to go back from this visit has failed.
+  [[nodiscard]] bool IsBlocked() const;
+  // Returns whether it is on a visit that may last: blocked, or in a long rest.
+  [[nodiscard]] bool IsKeptHome() const;
+  // Returns whether the next program that it executes is to stay at home.
+  [[nodiscard]] bool ExecutesAtHome() const { return next_ == home_; }
+  // Describes the current visit for the user. Empty if there is none.
+  [[nodiscard]] std::string DescribeVisit() const;
   // Returns whether the process is exiting, lost or gone.
   [[nodiscard]] bool IsOver() const;
 
@@ -225,6 +252,7 @@ class Machine {
   void AskedTooLate(const Asked& asked, Actions& out);
   void OnBegun(const Begun& begun, Actions& out);
   void OnBorn(const Born& born, Actions& out);
+  void OnAssigned(const Assigned& assigned, Actions& out);
   void ChosenAtHome(const Chosen& chosen, Actions& out);
   void ChosenAtRest(const Chosen& chosen, Actions& out);
   void ChosenWhileExpecting(const Chosen& chosen, Actions& out);
@@ -265,8 +293,9 @@ class Machine {
   void BeHome(Actions& out);
   // Starts a return home if a Need is pending.
   void MeetNeed(Actions& out);
-  // Updates the backoff for a process that needs home `away` after it left.
-  void UpdateBackoff(Nanos away);
+  void BeginVisit(Need need, const Stay& stay, Actions& out);
+  void Rest(Actions& out);
+  void RestAfterRefusal(const Stayed& stayed, Actions& out);
   // Applies `next_` at an exec.
   void ApplyNextPlacement();
 
@@ -282,10 +311,16 @@ class Machine {
   bool for_need_ = false;     // in kReturning: caused by need_
   int failures_ = 0;          // failed attempts to meet need_
   Nanos again_{};             // delay before the next attempt
-  // Time to remain home after a syscall. Grows while the process keeps
-  // returning immediately.
-  Nanos rest_{};
-  Nanos recall_rest_{};  // likewise, after a recall
+  Nanos away_{};              // length of the stay that need_ ends
+  Nanos work_{};              // Moved::work at the last return
+  VisitBackoff backoff_;
+  // The current or last visit.
+  struct VisitState {
+    std::string reason;
+    Nanos rest{};
+    std::optional<std::string> obstacle{};  // why it could not go back
+  };
+  VisitState visit_;
 };
 
 [[nodiscard]] const char* NameOf(Machine::State state);

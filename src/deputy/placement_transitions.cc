@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/format.h>
+
 #include "deputy/placement_machine.h"
 
 namespace ssi::placement {
@@ -13,14 +15,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// A process that returns home within this time remains there for a while. Each
-// doubling of that delay halves the cost of bouncing.
-constexpr Nanos kBounce = 100ms;
-constexpr Nanos kFirstRest = 50ms;
-constexpr Nanos kLongestRest = 2s;
-// The cause of a recall tends to last, such as a writer of a mapped file. The
-// time at home doubles until the process has been left alone for this long.
-constexpr Nanos kLongestRecallRest = 5min;
+// Backoff between attempts to go back after a visit.
+constexpr Nanos kMinBlockedRest = 50ms;
+constexpr Nanos kMaxBlockedRest = 1min;
+constexpr Nanos kLongestBriefRest = 2s;
 // Backoff between attempts to bring a waiting process home. Each attempt may
 // cause a long downtime.
 constexpr Nanos kMinRetryDelay = 200ms;
@@ -32,6 +30,12 @@ bool Executes(const Need& need) {
   return need.call == SYS_execve || need.call == SYS_execveat;
 }
 
+// A child that had to be created at home cannot run on the node.
+bool Forks(const Need& need) {
+  return need.call == SYS_clone || need.call == SYS_clone3 ||
+         need.call == SYS_fork || need.call == SYS_vfork;
+}
+
 }  // namespace
 
 // ---- forced returns ---------------------------------------------------------
@@ -39,15 +43,7 @@ bool Executes(const Need& need) {
 void Machine::OnNeeded(const Needed& needed, Actions& /*out*/) {
   need_ = needed.need;
   failures_ = 0;
-  UpdateBackoff(needed.away);
-  if (needed.away > kLongestRecallRest) {
-    recall_rest_ = Nanos(0);
-  }
-}
-
-void Machine::UpdateBackoff(Nanos away) {
-  rest_ = away > kBounce ? Nanos(0)
-                         : std::clamp(rest_ * 2, kFirstRest, kLongestRest);
+  away_ = needed.away;
 }
 
 void Machine::NeededAway(const Needed& needed, Actions& out) {
@@ -100,8 +96,10 @@ void Machine::OnExecuted(const Executed& executed, Actions& out) {
     out.push_back(LetBegin{});
     return;
   }
-  UpdateBackoff(executed.away);
+  visit_ = {"programs start at home",
+            backoff_.Next(Visit::kCall, {executed.away})};
   state_ = State::kVisiting;
+  out.push_back(WatchChildren{});
   out.push_back(TraceToEntry{});
 }
 
@@ -112,41 +110,99 @@ void Machine::OnNotExecuted(const NotExecuted& /*not_executed*/, Actions& out) {
 
 // ---- coming home ------------------------------------------------------------
 
-void Machine::Returned(const Moved& /*moved*/, Actions& out) {
+void Machine::Returned(const Moved& moved, Actions& out) {
   at_ = home_;
   again_ = Nanos(0);
   auto need = std::exchange(need_, std::nullopt);
   if (for_need_ && need && Executes(*need)) {
     ApplyNextPlacement();
   }
-  if (for_need_ && need && need->call && place_ != home_) {
-    state_ = State::kVisiting;
-    out.push_back(TraceCall{*std::move(need)});
-  } else if (for_need_ && need && need->returns && place_ != home_) {
-    state_ = State::kResting;
-    recall_rest_ = std::clamp(2 * recall_rest_, kFirstRest, kLongestRecallRest);
-    out.push_back(LetRun{});
-    out.push_back(StartTimer{recall_rest_});
+  const Stay stay{away_, moved.work - std::exchange(work_, moved.work),
+                  moved.downtime};
+  if (for_need_ && need && (need->call || need->returns) && place_ != home_) {
+    BeginVisit(*std::move(need), stay, out);
   } else {
     BeHome(out);
   }
   out.push_back(Answer{Answer::Outcome::kMoved});
 }
 
+// ---- visits -----------------------------------------------------------------
+
+void Machine::BeginVisit(Need need, const Stay& stay, Actions& out) {
+  visit_ = {need.reason, backoff_.Next(need.visit(), stay)};
+  if (!Forks(need)) {
+    out.push_back(WatchChildren{});
+  }
+  if (need.call) {
+    state_ = State::kVisiting;
+    out.push_back(TraceCall{std::move(need)});
+  } else {
+    out.push_back(LetRun{});
+    Rest(out);
+  }
+}
+
+void Machine::OnAssigned(const Assigned& assigned, Actions& out) {
+  place_ = assigned.node;
+  next_ = assigned.is_child ? std::optional(home_) : std::nullopt;
+  visit_ = {assigned.is_child ? "it was forked there" : "it was called home"};
+  Rest(out);
+}
+
+void Machine::Rest(Actions& out) {
+  state_ = State::kResting;
+  out.push_back(StartTimer{visit_.rest});
+}
+
+// Most obstacles pass: a robust lock is released, a stopped process continues.
+void Machine::RestAfterRefusal(const Stayed& stayed, Actions& out) {
+  visit_.rest = std::clamp(2 * visit_.rest, kMinBlockedRest, kMaxBlockedRest);
+  visit_.obstacle = stayed.reason;
+  Rest(out);
+}
+
 void Machine::CallOver(const RunOver& /*over*/, Actions& out) {
   if (place_ == home_) {
     BeHome(out);
-  } else if (rest_ > Nanos(0)) {
-    state_ = State::kResting;
+  } else if (visit_.rest > Nanos(0)) {
     out.push_back(LetRun{});
-    out.push_back(StartTimer{rest_});
+    Rest(out);
   } else {
     Leave(place_, Cause::kBack, "back after a call at home", out);
   }
 }
 
 void Machine::Rested(const TimeUp& /*time_up*/, Actions& out) {
-  Leave(place_, Cause::kBack, "back after calls at home", out);
+  Leave(place_, Cause::kBack, "back after a visit home", out);
+}
+
+bool Machine::IsBlocked() const {
+  return visit_.obstacle &&
+         (state_ == State::kResting ||
+          (state_ == State::kDeparting && cause_ == Cause::kBack));
+}
+
+bool Machine::IsKeptHome() const {
+  return IsBlocked() ||
+         (state_ == State::kResting && visit_.rest > kLongestBriefRest);
+}
+
+std::string Machine::DescribeVisit() const {
+  if ((state_ != State::kVisiting && state_ != State::kResting) ||
+      place_ == home_) {
+    return "";
+  }
+  const std::string text = fmt::format("on a visit home ({}); ", visit_.reason);
+  if (visit_.obstacle) {
+    return text +
+           fmt::format("cannot go back to {}: {}; tries again within {:.2f} s",
+                       place_, *visit_.obstacle, InSeconds(visit_.rest));
+  }
+  return text + (state_ == State::kVisiting
+                     ? fmt::format("goes back to {} after the call", place_)
+                     : fmt::format("goes back to {} within {:.2f} s", place_,
+                                   InSeconds(visit_.rest)));
 }
 
 // ---- onward migration -------------------------------------------------------

@@ -72,6 +72,12 @@ Deputy& JobMembers::DeputyOf(pid_t pid) {
     hooks.born = [this](HostPid child) -> Deputy& {
       return DeputyOf(Raw(child));
     };
+    hooks.forked_at_home = [this](HostPid child, const std::string& node) {
+      Deputy& of_child = DeputyOf(Raw(child));
+      if (!IsSteered(Raw(child)) && of_child.history().hops() == 0) {
+        of_child.Assign({.node = node, .is_child = true});
+      }
+    };
     hooks.signalled = [this](HostPid sender, Task receiver) {
       OfferSentSignal(sender, receiver);
     };

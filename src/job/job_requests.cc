@@ -290,6 +290,10 @@ void JobRequests::OnSteerRequest(const wire::Request& request) {
     members_.Steer(pid);
     if (cancellable_.contains(pid)) {
       members_.DeputyOf(pid).AbortMove("cancelled by the user");
+    } else if (const Deputy* found = members_.Find(pid);
+               found != nullptr && found->placement_machine().IsKeptHome()) {
+      members_.DeputyOf(pid).Move(job_.node(), "locked by the user",
+                                  [](const Deputy::MoveResult& /*result*/) {});
     }
   } else {
     members_.Unsteer(pid);
@@ -309,7 +313,9 @@ void JobRequests::OnWhereRequest(const wire::Request& request) {
   const Deputy* found = members_.Find(pid);
   process.set_pid(job_.pids.ToNode(pid));
   process.set_home(job_.node());
-  process.set_where(found == nullptr ? job_.node() : found->Place());
+  process.set_where(found == nullptr || found->placement_machine().IsKeptHome()
+                        ? job_.node()
+                        : found->Place());
   job_.Respond(request, std::move(response));
 }
 
@@ -328,8 +334,9 @@ void JobRequests::OnWhyRequest(const wire::Request& request) {
   }
   Deputy& deputy = members_.DeputyOf(pid);
   AddHistory(deputy.history(), why);
-  for (const std::string& now :
-       {deputy.DescribeRemoteAccesses(), deputy.DescribeProgress()}) {
+  for (const std::string& now : {deputy.DescribeRemoteAccesses(),
+                                 deputy.placement_machine().DescribeVisit(),
+                                 deputy.DescribeProgress()}) {
     if (!now.empty()) {
       auto& entry = *why.add_history();
       entry.set_time(InSeconds(job_.clock.Real()));

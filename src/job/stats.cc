@@ -29,6 +29,9 @@ void DescribeCall(int nr, std::uint64_t count, wire::CallStats& stats) {
   if (const auto* row = supervisor::FindCall(nr)) {
     stats.set_name(std::string(row->name));
     stats.set_class_(std::string(supervisor::NameOf(row->call_class)));
+  } else if (nr == History::kInstruction) {
+    stats.set_name("instruction");
+    stats.set_class_(std::string(NameOf(supervisor::CallClass::kComeHome)));
   } else if (nr == supervisor::kRemoteAccessNumber) {
     stats.set_name("touch of shared memory");
     stats.set_class_(std::string(NameOf(supervisor::CallClass::kHome)));

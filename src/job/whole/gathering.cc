@@ -118,8 +118,14 @@ void Gathering::LetGo() {
   for (Deputy* deputy : deputies_()) {
     auto place = places_.find(deputy->pid());
     if (place != places_.end()) {
-      deputy->Move(place->second, "back to its previous node",
-                   [](const Deputy::MoveResult& /*result*/) {});
+      deputy->Move(
+          place->second, "back to its previous node",
+          [deputy, node = place->second](const Deputy::MoveResult& result) {
+            if (result.refusal == wire::REFUSAL_OF_PROCESS ||
+                result.refusal == wire::REFUSAL_ANOTHER) {
+              deputy->Assign({node});
+            }
+          });
     }
   }
   places_.clear();

@@ -159,7 +159,7 @@ void Guest::OnSignalStop(GuestTask& task, int signal) {
   CheckFrozen();
 }
 
-// Holds the thread and requests a return home, where the cause of its stop is
+// Holds the thread and requests a visit home, where the cause of its stop is
 // handled.
 void Guest::ComeHomeForSignal(GuestTask& task, const std::string& reason) {
   task.thread.AddHold(GuestThread::kHoldHome);
@@ -168,6 +168,7 @@ void Guest::ComeHomeForSignal(GuestTask& task, const std::string& reason) {
   come.set_number(-1);
   come.set_thread(Raw(task.tid));
   come.set_reason(reason);
+  come.set_returns(reason != kLacksInstruction);
   hooks_.come_home(come);
   CheckFrozen();
 }

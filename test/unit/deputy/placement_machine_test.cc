@@ -26,6 +26,13 @@ Need Execve() {
   return {59, HostPid{7}, "only home executes programs"};
 }
 
+Need Copy() {
+  return {{}, HostPid{7}, "it copies", true};
+}
+Need Recall() {
+  return {{}, {}, "a file changed", true};
+}
+
 // Away on n2, because somebody asked for it.
 Machine AwayOnN2() {
   Machine machine("n1");
@@ -220,6 +227,86 @@ TEST_CASE("a child forked remotely belongs there, and its programs at home") {
   CHECK(machine.place() == "n1");
 }
 
+Nanos RestIn(const Actions& actions) {
+  const auto* timer = Find<StartTimer>(actions);
+  return timer == nullptr ? Nanos(0) : timer->time;
+}
+
+// A process on n2 that visits home.
+struct Commuter {
+  // Returns its rest at home, after which it must be on n2 again.
+  Nanos VisitFor(const Need& need, const Stay& stay) {
+    (void)machine.On(Needed{need, stay.length});
+    Actions actions = machine.On(Moved{stay.downtime, work += stay.work});
+    CHECK(Find<WatchChildren>(actions) != nullptr);
+    actions = need.call ? machine.On(RunOver{}) : actions;
+    const Nanos rest = RestIn(actions);
+    actions = rest > 0s ? machine.On(TimeUp{}) : actions;
+    const auto* depart = Find<Depart>(actions);
+    REQUIRE((depart != nullptr && depart->node == "n2" && depart->ends_visit));
+    (void)machine.On(Moved{});
+    return rest;
+  }
+  Nanos LastOfMany(const Need& need, const Stay& stay) {
+    for (int i = 0; i < 20; ++i) {
+      VisitFor(need, stay);
+    }
+    return VisitFor(need, stay);
+  }
+
+  Machine machine = AwayOnN2();
+  Nanos work{};
+};
+
+TEST_CASE("occasional visits stay short, also after a burst") {
+  const Need need = GENERATE(Execve(), Copy(), Recall());
+  Commuter process;
+  CHECK(process.LastOfMany(need, {3s, 3s, 10ms}) <= 50ms);
+  CHECK(process.LastOfMany(need, {1ms, 1ms, 10ms}) >= 2s);
+  CHECK(process.VisitFor(need, {3s, 3s, 10ms}) <= 150ms);
+}
+
+TEST_CASE("a process that always needs home spends little time on attempts") {
+  Commuter process;
+  SECTION("its migrations are slow") {
+    CHECK(process.LastOfMany(Execve(), {500ms, 500ms, 2s}) >= 80s);
+  }
+  SECTION("its stays are long only because its accesses are slow") {
+    process.VisitFor(Copy(), {1h, 1h, 10ms});
+    CHECK(process.LastOfMany(Copy(), {1s, -20ms, 10ms}) >= 20s);
+  }
+}
+
+TEST_CASE("a process that cannot go back tries again until its node refuses") {
+  Machine machine = AwayOnN2();
+  (void)machine.On(Needed{Copy(), 1s});
+  CHECK(RestIn(machine.On(Moved{10ms, 1s})) > 0s);
+  CHECK(machine.DescribeVisit().contains("(it copies); goes back to n2"));
+  CHECK_FALSE(machine.IsKeptHome());
+  Nanos rest{};
+  for (int i = 0; i < 20; ++i) {
+    REQUIRE(Find<Depart>(machine.On(TimeUp{})) != nullptr);
+    rest = RestIn(machine.On(Stayed{"it is stopped"}));
+  }
+  CHECK(rest == 1min);
+  CHECK(machine.IsKeptHome());
+  CHECK(machine.DescribeVisit().contains("back to n2: it is stopped"));
+  (void)machine.On(TimeUp{});
+  CHECK(RestIn(machine.On(Stayed{"closed", Obstacle::kNode})) == 0s);
+  CHECK(machine.place() == "n1");
+  CHECK(machine.DescribeVisit() == "");
+}
+
+TEST_CASE("a child forked during a visit follows, but its programs do not") {
+  Machine machine("n1");
+  CHECK(Find<StartTimer>(machine.On(Assigned{"n2", true})) != nullptr);
+  CHECK(Find<Depart>(machine.On(TimeUp{})) != nullptr);
+  (void)machine.On(Moved{});
+  CHECK(machine.place() == "n2");
+  (void)machine.On(Executing{});
+  CHECK(Find<LetBegin>(machine.On(Executed{1s})) != nullptr);
+}
+
 // The deputy and the rest of the world: does what the machine asks for, well or
 // not, and at its own pace.
 class World {
@@ -263,8 +350,10 @@ class World {
                  {Asked{"n1", ""}, Asked{"n2", ""}, Asked{"n3", ""}});
     }
     if (away && work_ != Work::kRun) {
-      may.insert(may.end(), {Needed{Execve(), 1s}, Needed{Execve(), 1ms},
-                             Needed{{{}, {}, "its owner"}, 1s}, CanLeave{}});
+      may.insert(may.end(),
+                 {Needed{Execve(), 1s}, Needed{Execve(), 1ms},
+                  Needed{{{}, {}, "its owner"}, 1s}, Needed{Copy(), 1ms},
+                  Needed{Recall(), 1s}, CanLeave{}});
     }
     if (machine.state() == S::kAway) {
       may.emplace_back(Executing{});
@@ -379,6 +468,7 @@ class World {
     CHECK_FALSE(away);
     Begin(Work::kRun);
   }
+  void Do(const WatchChildren& /*watch*/) { CHECK_FALSE(away); }
   void Do(const LetRun& /*let_run*/) { CHECK_FALSE(away); }
   void Do(const LetBegin& /*let_begin*/) { CHECK_FALSE(away); }
   void Do(const StartTimer& /*start*/) {
