@@ -110,7 +110,7 @@ TEST_CASE("copies, calls, faults and locks on remotely owned memory",
     Subject subject(&cluster, mode, {kTouches, "100", "followed"}, until.spawn);
     CHECK(Eventually(
         [&] {
-          if (mode == Mode::kAway) {  // the faults leave it at home
+          if (mode == Mode::kAway) {  // the faults make it rest at home
             cluster.Ssictl({"migrate", std::to_string(subject.pid()), "n2"});
           }
           // On a busy machine one that hops has left before its bytes come.
