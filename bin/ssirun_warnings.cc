@@ -58,10 +58,6 @@ std::map<std::string, std::string> IneffectiveOptions(const CLI::App& app) {
        {"--near", "--mem", "--cpu-bound", "--io-bound", "--home-clock",
         "--dfsa-static", "--no-readahead", "--no-writebehind", "--no-in-place"},
        "with --explain: CMD stays here, and the estimate ignores it"},
-      {has("--checkpoint") || has("--restart"),
-       {"--dfsa", "--dfsa-static"},
-       "with --checkpoint or --restart: a migrated process accesses all files "
-       "through its home node"},
       {has("--direct"),
        {"--best", "--cpu-bound", "--io-bound", "--home-clock", "--dfsa",
         "--dfsa-static", "--no-dfsa", "--no-readahead", "--no-writebehind",

@@ -36,7 +36,8 @@ Deputy::Deputy(HomeContext& context, HostPid pid, std::string command,
           thread->calls.Open({file.number(), file.path(), file.flags(),
                               std::move(is_right), std::move(done)});
         }
-      }});
+      },
+      context.recorder});
 }
 
 Deputy::~Deputy() {

@@ -36,6 +36,7 @@ Status Deputy::OnExit(std::span<const std::byte> payload) {
   if (!exit.killed() && exit.code() == 0) {
     ReportDeferred(process_.open_files->writes().TakeUnreportedError());
   }
+  process_.open_files->OnGuestGone();
   MirrorExit(exit);
   return {};
 }

@@ -54,6 +54,7 @@ struct HomeContext {
   bool in_place = false;  // enables the fast path
   bool has_room = false;  // for retained pages, as the daemon last reported
   ChildUsage children{};
+  ChangeRecorder* recorder = nullptr;  // null without an undo log
 };
 
 // A process of the job that is or was remote.

@@ -7,6 +7,7 @@
 
 #include "base/fault.h"
 #include "migration/limits.h"
+#include "migration/move_wire.h"
 #include "proto/allocation_frames.h"
 #include "proto/key.h"
 #include "proto/session_frames.h"
@@ -60,8 +61,34 @@ void RemoteJobLink::Part(Member& member) {
 void RemoteJobLink::StartIdleTimer() {
   if (members_.empty() && line_.state() != Reconnector::State::kOver) {
     const bool has_cache = pages_->cached_bytes() >= kMinCacheToKeep;
-    empty_timer_.Start(has_cache ? kEmptyLimitWithCache : kEmptyLimit,
-                       [this] { End(); });
+    const Nanos half = (has_cache ? kEmptyLimitWithCache : kEmptyLimit) / 2;
+    // A later checkpoint could not ask for the sync.
+    empty_timer_.Start(half, [this, half] {
+      if (syncs_.empty()) {
+        SyncFiles([](const Status& /*synced*/) {});
+      }
+      empty_timer_.Start(half, [this] {
+        syncs_.empty() || !Connected() ? End() : StartIdleTimer();
+      });
+    });
+  }
+}
+
+void RemoteJobLink::SyncFiles(OnSynced done) {
+  if (!knows_directories_ || (members_.empty() && !Connected())) {
+    done({});
+    return;
+  }
+  syncs_[++last_sync_id_] = std::move(done);
+  channel_.Send(proto::session::kSyncFiles, last_sync_id_);
+}
+
+void RemoteJobLink::OnFilesSynced(std::uint64_t id, std::string_view error) {
+  if (const auto sync = syncs_.extract(id)) {
+    sync.mapped()(error.empty()
+                      ? Status()
+                      : Fail(ErrorCode::kSystem, "node {}: {}", node_,
+                             error.substr(0, migration::kMaxPeerText)));
   }
 }
 
@@ -153,6 +180,9 @@ proto::SharedChannel::Callbacks RemoteJobLink::ChannelCallbacks() {
                               std::span<const std::byte> payload) {
     if (header.type == proto::session::kOwnership) {
       ownerships_.HandleMessage(header.id, payload);
+    } else if (header.type == proto::session::kSyncFiles) {
+      OnFilesSynced(header.id, {reinterpret_cast<const char*>(payload.data()),
+                                payload.size()});
     } else if (header.type == proto::kEcho) {
       channel_.Send(proto::kEcho, header.id);
     }
@@ -177,6 +207,10 @@ void RemoteJobLink::End() {
   idle_.clear();
   pages_timer_.Stop();
   page_connection_.reset();
+  while (!syncs_.empty()) {
+    OnFilesSynced(syncs_.begin()->first,
+                  "it was lost before it had written back the job's files");
+  }
   empty_();
 }
 

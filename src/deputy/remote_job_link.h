@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -108,6 +109,11 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
     return line_.state() == Reconnector::State::kOpen;
   }
 
+  // If the job has checkpoints, has the node write back what its guests have
+  // written to shared directories. `done` may be called at once.
+  using OnSynced = std::function<void(const Status&)>;
+  void SyncFiles(OnSynced done);
+
   // Ends this link if it has neither processes nor a connection. The node's
   // daemon may have been replaced, so the next process needs a new session.
   void EndIfStale();
@@ -150,6 +156,7 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   void OnPagesLost();
   void End();
   void StartIdleTimer();
+  void OnFilesSynced(std::uint64_t id, std::string_view error);
   // Calls `what` for each member, skipping those that leave meanwhile.
   void Tell(const std::function<void(Member&)>& what);
 
@@ -168,6 +175,8 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   std::optional<Memory> page_connection_;
   Timer pages_timer_;
   Timer empty_timer_;
+  std::map<std::uint64_t, OnSynced> syncs_;  // by request
+  std::uint64_t last_sync_id_ = 0;
 };
 
 }  // namespace ssi

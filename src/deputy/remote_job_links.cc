@@ -10,6 +10,24 @@ void RemoteJobLinks::Invalidate(std::uint32_t version) {
   }
 }
 
+void RemoteJobLinks::SyncFiles(const RemoteJobLink::OnSynced& done) {
+  const auto collect = [&loop = places_.loop, done,
+                        all = std::make_shared<Status>(),
+                        left = std::make_shared<std::size_t>(
+                            remote_jobs_.size() + 1)](const Status& one) {
+    if (!one) {
+      *all = one;
+    }
+    if (--*left == 0) {
+      loop.Post([done, all] { done(*all); });
+    }
+  };
+  for (const auto& [node, remote_job] : remote_jobs_) {
+    remote_job->SyncFiles(collect);
+  }
+  collect({});
+}
+
 void RemoteJobLinks::OnSuspension(const wire::Suspension& suspension) {
   if (const auto link = remote_jobs_.find(suspension.node());
       link != remote_jobs_.end()) {

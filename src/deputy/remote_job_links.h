@@ -34,6 +34,8 @@ class RemoteJobLinks {
   std::shared_ptr<RemoteJobLink> To(const wire::OpenSession& request);
   // Sends kInvalidate to all remote jobs, ahead of any queued frames.
   void Invalidate(std::uint32_t version);
+  // Like RemoteJobLink::SyncFiles, for all nodes. `done` is posted.
+  void SyncFiles(const RemoteJobLink::OnSynced& done);
   void OnSuspension(const wire::Suspension& suspension);
   // Returns a new stream id. Ids are never reused.
   std::uint64_t NewStream() { return ++last_stream_id_; }

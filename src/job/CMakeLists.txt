@@ -13,6 +13,7 @@ ssi_library(job COLD
           whole/namespaced_job_checkpoints.cc whole/namespaced_job_migration.cc
           whole/termination.cc
           whole/open_host.cc whole/departure_checks.cc whole/job_undo_log.cc
+          whole/file_options.cc
           whole/task_saves.cc
   DEPS ssi::deputy ssi::home_calls ssi::stand_in ssi::base ssi::checkpoint
        ssi::process ssi::proto ssi::fs ssi::supervisor ssi::migration

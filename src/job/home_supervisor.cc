@@ -100,10 +100,8 @@ Status HomeSupervisor::ConnectDaemon() {
   return std::unexpected(link.error());
 }
 
-// A job in its own namespaces shares no directories: it cannot see other
-// processes that have the same files open.
 std::unique_ptr<JobDirectories> HomeSupervisor::MakeDirectories() {
-  if (!job_.options.share_files || job_.options.InOwnNamespaces()) {
+  if (!job_.options.share_files || job_.options.task) {
     return std::make_unique<JobDirectories>(job_.loop);
   }
   std::vector<std::string> declared = job_.options.shared;
@@ -206,8 +204,7 @@ std::optional<int> HomeSupervisor::Start(Launch launch) {
                                 changes->cache().versions()},
           describe),
       MakeDirectories(), HostPid{job_.options.front}, std::move(changes),
-      job_.options.lease_files && !job_.options.InOwnNamespaces(),
-      job_.options.write_behind && !job_.options.InOwnNamespaces(),
+      job_.options.lease_files, job_.options.write_behind,
       job_.options.in_place});
   if (auto failed = Execute(launch)) {
     return failed;
@@ -228,6 +225,7 @@ std::optional<int> HomeSupervisor::Start(Launch launch) {
 std::optional<int> HomeSupervisor::Execute(Launch& launch) {
   job_.main = launch.pid();
   space_.BeginUndoLog();
+  job_.context->recorder = space_.undo_log();
   auto on_state = [this](int signal) {
     OnCommandState(signal != 0 ? CLD_STOPPED : CLD_CONTINUED, signal);
   };

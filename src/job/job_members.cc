@@ -163,6 +163,7 @@ void JobMembers::DescribeTo(wire::Enter& enter) {
   } else {
     enter.mutable_load()->set_need(job_.options.memory);
   }
+  enter.set_has_checkpoints(!job_.options.checkpoints.directory.empty());
   enter.set_pid(job_.pids.ToNode(enter.pid()));
   enter.set_gives_pages(job_.context->leases_files);
 }

@@ -86,6 +86,7 @@ struct JobOptions {
   // job's own namespaces (src/checkpoint). They then see neither the front end
   // nor its terminal.
   int node_proc = -1;
+  int relay_queries = -1;  // borrowed; see process/relay_queries.h
   [[nodiscard]] bool InOwnNamespaces() const { return node_proc >= 0; }
   bool verbose = false;
   bool debug = false;

@@ -22,6 +22,6 @@ ssi_library(process
           tracing/injector.cc tracing/registers.cc tracing/remote_access.cc
           cpu/vector_registers.cc
           tracing/signal_requeue.cc tracing/stop_storm.cc tracing/tracee.cc
-          tracing/shared_tracer.cc memory/shared_vmas.cc
+          tracing/shared_tracer.cc memory/shared_vmas.cc relay_queries.cc
           tracing/trap_action.cc tracing/wait_status.cc
   DEPS ssi::base)

@@ -85,6 +85,9 @@ inline constexpr FrameType kRemoteAccess{61};
 inline constexpr FrameType kNeedBytes{62};
 inline constexpr FrameType kOwnership{63};  // H G  migration/memory_ownership.h
 inline constexpr FrameType kLast = kOwnership;  // the range has no gaps
+// H    empty: write back the shared directories; id: request
+// G    an error message, or empty; id: that request
+inline constexpr FrameType kSyncFiles{82};
 
 // Returns the frame id of a call or a change: the tid at home and a per-thread
 // counter.

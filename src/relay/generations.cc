@@ -266,7 +266,10 @@ Result<Generations::Generation> Generations::StartLocal() {
   }
   SendToFront(front_, FrontMessage::Kind::kApart, 0);
   Generation generation{std::move(space), {}, {}, {}, std::move(streams)};
+  SSI_ASSIGN(auto queries, MakeSocketPair(SOCK_SEQPACKET));
+  generation.queries = std::move(queries.first);
   JobOptions options = options_;
+  options.relay_queries = queries.second.get();
   if (restarted_) {
     options.undo_log = restarted_->UndoLog();
     options.restore = [this] {
@@ -437,6 +440,7 @@ Result<std::optional<Generations::Generation>> Generations::RunOne(
   Relay relay(std::move(to_front), std::move(generation.socket),
               generation.process.get(), std::move(generation.streams),
               options_.saving.goes_back() ? &logs_ : nullptr);
+  relay.ServeQueries(std::move(generation.queries), HostPid{options_.front});
   Observe(relay, generation);
   relay.Run();
   std::optional<Generation> next;

@@ -53,6 +53,7 @@ class Generations {
     UniqueFd process;     // its pidfd
     UniqueFd socket;      // connected to it
     checkpoint::Streams streams;
+    UniqueFd queries{};  // of a home supervisor
   };
 
   Generations(JobOptions options, const UniqueFd& front, const sigset_t& mask,

@@ -33,6 +33,7 @@
 #include "proto/message.h"
 #include "proto/session_context.h"
 #include "proto/tls.h"
+#include "relay/answer_query.h"
 #include "remote/calls/guest_realtime.h"
 
 namespace ssi {
@@ -317,6 +318,17 @@ Status JobHost::Lock() {
   return {};
 }
 
+Result<UniqueFd> JobHost::ServeQueries() {
+  SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_SEQPACKET));
+  queries_ = std::move(sockets.first);
+  query_watch_ = std::make_unique<ReadWatch>(loop_, queries_.get(), [this] {
+    if (!AnswerQuery(queries_, HostPid{::getpid()}, {})) {
+      query_watch_.reset();
+    }
+  });
+  return std::move(sockets.second);
+}
+
 // The supervisor reports the outcome later.
 Status JobHost::Begin() {
   SSI_ASSIGN(auto criu, checkpoint::FindCriu());
@@ -356,6 +368,8 @@ Status JobHost::Begin() {
   options.checkpoints.job_started_at = job_->started_at();
   options.saving = job_->settings();
   options.node_proc = proc.get();
+  SSI_ASSIGN(const UniqueFd queries, ServeQueries());
+  options.relay_queries = queries.get();
   options.moves_whole = true;
   options.away_from = terms.home();
   options.history = terms.history();

@@ -75,6 +75,8 @@ class JobHost {
   void Make();
   Status Lock();
   Status Begin();
+  // Returns the supervisor's end of the socket (answer_query.h).
+  Result<UniqueFd> ServeQueries();
   void Answer(const wire::JobArrived& arrived);
   void KeepForRelay();
 
@@ -130,6 +132,8 @@ class JobHost {
   HostPid supervisor_pid_{};
   UniqueFd supervisor_process_;  // a pidfd; invalid after exit
   std::unique_ptr<ReadWatch> supervisor_end_;
+  UniqueFd queries_;
+  std::unique_ptr<ReadWatch> query_watch_;
   std::string restore_log_;  // its log during the restore
   // Messages from home that arrived before kGo. The supervisor accepts nothing
   // else until then.

@@ -11,6 +11,7 @@
 #include "base/exit_status.h"
 #include "base/unix_socket.h"
 #include "checkpoint/files/other_writers.h"
+#include "relay/answer_query.h"
 
 namespace ssi {
 
@@ -98,13 +99,17 @@ void Relay::Run() {
     OnSignals();
     OnFront();
     OnSupervisor();
+    if (!AnswerQuery(queries_, front_pid_, streams_.outputs())) {
+      queries_.Reset();
+    }
     streams_.Run();
     Forward();
   }
 }
 
 void Relay::Wait(bool supervisor_lives) {
-  std::vector<pollfd> waits = {{signals_.get(), POLLIN, 0}};
+  std::vector<pollfd> waits = {{signals_.get(), POLLIN, 0},
+                               {queries_.get(), POLLIN, 0}};
   if (supervisor_lives) {
     waits.push_back({process_, POLLIN, 0});
   }

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "base/ids.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
 #include "checkpoint/streams/streams.h"
@@ -51,6 +52,11 @@ class Relay {
   Relay(UniqueFd front, UniqueFd supervisor, int process,
         checkpoint::Streams streams, StreamLogs* logs);
 
+  // Makes Run() answer the supervisor's queries (answer_query.h).
+  void ServeQueries(UniqueFd socket, HostPid front) {
+    queries_ = std::move(socket);
+    front_pid_ = front;
+  }
   // Runs until the supervisor exits (the front end may exit long before), or
   // until the job is to continue in a new generation.
   void Run();
@@ -138,6 +144,8 @@ class Relay {
 
   UniqueFd front_;       // invalid once the peer has exited or closed
   UniqueFd supervisor_;  // likewise
+  UniqueFd queries_;     // likewise
+  HostPid front_pid_{};
   int process_;
   UniqueFd signals_;
   checkpoint::Streams streams_;

@@ -1,6 +1,8 @@
 #include "remote/remote_job.h"
 
+#include <fcntl.h>
 #include <signal.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstring>
@@ -22,6 +24,18 @@ using namespace std::chrono_literals;
 // Interval of the check for home's silence. It is polled because it uses
 // CLOCK_BOOTTIME, which advances during suspend, while timers do not.
 constexpr Nanos kHomeCheckInterval = 200ms;
+
+// Returns an error message, or "". A local directory has home's page cache.
+std::string SyncNetworkDirectories(const SharedDirectories& directories) {
+  for (const SharedDirectory& directory : CoherentDirectories(directories)) {
+    const auto fd = Open(directory.path, O_RDONLY | O_DIRECTORY);
+    if (directory.waits && fd && ::syncfs(fd->get()) != 0) {
+      return fmt::format("sync {}: {}", directory.path, std::strerror(errno));
+    }
+  }
+  return "";
+}
+
 }  // namespace
 
 RemoteJob::RemoteJob(RemoteContext context, std::string job, proto::Key key,
@@ -139,6 +153,8 @@ void RemoteJob::OnFrame(const proto::FrameHeader& header,
     OnInvalidate(static_cast<std::uint32_t>(header.id));
   } else if (header.type == proto::session::kDropBulk) {
     bulk_links_.Drop(header.id);
+  } else if (header.type == proto::session::kSyncFiles) {
+    SyncFiles(header.id);
   } else if (header.type == proto::kEcho) {
     contact_.OnEcho(header.id);
     UpdatePauses();
@@ -149,6 +165,18 @@ void RemoteJob::OnFrame(const proto::FrameHeader& header,
   if (!status) {
     End(status.error());
   }
+}
+
+void RemoteJob::SyncFiles(std::uint64_t id) {
+  RunMaybeBlocking<std::string>(
+      has_checkpoints_, workers_,
+      std::bind_front(SyncNetworkDirectories, has_checkpoints_
+                                                  ? context_.directories
+                                                  : SharedDirectories()),
+      [this, id](const std::string& error) {
+        channel_.Send(proto::session::kSyncFiles, id,
+                      std::as_bytes(std::span(error)));
+      });
 }
 
 Status RemoteJob::OnPages(std::uint64_t number) {
@@ -183,6 +211,10 @@ Status RemoteJob::OnEnter(std::uint64_t stream,
   }
   if (enter.gives_pages()) {
     context_.files.ServeLarge();
+  }
+  has_checkpoints_ = enter.has_checkpoints();
+  if (has_checkpoints_) {
+    shared_.ForbidDirectMappings();
   }
   AddProcess(stream, enter.pid(),
              enter.image_from_other() ? RemoteProcess::FirstImage::kOfOther

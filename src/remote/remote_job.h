@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/ids.h"
 #include "base/loop.h"
+#include "base/worker_threads.h"
 #include "files/away/home_file_fetcher.h"
 #include "files/cache/node_cache.h"
 #include "proto/control.pb.h"
@@ -79,6 +80,7 @@ class RemoteJob {
   void OnInvalidate(std::uint32_t version);
   Status OnEnter(std::uint64_t stream, std::span<const std::byte> payload);
   Status OnBorn(std::uint64_t stream, std::span<const std::byte> payload);
+  void SyncFiles(std::uint64_t id);
   void ReportForkFailed(std::uint64_t stream);
   RemoteProcess& AddProcess(std::uint64_t stream, std::int32_t pid,
                             RemoteProcess::FirstImage first);
@@ -103,12 +105,14 @@ class RemoteJob {
   RemoteJobMemory shared_;
   std::map<std::uint64_t, Member> processes_;
   bool over_ = false;
+  bool has_checkpoints_ = false;
   bool frozen_for_owner_ = false;
   HomeContact contact_;
   Nanos last_check_;      // last liveness check
   Nanos previous_check_;  // the check before that
   Timer home_timer_;
   Later later_;
+  WorkerThreads workers_{context_.loop};
 };
 
 }  // namespace ssi

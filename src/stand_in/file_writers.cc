@@ -15,6 +15,7 @@
 #include "process/memory/vmas.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
+#include "process/relay_queries.h"
 
 namespace ssi {
 namespace {
@@ -60,6 +61,14 @@ bool HasWriters(const UniqueFd& file) {
   // A scan takes milliseconds, and a process can have hundreds of libraries.
   if (IsElf(file) || ::access(link.c_str(), W_OK) != 0) {
     return false;
+  }
+  return AnyProcessWritesTo(path);
+}
+
+bool AnyProcessWritesTo(const std::string& path) {
+  if (HasRelay()) {
+    const auto answer = AskRelay(RelayQuery::kHasWriters, path);
+    return !answer || *answer == kRelayYes;
   }
   return std::ranges::any_of(
       AllProcesses(), [&path](HostPid pid) { return IsWriter(pid, path); });

@@ -20,6 +20,8 @@ bool IsSystemPath(const std::string& path);
 // a network file system and for another user's file, only this user's processes
 // are found.
 bool HasWriters(const UniqueFd& file);
+// The scan of this user's processes alone.
+bool AnyProcessWritesTo(const std::string& path);
 
 }  // namespace ssi
 

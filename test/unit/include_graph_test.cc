@@ -50,7 +50,7 @@ const Edges kAllowed = {
     {"web", {"base", "proto"}},
     {"relay",
      {"base", "process", "memory", "proto", "fs", "migration", "deputy", "job",
-      "remote", "checkpoint", "undo", "call_tracer"}},
+      "remote", "checkpoint", "undo", "call_tracer", "files", "stand_in"}},
     {"tasks",
      {"base", "process", "proto", "fs", "migration", "balancer", "batch", "job",
       "checkpoint", "undo", "relay"}},

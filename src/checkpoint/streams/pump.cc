@@ -92,7 +92,7 @@ void Pump::Run(bool reads) {
   }
 }
 
-void Pump::RunSink() {
+void Pump::ReadAvailable() {
   if (text_.empty()) {
     held_since_ = SystemClock().Monotonic();
   }
@@ -100,6 +100,15 @@ void Pump::RunSink() {
   while (from_.valid() && read_ <= due && EventsOf(from_.get(), POLLIN) != 0) {
     Read();
   }
+}
+
+void Pump::Append(std::string_view data) {
+  ReadAvailable();
+  Take(data);
+}
+
+void Pump::RunSink() {
+  ReadAvailable();
   if (const std::size_t size = NextBatchSize(); size > 0) {
     Write(size);
     held_since_ = SystemClock().Monotonic();
@@ -128,21 +137,24 @@ void Pump::Read() {
   std::array<char, kMaxPumpRead> buffer;
   ssize_t size = ::read(from_.get(), buffer.data(), buffer.size());
   if (size > 0) {
-    read_ += static_cast<std::uint64_t>(size);
-    const std::string_view data =
-        DropReplayed({buffer.data(), static_cast<std::size_t>(size)});
-    if (on_read && !data.empty()) {
-      on_read(data);
-    }
-    if (sink) {
-      text_ += sink->filter(data);
-    } else {
-      text_ += data;
-    }
+    Take({buffer.data(), static_cast<std::size_t>(size)});
   } else if (size == 0 || (errno != EINTR && errno != EAGAIN)) {
     // A terminal whose other side is closed returns EIO.
     from_.Reset();
     CloseIfDone();
+  }
+}
+
+void Pump::Take(std::string_view input) {
+  read_ += input.size();
+  const std::string_view data = DropReplayed(input);
+  if (on_read && !data.empty()) {
+    on_read(data);
+  }
+  if (sink) {
+    text_ += sink->filter(data);
+  } else {
+    text_ += data;
   }
 }
 

@@ -88,6 +88,8 @@ class Pump {
   bool TakeDifference() { return std::exchange(differs_, false); }
   // Writes `text` before any further input. If `alone`, closes the source.
   void Precede(const std::string& text, bool alone);
+  // With a sink: takes `data` as if it had just been written to the source.
+  void Append(std::string_view data);
 
   // With a sink, the start of a line briefly waits for its end, so that other
   // writers of the file do not get in between.
@@ -98,6 +100,8 @@ class Pump {
 
  private:
   void Read();
+  void ReadAvailable();
+  void Take(std::string_view input);
   std::string_view DropReplayed(std::string_view data);
   void RunSink();
   [[nodiscard]] std::size_t NextBatchSize() const;

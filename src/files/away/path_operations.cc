@@ -59,6 +59,16 @@ Made In(const Place& place, Change change) {
               : Refused(name.error());
 }
 
+// Gives a file's owner as the process sees it. Returns false if it is unknown.
+bool TranslateOwner(const Place& place, uid_t& user, gid_t& group) {
+  if (!place.in.hides_other_ids) {
+    return user != kUnknownId && group != kUnknownId;
+  }
+  user = user == ::geteuid() ? user : kUnknownId;
+  group = group == ::getegid() ? group : kUnknownId;
+  return true;
+}
+
 }  // namespace
 
 Made Stat(const Place& place, int how) {
@@ -66,7 +76,7 @@ Made Stat(const Place& place, int how) {
     struct stat info {};
     // A subvolume has a device of its own.
     if (::fstat(file, &info) != 0 || info.st_dev != place.in.device ||
-        info.st_uid == kUnknownId || info.st_gid == kUnknownId) {
+        !TranslateOwner(place, info.st_uid, info.st_gid)) {
       return std::nullopt;
     }
     info.st_dev = place.in.home_device;
@@ -79,7 +89,7 @@ Made Statx(const Place& place, int how, int flags, unsigned mask) {
     struct statx info {};
     if (::statx(file, "", AT_EMPTY_PATH | flags, mask, &info) != 0 ||
         ::makedev(info.stx_dev_major, info.stx_dev_minor) != place.in.device ||
-        info.stx_uid == kUnknownId || info.stx_gid == kUnknownId) {
+        !TranslateOwner(place, info.stx_uid, info.stx_gid)) {
       return std::nullopt;
     }
     info.stx_dev_major = ::major(place.in.home_device);
@@ -150,6 +160,9 @@ Made ChangeMode(const Place& place, mode_t mode) {
 }
 
 Made ChangeOwner(const Place& place, int how, uid_t user, gid_t group) {
+  if (place.in.hides_other_ids) {
+    return std::nullopt;  // at home those ids are invalid
+  }
   return With(place, how, [&](int file) {
     return ResultOf(::fchownat(file, "", user, group, AT_EMPTY_PATH));
   });

@@ -179,8 +179,9 @@ std::optional<SharedPaths::Opened> SharedPaths::Open(
            {std::make_shared<const UniqueFd>(*std::move(directory)),
             here->mount},
            {here->device, there.device(), there.mount(), here->waits,
-            here->shows_late,
-            there.is_static() || (there.read_only() && here->read_only)},
+            here->shows_late || names.lookups_only(),
+            there.is_static() || (there.read_only() && here->read_only),
+            names.hides_other_ids()},
            there.has_fixed_path()});
     }
   }

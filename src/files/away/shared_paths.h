@@ -28,10 +28,12 @@ struct SharedFileSystem {
   dev_t home_device = 0;
   std::uint64_t home_mount = 0;
   bool waits = true;  // access may block on a file server
-  // Changes become visible late, so only home may make them.
+  // Only home may make changes: they become visible late, or must be recorded.
   bool lookups_only = false;
   // Nothing in the directory changes, so home can open a file later.
   bool is_static = false;
+  // The process sees only its own user and group.
+  bool hides_other_ids = false;
 };
 
 // The home side is files/home/path_state.h. Lookups are confined to the

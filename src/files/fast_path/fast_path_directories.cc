@@ -87,6 +87,7 @@ bool FastPathDirectories::InstallRoots(GuestThreadInterface& thread) {
                       fast_path::kFirstReservedFd + static_cast<int>(roots_))) {
       return false;
     }
+    page_->may_change |= !place->in.lookups_only;
     fast_path::Root& shown = roots[roots_];
     shown = {place->in.device,
              place->in.home_device,

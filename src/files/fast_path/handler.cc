@@ -494,6 +494,9 @@ int64_t Call::OnLookup() {
 
 // The guest has no capabilities, so home might treat a set-id bit differently.
 int64_t Call::OnChange() {
+  if (!page_.may_change) {
+    return kFallBack;
+  }
   const bool is_file = File(Arg(0)).path != 0;
   switch (nr_) {
     case SYS_ftruncate:

@@ -135,6 +135,7 @@ struct Page {
   uint32_t opened;       // deferred opens so far
   uint32_t root_count;   // 0 while paths cannot be resolved locally
   Working working;
+  bool may_change;  // names and attributes, in at least one root
   uint32_t umask;
   uint32_t umask_set;  // the umask in the guest's kernel, plus 1
   Root roots[kMaxRoots];

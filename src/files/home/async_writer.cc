@@ -1,5 +1,6 @@
 #include "files/home/async_writer.h"
 
+#include <fcntl.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -11,16 +12,31 @@
 #include <vector>
 
 #include "base/worker_threads.h"
+#include "process/relay_queries.h"
 
 namespace ssi {
 
+namespace {
+
+constexpr std::chrono::milliseconds kRecordRetryDelay{1};
+
+// No other pipe gets write-behind. Unlike fstat(2), this flushes nothing on
+// NFS.
+bool IsRelayPipe(int fd) {
+  return HasRelay() && ::fcntl(fd, F_GETPIPE_SZ) > 0;
+}
+
+// In the pipe itself, writes that the node has merged would not be atomic.
+int WriteThroughRelay(int pipe, std::span<const std::byte> data) {
+  const auto answer =
+      AskRelay(RelayQuery::kWriteOutput,
+               {reinterpret_cast<const char*>(data.data()), data.size()}, pipe);
+  return answer && *answer == kRelayYes ? 0 : EPIPE;
+}
+
+}  // namespace
+
 struct AsyncWriter::State {
-  struct Job {
-    std::shared_ptr<const Result<UniqueFd>> file;
-    int fd = -1;
-    std::optional<std::uint64_t> offset;
-    std::vector<std::byte> data;
-  };
   State(Loop& its_loop, Hooks its_hooks)
       : loop(its_loop), hooks(std::move(its_hooks)) {}
 
@@ -45,9 +61,14 @@ struct AsyncWriter::State {
 };
 
 AsyncWriter::AsyncWriter(Loop& loop, Hooks hooks)
-    : state_(std::make_shared<State>(loop, std::move(hooks))) {}
+    : state_(std::make_shared<State>(loop, std::move(hooks))),
+      retry_timer_(loop) {}
 
 AsyncWriter::~AsyncWriter() {
+  while (!unrecorded_.empty()) {
+    std::this_thread::sleep_for(kRecordRetryDelay);
+    RecordWaiting();
+  }
   *state_->alive = false;
   {
     const std::scoped_lock lock(state_->mutex);
@@ -68,10 +89,54 @@ void AsyncWriter::Write(int fd, std::optional<std::uint64_t> offset,
     file = std::make_shared<const Result<UniqueFd>>(state_->hooks.file(fd));
     files_[fd] = file;
   }
+  unrecorded_.push_back(
+      {std::move(file), fd, offset, {data.begin(), data.end()}});
+  RecordWaiting();
+}
+
+void AsyncWriter::RecordWaiting() {
+  for (; !unrecorded_.empty(); unrecorded_.pop_front()) {
+    if (!Record(unrecorded_.front())) {
+      retry_timer_.Start(kRecordRetryDelay, [this] { RecordWaiting(); });
+      return;
+    }
+    Enqueue(std::move(unrecorded_.front()));
+  }
+}
+
+// After a failure, the thread reports the rest of the data as lost.
+bool AsyncWriter::Record(Job& job) {
+  ChangeRecorder* recorder = state_->hooks.recorder;
+  if (!IsRecording(recorder) ||
+      (*job.file && IsRelayPipe((*job.file)->get()))) {
+    return true;
+  }
+  const std::scoped_lock lock(state_->mutex);
+  if (!*job.file) {
+    state_->failed.try_emplace(job.fd, job.file->error().sys_errno);
+  }
+  while (!job.data.empty() && !state_->failed.contains(job.fd)) {
+    const auto count =
+        recorder->Write((*job.file)->get(), job.offset, job.data);
+    if (!count) {
+      return false;
+    }
+    if (*count >= 0) {
+      job.data.erase(job.data.begin(), job.data.begin() + *count);
+      if (job.offset) {
+        *job.offset += static_cast<std::uint64_t>(*count);
+      }
+    } else if (*count != -EINTR) {
+      state_->failed[job.fd] = static_cast<int>(-*count);
+    }
+  }
+  return true;
+}
+
+void AsyncWriter::Enqueue(Job job) {
   {
     const std::scoped_lock lock(state_->mutex);
-    state_->jobs.push_back(
-        {std::move(file), fd, offset, {data.begin(), data.end()}});
+    state_->jobs.push_back(std::move(job));
   }
   state_->changed.notify_one();
   if (!thread_.joinable()) {
@@ -92,12 +157,12 @@ void AsyncWriter::ClearError(int fd) {
 
 bool AsyncWriter::Idle() const {
   const std::scoped_lock lock(state_->mutex);
-  return state_->jobs.empty() && state_->unreported == 0;
+  return unrecorded_.empty() && state_->jobs.empty() && state_->unreported == 0;
 }
 
 void AsyncWriter::WhenIdle() {
   const std::scoped_lock lock(state_->mutex);
-  if (state_->jobs.empty()) {
+  if (unrecorded_.empty() && state_->jobs.empty()) {
     state_->PostToLoop(state_->hooks.idle);
   } else {
     state_->asked = true;
@@ -117,6 +182,9 @@ int AsyncWriter::State::Make(const Job& job, std::size_t& left) {
     return job.file->error().sys_errno;
   }
   const int file = (*job.file)->get();
+  if (!job.offset && IsRelayPipe(file)) {
+    return WriteThroughRelay(file, job.data);
+  }
   while (left > 0) {
     const std::size_t done = job.data.size() - left;
     const ssize_t n = job.offset
@@ -132,13 +200,14 @@ int AsyncWriter::State::Make(const Job& job, std::size_t& left) {
 }
 
 void AsyncWriter::State::WriteNext(std::unique_lock<std::mutex>& lock) {
-  const Job& job = jobs.front();
+  Job& job = jobs.front();
   const auto known = failed.find(job.fd);
   int error = known == failed.end() ? 0 : known->second;
   std::size_t left = job.data.size();
   if (error == 0) {
     lock.unlock();
     error = Make(job, left);
+    job.file.reset();
     lock.lock();
   }
   if (error != 0) {

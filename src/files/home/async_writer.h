@@ -6,18 +6,25 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <span>
 #include <thread>
+#include <vector>
 
 #include "base/loop.h"
 #include "base/unique_fd.h"
+#include "files/home/change_recorder.h"
 
 namespace ssi {
 
+// While an undo log records, the event loop makes the writes to files through
+// it, so that none is under way when the log is sealed. The thread then only
+// closes the duplicated fds, which on NFS waits for the server.
+//
 // Owner:   WriteBehind. The destructor waits for all queued writes.
 // Threads: event loop thread only.
 class AsyncWriter {
@@ -29,6 +36,7 @@ class AsyncWriter {
     std::function<void(int fd, int error, std::size_t lost)> failed;
     // Called once after WhenIdle, when all writes have completed.
     std::function<void()> idle;
+    ChangeRecorder* recorder = nullptr;
   };
   AsyncWriter(Loop& loop, Hooks hooks);
   ~AsyncWriter();
@@ -49,9 +57,22 @@ class AsyncWriter {
 
  private:
   struct State;
+  struct Job {
+    std::shared_ptr<const Result<UniqueFd>> file;
+    int fd = -1;
+    std::optional<std::uint64_t> offset;
+    std::vector<std::byte> data;  // not yet written
+  };
+
+  void Enqueue(Job job);
+  void RecordWaiting();
+  // Returns false if it must be called again.
+  bool Record(Job& job);
 
   std::shared_ptr<State> state_;
   std::map<int, std::weak_ptr<const Result<UniqueFd>>> files_;
+  std::deque<Job> unrecorded_;
+  Timer retry_timer_;
   std::thread thread_;
 };
 

@@ -14,6 +14,8 @@
 #include "fs/with_timeout.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
+#include "process/procfs/threads.h"
+#include "process/relay_queries.h"
 
 namespace ssi {
 namespace {
@@ -28,9 +30,11 @@ std::uint64_t HexField(std::string_view line, std::string_view name) {
       .value_or(0);
 }
 
-void AddWatchesOf(HostPid pid, WatchedInodes& watched) {
+// The watches of a home supervisor, such as its undo log's, allow for DFSA.
+void AddWatchesOf(HostPid pid, std::string& watches) {
   for (const auto& [fd, target] : FdLinksOf(pid).value_or(FdLinks())) {
-    if (target != "anon_inode:inotify") {
+    if (target != "anon_inode:inotify" ||
+        ReadThreadName(pid).value_or("") == "ssi-home") {
       continue;
     }
     std::istringstream lines(FdInfo::Read(pid, fd).text);
@@ -39,8 +43,9 @@ void AddWatchesOf(HostPid pid, WatchedInodes& watched) {
       // The kernel's own encoding has 20 bits for the minor number.
       const auto device = static_cast<unsigned>(HexField(line, " sdev:"));
       if (mask != 0 && mask != FileWatch::kMask) {
-        watched[::makedev(device >> 20, device & 0xfffff)].insert(
-            HexField(line, " ino:"));
+        watches +=
+            fmt::format("{} {}\n", ::makedev(device >> 20, device & 0xfffff),
+                        HexField(line, " ino:"));
       }
     }
   }
@@ -66,10 +71,24 @@ bool MayContain(const std::string& directory, const std::set<ino_t>& inodes) {
 
 }  // namespace
 
-bool AreWatched(const SharedDirectories& directories) {
-  WatchedInodes watched;
+std::string ListWatches() {
+  std::string watches;
   for (const HostPid pid : AllProcesses()) {
-    AddWatchesOf(pid, watched);
+    AddWatchesOf(pid, watches);
+  }
+  return watches;
+}
+
+bool AreWatched(const SharedDirectories& directories) {
+  const Result<std::string> watches =
+      HasRelay() ? AskRelay(RelayQuery::kWatches) : ListWatches();
+  if (!watches) {
+    return true;
+  }
+  WatchedInodes watched;
+  std::istringstream numbers(*watches);
+  for (std::uint64_t device = 0, inode = 0; numbers >> device >> inode;) {
+    watched[device].insert(inode);
   }
   auto search = [directories, watched](CurrentPath&) -> Result<bool> {
     return std::ranges::any_of(

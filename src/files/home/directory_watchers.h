@@ -17,6 +17,10 @@ namespace ssi {
 // counts. Takes at most a second.
 bool AreWatched(const SharedDirectories& directories);
 
+// Returns a line with the device and inode of each watch that this process
+// sees.
+std::string ListWatches();
+
 }  // namespace ssi
 
 #endif  // SSI_FILES_HOME_DIRECTORY_WATCHERS_H_

@@ -1,5 +1,6 @@
 #include "files/home/home_files.h"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -39,7 +40,8 @@ HomeFiles::HomeFiles(Parts parts)
            [this](int fd) {
              return Route(fd, FileAccess::kWrite, {}).route.kind ==
                     FileRoute::Kind::kWriteBehind;
-           }}),
+           },
+           parts_.recorder}),
       workers_(parts_.loop) {}
 
 void HomeFiles::Transmit(proto::FrameType type,
@@ -110,7 +112,9 @@ RoutedFile HomeFiles::Route(int fd, FileAccess access, Node node) const {
           node.knows_directories ? SlowCause::kNone : SlowCause::kNotShared,
       .no_coherent_dfsa = why_no_dfsa_.empty() ? SlowCause::kNone
                           : is_watched_        ? SlowCause::kWatched
-                                               : SlowCause::kMapsHomeFile};
+                                               : SlowCause::kMapsHomeFile,
+      .records_writes = IsRecording(parts_.recorder) &&
+                        !parts_.recorder->AllowsDirectWrites(parts_.pid, fd)};
   RoutedFile routed =
       RouteOpenFile(parts_.pid, fd, access, parts_.directories, context);
   if (routed.route.kind == FileRoute::Kind::kWriteBehind) {
@@ -118,6 +122,18 @@ RoutedFile HomeFiles::Route(int fd, FileAccess access, Node node) const {
     routed.route = RouteOf(access, routed.facts, context);
   }
   return routed;
+}
+
+void HomeFiles::OnOffered(const SharedFile& file) const {
+  if (IsRecording(parts_.recorder) && (file.flags & O_ACCMODE) != O_RDONLY) {
+    parts_.recorder->BeginDirectWrites(parts_.pid, file.fds[0]);
+  }
+}
+
+void HomeFiles::OnGuestGone() const {
+  if (IsRecording(parts_.recorder)) {
+    parts_.recorder->EndDirectWrites(parts_.pid);
+  }
 }
 
 std::vector<SharedFile> HomeFiles::FilesToMigrate(Node node) {
@@ -139,6 +155,7 @@ std::vector<SharedFile> HomeFiles::FilesToMigrate(Node node) {
   for (auto& file : FindExclusiveFiles(pid, parts_.front, look)) {
     if (!to_cache.contains(file.fds[0]) ||
         reads_.Add(file, to_cache[file.fds[0]]) == SlowCause::kNone) {
+      OnOffered(file);
       files.push_back(std::move(file));
     }
   }
@@ -146,6 +163,7 @@ std::vector<SharedFile> HomeFiles::FilesToMigrate(Node node) {
 }
 
 std::string HomeFiles::OnBack() {
+  OnGuestGone();
   parts_.mapped.Clear();
   reads_.Clear();
   return writes_.TakeUnreportedError();
@@ -158,6 +176,7 @@ void HomeFiles::OnFdCreated(int call, int fd, Node node) {
     return;
   }
   if (auto file = Offer(fd, node)) {
+    OnOffered(*file);
     wire::SharedFile out;
     migration::SharedFileToWire(*file, out);
     Transmit(session::kSharedFile, out);
@@ -349,7 +368,8 @@ void HomeFiles::OnPathStateRequest(std::uint64_t question) {
       [pid = parts_.pid, directories = UsableDirectories()] {
         return DescribePathState(pid, directories);
       },
-      [this, question](const wire::Names& names) {
+      [this, question](wire::Names names) {
+        names.set_lookups_only(IsRecording(parts_.recorder));
         Transmit(session::kNames, names, question);
       });
 }

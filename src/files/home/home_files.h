@@ -54,6 +54,7 @@ class HomeFiles {
                        std::function<bool()> is_right,
                        std::function<void(bool)> done)>
         open;
+    ChangeRecorder* recorder = nullptr;
   };
   // The capabilities that a remote node has reported.
   struct Node {
@@ -83,6 +84,8 @@ class HomeFiles {
   // Called when the process is back at home or has executed a program. Returns
   // the result of WriteBehind::TakeUnreportedError.
   std::string OnBack();
+  // Called when the node has reported the end of the process.
+  void OnGuestGone() const;
 
   // Called when a forwarded call has created an fd. Describes the file to the
   // node ahead of the reply.
@@ -110,6 +113,7 @@ class HomeFiles {
   [[nodiscard]] bool CanSuspendDfsa() const;
   void UpdateDfsa();
   void OnMapFile(const wire::MapFileRequest& request, bool has_direct_files);
+  void OnOffered(const SharedFile& file) const;
   void SendUsedFds();
   void OpenNext(wire::OpenedThere left, wire::OpenedThere failed);
   void OnPathStateRequest(std::uint64_t question);

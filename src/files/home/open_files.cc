@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <sstream>
 #include <string>
 
 #include "process/descriptors/file_descriptions.h"
@@ -14,6 +15,7 @@
 #include "process/procfs/status_text.h"
 #include "process/procfs/thread_call.h"
 #include "process/procfs/threads.h"
+#include "process/relay_queries.h"
 
 namespace ssi {
 
@@ -86,6 +88,44 @@ void ExcludeSharedWith(HostPid pid, HostPid other, bool is_front,
   }
 }
 
+// Removes the files that one of `others` shares and may use.
+void ExcludeShared(HostPid pid, HostPid front,
+                   const std::vector<HostPid>& others,
+                   std::vector<SharedFile>& files) {
+  // Checked before and after: an fd can be received or sent during the scan.
+  if (std::ranges::any_of(others, HasQueuedFds)) {
+    files.clear();
+  }
+  for (const HostPid other : others) {
+    if (other != pid && !files.empty()) {
+      ExcludeSharedWith(pid, other, other == front, files);
+    }
+  }
+  if (!files.empty() && std::ranges::any_of(others, HasQueuedFds)) {
+    files.clear();
+  }
+}
+
+std::vector<SharedFile> AskRelayForExclusive(
+    HostPid pid, const std::vector<SharedFile>& files) {
+  std::string fds;
+  for (const SharedFile& file : files) {
+    fds += fmt::format("{}\n", file.fds[0]);
+  }
+  std::istringstream answer(
+      AskRelayAbout(pid, RelayQuery::kFdSharing, fds).value_or(""));
+  std::vector<SharedFile> exclusive;
+  bool awaited = false;
+  for (int fd = 0; answer >> fd >> awaited;) {
+    const auto file = std::ranges::find(
+        files, fd, [](const SharedFile& one) { return one.fds[0]; });
+    if (file != files.end()) {
+      exclusive.emplace_back(*file).awaited = awaited;
+    }
+  }
+  return exclusive;
+}
+
 std::optional<OpenFile> InspectOpenFile(HostPid pid, int fd, std::string path) {
   const FdInfo info = FdInfo::Read(pid, fd);
   constexpr int kAtHome = O_PATH | O_DIRECTORY | O_ASYNC;
@@ -140,23 +180,36 @@ std::vector<SharedFile> FindExclusiveFiles(
       Add(pid, *std::move(file), files);
     }
   }
-  if (!files.empty() && !HasPrivateFdTable(pid)) {
+  if (files.empty() || !HasPrivateFdTable(pid)) {
     return {};
   }
-  const auto others = files.empty() ? std::vector<HostPid>() : AllProcesses();
-  // Checked before and after: an fd can be received or sent during the scan.
-  if (std::ranges::any_of(others, HasQueuedFds)) {
-    return {};
+  if (HasRelay()) {
+    return AskRelayForExclusive(pid, files);
   }
-  for (const HostPid other : others) {
-    if (other != pid) {
-      ExcludeSharedWith(pid, other, other == front, files);
+  ExcludeShared(pid, front, AllProcesses(), files);
+  return files;
+}
+
+std::string DescribeFdSharing(HostPid pid, HostPid front,
+                              const std::string& fds) {
+  std::vector<SharedFile> files;
+  std::istringstream numbers(fds);
+  for (int fd = 0; numbers >> fd;) {
+    if (auto open = InspectOpenFile(pid, fd)) {
+      files.push_back(std::move(open->file));
     }
   }
-  if (!files.empty() && std::ranges::any_of(others, HasQueuedFds)) {
-    return {};
+  // The relay uses the job's streams only while all processes are at home.
+  std::vector<HostPid> others = AllProcesses();
+  std::erase_if(others, [front](HostPid other) {
+    return other != front && Raw(other) == ::getpid();
+  });
+  ExcludeShared(pid, front, others, files);
+  std::string lines;
+  for (const SharedFile& file : files) {
+    lines += fmt::format("{} {:d}\n", file.fds[0], file.awaited);
   }
-  return files;
+  return lines;
 }
 
 }  // namespace ssi

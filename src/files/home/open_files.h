@@ -37,6 +37,10 @@ std::vector<SharedFile> FindDevices(HostPid pid);
 std::vector<SharedFile> FindExclusiveFiles(
     HostPid pid, HostPid front,
     const std::function<std::optional<SharedFile>(int fd)>& look);
+// The relay's part of that. Returns a line for each of the listed `fds` that is
+// exclusive, with its number and SharedFile::awaited.
+std::string DescribeFdSharing(HostPid pid, HostPid front,
+                              const std::string& fds);
 
 }  // namespace ssi
 

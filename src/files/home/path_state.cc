@@ -22,6 +22,7 @@
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"
 #include "process/procfs/threads.h"
+#include "process/relay_queries.h"
 #include "supervisor/reserved_fds.h"
 
 namespace ssi {
@@ -68,17 +69,15 @@ bool SeesSameFiles(HostPid pid) {
 // each of them is a mount point or lies in a directory that only root can
 // change.
 bool HasFixedPath(const std::string& directory) {
-  // In a user namespace root has a different uid.
-  const uid_t root = StatFile("/").value_or(FileStat()).owner;
   for (std::string path = directory; path != "/"; path = DirectoryOf(path)) {
     const auto self = StatFile(path);
     const auto parent = StatFile(DirectoryOf(path));
     if (!self || !parent) {
       return false;
     }
-    const bool is_protected = parent->owner == root && root != ::geteuid() &&
-                              (parent->mode & (S_IWGRP | S_IWOTH)) == 0;
-    if (self->mount == parent->mount && !is_protected) {
+    if (self->mount == parent->mount &&
+        ((parent->mode & (S_IWGRP | S_IWOTH)) != 0 ||
+         !IsOwnedByRoot(DirectoryOf(path)))) {
       return false;
     }
   }
@@ -112,7 +111,23 @@ SharedDirectories WithoutMountsBelow(SharedDirectories directories) {
   return directories;
 }
 
+// As in the user namespace of an ordinary user's job (user_namespaces(7)).
+bool MapsOnlyOwnIds(HostPid pid) {
+  const std::string map = ReadProc(pid, "uid_map").value_or("");
+  return map.ends_with(" 1\n") && std::ranges::count(map, '\n') == 1;
+}
+
 }  // namespace
+
+bool IsOwnedByRoot(const std::string& path) {
+  if (HasRelay()) {
+    return AskRelay(RelayQuery::kIsOwnedByRoot, path).value_or("") == kRelayYes;
+  }
+  // In a user namespace root has a different uid.
+  const uid_t root = StatFile("/").value_or(FileStat()).owner;
+  const auto file = StatFile(path);
+  return file && file->owner == root && root != ::geteuid();
+}
 
 std::optional<wire::OpenDirectory> InspectOpenDirectory(
     HostPid pid, int fd, const SharedDirectories& directories) {
@@ -141,7 +156,11 @@ wire::Names DescribePathState(HostPid pid,
     return names;
   }
   names.set_umask(static_cast<std::uint32_t>(*umask));
-  names.set_rights(FileCredentialsIn(status));
+  // The job's user namespace hides its supplementary groups.
+  names.set_rights(
+      HasRelay() ? AskRelayAbout(pid, RelayQuery::kCredentials).value_or("")
+                 : FileCredentialsIn(status));
+  names.set_hides_other_ids(MapsOnlyOwnIds(pid));
   for (const auto& directory : WithoutMountsBelow(directories)) {
     auto* root = names.add_roots();
     root->set_path(directory.path);

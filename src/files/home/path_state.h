@@ -24,6 +24,9 @@ std::optional<wire::OpenDirectory> InspectOpenDirectory(
 wire::Names DescribePathState(HostPid pid,
                               const SharedDirectories& directories);
 
+// False if the user is root. May block on a file server.
+bool IsOwnedByRoot(const std::string& path);
+
 // Returns the fds in use, or an empty message if opens must not be deferred.
 wire::TakenNumbers DescribeUsedFds(HostPid pid);
 

@@ -37,6 +37,7 @@ bool WriteBehind::Allow(int fd) {
     hooks.idle = [this] {
       GoOn();
     };
+    hooks.recorder = hooks_.recorder;
     writer_ = std::make_unique<AsyncWriter>(loop_, std::move(hooks));
   }
   return true;

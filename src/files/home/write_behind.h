@@ -34,6 +34,7 @@ class WriteBehind {
     std::function<void(int fd)> must_wait;
     // Whether the route of this fd is write-behind.
     std::function<bool(int fd)> qualifies;
+    ChangeRecorder* recorder = nullptr;
   };
   // `name` is the process name, for messages.
   WriteBehind(Loop& loop, HostPid pid, std::string name, Hooks hooks)

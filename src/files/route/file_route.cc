@@ -41,6 +41,7 @@ SlowCause WhyNotDirect(const FileFacts& file, const RouteContext& context) {
        context.no_coherent_dfsa},
       {file.directory->shows_late && !IsReadOnly(file),
        SlowCause::kOpenForWriting},
+      {context.records_writes && !IsReadOnly(file), SlowCause::kUndoLog},
       {file.directory->appends_race && (file.flags & O_APPEND) != 0,
        SlowCause::kOpenFlags},
   });
@@ -88,7 +89,15 @@ FileRoute RouteOf(FileAccess access, const FileFacts& file,
   if (file.kind == FileFacts::Kind::kCommonDevice) {
     return {Kind::kDirect};
   }
-  if (file.kind == FileFacts::Kind::kOther) {
+  if (file.kind == FileFacts::Kind::kRelayedOutput &&
+      access == FileAccess::kWrite) {
+    // The relay reports a failure late in any case.
+    return unless(
+        FirstThatHolds({{!context.write_behind, SlowCause::kNoWriteBehind},
+                        {file.shares_fd_table, SlowCause::kSharedFdTable}}),
+        Kind::kWriteBehind);
+  }
+  if (file.kind != FileFacts::Kind::kRegular) {
     return {Kind::kForwarded, SlowCause::kNotRegular};
   }
   const SlowCause not_direct = WhyNotDirect(file, context);

@@ -22,6 +22,7 @@ enum class SlowCause : std::uint8_t {
   kNoWriteBehind,
   kNoFuse,
   kNotShared,
+  kUndoLog,
   // The process.
   kSizeLimit,
   kSharedFdTable,
@@ -60,10 +61,17 @@ struct RouteContext {
   SlowCause no_dfsa = SlowCause::kNone;
   // The same for the coherent ones only.
   SlowCause no_coherent_dfsa = SlowCause::kNone;
+  // The undo log must see the writes to the file in question.
+  bool records_writes = false;
 };
 
 struct FileFacts {
-  enum class Kind : std::uint8_t { kRegular, kCommonDevice, kOther };
+  enum class Kind : std::uint8_t {
+    kRegular,
+    kCommonDevice,
+    kRelayedOutput,  // a pipe that the relay copies to a regular file
+    kOther,
+  };
   Kind kind = Kind::kRegular;
   int flags = 0;                               // of open(2)
   std::optional<SharedDirectory> directory{};  // that contains it

@@ -9,9 +9,11 @@
 #include <utility>
 
 #include "files/home/open_files.h"
+#include "fs/file_stat.h"
 #include "process/descriptors/file_descriptions.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
+#include "process/relay_queries.h"
 
 namespace ssi {
 
@@ -43,6 +45,29 @@ void AddWriterLimits(HostPid pid, FileFacts& facts) {
   facts.shares_fd_table = !HasPrivateFdTable(pid);
 }
 
+// A stream that a job inherits lies on a mount of the node's namespace, whose
+// copy in the job's namespace has another id.
+const SharedDirectory* FindDirectoryOfStream(
+    const SharedDirectories& directories, const std::string& path,
+    const std::string& link) {
+  if (!HasRelay() || !MayBeShared(directories, path)) {
+    return nullptr;
+  }
+  const auto open = StatFile(link);
+  const auto named = StatFile(path);
+  return open && named && open->file_system == named->file_system &&
+                 open->inode == named->inode
+             ? FindDirectory(directories, path, named->mount)
+             : nullptr;
+}
+
+bool IsRelayedOutput(const SharedFile& file) {
+  return HasRelay() && file.path.starts_with("pipe:") &&
+         (file.flags & O_ACCMODE) != O_RDONLY &&
+         AskRelay(RelayQuery::kIsFileOutput, file.path).value_or("") ==
+             kRelayYes;
+}
+
 }  // namespace
 
 // The cheap facts come first, since they often settle the route.
@@ -62,14 +87,23 @@ RoutedFile RouteOpenFile(HostPid pid, int fd, FileAccess access,
   }
   routed.file = std::move(open->file);
   facts.flags = routed.file.flags;
+  if (access == FileAccess::kWrite && IsRelayedOutput(routed.file)) {
+    facts.kind = FileFacts::Kind::kRelayedOutput;
+    AddWriterLimits(pid, facts);
+    decide();
+    return routed;
+  }
+  const std::string link = FdPath(pid, fd);
   if (const auto* directory =
           FindDirectory(directories, routed.file.path, open->mount)) {
     facts.directory = *directory;
+  } else if (const auto* same =
+                 FindDirectoryOfStream(directories, routed.file.path, link)) {
+    facts.directory = *same;
   }
   if (decide().kind == FileRoute::Kind::kDirect) {
     return routed;
   }
-  const std::string link = FdPath(pid, fd);
   AddFileStatus(link, routed);
   if (decide().cause == SlowCause::kFileSystemType) {
     AddFileSystem(link, facts);

@@ -14,7 +14,8 @@ struct RoutedFile {
   FileRoute route;
 };
 
-// Does not block on a file server if the route is direct.
+// Does not block on a file server if the route is direct, except for a standard
+// stream of a job with its own namespaces.
 RoutedFile RouteOpenFile(HostPid pid, int fd, FileAccess access,
                          const SharedDirectories& directories,
                          const RouteContext& context);

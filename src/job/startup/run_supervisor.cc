@@ -15,7 +15,9 @@
 #include "job/front/front_log.h"
 #include "job/home_supervisor.h"
 #include "job/processes.h"
+#include "job/whole/file_options.h"
 #include "process/procfs/stat_fields.h"
+#include "process/relay_queries.h"
 #include "stand_in/fd_exporter.h"
 
 namespace ssi {
@@ -54,6 +56,26 @@ Result<Launch> Restored(const JobOptions& options, const UniqueFd& front) {
   return Launch::Adopt(pid);
 }
 
+std::vector<int> FdsToKeep(const JobOptions& options) {
+  std::vector<int> keep = checkpoint::HeldTcpFds();
+  if (options.stats_fd >= 0) {
+    keep.push_back(options.stats_fd);
+  }
+  if (options.InOwnNamespaces()) {
+    keep.push_back(options.node_proc);
+  }
+  if (options.relay_queries >= 0) {
+    keep.push_back(options.relay_queries);
+  }
+  if (options.begun) {
+    keep.push_back(options.begun->daemon);
+  }
+  if (options.task) {
+    keep.insert(keep.end(), options.task->fds.begin(), options.task->fds.end());
+  }
+  return keep;
+}
+
 }  // namespace
 
 int RunHomeSupervisor(JobOptions options, UniqueFd front,
@@ -73,20 +95,8 @@ int RunHomeSupervisor(JobOptions options, UniqueFd front,
     LeaveGroup(ParentOf(HostPid{options.front}));
   }
   ::prctl(PR_SET_NAME, kSupervisorName);
-  std::vector<int> keep = checkpoint::HeldTcpFds();
+  std::vector<int> keep = FdsToKeep(options);
   keep.push_back(front.get());
-  if (options.stats_fd >= 0) {
-    keep.push_back(options.stats_fd);
-  }
-  if (options.InOwnNamespaces()) {
-    keep.push_back(options.node_proc);
-  }
-  if (begun) {
-    keep.push_back(options.begun->daemon);
-  }
-  if (options.task) {
-    keep.insert(keep.end(), options.task->fds.begin(), options.task->fds.end());
-  }
   if (launch) {
     auto more = launch->descriptors();
     keep.insert(keep.end(), more.begin(), more.end());
@@ -96,6 +106,8 @@ int RunHomeSupervisor(JobOptions options, UniqueFd front,
   ReserveSpareFds();
   std::optional<FdExporter> shown;
   if (options.InOwnNamespaces()) {
+    MergeFileOptions(options);
+    UseRelay(options.relay_queries);
     shown.emplace();
   }
   Loop loop;

@@ -3,6 +3,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include <filesystem>
 #include <utility>
 
 #include <fmt/ranges.h>
@@ -28,6 +29,27 @@ void LowerThreadPriority() {
   if (::gettid() != ::getpid()) {
     ::setpriority(PRIO_PROCESS, 0, kNice);  // per thread on Linux
   }
+}
+
+// Returns the shared directories that guests change through another client of
+// the file system.
+SharedDirectories ChangedByOtherClients(const HomeContext& home) {
+  SharedDirectories directories =
+      CoherentDirectories(home.directories->directories());
+  std::erase_if(directories,
+                [](const SharedDirectory& one) { return !one.waits; });
+  return directories;
+}
+
+bool Overlap(const SharedDirectories& shared,
+             const std::vector<std::string>& paths) {
+  return std::ranges::any_of(paths, [&shared](const std::string& given) {
+    std::error_code gone;
+    const std::string path = std::filesystem::weakly_canonical(given, gone);
+    return std::ranges::any_of(shared, [&path](const SharedDirectory& one) {
+      return IsInOrBelow(path, one.path) || IsInOrBelow(one.path, path);
+    });
+  });
 }
 
 }  // namespace
@@ -176,6 +198,9 @@ void JobCheckpoints::Work(std::function<Status()> work,
 // Called while the job is still running.
 Status JobCheckpoints::Prepare() {
   SSI_TRY(CheckNotDying());
+  if (Overlap(ChangedByOtherClients(*plan_.home), files_.directories)) {
+    files_.prescan.reset();  // inotify has missed those changes
+  }
   SSI_ASSIGN(auto begun,
              checkpoint::BeginCheckpoint(store_, place_, plan_.root));
   SSI_TRY(begun.dump->AwaitReady());
@@ -223,7 +248,23 @@ void JobCheckpoints::Copy(const Result<checkpoint::StoppedStreams>& streams) {
   taken_.taken_at =
       Nanos(static_cast<std::int64_t>(taken->manifest.taken_at()));
   copied_.emplace(*std::move(taken));
-  Write();
+  ChangedByOtherClients(*plan_.home).empty() ? Write() : SyncNodes();
+}
+
+// The checkpoint must survive the loss of a node, with its page cache.
+void JobCheckpoints::SyncNodes() {
+  plan_.home->remote_jobs->SyncFiles(
+      [this, alive = std::weak_ptr(alive_)](const Status& synced) {
+        if (alive.expired()) {
+          return;
+        }
+        if (synced) {
+          Write();
+        } else {
+          copied_.reset();
+          End(synced);
+        }
+      });
 }
 
 void JobCheckpoints::Write() {

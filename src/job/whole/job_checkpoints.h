@@ -19,6 +19,7 @@
 #include "checkpoint/space/namespace_criu_launcher.h"
 #include "checkpoint/store/store.h"
 #include "checkpoint/streams/saved_streams.h"
+#include "deputy/home_process.h"
 #include "job/whole/job_quiescer.h"
 #include "job/whole/job_undo_log.h"
 #include "migration/bulk_task.h"
@@ -59,8 +60,9 @@ class JobCheckpoints {
     std::string criu;            // path of the executable
     HostPid root{};              // CMD
     checkpoint::Manifest about;  // job, node, command, directories, settings
-    JobUndoLog* undo_log = nullptr;  // borrowed
-    TaskSaves* task = nullptr;       // borrowed; only for a direct task
+    JobUndoLog* undo_log = nullptr;     // borrowed
+    TaskSaves* task = nullptr;          // borrowed; only for a direct task
+    const HomeContext* home = nullptr;  // borrowed
     // While true, only a checkpoint that the user requests is taken.
     std::function<bool()> may_be_dying;
   };
@@ -125,6 +127,7 @@ class JobCheckpoints {
   void Copy(const Result<checkpoint::StoppedStreams>& streams);
   Result<checkpoint::TakenCheckpoint> Dump(
       const checkpoint::StoppedStreams& streams);
+  void SyncNodes();
   void Write();
   void ReportFailure(const Error& error, unsigned last);
   void End(const Status& status);
@@ -152,6 +155,7 @@ class JobCheckpoints {
   std::vector<std::string> left_out_;  // files missing from the newest one
   bool told_clients_ = false;
   Nanos early_delay_ = std::chrono::seconds(5);
+  std::shared_ptr<const bool> alive_ = std::make_shared<const bool>();
   Timer early_timer_;
   Timer timer_;
   std::unique_ptr<migration::BulkTask> work_;

@@ -128,6 +128,24 @@ bool JobUndoLog::Poll() {
   return !recorder_ || recorder_->tracer().has_other_events();
 }
 
+std::optional<std::int64_t> JobUndoLog::Write(
+    int fd, std::optional<std::uint64_t> offset,
+    std::span<const std::byte> data) {
+  return recorder_->WriteForJob(fd, offset, data);
+}
+
+bool JobUndoLog::AllowsDirectWrites(HostPid pid, int fd) const {
+  return recorder_->FindDirectlyWritable({pid, fd}) != nullptr;
+}
+
+void JobUndoLog::BeginDirectWrites(HostPid pid, int fd) {
+  recorder_->BeginDirectWrites({pid, fd});
+}
+
+void JobUndoLog::EndDirectWrites(HostPid pid) {
+  recorder_->EndDirectWrites(pid);
+}
+
 void JobUndoLog::OnGap(const std::string& reason) {
   if (std::exchange(has_gap_, true)) {
     return;

@@ -9,6 +9,7 @@
 
 #include "base/loop.h"
 #include "checkpoint/checkpoint.h"
+#include "files/home/change_recorder.h"
 
 namespace ssi {
 
@@ -19,13 +20,13 @@ class Recorder;
 
 // Owner:   NamespacedJob, until the supervisor exits.
 // Threads: event loop thread only.
-class JobUndoLog {
+class JobUndoLog final : public ChangeRecorder {
  public:
   // `about` has the job's directories and settings. `on_gap` is called once for
   // each checkpoint that can no longer be rolled back to.
   JobUndoLog(Loop& loop, std::string store, checkpoint::Manifest about,
              HostPid root, std::function<void()> on_gap);
-  ~JobUndoLog();
+  ~JobUndoLog() override;
   JobUndoLog(const JobUndoLog&) = delete;
   JobUndoLog& operator=(const JobUndoLog&) = delete;
 
@@ -51,6 +52,13 @@ class JobUndoLog {
   // Call after each SIGCHLD. Returns false if it has handled all stops and
   // exits.
   bool Poll();
+
+  [[nodiscard]] bool IsRecording() const override { return is_recording_; }
+  std::optional<std::int64_t> Write(int fd, std::optional<std::uint64_t> offset,
+                                    std::span<const std::byte> data) override;
+  [[nodiscard]] bool AllowsDirectWrites(HostPid pid, int fd) const override;
+  void BeginDirectWrites(HostPid pid, int fd) override;
+  void EndDirectWrites(HostPid pid) override;
 
  private:
   void MakeRecorder(const checkpoint::UndoState& state);

@@ -144,6 +144,7 @@ Status NamespacedJob::BeginCheckpoints(const std::string& criu,
     plan.files.directories.push_back(about.temporary_directory());
   }
   plan.undo_log = undo_log_.get();
+  plan.home = job_.context.get();
   plan.may_be_dying = [this] {
     return termination_ && termination_->MayBeDying();
   };

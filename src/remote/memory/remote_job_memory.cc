@@ -44,7 +44,8 @@ int AccessOf(const MappedFile& file) {
 
 std::optional<UniqueFd> RemoteJobMemory::OpenCoherent(
     const MappedFile& file) const {
-  if (!file.is_mapped_alike || !MayBeShared(directories_, file.path)) {
+  if (!maps_directly_ || !file.is_mapped_alike ||
+      !MayBeShared(directories_, file.path)) {
     return std::nullopt;
   }
   auto opened =

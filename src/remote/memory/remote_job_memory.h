@@ -98,6 +98,10 @@ class RemoteJobMemory {
         directories_(directories),
         send_message_(std::move(say)) {}
 
+  // For a job with checkpoints. Its guests can outlive their home for a while,
+  // and must then not store into a file that a restart has rolled back.
+  void ForbidDirectMappings() { maps_directly_ = false; }
+
   // Registers `user` for the object. The entry lives until all users have left.
   Result<Ownership*> Join(const MappedFile& file, SharedMemoryUser& user);
   // Returns an fd for one mapping of the object.
@@ -137,6 +141,7 @@ class RemoteJobMemory {
   migration::SendOwnership send_message_;
   std::map<std::uint64_t, Ownership> ownerships_;
   std::uint64_t numbers_ = 0;
+  bool maps_directly_ = true;
   std::shared_ptr<const bool> alive_ = std::make_shared<const bool>();
 };
 

@@ -29,6 +29,11 @@ bool IsMapped(HostPid process, const FileInfo& file, bool only_shared) {
       });
 }
 
+// An exiting process loses this link before it closes its files.
+bool IsDying(HostPid process) {
+  return ProcLink(LivingThread(process), "exe").empty();
+}
+
 }  // namespace
 
 bool IsMappedShared(HostPid process, const FileInfo& file) {
@@ -71,7 +76,20 @@ void CloseWatcher::Add(const FilePtr& file, const std::string& access,
   }
 }
 
+// It counts as an open: a node on the same kernel causes events too.
+void CloseWatcher::AddGuest(const FilePtr& file, FdOfThread holder) {
+  Add(file, FdPath(holder.thread, holder.fd), holder, /*can_map=*/false);
+  file->guests.insert(holder.thread);
+}
+
+void CloseWatcher::RemoveGuest(HostPid process) {
+  for (const auto& [file, open] : open_) {
+    file->guests.erase(process);
+  }
+}
+
 void CloseWatcher::Remove(const FilePtr& file) {
+  file->guests.clear();
   if (const auto entry = open_.extract(file);
       entry && watches_.erase(entry.mapped().watch) > 0) {
     ::inotify_rm_watch(inotify_.get(), entry.mapped().watch);
@@ -141,7 +159,8 @@ bool CloseWatcher::IsStillOpen(const TrackedFile& file, const OpenFile& open) {
   }
   // One scan misses an fd that the job duplicates and closes meanwhile.
   const bool is_found = IsOpenInJob(file.info, /*for_writing=*/true);
-  return is_found || IsOpenInJob(file.info, /*for_writing=*/true);
+  return is_found || IsOpenInJob(file.info, /*for_writing=*/true) ||
+         std::ranges::any_of(file.guests, IsDying);
 }
 
 }  // namespace ssi::undo

@@ -30,6 +30,10 @@ class CloseWatcher {
   // Call for each open. `holder` may be unknown.
   void Add(const FilePtr& file, const std::string& access, FdOfThread holder,
            bool can_map);
+  // Call when another node opens the file for a guest. If its stand-in dies
+  // before RemoveGuest(), the guest may still run, and the file stays open.
+  void AddGuest(const FilePtr& file, FdOfThread holder);
+  void RemoveGuest(HostPid process);
   void Remove(const FilePtr& file);
   void Clear();
   // Whether the job has opened the file once, as that fd.

@@ -1,7 +1,12 @@
 #include "undo/record/recorder.h"
 
+#include <unistd.h>
+
 #include "call_tracer/signal_shield.h"
+#include "process/procfs/fd_info.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/threads.h"
+#include "undo/log/file_info.h"
 #include "undo/record/content_changes.h"
 #include "undo/record/name_changes.h"
 #include "undo/record/open_files.h"
@@ -81,7 +86,7 @@ void Recorder::Seal() {
   if (recording_) {
     SettleTrapped();
     recording_->files.SettleIf([](const TrackedFile& file) {
-      return file.phase == TrackedFile::Phase::kExposed;
+      return file.phase == TrackedFile::Phase::kExposed && file.guests.empty();
     });
     recording_->log.Sync();
   }
@@ -90,6 +95,52 @@ void Recorder::Seal() {
 std::vector<std::string> Recorder::LocalDirectories() const {
   return recording_ ? recording_->files.LocalDirectories()
                     : std::vector<std::string>();
+}
+
+std::optional<std::int64_t> Recorder::WriteForJob(
+    int fd, std::optional<std::uint64_t> offset,
+    std::span<const std::byte> data) {
+  FileChange change;
+  change.kind = FileChange::Kind::kWrite;
+  change.thread = HostPid{::getpid()};
+  change.file.fd = fd;
+  change.offset = offset;
+  change.length = data.size();
+  change.data = {{reinterpret_cast<std::uint64_t>(data.data()), data.size()}};
+  const Verdict verdict = Before(change);
+  if (verdict.action == Verdict::Action::kDefer) {
+    return std::nullopt;
+  }
+  if (verdict.action == Verdict::Action::kSkip) {
+    return verdict.result;
+  }
+  const ssize_t count = offset ? ::pwrite(fd, data.data(), data.size(),
+                                          static_cast<off_t>(*offset))
+                               : ::write(fd, data.data(), data.size());
+  const std::int64_t result = count < 0 ? -errno : count;
+  After(change.thread, result);
+  return result;
+}
+
+// A guest can outlive its home for a while, so the file must be one that a
+// rollback removes. If it is also read it may be a database, whose writes are
+// trapped from its first lock on.
+FilePtr Recorder::FindDirectlyWritable(FdOfThread holder) const {
+  if (!recording_ ||
+      (FdInfo::Read(holder.thread, holder.fd).flags & O_ACCMODE) != O_WRONLY) {
+    return nullptr;
+  }
+  const auto info = ReadCachedInfo(FdPath(holder.thread, holder.fd));
+  const FilePtr file = info ? recording_->files.Find(*info) : nullptr;
+  return file && file->is_new && file->phase == TrackedFile::Phase::kExposed
+             ? file
+             : nullptr;
+}
+
+void Recorder::BeginDirectWrites(FdOfThread holder) {
+  if (const FilePtr file = FindDirectlyWritable(holder)) {
+    closes_.AddGuest(file, holder);
+  }
 }
 
 Recorder::Verdict Recorder::Before(const FileChange& change) {

@@ -49,6 +49,14 @@ class Recorder final : public FileChangeObserver {
   [[nodiscard]] std::vector<std::string> LocalDirectories() const;
   [[nodiscard]] CallTracer& tracer() { return tracer_; }
 
+  // For guests; see files/home/change_recorder.h.
+  std::optional<std::int64_t> WriteForJob(int fd,
+                                          std::optional<std::uint64_t> offset,
+                                          std::span<const std::byte> data);
+  [[nodiscard]] FilePtr FindDirectlyWritable(FdOfThread holder) const;
+  void BeginDirectWrites(FdOfThread holder);
+  void EndDirectWrites(HostPid process) { closes_.RemoveGuest(process); }
+
   Verdict Before(const FileChange& change) override;
   WatchedFds After(HostPid thread, std::optional<std::int64_t> result) override;
   void OnUnobservable(const std::string& reason) override;

@@ -35,6 +35,7 @@ struct TrackedFile {
   std::optional<FileInfo> version;  // after the job's last change, if known
   std::uint64_t settled_at = 0;     // position in the log, after a write
   std::set<Record::Kind> saved_attributes;
+  std::set<HostPid> guests;  // that may write to it on another node
 
   int calls_running = 0;
   Nanos last_call{};

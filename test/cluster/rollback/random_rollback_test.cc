@@ -28,6 +28,14 @@ TEST_CASE("random file changes are rolled back for many seeds") {
                                                   std::to_string(first + 499)});
 }
 
+// Half of the seeds work in a shared directory.
+TEST_CASE("random changes on a guest's fast paths are rolled back") {
+  const unsigned long first = TestSeed();
+  CheckDriver("seeds.py",
+              {std::to_string(first) + "-" + std::to_string(first + 99),
+               "--fast-paths"});
+}
+
 TEST_CASE("eight real jobs in one directory are restarted") {
   for (const char* program : {"sqlite3", "make", "g++", "ar", "xz", "perl"}) {
     SkipTestWithout(program);

@@ -36,6 +36,15 @@ TEST_CASE("a rollback cuts a trajectory and spares a common log", "[sample]") {
   CheckCases("large_files,neighbours", "cut_back|common_log");
 }
 
+TEST_CASE("a guest's fast writes are rolled back", "[sample]") {
+  CheckCases("fast_paths", "stdout|lookups|directly|visible");
+}
+
+TEST_CASE("checkpoints leave the fast paths on") {
+  CheckCases("fast_paths");
+  CheckCases("watchers");
+}
+
 TEST_CASE("a damaged undo log is refused", "[sample]") {
   CheckCases("broken_logs", "^damaged");
 }

@@ -6,6 +6,7 @@ import collections
 import concurrent.futures
 import contextlib
 import functools
+import os
 import sys
 
 import processes
@@ -42,11 +43,17 @@ def parse_arguments():
     parser.add_argument("--place", choices=["home", "away", "whole"])
     parser.add_argument("--without", type=lambda text: text.split(","),
                         default=[], help="operations to omit, such as link,child")
+    parser.add_argument("--fast-paths", action="store_true",
+                        help="keep the job away, with libc patched at once")
     return parser.parse_args()
 
 
 def main():
     args = parse_arguments()
+    if args.fast_paths:
+        os.environ["SSI_LOCAL_PROBE"] = "-gate_patience"
+        args.place = "away"
+        args.without += ["map", "mapping"]  # which bring it home
     with (processes.local_cluster(args.keep) as (top, remote_daemon),
           concurrent.futures.ProcessPoolExecutor(args.jobs) as pool):
         results = list(pool.map(

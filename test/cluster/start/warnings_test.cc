@@ -39,11 +39,10 @@ TEST_CASE("an option that has no effect gets a warning", "[sample]") {
         "");
 }
 
-TEST_CASE("a job with checkpoints warns of --dfsa", "[sample]") {
+TEST_CASE("a job with checkpoints does not warn of --dfsa", "[sample]") {
   CriuOrSkip();
   const Cluster cluster;
-  CHECK_THAT(WarningsOf(cluster, "ssirun --checkpoint saved --dfsa . echo"),
-             Catch::Contains("--dfsa has no effect with --checkpoint"));
+  CHECK(WarningsOf(cluster, "ssirun --checkpoint saved --dfsa . echo") == "");
 }
 
 }  // namespace

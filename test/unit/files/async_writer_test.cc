@@ -9,6 +9,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "support/child.h"
+
 namespace ssi {
 namespace {
 
@@ -32,10 +34,13 @@ TEST_CASE("a writer is not idle until its failure has been reported") {
   writer.Write(4, std::nullopt, data);
   for (char byte = 0; ::read(pipe->out.get(), &byte, 1) == 1;) {
   }
-  CHECK_FALSE(writer.Idle());
+  const auto is_idle = [&writer] {
+    return writer.Idle();
+  };
+  CHECK_FALSE(test::Eventually(is_idle, std::chrono::milliseconds(50)));
   loop.poll();
   CHECK(heard == ENOSPC);
-  CHECK(writer.Idle());
+  CHECK(test::Eventually(is_idle, std::chrono::seconds(10)));
 }
 
 std::size_t ReadToEnd(const UniqueFd& from) {

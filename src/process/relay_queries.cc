@@ -1,0 +1,77 @@
+#include "process/relay_queries.h"
+
+#include <poll.h>
+#include <sys/socket.h>
+
+#include <array>
+
+#include "base/unix_socket.h"
+
+namespace ssi {
+
+namespace {
+
+constexpr std::size_t kMaxQueryBytes = 128 << 10;
+constexpr timeval kAnswerTimeout{5, 0};
+
+int relay_socket = -1;
+
+}  // namespace
+
+void UseRelay(int socket) {
+  relay_socket = socket;
+}
+
+bool HasRelay() {
+  return relay_socket >= 0;
+}
+
+// Each query brings a socket for its answer, so threads need no lock, and a
+// late answer cannot be taken for that of the next query.
+Result<std::string> AskRelay(RelayQuery query, std::string_view text, int fd) {
+  SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_STREAM));
+  const int ours = sockets.first.get();
+  if (query != RelayQuery::kWriteOutput) {
+    ::setsockopt(ours, SOL_SOCKET, SO_RCVTIMEO, &kAnswerTimeout,
+                 sizeof kAnswerTimeout);
+  }
+  std::string message(1, static_cast<char>(query));
+  message += text;
+  const std::array fds = {sockets.second.get(), fd};
+  SSI_TRY(SendWithFds(relay_socket, std::as_bytes(std::span(message)),
+                      std::span(fds).first(fd < 0 ? 1 : 2)));
+  sockets.second.Reset();
+  std::size_t size = 0;
+  SSI_TRY(ReadAll(ours, &size, sizeof size));
+  std::string answer(size, '\0');
+  SSI_TRY(ReadAll(ours, answer.data(), size));
+  return answer;
+}
+
+Result<std::string> AskRelayAbout(HostPid process, RelayQuery query,
+                                  std::string_view text) {
+  SSI_ASSIGN(const UniqueFd pid_fd, PidFdOpen(Raw(process)));
+  return AskRelay(query, text, pid_fd.get());
+}
+
+bool ServeRelayQuery(const UniqueFd& socket, const RelayAnswerer& answer) {
+  if (pollfd waits{socket.get(), POLLIN, 0}; ::poll(&waits, 1, 0) <= 0) {
+    return true;
+  }
+  const auto message = ReceiveWithFds(socket.get(), kMaxQueryBytes);
+  if (!message || message->data.empty() || message->fds.empty()) {
+    return false;
+  }
+  const auto& [data, fds] = *message;
+  const std::string text =
+      answer(static_cast<RelayQuery>(data[0]),
+             {reinterpret_cast<const char*>(data.data()) + 1, data.size() - 1},
+             fds.size() > 1 ? fds[1].get() : -1);
+  const std::size_t size = text.size();
+  if (WriteAll(fds[0].get(), &size, sizeof size)) {
+    (void)WriteAll(fds[0].get(), text.data(), size);
+  }
+  return true;
+}
+
+}  // namespace ssi

@@ -1,0 +1,49 @@
+// Lets a home supervisor in a job's own namespaces ask the relay, or the job
+// host, for what only a process outside can see or do. The answers come from
+// relay/answer_query.h.
+#ifndef SSI_PROCESS_RELAY_QUERIES_H_
+#define SSI_PROCESS_RELAY_QUERIES_H_
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "base/ids.h"
+#include "base/unique_fd.h"
+
+namespace ssi {
+
+enum class RelayQuery : std::uint8_t {
+  kHasWriters,     // of a path
+  kIsOwnedByRoot,  // a path
+  kWatches,
+  kCredentials,   // of a process
+  kFdSharing,     // of a process, for a list of fds
+  kIsFileOutput,  // the name of a pipe
+  kWriteOutput,   // to a pipe
+};
+// Any other answer means no.
+inline constexpr std::string_view kRelayYes = "y";
+
+// Call before this process starts threads. `socket` is borrowed for good.
+void UseRelay(int socket);
+bool HasRelay();
+
+// These block, and work on any thread. All queries but kWriteOutput fail if the
+// relay does not answer within seconds.
+Result<std::string> AskRelay(RelayQuery query, std::string_view text = {},
+                             int fd = -1);
+Result<std::string> AskRelayAbout(HostPid process, RelayQuery query,
+                                  std::string_view text = {});
+
+// `fd` is a pidfd for AskRelayAbout(), and -1 if the query has none.
+using RelayAnswerer =
+    std::function<std::string(RelayQuery, const std::string& text, int fd)>;
+// Answers the next query, if one waits. Returns false once the supervisor has
+// closed the socket.
+bool ServeRelayQuery(const UniqueFd& socket, const RelayAnswerer& answer);
+
+}  // namespace ssi
+
+#endif  // SSI_PROCESS_RELAY_QUERIES_H_

@@ -1,0 +1,70 @@
+#include "relay/answer_query.h"
+
+#include <unistd.h>
+
+#include "files/home/directory_watchers.h"
+#include "files/home/open_files.h"
+#include "files/home/path_state.h"
+#include "process/procfs/fd_info.h"
+#include "process/procfs/file_credentials.h"
+#include "process/procfs/proc_files.h"
+#include "process/procfs/status_text.h"
+#include "process/relay_queries.h"
+#include "stand_in/file_writers.h"
+
+namespace ssi {
+
+namespace {
+
+std::string YesIf(bool holds) {
+  return std::string(holds ? kRelayYes : "");
+}
+
+HostPid ProcessOfPidFd(int fd) {
+  return HostPid{static_cast<pid_t>(
+      StatusNumber(FdInfo::ReadOwn(fd).text, "Pid").value_or(0))};
+}
+
+std::string NameOfPipe(int fd) {
+  return FdTarget(HostPid{::getpid()}, fd);
+}
+
+checkpoint::Pump* FindFileOutput(std::span<checkpoint::Pump> outputs,
+                                 const std::string& pipe) {
+  const auto found = std::ranges::find_if(outputs, [&](const auto& output) {
+    return output.sink && output.from() >= 0 &&
+           NameOfPipe(output.from()) == pipe;
+  });
+  return found == outputs.end() ? nullptr : &*found;
+}
+
+}  // namespace
+
+bool AnswerQuery(const UniqueFd& socket, HostPid front,
+                 std::span<checkpoint::Pump> outputs) {
+  const auto answer = [&](RelayQuery query, const std::string& text, int fd) {
+    switch (query) {
+      case RelayQuery::kHasWriters:
+        return YesIf(AnyProcessWritesTo(text));
+      case RelayQuery::kIsOwnedByRoot:
+        return YesIf(IsOwnedByRoot(text));
+      case RelayQuery::kWatches:
+        return ListWatches();
+      case RelayQuery::kCredentials:
+        return FileCredentialsIn(ReadStatus(ProcessOfPidFd(fd)));
+      case RelayQuery::kFdSharing:
+        return DescribeFdSharing(ProcessOfPidFd(fd), front, text);
+      case RelayQuery::kIsFileOutput:
+        return YesIf(FindFileOutput(outputs, text) != nullptr);
+      case RelayQuery::kWriteOutput:
+        if (auto* output = FindFileOutput(outputs, NameOfPipe(fd))) {
+          output->Append(text);
+          return YesIf(true);
+        }
+    }
+    return YesIf(false);
+  };
+  return ServeRelayQuery(socket, answer);
+}
+
+}  // namespace ssi

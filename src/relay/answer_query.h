@@ -1,0 +1,19 @@
+// Answers the queries of a home supervisor, which cannot see the node's other
+// processes and users from the job's namespaces. Used by Relay and JobHost.
+#ifndef SSI_RELAY_ANSWER_QUERY_H_
+#define SSI_RELAY_ANSWER_QUERY_H_
+
+#include <span>
+
+#include "base/ids.h"
+#include "checkpoint/streams/pump.h"
+
+namespace ssi {
+
+// See ServeRelayQuery. `outputs` are those that the caller copies for the job.
+bool AnswerQuery(const UniqueFd& socket, HostPid front,
+                 std::span<checkpoint::Pump> outputs);
+
+}  // namespace ssi
+
+#endif  // SSI_RELAY_ANSWER_QUERY_H_
