@@ -56,7 +56,7 @@ std::map<std::string, std::string> IneffectiveOptions(const CLI::App& app) {
        "with --home, which runs CMD without ssi"},
       {has("--explain"),
        {"--near", "--mem", "--cpu-bound", "--io-bound", "--home-clock",
-        "--dfsa-static", "--no-readahead", "--no-writebehind", "--no-in-place"},
+        "--no-in-place"},
        "with --explain: CMD stays here, and the estimate ignores it"},
       {has("--direct"),
        {"--best", "--cpu-bound", "--io-bound", "--home-clock", "--dfsa",

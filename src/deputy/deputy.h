@@ -144,6 +144,9 @@ class Deputy final : private MemoryUser {
   // Syscall counts, including those on the current node.
   [[nodiscard]] std::map<int, std::uint64_t> HomeCalls() const;
   [[nodiscard]] AwayCallCounts AwayCalls() const;
+  [[nodiscard]] const SlowFiles& slow_files() const {
+    return process_.open_files->router().forwarded().slow_files();
+  }
   // Private memory on the remote node, as last reported.
   [[nodiscard]] std::uint64_t MemoryAway() const { return usage_.memory(); }
   [[nodiscard]] CpuTime CpuAway() const { return usage_.Cpu(); }

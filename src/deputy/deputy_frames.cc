@@ -131,6 +131,10 @@ Status Deputy::OnCall(HomeThread& thread, const proto::FrameHeader& header,
     return {};
   }
   process_.open_files->reads().BeforeCall(header.id, payload);
+  if (process_.session) {
+    process_.open_files->router().OnCall(payload,
+                                         process_.NodeForFiles(context_));
+  }
   const bool following = (header.flags & session::kFollowing) != 0;
   if (const HostPid other = ProcessVmTarget(payload);
       other != HostPid{} && other != process_.pid) {

@@ -2,6 +2,7 @@
 #include <spdlog/spdlog.h>
 
 #include "deputy/deputy.h"
+#include "proto/order_frames.h"
 #include "proto/session_frames.h"
 #include "proto/tls.h"
 
@@ -59,7 +60,9 @@ RemoteLink::Hooks Deputy::HooksOf(const std::string& node,
   hooks.opened = std::move(opened);
   hooks.on_frame = [this, node](const proto::FrameHeader& header,
                                 std::span<const std::byte> payload) {
-    if (IsOther(node)) {
+    if (header.type == session::kRefusedDirectory) {
+      context_.directories->OnRefused(node, header.id, payload);
+    } else if (IsOther(node)) {
       OnOtherFrame(header, payload);
     } else {
       OnFrame(header, payload);

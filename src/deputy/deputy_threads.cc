@@ -163,7 +163,7 @@ void Deputy::AddThread(const StandInThread& thread) {
   call_hooks.made_descriptor = [this](int call, int descriptor) {
     if (process_.session) {
       process_.open_files->OnFdCreated(call, descriptor,
-                                       process_.NodeForFiles());
+                                       process_.NodeForFiles(context_));
     }
   };
   for (const auto& info : thread.queued) {

@@ -95,8 +95,9 @@ struct HomeProcess {
 
   [[nodiscard]] bool Away() const { return !threads.empty(); }
   // Returns the file capabilities of the primary link's node.
-  [[nodiscard]] HomeFiles::Node NodeForFiles() const {
-    return {session->KnowsDirectories(), session->SupportsLeases()};
+  [[nodiscard]] HomeFiles::Node NodeForFiles(const HomeContext& context) const {
+    return {session->KnowsDirectories(), session->SupportsLeases(),
+            context.directories->RefusedBy(session->node())};
   }
   [[nodiscard]] bool HasTracedThreads() const {
     return found.stopped || !found.running.empty();

@@ -138,7 +138,7 @@ void StandInSource::Complete(CapturedProcess& captured) {
                              MappedFiles::kMaxHashedBytes);
     file = *process_.files.Get(file.id);
   }
-  HomeFiles::Node node = process_.NodeForFiles();
+  HomeFiles::Node node = process_.NodeForFiles(context_);
   // The remote kernel would not enforce RLIMIT_FSIZE on shared files.
   node.knows_directories &= image.limits[RLIMIT_FSIZE].soft == RLIM_INFINITY;
   image.shared_files = process_.open_files->FilesToMigrate(node);

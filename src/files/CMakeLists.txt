@@ -46,6 +46,8 @@ ssi_library(files_home
           home/write_behind.cc home/map_replies.cc
           home/open_files.cc home/file_data_server.cc home/async_writer.cc
           home/path_state.cc
-          route/file_route.cc route/routed_file.cc
+          route/file_route.cc route/routed_file.cc route/routed_call.cc
+          route/cause_text.cc route/file_router.cc route/forwarded_calls.cc
+          route/slow_files.cc
   DEPS ssi::base ssi::process ssi::proto ssi::fs ssi::supervisor ssi::migration
        ssi::stand_in)

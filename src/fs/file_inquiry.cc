@@ -150,7 +150,7 @@ void FindMarkerDirectories(Draft& draft, CurrentPath& at) {
   };
   std::map<dev_t, std::string> read;
   for (const auto& file : draft.question.files()) {
-    if (!file.boot_id().empty()) {
+    if (!file.boot_id().empty() && !file.is_static()) {
       continue;
     }
     if (file.need() == AskedFile::SAME) {

@@ -49,8 +49,12 @@ bool IsSameFile(const FileQuestion& question, const AskedFile& file,
     return false;
   }
   if (!file.boot_id().empty()) {
-    return file.boot_id() == BootId() && file.st_dev() == here.file_system &&
-           file.inode() == here.inode;
+    const bool is_same = file.boot_id() == BootId() &&
+                         file.st_dev() == here.file_system &&
+                         file.inode() == here.inode;
+    if (is_same || !file.is_static()) {
+      return is_same;
+    }
   }
   if (!HasMark(question, file.file_system())) {
     return NamesServer(mounted.source) &&

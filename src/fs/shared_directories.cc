@@ -29,12 +29,6 @@ constexpr int kReopenFlags =
 // attributes for at most a minute (nfs(5), acregmax).
 constexpr std::int64_t kUnchangedFor = 60;
 
-bool IsOld(const FileStat& file) {
-  constexpr std::int64_t kSecond = 1'000'000'000;
-  const std::int64_t last = std::max(file.modified_at, file.changed_at);
-  return ::time(nullptr) - last / kSecond > kUnchangedFor;
-}
-
 // Uses the canonical path, which is how /proc shows the files inside.
 Result<SharedDirectory> InspectDirectory(const std::string& given_path,
                                          const Mounts& mounts) {
@@ -61,6 +55,12 @@ Result<SharedDirectory> InspectDirectory(const std::string& given_path,
 }
 
 }  // namespace
+
+bool IsSeenByAllClients(const FileStat& file) {
+  constexpr std::int64_t kSecond = 1'000'000'000;
+  const std::int64_t last = std::max(file.modified_at, file.changed_at);
+  return ::time(nullptr) - last / kSecond > kUnchangedFor;
+}
 
 bool MayBeShared(const SharedDirectories& directories,
                  const std::string& path) {
@@ -105,13 +105,10 @@ std::vector<std::string> DirectoriesToShare(
   return directories;
 }
 
-Result<DirectoryQuestion> AskForDirectories(
+Result<InspectedDirectories> InspectDirectories(
     const std::vector<std::string>& paths, std::chrono::milliseconds limit,
     const std::vector<std::string>& static_paths) {
-  struct Found {
-    SharedDirectories directories;
-    std::vector<std::string> missing;
-  };
+  using Found = InspectedDirectories;
   auto look = [paths](CurrentPath& at) -> Result<Found> {
     Found found;
     SSI_ASSIGN(Mounts mounts, ReadMounts());
@@ -126,7 +123,6 @@ Result<DirectoryQuestion> AskForDirectories(
     return found;
   };
   SSI_ASSIGN(Found found, GetWithTimeout<Found>(limit, std::move(look)));
-  FileInquiry::Needs needs;
   for (auto& directory : found.directories) {
     directory.is_static = std::ranges::count(static_paths, directory.path) != 0;
   }
@@ -134,13 +130,22 @@ Result<DirectoryQuestion> AskForDirectories(
   std::erase_if(found.directories, [](const SharedDirectory& directory) {
     return directory.shows_late && !directory.is_static && !directory.read_only;
   });
+  return found;
+}
+
+Result<DirectoryQuestion> AskForDirectories(
+    const std::vector<std::string>& paths, std::chrono::milliseconds limit,
+    const std::vector<std::string>& static_paths) {
+  SSI_ASSIGN(InspectedDirectories found,
+             InspectDirectories(paths, limit, static_paths));
+  FileInquiry::Needs needs;
   for (const auto& directory : found.directories) {
     // A local directory requires the same kernel instead of a marker: programs
     // would see the marker, and another kernel has no coherent view of a local
-    // disk anyway.
+    // disk anyway. For a static one, either will do.
     needs[directory.path] = {AskedFile::SAME,
                              R_OK,
-                             !directory.waits && !directory.is_static,
+                             !directory.waits || directory.is_static,
                              directory.shows_late,
                              directory.read_only,
                              directory.is_static};
@@ -152,15 +157,22 @@ Result<DirectoryQuestion> AskForDirectories(
 
 SharedDirectories FindDirectories(const FileQuestion& question,
                                   std::chrono::milliseconds limit) {
-  auto answer = AnswerFileQuestion(question, limit);
+  return FindDirectories(
+      question, AnswerFileQuestion(question, limit).value_or(FileAnswer()),
+      limit);
+}
+
+SharedDirectories FindDirectories(const FileQuestion& question,
+                                  const FileAnswer& answer,
+                                  std::chrono::milliseconds limit) {
   // Captures by value, because the thread may be abandoned on timeout.
   auto look = [question, answer](CurrentPath& at) -> Result<SharedDirectories> {
     SharedDirectories same;
     SSI_ASSIGN(Mounts mounts, ReadMounts());
-    for (int i = 0; answer && i < answer->files_size(); ++i) {
+    for (int i = 0; i < answer.files_size(); ++i) {
       const std::string& path = question.files(i).path();
       at.Set(path);
-      auto directory = answer->files(i).state() == SeenFile::AS_NEEDED
+      auto directory = answer.files(i).state() == SeenFile::AS_NEEDED
                            ? InspectDirectory(path, mounts)
                            : Fail(ErrorCode::kUnsupported, "{}", path);
       if (!directory) {
@@ -188,7 +200,7 @@ Result<UniqueFd> OpenShared(const SharedDirectories& directories,
     const SharedDirectory* directory =
         FindDirectory(directories, path, look.mount);
     return directory != nullptr && S_ISREG(look.mode) && look.inode == inode &&
-           (!directory->shows_late || IsOld(look));
+           (!directory->shows_late || IsSeenByAllClients(look));
   };
   // Check by path first: opening a device can have side effects.
   SSI_ASSIGN(FileStat named, StatFile(path));

@@ -15,6 +15,7 @@
 #include "base/result.h"
 #include "base/unique_fd.h"
 #include "fs/file_inquiry.h"
+#include "fs/file_stat.h"
 
 namespace ssi {
 
@@ -56,6 +57,15 @@ std::vector<std::string> DirectoriesToShare(
 // ---- verification on another node -------------------------------------------
 // These functions may block on file servers, but no longer than `limit`.
 
+// Home's view of the `paths` that can be shared.
+struct InspectedDirectories {
+  SharedDirectories directories;
+  std::vector<std::string> missing;
+};
+Result<InspectedDirectories> InspectDirectories(
+    const std::vector<std::string>& paths, std::chrono::milliseconds limit,
+    const std::vector<std::string>& static_paths);
+
 // The query for other nodes. It must stay alive until they have checked it.
 struct DirectoryQuestion {
   SharedDirectories directories;     // as the requester sees them
@@ -69,6 +79,13 @@ Result<DirectoryQuestion> AskForDirectories(
 // there.
 SharedDirectories FindDirectories(const FileQuestion& question,
                                   std::chrono::milliseconds limit);
+
+SharedDirectories FindDirectories(const FileQuestion& question,
+                                  const FileAnswer& answer,
+                                  std::chrono::milliseconds limit);
+
+// Whether the file's last change is too old for an NFS client to have missed.
+bool IsSeenByAllClients(const FileStat& file);
 
 // Opens a regular file that another node has open in a shared directory, with
 // the same flags. Fails with kUnsupported if the path leads to another file, or

@@ -256,12 +256,11 @@ std::optional<int> HomeSupervisor::Execute(Launch& launch) {
                      kOwnFailure);
   }
   if (job_.options.explain) {
-    auto directories = job_.options.share_files
-                           ? DirectoriesToShare(job_.options.shared,
-                                                ReadMounts().value_or(Mounts()))
-                           : std::vector<std::string>();
     explainer_ = std::make_unique<Explainer>(
-        *job_.options.explain, std::move(directories),
+        *job_.options.explain,
+        FileCallPrediction(job_.context->directories->Inspect(),
+                           {.read_cache = job_.options.lease_files,
+                            .write_behind = job_.options.write_behind}),
         [this, on_state](pid_t pid, int signal) {
           if (pid == job_.main) {
             on_state(signal);

@@ -334,6 +334,7 @@ void JobRequests::OnWhyRequest(const wire::Request& request) {
   }
   Deputy& deputy = members_.DeputyOf(pid);
   AddHistory(deputy.history(), why);
+  deputy.slow_files().Describe(*why.mutable_slow_files());
   for (const std::string& now : {deputy.DescribeRemoteAccesses(),
                                  deputy.placement_machine().DescribeVisit(),
                                  deputy.DescribeProgress()}) {

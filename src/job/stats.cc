@@ -159,6 +159,7 @@ void DescribeMoved(const Deputy& deputy, const std::string& home,
     call.set_reason(came.second);
   }
   DescribeCalls(calls, stats);
+  deputy.slow_files().Describe(*stats.mutable_slow_files());
 }
 
 std::string Joined(const std::vector<std::string>& words) {

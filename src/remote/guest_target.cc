@@ -10,7 +10,9 @@
 
 #include "files/away/home_file_fetcher.h"
 #include "files/away/open_locally.h"
+#include "fs/answer_question.h"
 #include "migration/image_wire.h"
+#include "proto/order_frames.h"
 #include "remote/admission.h"
 
 namespace ssi {
@@ -31,6 +33,22 @@ std::vector<HomePid> TidsOf(const migration::FirstRecord& first) {
     tids.push_back(thread.tid);
   }
   return tids;
+}
+
+void ReportRefusedDirectories(AwayProcess& process,
+                              const FileQuestion& question,
+                              const FileAnswer& answer) {
+  for (int i = 0; i < question.files_size(); ++i) {
+    const std::string& path = question.files(i).path();
+    if (std::ranges::count(process.context.directories, path,
+                           &SharedDirectory::path) == 0) {
+      const auto state = i < answer.files_size() ? answer.files(i).state()
+                                                 : SeenFile::NOT_COMPARED;
+      process.channel.Send(proto::session::kRefusedDirectory, 0,
+                           static_cast<std::uint64_t>(state),
+                           {std::as_bytes(std::span(path))});
+    }
+  }
 }
 
 }  // namespace
@@ -76,12 +94,17 @@ void GuestTarget::Check(const migration::Ask& ask) {
     return;
   }
   directory_probe_.emplace(process_.context.loop);
-  directory_probe_->Run<SharedDirectories>(
-      [question = std::move(question)] {
-        return FindDirectories(question, kDirectoriesLimit);
+  using Found = std::pair<SharedDirectories, FileAnswer>;
+  directory_probe_->Run<Found>(
+      [question] {
+        const auto answer = AnswerFileQuestion(question, kDirectoriesLimit)
+                                .value_or(FileAnswer());
+        return Found(FindDirectories(question, answer, kDirectoriesLimit),
+                     answer);
       },
-      [this](const SharedDirectories& found) {
-        process_.context.directories = found;
+      [this, question](const Found& found) {
+        process_.context.directories = found.first;
+        ReportRefusedDirectories(process_, question, found.second);
         Admit();
       });
 }

@@ -8,7 +8,6 @@
 #include <map>
 #include <utility>
 
-#include "files/home/directory_watchers.h"
 #include "files/home/map_replies.h"
 #include "files/home/open_files.h"
 #include "files/home/path_state.h"
@@ -32,13 +31,19 @@ namespace session = proto::session;
 
 HomeFiles::HomeFiles(Parts parts)
     : parts_(std::move(parts)),
+      router_({parts_.pid,
+               parts_.directories,
+               parts_.mapped,
+               parts_.recorder,
+               {.read_cache = parts_.cache != nullptr,
+                .write_behind = parts_.write_behind_enabled}}),
       reads_(parts_.cache, parts_.pid, parts_.mapped),
       writes_(
           parts_.loop, parts_.pid, parts_.name,
           {parts_.made,
            [this](int fd) { SendWriteMode(session::kWriteBehindDenied, fd); },
            [this](int fd) {
-             return Route(fd, FileAccess::kWrite, {}).route.kind ==
+             return router_.Route(fd, FileAccess::kWrite, {}).route.kind ==
                     FileRoute::Kind::kWriteBehind;
            },
            parts_.recorder}),
@@ -58,32 +63,6 @@ void HomeFiles::SendWriteMode(proto::FrameType type, int fd) const {
 
 // ---- migration --------------------------------------------------------------
 
-// A writer could change a file of which the node has a copy, and announce that
-// in a shared directory. The process would see the announcement before the
-// invalidation arrives.
-bool HomeFiles::CanOvertakeInvalidation(const MappedFile& file) const {
-  const SharedDirectories coherent = CoherentDirectories(parts_.directories);
-  auto is_static = [&file](const SharedDirectory& directory) {
-    return directory.is_static && IsInOrBelow(file.path, directory.path);
-  };
-  return !coherent.empty() &&
-         std::ranges::none_of(parts_.directories, is_static) &&
-         file.check != FileCheck::kTimes &&
-         (file.inode == 0 || file.path.ends_with(" (deleted)") ||
-          (!MayBeShared(coherent, file.path) &&
-           ::access(file.path.c_str(), W_OK) == 0));
-}
-
-std::string HomeFiles::WhyNoDfsa() const {
-  for (const MappedFile* file : parts_.mapped.All()) {
-    if (CanOvertakeInvalidation(*file)) {
-      return fmt::format("it has mapped {}, which exists only on the home node",
-                         file->path);
-    }
-  }
-  return is_watched_ ? "a process at home may be watching them (inotify)" : "";
-}
-
 bool HomeFiles::HasRenamedMapping() const {
   const SharedDirectories coherent = CoherentDirectories(parts_.directories);
   return std::ranges::any_of(parts_.mapped.All(), [&](const MappedFile* file) {
@@ -95,33 +74,10 @@ bool HomeFiles::HasRenamedMapping() const {
   });
 }
 
-SharedDirectories HomeFiles::UsableDirectories() const {
-  SharedDirectories directories = parts_.directories;
-  if (!why_no_dfsa_.empty()) {
-    std::erase_if(directories, IsChannel);
-  }
-  return directories;
-}
-
-RoutedFile HomeFiles::Route(int fd, FileAccess access, Node node) const {
-  const RouteContext context{
-      .read_cache = parts_.cache != nullptr,
-      .write_behind = parts_.write_behind_enabled,
-      .node_has_fuse = node.supports_leases,
-      .no_dfsa =
-          node.knows_directories ? SlowCause::kNone : SlowCause::kNotShared,
-      .no_coherent_dfsa = why_no_dfsa_.empty() ? SlowCause::kNone
-                          : is_watched_        ? SlowCause::kWatched
-                                               : SlowCause::kMapsHomeFile,
-      .records_writes = IsRecording(parts_.recorder) &&
-                        !parts_.recorder->AllowsDirectWrites(parts_.pid, fd)};
-  RoutedFile routed =
-      RouteOpenFile(parts_.pid, fd, access, parts_.directories, context);
-  if (routed.route.kind == FileRoute::Kind::kWriteBehind) {
-    routed.facts.is_mapped = IsMappedOnNode(fd);
-    routed.route = RouteOf(access, routed.facts, context);
-  }
-  return routed;
+bool HomeFiles::Cache(SharedFile& file, const FileSystemType& type) {
+  const SlowCause refusal = reads_.Add(file, type);
+  router_.OnCacheAnswer(file, refusal);
+  return refusal == SlowCause::kNone;
 }
 
 void HomeFiles::OnOffered(const SharedFile& file) const {
@@ -137,13 +93,11 @@ void HomeFiles::OnGuestGone() const {
 }
 
 std::vector<SharedFile> HomeFiles::FilesToMigrate(Node node) {
-  const SharedDirectories coherent = CoherentDirectories(parts_.directories);
-  is_watched_ = !coherent.empty() && AreWatched(coherent);
-  why_no_dfsa_ = WhyNoDfsa();
+  router_.OnDeparture();
   const HostPid pid = parts_.pid;
   std::map<int, FileSystemType> to_cache;
   auto look = [&](int fd) {
-    RoutedFile routed = Route(fd, FileAccess::kRead, node);
+    RoutedFile routed = router_.Route(fd, FileAccess::kRead, node);
     if (routed.route.kind == FileRoute::Kind::kCached) {
       to_cache[fd] = routed.facts.file_system;
     }
@@ -153,8 +107,7 @@ std::vector<SharedFile> HomeFiles::FilesToMigrate(Node node) {
   };
   std::vector<SharedFile> files = FindDevices(pid);
   for (auto& file : FindExclusiveFiles(pid, parts_.front, look)) {
-    if (!to_cache.contains(file.fds[0]) ||
-        reads_.Add(file, to_cache[file.fds[0]]) == SlowCause::kNone) {
+    if (!to_cache.contains(file.fds[0]) || Cache(file, to_cache[file.fds[0]])) {
       OnOffered(file);
       files.push_back(std::move(file));
     }
@@ -185,7 +138,8 @@ void HomeFiles::OnFdCreated(int call, int fd, Node node) {
     }
   } else if (auto directory =
                  node.knows_directories
-                     ? InspectOpenDirectory(parts_.pid, fd, UsableDirectories())
+                     ? InspectOpenDirectory(parts_.pid, fd,
+                                            router_.UsableDirectories())
                      : std::nullopt) {
     Transmit(session::kOpenDirectory, *directory);
     SendUsedFds();
@@ -228,12 +182,12 @@ void HomeFiles::OpenNext(wire::OpenedThere left, wire::OpenedThere failed) {
 
 std::optional<SharedFile> HomeFiles::Offer(int fd, Node node) {
   const HostPid pid = parts_.pid;
-  RoutedFile routed = Route(fd, FileAccess::kRead, node);
+  RoutedFile routed = router_.Route(fd, FileAccess::kRead, node);
   if (routed.route.kind == FileRoute::Kind::kDirect) {
     return routed.file;
   }
   if (routed.route.kind == FileRoute::Kind::kCached &&
-      reads_.Add(routed.file, routed.facts.file_system) == SlowCause::kNone) {
+      Cache(routed.file, routed.facts.file_system)) {
     if (const auto bytes = reads_.FirstBytes(); !bytes.empty()) {
       parts_.send(session::kLeaseBegin, routed.file.lease, {bytes});
     }
@@ -258,8 +212,9 @@ bool HomeFiles::CanSuspendDfsa() const {
 }
 
 void HomeFiles::UpdateDfsa() {
-  const bool was_suspended = !std::exchange(why_no_dfsa_, WhyNoDfsa()).empty();
-  if (was_suspended == why_no_dfsa_.empty()) {
+  const bool was_suspended = !why_no_dfsa().empty();
+  router_.OnMappingsChanged();
+  if (was_suspended == why_no_dfsa().empty()) {
     parts_.send(session::kSuspendDfsa, was_suspended ? 0 : 1, {{}});
   }
 }
@@ -268,8 +223,8 @@ void HomeFiles::OnMapFile(const wire::MapFileRequest& request,
                           bool has_direct_files) {
   auto reply = ReplyToMap(parts_.pid, request, parts_.mapped, parts_.hashes);
   const MappedFile* file = parts_.mapped.Get(reply.file().id());
-  if (file != nullptr && why_no_dfsa_.empty() &&
-      CanOvertakeInvalidation(*file)) {
+  if (file != nullptr && why_no_dfsa().empty() &&
+      router_.CanOvertakeInvalidation(*file)) {
     if (!has_direct_files && CanSuspendDfsa()) {
       UpdateDfsa();
     } else {
@@ -284,6 +239,7 @@ void HomeFiles::OnMapFile(const wire::MapFileRequest& request,
 Status HomeFiles::OnFrame(const proto::FrameHeader& header,
                           std::span<const std::byte> payload) {
   if (header.type == session::kWrite) {
+    router_.forwarded().OnWriteBehind(payload);
     return writes_.OnWrite(payload);
   }
   if (header.type == session::kMapFile) {
@@ -292,7 +248,7 @@ Status HomeFiles::OnFrame(const proto::FrameHeader& header,
     OnMapFile(request, header.id != 0);
   } else if (header.type == session::kUnmapped) {
     parts_.mapped.Remove(static_cast<std::uint32_t>(header.id));
-    if (!why_no_dfsa_.empty()) {
+    if (!why_no_dfsa().empty()) {
       UpdateDfsa();
     }
   } else if (header.type == session::kFence) {
@@ -319,6 +275,7 @@ void HomeFiles::OnFence(std::uint64_t call) {
   if (const auto* row = supervisor::FindCall(static_cast<int>(call))) {
     parts_.made(row->nr);
   }
+  router_.forwarded().OnFence();
   parts_.send(session::kFence, call, {{}});
   parts_.loop.Expect();
 }
@@ -332,17 +289,6 @@ void HomeFiles::OnAskWriteBehind(int fd) {
   const std::uint64_t inode = InodeIfReachable(fd);
   parts_.send(session::kWriteBehindAllowed, static_cast<std::uint64_t>(fd),
               {std::as_bytes(std::span(&inode, 1))});
-}
-
-// Such a mapping would not show a write that is still on its way.
-bool HomeFiles::IsMappedOnNode(int fd) const {
-  struct stat info {};
-  return ::stat(FdPath(parts_.pid, fd).c_str(), &info) != 0 ||
-         parts_.mapped.Has(info.st_dev, info.st_ino) ||
-         std::ranges::any_of(parts_.mapped.All(), [&](const MappedFile* file) {
-           return file->is_mapped_alike && file->in_maps.inode == info.st_ino &&
-                  MayBeShared(parts_.directories, file->path);
-         });
 }
 
 // Returns 0 unless the file is in a shared directory, or a link or a rename
@@ -365,11 +311,12 @@ std::uint64_t HomeFiles::InodeIfReachable(int fd) const {
 // directories itself.
 void HomeFiles::OnPathStateRequest(std::uint64_t question) {
   workers_.Run<wire::Names>(
-      [pid = parts_.pid, directories = UsableDirectories()] {
+      [pid = parts_.pid, directories = router_.UsableDirectories()] {
         return DescribePathState(pid, directories);
       },
       [this, question](wire::Names names) {
         names.set_lookups_only(IsRecording(parts_.recorder));
+        router_.OnPathState(names);
         Transmit(session::kNames, names, question);
       });
 }

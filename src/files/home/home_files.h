@@ -17,7 +17,7 @@
 #include "base/worker_threads.h"
 #include "files/cache/cached_reads.h"
 #include "files/home/write_behind.h"
-#include "files/route/routed_file.h"
+#include "files/route/file_router.h"
 #include "fs/hash_cache.h"
 #include "fs/shared_directories.h"
 #include "process/image.h"
@@ -56,11 +56,7 @@ class HomeFiles {
         open;
     ChangeRecorder* recorder = nullptr;
   };
-  // The capabilities that a remote node has reported.
-  struct Node {
-    bool knows_directories = false;
-    bool supports_leases = false;
-  };
+  using Node = FileRouter::Node;
 
   explicit HomeFiles(Parts parts);
   ~HomeFiles() = default;
@@ -71,12 +67,11 @@ class HomeFiles {
 
   // Returns the files that the stopped process can use directly on `node`.
   std::vector<SharedFile> FilesToMigrate(Node node);
-  // The reason why the process accesses the coherent shared directories
-  // through home; empty if it uses DFSA.
-  [[nodiscard]] const std::string& why_no_dfsa() const { return why_no_dfsa_; }
+  [[nodiscard]] const std::string& why_no_dfsa() const {
+    return router_.why_no_dfsa();
+  }
   void InheritFrom(const HomeFiles& parent) {
-    why_no_dfsa_ = parent.why_no_dfsa_;
-    is_watched_ = parent.is_watched_;
+    router_.InheritFrom(parent.router_);
   }
   // Whether a file that the process mapped from a shared directory has since
   // been renamed or removed. Another node could not open it.
@@ -96,6 +91,7 @@ class HomeFiles {
   // Ignores frames that are not about files.
   Status OnFrame(const proto::FrameHeader& header,
                  std::span<const std::byte> payload);
+  [[nodiscard]] FileRouter& router() { return router_; }
   [[nodiscard]] CachedReads& reads() { return reads_; }
   [[nodiscard]] WriteBehind& writes() { return writes_; }
 
@@ -104,12 +100,8 @@ class HomeFiles {
   std::optional<SharedFile> Offer(int fd, Node node);
   void OnFence(std::uint64_t call);
   void OnAskWriteBehind(int fd);
-  [[nodiscard]] bool IsMappedOnNode(int fd) const;
+  bool Cache(SharedFile& file, const FileSystemType& type);
   [[nodiscard]] std::uint64_t InodeIfReachable(int fd) const;
-  [[nodiscard]] bool CanOvertakeInvalidation(const MappedFile& file) const;
-  [[nodiscard]] std::string WhyNoDfsa() const;
-  [[nodiscard]] RoutedFile Route(int fd, FileAccess access, Node node) const;
-  [[nodiscard]] SharedDirectories UsableDirectories() const;
   [[nodiscard]] bool CanSuspendDfsa() const;
   void UpdateDfsa();
   void OnMapFile(const wire::MapFileRequest& request, bool has_direct_files);
@@ -123,11 +115,10 @@ class HomeFiles {
   void SendWriteMode(proto::FrameType type, int fd) const;
 
   Parts parts_;
+  FileRouter router_;
   CachedReads reads_;
   WriteBehind writes_;
   bool fds_requested_ = false;
-  std::string why_no_dfsa_;
-  bool is_watched_ = false;  // a coherent directory, at the last departure
   WorkerThreads workers_;
 };
 

@@ -1,6 +1,7 @@
 #include "files/home/job_directories.h"
 
 #include <algorithm>
+#include <string_view>
 #include <utility>
 
 #include <spdlog/spdlog.h>
@@ -9,6 +10,23 @@ namespace ssi {
 
 namespace {
 constexpr std::chrono::milliseconds kLimit{1000};
+const char* WhyRefused(std::uint64_t state) {
+  switch (state) {
+    case SeenFile::MISSING:
+      return "it is not mounted there";
+    case SeenFile::NO_ACCESS:
+      return "you may not read it there";
+    case SeenFile::NOT_COMPARED:
+      return "its file server did not answer in time";
+    case SeenFile::AS_NEEDED:
+      return "that node may see changes late (use --dfsa-static if there are "
+             "none)";
+    default:
+      return "it is not known to be the same directory there (a copy, an image "
+             "or CVMFS does not count; `ssirun --direct` can use those)";
+  }
+}
+
 }  // namespace
 
 JobDirectories::JobDirectories(Loop& loop, std::vector<std::string> declared,
@@ -63,6 +81,39 @@ void JobDirectories::OnQuestion(Result<DirectoryQuestion> made) {
       (*asker)(question);
     }
   }
+}
+
+SharedDirectories JobDirectories::Inspect() const {
+  return paths_.empty() ? SharedDirectories()
+                        : InspectDirectories(paths_, kLimit, static_)
+                              .value_or(InspectedDirectories())
+                              .directories;
+}
+
+void JobDirectories::OnRefused(const std::string& node, std::uint64_t state,
+                               std::span<const std::byte> path) {
+  const auto directory = std::ranges::find(
+      directories_,
+      std::string_view(reinterpret_cast<const char*>(path.data()), path.size()),
+      &SharedDirectory::path);
+  if (directory == directories_.end() ||
+      std::ranges::count(refused_[node], directory->path) != 0) {
+    return;
+  }
+  refused_[node].push_back(directory->path);
+  // It is normal that some nodes lack a cluster file system.
+  const bool warns =
+      directory->is_static && warned_of_.insert(directory->path).second;
+  spdlog::log(warns ? spdlog::level::warn : spdlog::level::info,
+              "{} accesses {} through the home node: {}", node, directory->path,
+              WhyRefused(state));
+}
+
+std::span<const std::string> JobDirectories::RefusedBy(
+    const std::string& node) const {
+  const auto found = refused_.find(node);
+  return found == refused_.end() ? std::span<const std::string>()
+                                 : found->second;
 }
 
 }  // namespace ssi

@@ -5,8 +5,12 @@
 #ifndef SSI_FILES_HOME_JOB_DIRECTORIES_H_
 #define SSI_FILES_HOME_JOB_DIRECTORIES_H_
 
+#include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
+#include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -40,12 +44,22 @@ class JobDirectories {
     return directories_;
   }
 
+  // Returns the directories that would be offered. Blocks for up to a second.
+  [[nodiscard]] SharedDirectories Inspect() const;
+  // Handles a kRefusedDirectory frame, and tells the user once.
+  void OnRefused(const std::string& node, std::uint64_t state,
+                 std::span<const std::byte> path);
+  [[nodiscard]] std::span<const std::string> RefusedBy(
+      const std::string& node) const;
+
  private:
   void OnQuestion(Result<DirectoryQuestion> made);
 
   std::vector<std::string> paths_;
   std::vector<std::string> static_;
   SharedDirectories directories_;
+  std::map<std::string, std::vector<std::string>> refused_;  // by node
+  std::set<std::string> warned_of_;
   bool told_ = false;  // missing directories have been logged
   std::weak_ptr<const DirectoryQuestion> question_;
   std::vector<std::weak_ptr<std::function<void(Question)>>> waiting_;

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 
+#include <algorithm>
 #include <initializer_list>
 #include <utility>
 
@@ -36,6 +37,10 @@ SlowCause WhyNotDirect(const FileFacts& file, const RouteContext& context) {
   }
   return FirstThatHolds({
       {context.no_dfsa != SlowCause::kNone, context.no_dfsa},
+      {std::ranges::count(context.refused_directories, file.directory->path) !=
+           0,
+       SlowCause::kNotOnNode},
+      {file.is_recent, SlowCause::kMayChange},
       {context.no_coherent_dfsa != SlowCause::kNone &&
            IsChannel(*file.directory),
        context.no_coherent_dfsa},
@@ -44,6 +49,20 @@ SlowCause WhyNotDirect(const FileFacts& file, const RouteContext& context) {
       {context.records_writes && !IsReadOnly(file), SlowCause::kUndoLog},
       {file.directory->appends_race && (file.flags & O_APPEND) != 0,
        SlowCause::kOpenFlags},
+  });
+}
+
+// For a path in a shared directory that the process may use.
+SlowCause WhyResolvedAtHome(FileAccess access, const FileFacts& file,
+                            const RouteContext& context) {
+  const bool changes = access == FileAccess::kChange;
+  return FirstThatHolds({
+      {access == FileAccess::kOpen && IsChannel(*file.directory),
+       SlowCause::kOpens},
+      {changes && file.directory->shows_late, SlowCause::kWeaklyCoherent},
+      {changes && context.records_writes, SlowCause::kUndoLog},
+      {file.needs_path_state_of_home, SlowCause::kPathState},
+      {file.may_be_renamed, SlowCause::kAbsolutePath},
   });
 }
 
@@ -101,12 +120,23 @@ FileRoute RouteOf(FileAccess access, const FileFacts& file,
     return {Kind::kForwarded, SlowCause::kNotRegular};
   }
   const SlowCause not_direct = WhyNotDirect(file, context);
-  if (not_direct == SlowCause::kNone || access == FileAccess::kPath) {
-    return unless(not_direct, Kind::kDirect);
+  if (IsPathAccess(access)) {
+    return unless(not_direct == SlowCause::kNone
+                      ? WhyResolvedAtHome(access, file, context)
+                      : not_direct,
+                  Kind::kDirect);
   }
-  return access == FileAccess::kRead
-             ? unless(WhyNotCached(file, context), Kind::kCached)
-             : unless(WhyNoWriteBehind(file, context), Kind::kWriteBehind);
+  if (not_direct == SlowCause::kNone) {
+    return {Kind::kDirect};
+  }
+  if (access == FileAccess::kWrite) {
+    return unless(WhyNoWriteBehind(file, context), Kind::kWriteBehind);
+  }
+  // Direct access is the only fast way to read from a cluster file system.
+  return unless(file.directory && file.file_system.IsCluster()
+                    ? not_direct
+                    : WhyNotCached(file, context),
+                Kind::kCached);
 }
 
 }  // namespace ssi

@@ -6,13 +6,19 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
+#include <string>
 
 #include "base/file_system_types.h"
 #include "fs/shared_directories.h"
 
 namespace ssi {
 
-enum class FileAccess : std::uint8_t { kRead, kWrite, kPath };
+enum class FileAccess : std::uint8_t { kRead, kWrite, kLookup, kChange, kOpen };
+
+constexpr bool IsPathAccess(FileAccess access) {
+  return access >= FileAccess::kLookup;
+}
 
 // Why calls are forwarded.
 enum class SlowCause : std::uint8_t {
@@ -22,12 +28,14 @@ enum class SlowCause : std::uint8_t {
   kNoWriteBehind,
   kNoFuse,
   kNotShared,
+  kNotOnNode,
   kUndoLog,
   // The process.
   kSizeLimit,
   kSharedFdTable,
   kMapsHomeFile,
   kWatched,
+  kPathState,
   // The file system.
   kFileSystemType,
   kLowSpace,
@@ -43,6 +51,15 @@ enum class SlowCause : std::uint8_t {
   kMayChange,
   kCannotWatch,
   kLibrary,
+  // The call.
+  kLargeWrites,
+  kOpens,
+  kWeaklyCoherent,
+  kAbsolutePath,
+  // The node, which has forwarded a call although its route is faster.
+  kOrdering,
+  kHandedBack,
+  kNotResolved,
 };
 
 struct FileRoute {
@@ -63,6 +80,8 @@ struct RouteContext {
   SlowCause no_coherent_dfsa = SlowCause::kNone;
   // The undo log must see the writes to the file in question.
   bool records_writes = false;
+  // The shared directories that the node does not see as home does.
+  std::span<const std::string> refused_directories{};
 };
 
 struct FileFacts {
@@ -75,6 +94,10 @@ struct FileFacts {
   Kind kind = Kind::kRegular;
   int flags = 0;                               // of open(2)
   std::optional<SharedDirectory> directory{};  // that contains it
+  bool is_recent = false;  // another NFS client may not see it yet
+  // For calls on paths.
+  bool needs_path_state_of_home = false;
+  bool may_be_renamed = false;  // the directory, or one above it
   // The rest may take a file server to learn, and does not matter for kDirect.
   FileSystemType file_system{};
   bool is_unlinked = false;

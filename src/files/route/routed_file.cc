@@ -101,6 +101,10 @@ RoutedFile RouteOpenFile(HostPid pid, int fd, FileAccess access,
                  FindDirectoryOfStream(directories, routed.file.path, link)) {
     facts.directory = *same;
   }
+  if (facts.directory && facts.directory->shows_late) {
+    const auto status = StatFile(link);
+    facts.is_recent = !status || !IsSeenByAllClients(*status);
+  }
   if (decide().kind == FileRoute::Kind::kDirect) {
     return routed;
   }

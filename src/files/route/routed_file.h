@@ -14,8 +14,7 @@ struct RoutedFile {
   FileRoute route;
 };
 
-// Does not block on a file server if the route is direct, except for a standard
-// stream of a job with its own namespaces.
+// May block on a file server, but normally not in a coherent shared directory.
 RoutedFile RouteOpenFile(HostPid pid, int fd, FileAccess access,
                          const SharedDirectories& directories,
                          const RouteContext& context);

@@ -10,6 +10,7 @@
 
 #include "base/files.h"
 #include "base/text_format.h"
+#include "proto/slow_file_text.h"
 
 namespace ssi {
 
@@ -40,7 +41,8 @@ void AddNotes(const balancer::Costs& assumed, wire::Explanation& to) {
   to.add_notes(
       "Shared files are files that other nodes see, and home node files that "
       "are only read: calls on them cost nothing extra. Writes to regular "
-      "files are asynchronous.");
+      "files are asynchronous. The node is assumed to have /dev/fuse and the "
+      "shared directories, and no other process to use the files.");
   to.add_notes(
       "Accesses to shared memory are not included. Each costs one forwarded "
       "call, unless all its users are on one node; --stats lists them as "
@@ -220,6 +222,10 @@ std::string ExplanationText(const wire::Explanation& explanation) {
   text += ClassTable(explanation) + "\n";
   text += NumberTable(explanation) + "\n";
   text += ComeHomeTable(explanation) + "\n";
+  if (!explanation.slow_files().empty()) {
+    text += "Slow files:\n" +
+            proto::SlowFilesText(explanation.slow_files(), "  - ") + "\n";
+  }
   text += EstimateText(explanation.cost()) + "\n";
   for (const auto& note : explanation.notes()) {
     text += WrapText("- ", note);

@@ -31,6 +31,7 @@ void Explainer::OnStop(HostPid thread, const Stop& stop) {
     case Stop::Kind::kKilled:
       transfers_.erase(pid);
       again_.erase(pid);
+      files_.Forget(thread);
       return;
     case Stop::Kind::kSeccomp:
       OnCall(tracee);
@@ -81,13 +82,7 @@ void Explainer::OnCall(const Tracee& tracee) {
       auto word = ReadObject<std::uint64_t>(tracee.pid(), RemoteAddr{args[0]});
       flags = word ? std::optional(*word) : std::nullopt;
     }
-    auto data = supervisor::DataRoute::kAsTable;
-    if (supervisor::TransfersData(nr)) {
-      data = PredictDataCall(tracee.pid(), nr, static_cast<int>(args[0]),
-                             directories_);
-    } else if (supervisor::IsPathCall(supervisor::FileCallOf(nr).use)) {
-      data = PredictPathCall(tracee.pid(), nr, args, directories_);
-    }
+    const auto data = files_.Predict(tracee.pid(), nr, args);
     auto& row = tally_.Add(nr, args, process, flags, data);
     transfers_.erase(thread);
     if (supervisor::TransfersData(nr)) {
@@ -135,6 +130,7 @@ void Explainer::OnSignal(const Tracee& tracee, int signal) {
 
 void Explainer::Describe(wire::Explanation& explanation) const {
   DescribeTally(tally_, assumed_, explanation);
+  files_.slow_files().Describe(*explanation.mutable_slow_files());
 }
 
 }  // namespace ssi

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "job/explain/file_call_prediction.h"
 #include "process/tracing/tracee.h"
 #include "proto/control.pb.h"
 #include "supervisor/call_tally.h"
@@ -32,11 +33,10 @@ class Explainer {
  public:
   // Called when a process is stopped by `signal`, or continues (0).
   using OnState = std::function<void(pid_t pid, int signal)>;
-  // `directories` are those shared with other nodes.
-  Explainer(const balancer::Costs& assumed,
-            std::vector<std::string> directories, OnState on_state)
+  Explainer(const balancer::Costs& assumed, FileCallPrediction files,
+            OnState on_state)
       : assumed_(assumed),
-        directories_(std::move(directories)),
+        files_(std::move(files)),
         on_state_(std::move(on_state)) {}
 
   // Starts counting. CMD must be in its exec stop.
@@ -53,7 +53,7 @@ class Explainer {
   void ResumeThread(const Tracee& tracee, int signal = 0);
 
   balancer::Costs assumed_;
-  std::vector<std::string> directories_;
+  FileCallPrediction files_;
   OnState on_state_;
   supervisor::CallTally tally_;
   // Tally rows of the reads and writes in progress, by tid.

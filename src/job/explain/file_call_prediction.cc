@@ -1,84 +1,84 @@
 #include "job/explain/file_call_prediction.h"
 
-#include <fcntl.h>
-
-#include <algorithm>
-
 #include "files/home/open_files.h"
+#include "files/home/path_state.h"
 #include "files/route/routed_file.h"
 #include "process/memory/memory.h"
+#include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
-#include "supervisor/call_table.h"
 
 namespace ssi {
 
 using supervisor::DataRoute;
 
-namespace {
-
-SharedDirectories Seen(const std::vector<std::string>& directories) {
-  SharedDirectories seen;
-  for (const auto& directory : directories) {
-    seen.push_back({directory});
+RoutedPath FileCallPrediction::RouteOfFd(HostPid thread, int fd,
+                                         FileAccess access) {
+  RoutedPath& known = threads_[thread].fds[{fd, access}];
+  if (std::string path = FdTarget(thread, fd); path != known.path) {
+    known = {
+        std::move(path),
+        InspectDevice(thread, fd)
+            ? RouteOf(access, {FileFacts::Kind::kCommonDevice}, context_)
+            : RouteOpenFile(thread, fd, access, directories_, context_).route};
   }
-  return seen;
+  return known;
 }
 
-// Returns the call's last path argument as an absolute path. Without one,
-// returns the path of its fd, or "".
-std::string PathArgumentOf(HostPid thread, int call,
-                           const supervisor::CallArgs& args) {
-  using supervisor::ArgKind;
-  const auto& kinds = supervisor::FindCall(call)->args;
-  const auto last =
-      std::find_if(kinds.rbegin(), kinds.rend(),
-                   [](const auto& arg) { return arg.kind == ArgKind::kPath; });
-  auto of_number = [&](std::size_t at) {
-    return FdTarget(thread, static_cast<int>(args[at]));
-  };
-  if (last == kinds.rend()) {
-    return of_number(0);
+RoutedPath FileCallPrediction::RouteOfPath(const PathArgument& argument,
+                                           FileAccess access) {
+  auto& state = threads_[argument.thread].path_state;
+  if (!state) {
+    state = directories_.empty()
+                ? wire::Names()
+                : DescribePathState(argument.thread, directories_);
   }
-  const auto at = static_cast<std::size_t>(kinds.rend() - last) - 1;
-  std::string path = ReadPath(thread, RemoteAddr{args[at]}).value_or("");
-  if (path.starts_with('/')) {
-    return path;
-  }
-  const bool by_number = at > 0 && kinds[at - 1].kind == ArgKind::kDirFd &&
-                         static_cast<int>(args[at - 1]) != AT_FDCWD;
-  return (by_number ? of_number(at - 1) : ProcLink(thread, "cwd")) + "/" + path;
+  return RoutePath(argument, access, directories_, *state, context_);
 }
 
-}  // namespace
-
-DataRoute PredictPathCall(HostPid thread, int call,
-                          const supervisor::CallArgs& args,
-                          const std::vector<std::string>& directories) {
-  return !directories.empty() && MayBeShared(Seen(directories),
-                                             PathArgumentOf(thread, call, args))
+DataRoute FileCallPrediction::PredictOtherCall(
+    HostPid thread, const supervisor::FileCall& call) {
+  using supervisor::FileUse;
+  if (call.use == FileUse::kCloses) {
+    threads_[thread].fds.erase({call.number, FileAccess::kRead});
+    threads_[thread].fds.erase({call.number, FileAccess::kWrite});
+  } else if (call.use == FileUse::kWatches) {
+    threads_[thread].path_state.reset();
+  }
+  const bool is_data = supervisor::IsDataCall(call.use);
+  if (!is_data && !supervisor::IsPathCall(call.use)) {
+    return DataRoute::kAsTable;
+  }
+  const int fd = call.number >= 0 ? call.number : call.directory;
+  const auto kind = RouteOfFd(thread, fd, FileAccess::kRead).route.kind;
+  return kind == FileRoute::Kind::kDirect ||
+                 (kind == FileRoute::Kind::kCached && is_data)
              ? DataRoute::kThere
              : DataRoute::kAsTable;
 }
 
-DataRoute PredictDataCall(HostPid process, int call, int descriptor,
-                          const std::vector<std::string>& directories) {
-  const auto open = InspectOpenFile(process, descriptor);
-  if (!open) {
+DataRoute FileCallPrediction::Predict(HostPid thread, int nr,
+                                      const supervisor::CallArgs& args) {
+  const auto call = supervisor::FileCallOf(nr, args);
+  const auto access = AccessOf(call);
+  const std::string given =
+      access && IsPathAccess(*access)
+          ? ReadPath(thread, RemoteAddr{call.path}).value_or("")
+          : "";
+  if (!access || (IsPathAccess(*access) && given.empty())) {
+    return PredictOtherCall(thread, call);
+  }
+  const RoutedPath routed =
+      given.empty() ? RouteOfFd(thread, call.number, *access)
+                    : RouteOfPath({thread, call.directory, given}, *access);
+  const FileRoute route = RouteOfWrite(routed.route, call, args);
+  if (route.cause != SlowCause::kNone) {
+    slow_files_.Add(routed.path, *access, route.cause, 1);
+  }
+  if (route.kind == FileRoute::Kind::kForwarded) {
     return DataRoute::kAsTable;
   }
-  if (MayBeShared(Seen(directories), open->file.path) ||
-      RouteOpenFile(process, descriptor, FileAccess::kRead, {}, {})
-              .route.kind == FileRoute::Kind::kCached ||
-      InspectDevice(process, descriptor)) {
-    return DataRoute::kThere;
-  }
-  const auto does = supervisor::FileCallOf(call);
-  const bool writes = does.use == supervisor::FileUse::kWrites && does.is_plain;
-  return writes &&
-                 RouteOpenFile(process, descriptor, FileAccess::kWrite, {}, {})
-                         .route.kind == FileRoute::Kind::kWriteBehind
-             ? DataRoute::kWriteBehind
-             : DataRoute::kAsTable;
+  return route.kind == FileRoute::Kind::kWriteBehind ? DataRoute::kWriteBehind
+                                                     : DataRoute::kThere;
 }
 
 }  // namespace ssi

@@ -19,6 +19,7 @@
 #include "node/membership/self.h"
 #include "node/options.h"
 #include "proto/protobuf_versions.h"
+#include "proto/slow_file_text.h"
 
 namespace ssi {
 
@@ -158,6 +159,7 @@ std::string CallsText(const wire::ProcessStats& stats) {
   if (stats.home_calls_size() > 0) {
     text += WrapText("    forwarded: ", MostFrequent(stats.home_calls()));
   }
+  text += proto::SlowFilesText(stats.slow_files(), "    slow: ");
   for (const auto& call : stats.came_home()) {
     text += WrapText(
         "    returned home for: ",
@@ -438,6 +440,7 @@ std::string WhyText(const wire::WhyResponse& why) {
               ? std::string("can move now\n")
               : fmt::format("cannot move now: {}\n", why.cantmove());
   text += PlacesText(why);
+  text += proto::SlowFilesText(why.slow_files(), "slow: ");
   for (const auto& entry : why.history()) {
     text += fmt::format("{}  {}\n", ClockTime(entry.time()), entry.text());
   }

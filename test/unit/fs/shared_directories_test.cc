@@ -94,6 +94,8 @@ TEST_CASE("a directory that another node lacks is not found") {
   for (auto& mark : *other.mutable_marks()) {
     mark.set_contents("of another folder");
   }
+  CHECK(FindDirectories(other, 5s).size() == 1);  // the kernel is the same
+  other.mutable_files(0)->set_boot_id("another");
   CHECK(FindDirectories(other, 5s).empty());
 }
 
