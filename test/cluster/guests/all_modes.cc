@@ -192,7 +192,7 @@ class Runs {
   GuestPace pace_;
   TemporaryDirectory shared_;
   // With a shared directory, mapping a data file of home brings a process home.
-  Cluster cluster_{3, pace_.files == GuestFiles::kShared
+  Cluster cluster_{3, pace_.files != GuestFiles::kAtHome
                           ? std::vector<std::string>{"--shared", shared_.path()}
                           : std::vector<std::string>{}};
   std::map<std::string, RunResult> native_;

@@ -21,7 +21,8 @@ enum class GuestMode { kNative, kHome, kAway, kHopping };
 const char* NameOf(GuestMode mode);
 
 // Whether the guests' directories exist only at home or on all nodes.
-enum class GuestFiles { kAtHome, kShared };
+// kBesideShared: they are at home, while another directory is shared.
+enum class GuestFiles { kAtHome, kShared, kBesideShared };
 
 struct GuestPace {
   double seconds = 1;  // what @ stands for

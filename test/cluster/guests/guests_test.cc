@@ -108,6 +108,15 @@ TEST_CASE("guests on shared files") {
   }
 }
 
+// As on a cluster where Lustre is mounted, and the job works elsewhere.
+TEST_CASE("guests on files at home while a directory is shared") {
+  for (const char* group : {"files", "descriptors", "forks"}) {
+    DYNAMIC_SECTION(group) {
+      CheckGroup(group, GuestFiles::kBesideShared);
+    }
+  }
+}
+
 // n2 is such a node, and knows rseq areas of 32 bytes only; n3 is as ever.
 TEST_CASE("a sample of the guests without namespaces", "[sample]") {
   SkipTestWithoutLandlock();
