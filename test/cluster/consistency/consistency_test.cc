@@ -36,17 +36,46 @@ std::vector<std::uint64_t> Seeds(std::size_t count = 90,
   return seeds;
 }
 
+bool Caches(const JobSetting& setting) {
+  return setting.files != FileLayout::kShared &&
+         setting.probe != "-file_server";
+}
+
+// The seeds would also pass with every fast path turned off.
+void CheckCoverage(const JobSetting& setting, const Coverage& coverage) {
+  if (Caches(setting)) {
+    CHECK(coverage.cached_reads > 0);
+  }
+  if (setting.files != FileLayout::kShared) {
+    CHECK(coverage.writes_behind > 0);
+  }
+  if (setting.files != FileLayout::kAtHome) {
+    CHECK(coverage.direct_lookups > 0);
+  }
+  if (setting.static_tree) {
+    CHECK(coverage.static_reads > 0);
+  }
+  // The undo log needs all writes at home.
+  if (setting.checkpoints) {
+    CHECK(coverage.later_checkpoints > 0);
+  } else if (setting.files != FileLayout::kAtHome) {
+    CHECK(coverage.direct_writes > 0);
+  }
+}
+
 void CheckSetting(const JobSetting& setting,
                   const std::vector<std::uint64_t>& seeds = Seeds()) {
-  const bool caches =
-      setting.files != FileLayout::kShared && setting.probe != "-file_server";
-  if (caches && ::access("/dev/fuse", R_OK | W_OK) != 0) {
+  if (Caches(setting) && ::access("/dev/fuse", R_OK | W_OK) != 0) {
     SkipTest("this user may not open /dev/fuse");
   }
   if (setting.checkpoints) {
     CriuOrSkip();
   }
-  CheckSeeds(setting, seeds);
+  const Coverage coverage = CheckSeeds(setting, seeds);
+  // A few seeds of the caller's choice need not reach every path.
+  if (std::getenv("SSI_CONSISTENCY_SEEDS") == nullptr || seeds.size() >= 40) {
+    CheckCoverage(setting, coverage);
+  }
 }
 
 TEST_CASE("the model holds natively") {
@@ -96,6 +125,10 @@ TEST_CASE("consistency with a static tree") {
 
 TEST_CASE("consistency on RHEL 9") {
   CheckSetting({.probe = "rhel9"});
+}
+
+TEST_CASE("a sample of seeds with all settings", "[sample]") {
+  CheckSetting(kAllTogether, {1, 3, 4, 7, 13, 15, 21, 29});
 }
 
 TEST_CASE("a thousand seeds with all settings: first quarter") {

@@ -274,6 +274,9 @@ void AddCalls(const wire::JobStats& job, const SeedPlan& plan, Coverage& sum) {
   if (plan.Has("toponly")) {
     sum.cached_reads += CallsOf(job, "shared file", "read");
   }
+  for (const char* name : {"access", "faccessat2"}) {
+    sum.direct_lookups += CallsOf(job, "shared file", name);
+  }
   sum.static_reads += CallsOf(job, "shared file", "readv");
   for (const auto& process : job.processes()) {
     for (const auto& call : process.calls()) {
@@ -315,9 +318,9 @@ Coverage CheckSeeds(const JobSetting& setting,
   }
   std::cout << seeds.size() << " seeds: " << sum.cached_reads
             << " cached reads, " << sum.writes_behind << " writes behind, "
-            << sum.direct_writes << " direct writes, " << sum.static_reads
-            << " static reads, " << sum.later_checkpoints
-            << " later checkpoints\n";
+            << sum.direct_writes << " direct writes, " << sum.direct_lookups
+            << " direct lookups, " << sum.static_reads << " static reads, "
+            << sum.later_checkpoints << " later checkpoints\n";
   return sum;
 }
 

@@ -14,6 +14,7 @@ struct Coverage {
   std::uint64_t cached_reads = 0;
   std::uint64_t writes_behind = 0;
   std::uint64_t direct_writes = 0;
+  std::uint64_t direct_lookups = 0;
   std::uint64_t static_reads = 0;
   std::uint64_t later_checkpoints = 0;
 };
