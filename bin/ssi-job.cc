@@ -134,7 +134,7 @@ void AddOptions(CLI::App& app, CommandLine& line) {
          "Access all files through the home node, even in shared directories")
       ->excludes(shared)
       ->excludes(static_ones);
-  app.add_flag("!--no-readahead", line.job.lease_files,
+  app.add_flag("!--no-readahead", line.job.read_cache,
                "Do not cache the home node's files on other nodes");
   app.add_flag("!--no-writebehind", line.job.write_behind,
                "Wait for each write to reach the home node");
@@ -356,7 +356,7 @@ bool NeedsNoOwnJob(const CommandLine& line) {
   return !line.explain && line.stats_file.empty() && !job.moves_whole &&
          job.checkpoints.directory.empty() && !job.home_clock &&
          job.shared.empty() && job.static_directories.empty() && job.in_place &&
-         job.share_files && job.lease_files && job.write_behind && !job.best &&
+         job.share_files && job.read_cache && job.write_behind && !job.best &&
          job.near.empty() && job.memory == 0 && job.bound.empty() &&
          !job.verbose && !job.debug;
 }

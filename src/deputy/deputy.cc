@@ -25,7 +25,7 @@ Deputy::Deputy(HomeContext& context, HostPid pid, std::string command,
       context.loop, pid,
       fmt::format("process {} ({})", Raw(pid), process_.command), context.front,
       context.directories->directories(),
-      context.leases_files ? &context.changes->cache() : nullptr,
+      context.read_cache ? &context.changes->cache() : nullptr,
       context.write_behind_enabled, process_.files, context.hashes,
       [this](auto type, auto id, auto parts) { SendToRemote(type, id, parts); },
       [this](int call) {

@@ -2,7 +2,6 @@
 #include <spdlog/spdlog.h>
 
 #include "deputy/deputy.h"
-#include "proto/order_frames.h"
 #include "proto/session_frames.h"
 #include "proto/tls.h"
 

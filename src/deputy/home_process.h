@@ -48,7 +48,7 @@ struct HomeContext {
   std::unique_ptr<JobDirectories> directories;
   HostPid front{};  // ssirun
   std::unique_ptr<ChangeMonitor> changes;
-  bool leases_files = false;
+  bool read_cache = false;
   // Enables write-behind.
   bool write_behind_enabled = false;
   bool in_place = false;  // enables the fast path
@@ -96,7 +96,7 @@ struct HomeProcess {
   [[nodiscard]] bool Away() const { return !threads.empty(); }
   // Returns the file capabilities of the primary link's node.
   [[nodiscard]] HomeFiles::Node NodeForFiles(const HomeContext& context) const {
-    return {session->KnowsDirectories(), session->SupportsLeases(),
+    return {session->KnowsDirectories(), session->HasFuse(),
             context.directories->RefusedBy(session->node())};
   }
   [[nodiscard]] bool HasTracedThreads() const {

@@ -128,11 +128,9 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   // Whether the node has been asked which of home's directories it shares.
   [[nodiscard]] bool knows_directories() const { return knows_directories_; }
   void NoteDirectories() { knows_directories_ = true; }
-  // Whether the node supports leased files.
-  [[nodiscard]] bool supports_leases() const { return supports_leases_; }
-  void SetSupportsLeases(bool supports_leases) {
-    supports_leases_ = supports_leases;
-  }
+  // Whether the node supports cached files.
+  [[nodiscard]] bool has_fuse() const { return has_fuse_; }
+  void SetHasFuse(bool has_fuse) { has_fuse_ = has_fuse; }
 
   // Returns an address and a derived key that let a third node send one image
   // to `stream`, and nothing else.
@@ -168,7 +166,7 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   SharedMemoryOwners ownerships_;
   std::set<Member*> members_;
   bool knows_directories_ = false;
-  bool supports_leases_ = false;
+  bool has_fuse_ = false;
   std::uint64_t last_bulk_id_ = 0;  // bulk connections opened so far
   std::vector<Memory> idle_;
   std::shared_ptr<FileDataServer> pages_;

@@ -101,7 +101,7 @@ void RemoteLink::OnEntered(std::span<const std::byte> payload) {
                          : ErrorCode::kDenied,
                      entered.error().substr(0, migration::kMaxPeerText), 0});
   } else if (state_ == State::kEntering) {
-    remote_job_->SetSupportsLeases(entered.borrows());
+    remote_job_->SetHasFuse(entered.has_fuse());
     state_ = State::kEntered;
     CheckOpen();
   }

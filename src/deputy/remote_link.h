@@ -73,9 +73,7 @@ class RemoteLink : private RemoteJobLink::Member {
     return remote_job_->knows_directories();
   }
   void NoteDirectories() { remote_job_->NoteDirectories(); }
-  [[nodiscard]] bool SupportsLeases() const {
-    return remote_job_->supports_leases();
-  }
+  [[nodiscard]] bool HasFuse() const { return remote_job_->has_fuse(); }
   // True while connected or reconnecting.
   [[nodiscard]] bool Open() const { return state_ == State::kOpen; }
   [[nodiscard]] bool Connected() const {

@@ -11,7 +11,7 @@ namespace ssi {
 
 struct FileDataRequest {
   static constexpr std::uint32_t kMaxSize = 1 << 20;
-  std::uint32_t file = 0;  // MappedFile::version or SharedFile::lease
+  std::uint32_t file = 0;  // MappedFile::version or SharedFile::version
   std::uint32_t size = 0;
   std::uint64_t offset = 0;
   // If SEEK_DATA or SEEK_HOLE, requests an lseek from `offset` instead of data.

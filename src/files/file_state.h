@@ -13,7 +13,7 @@ enum class FileState : uint8_t {
   kWaits,        // at home; write-behind is requested or refused
   kWriteBehind,  // at home; writes are sent without waiting for a reply
   kShared,       // a file that both nodes see
-  kLeased,       // a home file, read through this node's page cache
+  kCached,       // a home file, read through this node's page cache
   kDevice,       // a device that every node has; no file offset
 };
 

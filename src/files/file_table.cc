@@ -40,7 +40,7 @@ bool FileTable::IsHere(int fd) const {
 
 bool FileTable::HasPosition(int fd) const {
   const State state = StateOf(fd);
-  return state == State::kShared || state == State::kLeased;
+  return state == State::kShared || state == State::kCached;
 }
 
 bool FileTable::IsStatic(int fd) const {
@@ -105,7 +105,7 @@ void FileTable::Add(const SharedFile& file, Opened opened, Contents contents) {
   const auto here =
       std::make_shared<Here>(Here{file, std::move(opened), contents});
   const State state = file.device != Device::kNone ? State::kDevice
-                      : file.lease != 0            ? State::kLeased
+                      : file.version != 0          ? State::kCached
                                                    : State::kShared;
   for (int fd : file.fds) {
     Clear(fd).here = here;

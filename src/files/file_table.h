@@ -25,7 +25,7 @@ namespace ssi {
 //      │   ^
 //  Add │   │ Leave, Close
 //      v   │
-//     kShared, kLeased, kDevice: local, open in the guest, which has the offset
+//     kShared, kCached, kDevice: local, open in the guest, which has the offset
 //
 // Fds that are local when the filter is built pass it
 // (supervisor/file_filter.h). Before such an fd can refer to another file, an

@@ -204,7 +204,7 @@ std::optional<int> HomeSupervisor::Start(Launch launch) {
                                 changes->cache().versions()},
           describe),
       MakeDirectories(), HostPid{job_.options.front}, std::move(changes),
-      job_.options.lease_files, job_.options.write_behind,
+      job_.options.read_cache, job_.options.write_behind,
       job_.options.in_place});
   if (auto failed = Execute(launch)) {
     return failed;
@@ -259,7 +259,7 @@ std::optional<int> HomeSupervisor::Execute(Launch& launch) {
     explainer_ = std::make_unique<Explainer>(
         *job_.options.explain,
         FileCallPrediction(job_.context->directories->Inspect(),
-                           {.read_cache = job_.options.lease_files,
+                           {.read_cache = job_.options.read_cache,
                             .write_behind = job_.options.write_behind}),
         [this, on_state](pid_t pid, int signal) {
           if (pid == job_.main) {

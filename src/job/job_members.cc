@@ -165,7 +165,7 @@ void JobMembers::DescribeTo(wire::Enter& enter) {
   }
   enter.set_has_checkpoints(!job_.options.checkpoints.directory.empty());
   enter.set_pid(job_.pids.ToNode(enter.pid()));
-  enter.set_gives_pages(job_.context->leases_files);
+  enter.set_gives_pages(job_.context->read_cache);
 }
 
 // ---- exits ------------------------------------------------------------------

@@ -59,7 +59,7 @@ struct JobOptions {
   std::vector<std::string> shared;
   std::vector<std::string> static_directories;  // shared and immutable
   bool share_files = true;   // false: all file access goes through home
-  bool lease_files = true;   // lease home's files to remote readers
+  bool read_cache = true;    // cache the files that guests read
   bool write_behind = true;  // write-behind to home's files
   bool in_place = true;      // fast path for file syscalls
   CheckpointOptions checkpoints;

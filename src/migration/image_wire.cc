@@ -348,8 +348,8 @@ void SharedFileToWire(const SharedFile& file, wire::SharedFile& out) {
   out.set_inode(file.inode);
   out.set_flags(static_cast<std::uint32_t>(file.flags));
   out.set_position(file.position);
-  out.set_lease(file.lease);
-  out.set_leased_size(file.leased_size);
+  out.set_version(file.version);
+  out.set_cached_size(file.cached_size);
   out.set_awaited(file.awaited);
   out.set_device(static_cast<std::uint32_t>(file.device));
 }
@@ -368,8 +368,8 @@ Result<SharedFile> SharedFileFromWire(const wire::SharedFile& in) {
   file.inode = in.inode();
   file.flags = static_cast<std::int32_t>(in.flags());
   file.position = in.position();
-  file.lease = in.lease();
-  file.leased_size = in.leased_size();
+  file.version = in.version();
+  file.cached_size = in.cached_size();
   file.awaited = in.awaited();
   file.device = DeviceFromMinor(in.device());
   if (file.fds.empty() || !file.path.starts_with('/') ||

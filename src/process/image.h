@@ -70,7 +70,7 @@ struct MappedFile {
 
 // An open file whose I/O runs on the process's current node: a regular file
 // that only this process has open and that is either visible to other nodes
-// under the same path or leased for reading, or a device that every node has.
+// under the same path or cached for reading, or a device that every node has.
 // Home keeps it open while the process is remote, but the file position travels
 // with the process.
 struct SharedFile {
@@ -79,8 +79,8 @@ struct SharedFile {
   std::uint64_t inode = 0;
   std::int32_t flags = 0;  // as returned by F_GETFL
   std::int64_t position = 0;
-  std::uint32_t lease = 0;  // home's lease id; 0: visible to the nodes
-  std::uint64_t leased_size = 0;
+  std::uint32_t version = 0;  // in the read cache; 0: visible to the nodes
+  std::uint64_t cached_size = 0;
   // Also open in processes that are waiting for this one to exit. Home must
   // know the position by then.
   bool awaited = false;

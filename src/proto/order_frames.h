@@ -16,9 +16,6 @@ namespace ssi::proto::session {
 inline constexpr FrameType kFence{72};
 // H    id: 1 if home must execute all calls in coherent directories, else 0
 inline constexpr FrameType kSuspendDfsa{73};
-// G    the path of a directory that the node does not share; id: a
-// SeenFile::State
-inline constexpr FrameType kRefusedDirectory{74};
 
 }  // namespace ssi::proto::session
 

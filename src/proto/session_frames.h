@@ -49,7 +49,7 @@ inline constexpr FrameType kDropBulk{40};
 inline constexpr FrameType kBorn{44};  // H    Born; id: the new stream
 // H    empty; id: the bulk connection for file pages
 inline constexpr FrameType kPages{55};
-// H    empty; id: a stale MappedFile::version, or kMountsChanged
+// H    empty; id: a stale version of a file, or kMountsChanged
 inline constexpr FrameType kInvalidate{57};
 inline constexpr std::uint32_t kMountsChanged = 0;
 // ---- frames of one remote process -------------------------------------------
@@ -59,10 +59,8 @@ inline constexpr FrameType kEntered{42};  // G    Entered
 inline constexpr FrameType kLeft{43};     // G    Left
 // H    SharedFile, opened by the call whose reply follows
 inline constexpr FrameType kSharedFile{45};
-// H    the file's first bytes; id: the lease that is offered next
-inline constexpr FrameType kLeaseBegin{46};
-// H    empty; id: a leased file that another process may modify
-inline constexpr FrameType kLeaseRevoked{47};
+// H    the file's first bytes; id: the version that is offered next
+inline constexpr FrameType kFirstBytes{46};
 // G    empty; id: an fd for which write-behind is requested
 inline constexpr FrameType kAskWriteBehind{48};
 // H    empty; id: an fd for which write-behind is allowed
@@ -78,13 +76,13 @@ inline constexpr FrameType kUnmapped{56};       // G    empty; id: a MappedFile
 inline constexpr FrameType kAskUsedFds{58};     // G    empty
 inline constexpr FrameType kTakenNumbers{59};   // H    TakenNumbers
 inline constexpr FrameType kOpenedThere{60};    // G H  OpenedThere
+// G    a directory that the node does not share; id: a SeenFile::State
+inline constexpr FrameType kRefusedDirectory{62};
 // G    process/tracing/remote_access.h; id: call
 inline constexpr FrameType kRemoteAccess{61};
 // ---- more frames of the remote job itself -----------------------------------
-// G    empty; id: a file, valid while a process uses it
-inline constexpr FrameType kNeedBytes{62};
-inline constexpr FrameType kOwnership{63};  // H G  migration/memory_ownership.h
-inline constexpr FrameType kLast = kOwnership;  // the range has no gaps
+inline constexpr FrameType kOwnership{47};  // H G  migration/memory_ownership.h
+inline constexpr FrameType kLast = kRefusedDirectory;  // of the gapless range
 // H    empty: write back the shared directories; id: request
 // G    an error message, or empty; id: that request
 inline constexpr FrameType kSyncFiles{82};

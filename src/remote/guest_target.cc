@@ -12,7 +12,7 @@
 #include "files/away/open_locally.h"
 #include "fs/answer_question.h"
 #include "migration/image_wire.h"
-#include "proto/order_frames.h"
+#include "proto/session_frames.h"
 #include "remote/admission.h"
 
 namespace ssi {

@@ -71,7 +71,7 @@ void RemoteProcess::Enter(const wire::GuestAdmission& admission) {
   wire::Entered entered;
   entered.set_error(admission.error());
   entered.set_refusal(admission.refusal());
-  entered.set_borrows(process_.context.sandbox.files() != nullptr);
+  entered.set_has_fuse(process_.context.sandbox.files() != nullptr);
   process_.Transmit(proto::session::kEntered, entered);
 }
 

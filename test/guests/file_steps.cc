@@ -251,7 +251,7 @@ void Double() {
   }
 }
 
-// For files that are mostly read: home leases no smaller file.
+// For files that are mostly read: nodes cache no smaller file.
 constexpr long kLarge = 70'000;
 
 // One change of a file, which is closed at once.

@@ -165,7 +165,7 @@ void FileCalls::Follow(const Notification& call) {
 
 // Returns the files to hand back to home before the call is restarted.
 std::optional<FileTable::Selection> FileCalls::FilesToReturn() const {
-  if (table_.StateOf(file_call_.itself) == FileTable::State::kLeased) {
+  if (table_.StateOf(file_call_.itself) == FileTable::State::kCached) {
     return FileTable::File(file_call_.itself);
   }
   if (file_call_.use == FileUse::kTakes &&

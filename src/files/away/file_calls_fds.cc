@@ -26,7 +26,7 @@ bool FileCalls::WaitsForFilter(int first, int last) {
 // notice a lingering lock or writer (ETXTBSY).
 bool FileCalls::CanCloseAsync() const {
   return call_.number == SYS_close && table_.IsHere(file_call_.number) &&
-         table_.StateOf(file_call_.number) != FileTable::State::kLeased &&
+         table_.StateOf(file_call_.number) != FileTable::State::kCached &&
          (table_.StateOf(file_call_.number) == FileTable::State::kDevice ||
           (files_.deferred().HoldsNoLocks() &&
            (table_.FileOf(file_call_.number).flags & O_ACCMODE) == O_RDONLY)) &&
@@ -149,7 +149,7 @@ bool FileCalls::Put(const FileTable::Opened& opened, int fd) {
 void FileCalls::OnOpened(std::int64_t result) {
   const auto file = files_.TakeOffer(result);
   const bool is_shared =
-      file && file->lease == 0 && file->device == Device::kNone;
+      file && file->version == 0 && file->device == Device::kNone;
   auto take = [this, file, is_shared, result](const FileTable::Opened& opened) {
     if ((!is_shared || files_.MayUseDirectly(*file)) &&
         Put(opened, static_cast<int>(result))) {
@@ -168,8 +168,8 @@ void FileCalls::OnOpened(std::int64_t result) {
   files_.fast_path().CountMissed(is_shared ? kCostOfOpen : 0);
   if (!file || (is_shared && files_.guest().IsSizeLimited())) {
     thread_.Answer(result);
-  } else if (file->lease != 0) {
-    take(files_.OpenLeased(*file));
+  } else if (file->version != 0) {
+    take(files_.OpenCached(*file));
   } else if (!is_shared || !AnyMayBlock(files_.directories())) {
     take(OpenLocally(files_.directories(), *file));
   } else {

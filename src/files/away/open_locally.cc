@@ -18,7 +18,7 @@ FileTable::Opened AtPosition(Result<UniqueFd> opened, const SharedFile& file) {
 
 FileTable::Opened OpenLocally(const SharedDirectories& directories,
                               const SharedFile& file) {
-  if (file.lease != 0) {
+  if (file.version != 0) {
     return nullptr;
   }
   return AtPosition(

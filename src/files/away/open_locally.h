@@ -13,7 +13,7 @@
 
 namespace ssi {
 
-// Opens `file` at its offset. Returns null on failure and for leased files.
+// Opens `file` at its offset. Returns null on failure and for cached files.
 FileTable::Opened OpenLocally(const SharedDirectories& directories,
                               const SharedFile& file);
 // Opens all files. If that takes more than a second, every result is null.

@@ -68,8 +68,8 @@ std::span<const FileTable::Opened> RemoteFiles::Arrive(
   for (std::size_t i = 0; i < arriving_.size(); ++i) {
     if (std::ranges::any_of(arriving_[i].fds, supervisor::IsReservedFd)) {
       opened_[i] = nullptr;
-    } else if (arriving_[i].lease != 0) {
-      opened_[i] = OpenLeased(arriving_[i]);
+    } else if (arriving_[i].version != 0) {
+      opened_[i] = OpenCached(arriving_[i]);
     }
   }
   return opened_;
@@ -77,7 +77,7 @@ std::span<const FileTable::Opened> RemoteFiles::Arrive(
 
 bool RemoteFiles::WouldLetThrough(int fd) const {
   return max_let_through_ != 0 &&
-         (table_.StateOf(fd) != FileState::kLeased || !order_.HasAcquired());
+         (table_.StateOf(fd) != FileState::kCached || !order_.HasAcquired());
 }
 
 // Of acquires and cached reads, at least one kind must be trapped.
@@ -85,11 +85,11 @@ std::vector<int> RemoteFiles::ToLetThrough() const {
   const bool acquires =
       order_.HasAcquired() ||
       std::ranges::any_of(arriving_, [this](const SharedFile& file) {
-        return file.lease == 0 && IsInChannel(directories_, file.path);
+        return file.version == 0 && IsInChannel(directories_, file.path);
       });
   std::vector<int> fds;
   for (std::size_t i = 0; i < opened_.size(); ++i) {
-    if (opened_[i] && !(acquires && arriving_[i].lease != 0)) {
+    if (opened_[i] && !(acquires && arriving_[i].version != 0)) {
       const auto& more = arriving_[i].fds;
       fds.insert(fds.end(), more.begin(), more.end());
     }
@@ -216,7 +216,7 @@ void RemoteFiles::SendOffsets() {
 
 bool RemoteFiles::Takes(proto::FrameType type) {
   return type == session::kSharedFile || type == session::kOpenDirectory ||
-         type == session::kNames || type == session::kLeaseBegin ||
+         type == session::kNames || type == session::kFirstBytes ||
          type == session::kMapFileReply ||
          type == session::kWriteBehindAllowed ||
          type == session::kWriteBehindDenied ||
@@ -256,7 +256,7 @@ Status RemoteFiles::OnFrame(const proto::FrameHeader& header,
     wire::MapFileReply reply;
     SSI_TRY(proto::DecodeMessage(payload, reply));
     return mapper_.OnReply(reply);
-  } else if (header.type == session::kLeaseBegin) {
+  } else if (header.type == session::kFirstBytes) {
     guest_.local_files().cache().SetFirstBytes(
         static_cast<std::uint32_t>(header.id), payload);
   } else if (header.type == session::kWriteBehindAllowed && !mapper_.Busy()) {
@@ -327,11 +327,11 @@ void RemoteFiles::OnNames(std::uint64_t question, const wire::Names& names) {
       });
 }
 
-FileTable::Opened RemoteFiles::OpenLeased(const SharedFile& file) {
+FileTable::Opened RemoteFiles::OpenCached(const SharedFile& file) {
   const LocalFiles& local = guest_.local_files();
-  return local.IsStale(file.lease)
+  return local.IsStale(file.version)
              ? nullptr
-             : AtPosition(local.cache().Open(file.lease, file.leased_size),
+             : AtPosition(local.cache().Open(file.version, file.cached_size),
                           file);
 }
 
@@ -346,7 +346,7 @@ void RemoteFiles::HandBackStale() {
   }
   for (int fd : table_.Files()) {
     if (table_.IsHere(fd) &&
-        guest_.local_files().IsStale(table_.FileOf(fd).lease)) {
+        guest_.local_files().IsStale(table_.FileOf(fd).version)) {
       Leave(FileTable::File(fd), HostPid{}, nullptr);
     }
   }

@@ -110,8 +110,8 @@ class RemoteFiles {
   [[nodiscard]] bool MayUseDirectly(const SharedFile& file) const;
   // Records that the guest has `opened` under the fds of `file`.
   void Add(const SharedFile& file, FileTable::Opened opened);
-  // Opens a leased file. Returns null on failure.
-  FileTable::Opened OpenLeased(const SharedFile& file);
+  // Opens a cached file. Returns null on failure.
+  FileTable::Opened OpenCached(const SharedFile& file);
   // Hands the cached files that have been invalidated back to home.
   void HandBackStale();
   // Returns the current offset of a local file.

@@ -50,8 +50,8 @@ SlowCause CachedReads::Add(SharedFile& file, const FileSystemType& type) {
   if (!handle) {
     return handle.error();
   }
-  file.lease = handle->version->number();
-  file.leased_size = handle->version->identity().size;
+  file.version = handle->version->number();
+  file.cached_size = handle->version->identity().size;
   files_.push_back({*std::move(handle), file.fds[0], file.inode, is_on_nfs,
                     file.fds.size() > 1});
   return SlowCause::kNone;

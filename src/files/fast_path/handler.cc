@@ -179,12 +179,12 @@ int64_t Call::OnData() {
   const bool reads =
       nr_ != SYS_fadvise64 && (nr_ != SYS_lseek || Arg(2) != SEEK_SET);
   if (reads &&
-      (file == FileState::kLeased
+      (file == FileState::kCached
            ? !MayReadCache()
            : file == FileState::kShared && !IsStatic(Arg(0)) && !Acquire())) {
     return kFallBack;
   }
-  const bool is_here = IsShared(Arg(0)) || file == FileState::kLeased ||
+  const bool is_here = IsShared(Arg(0)) || file == FileState::kCached ||
                        file == FileState::kDevice;
   return is_here || (nr_ == SYS_lseek && IsDeferred(SlotOf(Arg(0))))
              ? Pass()
@@ -562,7 +562,7 @@ int64_t Call::Make() {
                  : kFallBack;
     case SYS_ioctl:  // isatty(3)
       return command == TCGETS &&
-                     (IsShared(Arg(0)) || FileOf(Arg(0)) == FileState::kLeased)
+                     (IsShared(Arg(0)) || FileOf(Arg(0)) == FileState::kCached)
                  ? -ENOTTY
                  : kFallBack;
     case SYS_close:

@@ -133,7 +133,7 @@ void HomeFiles::OnFdCreated(int call, int fd, Node node) {
     wire::SharedFile out;
     migration::SharedFileToWire(*file, out);
     Transmit(session::kSharedFile, out);
-    if (file->lease == 0 && file->device == Device::kNone) {
+    if (file->version == 0 && file->device == Device::kNone) {
       SendUsedFds();
     }
   } else if (auto directory =
@@ -189,7 +189,7 @@ std::optional<SharedFile> HomeFiles::Offer(int fd, Node node) {
   if (routed.route.kind == FileRoute::Kind::kCached &&
       Cache(routed.file, routed.facts.file_system)) {
     if (const auto bytes = reads_.FirstBytes(); !bytes.empty()) {
-      parts_.send(session::kLeaseBegin, routed.file.lease, {bytes});
+      parts_.send(session::kFirstBytes, routed.file.version, {bytes});
     }
     return routed.file;
   }

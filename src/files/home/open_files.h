@@ -1,5 +1,5 @@
 // Inspects a process's open files through /proc/PID/fd and fdinfo, to find
-// those that a remote node can open itself. Used by HomeFiles, by the lease and
+// those that a remote node can open itself. Used by HomeFiles, by the cache and
 // write-behind checks, and by `ssirun --explain`.
 #ifndef SSI_FILES_HOME_OPEN_FILES_H_
 #define SSI_FILES_HOME_OPEN_FILES_H_

@@ -8,7 +8,7 @@ namespace ssi {
 // Even a write-only fd acquires: lseek tells the file's size.
 AccessEffects PossibleEffects(const FileTable& table, int fd) {
   if (table.StateOf(fd) != FileState::kShared) {
-    return {.reads_cache = table.StateOf(fd) == FileState::kLeased};
+    return {.reads_cache = table.StateOf(fd) == FileState::kCached};
   }
   return {.acquires = !table.IsStatic(fd),
           .releases = (table.FileOf(fd).flags & O_ACCMODE) != O_RDONLY};

@@ -15,7 +15,7 @@ namespace ssi {
 
 RouteContext FileRouter::ContextOn(Node node) const {
   RouteContext context = parts_.options;
-  context.node_has_fuse = node.supports_leases;
+  context.node_has_fuse = node.has_fuse;
   context.refused_directories = node.refused_directories;
   context.records_writes = IsRecording(parts_.recorder);
   if (!node.knows_directories) {

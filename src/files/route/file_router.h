@@ -30,7 +30,7 @@ class FileRouter {
   // What a remote node has reported. Valid for one call only.
   struct Node {
     bool knows_directories = false;
-    bool supports_leases = false;
+    bool has_fuse = false;
     std::span<const std::string> refused_directories{};
   };
 

@@ -15,10 +15,10 @@ void MergeFileOptions(JobOptions& options) {
     saved.mutable_dfsa()->Assign(shared.begin(), shared.end());
     saved.mutable_dfsa_static()->Assign(static_ones.begin(), static_ones.end());
   }
-  options.lease_files &= !saved.no_readahead();
+  options.read_cache &= !saved.no_readahead();
   options.write_behind &= !saved.no_write_behind();
   options.in_place &= !saved.no_in_place();
-  saved.set_no_readahead(!options.lease_files);
+  saved.set_no_readahead(!options.read_cache);
   saved.set_no_write_behind(!options.write_behind);
   saved.set_no_in_place(!options.in_place);
 }

@@ -25,7 +25,7 @@ struct ClusterWithDirectory {
   TemporaryDirectory directory;
   Cluster cluster;
   std::vector<std::string> options;  // ssirun options for the random steps
-  bool mostly_reads = false;         // in the random steps, to exercise leases
+  bool mostly_reads = false;  // in the random steps, to exercise the cache
 };
 
 inline wire::JobStats StatsOfJob(const std::string& file) {

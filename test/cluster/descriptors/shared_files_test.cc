@@ -1,5 +1,5 @@
 // Tests files that are accessed on the remote node, and their consistency for
-// other processes: files in a shared directory, and leased home files.
+// other processes: files in a shared directory, and cached home files.
 #include <fcntl.h>
 #include <sys/mount.h>
 #include <sys/stat.h>

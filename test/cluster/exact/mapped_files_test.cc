@@ -91,7 +91,7 @@ for size, then in (4096, "away"), (2 << 20, "done"):
   CHECK(is_closed());
   run.Release("away");
   run.AwaitOnN2("done");
-  CHECK(Eventually(is_closed, 30s));  // the large one was leased, too
+  CHECK(Eventually(is_closed, 30s));  // the large one was cached, too
   run.CheckEnd();
 }
 

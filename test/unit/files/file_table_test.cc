@@ -16,7 +16,7 @@ using Write = FileTable::Write;
 FileTable WithThree() {
   FileTable table;
   table.Add({.fds = {3, 7}, .path = "/one"}, nullptr);
-  table.Add({.fds = {5}, .path = "/other", .lease = 1}, nullptr);
+  table.Add({.fds = {5}, .path = "/other", .version = 1}, nullptr);
   table.Add({.fds = {1, 2}, .path = "/dev/null", .device = Device::kNull},
             nullptr);
   return table;
@@ -24,7 +24,7 @@ FileTable WithThree() {
 
 TEST_CASE("the local fds in a range are handed back to home") {
   FileTable table = WithThree();
-  CHECK(table.StateOf(5) == State::kLeased);
+  CHECK(table.StateOf(5) == State::kCached);
 
   table.Leave(4, supervisor::kFdUpperBound);
 

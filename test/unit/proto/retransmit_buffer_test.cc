@@ -184,8 +184,7 @@ class Play {
                                                 session::kDropBulk,
                                                 session::kBorn,
                                                 session::kSharedFile,
-                                                session::kLeaseBegin,
-                                                session::kLeaseRevoked,
+                                                session::kFirstBytes,
                                                 session::kWriteBehindAllowed,
                                                 session::kWriteBehindDenied,
                                                 session::kOpenDirectory,
@@ -234,7 +233,6 @@ class Play {
       case 5:
         guest.Say({session::kMapFile, 0, id, 6});
         guest.Say({session::kOwnership, 0, id, 40});
-        guest.Say({session::kNeedBytes, 0, id, 0});
         guest.Say({session::kAskWriteBehind, 0, id, 0});
         guest.Say({session::kWrite, 0, id, 30});
         guest.Say({session::kAskNames, 0, id, 0});
