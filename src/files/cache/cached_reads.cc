@@ -89,7 +89,10 @@ void CachedReads::Check() const {
   if (cache_ == nullptr || !cache_->NeedsChecks()) {
     return;
   }
-  if (mapped_.HasWritableSharedMemory()) {
+  const auto is_writable_shared_memory = [](const MappedFile* file) {
+    return file->at_home && !file->shared;
+  };
+  if (std::ranges::any_of(mapped_.All(), is_writable_shared_memory)) {
     cache_->CheckAll();
     return;
   }
