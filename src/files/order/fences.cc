@@ -81,6 +81,8 @@ bool Fences::CountWait(AccessEffects cause) {
   patience_ = std::min(2 * patience_, kMaxPatience);
   if (sharers_ && !is_exposed_ && (cause.releases || sharers_->has_acquired)) {
     parts_.guest.OnSlowedByMemory(waits);
+  } else if (of_shared_memory_.acquires) {
+    parts_.guest.OnSlowedByMemory(0);  // it may have been unmapped
   }
   if (cause.acquires && of_mapped_files_.acquires) {
     parts_.guest.ReleaseUnmappedData();

@@ -10,6 +10,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "process/memory/vmas.h"
 #include "remote/guest/guest.h"
 #include "supervisor/file_filter.h"
 
@@ -57,6 +58,22 @@ bool Guest::AllowsPathCalls() const {
 
 void Guest::OnSlowedByMemory(int calls) {
   shared_areas_.CountSlowedCalls(calls);
+  if (!shared_areas_.CoherentEffects().acquires) {
+    return;
+  }
+  // munmap is not trapped. Here kNotShared means that the lookup has failed.
+  const auto may_be_coherent = [this](const Vma& vma) {
+    using Bytes = SharedMappings::Bytes;
+    if (vma.kind != Vma::Kind::kShared || !shared_areas_.Had(vma.start)) {
+      return false;
+    }
+    const Bytes bytes = shared_areas_.At(pid(), vma.start).bytes;
+    return bytes == Bytes::kCoherent || bytes == Bytes::kNotShared;
+  };
+  const auto vmas = ReadVmaRanges(pid());
+  if (vmas && !vmas->empty() && std::ranges::none_of(*vmas, may_be_coherent)) {
+    files_.fences().OnSharedMemory({}, shared_areas_.AnyOwnedHere());
+  }
 }
 
 bool Guest::ExposeMemory() {

@@ -157,6 +157,8 @@ TEST_CASE("streams need few fences", "[sample]") {
        "m = mmap.mmap(reader(home), 0, prot=mmap.PROT_READ)\n"
        "f = os.open(fixed, os.O_RDONLY)\n"
        "copy(reader(home), writer(home), lambda: os.read(f, 1))"},
+      {"m = mmap.mmap(os.open(shared + '/in', os.O_RDWR), 0)",
+       "m[0] = 1; m.close(); stream()"},
       {"import multiprocessing; lock = multiprocessing.Lock()",
        "with lock: stream()"},
       {"m = mmap.mmap(-1, 4096)", "m[:] = bytes(4096); stream(); print(m[0])"},
