@@ -133,6 +133,14 @@ void CachedReads::BeforeCall(std::uint64_t id,
         replacing_.insert(thread);
       }
     }
+  } else if (call.use == supervisor::FileUse::kSetsFlags &&
+             (head.args[2] & O_DIRECT) != 0) {
+    const auto inode = InodeOf(call.number);
+    for (const File& file : files_) {
+      if (file.inode == inode) {
+        cache_->Invalidate(*file.handle.version);
+      }
+    }
   }
 }
 
