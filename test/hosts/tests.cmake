@@ -4,7 +4,7 @@ set_target_properties(hosts_switch PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
 ssi_test(hosts_test LABEL cluster TIMEOUT 400
   SOURCES hosts/machines_test.cc hosts/faults_test.cc hosts/up_test.cc
-          hosts/readme_test.cc hosts/upgrade_test.cc
+          hosts/readme_test.cc hosts/upgrade_test.cc hosts/read_cache_test.cc
           hosts/adopt_test.cc hosts/logins_test.cc hosts/host_job.cc hosts/hosts.cc
   DEPS ssi_test_support ssi::base)
 add_dependencies(hosts_test ssid ssirun ssictl hosts_switch ssid_of_next_protocol)

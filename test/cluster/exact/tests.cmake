@@ -7,6 +7,7 @@ ssi_test(exact_test LABEL cluster TIMEOUT 200 ALL_SAMPLE
   SOURCES cluster/exact/file_order_test.cc cluster/exact/progress_test.cc
           cluster/exact/mapped_files_test.cc cluster/exact/own_state_test.cc
           cluster/exact/shared_names_test.cc cluster/exact/staged_run.cc
+          cluster/exact/read_cache_test.cc
   DEPS ssi_test_support
   GUESTS mapped_changes odd_processes shared_locks special_memory write_order)
 add_dependencies(exact_test ssid ssirun ssictl without)
