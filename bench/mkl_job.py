@@ -3,7 +3,7 @@
 usage: mkl_job.py [PROBLEMS]
 
 MKL's OpenMP runtime registers itself in /dev/shm at its first use, and again in
-each worker of a pool. A problem takes roughly 30 ms. The output is the same in
+each worker of a pool. A problem takes roughly 20 ms. The output is the same in
 every run.
 """
 import multiprocessing

@@ -2,7 +2,7 @@
 
 usage: sqlite_job.py DATABASE [STEPS [ROUNDS]]
 
-A step of a million rounds takes roughly 0.1 s. The output is the same in every
+A step of a million rounds takes roughly 0.05 s. The output is the same in every
 run that starts without the table `results`.
 """
 import sqlite3
