@@ -38,8 +38,8 @@ int OpenFile(long step, int flags) {
 struct Channel {
   void Open() {
     const std::string path = kind == "name" ? "shared" : "shared/" + name;
-    fd = SSI_OK(
-        open(path.c_str(), (kind == "name" ? O_RDONLY : O_RDWR) | O_CLOEXEC));
+    fd = SSI_OK(open(path.c_str(),
+                     (kind == "name" ? O_DIRECTORY : O_RDWR) | O_CLOEXEC));
     if (kind == "mapping") {
       word = guest::MapOrFail<volatile long>(
           sizeof(long), PROT_READ | PROT_WRITE, MAP_SHARED, fd);

@@ -167,6 +167,34 @@ TEST_CASE("streams need few fences", "[sample]") {
   CHECK(CountAtHome(pattern[0], pattern[1]) < 200);
 }
 
+TEST_CASE("the worker of a pool has write-behind", "[sample]") {
+  const Cluster cluster;
+  StagedRun run(cluster, Python(R"(
+import multiprocessing
+def work():
+    with open("worker", "w") as f: f.write(str(os.getpid()))
+    stage("ready")
+    with open("result", "wb", 0) as f:
+        for i in range(2471): f.write(bytes(8192))
+    stage("done")
+with multiprocessing.get_context("fork").Pool(1) as pool: pool.apply(work)
+print(os.stat("result").st_size))"));
+  (void)cluster.Ssictl(
+      {"migrate", ReadAllOf(run.directory() + "/worker"), "n2"});
+  run.Release("ready");
+  run.AwaitOnN2("done");
+  run.CheckEnd();
+  Spawn count;
+  count.command = Python(R"(
+import json
+print(sum(int(c["answered_there"]) for p in json.load(open(sys.argv[1]))["processes"]
+          for c in p["calls"] if c["name"] == "write"))
+)",
+                         run.directory() + "/stats");
+  const int waited = 2471 - std::stoi(RunToEnd(count).out);
+  CHECK(waited <= 100);
+}
+
 TEST_CASE("alternation costs no more than forwarding", "[sample]") {
   RequireReadCache();
   CHECK(CountAtHome("", R"(

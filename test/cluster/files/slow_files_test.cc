@@ -35,7 +35,8 @@ struct Report {
 
 Report RunWithStats(const Cluster& cluster, const std::string& directory,
                     std::vector<std::string> words) {
-  words.insert(words.begin(), {SSI_BIN_DIR "/ssirun", "--stats", "stats"});
+  words.insert(words.begin(),
+               {std::string(SSI_BIN_DIR) + "/ssirun", "--stats", "stats"});
   Spawn spawn = cluster.Ours(words);
   spawn.directory = directory;
   Report report{RunToEnd(spawn), {}};

@@ -47,6 +47,8 @@ class SteppedFastPath {
     REQUIRE(::fstat(file.get(), &info) == 0);
     page().roots[0].device = info.st_dev;
     page().root_count = 1;
+    page().order.acquire_mode = AcquireMode::kCount;
+    page().order.may_release = true;
     std::ranges::copy(supervisor::AllAtForms(), std::begin(page().at_forms));
     page().working = Working::kStatic;
     child_.emplace(sigset_t{}, test::TracedChild::Compute);
@@ -133,8 +135,12 @@ class SteppedFastPath {
 TEST_CASE("a thread leaves the fast path with its call made at most once") {
   SteppedFastPath fast_path;
   fast_path.CheckEachStop(
-      SYS_mkdir, {AddressOf("new"), 0700, 3, 4, 5, 6}, 0,
-      [&] { return std::filesystem::remove(fast_path.PathOf("new")); });
+      SYS_mkdir, {AddressOf("new"), 0700, 3, 4, 5, 6}, 0, [&] {
+        const bool is_made = std::filesystem::remove(fast_path.PathOf("new"));
+        REQUIRE((std::exchange(fast_path.page().order.acquires, 0) != 0) ==
+                is_made);
+        return is_made;
+      });
   fast_path.page().files[SteppedFastPath::kFile] = FileState::kShared;
   fast_path.CheckEachStop(
       SYS_pwrite64, {SteppedFastPath::kFile, AddressOf("ab"), 2, 0, 5, 6}, 2,
