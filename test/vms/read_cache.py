@@ -47,6 +47,9 @@ class Scenarios:
     def _open(self, cached=True):
         self.fd = self.reader(f"os.open({self.path!r}, os.O_RDONLY)")
         self.reader(f"len(os.read({self.fd}, {SIZE}))")
+        self._check_route(cached)
+
+    def _check_route(self, cached=True):
         # A cached read leaves the offset at home alone.
         with open(f"/proc/{self.reader('os.getpid()')}/fdinfo/{self.fd}") as info:
             assert (info.readline().split()[1] == "0") == (cached and self.is_guest)
@@ -68,6 +71,15 @@ class Scenarios:
         self._open()
         self._change()
         return self._read(after=f"fcntl.lockf({self.fd}, fcntl.LOCK_SH)")
+
+    def old(self):
+        time.sleep(65 * self.is_guest)  # the age from which timestamps are trusted
+        self._open()
+        self.reader(f"fcntl.flock({self.fd}, fcntl.LOCK_SH), fcntl.flock({self.fd}, fcntl.LOCK_UN)")
+        self.reader(f"os.read({self.fd}, 1), os.stat('.').st_ino")
+        self._check_route()
+        self._change()
+        return self._read(after=f"fcntl.flock({self.fd}, fcntl.LOCK_SH)")
 
     def others_lock(self):
         with open(self.path) as file:

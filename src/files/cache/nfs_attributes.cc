@@ -43,6 +43,14 @@ std::optional<FileIdentity> StatIdentity(const UniqueFd& file, int sync) {
   return IdentityIn(info);
 }
 
+// On the server, further stores to a dirty page leave the timestamps alone
+// until it is written back, usually after half a minute.
+bool IsUnchangedOnServer(const UniqueFd& file, const FileIdentity& identity) {
+  constexpr std::chrono::minutes kMinAge{1};
+  return SystemClock().Real() - Nanos(identity.ctime_ns) > kMinAge &&
+         StatIdentity(file, AT_STATX_FORCE_SYNC) == identity;
+}
+
 bool IsUnchangedOnClient(const UniqueFd& file, const FileIdentity& identity) {
   // A store through a mapping shows only once its page has been written back.
   if (::sync_file_range(file.get(), 0, 0,
@@ -55,7 +63,9 @@ bool IsUnchangedOnClient(const UniqueFd& file, const FileIdentity& identity) {
   struct statx info {};
   return ::statx(file.get(), "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, 0,
                  &info) == 0 &&
-         (info.stx_mask & STATX_MTIME) != 0 && IdentityIn(info) == identity;
+         IdentityIn(info) == identity &&
+         ((info.stx_mask & STATX_MTIME) != 0 ||
+          IsUnchangedOnServer(file, identity));
 }
 
 // The kernel shows noac and actimeo in these two, and omits defaults.

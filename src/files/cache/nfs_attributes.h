@@ -16,8 +16,12 @@ namespace ssi {
 // `sync` is one of the AT_STATX_* flags of statx(2).
 std::optional<FileIdentity> StatIdentity(const UniqueFd& file, int sync);
 
-// Whether the client would still read the pages that it had for `identity`.
-// Waits for the server only if this node has modified pages of the file.
+// Whether pages read anew from the server would be those of `identity`. Waits
+// for the server. False for a file that has changed in the last minute.
+bool IsUnchangedOnServer(const UniqueFd& file, const FileIdentity& identity);
+
+// Whether the client would still read the data that it had for `identity`.
+// Waits for the server only if the client has modified or dropped its pages.
 bool IsUnchangedOnClient(const UniqueFd& file, const FileIdentity& identity);
 
 // The shortest time for which a mount with these options trusts attributes.
