@@ -72,6 +72,11 @@ class Scenarios:
         self._change()
         return self._read(after=f"fcntl.lockf({self.fd}, fcntl.LOCK_SH)")
 
+    def dontneed(self):
+        self._open()
+        self._change()
+        return self._read(after=f"os.posix_fadvise({self.fd}, 0, 0, os.POSIX_FADV_DONTNEED)")
+
     def old(self):
         time.sleep(65 * self.is_guest)  # the age from which timestamps are trusted
         self._open()

@@ -291,6 +291,12 @@ bool FileCalls::OnData() {
     return file_call_.use == FileUse::kWrites && file_call_.is_plain &&
            TryWriteBehind();
   }
+  if (call_.number == SYS_fadvise64 &&
+      static_cast<int>(call_.args[3]) == POSIX_FADV_DONTNEED &&
+      table_.StateOf(file_call_.number) == FileTable::State::kCached) {
+    SendHome();  // on NFS, this is a way to see another client's changes
+    return true;
+  }
   if (traced_ == Traced::kNo && files_.WouldLetThrough(file_call_.number) &&
       IsWorthReturningHome()) {
     thread_.ComeHome(

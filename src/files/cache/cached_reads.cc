@@ -1,5 +1,6 @@
 #include "files/cache/cached_reads.h"
 
+#include <fcntl.h>
 #include <linux/close_range.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
@@ -9,6 +10,7 @@
 #include <string_view>
 #include <utility>
 
+#include "files/cache/nfs_attributes.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/threads.h"
@@ -27,6 +29,13 @@ constexpr std::size_t kMaxCachedPerProcess = 256;
 bool IsSharedLibrary(std::string_view path) {
   path.remove_prefix(path.rfind('/') + 1);
   return path.ends_with(".so") || path.contains(".so.");
+}
+
+// Whether the next read would come from the disk or the server.
+bool BypassesPageCache(supervisor::FileUse use, int nr, const CallArgs& args) {
+  return nr == SYS_fadvise64 ? static_cast<int>(args[3]) == POSIX_FADV_DONTNEED
+                             : use == supervisor::FileUse::kSetsFlags &&
+                                   (args[2] & O_DIRECT) != 0;
 }
 
 }  // namespace
@@ -133,11 +142,15 @@ void CachedReads::BeforeCall(std::uint64_t id,
         replacing_.insert(thread);
       }
     }
-  } else if (call.use == supervisor::FileUse::kSetsFlags &&
-             (head.args[2] & O_DIRECT) != 0) {
+  } else if (BypassesPageCache(call.use, static_cast<int>(head.nr),
+                               head.args)) {
     const auto inode = InodeOf(call.number);
     for (const File& file : files_) {
-      if (file.inode == inode) {
+      if (file.inode == inode &&
+          (head.nr != SYS_fadvise64 ||
+           (file.is_on_nfs &&
+            !IsUnchangedOnServer(*file.handle.fd,
+                                 file.handle.version->identity())))) {
         cache_->Invalidate(*file.handle.version);
       }
     }

@@ -176,6 +176,10 @@ class Call {
 
 int64_t Call::OnData() {
   const FileState file = FileOf(Arg(0));
+  if (nr_ == SYS_fadvise64 && file == FileState::kCached &&
+      static_cast<int>(Arg(3)) == POSIX_FADV_DONTNEED) {
+    return kFallBack;
+  }
   const bool reads =
       nr_ != SYS_fadvise64 && (nr_ != SYS_lseek || Arg(2) != SEEK_SET);
   if (reads &&

@@ -142,6 +142,10 @@ TEST_CASE("streams need few fences", "[sample]") {
   RequireReadCache();
   const auto pattern = GENERATE(values<Words>({
       {"", "stream()"},
+      {"",
+       "a = reader(home)\n"
+       "def drop(): os.posix_fadvise(a, 0, 0, os.POSIX_FADV_DONTNEED)\n"
+       "copy(a, writer(home), drop)"},
       {"", "copy(reader(home), writer(shared))"},
       {"a, b = reader(home), writer(shared)", "copy(a, b)"},
       {"a, b = reader(shared), writer(home)", "copy(a, b)"},
