@@ -2,8 +2,10 @@
 
 #include <fcntl.h>
 #include <linux/close_range.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -31,6 +33,11 @@ bool IsSharedLibrary(std::string_view path) {
   return path.ends_with(".so") || path.contains(".so.");
 }
 
+bool IsUsersOwnFile(const std::string& link) {
+  struct stat info {};
+  return ::stat(link.c_str(), &info) == 0 && info.st_uid == ::geteuid();
+}
+
 // Whether the next read would come from the disk or the server.
 bool BypassesPageCache(supervisor::FileUse use, int nr, const CallArgs& args) {
   return nr == SYS_fadvise64 ? static_cast<int>(args[3]) == POSIX_FADV_DONTNEED
@@ -49,13 +56,15 @@ SlowCause CachedReads::Add(SharedFile& file, const FileSystemType& type) {
     return SlowCause::kCannotWatch;
   }
   const bool is_on_nfs = type.Has(FileSystemType::kCloseToOpen);
-  if (is_on_nfs && std::ranges::any_of(write_behind_fds_, [&](int fd) {
+  const std::string link = FdPath(pid_, file.fds[0]);
+  const bool hides_writers = is_on_nfs || !IsUsersOwnFile(link);
+  if (hides_writers && std::ranges::any_of(write_behind_fds_, [&](int fd) {
         const FdInfo info = FdInfo::Read(pid_, fd);
         return info.IsWritable() && info.inode == file.inode;
       })) {
     return SlowCause::kMayChange;
   }
-  auto handle = cache_->Acquire(FdPath(pid_, file.fds[0]), type);
+  auto handle = cache_->Acquire(link, type);
   if (!handle) {
     return handle.error();
   }
