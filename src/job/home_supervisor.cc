@@ -305,6 +305,7 @@ Deputy::Hooks HomeSupervisor::HooksOf(pid_t pid) {
     }
   };
   hooks.spoiled = [this, pid](const std::string& reason) {
+    space_.OnWriteLost();
     OnLost(pid, reason);
   };
   // A process that is no longer traced may have been stopped meanwhile.

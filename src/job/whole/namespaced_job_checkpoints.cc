@@ -235,6 +235,11 @@ void NamespacedJob::OnEnded(bool well) {
 }
 
 void NamespacedJob::SettleStreams(OnSettled on_settled) {
+  // Not earlier: the loss may become known when its process returns home.
+  if (has_lost_write_) {
+    on_settled(Fail(ErrorCode::kSystem, "data that the job wrote is lost"));
+    return;
+  }
   on_settled_ = std::move(on_settled);
   job_.front->Tell(FrontMessage::Kind::kSettle, ++settle_number_);
 }
