@@ -34,6 +34,19 @@ bool IsDying(HostPid process) {
   return ProcLink(LivingThread(process), "exe").empty();
 }
 
+// For a file that only this process has opened. Returns false if in doubt.
+bool HasClosed(HostPid process, const FileInfo& file) {
+  const auto has_fd = [&] {
+    const HostPid thread = LivingThread(process);
+    return std::ranges::any_of(DescriptorsOf(thread), [&](int fd) {
+      return IsOpenAs({thread, fd}, file, /*for_writing=*/true);
+    });
+  };
+  const bool is_found = has_fd();  // one scan may miss a new duplicate
+  return !is_found && !has_fd() && ChildrenOf(Raw(process)).empty() &&
+         !IsDying(process);
+}
+
 }  // namespace
 
 bool IsMappedShared(HostPid process, const FileInfo& file) {
@@ -156,6 +169,12 @@ bool CloseWatcher::IsStillOpen(const TrackedFile& file, const OpenFile& open) {
   }
   if (open.opens == 1 && open.watch >= 0) {
     return open.can_map && IsMappedShared(open.holder.thread, file.info);
+  }
+  // A guest's own open and its node's. Spares a large job the scans below.
+  if (open.opens == 2 && open.watch >= 0 && !open.can_map &&
+      file.guests.contains(open.holder.thread) &&
+      HasClosed(open.holder.thread, file.info)) {
+    return false;
   }
   // One scan misses an fd that the job duplicates and closes meanwhile.
   const bool is_found = IsOpenInJob(file.info, /*for_writing=*/true);

@@ -118,6 +118,16 @@ def new_file_stays_open_across_migrations(job):
 
 
 @case()
+def new_file_stays_open_in_a_child(job):
+    job = in_shared_directory(job)
+    start_away(job, """stop(1); open F, ">new"; open G, ">&F"; close F; pipe R, W;
+        if (fork) { close G; close W; wait } else { close W; <R>; copy(G); stop(2) }""")
+    job.run_to(2)
+    job.kill()
+    job.check_exact()
+
+
+@case()
 def lookups_are_direct_and_changes_recorded(job):
     job = in_shared_directory(job)
     start_away(job, """stop(1); readlink "link" or die for 1 .. 3000;
