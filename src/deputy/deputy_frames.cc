@@ -243,8 +243,8 @@ Status Deputy::OnComeHome(std::span<const std::byte> payload) {
   placement::Need need;
   if (come.number() >= 0 && !come.stay_home()) {
     need.call = static_cast<int>(come.number());
-    need.thread = HostPid{come.thread()};
   }
+  need.thread = HostPid{come.thread()};
   if (come.reason() == kLacksInstruction) {
     process_.unfit_nodes.insert(Where());
   }

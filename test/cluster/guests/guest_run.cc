@@ -102,6 +102,9 @@ void Count(const std::string& path, GuestOutcome& outcome) {
       }
     }
     for (const auto& call : process.came_home()) {
+      if (call.name() == "instruction") {
+        continue;  // not a call; counted_moves covers it
+      }
       outcome.came_home[call.name().empty() ? "NUMBER" : call.name()] +=
           call.count();
     }

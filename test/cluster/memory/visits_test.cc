@@ -96,6 +96,7 @@ memory[:] = data; print('copied', flush=True)
 compute(); assert file.read() == data)");
   CHECK(visitor.Explains("returns home: it computes on or copies"));
   visitor.CheckComputesAfter("copied");
+  CHECK(ReadAllOf(visitor.stats).contains(R"("instruction")"));
 }
 
 TEST_CASE("a process that copies constantly rests during its visits",
