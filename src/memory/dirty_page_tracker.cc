@@ -164,9 +164,10 @@ Result<DirtyPageTracker> DirtyPageTracker::Begin(Injector& calls, HostPid pid) {
   auto userfault = PidFdGetFd(process.get(), static_cast<int>(made));
   SSI_TRY(
       calls.MustCall("close", SYS_close, {static_cast<std::uint64_t>(made)}));
-  const bool may_protect = !IsFeatureDisabled("pagemap_scan") &&
-                           !IsFeatureDisabled("wp_async") &&
-                           CanScanFor(kPageIsWritten);
+  // Only hashes can show that a possibly pinned page need not be sent again.
+  const bool may_protect =
+      !IsFeatureDisabled("pagemap_scan") && !IsFeatureDisabled("wp_async") &&
+      CanScanFor(kPageIsWritten) && !MayPinReadBuffers(pid);
   uffdio_api api{};
   auto enable = [&](std::uint64_t features) {
     api = {UFFD_API, features, 0};

@@ -6,7 +6,6 @@
 #include "memory/records.h"
 #include "process/memory/large_areas.h"
 #include "process/memory/memory_runs.h"
-#include "process/memory/untracked_writes.h"
 #include "process/procfs/private_memory.h"
 #include "process/procfs/threads.h"
 
@@ -60,7 +59,7 @@ std::vector<HostPid> PreCopySender::WorthTracking(
     }
   }
   std::erase_if(large, [total](HostPid pid) {
-    return total < kMinPreCopyBytes || HasExited(pid) || !PinnedPages(pid);
+    return total < kMinPreCopyBytes || HasExited(pid);
   });
   return large;
 }

@@ -51,16 +51,6 @@ bool MayPin(HostPid pid, int fd, const Mounts& mounts) {
          S_ISREG(file.stx_mode);
 }
 
-bool MayPinReadBuffers(HostPid pid) {
-  const HostPid living = LivingThread(pid);
-  // A guest's files were opened in its supervisor's mount namespace.
-  Mounts mounts = ReadMounts().value_or(Mounts());
-  mounts.merge(ParseMounts(ReadProc(living, "mountinfo").value_or("")));
-  return std::ranges::any_of(DescriptorsOf(living), [&](int fd) {
-    return MayPin(living, fd, mounts);
-  });
-}
-
 // Returns the buffers of the thread's current read, or nullopt if unknown.
 std::optional<std::vector<iovec>> ReadBuffersOf(HostPid thread) {
   const auto call = ReadThreadCall(thread);
@@ -89,6 +79,16 @@ std::optional<std::vector<iovec>> ReadBuffersOf(HostPid thread) {
 std::shared_mutex& WriteProtectLock() {
   static std::shared_mutex lock;
   return lock;
+}
+
+bool MayPinReadBuffers(HostPid pid) {
+  const HostPid living = LivingThread(pid);
+  // A guest's files were opened in its supervisor's mount namespace.
+  Mounts mounts = ReadMounts().value_or(Mounts());
+  mounts.merge(ParseMounts(ReadProc(living, "mountinfo").value_or("")));
+  return std::ranges::any_of(DescriptorsOf(living), [&](int fd) {
+    return MayPin(living, fd, mounts);
+  });
 }
 
 std::optional<std::vector<MemoryRun>> PinnedPages(HostPid pid) {

@@ -17,11 +17,14 @@ namespace ssi {
 // Hold it shared to write into another process, exclusive to write-protect.
 std::shared_mutex& WriteProtectLock();
 
-// Returns the pages that reads in progress may have pinned. Reads pin their
-// buffers with O_DIRECT, and on file systems that bypass the page cache by
-// themselves, as FUSE and Lustre do. Returns nullopt (any page may be pinned)
-// if such a file is open and a thread is running, because its syscall cannot be
-// seen. Never blocks on a file server.
+// Returns true if the process has a file open whose reads may pin their
+// buffers: with O_DIRECT, or on a file system that bypasses the page cache by
+// itself, as FUSE and Lustre do. Never blocks on a file server.
+bool MayPinReadBuffers(HostPid pid);
+
+// Returns the pages that reads in progress may have pinned. Returns nullopt
+// (any page may be pinned) if such a file is open and a thread is running,
+// because its syscall cannot be seen.
 std::optional<std::vector<MemoryRun>> PinnedPages(HostPid pid);
 
 }  // namespace ssi

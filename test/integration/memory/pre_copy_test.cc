@@ -247,6 +247,25 @@ TEST_CASE("after the last round, all changes and little else are sent") {
   CHECK((!HasSoftDirtyBits() || outcome.compared < kArena.size / 2));
 }
 
+TEST_CASE("a process that computes with O_DIRECT in use is sent only once") {
+  const test::Environment kernel("SSI_PROBE", EachKernel());
+  std::array<int, 2> ends{};
+  REQUIRE(::pipe2(ends.data(), O_CLOEXEC) == 0);
+  const UniqueFd reader(ends[0]);
+  const UniqueFd writer(ends[1]);
+  REQUIRE(::fcntl(reader.get(), F_SETFL, O_DIRECT) == 0);
+  Source source([] {
+    for (unsigned count = 0;; ++count) {
+      *static_cast<volatile std::byte*>(SlotAt(0)) =
+          static_cast<std::byte>(count);
+    }
+  });
+  source.Resume();
+  CHECK(IsWorthPreCopy(source.pid()));
+  CheckSentAsJob(source, 2, SIGSTOP);
+  CHECK(source.sender.outcome().sent < kArena.size * 3 / 2);
+}
+
 TEST_CASE("a program cannot hide a store by clearing its soft-dirty bits") {
   const test::Environment kernel("SSI_PROBE", "rhel9");
   Source source([] {
