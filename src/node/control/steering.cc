@@ -127,8 +127,10 @@ std::string Steering::Describe(const wire::ProcessStatus& process) const {
 void Steering::OnProcess(const wire::ProcessStatus& process) {
   bool away = process.guest() || process.state() != "home";
   // A process that is at home only for a syscall would leave again afterwards.
-  bool may_go =
-      !process.guest() && process.hops() > 0 && !stay_.contains(process.pid());
+  // So would a child of its visit, whose attempts to follow have all failed.
+  const bool has_tried =
+      process.hops() > 0 || (process.whole() == 0 && !process.last().empty());
+  bool may_go = !process.guest() && has_tried && !stay_.contains(process.pid());
   bool send = false;
   for (auto& departure : departures_) {
     bool meant = process.guest() ? departure.guests : departure.own;

@@ -141,6 +141,37 @@ program.communicate())");
   visitor.CheckComputesAfter("unlocked");
 }
 
+TEST_CASE("bring and lock end the visit of a child that cannot follow yet") {
+  SkipTestWithout(kPython);
+  Visitor visitor(R"(
+c = ctypes.CDLL(None); how = ctypes.create_string_buffer(8)
+c.pthread_mutexattr_setpshared(how, 1); c.pthread_mutexattr_setrobust(how, 1)
+def take(at):
+    lock = (ctypes.c_char * 64).from_buffer(memory, at)
+    assert c.pthread_mutex_init(lock, how) == c.pthread_mutex_lock(lock) == 0
+    return lock
+first = take(0)
+if os.fork() == 0: take(64); compute(); os._exit(0)
+c.pthread_mutex_unlock(first); os.wait())");
+  const pid_t parent = visitor.subject.pid();
+  REQUIRE(Eventually([&] { return !ChildrenOf(parent).empty(); }, 30s));
+  const std::string child = std::to_string(ChildrenOf(parent).front());
+  auto is_blocked = [&] {
+    return visitor.cluster.Ssictl({"why", child})
+        .out.contains("cannot go back");
+  };
+  REQUIRE(Eventually(is_blocked, 30s));
+  SECTION("bring") {
+    visitor.cluster.Ssictl({"bring"});
+  }
+  SECTION("lock") {
+    visitor.cluster.Ssictl({"lock", child});
+  }
+  CHECK_FALSE(Eventually(is_blocked, 1s));
+  visitor.until.Now();
+  CheckPassed(visitor.subject);
+}
+
 // Reads and writes the job's database at home, from its first commit on.
 constexpr const char* kDatabaseNeighbour = R"(
 import os, sqlite3, sys, time
