@@ -292,6 +292,12 @@ void JobRequests::OnSteerRequest(const wire::Request& request) {
       members_.DeputyOf(pid).AbortMove("cancelled by the user");
     } else if (const Deputy* found = members_.Find(pid);
                found != nullptr && found->placement_machine().IsKeptHome()) {
+      if (found->Unsettled()) {  // it is trying to go back just now
+        members_.DeputyOf(pid).AbortMove("cancelled by the user");
+        After(job_.loop, std::chrono::milliseconds(20),
+              [this, request] { OnSteerRequest(request); });
+        return;
+      }
       members_.DeputyOf(pid).Move(job_.node(), "locked by the user",
                                   [](const Deputy::MoveResult& /*result*/) {});
     }
