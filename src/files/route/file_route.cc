@@ -40,7 +40,7 @@ SlowCause WhyNotDirect(const FileFacts& file, const RouteContext& context) {
       {std::ranges::count(context.refused_directories, file.directory->path) !=
            0,
        SlowCause::kNotOnNode},
-      {file.is_recent, SlowCause::kMayChange},
+
       {context.no_coherent_dfsa != SlowCause::kNone &&
            IsChannel(*file.directory),
        context.no_coherent_dfsa},
@@ -127,7 +127,10 @@ FileRoute RouteOf(FileAccess access, const FileFacts& file,
                   Kind::kDirect);
   }
   if (not_direct == SlowCause::kNone) {
-    return {Kind::kDirect};
+    // The node opens a recent file only in a deferred open.
+    const bool is_cached =
+        file.is_recent && WhyNotCached(file, context) == SlowCause::kNone;
+    return {is_cached ? Kind::kCached : Kind::kDirect};
   }
   if (access == FileAccess::kWrite) {
     return unless(WhyNoWriteBehind(file, context), Kind::kWriteBehind);

@@ -105,11 +105,11 @@ RoutedFile RouteOpenFile(HostPid pid, int fd, FileAccess access,
     const auto status = StatFile(link);
     facts.is_recent = !status || !IsSeenByAllClients(*status);
   }
-  if (decide().kind == FileRoute::Kind::kDirect) {
+  if (decide().kind == FileRoute::Kind::kDirect && !facts.is_recent) {
     return routed;
   }
   AddFileStatus(link, routed);
-  if (decide().cause == SlowCause::kFileSystemType) {
+  if (decide().cause == SlowCause::kFileSystemType || facts.directory) {
     AddFileSystem(link, facts);
     if (access == FileAccess::kWrite) {
       AddWriterLimits(pid, facts);
