@@ -79,9 +79,9 @@ class Scenarios:
 
     def old(self):
         time.sleep(65 * self.is_guest)  # the age from which timestamps are trusted
-        self._open()
+        self.fd = self.reader(f"os.open({self.path!r}, os.O_RDONLY)")
         self.reader(f"fcntl.flock({self.fd}, fcntl.LOCK_SH), fcntl.flock({self.fd}, fcntl.LOCK_UN)")
-        self.reader(f"os.read({self.fd}, 1), os.stat('.').st_ino")
+        self.reader(f"len(os.read({self.fd}, {SIZE})), os.stat('.').st_ino")
         self._check_route()
         self._change()
         return self._read(after=f"fcntl.flock({self.fd}, fcntl.LOCK_SH)")

@@ -12,7 +12,6 @@
 #include <string_view>
 #include <utility>
 
-#include "files/cache/nfs_attributes.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/threads.h"
@@ -155,11 +154,7 @@ void CachedReads::BeforeCall(std::uint64_t id,
                                head.args)) {
     const auto inode = InodeOf(call.number);
     for (const File& file : files_) {
-      if (file.inode == inode &&
-          (head.nr != SYS_fadvise64 ||
-           (file.is_on_nfs &&
-            !IsUnchangedOnServer(*file.handle.fd,
-                                 file.handle.version->identity())))) {
+      if (file.inode == inode && (head.nr != SYS_fadvise64 || file.is_on_nfs)) {
         cache_->Invalidate(*file.handle.version);
       }
     }

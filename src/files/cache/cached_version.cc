@@ -30,7 +30,20 @@ CachedVersion::Fd CachedVersion::AnyFd() const {
   return nullptr;
 }
 
+bool CachedVersion::IsUnchangedOnClient(const UniqueFd& file) {
+  const ClientPages pages = PagesOnClient(file, identity_);
+  if (pages != ClientPages::kDropped) {
+    return pages == ClientPages::kKept;
+  }
+  Fetched before = Fetched::kNothing;
+  fetched_.compare_exchange_strong(before, Fetched::kFreshPages);
+  return before != Fetched::kEarlierPages &&
+         IsUnchangedOnServer(file, identity_);
+}
+
 CachedVersion::Fd CachedVersion::SettledFd() {
+  Fetched before = Fetched::kNothing;
+  fetched_.compare_exchange_strong(before, Fetched::kEarlierPages);
   if (is_settled_) {
     return AnyFd();
   }

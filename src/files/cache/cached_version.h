@@ -46,8 +46,15 @@ class CachedVersion {
   // Like AnyFd, but blocks until no further change can have the same
   // timestamps, and the NFS client has learned of those that had.
   Fd SettledFd();
+  // Whether the NFS client would still read the data that nodes have fetched.
+  bool IsUnchangedOnClient(const UniqueFd& file);
 
  private:
+  // Pages that the client had beforehand may miss a write that came within one
+  // tick of the timestamps. Those that it has read after dropping them do not.
+  enum class Fetched : std::uint8_t { kNothing, kEarlierPages, kFreshPages };
+
+  std::atomic<Fetched> fetched_ = Fetched::kNothing;
   std::uint32_t number_;
   FileIdentity identity_;
   std::chrono::steady_clock::time_point settles_at_;

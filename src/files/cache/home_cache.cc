@@ -211,7 +211,7 @@ void HomeCache::Check(const CachedVersion& version) {
   if (!fd) {
     open_on_nfs_.erase(KeyOf(version));
   } else if (clock_.Boot() - entry->validated_at > *entry->lifetime ||
-             !IsUnchangedOnClient(*fd, version.identity())) {
+             !entry->version->IsUnchangedOnClient(*fd)) {
     Invalidate(version);
   }
 }

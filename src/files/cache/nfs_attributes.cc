@@ -51,21 +51,23 @@ bool IsUnchangedOnServer(const UniqueFd& file, const FileIdentity& identity) {
          StatIdentity(file, AT_STATX_FORCE_SYNC) == identity;
 }
 
-bool IsUnchangedOnClient(const UniqueFd& file, const FileIdentity& identity) {
+ClientPages PagesOnClient(const UniqueFd& file, const FileIdentity& identity) {
   // A store through a mapping shows only once its page has been written back.
   if (::sync_file_range(file.get(), 0, 0,
                         SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE |
                             SYNC_FILE_RANGE_WAIT_AFTER) != 0) {
-    return false;
+    return ClientPages::kChanged;
   }
   // If nothing is requested, the mask names the attributes that the client
   // still trusts. A lock or ESTALE makes it distrust them, and drop the pages.
   struct statx info {};
-  return ::statx(file.get(), "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, 0,
-                 &info) == 0 &&
-         IdentityIn(info) == identity &&
-         ((info.stx_mask & STATX_MTIME) != 0 ||
-          IsUnchangedOnServer(file, identity));
+  if (::statx(file.get(), "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, 0, &info) !=
+          0 ||
+      IdentityIn(info) != identity) {
+    return ClientPages::kChanged;
+  }
+  return (info.stx_mask & STATX_MTIME) != 0 ? ClientPages::kKept
+                                            : ClientPages::kDropped;
 }
 
 // The kernel shows noac and actimeo in these two, and omits defaults.

@@ -4,6 +4,7 @@
 #ifndef SSI_FILES_CACHE_NFS_ATTRIBUTES_H_
 #define SSI_FILES_CACHE_NFS_ATTRIBUTES_H_
 
+#include <cstdint>
 #include <optional>
 #include <string_view>
 
@@ -20,9 +21,10 @@ std::optional<FileIdentity> StatIdentity(const UniqueFd& file, int sync);
 // for the server. False for a file that has changed in the last minute.
 bool IsUnchangedOnServer(const UniqueFd& file, const FileIdentity& identity);
 
-// Whether the client would still read the data that it had for `identity`.
-// Waits for the server only if the client has modified or dropped its pages.
-bool IsUnchangedOnClient(const UniqueFd& file, const FileIdentity& identity);
+// What has become of the pages that the client had for `identity`. Waits for
+// the server only if this node has modified some.
+enum class ClientPages : std::uint8_t { kKept, kDropped, kChanged };
+ClientPages PagesOnClient(const UniqueFd& file, const FileIdentity& identity);
 
 // The shortest time for which a mount with these options trusts attributes.
 Nanos AttributeLifetime(std::string_view options);
