@@ -11,6 +11,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "fs/with_timeout.h"
 #include "migration/limits.h"
 #include "proto/allocation_frames.h"
 #include "proto/message.h"
@@ -25,12 +26,28 @@ using namespace std::chrono_literals;
 // CLOCK_BOOTTIME, which advances during suspend, while timers do not.
 constexpr Nanos kHomeCheckInterval = 200ms;
 
-// Returns an error message, or "". A local directory has home's page cache.
-std::string SyncNetworkDirectories(const SharedDirectories& directories) {
+// Returns an error message, or "".
+std::string SyncFileSystemOf(const std::string& path) {
+  const auto fd = Open(path, O_RDONLY | O_DIRECTORY);
+  return fd && ::syncfs(fd->get()) != 0
+             ? fmt::format("sync {}: {}", path, std::strerror(errno))
+             : "";
+}
+
+// A local directory has home's page cache. One that the job has not written to
+// is synced for its renames, but must not hold up checkpoints if it hangs.
+std::string SyncNetworkDirectories(const SharedDirectories& directories,
+                                   const std::set<std::string>& written) {
   for (const SharedDirectory& directory : CoherentDirectories(directories)) {
-    const auto fd = Open(directory.path, O_RDONLY | O_DIRECTORY);
-    if (directory.waits && fd && ::syncfs(fd->get()) != 0) {
-      return fmt::format("sync {}: {}", directory.path, std::strerror(errno));
+    if (written.contains(directory.path)) {
+      if (auto error = SyncFileSystemOf(directory.path); !error.empty()) {
+        return error;
+      }
+    } else if (directory.waits) {
+      (void)GetWithTimeout<std::string>(
+          3s, [path = directory.path](CurrentPath&) -> Result<std::string> {
+            return SyncFileSystemOf(path);
+          });
     }
   }
   return "";
@@ -170,9 +187,10 @@ void RemoteJob::OnFrame(const proto::FrameHeader& header,
 void RemoteJob::SyncFiles(std::uint64_t id) {
   RunMaybeBlocking<std::string>(
       has_checkpoints_, workers_,
-      std::bind_front(SyncNetworkDirectories, has_checkpoints_
-                                                  ? context_.directories
-                                                  : SharedDirectories()),
+      std::bind_front(
+          SyncNetworkDirectories,
+          has_checkpoints_ ? context_.directories : SharedDirectories(),
+          context_.sandbox.written_directories()),
       [this, id](const std::string& error) {
         channel_.Send(proto::session::kSyncFiles, id,
                       std::as_bytes(std::span(error)));

@@ -9,6 +9,7 @@
 #include <initializer_list>
 #include <map>
 #include <memory>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -41,6 +42,8 @@ class SandboxInterface {
     return confined_tree_;
   }
   std::weak_ptr<MemorySharers>& memory_sharers() { return memory_sharers_; }
+  // The shared directories in which a guest has opened a file for writing.
+  std::set<std::string>& written_directories() { return written_directories_; }
   // Known fast path call sites in a C library: file offset -> syscall number.
   using Library = std::pair<std::string, std::uint64_t>;  // path, local inode
   using CallSites = std::map<std::uint64_t, int>;
@@ -55,6 +58,7 @@ class SandboxInterface {
  private:
   std::shared_ptr<const ConfinedTree> confined_tree_;
   std::weak_ptr<MemorySharers> memory_sharers_;
+  std::set<std::string> written_directories_;
   std::map<Library, CallSites> call_sites_;
 };
 

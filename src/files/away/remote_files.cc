@@ -123,6 +123,12 @@ void RemoteFiles::OnInstalled(const std::set<int>& placed) {
 }
 
 void RemoteFiles::Add(const SharedFile& file, FileTable::Opened opened) {
+  for (const SharedDirectory& directory : directories_) {
+    if (directory.waits && (file.flags & O_ACCMODE) != O_RDONLY &&
+        IsInOrBelow(file.path, directory.path)) {
+      guest_.sandbox().written_directories().insert(directory.path);
+    }
+  }
   table_.Add(file, std::move(opened),
              IsInChannel(directories_, file.path)
                  ? FileTable::Contents::kMayChange
