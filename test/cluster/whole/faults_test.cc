@@ -162,6 +162,7 @@ TEST_CASE("a whole job survives the death of the target's job host",
   const pid_t daemon = cluster->daemon("n2");
   constexpr int kMoments = 6;
   int killed = 0;
+  bool is_lost = false;
   for (int i = 0; i < kMoments; ++i) {
     Child migrate(cluster->Ours({std::string(SSI_BIN_DIR) + "/ssictl",
                                  "migrate", job->number(), "n2"}));
@@ -180,6 +181,7 @@ TEST_CASE("a whole job survives the death of the target's job host",
     const auto status = migrate.Wait(kLimit);
     if (Describe(status) == "exit 0") {
       if (!taken) {
+        is_lost = !hosts.empty();
         break;  // killed after it was decided: the job is lost, and says so
       }
       REQUIRE(job->MoveTo("n1"));
@@ -187,7 +189,7 @@ TEST_CASE("a whole job survives the death of the target's job host",
     job.CheckGoesOn();
   }
   CHECK(killed > 0);
-  if (job->front().Runs()) {
+  if (!is_lost && job->front().Runs()) {
     job.CheckEnd();
   } else {
     CHECK(Describe(job->front().Wait(kLimit)) == "exit 125");
