@@ -77,14 +77,18 @@ TEST_CASE("the estimate, the statistics and why agree on slow files",
       RunWithStats(cluster, directory.path(),
                    {"--explain", "--no-readahead", "perl", "-e", kUsesFiles});
   CHECK(CausesOf(estimate.stats.explanation().slow_files()) == expected);
-  CHECK_THAT(estimate.output.err,
+  Spawn as_text = cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun",
+                                "--explain", "perl", "-e", kUsesFiles});
+  as_text.directory = directory.path();
+  CHECK_THAT(RunToEnd(as_text).err,
              Contains("Slow files:") && Contains("/database:"));
 
   const Report away =
       RunWithStats(cluster, directory.path(),
                    {"--on", "n2", "--no-readahead", "perl", "-e", kUsesFiles,
                     std::string(SSI_BIN_DIR) + "/ssictl"});
-  CHECK(CausesOf(away.stats.processes(0).slow_files()) == expected);
+  REQUIRE(away.stats.processes_size() == 2);  // ssictl has ended first
+  CHECK(CausesOf(away.stats.processes(1).slow_files()) == expected);
   CHECK_THAT(away.output.out, Contains("/input:") &&
                                   Contains("--no-readahead") &&
                                   !Contains("/output"));

@@ -47,6 +47,7 @@ class SteppedFastPath {
     REQUIRE(::fstat(file.get(), &info) == 0);
     page().roots[0].device = info.st_dev;
     page().root_count = 1;
+    page().may_change = true;
     page().order.acquire_mode = AcquireMode::kCount;
     page().order.may_release = true;
     std::ranges::copy(supervisor::AllAtForms(), std::begin(page().at_forms));

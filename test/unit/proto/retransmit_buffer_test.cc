@@ -239,6 +239,7 @@ class Play {
         guest.Say({session::kAskUsedFds, 0, id, 0});
         guest.Say({session::kRemoteAccess, 0, id, 9});
         guest.Say({session::kOpenedThere, 0, id, 9});
+        guest.Say({session::kRefusedDirectory, 0, id, 9});
         guest.Say({session::kUnmapped, 0, id, 0});
         guest.Say({session::kLife, 0, id, 13});
         guest.Say({session::kComeHome, 0, id, 10});
