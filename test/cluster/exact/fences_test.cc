@@ -145,7 +145,7 @@ TEST_CASE("streams need few fences", "[sample]") {
       {"",
        "a = reader(home)\n"
        "def drop(): os.posix_fadvise(a, 0, 0, os.POSIX_FADV_DONTNEED)\n"
-       "copy(a, writer(home), drop)"},
+       "copy(a, writer(shared), drop)"},
       {"", "copy(reader(home), writer(shared))"},
       {"a, b = reader(home), writer(shared)", "copy(a, b)"},
       {"a, b = reader(shared), writer(home)", "copy(a, b)"},
