@@ -14,7 +14,7 @@ namespace ssi {
 using fast_path::Ring;
 
 namespace {
-constexpr std::chrono::milliseconds kTick{4};
+constexpr std::chrono::milliseconds kTick{10};
 }  // namespace
 
 bool WriteRing::Shut() {
