@@ -24,7 +24,7 @@ ssi_library(checkpoint COLD
     store/compressor.cc
     sockets/connections.cc
     memory/conversion_plan.cc
-    memory/conversions.cc
+    memory/conversions.cc memory/outside_sharers.cc
     files/copy_file.cc
     files/compare_files.cc
     files/store_paths.cc

@@ -25,6 +25,7 @@
 #include "checkpoint/files/suspended_leases.h"
 #include "checkpoint/machine.h"
 #include "checkpoint/memory/conversions.h"
+#include "checkpoint/memory/outside_sharers.h"
 #include "checkpoint/objects/kernel_objects.h"
 #include "checkpoint/objects/pipes.h"
 #include "checkpoint/objects/system_v.h"
@@ -227,7 +228,9 @@ Result<std::optional<SnapshotPages>> SaveStoppedJob(
   SaveLimits(processes, about);
   SaveCpuUse(processes, about);
   SSI_TRY(KeepProgramsOf(job, store, about));
-  SSI_TRY(RemapByPath(PlanConversions(job).renamed));
+  const ConversionPlan conversions = PlanConversions(job);
+  SSI_TRY(CheckNoOutsideSharers(conversions));
+  SSI_TRY(RemapByPath(conversions.renamed));
   const SuspendedLeases leases(processes);
   *about.mutable_leases() = leases.all();
   SSI_TRY(SaveFiles(files, processes, draft, about));

@@ -18,10 +18,11 @@ enum class RelayQuery : std::uint8_t {
   kHasWriters,     // of a path
   kIsOwnedByRoot,  // a path
   kWatches,
-  kCredentials,   // of a process
-  kFdSharing,     // of a process, for a list of fds
-  kIsFileOutput,  // the name of a pipe
-  kWriteOutput,   // to a pipe
+  kCredentials,    // of a process
+  kFdSharing,      // of a process, for a list of fds
+  kOutsideSharer,  // of removed files that a job has mapped
+  kIsFileOutput,   // the name of a pipe
+  kWriteOutput,    // to a pipe
 };
 // Any other answer means no.
 inline constexpr std::string_view kRelayYes = "y";

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include "checkpoint/memory/outside_sharers.h"
 #include "files/home/directory_watchers.h"
 #include "files/home/open_files.h"
 #include "files/home/path_state.h"
@@ -54,6 +55,8 @@ bool AnswerQuery(const UniqueFd& socket, HostPid front,
         return FileCredentialsIn(ReadStatus(ProcessOfPidFd(fd)));
       case RelayQuery::kFdSharing:
         return DescribeFdSharing(ProcessOfPidFd(fd), front, text);
+      case RelayQuery::kOutsideSharer:
+        return checkpoint::FindOutsideSharer(ProcessOfPidFd(fd), text);
       case RelayQuery::kIsFileOutput:
         return YesIf(FindFileOutput(outputs, text) != nullptr);
       case RelayQuery::kWriteOutput:

@@ -128,7 +128,7 @@ TEST_CASE("consistency on RHEL 9") {
 }
 
 TEST_CASE("a sample of seeds with all settings", "[sample]") {
-  CheckSetting(kAllTogether, {1, 3, 4, 7, 13, 15, 21, 29});
+  CheckSetting(kAllTogether, {1, 3, 4, 7, 13, 15, 21, 29, 463});
 }
 
 TEST_CASE("a thousand seeds with all settings: first quarter") {
