@@ -15,12 +15,12 @@ os.environ.update(MKL_NUM_THREADS="2", MKL_DYNAMIC="false", KMP_BLOCKTIME="0")
 import numpy  # noqa: E402 (reads the variables)
 
 
-def solve(seed):
+def solve(seed: int) -> float:
     matrix = numpy.random.default_rng(seed).random((500, 500))
     return round(float(numpy.linalg.eigvalsh(matrix @ matrix.T)[-2]), 5)
 
 
-def main(problems=200):
+def main(problems: str = "200") -> None:
     seeds = range(int(problems) // 2)
     print(round(sum(map(solve, seeds)), 3), flush=True)
     with open("/proc/self/maps") as maps:

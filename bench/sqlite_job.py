@@ -9,13 +9,13 @@ import sqlite3
 import sys
 
 
-def compute(value, rounds):
+def compute(value: int, rounds: int) -> int:
     for i in range(rounds):
         value = (value * 31 + i) % 1000003
     return value
 
 
-def main(path, steps=40, rounds=1000000):
+def main(path: str, steps: str = "40", rounds: str = "1000000") -> None:
     database = sqlite3.connect(path, timeout=60)
     print(*database.execute("pragma journal_mode=wal").fetchone())
     database.execute("create table results(step integer primary key, value)")

@@ -37,7 +37,6 @@ std::span<const Machine::Rule> Machine::Rules() {
       In<S::kHome, &M::OnBorn>(),
       In<S::kHome, &M::OnAssigned>(),
       In<S::kHome, &M::ChosenAtHome>(),
-
       In<S::kExpecting, &M::AskedWhileExpecting>(),
       In<S::kExpecting, &M::ChosenWhileExpecting>(),
       In<S::kExpecting, &M::OnTraced>(),

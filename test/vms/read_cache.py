@@ -28,9 +28,11 @@ class Python:
 
     def __call__(self, expression):
         print(expression, file=self.child.stdin, flush=True)
+        assert self.child.stdout
         return eval(self.child.stdout.readline())
 
     def end(self):
+        assert self.child.stdin
         self.child.stdin.close()
         assert self.child.wait() == 0
 

@@ -71,6 +71,19 @@ std::string ViewDirectory(const Cluster& cluster) {
   return directory;
 }
 
+void CountCalls(const wire::ProcessStats& process, GuestOutcome& outcome) {
+  for (const auto& call : process.came_home()) {
+    if (call.name() == "instruction") {
+      continue;  // not a call; counted_moves covers it
+    }
+    outcome.came_home[call.name().empty() ? "NUMBER" : call.name()] +=
+        call.count();
+  }
+  for (const auto& call : process.home_calls()) {
+    outcome.home_calls[call.name()] += call.count();
+  }
+}
+
 void Count(const std::string& path, GuestOutcome& outcome) {
   wire::JobStats stats;
   google::protobuf::util::JsonParseOptions options;
@@ -101,16 +114,7 @@ void Count(const std::string& path, GuestOutcome& outcome) {
                                     hop.reason());
       }
     }
-    for (const auto& call : process.came_home()) {
-      if (call.name() == "instruction") {
-        continue;  // not a call; counted_moves covers it
-      }
-      outcome.came_home[call.name().empty() ? "NUMBER" : call.name()] +=
-          call.count();
-    }
-    for (const auto& call : process.home_calls()) {
-      outcome.home_calls[call.name()] += call.count();
-    }
+    CountCalls(process, outcome);
   }
 }
 
