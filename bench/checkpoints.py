@@ -6,20 +6,22 @@ import tempfile
 import time
 
 import resident
-from harness import Bench, Cluster
+from harness import Bench, Cluster, Row
 
 MEGABYTES = 1024
 
 
 def measure_checkpoint(bench: Bench, cluster: Cluster) -> None:
-    options = ["--checkpoint", cluster.directory / "saved", "--every", 0]
-    with resident.running(cluster, options, MEGABYTES) as job:
+    saved = ["--checkpoint", cluster.directory / "saved", "--every", 0]
+    with resident.running(cluster, saved, MEGABYTES) as job:
         def by_hand() -> float:
             with tempfile.TemporaryDirectory(dir=cluster.directory) as images:
                 return job.downtime_during(lambda: job.dump(bench.criu(), images))
 
-        bench.compare("Checkpoint of 1 GB: downtime", lambda: job.downtime_of("checkpoint"),
-                      "ms", "`criu dump`", by_hand, 0.25, rounds=3)
+        # Not in turns: once ssi has saved the job, it traces it.
+        dump = bench.median("criu dump", (by_hand() for _ in range(3)))
+        ours = bench.median("checkpoint", (job.downtime_of("checkpoint") for _ in range(3)))
+    bench.add(Row("Checkpoint of 1 GB: downtime", ours, "ms", "`criu dump`", dump, 0.25))
 
 
 def move_by_hand(job: resident.Resident, criu: str) -> float:

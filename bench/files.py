@@ -20,7 +20,8 @@ def measure_transfers(bench: Bench, cluster: Cluster, call: str) -> None:
                 "first pass": lambda: away("file", ONE_PASS)} if call == "read" else
                {"write-behind": lambda: away("file", FEW)})
     found = bench.in_turns(call, {
-        "native": lambda: cluster.figures([*transfer, MANY, "file"], bench.away_cpu)["ns"] / 1e3,
+        "native": lambda: cluster.figures([*transfer, MANY, "shared/file"],
+                                          bench.away_cpu)["ns"] / 1e3,
         "direct": lambda: away("shared/file", MANY), **at_home,
         "forwarded": lambda: away("file", FEW, *FORWARDED)})
     native = found.pop("native")

@@ -50,4 +50,4 @@ def measure(bench: Bench) -> None:
                 bench.compare(f"{what}, {delay / 1000:g} ms",
                               lambda: cluster.seconds(["ssirun", *job]), "s", "alone",
                               lambda: cluster.seconds(job, bench.home_cpu), 1.1,
-                              bench.long_rounds)
+                              max(3, bench.long_rounds))

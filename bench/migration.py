@@ -33,9 +33,13 @@ def measure_large(bench: Bench, cluster: Cluster, gigabytes: int, hops: int) -> 
     floor = [bench.guest("floors"), "stream", bench.home_cpu, bench.away_cpu,
              gigabytes << 10]
     floors: list[float] = []
-    # The floor also touches the memory that a hypervisor may have reclaimed.
-    downtime, total = migrate(bench, cluster, gigabytes << 10, 1, hops,
-                              lambda: floors.append(cluster.json(floor)))
+
+    def run_floor() -> None:
+        cluster.output(floor)  # touches memory that a hypervisor has reclaimed
+        if hops > 1:
+            floors.append(cluster.json(floor))
+
+    downtime, total = migrate(bench, cluster, gigabytes << 10, 1, hops, run_floor)
     bench.add(Row(f"{gigabytes} GB: downtime", downtime, "ms", max_value=50))
     if hops > 1:
         bench.add(Row(f"{gigabytes} GB: total time", total, "ms", "copying it over TLS",
