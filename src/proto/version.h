@@ -22,7 +22,7 @@ namespace ssi::proto {
 #ifdef SSI_TEST_PROTOCOL  // tests build an ssid with another version
 inline constexpr std::uint16_t kVersion = SSI_TEST_PROTOCOL;
 #else
-inline constexpr std::uint16_t kVersion = 12;
+inline constexpr std::uint16_t kVersion = 13;
 #endif
 
 // The oldest supported protocol. Raise it when removing the code for an old
@@ -30,7 +30,7 @@ inline constexpr std::uint16_t kVersion = 12;
 #ifdef SSI_TEST_PROTOCOL
 inline constexpr std::uint16_t kMinVersion = SSI_TEST_PROTOCOL;
 #else
-inline constexpr std::uint16_t kMinVersion = 12;
+inline constexpr std::uint16_t kMinVersion = 13;
 #endif
 
 }  // namespace ssi::proto
