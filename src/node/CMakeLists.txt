@@ -20,7 +20,7 @@ ssi_library(node COLD
           check/probe_processes.cc check/probe_filter.cc check/probe_helper.cc
           check/probe_machine.cc check/probe_memory.cc check/probe_sandbox.cc
           check/probe_tls.cc check/probe_trace.cc balancing/process_meter.cc
-          balancing/program.cc membership/reachable_address.cc
+          membership/reachable_address.cc
           hosting/replica_sender.cc hosting/replica_store.cc hosting/replicas.cc
           run_daemon.cc membership/self.cc hosting/session_hosts.cc
           hosting/sessions.cc hosting/speed.cc control/steering.cc

@@ -11,6 +11,7 @@ ssi_library(process
           procfs/auxiliary_vector.cc procfs/fd_info.cc
           procfs/file_credentials.cc procfs/memory_text.cc procfs/own_file.cc
           procfs/peak_rss.cc procfs/private_memory.cc procfs/proc_files.cc
+          procfs/program.cc
           procfs/sched_time.cc procfs/stat_fields.cc procfs/status_text.cc
           procfs/thread_call.cc procfs/threads.cc signals/signal_order.cc
           signals/signal_queues.cc signals/signal_state.cc

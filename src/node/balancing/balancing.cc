@@ -7,9 +7,9 @@
 #include "balancer/rater.h"
 #include "base/clock.h"
 #include "node/balancing/job_hints.h"
-#include "node/balancing/program.h"
 #include "node/balancing/views.h"
 #include "process/cpu/cpu_features.h"
+#include "process/procfs/program.h"
 
 namespace ssi {
 

@@ -5,7 +5,7 @@
 
 #include "job/processes.h"
 #include "node/balancing/home_counters.h"
-#include "node/balancing/program.h"
+#include "process/procfs/program.h"
 #include "process/procfs/sched_time.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"

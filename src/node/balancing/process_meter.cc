@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/clock.h"
-#include "node/balancing/program.h"
+#include "process/procfs/program.h"
 #include "process/procfs/sched_time.h"
 #include "process/procfs/stat_fields.h"
 

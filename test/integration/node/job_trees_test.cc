@@ -6,7 +6,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "node/balancing/program.h"
+#include "process/procfs/program.h"
 #include "support/child.h"
 
 namespace ssi {

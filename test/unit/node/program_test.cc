@@ -1,4 +1,4 @@
-#include "node/balancing/program.h"
+#include "process/procfs/program.h"
 
 #include <unistd.h>
 

@@ -1,8 +1,8 @@
 // Detects execs and identifies the program that a process runs, from
-// /proc/PID/{auxv,exe,cmdline}. JobTrees and ProcessMeter use it to keep their
+// /proc/PID/{auxv,exe,cmdline}. Placement and balancing use it to keep their
 // statistics per program.
-#ifndef SSI_NODE_BALANCING_PROGRAM_H_
-#define SSI_NODE_BALANCING_PROGRAM_H_
+#ifndef SSI_PROCESS_PROCFS_PROGRAM_H_
+#define SSI_PROCESS_PROCFS_PROGRAM_H_
 
 #include <sys/types.h>
 
@@ -28,4 +28,4 @@ std::string ShortProgram(const std::string& program);
 
 }  // namespace ssi
 
-#endif  // SSI_NODE_BALANCING_PROGRAM_H_
+#endif  // SSI_PROCESS_PROCFS_PROGRAM_H_
