@@ -50,6 +50,8 @@ struct JobOptions {
   std::vector<std::string> near;
   std::uint64_t memory = 0;
   std::string bound;
+  unsigned cpus = 1;             // that each task uses
+  bool wide = false;             // --wide: programs are placed from the start
   int stats_fd = -1;             // for --stats; borrowed; -1: none
   StandardError standard_error;  // of ssirun
   // --explain: count syscalls at home and estimate their remote cost.

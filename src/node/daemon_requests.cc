@@ -274,6 +274,7 @@ void Daemon::OnRequest(const wire::Request& request, Respond respond) {
     case wire::Request::kFiles:
       respond(OpenFiles());
       return;
+    case wire::Request::kSlots:
     case wire::Request::kSuspension:
     case wire::Request::kJobEnded:
     case wire::Request::kReplica:
