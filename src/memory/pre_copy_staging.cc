@@ -9,6 +9,7 @@
 #include "process/memory/large_areas.h"
 #include "process/memory/memory_runs.h"
 #include "process/tracing/agent_site.h"
+#include "process/tracing/site_address.h"
 
 namespace ssi::memory {
 
@@ -31,7 +32,7 @@ Status PreCopySender::OfferStagingArea(proto::BulkStream& stream,
   }
   const auto vmas = ReadVmaRanges(rounds.pid()).value_or(std::vector<Vma>());
   const auto pages = rounds.Rest(LargeAreas(vmas));
-  const auto site = FindFree(vmas, SiteSize(1), kSiteFrom, kSiteLimit);
+  const auto site = FindSiteAddress(vmas, SiteSize(1));
   if (!pages || !site || SizeOf(pages->contents) < kMinPreCopyBytes / 2) {
     return {};
   }

@@ -76,12 +76,13 @@ std::uint64_t MapFlags(const ImageArea& area) {
 
 // Returns the most to map in one mmap. Heuristic overcommit (mm/util.c) rejects
 // a single request larger than the machine's memory, but allows several that
-// merge into one VMA. A stack that grows down is mapped whole.
+// merge into one VMA. A stack that grows down is mapped whole, as is a
+// MAP_NORESERVE range, which is not counted and may span terabytes.
 std::uint64_t MaxMmapSize(const Vma& vma) {
   constexpr std::uint64_t kMinChunk = std::uint64_t{64} << 20;
   struct sysinfo machine {};
   if (vma.size() <= kMinChunk || vma.Has(kVmaGrowsDown) ||
-      ::sysinfo(&machine) != 0) {
+      vma.Has(kVmaNoReserve) || ::sysinfo(&machine) != 0) {
     return vma.size();
   }
   std::uint64_t half = std::uint64_t{machine.totalram} * machine.mem_unit / 2;

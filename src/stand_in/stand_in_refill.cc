@@ -22,6 +22,7 @@
 #include "process/time/cpu_offsets.h"
 #include "process/tracing/agent_site.h"
 #include "process/tracing/call_runner.h"
+#include "process/tracing/site_address.h"
 #include "stand_in/fd_exporter.h"
 #include "stand_in/stand_in.h"
 
@@ -81,7 +82,7 @@ Status StandIn::MakeRoomForAgent(const std::vector<ImageArea>& areas) {
     }
     std::sort(mine.begin(), mine.end(),
               [](const Vma& a, const Vma& b) { return a.start < b.start; });
-    auto to = FindFree(mine, site->size(), kSiteFrom, kSiteLimit);
+    auto to = FindSiteAddress(mine, site->size());
     if (!to) {
       return Fail(ErrorCode::kUnsupported, "no room for the agent");
     }

@@ -58,7 +58,7 @@ int main(int argc, char** argv) {
   for (int i = 0; i < 1000; ++i) {
     SSI_OK(stat("file", &info));
   }
-  const auto* code = reinterpret_cast<const char*>(0x300000003000);
+  const auto* code = reinterpret_cast<const char*>(0x550000003000);
   fast_path = memmem(code, 4096, "\x0f\x05\x49\x89\x01\xc3", 6);
   SSI_TRUE(fast_path != nullptr);
   // At home nothing is open under that number.

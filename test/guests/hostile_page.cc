@@ -2,7 +2,7 @@
 // is away, and makes a call from there. Natively the call does the same there
 // as anywhere; away it may do that, or the guest may be ended for it, but it
 // must never be carried out on the other node. Arguments: MODE, NUMBER (of the
-// call, all its arguments 0), and, if other than the default 0x300000000000,
+// call, all its arguments 0), and, if other than the default 0x550000000000,
 // START. Modes: noreplace (MAP_FIXED_NOREPLACE), over (MAP_FIXED, over whatever
 // is there), unmap (takes away what is there, then calls from its own text).
 #include <sys/mman.h>
@@ -36,7 +36,7 @@ constexpr unsigned char kCode[] = {0x89, 0xf8,        // mov %edi, %eax
                                    0x0f, 0x05, 0xc3};
 
 int number = 0;
-std::uint64_t start = 0x300000000000;
+std::uint64_t start = 0x550000000000;
 std::string mode;
 
 // Frees what a call may have allocated, so that the next one gets the same

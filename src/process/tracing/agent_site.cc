@@ -13,6 +13,7 @@
 #include "process/memory/memory.h"
 #include "process/procfs/proc_files.h"
 #include "process/tracing/signal_requeue.h"
+#include "process/tracing/site_address.h"
 
 namespace ssi {
 
@@ -119,7 +120,7 @@ void AgentSite::MoveTo(RemoteAddr code) {
 Result<AgentSite> InstallAgentSite(const Tracee& tracee, Injector& injector,
                                    const std::vector<Vma>& vmas,
                                    std::size_t windows) {
-  auto code = FindFree(vmas, SiteSize(windows), kSiteFrom, kSiteLimit);
+  auto code = FindSiteAddress(vmas, SiteSize(windows));
   if (!code) {
     return Fail(ErrorCode::kUnsupported, "no room for the agent in process {}",
                 Raw(tracee.pid()));

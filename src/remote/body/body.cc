@@ -27,6 +27,7 @@
 #include "process/procfs/threads.h"
 #include "process/tracing/agent_site.h"
 #include "process/tracing/call_runner.h"
+#include "process/tracing/site_address.h"
 #include "remote/missing_feature.h"
 #include "remote/sandbox/sandbox_protocol.h"
 #include "supervisor/killable_wait.h"
@@ -51,7 +52,7 @@ Result<RemoteAddr> PlaceForAgent(const ProcessImage& image) {
   for (const auto& area : image.areas) {
     vmas.push_back(area.vma);
   }
-  auto at = FindFree(vmas, SiteSize(1), kSiteFrom, kSiteLimit);
+  auto at = FindSiteAddress(vmas, SiteSize(1));
   if (!at) {
     return Fail(ErrorCode::kUnsupported, "no room for the runtime's page");
   }

@@ -12,6 +12,7 @@
 #include "process/memory/memory.h"
 #include "process/time/leave_vdso.h"
 #include "process/tracing/agent_site.h"
+#include "process/tracing/site_address.h"
 
 namespace ssi {
 
@@ -66,7 +67,7 @@ Result<std::uint64_t> PlaceForBlock(const std::vector<Vma>& image,
   ours.end = own.address + own.size;
   std::sort(taken.begin(), taken.end(),
             [](const Vma& a, const Vma& b) { return a.start < b.start; });
-  auto at = FindFree(taken, size, kSiteFrom, kSiteLimit);
+  auto at = FindSiteAddress(taken, size);
   if (!at) {
     return Fail(ErrorCode::kUnsupported, "no room for this node's vdso");
   }
