@@ -15,11 +15,14 @@ namespace {
 struct Uses {
   std::string_view name;
   std::string_view words;
+  std::string_view remedy{};
 };
 
 // Anonymous-inode files that CRIU cannot dump.
 constexpr std::array kUnsavedFiles = {
-    Uses{"anon_inode:[io_uring]", "uses io_uring"},
+    Uses{"anon_inode:[io_uring]", "uses io_uring",
+         "; turn it off with UV_USE_IO_URING=0 (Julia), or see "
+         "docs/checkpoint-limits.md#io_uring (Node.js)"},
     Uses{"anon_inode:[perf_event]", "uses performance counters (perf)"},
     Uses{"anon_inode:[userfaultfd]", "handles page faults (userfaultfd)"},
     Uses{"anon_inode:[fanotify]", "watches files (fanotify)"},
@@ -57,7 +60,8 @@ class Search {
       const OpenFile& file) const {
     for (const auto& use : kUnsavedFiles) {
       if (file.name.starts_with(use.name)) {
-        return fmt::format("{}, which criu cannot save", use.words);
+        return fmt::format("{}, which criu cannot save{}", use.words,
+                           use.remedy);
       }
     }
     if (S_ISSOCK(file.mode)) {

@@ -17,6 +17,7 @@
 #include "process/procfs/threads.h"
 #include "process/time/cpu_offsets.h"
 #include "process/time/cpu_time.h"
+#include "stand_in/io_rings.h"
 #include "stand_in/movable.h"
 
 namespace ssi {
@@ -81,6 +82,14 @@ void StandInSource::Freeze() {
     Fail(status.error().message);
     return;
   }
+  if (auto why =
+          process_.found.stopped
+              ? std::nullopt
+              : WhyRingsAreBusy(process_.pid,
+                                FdLinksOf(process_.pid).value_or(FdLinks()))) {
+    Fail(*why);
+    return;
+  }
   auto frozen =
       StandIn::Freeze(process_.pid, process_.found, migration::kFreezeLimit);
   if (!frozen) {
@@ -115,6 +124,9 @@ Status StandInSource::Prepare() {
       }
     }
     why = WhyMappingsForbid(vmas);
+    if (!why) {
+      why = WhyRingsForbid(process_.stand_in->living(), vmas);
+    }
     if (!why) {
       why = process_.stand_in->FindTracedObstacle();
     }

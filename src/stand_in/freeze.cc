@@ -12,6 +12,7 @@
 #include "process/signals/signal_queues.h"
 #include "process/time/cpu_time.h"
 #include "process/tracing/tracee.h"
+#include "stand_in/io_rings.h"
 #include "stand_in/traced_run.h"
 #include "supervisor/call_table.h"
 #include "waits/interrupted_calls.h"
@@ -109,7 +110,9 @@ class Freezer {
   }
 
   Status InterruptNewThreads(std::vector<HostPid> there) {
-    std::erase_if(there, [this](HostPid thread) { return Known(thread); });
+    std::erase_if(there, [this](HostPid thread) {
+      return Known(thread) || (thread != pid_ && IsIoRingThread(thread));
+    });
     std::vector<FreezingThread> ones;
     for (HostPid thread : there) {
       ones.push_back(SampleThread(thread));

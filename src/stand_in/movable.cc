@@ -25,6 +25,7 @@
 #include "process/procfs/status_text.h"
 #include "process/procfs/threads.h"
 #include "process/tracing/shared_tracer.h"
+#include "stand_in/io_rings.h"
 #include "stand_in/yama.h"
 
 namespace ssi {
@@ -182,15 +183,15 @@ std::optional<std::string> WhyDescriptorsForbid(HostPid pid) {
     if (auto file = WrittenFileOf(pid, fd, name)) {
       written.push_back(*std::move(file));
     }
-    if (name == "anon_inode:[io_uring]") {
-      return "it has an io_uring open";
-    }
     if (name == "anon_inode:[userfaultfd]") {
       return "it has a userfaultfd open";
     }
     if (name == "anon_inode:[fanotify]" && HandlesPermissionEvents(pid, fd)) {
       return "it handles file permission events (fanotify)";
     }
+  }
+  if (auto why = WhyRingsAreBusy(pid, *links)) {
+    return why;
   }
   return WhyGrowthForbids(pid, written);
 }
@@ -274,7 +275,7 @@ std::optional<std::string> WhyMappingsForbid(const std::vector<Vma>& vmas) {
     bool kernels = vma.kind == Vma::Kind::kVvar ||
                    vma.kind == Vma::Kind::kVdso ||
                    vma.kind == Vma::Kind::kVsyscall;
-    if (kernels) {
+    if (kernels || vma.name == kIoRingName) {
       continue;
     }
     if (vma.Has(kVmaHugeTlb)) {

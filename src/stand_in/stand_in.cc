@@ -411,7 +411,7 @@ Status StandIn::Empty(Pages pages) {
     note(StopTimers());
   }
   note(EmptySealed());
-  note(DropKeptPrivatePages());
+  note(EmptyKept());
   note(RunInAll([](StandInThread& thread, CallBatch& batch) -> Status {
     AddUnregister(batch, thread.image);
     return {};

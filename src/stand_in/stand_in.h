@@ -196,7 +196,8 @@ class StandIn {
   Status CaptureKept(ImageArea& area, MappedFiles& files,
                      const PageScanner& scanner, ScannedPages& pages);
   // Drops the private pages of kept file mappings; the image has them.
-  Status DropKeptPrivatePages();
+  // Write-protects io_uring mappings.
+  Status EmptyKept();
   Status MatchKept();
   Result<int> TakeStop();
   static bool Hold(const StandInThread& thread, TracedAtHome& left);

@@ -11,6 +11,7 @@
 #include "process/robust_list.h"
 #include "process/tracing/call_runner.h"
 #include "stand_in/file_writers.h"
+#include "stand_in/io_rings.h"
 #include "stand_in/kept_file.h"
 #include "stand_in/stand_in.h"
 
@@ -84,12 +85,17 @@ Status StandIn::CaptureKept(ImageArea& area, MappedFiles& files,
   return {};
 }
 
-Status StandIn::DropKeptPrivatePages() {
+Status StandIn::EmptyKept() {
   AgentRunner runner = RunnerOf(first());
   CallBatch batch(runner);
   for (const auto& area : kept_) {
     if (area.vma.kind == Vma::Kind::kFile && !area.vma.Has(kVmaSealed)) {
       AddDropPrivatePages(batch, {area.vma.start, area.vma.size()});
+    } else if (area.vma.name == kIoRingName) {
+      // A store could submit a request to a polling kernel thread. Now it
+      // faults, which brings the process home.
+      batch.Add("mprotect of an io_uring", SYS_mprotect,
+                {area.vma.start, area.vma.size(), PROT_READ});
     }
   }
   auto status = batch.Flush();

@@ -204,7 +204,7 @@ Status StandIn::AbortRefill() {
     }
   }
   SSI_TRY(batch.Flush());
-  SSI_TRY(DropKeptPrivatePages());
+  SSI_TRY(EmptyKept());
   for (std::size_t i = 0; i < preserved_.size(); ++i) {
     SSI_TRY(WriteMemory(living(), RemoteAddr{preserved_[i].address},
                         preserved_bytes_[i]));

@@ -67,7 +67,9 @@ TEST_CASE("an obstacle is reported with its process") {
     return Only(ObstaclesIn({facts}, {}, kUs));
   };
   CHECK(told(WithFile("anon_inode:[io_uring]", 0600)) ==
-        "process 17 (psql) uses io_uring, which criu cannot save");
+        "process 17 (psql) uses io_uring, which criu cannot save; turn it off "
+        "with UV_USE_IO_URING=0 (Julia), or see "
+        "docs/checkpoint-limits.md#io_uring (Node.js)");
   CHECK_THAT(told(WithFile("/dev/nvidia0", S_IFCHR, 5, ::makedev(195, 0))),
              Contains("the device /dev/nvidia0"));
   CHECK_THAT(told(WithArea("/SYSV00000000 (deleted)", Vma::Kind::kShared)),
