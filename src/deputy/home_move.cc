@@ -55,12 +55,13 @@ void DescribeMappedFiles(HomeProcess& process, HashCache& hashes,
   if (!vmas) {
     return;
   }
+  const FileView view(LivingThread(process.pid));
   std::map<std::uint32_t, bool> seen;
   for (const auto& vma : *vmas) {
     if (vma.kind != Vma::Kind::kFile) {
       continue;
     }
-    auto id = process.files.Find(vma);
+    auto id = process.files.Find(vma, view);
     if (id && !std::exchange(seen[*id], true)) {
       process.files.LearnHash(*id, hashes, MappedFiles::kMaxHashedBytes);
       migration::FileToWire(*process.files.Get(*id), *details.add_files());

@@ -189,6 +189,12 @@ void StandInSource::SendImage() {
     Fail(room.error().message);
     return;
   }
+  if (const Status paths =
+          process_.open_files->CheckMappedPaths(captured->image.files);
+      !paths) {
+    Fail(paths.error().message);
+    return;
+  }
   Complete(*captured);
   figures_.bytes = migration::SizeOfPages(*captured);
   process_.signals = SignalState(captured->image.actions);

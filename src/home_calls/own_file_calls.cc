@@ -7,6 +7,7 @@
 
 #include "process/kernel.h"
 #include "process/procfs/proc_files.h"
+#include "stand_in/file_view.h"
 #include "supervisor/call_table.h"
 
 namespace ssi {
@@ -44,7 +45,9 @@ OwnFileName OwnFileCalls::Find(HostPid process, HostPid thread,
   if (path.empty()) {
     return {};
   }
-  auto found = FindOwnFile(path, process);
+  auto found = FindOwnFile(
+      path.contains("/proc/") ? FileView(thread).PathInside(path) : path,
+      process);
   if (found.file == OwnFile::kNone) {
     if (fd >= plain_.size()) {
       plain_.resize(fd + 1);

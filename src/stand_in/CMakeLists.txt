@@ -4,5 +4,5 @@ ssi_library(stand_in COLD
           kept_file.cc mapped_files.cc movable.cc fd_exporter.cc stand_in.cc
           stand_in_end.cc stand_in_fork.cc stand_in_kept.cc stand_in_refill.cc
           stand_in_thread.cc stand_in_timers.cc traced_run.cc yama.cc
-          io_rings.cc
+          file_view.cc io_rings.cc reopen_file.cc
   DEPS ssi::base ssi::process ssi::fs ssi::supervisor ssi::migration ssi::waits)

@@ -63,6 +63,11 @@ bool IsSettled(const FileVersion& version) {
     return false;
   }
   const Nanos changed(version.identity.ctime_ns);
+  // Reproducible container images have no timestamps, and the next one that is
+  // mounted gets the same device number.
+  if (changed <= 1s) {
+    return false;
+  }
   const Nanos tick = changed % 1s == 0s ? 2s : Nanos(20ms);
   return std::chrono::abs(std::chrono::system_clock::now().time_since_epoch() -
                           changed) > tick;

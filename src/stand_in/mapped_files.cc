@@ -1,6 +1,5 @@
 #include "stand_in/mapped_files.h"
 
-#include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
@@ -19,37 +18,20 @@ FileInMaps InMaps(const Vma& vma) {
           vma.kind == Vma::Kind::kShared};
 }
 
-Result<UniqueFd> OpenAgain(const Vma& vma) {
-  if (vma.Deleted() || !vma.name.starts_with("/")) {
-    return Fail(ErrorCode::kGone, "{} cannot be reopened", vma.name);
-  }
-  // O_NONBLOCK: if the path is a FIFO by now, do not wait for a writer.
-  auto fd = Open(vma.name, O_RDONLY | O_NONBLOCK);
-  if (!fd) {
-    return Fail(ErrorCode::kGone, "{}", fd.error().message);
-  }
-  SSI_ASSIGN(const FileIdentity file, IdentifyFile(fd->get()));
-  // The device is not compared: on btrfs and overlayfs, /proc/PID/maps shows a
-  // different one.
-  if (file.inode != vma.inode) {
-    return Fail(ErrorCode::kGone, "{} has been replaced", vma.name);
-  }
-  return fd;
-}
-
 }  // namespace
 
-Result<std::uint32_t> MappedFiles::Find(const Vma& vma) {
+Result<std::uint32_t> MappedFiles::Find(const Vma& vma, const FileView& view) {
+  const std::string path = view.PathInside(vma.name);
   // On stacked file systems, device and inode alone are not unique.
   for (const auto& [id, entry] : entries_) {
     if (entry.file.inode != 0 && entry.file.in_maps == InMaps(vma) &&
-        entry.file.path == vma.name) {
+        entry.file.path == path) {
       return id;
     }
   }
-  SSI_ASSIGN(UniqueFd fd, OpenAgain(vma));
+  SSI_ASSIGN(UniqueFd fd, view.OpenMapped(vma));
   SSI_ASSIGN(const std::uint32_t id,
-             Add(std::move(fd), vma.name, vma.kind == Vma::Kind::kShared));
+             Add(std::move(fd), path, vma.kind == Vma::Kind::kShared));
   entries_.at(id).file.in_maps = InMaps(vma);
   return id;
 }

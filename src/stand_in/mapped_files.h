@@ -17,6 +17,7 @@
 #include "process/image.h"
 #include "process/memory/vmas.h"
 #include "stand_in/file_versions.h"
+#include "stand_in/file_view.h"
 #include "stand_in/kept_file.h"
 
 namespace ssi {
@@ -32,7 +33,7 @@ class MappedFiles {
   // Opens the file of a private or read-only mapping by path and returns its
   // id. Fails if it is deleted, replaced or unreadable; such a mapping is kept
   // in the stand-in.
-  Result<std::uint32_t> Find(const Vma& vma);
+  Result<std::uint32_t> Find(const Vma& vma, const FileView& view);
   // Adds a file that the process maps while remote. Like Find(), fails for a
   // shared mapping of a file that has writers, which counts as shared memory.
   Result<std::uint32_t> Add(UniqueFd fd, const std::string& path, bool shared);

@@ -9,6 +9,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <memory>
@@ -25,6 +26,7 @@
 #include "process/procfs/status_text.h"
 #include "process/procfs/threads.h"
 #include "process/tracing/shared_tracer.h"
+#include "stand_in/file_view.h"
 #include "stand_in/io_rings.h"
 #include "stand_in/yama.h"
 
@@ -37,30 +39,38 @@ bool HasEnded(std::string_view status) {
   return state.starts_with('Z') || state.starts_with('X');
 }
 
-// The namespaces that a migrating process must share with the supervisor, since
-// a remote node provides the supervisor's ids, pids, paths and clocks. The net,
-// uts, ipc and cgroup namespaces do not matter: they are observed only through
-// syscalls executed by the stand-in, which stays in them.
-struct Namespace {
-  const char* kind;
-  const char* name;
-};
-constexpr std::array kNamespaces = {
-    Namespace{"user", "user"}, Namespace{"pid", "pid"},
-    Namespace{"mnt", "mount"}, Namespace{"time", "time"}};
+// A process that took another id while away could not be reached any more.
+bool CanTakeOtherIds(HostPid thread) {
+  return ::geteuid() != 0 && IsInOtherNamespace(thread, "user") &&
+         std::ranges::any_of(
+             std::array{"uid_map", "gid_map"}, [thread](const char* name) {
+               const std::string map = ReadProc(thread, name).value_or("");
+               return !map.empty() && (!map.ends_with(" 1\n") ||
+                                       std::ranges::count(map, '\n') > 1);
+             });
+}
 
-// Checked per thread: a thread can have its own mount namespace.
+// A remote node provides the supervisor's pids and clocks, also to children.
+// The other namespaces are observed only through syscalls executed by the
+// stand-in, which stays in them.
 std::optional<std::string> WhyNamespacesForbid(HostPid thread) {
-  for (const auto& [kind, name] : kNamespaces) {
-    const std::string link = fmt::format("ns/{}", kind);
+  for (const std::string kind : {"pid", "time"}) {
     // Empty if the kernel lacks this namespace type or denies access.
-    const std::string its = ProcLink(thread, link);
-    if (!its.empty() && its != TargetOf("/proc/self/" + link)) {
+    const std::string its = ProcLink(thread, "ns/" + kind);
+    if (!its.empty() &&
+        (its != TargetOf("/proc/self/ns/" + kind) ||
+         its != ProcLink(thread, "ns/" + kind + "_for_children"))) {
       return fmt::format(
-          "it is in a {} namespace of its own (unshare, or a container that "
-          "was started in the job)",
-          name);
+          "it has a {} namespace of its own; start the container without one{}",
+          kind,
+          kind == "pid"
+              ? " (apptainer: --contain instead of --containall or --pid)"
+              : "");
     }
+  }
+  if (CanTakeOtherIds(thread)) {
+    return "its user namespace maps several ids; map only your own (unshare "
+           "-r)";
   }
   return std::nullopt;
 }
@@ -182,6 +192,10 @@ std::optional<std::string> WhyDescriptorsForbid(HostPid pid) {
   for (const auto& [fd, name] : *links) {
     if (auto file = WrittenFileOf(pid, fd, name)) {
       written.push_back(*std::move(file));
+    }
+    // Our reads of the container's files would wait for its forwarded calls.
+    if (name == "/dev/fuse" && IsInOtherNamespace(pid, "mnt")) {
+      return "it serves a container's file system (FUSE)";
     }
     if (name == "anon_inode:[userfaultfd]") {
       return "it has a userfaultfd open";

@@ -241,6 +241,7 @@ Status StandIn::StopAll() {
 
 // Returns false for kernel-provided mappings that are not part of the image.
 Result<bool> StandIn::CaptureArea(ImageArea& area, MappedFiles& files,
+                                  const FileView& view,
                                   const PageScanner& scanner,
                                   ScannedPages& pages) {
   switch (area.vma.kind) {
@@ -257,7 +258,7 @@ Result<bool> StandIn::CaptureArea(ImageArea& area, MappedFiles& files,
       SSI_TRY(scanner.Scan(area.vma, pages));
       return true;
     case Vma::Kind::kFile:
-      if (auto file = files.Find(area.vma)) {
+      if (auto file = files.Find(area.vma, view)) {
         area.source = ImageArea::Source::kFile;
         area.file = *file;
         SSI_TRY(scanner.Scan(area.vma, pages));
@@ -268,14 +269,14 @@ Result<bool> StandIn::CaptureArea(ImageArea& area, MappedFiles& files,
       if (area.vma.Has(kVmaMayWrite)) {
         break;
       }
-      if (auto file = files.Find(area.vma)) {
+      if (auto file = files.Find(area.vma, view)) {
         area.source = ImageArea::Source::kFile;
         area.file = *file;
         return true;
       }
       break;
   }
-  SSI_TRY(CaptureKept(area, files, scanner, pages));
+  SSI_TRY(CaptureKept(area, files, view, scanner, pages));
   return true;
 }
 
@@ -324,10 +325,11 @@ Result<CapturedProcess> StandIn::Capture(MappedFiles& files) {
   ScannedPages pages;
   kept_.clear();
   const MappedFiles still_open = files.StartOver();
+  const FileView view(living());
   for (const auto& vma : vmas_) {
     ImageArea area;
     area.vma = vma;
-    SSI_ASSIGN(bool travels, CaptureArea(area, files, scanner, pages));
+    SSI_ASSIGN(bool travels, CaptureArea(area, files, view, scanner, pages));
     if (!travels) {
       continue;
     }

@@ -190,10 +190,10 @@ class StandIn {
   Status MakeRoomForAgent(const std::vector<ImageArea>& areas);
   Status MoveSite(AgentSite& site, RemoteAddr to);
   Result<bool> CaptureArea(ImageArea& area, MappedFiles& files,
-                           const PageScanner& scanner, ScannedPages& pages);
-  [[nodiscard]] static bool IsSharedMemory(const Vma& vma);
+                           const FileView& view, const PageScanner& scanner,
+                           ScannedPages& pages);
   [[nodiscard]] Status CheckSharedMemory(const ProcessImage& image) const;
-  Status CaptureKept(ImageArea& area, MappedFiles& files,
+  Status CaptureKept(ImageArea& area, MappedFiles& files, const FileView& view,
                      const PageScanner& scanner, ScannedPages& pages);
   // Drops the private pages of kept file mappings; the image has them.
   // Write-protects io_uring mappings.

@@ -19,17 +19,29 @@ namespace ssi {
 
 // ---- leaving ----------------------------------------------------------------
 
-// Classifies a kept mapping. Even a read-only one may have other writers.
-bool StandIn::IsSharedMemory(const Vma& vma) {
-  return vma.kind == Vma::Kind::kShared &&
-         (vma.Has(kVmaMayWrite) || !IsSystemPath(vma.name));
+namespace {
+
+// A container can have the user's data mounted at a system path. Its image is
+// kept only if we cannot open it, as on a FUSE mount of its user namespace.
+bool IsKeptSystemFile(const Vma& vma, const FileView& view) {
+  return IsSystemPath(view.PathInside(vma.name)) &&
+         (!view.is_separate() || (!vma.Deleted() && !view.OpenMapped(vma)));
 }
+
+// Classifies a kept mapping. Even a read-only one may have other writers.
+bool IsSharedMemory(const Vma& vma, const FileView& view) {
+  return vma.kind == Vma::Kind::kShared &&
+         (vma.Has(kVmaMayWrite) || !IsKeptSystemFile(vma, view));
+}
+
+}  // namespace
 
 // Shared memory must not hold data that the remote kernel itself accesses.
 Status StandIn::CheckSharedMemory(const ProcessImage& image) const {
+  const FileView view(living());
   auto is_in_it = [&](std::uint64_t address) {
     const Vma* vma = FindVma(vmas_, address);
-    return vma != nullptr && IsSharedMemory(*vma);
+    return vma != nullptr && IsSharedMemory(*vma, view);
   };
   if (std::ranges::none_of(image.files, &MappedFile::at_home)) {
     return {};
@@ -50,7 +62,8 @@ Status StandIn::CheckSharedMemory(const ProcessImage& image) const {
 // The mapping is reused in place when the process returns. At each departure it
 // gets a new id, for its contents at that time.
 Status StandIn::CaptureKept(ImageArea& area, MappedFiles& files,
-                            const PageScanner& scanner, ScannedPages& pages) {
+                            const FileView& view, const PageScanner& scanner,
+                            ScannedPages& pages) {
   const Vma& vma = area.vma;
   KeptFile file;
   file.end = vma.offset + vma.size();
@@ -73,13 +86,16 @@ Status StandIn::CaptureKept(ImageArea& area, MappedFiles& files,
     auto is_its_code = [&vma](const Vma& other) {
       return other.inode == vma.inode && (other.prot & PROT_EXEC) != 0;
     };
-    if (!IsSystemPath(vma.name) && std::ranges::none_of(vmas_, is_its_code)) {
+    if (!IsKeptSystemFile(vma, view) &&
+        std::ranges::none_of(vmas_, is_its_code)) {
       SSI_TRY(AddDigest(living(), vma, file));
     }
   }
   area.source = ImageArea::Source::kKept;
-  area.file = IsSharedMemory(vma) ? files.AddAtHome(vma)
-                                  : files.AddKept(vma, std::move(file));
+  const bool is_shared = IsSharedMemory(vma, view);
+  area.vma.name = view.PathInside(vma.name);
+  area.file =
+      is_shared ? files.AddAtHome(vma) : files.AddKept(vma, std::move(file));
   area.kept_at = vma.start;
   kept_.push_back(area);
   return {};

@@ -23,7 +23,7 @@
 #include "process/tracing/agent_site.h"
 #include "process/tracing/call_runner.h"
 #include "process/tracing/site_address.h"
-#include "stand_in/fd_exporter.h"
+#include "stand_in/reopen_file.h"
 #include "stand_in/stand_in.h"
 
 namespace ssi {
@@ -140,7 +140,6 @@ Status StandIn::Refill(const CapturedProcess& incoming,
   SSI_TRY(MatchKept());
   KeepSealed(incoming_.image.areas);
   AgentRunner runner = RunnerOf(first());
-  // Open each file through our own fd, since its path may have changed.
   CallBatch batch(runner);
   std::map<std::uint32_t, FileToMap> fds_by_id;
   auto number_of = [&](std::uint32_t id) -> Result<FileToMap> {
@@ -150,21 +149,10 @@ Status StandIn::Refill(const CapturedProcess& incoming,
     if (files.fd(id) < 0) {
       return Fail(ErrorCode::kProtocol, "mapped file {} is not known", id);
     }
-    std::string path = FdExporter::PathOf(files.fd(id));
-    SSI_TRY(
-        runner.Put(0, std::as_bytes(std::span(path.c_str(), path.size() + 1))));
-    std::array<AgentCall, 1> open = {
-        AgentCall{SYS_openat,
-                  {static_cast<std::uint64_t>(AT_FDCWD), Raw(runner.space()),
-                   O_RDONLY | O_CLOEXEC},
-                  0}};
-    SSI_TRY(runner.Run(open));
-    if (open[0].result < 0) {
-      return FailErrno(static_cast<int>(-open[0].result), "reopen {}",
-                       files.Get(id)->path);
-    }
-    return fds_by_id[id] = FileToMap{static_cast<int>(open[0].result),
-                                     files.Get(id)->shared};
+    const MappedFile& file = *files.Get(id);
+    SSI_ASSIGN(const int fd,
+               ReopenInStandIn(runner, living(), files.fd(id), file.path));
+    return fds_by_id[id] = FileToMap{fd, file.shared};
   };
   auto mapped =
       MapAreas(runner, incoming_.image, incoming_.memory.contents, number_of);

@@ -1,6 +1,6 @@
 // Gives itself a user namespace in the middle of its work, and then does what
 // needs one: it is root there, has a network and a child that is the first
-// process of its own. Argument: a file that it waits for behind the first step.
+// process of its own. Argument: a file that it waits for before it forks.
 #include <fcntl.h>
 #include <sched.h>
 
@@ -26,12 +26,12 @@ int main(int argc, char** argv) {
   guest::Compute(20);
   WriteTo("/proc/self/uid_map", "0 " + std::to_string(user) + " 1");
   SSI_EQ(getuid(), 0);
+  SSI_OK(unshare(CLONE_NEWNET | CLONE_NEWPID));
   puts("in it");
   fflush(stdout);
   while (access(argv[1], F_OK) != 0) {
     guest::Compute(10);
   }
-  SSI_OK(unshare(CLONE_NEWNET | CLONE_NEWPID));
   guest::Compute(20);
   const pid_t child = SSI_OK(fork());
   if (child == 0) {

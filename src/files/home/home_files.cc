@@ -12,6 +12,7 @@
 #include "files/home/open_files.h"
 #include "files/home/path_state.h"
 #include "files/order/channels.h"
+#include "fs/file_stat.h"
 #include "fs/same_file.h"
 #include "migration/image_wire.h"
 #include "migration/memory_ownership.h"
@@ -72,6 +73,31 @@ bool HomeFiles::HasRenamedMapping() const {
            !file->path.ends_with(" (deleted)") &&
            (::stat(file->path.c_str(), &now) != 0 || now.st_ino != file->inode);
   });
+}
+
+Status HomeFiles::CheckMappedPaths(std::span<const MappedFile> files) const {
+  for (const MappedFile& file : files) {
+    if ((file.inode == 0 && !file.is_mapped_alike) ||
+        file.path.ends_with(" (deleted)") ||
+        !MayBeShared(parts_.directories, file.path)) {
+      continue;
+    }
+    const FileView view(LivingThread(parts_.pid));
+    if (!view.is_separate()) {
+      break;
+    }
+    const auto ours = StatFile(file.path);
+    const auto its = file.inode != 0 ? StatFile(parts_.mapped.fd(file.id))
+                                     : StatFile(view.PathOutside(file.path));
+    if (!ours || !its || ours->file_system != its->file_system ||
+        ours->inode != its->inode) {
+      return Fail(ErrorCode::kUnsupported,
+                  "it maps {}, which its container has mounted over a shared "
+                  "directory; use ssirun --no-dfsa",
+                  file.path);
+    }
+  }
+  return {};
 }
 
 bool HomeFiles::Cache(SharedFile& file, const FileSystemType& type) {
@@ -223,8 +249,12 @@ void HomeFiles::OnMapFile(const wire::MapFileRequest& request,
                           bool has_direct_files) {
   auto reply = ReplyToMap(parts_.pid, request, parts_.mapped, parts_.hashes);
   const MappedFile* file = parts_.mapped.Get(reply.file().id());
-  if (file != nullptr && why_no_dfsa().empty() &&
-      router_.CanOvertakeInvalidation(*file)) {
+  const Status checked =
+      file != nullptr ? CheckMappedPaths({file, 1}) : Status();
+  if (!checked) {
+    reply.set_come_home(checked.error().message);
+  } else if (file != nullptr && why_no_dfsa().empty() &&
+             router_.CanOvertakeInvalidation(*file)) {
     if (!has_direct_files && CanSuspendDfsa()) {
       UpdateDfsa();
     } else {

@@ -76,6 +76,10 @@ class HomeFiles {
   // Whether a file that the process mapped from a shared directory has since
   // been renamed or removed. Another node could not open it.
   [[nodiscard]] bool HasRenamedMapping() const;
+  // Fails if a container has mounted one of the files over a path in a shared
+  // directory, where a node would find another one.
+  [[nodiscard]] Status CheckMappedPaths(
+      std::span<const MappedFile> files) const;
   // Called when the process is back at home or has executed a program. Returns
   // the result of WriteBehind::TakeUnreportedError.
   std::string OnBack();

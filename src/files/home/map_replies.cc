@@ -85,15 +85,19 @@ wire::MapFileReply DescribeToMap(HostPid pid,
     reply.set_come_home(fd.error().message);  // not the program's error
     return reply;
   }
-  if (!fd || ::fstat(fd->get(), &info) != 0) {
+  if (!fd) {
     reply.set_error(EBADF);
+    return reply;
+  }
+  if (::fstat(fd->get(), &info) != 0) {
+    reply.set_come_home("it maps a file that only the process can access");
     return reply;
   }
   if (AnswersAtOnce(*fd, info, request, reply)) {
     return reply;
   }
   std::string link = fmt::format("/proc/self/fd/{}", fd->get());
-  const std::string path = TargetOf(link);
+  const std::string path = FileView(pid).PathInside(TargetOf(link));
   // Reopen the file: a duplicate would keep the program's open file description
   // alive, and with it its locks (flock(2)).
   if (auto own = Open(link, O_RDONLY | O_NONBLOCK)) {

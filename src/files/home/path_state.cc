@@ -23,6 +23,7 @@
 #include "process/procfs/status_text.h"
 #include "process/procfs/threads.h"
 #include "process/relay_queries.h"
+#include "stand_in/file_view.h"
 #include "supervisor/reserved_fds.h"
 
 namespace ssi {
@@ -55,13 +56,13 @@ bool HasFileWatches(HostPid pid) {
                              });
 }
 
-// Whether the process has the supervisor's root and mount namespace.
+// Whether the process has the supervisor's root, mounts and ids.
 bool SeesSameFiles(HostPid pid) {
   const auto its_root = StatFile(ProcPath(pid, "root"));
   const auto root = StatFile("/");
   return its_root && root && its_root->mount == root->mount &&
-         its_root->inode == root->inode &&
-         ProcLink(pid, "ns/mnt") == TargetOf("/proc/self/ns/mnt");
+         its_root->inode == root->inode && !IsInOtherNamespace(pid, "mnt") &&
+         !IsInOtherNamespace(pid, "user");
 }
 
 // A node resolves absolute paths from a descriptor of the shared directory,

@@ -10,6 +10,7 @@
 #include "fs/same_file.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
+#include "process/procfs/threads.h"
 
 namespace ssi {
 
@@ -67,7 +68,8 @@ bool FileRouter::CanOvertakeInvalidation(const MappedFile& file) const {
          file.check != FileCheck::kTimes &&
          (file.inode == 0 || file.path.ends_with(" (deleted)") ||
           (!MayBeShared(coherent, file.path) &&
-           ::access(file.path.c_str(), W_OK) == 0));
+           (::access(file.path.c_str(), W_OK) == 0 ||
+            FileView(LivingThread(parts_.pid)).is_separate())));
 }
 
 std::string FileRouter::WhyNoDfsa() const {

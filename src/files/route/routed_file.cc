@@ -45,12 +45,12 @@ void AddWriterLimits(HostPid pid, FileFacts& facts) {
   facts.shares_fd_table = !HasPrivateFdTable(pid);
 }
 
-// A stream that a job inherits lies on a mount of the node's namespace, whose
-// copy in the job's namespace has another id.
-const SharedDirectory* FindDirectoryOfStream(
+// A mount has another id in each mount namespace. That affects a container's
+// files, and the streams that a job with its own namespaces inherits.
+const SharedDirectory* FindDirectoryByIdentity(
     const SharedDirectories& directories, const std::string& path,
     const std::string& link) {
-  if (!HasRelay() || !MayBeShared(directories, path)) {
+  if (!MayBeShared(directories, path)) {
     return nullptr;
   }
   const auto open = StatFile(link);
@@ -98,7 +98,7 @@ RoutedFile RouteOpenFile(HostPid pid, int fd, FileAccess access,
           FindDirectory(directories, routed.file.path, open->mount)) {
     facts.directory = *directory;
   } else if (const auto* same =
-                 FindDirectoryOfStream(directories, routed.file.path, link)) {
+                 FindDirectoryByIdentity(directories, routed.file.path, link)) {
     facts.directory = *same;
   }
   if (facts.directory && facts.directory->shows_late) {

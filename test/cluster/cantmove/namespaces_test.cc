@@ -1,6 +1,6 @@
 // Tests processes in other namespaces than ssirun's. They stay at home if the
-// namespace affects their own identity, and otherwise run correctly on a remote
-// node.
+// namespace affects their pids or clocks, and otherwise run correctly on a
+// remote node.
 #include <unistd.h>
 
 #include <fstream>
@@ -86,14 +86,14 @@ class Enclosed {
   Job job_;
 };
 
-TEST_CASE("a program in a user namespace stays at home, and says why",
+TEST_CASE("a program in a pid namespace stays at home, and says why",
           "[sample]") {
   if (!Makes({"-U"})) {
     return;
   }
   Cluster cluster;
-  Enclosed program(cluster, {"-U"});
-  CHECK_THAT(program.Migrate(), Contains("user namespace of its own"));
+  Enclosed program(cluster, {"-U", "--pid", "--fork"});
+  CHECK_THAT(program.Migrate(), Contains("pid namespace of its own"));
   CHECK(cluster.Bodies("n2").empty());
   program.Finish();
 }
@@ -106,11 +106,11 @@ TEST_CASE("which namespaces keep a program of root's at home", "[sample]") {
     Words options;
     std::string reason;  // empty: it moves
   };
-  auto kind = GENERATE(Kind{{"--pid", "--fork"}, "pid namespace of its own"},
-                       Kind{{"--mount"}, "mount namespace of its own"},
-                       Kind{{"--time", "--fork", "--monotonic", "1000"},
-                            "time namespace of its own"},
-                       Kind{{"--uts", "--net", "--ipc", "--cgroup"}, ""});
+  auto kind =
+      GENERATE(Kind{{"--pid", "--fork"}, "pid namespace of its own"},
+               Kind{{"--time", "--fork", "--monotonic", "1000"},
+                    "time namespace of its own"},
+               Kind{{"--uts", "--mount", "--net", "--ipc", "--cgroup"}, ""});
   if (!Makes(kind.options)) {
     return;
   }
@@ -146,7 +146,7 @@ TEST_CASE("a remote program that creates namespaces continues in them at home",
   // That it has been away, and what it came home for and stays for.
   auto why = cluster.Ssictl({"why", std::to_string(job.CommandPid())});
   CHECK_THAT(why.out, Contains("unshare"));
-  CHECK_THAT(why.out, Contains("user namespace of its own"));
+  CHECK_THAT(why.out, Contains("pid namespace of its own"));
   std::ofstream(cluster.directory() + "/go") << "";
   CHECK(Describe(job.front().Wait(20s)) == "exit 0");
   CHECK(ReadAllOf(spawn.out) == "in it\nPASS\n");
