@@ -99,8 +99,8 @@ class Deputy final : private MemoryUser {
   // process's thread `receiver`, or to any of them if that is 0.
   void OfferSentSignal(HostPid sender, HostPid receiver);
   // Handles pending ptrace stops and thread exits. Returns true if the process
-  // has exited and must be reaped.
-  bool PollStops();
+  // has exited and must be reaped. `thread` is the one with an event, if known.
+  bool PollStops(std::optional<HostPid> thread = std::nullopt);
   // Called when the process has exited, before it is reaped.
   void OnEnded();
   // Called when the Waiter sees an agent complete a syscall.
@@ -240,6 +240,7 @@ class Deputy final : private MemoryUser {
   void MirrorExit(const wire::Exit& exit);
 
   [[nodiscard]] std::vector<HostPid> TracedThreads() const;
+  bool PollThreads(const std::vector<HostPid>& threads);
   void OnStop(HostPid thread, const Stop& stop);
   void LetGo(HostPid thread, int signal);
   void OnStopAtHome(const Tracee& tracee, const Stop& stop);

@@ -31,6 +31,13 @@ bool IsExitStop(const Stop& stop) {
   return DecodeWaitStatus(stop.raw).kind == Stop::Kind::kExiting;
 }
 
+// Whether the leader reports an exit or an exec.
+bool ConcernsAllThreads(const Tracee& leader) {
+  const auto stop = leader.PeekNow().value_or(std::nullopt);
+  return stop && (stop->Dead() || stop->kind == Stop::Kind::kExiting ||
+                  stop->kind == Stop::Kind::kExec);
+}
+
 bool IsOurChild(HostPid process) {
   constexpr std::size_t kParent = 4;  // proc_pid_stat(5)
   auto stat = StatFields::Read(process);
@@ -225,8 +232,9 @@ void Deputy::ReapUnknown() {
       std::chrono::milliseconds(exit_polls_left_ > kRareLooks ? 5 : 100);
   auto there = ThreadsOf(process_.pid);
   auto known = TracedThreads();
+  std::ranges::sort(known);
   for (HostPid thread : there.value_or(std::vector<HostPid>())) {
-    if (std::find(known.begin(), known.end(), thread) != known.end()) {
+    if (std::ranges::binary_search(known, thread)) {
       continue;
     }
     if (HasExited(thread)) {
@@ -265,9 +273,17 @@ std::vector<HostPid> Deputy::TracedThreads() const {
   return traced;
 }
 
-bool Deputy::PollStops() {
+bool Deputy::PollStops(std::optional<HostPid> thread) {
+  if (!thread || !Away() || ConcernsAllThreads(Tracee(process_.pid))) {
+    return PollThreads(TracedThreads());
+  }
+  // The first stop of a new thread is left for StandIn::Adopt.
+  return process_.threads.Find(*thread) != nullptr && PollThreads({*thread});
+}
+
+bool Deputy::PollThreads(const std::vector<HostPid>& threads) {
   bool exits = false;
-  for (HostPid thread : TracedThreads()) {
+  for (HostPid thread : threads) {
     while (Traced()) {
       auto stop = Tracee(thread).WaitFor(Nanos(0));
       if (!stop || !*stop) {

@@ -1,7 +1,7 @@
 ssi_library(job COLD
   SOURCES eligible_nodes.cc home_supervisor.cc job.cc job_link.cc job_members.cc
           eviction.cc job_requests.cc processes.cc stats.cc supervisor_end.cc
-          adoption/adopting.cc adoption/idle_exit.cc
+          job_children.cc adoption/adopting.cc adoption/idle_exit.cc
           adoption/supervisor_adopted.cc explain/explain_report.cc
           explain/explainer.cc explain/file_call_prediction.cc front/front.cc
           front/front_link.cc front/front_log.cc front/front_signals.cc

@@ -19,7 +19,6 @@
 #include "migration/limits.h"
 #include "process/tracing/shared_tracer.h"
 #include "process/tracing/tracee.h"
-#include "stand_in/inherited_tracee.h"
 
 namespace ssi {
 
@@ -39,6 +38,7 @@ HomeSupervisor::HomeSupervisor(Loop& loop, JobOptions options, UniqueFd front)
       front_stops_(loop, StopHooks()),
       left_timer_(loop),
       members_(job_, [this](pid_t pid) { return HooksOf(pid); }),
+      children_(loop, members_, ChildHooks()),
       space_(job_, members_),
       requests_(job_, members_, space_) {
   job_.front = std::make_unique<FrontLink>(
@@ -175,8 +175,9 @@ std::optional<int> HomeSupervisor::Start(Launch launch) {
       deputy->PollAgents();
     }
   });
-  auto signals = SignalSource::Make(job_.loop, {SIGCHLD},
-                                    [this](const auto&) { OnChildSignal(); });
+  auto signals =
+      SignalSource::Make(job_.loop, {SIGCHLD},
+                         [this](const auto& signal) { OnChildSignal(signal); });
   if (!waiter || !signals || (!job_.front->Exists() && !ArmIdleExit())) {
     return FailStart("no descriptors left", kOwnFailure);
   }
@@ -310,25 +311,37 @@ Deputy::Hooks HomeSupervisor::HooksOf(pid_t pid) {
   };
   // A process that is no longer traced may have been stopped meanwhile.
   hooks.changed = [this] {
-    job_.loop.Post([this] { PollChildren(); });
+    children_.PollSoon();
   };
   return hooks;
 }
 
-void HomeSupervisor::OnChildSignal() {
-  if (ending_) {
-    return;
-  }
-  if (explainer_) {
+JobChildren::Hooks HomeSupervisor::ChildHooks() {
+  JobChildren::Hooks hooks;
+  hooks.is_ending = [this] {
+    return ending_;
+  };
+  hooks.reaped = [this](pid_t pid, int status) {
+    if (pid == job_.main) {
+      OnMainEnded(status);
+    }
+  };
+  hooks.polled = [this] {
+    if (!ending_) {
+      PollCommandState();
+      EndIfEmpty();
+    }
+  };
+  return hooks;
+}
+
+void HomeSupervisor::OnChildSignal(const signalfd_siginfo& signal) {
+  if (!explainer_) {
+    children_.OnSignal(signal);
+  } else if (!ending_) {
     PollExplained();
-  } else {
-    const bool has_events =
-        space_.undo_log() == nullptr || space_.undo_log()->Poll();
-    checkpoint::ServeTcpDelivery();
-    PollDeputies();
-    has_events ? PollChildren() : PollCommandState();
+    EndIfEmpty();
   }
-  EndIfEmpty();
 }
 
 // With --explain all processes are traced, so all their events arrive here.
@@ -341,34 +354,6 @@ void HomeSupervisor::PollExplained() {
       OnMainEnded(status);
     }
   }
-}
-
-void HomeSupervisor::PollDeputies() {
-  std::vector<pid_t> traced;
-  for (const auto& [pid, deputy] : members_.deputies()) {
-    if (deputy->Traced()) {
-      traced.push_back(pid);
-    }
-  }
-  for (pid_t pid : traced) {
-    if (members_.DeputyOf(pid).PollStops()) {
-      Reap(pid);
-    }
-  }
-}
-
-void HomeSupervisor::PollChildren() {
-  while (auto ended = EndedChild()) {
-    Reap(*ended);
-  }
-  while (const auto child = FindInheritedTracee()) {
-    const Deputy* deputy = members_.Find(Raw(*child));
-    if (explainer_ || (deputy != nullptr && deputy->Traced()) ||
-        checkpoint::IsTcpSender(*child) || !Tracee(*child).Detach()) {
-      break;
-    }
-  }
-  PollCommandState();
 }
 
 // Only its tracer may wait for a traced CMD.
@@ -407,18 +392,6 @@ void HomeSupervisor::OnCommandState(int code, int status) {
     front_stops_.OnStopped(status);
   } else if (code == CLD_CONTINUED) {
     front_stops_.OnContinued();
-  }
-}
-
-// The one place where processes of the job are reaped.
-void HomeSupervisor::Reap(pid_t pid) {
-  members_.OnEnded(pid);
-  if (Tracee(HostPid{pid}).Detach()) {
-    return;  // it was in its exit stop; its parent reaps it
-  }
-  int status = 0;
-  if (::waitpid(pid, &status, __WALL) == pid && pid == job_.main) {
-    OnMainEnded(status);
   }
 }
 

@@ -1,6 +1,6 @@
 // The home supervisor: the per-job process on the home node. It is the parent
 // of CMD, the tracer of the stand-ins, and the subreaper of the whole job. This
-// class starts CMD, dispatches SIGCHLD and ends the job. Instantiated by
+// class starts CMD, follows its state and ends the job. Instantiated by
 // startup/run_supervisor.cc and adoption/adopting.cc.
 #ifndef SSI_JOB_HOME_SUPERVISOR_H_
 #define SSI_JOB_HOME_SUPERVISOR_H_
@@ -15,6 +15,7 @@
 #include "job/explain/explainer.h"
 #include "job/front/front_stops.h"
 #include "job/job.h"
+#include "job/job_children.h"
 #include "job/job_members.h"
 #include "job/job_requests.h"
 #include "job/startup/launch.h"
@@ -49,12 +50,10 @@ class HomeSupervisor {
                        const OnRemoteJob& opened) const;
   Deputy::Hooks HooksOf(pid_t pid);
 
-  void OnChildSignal();
+  JobChildren::Hooks ChildHooks();
+  void OnChildSignal(const signalfd_siginfo& signal = {});
   void PollExplained();
-  void PollDeputies();
-  void PollChildren();
   void PollCommandState();
-  void Reap(pid_t pid);
   void OnCommandState(int code, int status);
 
   // ---- supervisor_end.cc ----
@@ -96,6 +95,7 @@ class HomeSupervisor {
   Timer left_timer_;         // delays OnProcessesRemain() after CMD exits
   std::unique_ptr<Explainer> explainer_;
   JobMembers members_;
+  JobChildren children_;
   NamespacedJob space_;
   JobRequests requests_;
   bool front_gone_ = false;

@@ -1,7 +1,6 @@
 #include "job/processes.h"
 
 #include <fcntl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -18,11 +17,6 @@
 namespace ssi {
 
 namespace {
-
-bool IsEnd(const siginfo_t& info) {
-  return info.si_code == CLD_EXITED || info.si_code == CLD_KILLED ||
-         info.si_code == CLD_DUMPED;
-}
 
 // Reads a small file relative to the directory fd `proc`.
 std::string ReadBelow(int proc, const std::string& path) {
@@ -110,29 +104,6 @@ std::string CommandOf(pid_t pid) {
     text->pop_back();
   }
   return OneLine(*std::move(text));
-}
-
-// waitid(2) reports the stops of traced children regardless of its flags
-// (kernel/exit.c, wait_task_stopped), and such a stop can hide another child's
-// exit. The deputy consumes the stop later.
-std::optional<pid_t> EndedChild() {
-  constexpr int kLook = WEXITED | WNOHANG | WNOWAIT | __WALL;
-  siginfo_t info{};
-  if (::waitid(P_ALL, 0, &info, kLook) != 0 || info.si_pid == 0) {
-    return std::nullopt;
-  }
-  // The exit of a traced thread is also left to the deputy.
-  if (IsEnd(info) && IsProcess(HostPid{info.si_pid})) {
-    return info.si_pid;
-  }
-  for (pid_t child : ChildrenOf(::getpid())) {
-    info = {};
-    if (::waitid(P_PID, static_cast<id_t>(child), &info, kLook) == 0 &&
-        info.si_pid == child && IsEnd(info)) {
-      return child;
-    }
-  }
-  return std::nullopt;
 }
 
 // The fdinfo of a pidfd shows the pid in the namespace of the /proc mount

@@ -1,4 +1,4 @@
-// Process helpers built on /proc and waitid(2): walking a process tree,
+// Process helpers built on /proc: walking a process tree,
 // recognizing ssi's own processes, and translating pids between namespaces.
 // Used by ssirun, the home supervisor, the relay and the daemon.
 #ifndef SSI_JOB_PROCESSES_H_
@@ -33,9 +33,6 @@ bool IsOurs(pid_t pid);
 std::string OneLine(std::string command);
 // Returns OneLine() of the process's command line, or else its name.
 std::string CommandOf(pid_t pid);
-// Returns a child that has exited, without reaping it.
-std::optional<pid_t> EndedChild();
-
 // Marks this process as started by `ssirun --home`, which leaves no ssi process
 // around CMD. The mark is inherited across fork and exec.
 void MarkAsKeptHome();

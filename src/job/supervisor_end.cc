@@ -205,6 +205,9 @@ void HomeSupervisor::EndIfEmpty() {
   bool woken = front_gone_ || front_stops_.Settled();
   siginfo_t unused{};
   bool alone =
+      std::ranges::none_of(
+          members_.deputies(),
+          [](const auto& entry) { return entry.second->Away(); }) &&
       ::waitid(P_ALL, 0, &unused, WEXITED | WNOHANG | WNOWAIT | __WALL) != 0 &&
       errno == ECHILD;
   if (woken && alone) {

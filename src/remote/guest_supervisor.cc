@@ -48,7 +48,8 @@ GuestSupervisor::GuestSupervisor(Loop& loop, UniqueFd daemon)
           }),
       report_timer_(loop),
       memory_timer_(loop),
-      idle_timer_(loop) {}
+      idle_timer_(loop),
+      children_(loop, ChildHooks()) {}
 
 GuestSupervisor::~GuestSupervisor() {
   remote_job_.reset();
@@ -60,8 +61,9 @@ std::map<std::uint64_t, RemoteJob::Member>& GuestSupervisor::RemoteProcesses() {
 
 Status GuestSupervisor::Start() {
   SSI_ASSIGN(signals_,
-             SignalSource::Make(loop_, {SIGCHLD},
-                                [this](const auto&) { OnChildSignal(); }));
+             SignalSource::Make(loop_, {SIGCHLD}, [this](const auto& signal) {
+               children_.OnSignal(signal);
+             }));
   // Much data from home passes through the heap. Returning pages to the kernel
   // and faulting them in again would dominate the cost.
   constexpr int kKeep = 16 << 20;
@@ -217,13 +219,29 @@ void GuestSupervisor::ExitIfIdle() {
   }
 }
 
-void GuestSupervisor::OnChildSignal() {
-  for (auto& [id, member] : RemoteProcesses()) {
-    member.remote_process->PollStops();
-  }
-  if (sandbox_) {
-    sandbox_->Poll();
-  }
+ChildEvents::Hooks GuestSupervisor::ChildHooks() {
+  ChildEvents::Hooks hooks;
+  hooks.polled = [this] {
+    if (sandbox_) {
+      sandbox_->Poll();
+    }
+  };
+  hooks.on_event = [this,
+                    reap = hooks.polled](const ChildEvents::Event& event) {
+    RemoteProcess* process =
+        remote_job_ ? remote_job_->FindByLocalPid(event.process) : nullptr;
+    if (process != nullptr) {
+      process->PollStops(event.thread);
+    } else if (event.stop.Dead()) {
+      reap();
+    }
+  };
+  hooks.poll_all = [this] {
+    for (auto& [id, member] : RemoteProcesses()) {
+      member.remote_process->PollStops();
+    }
+  };
+  return hooks;
 }
 
 // Applies the guests' low CPU share, unless it would delay a guest that is
@@ -242,9 +260,7 @@ std::uint64_t GuestSupervisor::MemoryOf(RemoteJob::Member& member) {
       member.here == HostPid{} ? 0 : PrivateMemoryOf(member.here);
   if (memory == 0 && member.remote_process->HasGuest()) {
     // Works even if the leader has exited.
-    auto usage = member.remote_process->Usage();
-    member.here = HostPid{usage.host_pid()};
-    memory = usage.memory();
+    memory = member.remote_process->Usage().memory();
   }
   return memory;
 }
@@ -271,7 +287,6 @@ void GuestSupervisor::EnforceMemoryLimit() {
   for (auto& [id, member] : RemoteProcesses()) {
     if (!member.remote_process->HasGuest()) {
       member.too_large = false;  // left over from an earlier guest
-      member.here = {};
       next = std::min(next, kArrivalPeriod);
       continue;
     }

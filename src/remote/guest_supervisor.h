@@ -15,6 +15,7 @@
 #include "base/message_socket.h"
 #include "files/away/local_files.h"
 #include "fs/hash_cache.h"
+#include "process/tracing/child_events.h"
 #include "proto/control.pb.h"
 #include "remote/policy.h"
 #include "remote/remote_job.h"
@@ -47,7 +48,7 @@ class GuestSupervisor {
   void OnRemoteJobEnded();
   // Returns the remote processes by stream id; empty without a remote job.
   [[nodiscard]] std::map<std::uint64_t, RemoteJob::Member>& RemoteProcesses();
-  void OnChildSignal();
+  ChildEvents::Hooks ChildHooks();
   void EnforceCpuShare();
   void EnforceMemoryLimit();
   [[nodiscard]] static std::uint64_t MemoryOf(RemoteJob::Member& member);
@@ -74,6 +75,7 @@ class GuestSupervisor {
   Timer report_timer_;
   Timer memory_timer_;
   Timer idle_timer_;
+  ChildEvents children_;
 };
 
 // The guest supervisor's main(). `daemon` is the socket to the daemon.

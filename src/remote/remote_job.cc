@@ -222,10 +222,9 @@ Status RemoteJob::OnEnter(std::uint64_t stream,
   }
   // The process is known to be elsewhere, so any earlier instance of it here is
   // obsolete.
-  for (auto& [earlier, member] : processes_) {
-    if (member.pid == enter.pid()) {
-      member.remote_process->Leave();
-    }
+  if (const auto earlier = by_home_pid_.find(enter.pid());
+      earlier != by_home_pid_.end()) {
+    processes_.at(earlier->second).remote_process->Leave();
   }
   if (enter.gives_pages()) {
     context_.files.ServeLarge();
@@ -250,10 +249,12 @@ RemoteProcess& RemoteJob::AddProcess(std::uint64_t stream, std::int32_t pid,
                                      RemoteProcess::FirstImage first) {
   Member& member = processes_[stream];
   member.pid = pid;
+  by_home_pid_[pid] = stream;
   member.remote_process = std::make_unique<RemoteProcess>(
       context_, fmt::format("job {} process {}", job_, pid),
       RemoteProcess::Callbacks{channel_, stream, bulk_links_, shared_, first},
-      RemoteProcess::Hooks{[this] {
+      RemoteProcess::Hooks{[this, stream] {
+                             OnStarted(stream);
                              if (!contact_.MayRun()) {
                                UpdatePauses();
                              }
@@ -281,6 +282,7 @@ Status RemoteJob::OnBorn(std::uint64_t stream,
   if (child) {
     AddProcess(stream, born.node_pid(), RemoteProcess::FirstImage::kOfHome)
         .Begin(*std::move(child), *parent->second.remote_process);
+    OnStarted(stream);
   } else if (child.error().code != ErrorCode::kRetry) {
     ReportForkFailed(stream);
   }
@@ -305,13 +307,33 @@ void RemoteJob::Admit(const wire::GuestAdmission& admission) {
   }
 }
 
+void RemoteJob::OnStarted(std::uint64_t stream) {
+  Member& member = processes_.at(stream);
+  member.here = member.remote_process->local_pid();
+  by_local_pid_[member.here] = stream;
+}
+
+RemoteProcess* RemoteJob::FindByLocalPid(HostPid pid) {
+  const auto stream = by_local_pid_.find(pid);
+  const auto found = stream == by_local_pid_.end()
+                         ? processes_.end()
+                         : processes_.find(stream->second);
+  return found == processes_.end() ? nullptr
+                                   : found->second.remote_process.get();
+}
+
 void RemoteJob::OnProcessEnded(std::uint64_t stream) {
+  // Returns false if a later process has the pid by now.
+  const auto remove = [stream](auto& streams, auto key) {
+    const auto found = streams.find(key);
+    return found != streams.end() && found->second == stream &&
+           streams.erase(key) != 0;
+  };
   const std::int32_t pid = processes_.at(stream).pid;
   const bool known = processes_.at(stream).known;
+  remove(by_local_pid_, processes_.at(stream).here);
   processes_.erase(stream);
-  const bool again = std::ranges::any_of(
-      processes_, [pid](const auto& entry) { return entry.second.pid == pid; });
-  if (!again && known) {
+  if (remove(by_home_pid_, pid) && known) {
     hooks_.left(pid);
   }
 }

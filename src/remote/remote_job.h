@@ -68,6 +68,8 @@ class RemoteJob {
   // The guests are paused while either holds.
   void SetFrozenForOwner(bool frozen);
   void SetSuspended(bool suspended);
+  // Returns null unless that guest has been started.
+  RemoteProcess* FindByLocalPid(HostPid pid);
   [[nodiscard]] std::map<std::uint64_t, Member>& remote_processes() {
     return processes_;
   }
@@ -86,6 +88,7 @@ class RemoteJob {
                             RemoteProcess::FirstImage first);
   Status OnImageConnection(std::uint64_t stream, UniqueFd socket,
                            const wire::GuestConnection& connection);
+  void OnStarted(std::uint64_t stream);
   void OnProcessEnded(std::uint64_t stream);
   void UpdatePauses();
   void OnReceived();
@@ -104,6 +107,9 @@ class RemoteJob {
   NodeCache cache_;
   RemoteJobMemory shared_;
   std::map<std::uint64_t, Member> processes_;
+  // The latest stream of each pid.
+  std::map<std::int32_t, std::uint64_t> by_home_pid_;
+  std::map<HostPid, std::uint64_t> by_local_pid_;
   bool over_ = false;
   bool has_checkpoints_ = false;
   bool frozen_for_owner_ = false;

@@ -380,9 +380,9 @@ void RemoteProcess::SendUsage() {
   usage_timer_.Start(usage_period_, [this] { SendUsage(); });
 }
 
-void RemoteProcess::PollStops() {
+void RemoteProcess::PollStops(std::optional<HostPid> thread) {
   if (process_.guest) {
-    process_.guest->PollStops();
+    process_.guest->PollStops(thread);
   }
 }
 

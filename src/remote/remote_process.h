@@ -67,8 +67,12 @@ class RemoteProcess : private migration::MigrationDriver::Site {
   // Home has closed the stream; destroys the guest.
   void Leave();
 
-  // Must be called after each SIGCHLD.
-  void PollStops();
+  // See Guest::PollStops.
+  void PollStops(std::optional<HostPid> thread = std::nullopt);
+  // The guest's pid on this node, or 0 unless HasGuest().
+  [[nodiscard]] HostPid local_pid() const {
+    return HasGuest() ? process_.guest->leader() : HostPid{};
+  }
   // Asks home to take the process back, or to any node if `node_ends`.
   void AskToLeave(const std::string& reason, bool node_ends = false);
   void FreezeGuest(bool frozen);

@@ -2,7 +2,6 @@
 
 #include <sched.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 
 #include <cstdint>
 
@@ -11,17 +10,10 @@
 
 namespace ssi {
 
-std::optional<HostPid> FindInheritedTracee() {
-  siginfo_t info{};
-  // Ptrace stops are reported whatever is asked for.
-  if (::waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT | __WALL) != 0 ||
-      info.si_code != CLD_TRAPPED) {
-    return std::nullopt;
-  }
-  const HostPid child{info.si_pid};
+bool IsInheritedTracee(HostPid child) {
   const auto registers = Tracee(child).GetRegisters();
   if (!registers || registers->result() != 0) {
-    return std::nullopt;
+    return false;
   }
   std::uint64_t flags = 0;
   if (registers->call_number() == SYS_clone) {
@@ -30,7 +22,7 @@ std::optional<HostPid> FindInheritedTracee() {
     flags = ReadObject<std::uint64_t>(child, RemoteAddr{registers->args()[0]})
                 .value_or(0);
   }
-  return (flags & CLONE_PTRACE) != 0 ? std::optional(child) : std::nullopt;
+  return (flags & CLONE_PTRACE) != 0;
 }
 
 }  // namespace ssi

@@ -136,12 +136,15 @@ Status StandIn::AddAgentSite(const Tracee& tracee, Injector& injector,
 
 // Returns false if no window is free.
 bool StandIn::GiveWindow(StandInThread& thread) {
+  std::vector<const AgentWindow*> used;
+  for (const auto& one : threads_) {
+    used.push_back(one->window);
+  }
+  std::ranges::sort(used);
   for (std::size_t i = 0; i < sites_.size(); ++i) {
     for (std::size_t k = 0; k < sites_[i]->windows(); ++k) {
       AgentWindow& window = sites_[i]->window(k);
-      if (std::none_of(threads_.begin(), threads_.end(), [&](const auto& one) {
-            return one->window == &window;
-          })) {
+      if (!std::ranges::binary_search(used, &window)) {
         thread.window = &window;
         thread.site = i;
         window.Clear();

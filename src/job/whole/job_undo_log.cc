@@ -121,13 +121,6 @@ void JobUndoLog::Seal() {
   }
 }
 
-bool JobUndoLog::Poll() {
-  if (recorder_) {
-    recorder_->tracer().Poll();
-  }
-  return !recorder_ || recorder_->tracer().has_other_events();
-}
-
 std::optional<std::int64_t> JobUndoLog::Write(
     int fd, std::optional<std::uint64_t> offset,
     std::span<const std::byte> data) {

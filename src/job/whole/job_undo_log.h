@@ -49,10 +49,6 @@ class JobUndoLog final : public ChangeRecorder {
   // Call once no process of the job is left.
   void Seal();
 
-  // Call after each SIGCHLD. Returns false if it has handled all stops and
-  // exits.
-  bool Poll();
-
   [[nodiscard]] bool IsRecording() const override { return is_recording_; }
   std::optional<std::int64_t> Write(int fd, std::optional<std::uint64_t> offset,
                                     std::span<const std::byte> data) override;

@@ -19,6 +19,7 @@
 #include "checkpoint/space/fork_into.h"
 #include "fs/same_file.h"
 #include "process/procfs/threads.h"
+#include "process/tracing/shared_tracer.h"
 
 namespace ssi {
 
@@ -103,7 +104,7 @@ void TaskSaves::AwaitUnlocked() {
     if (was_unlocked_ || job_.clock.Monotonic() > end) {
       return;
     }
-    undo_log_.Poll();
+    PollSharedTracer();
     std::this_thread::sleep_for(kPause);
   }
 }

@@ -13,6 +13,7 @@
 #include "process/procfs/proc_files.h"
 #include "process/procfs/status_text.h"
 #include "process/signals/signal_queues.h"
+#include "process/tracing/child_events.h"
 #include "process/tracing/shared_tracer.h"
 
 namespace ssi {
@@ -33,6 +34,10 @@ std::uint64_t PointerValue(const void* pointer) {
 
 Status Do(const char* name, int request, HostPid pid, std::uint64_t address,
           std::uint64_t data) {
+  if (request == PTRACE_CONT || request == PTRACE_SYSCALL ||
+      request == PTRACE_SINGLESTEP || request == PTRACE_INTERRUPT) {
+    ChildEvents::Expect(pid);
+  }
   if (SharedTracer* shared = SharedTracer::Current()) {
     if (auto handled = shared->Request(request, pid, data)) {
       return *std::move(handled);
@@ -87,7 +92,11 @@ class ChildSignalWait {
     sigemptyset(&child);
     sigaddset(&child, SIGCHLD);
     const timespec wait{0, std::min(limit, kLongest).count()};
-    const bool came = ::sigtimedwait(&child, nullptr, &wait) == SIGCHLD;
+    siginfo_t info{};
+    const bool came = ::sigtimedwait(&child, &info, &wait) == SIGCHLD;
+    if (came && info.si_code > 0) {
+      ChildEvents::Expect(HostPid{info.si_pid});
+    }
     taken_ |= came;
     return came;
   }

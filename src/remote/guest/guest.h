@@ -142,8 +142,10 @@ class Guest final : private GuestProcessInterface, private SharedMemoryUser {
   void RecallIfStale();
   void ReleaseUnmappedData() override;
 
-  // Handles pending ptrace stops and thread exits. Call after each SIGCHLD.
-  void PollStops();
+  // Handles pending ptrace stops and thread exits. `thread` is the one with an
+  // event, if known.
+  void PollStops(std::optional<HostPid> thread);
+  [[nodiscard]] HostPid leader() const { return body_->pid(); }
 
   // Returns a live thread, through which the address space can be accessed.
   [[nodiscard]] HostPid pid() const override { return body_->living(); }

@@ -69,13 +69,13 @@ void Guest::TakeCall(GuestTask& task, const Notification& call) {
   task.away_signals.OnCallTaken();
 }
 
-void Guest::PollStops() {
+void Guest::PollStops(std::optional<HostPid> thread) {
   if (!body_ || life_.IsOver()) {
     return;
   }
   std::vector<HostPid> threads = {body_->pid()};
   for (const auto& [here, task] : tasks_) {
-    if (here != body_->pid()) {
+    if (here != body_->pid() && thread.value_or(here) == here) {
       threads.push_back(here);
     }
   }

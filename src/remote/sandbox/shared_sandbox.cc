@@ -1,5 +1,8 @@
 #include "remote/sandbox/shared_sandbox.h"
 
+#include <signal.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -54,7 +57,7 @@ Result<UniqueFd> SharedSandbox::OpenServed(std::uint64_t name) {
 void SharedSandbox::End(Body body) {
   body.Kill();
   ending_.push_back(std::move(body));
-  Poll();
+  ::kill(::getpid(), SIGCHLD);  // it may have died earlier
 }
 
 bool SharedSandbox::Free(const std::vector<HomePid>& tids) const {
