@@ -103,8 +103,6 @@ class Deputy final : private MemoryUser {
   bool PollStops(std::optional<HostPid> thread = std::nullopt);
   // Called when the process has exited, before it is reaped.
   void OnEnded();
-  // Called when the Waiter sees an agent complete a syscall.
-  void PollAgents();
   // Returns whether any thread of the process is traced, including during a
   // departure.
   [[nodiscard]] bool Traced() const {

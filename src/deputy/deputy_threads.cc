@@ -140,7 +140,8 @@ void Deputy::AwaitOffer(HomeThread& thread) {
     }
     if (*stop) {
       thread.home_signals.OnStop(**stop);
-      poll_agents_.Call([this] { PollAgents(); });
+      poll_agents_.Call(
+          [this, tid = thread.tid] { process_.threads.Poll(tid); });
     }
   }
 }
@@ -326,10 +327,6 @@ bool Deputy::PollThreads(const std::vector<HostPid>& threads) {
   return alone;
 }
 
-void Deputy::PollAgents() {
-  process_.threads.Poll();
-}
-
 void Deputy::OnStop(HostPid thread, const Stop& stop) {
   Tracee tracee(thread);
   if (executing_ && stop.kind == Stop::Kind::kExec) {
@@ -354,7 +351,7 @@ void Deputy::OnStop(HostPid thread, const Stop& stop) {
   auto* home = process_.threads.Find(thread);
   if (home != nullptr && !IsMirroringExit()) {
     home->home_signals.OnStop(stop);
-    PollAgents();
+    process_.threads.Poll(thread);
     return;
   }
   OnStopAtHome(tracee, stop);

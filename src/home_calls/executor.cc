@@ -12,12 +12,10 @@ constexpr auto kQuickCall = 20us;
 }  // namespace
 
 Executor::Executor(AgentWindow& window, Waiter& waiter)
-    : window_(window), waiter_(waiter) {
-  waiter_.Join(window_.alarm_word());
-}
+    : window_(window), waiter_(waiter) {}
 
 Executor::~Executor() {
-  waiter_.Leave(window_.alarm_word());
+  waiter_.Forget(window_.alarm_word(), on_alarm_);
 }
 
 void Executor::Submit(AgentJob& job) {
@@ -55,7 +53,7 @@ void Executor::SleepOn() {
   std::uint32_t alarm = window_.alarm_word().load();
   if (window_.ArmWaiter()) {
     // The waiter drops the futex word once an agent has bumped it.
-    waiter_.Watch(window_.alarm_word(), alarm);
+    waiter_.Watch(window_.alarm_word(), alarm, on_alarm_);
   } else {
     Complete();
   }

@@ -26,8 +26,7 @@ class Executor final : public AgentJobs {
   Executor& operator=(Executor&&) = delete;
 
   void Submit(AgentJob& job) override;
-  // Checks whether the agent has finished. Call on an alarm from the waiter and
-  // after resuming the stand-in.
+  // Checks whether the agent has finished. Call after resuming the stand-in.
   void Poll();
   // Calls `then` once, as soon as no job is left; perhaps at once.
   void WhenIdle(std::function<void()> then);
@@ -48,6 +47,7 @@ class Executor final : public AgentJobs {
 
   AgentWindow& window_;
   Waiter& waiter_;
+  Waiter::OnAlarm on_alarm_ = std::bind_front(&Executor::Poll, this);
   std::deque<AgentJob*> queue_;
   AgentJob* current_ = nullptr;
   std::function<void()> when_idle_;

@@ -64,16 +64,9 @@ void HomeThreads::Clear() {
   holding_ = false;
 }
 
-void HomeThreads::Poll() {
-  // Copy the tids: completing a job can add a thread.
-  std::vector<HostPid> now;
-  for (const auto& [tid, thread] : threads_) {
-    now.push_back(tid);
-  }
-  for (HostPid tid : now) {
-    if (auto* thread = Find(tid)) {
-      thread->executor.Poll();
-    }
+void HomeThreads::Poll(HostPid tid) const {
+  if (auto* thread = Find(tid)) {
+    thread->executor.Poll();
   }
 }
 

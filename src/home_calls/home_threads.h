@@ -67,8 +67,8 @@ class HomeThreads {
   void Remove(HostPid tid);
   void Clear();
 
-  // Completes the jobs that the agents have finished.
-  void Poll();
+  // Completes the job that this thread's agent has finished, if any.
+  void Poll(HostPid tid) const;
   // Blocks all signals in all threads until Release(). Calls `then` once, when
   // no offer is outstanding.
   void Hold(std::function<void()> then);

@@ -11,6 +11,10 @@
 #include <algorithm>
 #include <cerrno>
 #include <limits>
+#include <mutex>
+#include <thread>
+
+#include "base/worker_threads.h"
 
 namespace ssi {
 
@@ -40,150 +44,221 @@ futex_waitv WaitFor(const std::atomic<std::uint32_t>* word,
   return entry;
 }
 
+// A container's filter may answer EPERM to a call that it does not know.
+bool HasFutexWaitv() {
+  static const bool kHas =
+      ::syscall(SYS_futex_waitv, nullptr, 0, 0, nullptr, 0) < 0 &&
+      errno == EINVAL;
+  return kHas;
+}
+
+constexpr std::size_t kMaxLatestWords = 16;
+
 }  // namespace
 
-Result<std::unique_ptr<Waiter>> Waiter::Make(Loop& loop,
-                                             std::function<void()> on_alarm) {
+// One thread and its words. It reads them only under the mutex, so a word can
+// be unmapped as soon as it is removed. Without a thread, the event loop polls.
+class Waiter::Group {
+ public:
+  using Words = std::vector<std::pair<Word*, std::uint32_t>>;
+
+  Group(Loop& loop, int event) : event_(event), timer_(loop) {
+    if (auto thread = StartThreadWithSignalsBlocked([this] { Run(); })) {
+      thread_ = *std::move(thread);
+      ::pthread_setname_np(thread_.native_handle(), "ssi-waiter");
+    }
+  }
+  ~Group() {
+    stopping_ = true;
+    if (thread_.joinable()) {
+      Wake();
+      thread_.join();
+    }
+  }
+  Group(const Group&) = delete;
+  Group& operator=(const Group&) = delete;
+
+  std::size_t size() {
+    const std::scoped_lock lock(mutex_);
+    return words_.size();
+  }
+  void Add(const Words& words) {
+    {
+      const std::scoped_lock lock(mutex_);
+      words_.insert(words_.end(), words.begin(), words.end());
+    }
+    thread_.joinable() ? Wake() : PollOnLoop();
+  }
+  void Remove(Word* word) {
+    {
+      const std::scoped_lock lock(mutex_);
+      std::erase_if(words_,
+                    [word](const auto& one) { return one.first == word; });
+      std::erase(changed_, word);
+    }
+    if (sleeps_on_.load() == word) {
+      Wake();
+    }
+  }
+  Words TakeUnchanged() {
+    const std::scoped_lock lock(mutex_);
+    return std::exchange(words_, {});
+  }
+  std::vector<Word*> TakeChanged() {
+    const std::scoped_lock lock(mutex_);
+    return std::exchange(changed_, {});
+  }
+
+ private:
+  // Reports the words that have changed, and returns the others.
+  Words Scan() {
+    std::unique_lock lock(mutex_);
+    const auto count = std::erase_if(words_, [this](const auto& one) {
+      const bool has_changed = one.first->load() != one.second;
+      if (has_changed) {
+        changed_.push_back(one.first);
+      }
+      return has_changed;
+    });
+    Words rest = words_;
+    lock.unlock();
+    if (count != 0) {
+      ::eventfd_write(event_, 1);
+    }
+    return rest;
+  }
+
+  void PollOnLoop() {
+    if (!Scan().empty()) {
+      timer_.Start(std::chrono::milliseconds(2), [this] { PollOnLoop(); });
+    }
+  }
+
+  void Run() {
+    for (std::uint32_t poke = poke_; !stopping_; poke = poke_) {
+      HasFutexWaitv() ? SleepOnAll(Scan(), poke) : SleepOnLast(Scan(), poke);
+    }
+  }
+
+  void SleepOnAll(const Words& words, std::uint32_t poke) {
+    std::vector<futex_waitv> all = {WaitFor(&poke_, poke)};
+    all[0].flags |= FUTEX_PRIVATE_FLAG;
+    for (const auto& [word, value] : words) {
+      all.push_back(WaitFor(word, value));
+    }
+    ::syscall(SYS_futex_waitv, all.data(), all.size(), 0, nullptr, 0);
+  }
+
+  // Before Linux 5.16. The timeout covers the other words, and a Wake just
+  // before the sleep begins.
+  void SleepOnLast(const Words& words, std::uint32_t poke) {
+    if (words.empty()) {
+      ::syscall(SYS_futex, &poke_, FUTEX_WAIT_PRIVATE, poke, nullptr, nullptr,
+                0);
+      return;
+    }
+    const auto [word, value] = words.back();
+    sleeps_on_.store(word);
+    if (poke_.load() == poke) {
+      const timespec until = NextPollTime();
+      ::syscall(SYS_futex, word, FUTEX_WAIT_BITSET, value, &until, nullptr,
+                FUTEX_BITSET_MATCH_ANY);
+    }
+    sleeps_on_.store(nullptr);
+  }
+
+  void Wake() {
+    ++poke_;
+    WakeAll(&poke_, FUTEX_WAKE_PRIVATE);
+    if (const Word* word = sleeps_on_.load()) {
+      WakeAll(word, FUTEX_WAKE);
+    }
+  }
+
+  static void WakeAll(const Word* word, int operation) {
+    ::syscall(SYS_futex, word, operation, std::numeric_limits<int>::max(),
+              nullptr, nullptr, 0);
+  }
+
+  int event_;
+  std::mutex mutex_;
+  Words words_;                 // guarded by mutex_
+  std::vector<Word*> changed_;  // guarded by mutex_
+  std::atomic<bool> stopping_{false};
+  Word poke_{0};                                 // futex: bumped by the loop
+  std::atomic<const Word*> sleeps_on_{nullptr};  // in SleepOnLast
+  Timer timer_;
+  std::thread thread_;
+};
+
+Result<std::unique_ptr<Waiter>> Waiter::Make(Loop& loop) {
   UniqueFd event(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
   if (!event.valid()) {
     return FailErrno(errno, "eventfd");
   }
-  return std::unique_ptr<Waiter>(
-      new Waiter(loop, std::move(event), std::move(on_alarm)));
+  return std::unique_ptr<Waiter>(new Waiter(loop, std::move(event)));
 }
 
-Waiter::Waiter(Loop& loop, UniqueFd event, std::function<void()> on_alarm)
-    : event_(std::move(event)),
-      on_alarm_(std::move(on_alarm)),
-      watch_(loop, event_.get(), [this] {
-        std::uint64_t count = 0;
-        (void)!::read(event_.get(), &count, sizeof count);
-        on_alarm_();
-      }) {
-  // The event loop handles all signals, so the thread inherits a full mask.
-  sigset_t all;
-  sigset_t old;
-  sigfillset(&all);
-  ::pthread_sigmask(SIG_SETMASK, &all, &old);
-  thread_ = std::thread([this] { Run(); });
-  ::pthread_sigmask(SIG_SETMASK, &old, nullptr);
-  ::pthread_setname_np(thread_.native_handle(), "ssi-waiter");
+Waiter::Waiter(Loop& loop, UniqueFd event)
+    : loop_(loop),
+      event_(std::move(event)),
+      watch_(loop, event_.get(), [this] { Dispatch(); }) {
+  groups_.push_back(std::make_unique<Group>(loop_, event_.get()));
 }
 
-Waiter::~Waiter() {
-  {
-    std::lock_guard lock(mutex_);
-    stopping_ = true;
+Waiter::~Waiter() = default;
+
+void Waiter::Watch(Word& word, std::uint32_t value, const OnAlarm& on_alarm) {
+  Watched& watched = watched_[&word];
+  watched.callbacks.insert(&on_alarm);
+  if (watched.group != nullptr) {
+    return;  // an older value just raises the alarm at once
   }
-  Wake();
-  thread_.join();
-}
-
-void Waiter::Watch(std::atomic<std::uint32_t>& word, std::uint32_t value) {
-  {
-    std::lock_guard lock(mutex_);
-    auto same = std::find_if(
-        entries_.begin(), entries_.end(),
-        [&word](const Entry& entry) { return entry.word == &word; });
-    if (same != entries_.end()) {
-      return;  // an older value just raises the alarm at once
+  Group& latest = *groups_.front();
+  if (latest.size() >= kMaxLatestWords) {
+    Group& group = GroupForLongWaits();
+    const Group::Words words = latest.TakeUnchanged();
+    for (const auto& one : words) {
+      watched_.at(one.first).group = &group;
     }
-    entries_.push_back({&word, value});
+    group.Add(words);
   }
-  Wake();
+  watched.group = &latest;
+  latest.Add({{&word, value}});
 }
 
-void Waiter::Join(std::atomic<std::uint32_t>& word) {
-  ++users_[&word];
-}
-
-void Waiter::Leave(std::atomic<std::uint32_t>& word) {
-  if (--users_[&word] > 0) {
-    return;
-  }
-  users_.erase(&word);
-  {
-    std::lock_guard lock(mutex_);
-    std::erase_if(entries_,
-                  [&word](const Entry& entry) { return entry.word == &word; });
-  }
-  Poke();
-}
-
-std::uint32_t Waiter::Wake() {
-  const std::uint32_t poke = poke_.fetch_add(1) + 1;
-  ::syscall(SYS_futex, &poke_, FUTEX_WAKE_PRIVATE, 1, nullptr, nullptr, 0);
-  if (const void* word = sleeps_on_.load()) {
-    ::syscall(SYS_futex, word, FUTEX_WAKE, std::numeric_limits<int>::max(),
-              nullptr, nullptr, 0);
-  }
-  return poke;
-}
-
-// The timeout covers the other words, and a Wake just before the sleep begins.
-void Waiter::SleepOnOneWord(const std::optional<Entry>& newest,
-                            std::uint32_t poke) {
-  if (!newest) {
-    ::syscall(SYS_futex, &poke_, FUTEX_WAIT_PRIVATE, poke, nullptr, nullptr, 0);
-    return;
-  }
-  sleeps_on_.store(newest->word);
-  if (poke_.load() == poke) {
-    const timespec until = NextPollTime();
-    ::syscall(SYS_futex, newest->word, FUTEX_WAIT_BITSET, newest->value, &until,
-              nullptr, FUTEX_BITSET_MATCH_ANY);
-  }
-  sleeps_on_.store(nullptr);
-}
-
-void Waiter::Poke() {
-  const std::uint32_t wanted = Wake();
-  for (std::uint32_t seen = seen_.load(); seen != wanted; seen = seen_.load()) {
-    ::syscall(SYS_futex, &seen_, FUTEX_WAIT_PRIVATE, seen, nullptr, nullptr, 0);
-  }
-}
-
-void Waiter::Run() {
-  std::vector<futex_waitv> words;
-  for (;;) {
-    std::uint32_t poke = poke_.load();
-    words.clear();
-    bool changed = false;
-    bool all = true;
-    std::optional<Entry> newest;
-    {
-      std::lock_guard lock(mutex_);
-      if (stopping_) {
-        return;
-      }
-      auto moved = [](const Entry& entry) {
-        return entry.word->load() != entry.value;
-      };
-      changed = std::erase_if(entries_, moved) != 0;
-      for (const auto& entry : entries_) {
-        newest = entry;
-        if (words.size() + 1 < kMaxFutexes) {
-          words.push_back(WaitFor(entry.word, entry.value));
-        } else {
-          all = false;
-        }
-      }
+Waiter::Group& Waiter::GroupForLongWaits() {
+  for (std::size_t i = 1; i < groups_.size(); ++i) {
+    if (!HasFutexWaitv() ||
+        groups_[i]->size() + kMaxLatestWords < kMaxFutexes) {
+      return *groups_[i];
     }
-    seen_.store(poke);
-    ::syscall(SYS_futex, &seen_, FUTEX_WAKE_PRIVATE, 1, nullptr, nullptr, 0);
-    if (changed) {
-      std::uint64_t one = 1;
-      (void)!::write(event_.get(), &one, sizeof one);
+  }
+  return *groups_.emplace_back(std::make_unique<Group>(loop_, event_.get()));
+}
+
+void Waiter::Forget(Word& word, const OnAlarm& on_alarm) {
+  due_.erase(&on_alarm);
+  const auto found = watched_.find(&word);
+  if (found != watched_.end() &&
+      found->second.callbacks.erase(&on_alarm) != 0 &&
+      found->second.callbacks.empty()) {
+    found->second.group->Remove(&word);
+    watched_.erase(found);
+  }
+}
+
+void Waiter::Dispatch() {
+  eventfd_t count = 0;
+  ::eventfd_read(event_.get(), &count);
+  for (const auto& group : groups_) {
+    for (Word* word : group->TakeChanged()) {
+      due_.merge(watched_.extract(word).mapped().callbacks);
     }
-    words.push_back(WaitFor(&poke_, poke));
-    words.back().flags |= FUTEX_PRIVATE_FLAG;
-    timespec look = NextPollTime();
-    const long woken = ::syscall(SYS_futex_waitv, words.data(), words.size(), 0,
-                                 all ? nullptr : &look, CLOCK_MONOTONIC);
-    // A container's filter may answer EPERM to a call that it does not know.
-    if (woken < 0 && (errno == ENOSYS || errno == EPERM)) {
-      SleepOnOneWord(newest, poke);
-    }
+  }
+  while (!due_.empty()) {
+    const OnAlarm on_alarm = *due_.extract(due_.begin()).value();
+    on_alarm();
   }
 }
 

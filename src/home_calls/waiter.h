@@ -1,6 +1,6 @@
-// A helper thread that sleeps in futex_waitv(2) on the agents' alarm words
-// (agent_window.h) while their syscalls block, and wakes the event loop through
-// an eventfd when a word changes. Executor registers the words.
+// Helper threads that sleep in futex_waitv(2) on the agents' alarm words
+// (agent_window.h) while their syscalls block, and tell the event loop which
+// words have changed. Executor registers the words.
 #ifndef SSI_HOME_CALLS_WAITER_H_
 #define SSI_HOME_CALLS_WAITER_H_
 
@@ -8,9 +8,8 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <mutex>
-#include <optional>
-#include <thread>
+#include <memory>
+#include <set>
 #include <vector>
 
 #include "base/loop.h"
@@ -19,58 +18,44 @@
 
 namespace ssi {
 
+// A thread passes all its words to the kernel again whenever it gets a new one.
+// So one thread has only the latest few, and others take over the long waits.
+//
 // Owner:      HomeSupervisor; one instance.
-// Threads:    constructed and called on the event loop thread. The helper
-//             thread only sleeps on futexes and writes to the eventfd.
-// Invariants: a word stays mapped until its last user has called Leave().
+// Threads:    constructed and called on the event loop thread.
+// Invariants: a word stays mapped, and a callback alive, until Forget().
 class Waiter {
  public:
-  // `on_alarm` runs on the event loop after a watched word has changed.
-  // Spurious calls are possible.
-  static Result<std::unique_ptr<Waiter>> Make(Loop& loop,
-                                              std::function<void()> on_alarm);
+  using Word = std::atomic<std::uint32_t>;
+  using OnAlarm = std::function<void()>;
+
+  static Result<std::unique_ptr<Waiter>> Make(Loop& loop);
   ~Waiter();
   Waiter(const Waiter&) = delete;
   Waiter& operator=(const Waiter&) = delete;
-  Waiter(Waiter&&) = delete;
-  Waiter& operator=(Waiter&&) = delete;
 
-  // The threads of a process share a word. Each must call Join() before
-  // Watch().
-  void Join(std::atomic<std::uint32_t>& word);
-  void Leave(std::atomic<std::uint32_t>& word);
-  // Watches `word` until it differs from `value` (one-shot).
-  void Watch(std::atomic<std::uint32_t>& word, std::uint32_t value);
+  // Calls `on_alarm` once, from the event loop, when `word` differs from
+  // `value`, or spuriously. Several callbacks can share a word.
+  void Watch(Word& word, std::uint32_t value, const OnAlarm& on_alarm);
+  void Forget(Word& word, const OnAlarm& on_alarm);
 
  private:
-  struct Entry {
-    std::atomic<std::uint32_t>* word;
-    std::uint32_t value;
+  class Group;
+  struct Watched {
+    Group* group = nullptr;
+    std::set<const OnAlarm*> callbacks;
   };
 
-  Waiter(Loop& loop, UniqueFd event, std::function<void()> on_alarm);
-  void Run();
-  // For kernels without futex_waitv(2), which came with Linux 5.16.
-  void SleepOnOneWord(const std::optional<Entry>& newest, std::uint32_t poke);
-  // Makes the thread reread the list. Returns the new value of poke_.
-  std::uint32_t Wake();
-  // Like Wake(), but waits until the thread no longer uses the old list.
-  void Poke();
+  Waiter(Loop& loop, UniqueFd event);
+  Group& GroupForLongWaits();
+  void Dispatch();
 
+  Loop& loop_;
   UniqueFd event_;
-  std::function<void()> on_alarm_;
   ReadWatch watch_;
-
-  std::map<std::atomic<std::uint32_t>*, int> users_;
-
-  std::mutex mutex_;
-  std::vector<Entry> entries_;  // guarded by mutex_
-  bool stopping_ = false;       // guarded by mutex_
-
-  std::atomic<std::uint32_t> poke_{0};  // futex: bumped by the loop
-  std::atomic<std::uint32_t> seen_{0};  // futex: the poke_ it has acted on
-  std::atomic<const void*> sleeps_on_{nullptr};  // in SleepOnOneWord
-  std::thread thread_;
+  std::vector<std::unique_ptr<Group>> groups_;  // the first has the latest
+  std::map<Word*, Watched> watched_;
+  std::set<const OnAlarm*> due_;
 };
 
 }  // namespace ssi

@@ -170,11 +170,7 @@ std::optional<int> HomeSupervisor::Start(Launch launch) {
     PinTo(launch.pid(), std::vector<unsigned>(registered_.cpus().begin(),
                                               registered_.cpus().end()));
   }
-  auto waiter = Waiter::Make(job_.loop, [this] {
-    for (const auto& [pid, deputy] : members_.deputies()) {
-      deputy->PollAgents();
-    }
-  });
+  auto waiter = Waiter::Make(job_.loop);
   auto signals =
       SignalSource::Make(job_.loop, {SIGCHLD},
                          [this](const auto& signal) { OnChildSignal(signal); });

@@ -79,7 +79,7 @@ ssi_agent_in_call:
         lea     DONE(%rbx), %rdi
 .Lwake:
         mov     $FUTEX_WAKE, %esi
-        mov     $1, %edx
+        mov     $0x7fffffff, %edx               // a word may be changing waiters
         mov     $SYS_FUTEX, %eax
         syscall
         jmp     .Lwait

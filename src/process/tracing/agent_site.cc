@@ -47,6 +47,12 @@ Result<UniqueFd> MakeWindowMemory(const Tracee& tracee, Injector& injector,
   return memory;
 }
 
+// An alarm makes home check all windows that share its word.
+std::size_t AlarmWindowOffset(std::size_t window) {
+  constexpr std::size_t kWindowsPerAlarm = 32;
+  return (window - window % kWindowsPerAlarm) * kWindowSize;
+}
+
 Status MapInto(const Tracee& tracee, Injector& injector, std::uint64_t code,
                std::size_t windows, std::uint64_t memory_number) {
   constexpr std::uint64_t kFixed = MAP_FIXED_NOREPLACE;
@@ -69,9 +75,9 @@ AgentSite::AgentSite(std::byte* base, RemoteAddr code, std::size_t windows)
     : base_(base), code_(code) {
   windows_.reserve(windows);
   for (std::size_t i = 0; i < windows; ++i) {
-    windows_.emplace_back(base + i * kWindowSize,
-                          code + kAgentCodeSize + i * kWindowSize, alarm_word(),
-                          AlarmAt());
+    windows_.emplace_back(
+        base + i * kWindowSize, code + kAgentCodeSize + i * kWindowSize,
+        AgentWindow::AlarmOf(base + AlarmWindowOffset(i)), AlarmAt(i));
   }
 }
 
@@ -106,14 +112,15 @@ AgentSite::~AgentSite() {
   }
 }
 
-RemoteAddr AgentSite::AlarmAt() const {
-  return code_ + kAgentCodeSize + offsetof(WindowHead, alarm);
+RemoteAddr AgentSite::AlarmAt(std::size_t window) const {
+  return code_ + kAgentCodeSize + AlarmWindowOffset(window) +
+         offsetof(WindowHead, alarm);
 }
 
 void AgentSite::MoveTo(RemoteAddr code) {
   code_ = code;
   for (std::size_t i = 0; i < windows_.size(); ++i) {
-    windows_[i].SetRemote(code + kAgentCodeSize + i * kWindowSize, AlarmAt());
+    windows_[i].SetRemote(code + kAgentCodeSize + i * kWindowSize, AlarmAt(i));
   }
 }
 

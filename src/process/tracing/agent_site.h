@@ -51,15 +51,12 @@ class AgentSite {
   [[nodiscard]] std::uint64_t size() const { return SiteSize(windows_.size()); }
   [[nodiscard]] std::size_t windows() const { return windows_.size(); }
   [[nodiscard]] AgentWindow& window(std::size_t i) { return windows_.at(i); }
-  [[nodiscard]] std::atomic<std::uint32_t>& alarm_word() const {
-    return AgentWindow::AlarmOf(base_);
-  }
   // Records that the process has remapped the whole site to `code`.
   void MoveTo(RemoteAddr code);
 
  private:
   AgentSite(std::byte* base, RemoteAddr code, std::size_t windows);
-  [[nodiscard]] RemoteAddr AlarmAt() const;
+  [[nodiscard]] RemoteAddr AlarmAt(std::size_t window) const;
 
   std::byte* base_ = nullptr;
   RemoteAddr code_{};

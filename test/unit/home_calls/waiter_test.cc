@@ -13,25 +13,30 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST_CASE("the last of 200 watched words wakes the loop", "[deputy]") {
-  std::vector<std::atomic<std::uint32_t>> words(200);
+TEST_CASE("of 500 watched words, only the changed one raises its alarm",
+          "[deputy]") {
+  std::vector<Waiter::Word> words(500);
+  std::vector<Waiter::OnAlarm> callbacks(words.size());
+  std::vector<std::size_t> alarms;
   Loop loop;
-  bool alarmed = false;
-  auto waiter = Waiter::Make(loop, [&] {
-    alarmed = true;
-    loop.stop();
-  });
+  auto waiter = Waiter::Make(loop);
   REQUIRE(waiter);
-  for (auto& word : words) {
-    (*waiter)->Join(word);
-    (*waiter)->Watch(word, 0);
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    callbacks[i] = [&, i] {
+      alarms.push_back(i);
+      loop.stop();
+    };
+    (*waiter)->Watch(words[i], 0, callbacks[i]);
   }
-  // Comes back when the thread has looked at them all.
-  (*waiter)->Leave(words.front());
-  words.back() = 1;
-  ::syscall(SYS_futex, &words.back(), FUTEX_WAKE, 1, nullptr, nullptr, 0);
-  loop.run_for(5s);
-  CHECK(alarmed);
+  (*waiter)->Forget(words[0], callbacks[0]);
+  words[0] = 1;
+  for (std::size_t i = 1; i < words.size(); ++i) {
+    words[i] = 1;
+    ::syscall(SYS_futex, &words[i], FUTEX_WAKE, 2, nullptr, nullptr, 0);
+    loop.restart();
+    loop.run_for(5s);
+    REQUIRE(std::exchange(alarms, {}) == std::vector{i});
+  }
 }
 
 }  // namespace
