@@ -113,10 +113,10 @@ void Deputy::OfferSentSignal(HostPid sender, HostPid receiver) {
   if (placement_.state() != State::kAway || executing_ || IsMirroringExit()) {
     return;
   }
-  for (const HostPid tid : TracedThreads()) {
+  for (const HostPid tid :
+       receiver == HostPid{} ? TracedThreads() : std::vector{receiver}) {
     HomeThread* thread = process_.threads.Find(tid);
-    if (thread != nullptr && tid != sender &&
-        (receiver == HostPid{} || receiver == tid)) {
+    if (thread != nullptr && tid != sender) {
       AwaitOffer(*thread);
     }
   }

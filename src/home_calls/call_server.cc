@@ -216,7 +216,8 @@ void CallServer::CallJob::Finished(AgentWindow& window) {
       ++server.counts_[call.nr];
     }
     server.sent_signals_.After(result);
-    if (const auto to = ReceiverOf(call); to && result == 0) {
+    if (const auto to = server.sent_signals_.ReceiverOf(call);
+        to && result == 0) {
       server.hooks_.signalled(*to);
     }
     if (auto* timers = server.hooks_.cpu_timers()) {

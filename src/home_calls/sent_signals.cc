@@ -1,11 +1,13 @@
 #include "home_calls/sent_signals.h"
 
 #include <sys/syscall.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstring>
 
 #include "process/descriptors/pidfd_target.h"
+#include "process/procfs/threads.h"
 
 namespace ssi {
 
@@ -45,16 +47,22 @@ std::optional<SignalToThread> SignalForThread(
 
 }  // namespace
 
-std::optional<Task> ReceiverOf(const supervisor::LaidOutCall& call) {
-  const HostPid first{std::max(0, static_cast<pid_t>(call.args[0]))};
+std::optional<Task> SentSignals::ReceiverOf(
+    const supervisor::LaidOutCall& call) const {
+  const HostPid first{static_cast<pid_t>(call.args[0])};
   switch (call.nr) {
     case SYS_kill:
     case SYS_rt_sigqueueinfo:
-      return Task{.process = first};
-    case SYS_pidfd_send_signal:
-      return Task{};
+      return Task{.process = first == HostPid{}
+                                 ? HostPid{-::getpgid(Raw(caller_))}
+                                 : first};
+    case SYS_pidfd_send_signal: {
+      const auto target =
+          call.args[3] == 0 ? TargetOfPidFd(caller_, Raw(first)) : std::nullopt;
+      return Task{.process = target ? target->process : HostPid{-1}};
+    }
     case SYS_tkill:
-      return Task{.thread = first};
+      return Task{ProcessOf(first), first};
     case SYS_tgkill:
     case SYS_rt_tgsigqueueinfo:
       return Task{first, HostPid{static_cast<pid_t>(call.args[1])}};

@@ -25,9 +25,6 @@ struct SignalToThread {
   siginfo_t info{};
 };
 
-// Returns the target if `call` sends a signal. A pid or tid of 0 means any.
-std::optional<Task> ReceiverOf(const supervisor::LaidOutCall& call);
-
 // Reports calls that queue a thread-directed signal with a caller-supplied
 // siginfo. At delivery, that siginfo does not reveal which queue the signal
 // came from (signal_origins.h).
@@ -48,6 +45,10 @@ class SentSignals {
   void Before(const supervisor::LaidOutCall& call,
               std::span<const std::byte> window);
   void After(std::int64_t result);
+  // Returns the target if `call` sends a signal. As for kill(2), a negative pid
+  // is a process group, or any process. A tid of 0 means any thread.
+  [[nodiscard]] std::optional<Task> ReceiverOf(
+      const supervisor::LaidOutCall& call) const;
 
  private:
   HostPid caller_;

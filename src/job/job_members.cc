@@ -7,8 +7,10 @@
 
 #include "base/after.h"
 #include "job/stats.h"
+#include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
 #include "process/time/cpu_time.h"
+#include "process/time/total_cpu_time.h"
 
 namespace ssi {
 
@@ -16,12 +18,53 @@ std::vector<pid_t> JobMembers::All() const {
   if (job_.options.adopted) {
     return AdoptedMembers();
   }
-  return WithDescendants(ChildrenOf(::getpid()));
+  std::vector<pid_t> all = ChildrenOf(::getpid());
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    StandInFacts* facts = FactsOf(all[i]);
+    if (facts != nullptr && facts->is_childless) {
+      continue;
+    }
+    const std::vector<pid_t> children = ChildrenOf(all[i]);
+    all.insert(all.end(), children.begin(), children.end());
+    if (facts != nullptr) {
+      facts->is_childless = children.empty();
+    }
+  }
+  return all;
+}
+
+JobMembers::StandInFacts* JobMembers::FactsOf(pid_t pid) const {
+  const Deputy* deputy = Find(pid);
+  if (deputy == nullptr || !deputy->Away()) {
+    return nullptr;
+  }
+  StandInFacts& facts = stand_ins_[pid];
+  if (facts.hops != deputy->history().hops()) {
+    facts = {.hops = deputy->history().hops()};
+  }
+  return &facts;
+}
+
+bool JobMembers::IsAdoptedRoot(pid_t pid) const {
+  const Deputy* deputy = Find(pid);
+  return (deputy != nullptr && !IsSettledAtHome(*deputy)) ||
+         (pid == job_.options.adopted->pid() && job_.options.adopted->Lives());
 }
 
 bool JobMembers::Has(pid_t pid) const {
-  auto members = All();
-  return std::find(members.begin(), members.end(), pid) != members.end();
+  const bool is_adopted = job_.options.adopted.has_value();
+  for (pid_t at = pid; at > 1 && IsProcess(HostPid{pid});) {
+    const pid_t parent = ParentOf(HostPid{at});
+    if (is_adopted ? IsAdoptedRoot(at) : parent == ::getpid()) {
+      return true;
+    }
+    if (is_adopted && IsOurs(at)) {
+      return false;
+    }
+    // The children of an ancestor that has just gone have a new parent.
+    at = IsProcess(HostPid{at}) ? parent : pid;
+  }
+  return false;
 }
 
 // An orphan is reparented out of the adopted tree, but remains a member until
@@ -69,7 +112,8 @@ Deputy& JobMembers::DeputyOf(pid_t pid) {
       });
     };
     hooks.evicted = std::bind_front(&JobMembers::Evict, this, pid);
-    hooks.born = [this](HostPid child) -> Deputy& {
+    hooks.born = [this, pid](HostPid child) -> Deputy& {
+      stand_ins_.erase(pid);
       return DeputyOf(Raw(child));
     };
     hooks.forked_at_home = [this](HostPid child, const std::string& node) {
@@ -92,8 +136,15 @@ Deputy& JobMembers::DeputyOf(pid_t pid) {
 }
 
 void JobMembers::OfferSentSignal(HostPid sender, Task receiver) {
+  const pid_t target = Raw(receiver.process);
+  if (target > 0) {
+    if (deputies_.contains(target)) {
+      DeputyOf(target).OfferSentSignal(sender, receiver.thread);
+    }
+    return;
+  }
   for (const auto& [pid, deputy] : deputies_) {
-    if (receiver.process == HostPid{} || Raw(receiver.process) == pid) {
+    if (target == -1 || ::getpgid(pid) == -target) {
       deputy->OfferSentSignal(sender, receiver.thread);
     }
   }
@@ -207,6 +258,7 @@ void JobMembers::Retire(pid_t pid) {
   steered_.erase(pid);
   asked_.erase(pid);
   evictions_.erase(pid);
+  stand_ins_.erase(pid);
   auto found = deputies_.find(pid);
   found->second->OnEnded();
   // A zombie gets a new deputy each time it is queried (ssictl why).
@@ -242,9 +294,27 @@ void JobMembers::ReportExit(const Deputy& deputy) {
 
 // ---- status and statistics --------------------------------------------------
 
+wire::ProcessStatus JobMembers::LocalStatusOf(pid_t pid) const {
+  const auto read = [this, pid] {
+    wire::ProcessStatus status = StatusAtHome(pid, job_.node());
+    status.set_pid(job_.pids.ToNode(pid));
+    return status;
+  };
+  StandInFacts* facts = FactsOf(pid);
+  if (facts == nullptr) {
+    return read();
+  }
+  constexpr std::chrono::milliseconds kTick{10};
+  const Nanos cpu = TotalCpuTimeOf(HostPid{pid}).value_or(Nanos(0));
+  if (!facts->status || cpu - facts->cpu >= kTick) {
+    facts->status = read();
+    facts->cpu = cpu;
+  }
+  return *facts->status;
+}
+
 wire::ProcessStatus JobMembers::StatusOf(pid_t pid) const {
-  wire::ProcessStatus status = StatusAtHome(pid, job_.node());
-  status.set_pid(job_.pids.ToNode(pid));
+  wire::ProcessStatus status = LocalStatusOf(pid);
   status.set_job(job_.id);
   status.set_steered(steered_.contains(pid));
   status.set_adopted(job_.options.adopted.has_value());

@@ -67,6 +67,18 @@ class JobMembers {
   void DescribeAll(wire::JobStats& stats);
 
  private:
+  // What /proc has shown of a stand-in since its last migration.
+  struct StandInFacts {
+    std::uint64_t hops = 0;
+    bool is_childless = false;
+    std::optional<wire::ProcessStatus> status{};
+    Nanos cpu{};  // when `status` was read
+  };
+
+  // Returns null unless the process is away.
+  [[nodiscard]] StandInFacts* FactsOf(pid_t pid) const;
+  [[nodiscard]] wire::ProcessStatus LocalStatusOf(pid_t pid) const;
+  [[nodiscard]] bool IsAdoptedRoot(pid_t pid) const;
   void OfferSentSignal(HostPid sender, Task receiver);
   [[nodiscard]] std::vector<pid_t> AdoptedMembers() const;
   // Returns false, without calling `then`, if the process is already at home.
@@ -84,6 +96,7 @@ class JobMembers {
   std::set<pid_t> steered_;
   std::map<pid_t, Asked> asked_;
   std::map<pid_t, Eviction> evictions_;
+  mutable std::map<pid_t, StandInFacts> stand_ins_;
   std::vector<wire::ProcessStats> ended_;  // only if WantsStats()
   Deputies deputies_;
   std::vector<std::unique_ptr<Deputy>> retired_;

@@ -12,7 +12,7 @@
 #include "base/files.h"
 #include "base/log.h"
 #include "base/paths.h"
-#include "process/procfs/private_memory.h"
+#include "base/utf8.h"
 #include "proto/key.h"
 #include "proto/message.h"
 #include "proto/tls.h"
@@ -32,6 +32,20 @@ constexpr Nanos kReportPeriod = 1s;
 constexpr Nanos kArrivalPeriod = 100ms;
 // A job that comes back within this finds its files and sandbox policy ready.
 constexpr Nanos kIdleLimit = 60s;
+// Longer lists are sent less often, and with the figures that home last got.
+constexpr std::size_t kFewGuests = 8;
+constexpr Nanos kReportPausePerGuest = 200us;
+
+// The daemon needs every guest, but can do without their commands.
+void ShortenToFit(wire::GuestMessage& message) {
+  for (std::size_t size = 128;
+       size > 0 && message.ByteSizeLong() > MessageSocket::kMaxMessage;) {
+    size /= 2;
+    for (auto& process : *message.mutable_processes()->mutable_processes()) {
+      process.set_command(ValidUtf8(process.command().substr(0, size)));
+    }
+  }
+}
 
 }  // namespace
 
@@ -167,17 +181,17 @@ Status GuestSupervisor::OnSession(const wire::GuestSession& session) {
     wire::GuestMessage message;
     *message.mutable_arrival() = arrival;
     Send(message);
-    Report();  // also starts the periodic reports
-    EnforceMemoryLimit();
+    ReportSoon();  // also starts the periodic reports
+    CheckMemoryWithin(kArrivalPeriod);
   };
   hooks.arrived = [this] {
-    Report();
+    ReportSoon();
   };
   hooks.left = [this](std::int32_t pid) {
     wire::GuestMessage message;
     message.mutable_left()->set_pid(pid);
     Send(message);
-    Report();
+    ReportSoon();
   };
   hooks.ended = [this] {
     OnRemoteJobEnded();
@@ -255,16 +269,6 @@ void GuestSupervisor::EnforceCpuShare() {
   }
 }
 
-std::uint64_t GuestSupervisor::MemoryOf(RemoteJob::Member& member) {
-  std::uint64_t memory =
-      member.here == HostPid{} ? 0 : PrivateMemoryOf(member.here);
-  if (memory == 0 && member.remote_process->HasGuest()) {
-    // Works even if the leader has exited.
-    memory = member.remote_process->Usage().memory();
-  }
-  return memory;
-}
-
 // Stops the guest at once, before it takes memory that others need. It loses
 // nothing and continues unaffected at home.
 void GuestSupervisor::SendHome(RemoteJob::Member& member,
@@ -284,6 +288,7 @@ void GuestSupervisor::EnforceMemoryLimit() {
     return;
   }
   Nanos next = kReportPeriod;
+  const Nanos now = clock_.Monotonic();
   for (auto& [id, member] : RemoteProcesses()) {
     if (!member.remote_process->HasGuest()) {
       member.too_large = false;  // left over from an earlier guest
@@ -293,14 +298,25 @@ void GuestSupervisor::EnforceMemoryLimit() {
     if (member.too_large) {
       continue;
     }
-    std::uint64_t memory = MemoryOf(member);
-    if (memory > policy_.memory_limit) {
-      SendHome(member, memory);
-    } else {
-      next = std::min(next, UntilMemoryIsFull(memory, policy_.memory_limit));
+    if (now >= member.next_memory_check) {
+      const std::uint64_t memory = member.remote_process->Usage().memory();
+      if (memory > policy_.memory_limit) {
+        SendHome(member, memory);
+      }
+      member.next_memory_check =
+          now + UntilMemoryIsFull(memory, policy_.memory_limit);
     }
+    next = std::min(next, member.next_memory_check - now);
   }
-  memory_timer_.Start(next, [this] { EnforceMemoryLimit(); });
+  CheckMemoryWithin(std::max<Nanos>(next, 10ms));
+}
+
+void GuestSupervisor::CheckMemoryWithin(Nanos delay) {
+  const Nanos due = clock_.Monotonic() + delay;
+  if (!memory_timer_.running() || due < next_memory_check_) {
+    next_memory_check_ = due;
+    memory_timer_.Start(delay, [this] { EnforceMemoryLimit(); });
+  }
 }
 
 void GuestSupervisor::Send(const wire::GuestMessage& message) {
@@ -309,16 +325,30 @@ void GuestSupervisor::Send(const wire::GuestMessage& message) {
   }
 }
 
+void GuestSupervisor::ReportSoon() {
+  const Nanos delay = earliest_report_ - clock_.Monotonic();
+  if (RemoteProcesses().size() <= kFewGuests || delay <= 0ms) {
+    Report();
+  } else {
+    report_timer_.Start(delay, [this] { Report(); });
+  }
+}
+
 void GuestSupervisor::Report() {
+  const std::size_t count = RemoteProcesses().size();
+  earliest_report_ =
+      clock_.Monotonic() + std::ssize(RemoteProcesses()) * kReportPausePerGuest;
   wire::GuestMessage message;
   auto* list = message.mutable_processes();
   for (auto& [id, member] : RemoteProcesses()) {
-    const RemoteProcess& remote_process = *member.remote_process;
+    RemoteProcess& remote_process = *member.remote_process;
     if (!remote_process.HasGuest()) {
       continue;
     }
     member.known = true;
-    auto usage = remote_process.Usage();
+    const wire::Usage& usage = count <= kFewGuests
+                                   ? remote_process.Usage()
+                                   : remote_process.RecentUsage();
     auto& process = *list->add_processes();
     process.set_pid(member.pid);
     process.set_command(remote_process.command());
@@ -333,6 +363,7 @@ void GuestSupervisor::Report() {
         static_cast<double>(usage.cpu_user_ns() + usage.cpu_system_ns()) / 1e9);
     process.set_busy_away(InSeconds(Nanos(usage.busy_ns())));
   }
+  ShortenToFit(message);
   Send(message);
   EnforceCpuShare();
   if (!RemoteProcesses().empty()) {

@@ -51,9 +51,11 @@ class GuestSupervisor {
   ChildEvents::Hooks ChildHooks();
   void EnforceCpuShare();
   void EnforceMemoryLimit();
-  [[nodiscard]] static std::uint64_t MemoryOf(RemoteJob::Member& member);
+  void CheckMemoryWithin(Nanos delay);
   void SendHome(RemoteJob::Member& member, std::uint64_t memory) const;
   void Report();
+  // Reports a change, at once unless the list is long and was just sent.
+  void ReportSoon();
   void Send(const wire::GuestMessage& message);
   void ExitIfIdle();
 
@@ -72,6 +74,8 @@ class GuestSupervisor {
   std::unique_ptr<SharedSandbox> sandbox_;
   std::unique_ptr<RemoteJob> remote_job_;
   std::map<std::uint64_t, RemoteJob::Member> none_;
+  Nanos earliest_report_{};
+  Nanos next_memory_check_{};
   Timer report_timer_;
   Timer memory_timer_;
   Timer idle_timer_;

@@ -50,6 +50,7 @@ class RemoteJob {
     HostPid here{};  // local pid, once known
     // Over the memory limit; stopped until it has migrated home.
     bool too_large = false;
+    Nanos next_memory_check{};
     // Has been reported to this node's daemon.
     bool known = false;
   };

@@ -8,6 +8,7 @@
 #include "migration/image_wire.h"
 #include "migration/limits.h"
 #include "migration/move_wire.h"
+#include "process/time/total_cpu_time.h"
 #include "proto/allocation_frames.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
@@ -373,7 +374,7 @@ void RemoteProcess::SendUsage() {
     return;
   }
   process_.guest->ReleaseUnmappedData();
-  if (auto bytes = proto::EncodeMessage(process_.guest->Usage())) {
+  if (auto bytes = proto::EncodeMessage(Usage())) {
     process_.channel.Send(proto::session::kUsage, 0, source_.passed(), *bytes);
   }
   usage_period_ = std::min(2 * usage_period_, kUsagePeriod);
@@ -419,8 +420,12 @@ bool RemoteProcess::HasGuest() const {
   return process_.guest && process_.guest->Running();
 }
 
-wire::Usage RemoteProcess::Usage() const {
-  return process_.guest ? process_.guest->Usage() : wire::Usage();
+const wire::Usage& RemoteProcess::Usage() {
+  const auto cpu = HasGuest() ? TotalCpuTimeOf(local_pid()) : std::nullopt;
+  if (std::exchange(usage_cpu_, cpu) != cpu || !cpu) {
+    usage_ = process_.guest ? process_.guest->Usage() : wire::Usage();
+  }
+  return usage_;
 }
 
 }  // namespace ssi

@@ -89,7 +89,10 @@ class RemoteProcess : private migration::MigrationDriver::Site {
     return process_.home_node;
   }
   [[nodiscard]] const std::string& command() const { return process_.command; }
-  [[nodiscard]] wire::Usage Usage() const;
+  // Reads /proc only if the guest has run since the last call.
+  const wire::Usage& Usage();
+  // As last sent home, which happens at least once a second.
+  const wire::Usage& RecentUsage() { return usage_cpu_ ? usage_ : Usage(); }
 
  private:
   using Role = migration::Role;
@@ -132,6 +135,8 @@ class RemoteProcess : private migration::MigrationDriver::Site {
   RemoteJobMemory& shared_;
   bool image_expected_;  // from a third node
   GuestOptions terms_;
+  wire::Usage usage_;
+  std::optional<Nanos> usage_cpu_;  // the CPU clock before usage_ was read
   Timer usage_timer_;
   Nanos usage_period_{};
   Later later_;

@@ -10,6 +10,7 @@
 #include "base/files.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
+#include "process/time/total_cpu_time.h"
 
 namespace ssi {
 
@@ -34,16 +35,12 @@ CpuTime Split(std::chrono::nanoseconds sum, const StatFields& stat) {
 }  // namespace
 
 Result<CpuTime> CpuTimeOf(HostPid pid) {
-  clockid_t clock = 0;
-  if (int err = ::clock_getcpuclockid(Raw(pid), &clock); err != 0) {
-    return FailErrno(err, "CPU clock of {}", Raw(pid));
-  }
-  timespec total{};
-  if (::clock_gettime(clock, &total) != 0) {
-    return FailErrno(errno, "CPU clock of {}", Raw(pid));
+  const auto total = TotalCpuTimeOf(pid);
+  if (!total) {
+    return FailErrno(ESRCH, "CPU clock of {}", Raw(pid));
   }
   SSI_ASSIGN(auto stat, StatFields::Read(pid));
-  return Split(InNanos(total), stat);
+  return Split(*total, stat);
 }
 
 // Uses schedstat because only its own process can read a thread's CPU clock
