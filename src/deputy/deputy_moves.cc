@@ -17,8 +17,6 @@ using migration::Direction;
 
 // ---- return home ------------------------------------------------------------
 
-// Ensures a bulk connection first: a process forked remotely has none yet, and
-// any other may have lost its own.
 void Deputy::ReturnWithBulk() {
   if (!process_.session) {
     Feed(placement::Stayed{"the connection is lost"});
@@ -29,9 +27,10 @@ void Deputy::ReturnWithBulk() {
     if (placement_.state() != State::kReturning || move_) {
       return;
     }
-    if (process_.session && process_.session->Whole()) {
+    if (process_.session->Whole()) {
       LeaveNode();
     } else {
+      process_.session->ReleaseBulk();
       Feed(placement::Stayed{"the connection for memory transfer is lost"});
     }
   });
@@ -161,6 +160,11 @@ void Deputy::OnMoveFinished(const migration::Finished& finished) {
       by == migration::Role::kTarget && direction != Direction::kReturn;
   (void)fault::Hit("home.finished");
   move_.reset();
+  // After a return, the node uses the connection until the link is closed.
+  if (process_.session && (direction != Direction::kReturn ||
+                           outcome != migration::Outcome::kMoved)) {
+    process_.session->ReleaseBulk();
+  }
   const auto& hops = process_.history.moves();
   if (!hops.empty()) {
     spdlog::info("process {} ({}): {}", Raw(process_.pid), process_.command,
@@ -197,7 +201,6 @@ void Deputy::AfterMove(Direction direction) {
   if (direction != Direction::kOnward) {
     return;
   }
-  process_.session->RenewBulk();
   if (process_.other_session && process_.other_session->Open()) {
     // The link is dropped when kEnded arrives.
     process_.other_session->channel().Send(session::kEnd, 0, 0,

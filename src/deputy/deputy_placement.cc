@@ -168,7 +168,6 @@ void Deputy::AbortDeparture(const std::string& reason,
 
 void Deputy::Do(const placement::Return& back) {
   if (process_.session && !process_.session->Connected()) {
-    process_.session->RenewBulk();
     Feed(placement::NotNow{fmt::format(
         "the connection to {} is lost and being reestablished", Where())});
     return;

@@ -6,6 +6,7 @@
 #include <spdlog/spdlog.h>
 
 #include "base/fault.h"
+#include "base/fd_reserve.h"
 #include "migration/limits.h"
 #include "migration/move_wire.h"
 #include "proto/allocation_frames.h"
@@ -24,8 +25,8 @@ constexpr Nanos kEmptyLimit = 10s;
 // system does not count as idle.
 constexpr Nanos kEmptyLimitWithCache = 2min;
 constexpr std::uint64_t kMinCacheToKeep = 4 << 20;
-// Maximum size of the pool of bulk connections.
-constexpr std::size_t kMaxIdle = 8;
+// Also bounds the pool of bulk connections.
+constexpr std::size_t kMaxTransfers = 32;
 
 }  // namespace
 
@@ -55,6 +56,7 @@ void RemoteJobLink::Join(Member& member) {
 
 void RemoteJobLink::Part(Member& member) {
   members_.erase(&member);
+  EndTransfer(member);
   StartIdleTimer();
 }
 
@@ -228,6 +230,33 @@ wire::SessionOpened RemoteJobLink::WhereForImage(std::uint64_t stream) const {
 
 // ---- bulk connections -------------------------------------------------------
 
+bool RemoteJobLink::BeginTransfer(Member& member) {
+  if (queued_.empty() && transferring_.size() < kMaxTransfers) {
+    transferring_.insert(&member);
+  } else {
+    queued_.push_back(&member);
+  }
+  return MayTransfer(member);
+}
+
+void RemoteJobLink::EndTransfer(Member& member) {
+  if (transferring_.erase(&member) == 0) {
+    std::erase(queued_, &member);
+  } else if (!queued_.empty()) {
+    later_.Call([this] { AllowQueuedTransfers(); });
+  }
+}
+
+void RemoteJobLink::AllowQueuedTransfers() {
+  const auto self = shared_from_this();
+  while (!queued_.empty() && transferring_.size() < kMaxTransfers) {
+    Member* next = queued_.front();
+    queued_.pop_front();
+    transferring_.insert(next);
+    next->OnTransferAllowed();
+  }
+}
+
 std::optional<RemoteJobLink::Memory> RemoteJobLink::TakeIdleBulk() {
   while (!idle_.empty()) {
     Memory memory = std::move(idle_.back());
@@ -250,7 +279,8 @@ RemoteJobLink::Memory RemoteJobLink::OpenBulk(
 }
 
 void RemoteJobLink::PoolBulk(Memory memory) {
-  if (Connected() && idle_.size() < kMaxIdle) {
+  if (Connected() && idle_.size() < kMaxTransfers &&
+      (idle_.empty() || CheckDescriptorHeadroom())) {
     idle_.push_back(std::move(memory));
   } else {
     DropBulk(std::move(memory));

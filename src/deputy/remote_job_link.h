@@ -6,6 +6,7 @@
 #define SSI_DEPUTY_REMOTE_JOB_LINK_H_
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -67,6 +68,8 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
     virtual void OnReachable() = 0;
     // An attempt to make the page connection has ended.
     virtual void OnPageConnection(const Status& status) = 0;
+    // A migration that BeginTransfer() has queued may proceed.
+    virtual void OnTransferAllowed() = 0;
     virtual void OnLost(const Error& error) = 0;
     virtual void OnBack(Nanos after) = 0;
     // The node or a daemon has refused to open the remote job.
@@ -136,6 +139,14 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   // to `stream`, and nothing else.
   [[nodiscard]] wire::SessionOpened WhereForImage(std::uint64_t stream) const;
 
+  // Limits the migrations that hold a connection and a thread at one time.
+  // BeginTransfer() returns false if the member has to wait for its turn.
+  bool BeginTransfer(Member& member);
+  void EndTransfer(Member& member);
+  [[nodiscard]] bool MayTransfer(Member& member) const {
+    return transferring_.contains(&member);
+  }
+
   // TakeIdleBulk() returns an idle bulk connection, if any. OpenBulk() opens a
   // new one and reports the result to `ready`.
   std::optional<Memory> TakeIdleBulk();
@@ -153,6 +164,7 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   Status ServePages();
   void OnPagesLost();
   void End();
+  void AllowQueuedTransfers();
   void StartIdleTimer();
   void OnFilesSynced(std::uint64_t id, std::string_view error);
   // Calls `what` for each member, skipping those that leave meanwhile.
@@ -165,6 +177,9 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   proto::SharedChannel channel_;
   SharedMemoryOwners ownerships_;
   std::set<Member*> members_;
+  std::set<Member*> transferring_;
+  std::deque<Member*> queued_;
+  Later later_{places_.loop};
   bool knows_directories_ = false;
   bool has_fuse_ = false;
   std::uint64_t last_bulk_id_ = 0;  // bulk connections opened so far

@@ -78,9 +78,16 @@ void RemoteLink::OnReachable() {
           Fail(Error{ErrorCode::kGone, "its ssid does not answer", 0});
         }
       });
-  if (first_ == FirstImage::kOfHome) {
+  if (remote_job_->BeginTransfer(*this) && first_ == FirstImage::kOfHome) {
     AcquireBulk();
   }
+}
+
+void RemoteLink::OnTransferAllowed() {
+  if (renewing_ || first_ == FirstImage::kOfHome) {
+    AcquireBulk();
+  }
+  CheckOpen();
 }
 
 void RemoteLink::OnPageConnection(const Status& status) {
@@ -108,7 +115,9 @@ void RemoteLink::OnEntered(std::span<const std::byte> payload) {
 }
 
 void RemoteLink::CheckOpen() {
-  const bool whole = HasBulk() || first_ == FirstImage::kOfOther;
+  const bool whole = first_ == FirstImage::kOfOther
+                         ? remote_job_->MayTransfer(*this)
+                         : HasBulk();
   if (state_ == State::kEntered && whole && remote_job_->ServesPages()) {
     state_ = State::kOpen;
     auto opened = hooks_.opened;
@@ -136,7 +145,6 @@ void RemoteLink::OnFrame(const proto::FrameHeader& header,
 // ---- bulk connection --------------------------------------------------------
 
 void RemoteLink::AcquireBulk() {
-  ReleaseBulk();
   memory_ = remote_job_->TakeIdleBulk();
   const bool there = memory_.has_value();
   if (!there) {
@@ -151,6 +159,7 @@ void RemoteLink::AcquireBulk() {
 }
 
 void RemoteLink::ReleaseBulk() {
+  remote_job_->EndTransfer(*this);
   if (!memory_) {
     return;
   }
@@ -178,9 +187,12 @@ void RemoteLink::OnBulkConnected(const Status& status) {
 void RemoteLink::RenewBulk() {
   const bool busy = memory_ && memory_->client->link().Busy();
   if (Connected() && !HasBulk() && !renewing_ && !busy) {
+    ReleaseBulk();
     renewing_ = true;
-    clean_ = true;
-    AcquireBulk();
+    clean_ = false;
+    if (remote_job_->BeginTransfer(*this)) {
+      AcquireBulk();
+    }
   }
 }
 
@@ -233,7 +245,6 @@ void RemoteLink::OnLost(const Error& error) {
 
 void RemoteLink::OnBack(Nanos after) {
   if (Open()) {
-    RenewBulk();
     auto back = hooks_.back;
     back(after);
   }

@@ -1,5 +1,5 @@
 // Home's link to one remote process: its stream on the remote job's syscall
-// channel, and its bulk connection, if it has one. Deputy opens one for each
+// channel, and a bulk connection while it migrates. Deputy opens one for each
 // node that the process migrates to. The peer is RemoteProcess.
 #ifndef SSI_DEPUTY_REMOTE_LINK_H_
 #define SSI_DEPUTY_REMOTE_LINK_H_
@@ -85,10 +85,11 @@ class RemoteLink : private RemoteJobLink::Member {
   [[nodiscard]] bool AllAcknowledged() const {
     return channel_.AllAcknowledged();
   }
-  // Replaces an unusable bulk connection; Whole() shows when that has
+  // Gets a bulk connection for a return; Whole() shows when that has
   // succeeded. A failure does not affect the rest of the link.
   void RenewBulk();
-  [[nodiscard]] bool Renewing() const { return renewing_; }
+  // Must follow each migration that this link outlives.
+  void ReleaseBulk();
   // Calls `then` once, as soon as no renewal is in progress.
   void WhenRenewed(std::function<void()> then);
 
@@ -120,6 +121,7 @@ class RemoteLink : private RemoteJobLink::Member {
 
   // ---- RemoteJobLink::Member ----
   void OnReachable() override;
+  void OnTransferAllowed() override;
   void OnPageConnection(const Status& status) override;
   void OnLost(const Error& error) override;
   void OnBack(Nanos after) override;
@@ -134,7 +136,6 @@ class RemoteLink : private RemoteJobLink::Member {
                std::span<const std::byte> payload);
   void OnEntered(std::span<const std::byte> payload);
   void AcquireBulk();
-  void ReleaseBulk();
   void OnBulkConnected(const Status& status);
   void EndRenewal();
   void CheckOpen();

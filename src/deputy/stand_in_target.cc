@@ -352,7 +352,6 @@ void StandInTarget::Discard(const std::string& /*reason*/) {
     } else {
       process_.session->StopBulk();
     }
-    process_.session->RenewBulk();  // for the next attempt
   }
   bool serves = std::exchange(state_, State::kServing) == State::kServing;
   if (!serves && process_.stand_in) {

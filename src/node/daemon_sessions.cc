@@ -17,7 +17,7 @@ namespace {
 
 // Limit on unidentified connections; further ones are dropped. Each has five
 // seconds to identify itself.
-constexpr std::size_t kMaxGreetings = 64;
+constexpr std::size_t kMaxGreetings = 256;
 
 }  // namespace
 

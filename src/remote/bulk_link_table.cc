@@ -8,7 +8,7 @@ namespace ssi {
 
 Result<std::shared_ptr<migration::BulkLink>> BulkLinkTable::Get(
     std::uint64_t number) {
-  // One per process on this node, plus some idle ones.
+  // Far more than home has migrations under way.
   constexpr std::size_t kMaxBulkLinks = 65536;
   if (links_.size() >= kMaxBulkLinks && !links_.contains(number)) {
     return Fail(ErrorCode::kProtocol, "too many bulk connections ({})",

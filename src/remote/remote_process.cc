@@ -102,6 +102,12 @@ Status RemoteProcess::OnBulkAssigned(std::uint64_t number) {
   return {};
 }
 
+// Home gives the connection to another process next.
+void RemoteProcess::ReleaseBulk() {
+  process_.memory =
+      std::make_shared<migration::BulkLink>(process_.context.loop);
+}
+
 void RemoteProcess::OnFrame(const proto::FrameHeader& header,
                             std::span<const std::byte> payload) {
   if (over_) {
@@ -196,6 +202,7 @@ void RemoteProcess::EndProcess(const std::string& reason) {
     spdlog::debug("{}: stream closed: {}", process_.name, reason);
   }
   DropGuest();
+  ReleaseBulk();
   wire::Left left;
   left.set_reason(reason);
   process_.Transmit(proto::session::kLeft, left);
@@ -287,6 +294,7 @@ void RemoteProcess::OnFinished(Role role, const migration::Finished& finished) {
   if (role == Role::kTarget) {
     target_.End();
     if (finished.outcome == migration::Outcome::kMoved) {
+      ReleaseBulk();
       hooks_.arrived();
     }
   } else {

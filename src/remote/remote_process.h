@@ -111,6 +111,7 @@ class RemoteProcess : private migration::MigrationDriver::Site {
   Status OnMoveFrame(std::span<const std::byte> payload);
   Status OnOnward(std::span<const std::byte> payload);
   Status OnBulkAssigned(std::uint64_t number);
+  void ReleaseBulk();
   void EndProcess(const std::string& reason);
   // Passes `event` to the current migration's state machine, if any.
   void Feed(migration::Event event);

@@ -113,9 +113,12 @@ Result<Body> Body::Spawn(Sandbox& sandbox, HomePid home_pid, RemoteAddr code) {
     return std::unexpected(ExplainPidError(home_pid, spawned.error()));
   }
   SpawnedProcess made = *std::move(spawned);
-  Body body(Tracee(made.pid), std::move(made.pid_fd), home_pid, code,
-            sandbox.kind());
-  SSI_TRY(body.tracee_.Seize(kAwayOptions));
+  if (const Status seized = Tracee(made.pid).Seize(kAwayOptions); !seized) {
+    (void)::syscall(SYS_pidfd_send_signal, made.pid_fd.get(), SIGKILL, nullptr,
+                    0);
+    return std::unexpected(seized.error());
+  }
+  Body body(Tracee(made.pid), home_pid, code, sandbox.kind());
   body.site_.emplace(std::move(made.site));
   body.file_socket_ = std::move(made.file_socket);
   return body;
@@ -163,7 +166,7 @@ Status Body::Fill(const CapturedProcess& incoming, const LocalFile& local_file,
 }
 
 Body::~Body() {
-  if (!pid_fd_.valid()) {
+  if (!unreaped_) {
     return;  // moved from, or gone
   }
   Kill();
@@ -176,7 +179,9 @@ Body::~Body() {
 }
 
 void Body::Kill() {
-  (void)::syscall(SYS_pidfd_send_signal, pid_fd_.get(), SIGKILL, nullptr, 0);
+  if (unreaped_) {
+    ::kill(Raw(*unreaped_), SIGKILL);
+  }
 }
 
 // The leader's exit is reported only after all other threads are reaped.
@@ -186,10 +191,10 @@ bool Body::TryReap() {
       (void)Reaped(thread, WNOHANG);
     }
   }
-  if (pid_fd_.valid() && Reaped(pid(), WNOHANG)) {
-    pid_fd_.Reset();
+  if (unreaped_ && Reaped(pid(), WNOHANG)) {
+    unreaped_.reset();
   }
-  return !pid_fd_.valid();
+  return !unreaped_;
 }
 
 Status Body::MapContents(const LocalFile& local_file, const VdsoClocks& clocks,

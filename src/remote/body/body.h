@@ -106,7 +106,6 @@ class Body {
   }
   // Maps a home tid to the local tid.
   [[nodiscard]] std::optional<HostPid> Find(HomePid tid) const;
-  [[nodiscard]] const UniqueFd& pid_fd() const { return pid_fd_; }
   [[nodiscard]] RemoteAddr own_page() const { return own_page_; }
   // Address of the fast path's pages, within the former agent window.
   [[nodiscard]] RemoteAddr fast_path() const {
@@ -182,10 +181,10 @@ class Body {
   }
 
  private:
-  Body(Tracee tracee, UniqueFd pid_fd, HomePid home_pid, RemoteAddr own_page,
+  Body(Tracee tracee, HomePid home_pid, RemoteAddr own_page,
        SandboxKind sandbox)
       : tracee_(tracee),
-        pid_fd_(std::move(pid_fd)),
+        unreaped_(std::make_unique<HostPid>(tracee.pid())),
         home_pid_(home_pid),
         own_page_(own_page),
         sandbox_(sandbox) {}
@@ -240,7 +239,8 @@ class Body {
   };
 
   Tracee tracee_;
-  UniqueFd pid_fd_;
+  // Null once reaped or moved from. Until then a tracee keeps its pid.
+  std::unique_ptr<HostPid> unreaped_;
   HomePid home_pid_;
   RemoteAddr own_page_;
   SandboxKind sandbox_;

@@ -287,13 +287,7 @@ Result<Body> Body::CloneProcess(const Tracee& tracee, const Registers& before,
   made_by.flags |= CLONE_PARENT;
   made_by.exit_signal = 0;
   SSI_ASSIGN(HostPid made, Clone(tracee, before, made_by, pid));
-  auto pid_fd = PidFdOpen(Raw(made));
-  if (!pid_fd) {
-    ::kill(Raw(made), SIGKILL);
-    ::waitpid(Raw(made), nullptr, __WALL);
-    return std::unexpected(pid_fd.error());
-  }
-  Body child(Tracee(made), *std::move(pid_fd), pid, own_page_, sandbox_);
+  Body child(Tracee(made), pid, own_page_, sandbox_);
   if (auto size = rseq_sizes_.find(tracee.pid());
       size != rseq_sizes_.end() && (args.flags & CLONE_VM) == 0) {
     child.SetRseqSize(made, size->second);

@@ -131,7 +131,8 @@ TEST_CASE("a job ends though home runs out of descriptors", "[sample]") {
   constexpr const char* kScript = R"(
 mkfifo gate; exec 3<>gate 4<gate
 for i in {1..24}; do
-  read -r < <("$0" --on n2 sh -c 'echo; read -r x; (: >ended-$0); :' $i <&4 3>&-)
+  cp /bin/sh sh$i
+  read -r < <("$0" --on n2 ./sh$i -c 'echo; read -r x; (: >ended-$0); :' $i <&4 3>&-)
 done
 echo started; until [ -e go ]; do sleep 0.02; done
 exec 3>&-
