@@ -6,6 +6,7 @@
 #include <cerrno>
 
 #include "base/check.h"
+#include "base/fiber.h"
 
 namespace ssi {
 
@@ -40,8 +41,12 @@ Status SleepWhileBehind(const std::function<Nanos()>& behind) {
       return Fail(ErrorCode::kUnsupported, "the clocks differ by {} ms",
                   left / std::chrono::milliseconds(1));
     }
-    timespec wait{0, left.count()};
-    ::nanosleep(&wait, nullptr);
+    if (Fiber::CanYield()) {
+      Fiber::Yield();
+    } else {
+      const timespec wait{0, left.count()};
+      ::nanosleep(&wait, nullptr);
+    }
   }
   return {};
 }

@@ -10,6 +10,7 @@ Deputy::Deputy(HomeContext& context, HostPid pid, std::string command,
                Hooks hooks)
     : context_(context),
       hooks_(std::move(hooks)),
+      process_(context.loop),
       placement_(context.node),
       placement_timer_(context.loop),
       leader_timer_(context.loop),
@@ -41,6 +42,7 @@ Deputy::Deputy(HomeContext& context, HostPid pid, std::string command,
 }
 
 Deputy::~Deputy() {
+  process_.fiber.Abandon();
   context_.remote_jobs->users().erase(this);
   run_.reset();
   move_.reset();

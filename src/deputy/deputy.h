@@ -107,7 +107,7 @@ class Deputy final : private MemoryUser {
   // departure.
   [[nodiscard]] bool Traced() const {
     return run_ != nullptr || process_.HasTracedThreads() ||
-           process_.stand_in.has_value();
+           process_.stand_in.has_value() || process_.fiber.IsSuspended();
   }
 
   // Detaches from the threads at home that are traced only to time out a wait

@@ -58,16 +58,25 @@ void Deputy::MirrorExit(const wire::Exit& exit) {
   WatchEnd();
   process_.open_files->reads().Clear();
   process_.threads.GiveUpOffers();  // or the threads would never stop
-  auto status = exit.killed() ? process_.stand_in->DieBySignal(exit.code())
-                              : process_.stand_in->Exit(exit.code());
-  if (!status && status.error().code != ErrorCode::kGone) {
-    spdlog::error("process {}: cannot reproduce its exit at home: {}",
-                  Raw(process_.pid), status.error().message);
-    ::kill(Raw(process_.pid), SIGKILL);
+  auto check = [this](const Status& status) {
+    if (!status && status.error().code != ErrorCode::kGone) {
+      spdlog::error("process {}: cannot reproduce its exit at home: {}",
+                    Raw(process_.pid), status.error().message);
+      ::kill(Raw(process_.pid), SIGKILL);
+    }
+  };
+  if (exit.killed()) {
+    // It borrows a window, so no call may be posted meanwhile.
+    check(process_.stand_in->DieBySignal(exit.code()));
+  } else {
+    process_.fiber.Run(
+        [this, code = exit.code()] { return process_.stand_in->Exit(code); },
+        check);
   }
 }
 
 void Deputy::OnEnded() {
+  process_.fiber.Finish();
   if (Ended()) {
     return;
   }

@@ -85,6 +85,13 @@ void Deputy::OnFrame(const proto::FrameHeader& header,
 
 void Deputy::TakeFrame(const proto::FrameHeader& header,
                        std::span<const std::byte> payload) {
+  if (process_.fiber.IsSuspended()) {
+    process_.fiber.After(
+        [this, header, copy = std::vector(payload.begin(), payload.end())] {
+          OnFrame(header, copy);
+        });
+    return;
+  }
   // A migration or a fork acts as a fence too (files/order/access_order.h).
   if (header.type == session::kFence || header.type == session::kSettled ||
       header.type == session::kLife) {

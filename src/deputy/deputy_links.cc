@@ -74,7 +74,9 @@ RemoteLink::Hooks Deputy::HooksOf(const std::string& node,
     OnSessionBack(node, after);
   };
   hooks.closed = [this, node](const Error& error) {
-    if (IsOther(node)) {
+    const bool is_other = IsOther(node);
+    process_.fiber.Finish();
+    if (is_other) {
       OnOtherClosed(error);
     } else if (auto& writes = process_.open_files->writes();
                writes.IsBehind()) {
@@ -149,6 +151,7 @@ void Deputy::OnOtherClosed(const Error& error) {
 }
 
 void Deputy::OnSessionClosed(const Error& error) {
+  process_.fiber.Finish();
   if (placement_.IsOver()) {
     process_.session.reset();
     return;

@@ -54,6 +54,7 @@ void Deputy::MarkUrgent() {
 }
 
 void Deputy::AbortMove(const std::string& reason) {
+  process_.fiber.Finish();
   if (move_ && !move_->Over()) {
     move_->GiveUp(reason);
   }

@@ -192,7 +192,7 @@ void Deputy::AddThread(const StandInThread& thread) {
 void Deputy::AwaitLeaderExit() {
   constexpr Nanos kLook = std::chrono::milliseconds(1);
   leader_timer_.Start(kLook, [this] {
-    if (HasExited(process_.pid)) {
+    if (!process_.fiber.IsSuspended() && HasExited(process_.pid)) {
       OnThreadEnded(process_.pid);
     } else {
       AwaitLeaderExit();
@@ -231,7 +231,10 @@ void Deputy::ReapUnknown() {
   constexpr int kRareLooks = 100;
   auto pause =
       std::chrono::milliseconds(exit_polls_left_ > kRareLooks ? 5 : 100);
-  auto there = ThreadsOf(process_.pid);
+  // A freeze in progress has threads that are not listed yet.
+  auto there = process_.fiber.IsSuspended() && !process_.stand_in
+                   ? std::vector<HostPid>()
+                   : ThreadsOf(process_.pid);
   auto known = TracedThreads();
   std::ranges::sort(known);
   for (HostPid thread : there.value_or(std::vector<HostPid>())) {
@@ -275,6 +278,11 @@ std::vector<HostPid> Deputy::TracedThreads() const {
 }
 
 bool Deputy::PollStops(std::optional<HostPid> thread) {
+  process_.fiber.Resume();
+  if (process_.fiber.IsSuspended()) {
+    process_.fiber.After([] { ::kill(::getpid(), SIGCHLD); });
+    return false;
+  }
   if (!thread || !Away() || ConcernsAllThreads(Tracee(process_.pid))) {
     return PollThreads(TracedThreads());
   }

@@ -17,7 +17,7 @@ void Deputy::WatchWaits() {
   }
   if (first) {
     wait_timer_.Start(std::max(Nanos(0), *first - context_.clock.Monotonic()),
-                      [this] { EndWaits(); });
+                      [this] { process_.fiber.After([this] { EndWaits(); }); });
   }
 }
 
@@ -31,6 +31,7 @@ void Deputy::EndWaits() {
 }
 
 void Deputy::HandOverWaits(std::map<HostPid, WaitDeadline>& waits) {
+  process_.fiber.Finish();
   for (auto& [thread, wait] : process_.found.waits) {
     if (waits.insert_or_assign(thread, wait.left()).second) {
       wait.LetGo(Tracee(thread));

@@ -13,6 +13,7 @@
 #include "migration/image_wire.h"
 #include "migration/move_wire.h"
 #include "process/cpu/cpu_features.h"
+#include "process/cpu/cpu_numbers.h"
 #include "process/procfs/private_memory.h"
 #include "process/procfs/threads.h"
 #include "proto/message.h"
@@ -133,7 +134,16 @@ void HomeMove::Begin() {
   }
   ask.size = plan_.size;
   ask.reason = plan_.reason;
-  mover_.Feed(Role::kHome, migration::MoveRequested{ask});
+  process_.fiber.Run(
+      [this] {
+        if (source_) {
+          DescribeMappedFiles(process_, context_.hashes, details_);
+        }
+        return Status();
+      },
+      [this, ask](const Status& /*described*/) {
+        mover_.Feed(Role::kHome, migration::MoveRequested{ask});
+      });
 }
 
 Status HomeMove::OnFrame(Link link, std::span<const std::byte> payload) {
@@ -291,12 +301,11 @@ void HomeMove::Transmit(Role from, Role to, const migration::Message& message) {
     OfferSignalsThenGo();
     return;
   }
-  wire::AskDetails details;
   if (std::holds_alternative<migration::Ask>(message)) {
-    DescribeAsk(details);
+    DescribeAsk(details_);
   }
   wire::Move move;
-  migration::ToWire(from, message, details, move);
+  migration::ToWire(from, message, details_, move);
   if (move.has_freeze()) {
     move.mutable_freeze()->set_onward(IsOnward());
   }
@@ -327,8 +336,7 @@ void HomeMove::SendGo() {
 void HomeMove::DescribeAsk(wire::AskDetails& details) {
   details.set_home(context_.node);
   details.set_command(process_.command);
-  details.set_possible_cpus(
-      static_cast<std::uint32_t>(::sysconf(_SC_NPROCESSORS_CONF)));
+  details.set_possible_cpus(ConfiguredCpus());
   details.set_home_clock(context_.home_clock);
   details.set_in_place(context_.in_place);
   details.set_highest_pid(HighestTid(process_.pid));
@@ -347,8 +355,6 @@ void HomeMove::DescribeAsk(wire::AskDetails& details) {
     for (const std::uint32_t version : process_.files.StaleVersions()) {
       context_.remote_jobs->Invalidate(version);
     }
-  } else {
-    DescribeMappedFiles(process_, context_.hashes, details);
   }
   // Read the clocks last, so that they are as fresh as possible on arrival.
   details.set_realtime_ns(context_.clock.Real().count());
@@ -406,6 +412,9 @@ std::string HomeMove::DescribeProgress() const {
 }
 
 Nanos HomeMove::TimeLeft(migration::TimerKind kind, Nanos limit, Nanos waited) {
+  if (process_.fiber.IsSuspended()) {
+    return migration::Progress::kLook;  // a freeze has its own limits
+  }
   if (kind == migration::TimerKind::kCommit) {
     progress_.Look(BytesTransferred(), context_.clock.Monotonic());
     return progress_.Left(limit);
@@ -444,7 +453,11 @@ void HomeMove::OnFinished(Role role, const migration::Finished& finished) {
   if (outcome_ && !mover_.HasActiveRole(Role::kSource) &&
       !mover_.HasActiveRole(Role::kTarget)) {
     // Deferred, because the hook destroys this object.
-    later_.Call([told = hooks_.finished, end = *outcome_] { told(end); });
+    process_.fiber.After([this, alive = std::weak_ptr(alive_)] {
+      if (!alive.expired()) {
+        later_.Call([told = hooks_.finished, end = *outcome_] { told(end); });
+      }
+    });
   }
 }
 

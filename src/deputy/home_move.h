@@ -132,6 +132,7 @@ class HomeMove : private migration::HomeEnd,
   Hooks hooks_;
   MoveId id_;
   MoveStats figures_;
+  wire::AskDetails details_;
   migration::Progress progress_;
   std::uint64_t passed_ = 0;             // onward: bytes reported by the source
   std::uint64_t passed_before_ = 0;      // otherwise: BulkBytes() at the start

@@ -13,6 +13,7 @@
 #include <string>
 
 #include "base/clock.h"
+#include "base/fiber.h"
 #include "base/loop.h"
 #include "deputy/history.h"
 #include "deputy/remote_job_links.h"
@@ -59,6 +60,11 @@ struct HomeContext {
 
 // A process of the job that is or was remote.
 struct HomeProcess {
+  explicit HomeProcess(Loop& loop) : fiber(loop) {}
+
+  // Runs the steps that wait for the process, or take long. Its frames and
+  // ptrace stops wait while one is suspended.
+  Fiber fiber;
   HostPid pid{};
   std::string command;
   MappedFiles files;

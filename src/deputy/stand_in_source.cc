@@ -56,10 +56,14 @@ void StandInSource::StartPreCopy(
           ReadVmaRanges(process_.pid).value_or(std::vector<Vma>()), shares);
   // If the process cannot be stopped, Freeze() hits the same error and reports
   // it.
-  if (!is_worth || !Track() || !pre_copy_) {
-    sent("");
-    return;
-  }
+  process_.fiber.Run([this, is_worth] { return is_worth ? Track() : Status(); },
+                     [this, sent = std::move(sent)](const Status& tracked) {
+                       tracked&& pre_copy_ ? SendRounds(sent) : sent("");
+                     });
+}
+
+void StandInSource::SendRounds(
+    std::function<void(const Result<std::string>&)> sent) {
   auto status = std::make_shared<Status>();
   process_.session->RunBulk(
       [status, pre_copy = pre_copy_](proto::BulkStream& bulk) {
@@ -73,22 +77,25 @@ void StandInSource::StartPreCopy(
 
 void StandInSource::Freeze() {
   figures_.froze = context_.clock.Monotonic();
+  process_.fiber.Run([this] { return StopProcess(); },
+                     [this](const Status& stopped) {
+                       stopped ? hooks_.tell(migration::Frozen{})
+                               : Fail(stopped.error().message);
+                     });
+}
+
+Status StandInSource::StopProcess() {
   if (tracked_.valid() &&
       ::syscall(SYS_pidfd_send_signal, tracked_.get(), 0, nullptr, 0) != 0) {
-    Fail("it has ended");
-    return;
+    return ssi::Fail(ErrorCode::kGone, "it has ended");
   }
-  if (auto status = fault::Try("home.freezing"); !status) {
-    Fail(status.error().message);
-    return;
-  }
+  SSI_TRY(fault::Try("home.freezing"));
   if (auto why =
           process_.found.stopped
               ? std::nullopt
               : WhyRingsAreBusy(process_.pid,
                                 FdLinksOf(process_.pid).value_or(FdLinks()))) {
-    Fail(*why);
-    return;
+    return ssi::Fail(ErrorCode::kUnsupported, "{}", *why);
   }
   auto frozen =
       StandIn::Freeze(process_.pid, process_.found, migration::kFreezeLimit);
@@ -98,15 +105,11 @@ void StandInSource::Freeze() {
     auto why = frozen.error().code == ErrorCode::kRetry
                    ? std::nullopt
                    : WhyNotMovable(process_.pid, context_.baseline, true);
-    Fail(why.value_or(frozen.error().message));
-    return;
+    return ssi::Fail(frozen.error().code, "{}",
+                     why.value_or(frozen.error().message));
   }
   process_.stand_in.emplace(*std::move(frozen));
-  if (auto status = Prepare(); !status) {
-    Fail(status.error().message);
-    return;
-  }
-  hooks_.tell(migration::Frozen{});
+  return Prepare();
 }
 
 // Checks again, because the process may have created a thread or acquired an
@@ -176,34 +179,34 @@ void StandInSource::Complete(CapturedProcess& captured) {
   image.coarse_floor = MonotonicCoarse();
 }
 
-void StandInSource::SendImage() {
-  auto going = fault::Try("home.sending");
-  auto captured = going ? process_.stand_in->Capture(process_.files)
-                        : std::unexpected(going.error());
-  if (!captured) {
-    Fail(captured.error().message);
-    return;
-  }
+Status StandInSource::Capture(CapturedProcess& captured) {
+  SSI_TRY(fault::Try("home.sending"));
+  SSI_ASSIGN(captured, process_.stand_in->Capture(process_.files));
   // Check again, now that the mapped files are open.
-  if (const Status room = CheckDescriptorHeadroom(); !room) {
-    Fail(room.error().message);
-    return;
-  }
-  if (const Status paths =
-          process_.open_files->CheckMappedPaths(captured->image.files);
-      !paths) {
-    Fail(paths.error().message);
-    return;
-  }
-  Complete(*captured);
-  figures_.bytes = migration::SizeOfPages(*captured);
-  process_.signals = SignalState(captured->image.actions);
+  SSI_TRY(CheckDescriptorHeadroom());
+  SSI_TRY(process_.open_files->CheckMappedPaths(captured.image.files));
+  Complete(captured);
+  return {};
+}
+
+void StandInSource::SendImage() {
+  auto captured = std::make_shared<CapturedProcess>();
+  process_.fiber.Run([this, captured] { return Capture(*captured); },
+                     [this, captured](const Status& status) {
+                       status ? Stream(std::move(*captured))
+                              : Fail(status.error().message);
+                     });
+}
+
+void StandInSource::Stream(CapturedProcess captured) {
+  figures_.bytes = migration::SizeOfPages(captured);
+  process_.signals = SignalState(captured.image.actions);
   auto sources = migration::FileSourcesOf(
-      *captured,
+      captured,
       [this](const MappedFile& file) { return process_.files.fd(file.id); });
   auto result = std::make_shared<Result<migration::SendResult>>();
   process_.session->RunBulk(
-      [result, captured = *std::move(captured), sources = std::move(sources),
+      [result, captured = std::move(captured), sources = std::move(sources),
        pid = process_.stand_in->living(),
        pre_copy = pre_copy_](proto::BulkStream& bulk) {
         *result = migration::StreamImage(bulk, captured, pid, sources,
@@ -221,6 +224,7 @@ void StandInSource::SendImage() {
 }
 
 void StandInSource::Resume(const std::string& /*reason*/) {
+  process_.fiber.Finish();
   if (process_.session) {
     process_.session->StopBulk();  // it may still be reading the memory
   }
@@ -235,6 +239,18 @@ void StandInSource::Resume(const std::string& /*reason*/) {
 }
 
 void StandInSource::BecomeStandIn() {
+  process_.fiber.Run([this] { return Empty(); },
+                     [this](const Status& status) {
+                       if (!status && status.error().code != ErrorCode::kGone) {
+                         spdlog::info("process {}: stand-in: {}",
+                                      Raw(process_.pid),
+                                      status.error().message);
+                       }
+                       hooks_.away();
+                     });
+}
+
+Status StandInSource::Empty() {
   (void)fault::Hit("home.emptying");
   const StandIn& stand_in = *process_.stand_in;
   // Retained pages show up as used memory, which is not worthwhile if resending
@@ -249,13 +265,7 @@ void StandInSource::BecomeStandIn() {
   auto serves = process_.stand_in->Serve([&stand_in](HostPid tid) {
     return stand_in.Find(tid)->image.signal_mask;
   });
-  for (const auto& status : {emptied, serves}) {
-    if (!status && status.error().code != ErrorCode::kGone) {
-      spdlog::info("process {}: stand-in: {}", Raw(process_.pid),
-                   status.error().message);
-    }
-  }
-  hooks_.away();
+  return serves ? emptied : serves;
 }
 
 void StandInSource::Destroy(const std::string& reason) {

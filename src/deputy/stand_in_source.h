@@ -45,9 +45,14 @@ class StandInSource : public migration::SourceEndpoint {
  private:
   void Fail(std::string reason);
   Status Track();
+  void SendRounds(std::function<void(const Result<std::string>&)> sent);
+  Status StopProcess();
   // Checks the frozen process for obstacles and installs the agent.
   Status Prepare();
   void Complete(CapturedProcess& captured);
+  Status Capture(CapturedProcess& captured);
+  void Stream(CapturedProcess captured);
+  Status Empty();
 
   HomeContext& context_;
   HomeProcess& process_;

@@ -201,8 +201,11 @@ void StandInTarget::TakeImage() {
     return;
   }
   LearnCpu(image->image);
-  Status refilled = BeginRefill(*image);
-  ReadContents(*std::move(image), refilled);
+  auto shared = std::make_shared<CapturedProcess>(*std::move(image));
+  process_.fiber.Run([this, shared] { return BeginRefill(*shared); },
+                     [this, shared](const Status& refilled) {
+                       ReadContents(std::move(*shared), refilled);
+                     });
 }
 
 // Derives the exact CPU time on the source node from the image's total.
@@ -288,17 +291,18 @@ void StandInTarget::FinishRebuild() {
   if (process_.cpu_timers) {
     timers = process_.cpu_timers->Left();
   }
-  auto status = fault::Try("home.refilled");
-  if (status) {
-    status = process_.stand_in->FinishRefill(
-        process_.signals.actions(), timers,
-        context_.in_place ? StandIn::Libc::kPatch : StandIn::Libc::kLeaveAlone);
-  }
-  if (!status) {
-    Fail(status.error());
-    return;
-  }
-  hooks_.tell(migration::Rebuilt{checksum_});
+  process_.fiber.Run(
+      [this, timers]() -> Status {
+        SSI_TRY(fault::Try("home.refilled"));
+        return process_.stand_in->FinishRefill(
+            process_.signals.actions(), timers,
+            context_.in_place ? StandIn::Libc::kPatch
+                              : StandIn::Libc::kLeaveAlone);
+      },
+      [this](const Status& status) {
+        status ? hooks_.tell(migration::Rebuilt{checksum_})
+               : Fail(status.error());
+      });
 }
 
 // GO has been sent, so the process is here or dead. It remains in the agent
@@ -330,16 +334,20 @@ void StandInTarget::StartProcess() {
 
 void StandInTarget::ResumeProcess(Nanos since, Nanos back) {
   ReportClockWait(process_, node_, context_.clock, since, back);
-  if (auto status = process_.stand_in->Resume(); !status) {
-    Fail(status.error());
-    return;
-  }
-  process_.history.AddCpu(node_, used_there_);
-  hooks_.home();
-  hooks_.tell(migration::Started{});
+  process_.fiber.Run([this] { return process_.stand_in->Resume(); },
+                     [this](const Status& status) {
+                       if (!status) {
+                         Fail(status.error());
+                         return;
+                       }
+                       process_.history.AddCpu(node_, used_there_);
+                       hooks_.home();
+                       hooks_.tell(migration::Started{});
+                     });
 }
 
 void StandInTarget::Discard(const std::string& /*reason*/) {
+  process_.fiber.Finish();
   // Cancel the callback that waits for outstanding syscalls.
   process_.threads.WhenIdle(nullptr);
   timer_.Stop();

@@ -11,6 +11,7 @@
 #include <openssl/evp.h>
 
 #include "base/check.h"
+#include "base/fiber.h"
 
 namespace ssi {
 
@@ -70,6 +71,7 @@ Result<std::string> Sha256OfFile(int fd, std::uint64_t size) {
     }
     EVP_DigestUpdate(context.get(), buffer.data(), static_cast<std::size_t>(n));
     done += static_cast<std::uint64_t>(n);
+    Fiber::YieldIfDue();
   }
   return End(context);
 }

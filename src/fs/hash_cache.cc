@@ -5,9 +5,12 @@
 #include <unistd.h>
 
 #include <cstring>
+#include <set>
 #include <vector>
 
 #include <xxhash.h>
+
+#include "base/fiber.h"
 
 namespace ssi {
 
@@ -82,6 +85,11 @@ Result<std::string> HashCache::HashOf(int fd, std::uint64_t limit) {
   if (identity.size > limit) {
     return Fail(ErrorCode::kUnsupported, "file of {} bytes", identity.size);
   }
+  // Processes that migrate together mostly map the same files.
+  thread_local std::set<FileIdentity> in_progress;
+  while (in_progress.contains(identity) && Fiber::CanYield()) {
+    Fiber::Yield();
+  }
   auto known = known_.find(identity);
   if (known == known_.end()) {
     Load();  // another process may have computed it meanwhile
@@ -90,11 +98,13 @@ Result<std::string> HashCache::HashOf(int fd, std::uint64_t limit) {
   if (known != known_.end()) {
     return known->second;
   }
-  SSI_ASSIGN(std::string hash, Sha256OfFile(fd, identity.size));
+  in_progress.insert(identity);
+  auto hash = Sha256OfFile(fd, identity.size);
+  in_progress.erase(identity);
   // Cache the hash only if the file did not change meanwhile.
   SSI_ASSIGN(FileIdentity after, IdentifyFile(fd));
-  if (after == identity) {
-    Append(identity, hash);
+  if (hash && after == identity) {
+    Append(identity, *hash);
   }
   return hash;
 }

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "base/clock.h"
+#include "base/fiber.h"
 #include "base/loop.h"
 #include "base/result.h"
 #include "files/away/local_files.h"
@@ -50,6 +51,9 @@ struct AwayProcess {
   // The bulk connection for the process's image. Never null.
   std::shared_ptr<migration::BulkLink> memory;
   std::unique_ptr<Guest> guest;
+  // Runs the steps of an arrival. Frames and ptrace stops wait while one is
+  // suspended.
+  Fiber fiber{context.loop};
 
   // For listings.
   std::int32_t home_pid = 0;

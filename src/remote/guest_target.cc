@@ -62,6 +62,18 @@ void GuestTarget::Fail(const Error& error) {
           : error.message});
 }
 
+void GuestTarget::RunStep(std::function<Status()> step,
+                          std::function<void()> then) {
+  auto check = [this, then = std::move(then)](const Status& status) {
+    status ? then() : Fail(status.error());
+  };
+  if (has_shared_memory_) {
+    check(step());  // the memory's other users act on the guest at any time
+  } else {
+    process_.fiber.Run(std::move(step), std::move(check));
+  }
+}
+
 // ---- admission --------------------------------------------------------------
 
 void GuestTarget::Begin(const wire::AskDetails& details) {
@@ -110,16 +122,20 @@ void GuestTarget::Check(const migration::Ask& ask) {
 }
 
 void GuestTarget::Admit() {
-  const RemoteContext& context = process_.context;
   // Check the local copies of the files while the process still runs at home.
-  for (const auto& file : details_->files()) {
-    if (!file.sha256().empty()) {
-      (void)context.files.Prepare(migration::FileFromWire(file), {});
+  auto compare = [this] {
+    for (const auto& file : details_->files()) {
+      if (!file.sha256().empty()) {
+        (void)process_.context.files.Prepare(migration::FileFromWire(file), {});
+      }
     }
-  }
-  (void)process_.Pass("guest.accepting");
-  hooks_.tell(migration::Admitted{"bulk"});
-  later_.Call([this] { PrepareSandbox(); });
+    return Status();
+  };
+  RunStep(compare, [this] {
+    (void)process_.Pass("guest.accepting");
+    hooks_.tell(migration::Admitted{"bulk"});
+    later_.Call([this] { PrepareSandbox(); });
+  });
 }
 
 // Runs while home freezes the process. After a failure, the attempt is repeated
@@ -220,9 +236,7 @@ void GuestTarget::RefineClockOffsets(const ClockFloor& frozen) {
   shift_.boot = std::max(shift_.boot, frozen.boot - clock.Boot());
 }
 
-Status GuestTarget::Build(const CapturedProcess& image,
-                          migration::Destination& destination) {
-  SSI_TRY(PrepareFiles(image, destination));
+Status GuestTarget::Build(const CapturedProcess& image) {
   RefineClockOffsets(image.image.clock_floor);
   SSI_TRY(process_.guest->Build(image, shift_, std::move(opened_), staged_));
   return process_.Pass("guest.contents");
@@ -244,22 +258,33 @@ void GuestTarget::OnImage(Arrived arrived) {
         if (const auto first = weak.lock()) {
           first_.reset();
           const auto* pre_copy = std::get_if<memory::PreCopy>(&*first);
-          pre_copy != nullptr ? MakeStagingArea(*pre_copy)
-                              : MakeGuest(std::get<CapturedProcess>(*first));
+          pre_copy != nullptr
+              ? MakeStagingArea(*pre_copy)
+              : MakeGuest({first, &std::get<CapturedProcess>(*first)});
         }
       });
 }
 
-void GuestTarget::MakeGuest(const CapturedProcess& image) {
+void GuestTarget::MakeGuest(
+    const std::shared_ptr<const CapturedProcess>& image) {
   if (!process_.guest) {
     hooks_.make_guest(*details_);
   }
-  process_.home_pid = Raw(image.image.pid);
+  process_.home_pid = Raw(image->image.pid);
+  has_shared_memory_ =
+      std::ranges::any_of(image->image.files, &MappedFile::at_home);
+  // Not part of the step: files can be evicted until the guest has pinned them.
   migration::Destination destination;
-  if (auto status = Build(image, destination); !status) {
+  if (auto status = PrepareFiles(*image, destination); !status) {
     Fail(status.error());
     return;
   }
+  RunStep([this, image] { return Build(*image); },
+          [this, image, destination] { ReadContents(*image, destination); });
+}
+
+void GuestTarget::ReadContents(const CapturedProcess& image,
+                               migration::Destination destination) {
   destination.process = process_.guest->pid();
   std::map<std::uint32_t, int> descriptors;
   for (const auto& [file, needed] : filling_) {
@@ -305,25 +330,28 @@ void GuestTarget::OnContents(const Result<migration::Checksum>& checksum) {
 // ---- the last steps ---------------------------------------------------------
 
 void GuestTarget::Rebuild() {
-  auto status = process_.guest->Finish();
-  if (status) {
-    status = process_.Pass("guest.rebuilt");
-  }
-  if (!status) {
-    Fail(status.error());
-    return;
-  }
-  hooks_.tell(migration::Rebuilt{checksum_});
+  RunStep(
+      [this]() -> Status {
+        SSI_TRY(process_.guest->Finish());
+        return process_.Pass("guest.rebuilt");
+      },
+      [this] { hooks_.tell(migration::Rebuilt{checksum_}); });
 }
 
 void GuestTarget::StartProcess() {
   (void)process_.Pass("guest.starting");
-  process_.guest->Start();
-  spdlog::info("{}: process {} of {} runs here ({})", process_.name,
-               process_.home_pid, process_.home_node, process_.command);
-  (void)process_.Pass("guest.started");
-  hooks_.tell(migration::Started{});
-  hooks_.runs();
+  auto wait = [this] {
+    process_.guest->AwaitClocks();
+    return Status();
+  };
+  RunStep(wait, [this] {
+    process_.guest->Start();
+    spdlog::info("{}: process {} of {} runs here ({})", process_.name,
+                 process_.home_pid, process_.home_node, process_.command);
+    (void)process_.Pass("guest.started");
+    hooks_.tell(migration::Started{});
+    hooks_.runs();
+  });
 }
 
 void GuestTarget::Discard(const std::string& reason) {

@@ -49,7 +49,7 @@ class GuestTarget : public migration::TargetEndpoint {
   void Fail(const Error& error);
   void Admit();
   void PrepareSandbox();
-  void MakeGuest(const CapturedProcess& image);
+  void MakeGuest(const std::shared_ptr<const CapturedProcess>& image);
   void MakeStagingArea(const memory::PreCopy& pre_copy);
   // `pre_copy` is set if pre-copied pages precede the image.
   void ReadImage(const std::optional<StagingArea>& pre_copy);
@@ -59,8 +59,11 @@ class GuestTarget : public migration::TargetEndpoint {
     std::vector<FileTable::Opened> opened;  // the image's shared files
   };
   void OnImage(Arrived arrived);
-  Status Build(const CapturedProcess& image,
-               migration::Destination& destination);
+  // Calls `then` if `step` succeeds, and fails the migration otherwise.
+  void RunStep(std::function<Status()> step, std::function<void()> then);
+  Status Build(const CapturedProcess& image);
+  void ReadContents(const CapturedProcess& image,
+                    migration::Destination destination);
   Status PrepareFiles(const CapturedProcess& image,
                       migration::Destination& destination);
   void RefineClockOffsets(const ClockFloor& frozen);
@@ -70,6 +73,7 @@ class GuestTarget : public migration::TargetEndpoint {
   Hooks hooks_;
   std::optional<wire::AskDetails> details_;  // during an arrival
   ClockOffsets shift_;
+  bool has_shared_memory_ = false;
   std::shared_ptr<const migration::FirstRecord>
       first_;  // until the Body exists
   Staged staged_;

@@ -1,5 +1,8 @@
 #include "remote/remote_process.h"
 
+#include <signal.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstring>
 
@@ -63,6 +66,7 @@ RemoteProcess::RemoteProcess(RemoteContext context, std::string name,
       later_(context.loop) {}
 
 RemoteProcess::~RemoteProcess() {
+  process_.fiber.Abandon();
   DropGuest();
 }
 
@@ -111,6 +115,13 @@ void RemoteProcess::ReleaseBulk() {
 void RemoteProcess::OnFrame(const proto::FrameHeader& header,
                             std::span<const std::byte> payload) {
   if (over_) {
+    return;
+  }
+  if (process_.fiber.IsSuspended()) {
+    process_.fiber.After(
+        [this, header, copy = std::vector(payload.begin(), payload.end())] {
+          OnFrame(header, copy);
+        });
     return;
   }
   if (auto status = HandleFrame(header, payload); !status) {
@@ -168,6 +179,7 @@ Status RemoteProcess::HandleFrame(const proto::FrameHeader& header,
 
 // Home cannot have sent GO before READY, so such an arrival can be aborted.
 void RemoteProcess::OnLost(const Error& error) {
+  process_.fiber.Finish();
   using State = migration::TargetMachine::State;
   const State state = mover_.TargetState();
   if (state != State::kReady && state != State::kStarting) {
@@ -268,6 +280,7 @@ Status RemoteProcess::OnOnward(std::span<const std::byte> payload) {
 }
 
 void RemoteProcess::Feed(migration::Event event) {
+  process_.fiber.Finish();
   mover_.Feed(
       mover_.HasActiveRole(Role::kTarget) ? Role::kTarget : Role::kSource,
       std::move(event));
@@ -304,6 +317,9 @@ void RemoteProcess::OnFinished(Role role, const migration::Finished& finished) {
 
 Nanos RemoteProcess::TimeLeft(migration::TimerKind kind, Nanos limit,
                               Nanos waited) {
+  if (process_.fiber.IsSuspended()) {
+    return limit;
+  }
   bool starved = kind == migration::TimerKind::kFreeze && waited == limit &&
                  process_.guest && process_.guest->WaitsForCpu();
   return starved ? migration::kStarvedLimit : limit - waited;
@@ -366,6 +382,7 @@ void RemoteProcess::MakeGuest(GuestOptions terms) {
 }
 
 void RemoteProcess::DropGuest() {
+  process_.fiber.Finish();
   usage_timer_.Stop();
   // Stop the transfers first, since they may still access the guest. An
   // interrupted bulk connection is unusable; home opens a new one for the next
@@ -390,7 +407,10 @@ void RemoteProcess::SendUsage() {
 }
 
 void RemoteProcess::PollStops(std::optional<HostPid> thread) {
-  if (process_.guest) {
+  process_.fiber.Resume();
+  if (process_.fiber.IsSuspended()) {
+    process_.fiber.After([] { ::kill(::getpid(), SIGCHLD); });
+  } else if (process_.guest) {
     process_.guest->PollStops(thread);
   }
 }

@@ -39,7 +39,7 @@ struct Frozen {
 // with their remaining time. Fails with kDenied if the process is in a
 // group-stop, and with kGone if it has exited.
 //
-// Threads: tracer thread only, which is blocked meanwhile.
+// Threads: tracer thread only, which is blocked unless this runs on a Fiber.
 Result<Frozen> Freeze(HostPid pid, TracedAtHome& found,
                       std::chrono::nanoseconds limit);
 

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstring>
 
+#include "base/fiber.h"
 #include "process/memory/memory.h"
 #include "process/tracing/stop_storm.h"
 
@@ -16,7 +17,7 @@ using namespace std::chrono_literals;
 
 // Intervals for polling the tracee for an exit or a stop while the agent runs.
 // The shorter one applies after a stop, since more may follow.
-constexpr auto kPollPeriod = 2ms;
+constexpr auto kPollPeriod = 1ms;
 constexpr auto kStopPeriod = 20us;
 }  // namespace
 
@@ -48,6 +49,10 @@ Status AgentRunner::Finish(std::span<AgentCall> calls) {
   bool stopped = false;
   while (!window_.WaitDone(stopped ? kStopPeriod : kPollPeriod)) {
     SSI_ASSIGN(stopped, PollTracee(storm));
+    while (!stopped && Fiber::CanYield() && !window_.Done()) {
+      Fiber::Yield();
+      SSI_ASSIGN(stopped, PollTracee(storm));
+    }
   }
   std::copy_n(window_.calls().begin(), calls.size(), calls.begin());
   return {};

@@ -9,6 +9,7 @@
 #include <array>
 #include <cerrno>
 
+#include "base/fiber.h"
 #include "process/memory/memory.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/status_text.h"
@@ -80,8 +81,10 @@ class ChildSignalWait {
   ChildSignalWait() = default;
   ChildSignalWait(const ChildSignalWait&) = delete;
   ChildSignalWait& operator=(const ChildSignalWait&) = delete;
-  ~ChildSignalWait() {
-    if (taken_) {
+  ~ChildSignalWait() { PassOn(); }
+
+  void PassOn() {
+    if (std::exchange(taken_, false)) {
       ::kill(::getpid(), SIGCHLD);
     }
   }
@@ -107,6 +110,12 @@ class ChildSignalWait {
 
   bool taken_ = false;
 };
+
+// The shared tracer is not reentrant, so its own waits must block.
+bool MayYieldInWait() {
+  return Fiber::CanYield() &&
+         (!SharedTracer::Exists() || SharedTracer::Current() != nullptr);
+}
 
 // Larger than every XSAVE area of today (AMX: 11 KiB).
 constexpr std::size_t kMaxExtendedState = 16384;
@@ -198,9 +207,12 @@ Result<std::optional<Stop>> Tracee::TakeStop(int extra_flags) const {
 }
 
 Result<Stop> Tracee::Wait() const {
+  if (MayYieldInWait()) {
+    Fiber::YieldIfDue();
+  }
   for (;;) {
     // It may depend on other threads that the shared tracer must resume.
-    SSI_ASSIGN(auto stop, SharedTracer::Current() != nullptr
+    SSI_ASSIGN(auto stop, SharedTracer::Current() != nullptr || MayYieldInWait()
                               ? WaitFor(std::chrono::seconds(1))
                               : TakeStop(0));
     if (stop) {
@@ -225,6 +237,16 @@ Result<std::optional<Stop>> Tracee::WaitFor(
                   std::chrono::nanoseconds(now.tv_nsec - start.tv_nsec);
     if (passed >= limit) {
       return std::nullopt;
+    }
+    if (MayYieldInWait()) {
+      constexpr Nanos kPatience = std::chrono::microseconds(500);
+      if (passed < kPatience) {
+        child_signal.Await(kPatience - passed);
+      } else {
+        child_signal.PassOn();
+        Fiber::Yield();
+      }
+      continue;
     }
     // Most stops come at once, and polling all threads takes longer.
     if (passed > std::chrono::milliseconds(1)) {

@@ -107,7 +107,8 @@ Status Guest::Build(const CapturedProcess& incoming, const ClockOffsets& shift,
           MemlockRefusal(LockedBytes(incoming.image), RaiseMemlockLimit())) {
     return std::unexpected(Error{ErrorCode::kUnsupported, *reason, 0});
   }
-  // An existing Body's clock offsets are fixed; Start() waits out any lag.
+  // An existing Body's clock offsets are fixed; AwaitClocks() waits out any
+  // lag.
   if (!body_) {
     shift_ = shift;
   } else if (std::max(shift.monotonic - shift_.monotonic,
@@ -232,7 +233,7 @@ void Guest::MakeParts() {
 // Waits until no clock shows less than the process may have read elsewhere.
 // Coarse clocks advance in ticks, and with pre-copy the offsets were set before
 // the freeze.
-void Guest::Start() {
+void Guest::AwaitClocks() const {
   (void)SleepWhileBehind([this] {
     const ClockFloor& floor = tracked_image_.clock_floor;
     return std::max(
@@ -240,6 +241,9 @@ void Guest::Start() {
          floor.monotonic - places_.clock.Monotonic() - shift_.monotonic,
          floor.boot - places_.clock.Boot() - shift_.boot});
   });
+}
+
+void Guest::Start() {
   incoming_ = {};
   life_.Feed(Life::kStart);
   files_.OnStarted();

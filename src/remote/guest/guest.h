@@ -82,6 +82,8 @@ class Guest final : private GuestProcessInterface, private SharedMemoryUser {
   Status MakeStagingArea(const memory::PreCopy& pre_copy,
                          const ClockOffsets& shift);
   Status Finish();
+  // Must precede Start().
+  void AwaitClocks() const;
   // Lets the program run. Called after GO; cannot fail.
   void Start();
 
