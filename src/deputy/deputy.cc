@@ -17,7 +17,8 @@ Deputy::Deputy(HomeContext& context, HostPid pid, std::string command,
       end_timer_(context.loop),
       wait_timer_(context.loop),
       later_(context.loop),
-      usage_(context, process_, [this] { return AskForCpu(); }) {
+      usage_(context, process_, [this] { return AskForCpu(); }),
+      fd_table_(pid, [this] { return process_.threads.IdleGeneration(); }) {
   context.remote_jobs->users().insert(this);
   process_.pid = pid;
   process_.files = MappedFiles(context.changes->versions());

@@ -21,6 +21,7 @@
 #include "deputy/home_process.h"
 #include "deputy/placement_machine.h"
 #include "deputy/visit_children.h"
+#include "files/home/fd_table_cache.h"
 #include "proto/session.pb.h"
 #include "stand_in/traced_run.h"
 
@@ -344,6 +345,7 @@ class Deputy final : private MemoryUser {
   Later later_;
   int exit_polls_left_ = 0;  // remaining polls
   AwayUsage usage_;
+  FdTableCache fd_table_;
   std::shared_ptr<const ChangeMonitor::Probe> kept_probe_;
   std::shared_ptr<const bool> alive_ = std::make_shared<const bool>();
 };

@@ -116,7 +116,13 @@ Status StandInSource::StopProcess() {
 // obstacle before it stopped.
 Status StandInSource::Prepare() {
   auto why = WhyNotMovable(process_.pid, context_.baseline, true);
-  if (!why) {
+  // Saves a scan of all processes. A container's filter might punish the call.
+  const auto is_alone = [this, &stand_in = *process_.stand_in] {
+    return context_.baseline.seccomp_filters == 0 &&
+           stand_in.threads().size() == 1 && !stand_in.FindTracedObstacle() &&
+           stand_in.HasExclusiveAddressSpace().value_or(false);
+  };
+  if (!why && !is_alone()) {
     why = WhySharedAddressSpaceForbids(process_.pid);
   }
   if (!why) {

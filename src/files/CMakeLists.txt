@@ -44,6 +44,7 @@ ssi_library(files_home
           home/change_monitor.cc home/directory_watchers.cc
           home/home_files.cc home/job_directories.cc
           home/write_behind.cc home/map_replies.cc
+          home/fd_table_cache.cc
           home/open_files.cc home/file_data_server.cc home/async_writer.cc
           home/path_state.cc
           route/file_route.cc route/routed_file.cc route/routed_call.cc

@@ -19,6 +19,7 @@ Executor::~Executor() {
 }
 
 void Executor::Submit(AgentJob& job) {
+  ++submitted_;
   queue_.push_back(&job);
   if (current_ == nullptr && !starting_) {
     StartNext();

@@ -30,6 +30,7 @@ class Executor final : public AgentJobs {
   void Poll();
   // Calls `then` once, as soon as no job is left; perhaps at once.
   void WhenIdle(std::function<void()> then);
+  [[nodiscard]] std::uint64_t submitted() const { return submitted_; }
   [[nodiscard]] bool Runs(const AgentJob& job) const override {
     return current_ == &job;
   }
@@ -50,6 +51,7 @@ class Executor final : public AgentJobs {
   Waiter::OnAlarm on_alarm_ = std::bind_front(&Executor::Poll, this);
   std::deque<AgentJob*> queue_;
   AgentJob* current_ = nullptr;
+  std::uint64_t submitted_ = 0;
   std::function<void()> when_idle_;
   bool starting_ = false;  // inside StartNext, which is not re-entered
 };

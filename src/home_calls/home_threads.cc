@@ -44,6 +44,7 @@ void HomeThreads::Remove(HostPid tid) {
   for (const auto& [nr, count] : found->second->calls.counts()) {
     counted_[nr] += count;
   }
+  past_generations_ += found->second->executor.submitted() + 1;
   threads_.erase(found);
   origins_.Forget(tid);
   unquiet_.erase(tid);
@@ -53,6 +54,9 @@ void HomeThreads::Remove(HostPid tid) {
 }
 
 void HomeThreads::Clear() {
+  for (const auto& [tid, thread] : threads_) {
+    past_generations_ += thread->executor.submitted() + 1;
+  }
   threads_.clear();
   own_files_.Forget();
   origins_ = {};
@@ -137,6 +141,17 @@ void HomeThreads::CheckIdle() {
   if (idle && when_idle_) {
     std::exchange(when_idle_, nullptr)();
   }
+}
+
+std::optional<std::uint64_t> HomeThreads::IdleGeneration() const {
+  std::uint64_t sum = past_generations_;
+  for (const auto& [tid, thread] : threads_) {
+    if (!thread->executor.Idle()) {
+      return std::nullopt;
+    }
+    sum += thread->executor.submitted();
+  }
+  return empty() ? std::nullopt : std::optional(sum);
 }
 
 bool HomeThreads::IsAnyIdle() const {

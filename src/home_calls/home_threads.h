@@ -83,6 +83,9 @@ class HomeThreads {
   // Calls `then` once, as soon as no agent has anything to do; perhaps at once.
   void WhenIdle(std::function<void()> then);
   [[nodiscard]] bool IsAnyIdle() const;
+  // A number that grows with each job and each thread. nullopt unless the
+  // process is remote and all agents are idle.
+  [[nodiscard]] std::optional<std::uint64_t> IdleGeneration() const;
   // Runs ssi's own non-blocking syscalls in the stand-in, on an idle agent if
   // there is one. `made` is not called if the process exits.
   void MakeCalls(std::vector<AgentCall> calls, CallsMade made);
@@ -115,6 +118,7 @@ class HomeThreads {
   std::function<void()> when_quiet_;
   std::set<HostPid> unquiet_;
   bool holding_ = false;
+  std::uint64_t past_generations_ = 0;  // of removed threads
 };
 
 }  // namespace ssi

@@ -75,6 +75,10 @@ class StandIn {
 
   [[nodiscard]] std::span<const ImageArea> kept() const { return kept_; }
 
+  // Before Plant(): asks the kernel whether no other thread or process has this
+  // address space. False if it does not tell.
+  Result<bool> HasExclusiveAddressSpace();
+
   // Starts dirty page tracking for pre-copy. Call instead of Plant(), followed
   // by Resume().
   Result<DirtyPageTracker> Track();

@@ -1,4 +1,8 @@
-// StandIn: a forked child, which is a stand-in from the start.
+// StandIn: forked children, which are stand-ins from the start, and address
+// spaces that a clone shares.
+#include <sched.h>
+#include <sys/syscall.h>
+
 #include "base/fault.h"
 #include "process/tracing/injector.h"
 #include "stand_in/stand_in.h"
@@ -34,6 +38,16 @@ Result<StandIn> StandIn::Forked(HostPid made, std::uint64_t mask) const {
   SSI_TRY(StartAgent(thread.tracee, registers, *child.sites_[thread.site],
                      *thread.window));
   return child;
+}
+
+// unshare(CLONE_VM) does nothing, and fails if there is anything to unshare.
+Result<bool> StandIn::HasExclusiveAddressSpace() {
+  SSI_ASSIGN(const RemoteAddr instruction, FindSyscallInstruction(living()));
+  SSI_TRY(first().tracee.SetOptions(kHomeOptions));
+  SSI_ASSIGN(auto injector, Injector::Begin(first().tracee, instruction));
+  const auto result = injector.Call(SYS_unshare, {CLONE_VM});
+  SSI_TRY(injector.End());
+  return result == 0;
 }
 
 // Replaces the inherited agent, whose windows are shared with the parent.

@@ -10,6 +10,7 @@
 #include <sstream>
 
 #include "base/files.h"
+#include "files/home/fd_table_cache.h"
 #include "fs/file_watch.h"
 #include "fs/with_timeout.h"
 #include "process/procfs/fd_info.h"
@@ -32,7 +33,7 @@ std::uint64_t HexField(std::string_view line, std::string_view name) {
 
 // The watches of a home supervisor, such as its undo log's, allow for DFSA.
 void AddWatchesOf(HostPid pid, std::string& watches) {
-  for (const auto& [fd, target] : FdLinksOf(pid).value_or(FdLinks())) {
+  for (const auto& [fd, target] : FdTableCache::Read(pid)) {
     if (target != "anon_inode:inotify" ||
         ReadThreadName(pid).value_or("") == "ssi-home") {
       continue;

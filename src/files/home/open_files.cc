@@ -8,6 +8,7 @@
 #include <sstream>
 #include <string>
 
+#include "files/home/fd_table_cache.h"
 #include "process/descriptors/file_descriptions.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
@@ -58,7 +59,7 @@ bool WaitsForExitOf(HostPid other, HostPid pid) {
 // file. ssi's own processes never pass a program's fds.
 bool HasQueuedFds(HostPid pid) {
   return std::ranges::any_of(
-      FdLinksOf(pid).value_or(FdLinks()), [pid](const FdLink& link) {
+      FdTableCache::Read(pid), [pid](const FdLink& link) {
         return link.target.starts_with("socket:") &&
                StatusNumber(FdInfo::Read(pid, link.fd).text, "scm_fds") > 0U &&
                !ReadThreadName(pid).value_or("").starts_with("ssi");
@@ -68,12 +69,14 @@ bool HasQueuedFds(HostPid pid) {
 // Removes the files that `other` shares and may use.
 void ExcludeSharedWith(HostPid pid, HostPid other, bool is_front,
                        std::vector<SharedFile>& files) {
-  for (const FdLink& link : FdLinksOf(other).value_or(FdLinks())) {
-    if (is_front && link.fd != STDERR_FILENO) {
+  for (const FdLink& link : FdTableCache::Read(other)) {
+    if (!link.target.starts_with('/') ||
+        (is_front && link.fd != STDERR_FILENO)) {
       continue;
     }
+    const std::string path = FdTarget(other, link.fd);
     auto same = std::ranges::find_if(files, [&](const SharedFile& file) {
-      return file.path == link.target &&
+      return file.path == path &&
              MayShareDescription({pid, file.fds[0]}, {other, link.fd});
     });
     // A waiting shell still writes: from a trap, or when its command is killed.
@@ -181,6 +184,13 @@ std::vector<SharedFile> FindExclusiveFiles(
     }
   }
   if (files.empty() || !HasPrivateFdTable(pid)) {
+    return {};
+  }
+  // Most files are inherited, which spares the scan.
+  if (const HostPid parent{ParentOf(pid)}; Raw(parent) != ::getpid()) {
+    ExcludeSharedWith(pid, parent, false, files);
+  }
+  if (files.empty()) {
     return {};
   }
   if (HasRelay()) {

@@ -79,7 +79,7 @@ class AgentWindow {
   // process sees at `alarm_at`.
   AgentWindow(std::byte* base, RemoteAddr remote,
               std::atomic<std::uint32_t>& alarm, RemoteAddr alarm_at);
-  // Returns the alarm word of a site's first window, which all windows share.
+  // Returns the alarm word of a window, which its neighbours may share.
   static std::atomic<std::uint32_t>& AlarmOf(std::byte* base);
 
   // The area for syscall buffers, locally and as the process sees it.
