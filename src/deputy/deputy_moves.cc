@@ -159,6 +159,13 @@ void Deputy::OnMoveFinished(const migration::Finished& finished) {
   const Direction direction = move_->plan().direction;
   const bool refused =
       by == migration::Role::kTarget && direction != Direction::kReturn;
+  const char* hint =
+      refused && context_.changes->LacksInotify() &&
+              std::ranges::count(process_.files.All(), FileCheck::kImpossible,
+                                 &MappedFile::check) != 0
+          ? "; too few inotify instances are left to watch it "
+            "(fs.inotify.max_user_instances)"
+          : "";
   (void)fault::Hit("home.finished");
   move_.reset();
   // After a return, the node uses the connection until the link is closed.
@@ -181,8 +188,9 @@ void Deputy::OnMoveFinished(const migration::Finished& finished) {
       return;
     case migration::Outcome::kStayed:
       AfterFailedMove(direction);
-      Feed(placement::Stayed{reason, refused ? placement::Obstacle::kNode
-                                             : placement::Obstacle::kProcess});
+      Feed(placement::Stayed{reason + hint,
+                             refused ? placement::Obstacle::kNode
+                                     : placement::Obstacle::kProcess});
       return;
     case migration::Outcome::kLost:
       Feed(placement::Lost{reason});

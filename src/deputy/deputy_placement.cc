@@ -72,6 +72,10 @@ void Deputy::Feed(placement::Event event) {
     const placement::Event next = std::move(events_.front());
     events_.pop_front();
     const State before = placement_.state();
+    if (const auto* stayed = std::get_if<placement::Stayed>(&next);
+        stayed != nullptr && before == State::kDeparting) {
+      context_.limits.OnRefusal(stayed->reason);
+    }
     const auto actions = placement_.On(next);
     if (placement_.state() != before) {
       spdlog::debug("process {}: {} -> {}", Raw(process_.pid), NameOf(before),
@@ -342,7 +346,9 @@ void Deputy::Do(const placement::Answer& answer) {
 }
 
 void Deputy::Do(const placement::WarnStartsAtHome& tell) {
-  spdlog::warn("{} runs at home: {}", process_.command, tell.reason);
+  if (!context_.limits.OnRefusal(tell.reason)) {
+    spdlog::warn("{} runs at home: {}", process_.command, tell.reason);
+  }
 }
 
 void Deputy::Do(const placement::WarnCannotReturn& tell) {

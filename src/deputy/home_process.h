@@ -16,6 +16,7 @@
 #include "base/fiber.h"
 #include "base/loop.h"
 #include "deputy/history.h"
+#include "deputy/reached_limits.h"
 #include "deputy/remote_job_links.h"
 #include "deputy/remote_link.h"
 #include "files/home/change_monitor.h"
@@ -56,6 +57,7 @@ struct HomeContext {
   bool has_room = false;  // for retained pages, as the daemon last reported
   ChildUsage children{};
   ChangeRecorder* recorder = nullptr;  // null without an undo log
+  ReachedLimits limits{};
 };
 
 // A process of the job that is or was remote.

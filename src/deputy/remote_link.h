@@ -101,6 +101,12 @@ class RemoteLink : private RemoteJobLink::Member {
   // Runs blocking `work` on the bulk connection. Only one may run at a time.
   void RunBulk(std::function<void(proto::BulkStream&)> work,
                std::function<void()> done);
+  // For a departure, which is not worth blocking the event loop for.
+  Status RunBulkInThread(std::function<void(proto::BulkStream&)> work,
+                         std::function<void()> done) {
+    return memory_->client->link().RunInThread(std::move(work),
+                                               std::move(done));
+  }
   // Cancels the running work, if any, which makes the connection unusable.
   void StopBulk();
   // Returns the bytes transferred on the bulk connection, in both directions.

@@ -58,21 +58,25 @@ void StandInSource::StartPreCopy(
   // it.
   process_.fiber.Run([this, is_worth] { return is_worth ? Track() : Status(); },
                      [this, sent = std::move(sent)](const Status& tracked) {
-                       tracked&& pre_copy_ ? SendRounds(sent) : sent("");
+                       pre_copy_&& tracked.has_value() ? SendRounds(sent)
+                                                       : sent("");
                      });
 }
 
 void StandInSource::SendRounds(
-    std::function<void(const Result<std::string>&)> sent) {
+    const std::function<void(const Result<std::string>&)>& sent) {
   auto status = std::make_shared<Status>();
-  process_.session->RunBulk(
+  const Status started = process_.session->RunBulkInThread(
       [status, pre_copy = pre_copy_](proto::BulkStream& bulk) {
         *status = pre_copy->SendToStagingArea(bulk);
       },
-      [this, status, sent = std::move(sent)] {
+      [this, status, sent] {
         sent(*status ? Result<std::string>(pre_copy_->outcome().Describe())
                      : std::unexpected(status->error()));
       });
+  if (!started) {
+    sent(std::unexpected(started.error()));
+  }
 }
 
 void StandInSource::Freeze() {
@@ -211,7 +215,7 @@ void StandInSource::Stream(CapturedProcess captured) {
       captured,
       [this](const MappedFile& file) { return process_.files.fd(file.id); });
   auto result = std::make_shared<Result<migration::SendResult>>();
-  process_.session->RunBulk(
+  const Status started = process_.session->RunBulkInThread(
       [result, captured = std::move(captured), sources = std::move(sources),
        pid = process_.stand_in->living(),
        pre_copy = pre_copy_](proto::BulkStream& bulk) {
@@ -227,6 +231,9 @@ void StandInSource::Stream(CapturedProcess captured) {
           Fail(result->error().message);
         }
       });
+  if (!started) {
+    Fail(started.error().message);
+  }
 }
 
 void StandInSource::Resume(const std::string& /*reason*/) {

@@ -45,7 +45,7 @@ class StandInSource : public migration::SourceEndpoint {
  private:
   void Fail(std::string reason);
   Status Track();
-  void SendRounds(std::function<void(const Result<std::string>&)> sent);
+  void SendRounds(const std::function<void(const Result<std::string>&)>& sent);
   Status StopProcess();
   // Checks the frozen process for obstacles and installs the agent.
   Status Prepare();

@@ -18,14 +18,25 @@
 namespace ssi {
 
 Status FileWatch::Begin() {
-  const int made = ::inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
-  if (made < 0) {
-    return FailErrno(errno, "inotify");
+  const Nanos now = SystemClock().Monotonic();
+  if (refused_at_ && now - *refused_at_ < std::chrono::seconds(5)) {
+    return FailErrno(EMFILE, "inotify");
   }
-  events_ = UniqueFd(made);
+  // A job can do without, so many jobs must leave some to the user's programs.
+  constexpr std::size_t kSpare = 8;
+  std::array<UniqueFd, kSpare + 1> instances;
+  for (UniqueFd& instance : instances) {
+    instance = UniqueFd(::inotify_init1(IN_NONBLOCK | IN_CLOEXEC));
+    if (!instance.valid()) {
+      refused_at_ = now;
+      return FailErrno(errno, "inotify");
+    }
+  }
+  refused_at_.reset();
+  events_ = std::move(instances[0]);
   // Not Look(): removing the last watch queues IN_IGNORED, and the event loop
   // spins until that is read.
-  readable_.emplace(loop_, made, [this] { ReadEvents(); });
+  readable_.emplace(loop_, events_.get(), [this] { ReadEvents(); });
   return {};
 }
 
@@ -53,6 +64,10 @@ void FileWatch::Prune() {
     }
     return is_unused;
   });
+  if (files_.empty()) {
+    readable_.reset();
+    events_.Reset();
+  }
 }
 
 void FileWatch::Look() {

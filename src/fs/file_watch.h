@@ -36,8 +36,11 @@ class FileWatch {
   Result<Watched> Watch(const UniqueFd& file, Tell tell);
   // Delivers all pending events now.
   void Look();
-  // Removes the watches that nobody holds any more.
+  // Removes the watches that nobody holds any more, and the instance with the
+  // last of them.
   void Prune();
+  // Whether the user's limit of inotify instances has prevented a watch.
+  [[nodiscard]] bool LacksInstance() const { return refused_at_.has_value(); }
 
  private:
   Status Begin();
@@ -46,6 +49,7 @@ class FileWatch {
 
   Loop& loop_;
   UniqueFd events_;
+  std::optional<Nanos> refused_at_;
   std::optional<ReadWatch> readable_;
   // By inotify watch descriptor.
   std::map<int, std::vector<std::weak_ptr<const Tell>>> files_;

@@ -5,6 +5,7 @@
 #include <spdlog/spdlog.h>
 
 #include "base/clock.h"
+#include "base/fd_reserve.h"
 #include "base/files.h"
 #include "migration/compatibility.h"
 #include "process/cpu/cpu_features.h"
@@ -102,6 +103,10 @@ std::optional<std::string> ReasonToRefuse(const migration::Ask& ask,
   }
   if (auto reason = MemoryRefusal(ask.size, policy)) {
     return reason;
+  }
+  if (!CheckDescriptorHeadroom()) {
+    return fmt::format("{} is near its limit of open files (ulimit -Hn)",
+                       policy.node);
   }
   bool numbered =
       policy.cpus.empty() || std::any_of(policy.cpus.begin(), policy.cpus.end(),

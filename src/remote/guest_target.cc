@@ -59,6 +59,9 @@ void GuestTarget::Fail(const Error& error) {
   hooks_.tell(migration::StepFailed{
       error.sys_errno == ENOMEM
           ? fmt::format("{} is out of memory: {}", node, error.message)
+      : error.sys_errno == EAGAIN
+          ? fmt::format("{} may have too many processes (ulimit -u): {}", node,
+                        error.message)
           : error.message});
 }
 

@@ -38,6 +38,8 @@ class ChangeMonitor {
     return versions_;
   }
 
+  [[nodiscard]] bool LacksInotify() const { return watch_.LacksInstance(); }
+
   // Called when a process that may use `directories` has left home.
   void Start(const SharedDirectories& directories);
   // Before a message to one process, `receiver` spares the checks of cached
