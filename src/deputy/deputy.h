@@ -248,7 +248,7 @@ class Deputy final : private MemoryUser {
   void OnHeldStop(const Tracee& tracee, const Stop& stop);
   void OnThreadEnded(HostPid thread);
   void AddThread(const StandInThread& thread);
-  void AwaitOffer(HomeThread& thread);
+  void AwaitOffer(HomeThread& thread, bool& is_dequeued);
   CallServer::Hooks CallHooks();
   void SendReply(std::uint64_t id, const supervisor::CallReply& reply);
   HomeSignals::Hooks SignalHooks();

@@ -113,11 +113,12 @@ void Deputy::OfferSentSignal(HostPid sender, HostPid receiver) {
   if (placement_.state() != State::kAway || executing_ || IsMirroringExit()) {
     return;
   }
+  bool is_dequeued = false;  // spares reading /proc for the other threads
   for (const HostPid tid :
        receiver == HostPid{} ? TracedThreads() : std::vector{receiver}) {
     HomeThread* thread = process_.threads.Find(tid);
     if (thread != nullptr && tid != sender) {
-      AwaitOffer(*thread);
+      AwaitOffer(*thread, is_dequeued);
     }
   }
 }
@@ -125,13 +126,17 @@ void Deputy::OfferSentSignal(HostPid sender, HostPid receiver) {
 // The kernel dequeues a signal and enters the delivery stop under one lock, so
 // it is seen in one place or the other. A thread in uninterruptible sleep is
 // not waited for long: its own call's reply comes after the offer anyway.
-void Deputy::AwaitOffer(HomeThread& thread) {
+void Deputy::AwaitOffer(HomeThread& thread, bool& is_dequeued) {
   constexpr int kMaxPolls = 100;
   for (int i = 0; i < kMaxPolls && !thread.home_signals.Offers() &&
                   !process_.group_stop.stopped;
        ++i) {
-    const auto queues = ReadSignalQueues(thread.tid);
-    const bool is_pending = queues && queues->AnyDeliverable();
+    bool is_pending = false;
+    if (!is_dequeued) {
+      const auto queues = ReadSignalQueues(thread.tid);
+      is_pending = queues && queues->AnyDeliverable();
+      is_dequeued = queues && queues->pending == 0;
+    }
     const auto stop =
         Tracee(thread.tid)
             .WaitFor(std::chrono::milliseconds(is_pending ? 1 : 0));

@@ -13,6 +13,11 @@ namespace ssi {
 
 namespace {
 
+bool IsForThread(const PidFdTarget& target, std::uint64_t flags) {
+  constexpr std::uint64_t kToThread = 1;  // PIDFD_SIGNAL_THREAD
+  return flags == kToThread || (flags == 0 && target.of_thread);
+}
+
 // Decodes rt_tgsigqueueinfo(2), and pidfd_send_signal(2) with a siginfo. A
 // kernel-generated siginfo already shows whether it is thread-directed.
 std::optional<SignalToThread> SignalForThread(
@@ -33,11 +38,8 @@ std::optional<SignalToThread> SignalForThread(
     signal.info.si_signo = static_cast<int>(call.args[2]);
     return signal;
   }
-  constexpr std::uint64_t kToThread = 1;  // PIDFD_SIGNAL_THREAD
   auto target = TargetOfPidFd(caller, static_cast<int>(call.args[0]));
-  bool to_thread = target && (call.args[3] == kToThread ||
-                              (call.args[3] == 0 && target->of_thread));
-  if (!to_thread) {
+  if (!target || !IsForThread(*target, call.args[3])) {
     return std::nullopt;
   }
   signal.process = target->process;
@@ -57,9 +59,14 @@ std::optional<Task> SentSignals::ReceiverOf(
                                  ? HostPid{-::getpgid(Raw(caller_))}
                                  : first};
     case SYS_pidfd_send_signal: {
-      const auto target =
-          call.args[3] == 0 ? TargetOfPidFd(caller_, Raw(first)) : std::nullopt;
-      return Task{.process = target ? target->process : HostPid{-1}};
+      constexpr std::uint64_t kToGroup = 4;  // PIDFD_SIGNAL_PROCESS_GROUP
+      const auto target = TargetOfPidFd(caller_, Raw(first));
+      if (!target || call.args[3] == kToGroup) {
+        return Task{.process = HostPid{-1}};
+      }
+      return Task{target->process, IsForThread(*target, call.args[3])
+                                       ? target->thread
+                                       : HostPid{}};
     }
     case SYS_tkill:
       return Task{ProcessOf(first), first};
