@@ -65,13 +65,14 @@ void Deputy::MirrorExit(const wire::Exit& exit) {
       ::kill(Raw(process_.pid), SIGKILL);
     }
   };
-  if (exit.killed()) {
-    // It borrows a window, so no call may be posted meanwhile.
-    check(process_.stand_in->DieBySignal(exit.code()));
+  auto mirror = [this, killed = exit.killed(), code = exit.code()] {
+    return killed ? process_.stand_in->DieBySignal(code)
+                  : process_.stand_in->Exit(code);
+  };
+  if (exit.killed() && !process_.threads.IdleGeneration()) {
+    check(mirror());  // it borrows a window, so no call may be posted meanwhile
   } else {
-    process_.fiber.Run(
-        [this, code = exit.code()] { return process_.stand_in->Exit(code); },
-        check);
+    process_.fiber.Run(mirror, check);
   }
 }
 

@@ -97,13 +97,23 @@ void Deputy::TakeFrame(const proto::FrameHeader& header,
       header.type == session::kLife) {
     context_.changes->Check();
   }
-  auto status = HandleFrame(header, payload);
-  if (!status) {
-    spdlog::error("process {}: node {}: {}", Raw(process_.pid),
-                  process_.session ? process_.session->node() : "?",
-                  status.error().message);
-    process_.session.reset();
-    OnSessionClosed(status.error());
+  auto check = [this](const Status& status) {
+    if (!status) {
+      spdlog::error("process {}: node {}: {}", Raw(process_.pid),
+                    process_.session ? process_.session->node() : "?",
+                    status.error().message);
+      process_.session.reset();
+      OnSessionClosed(status.error());
+    }
+  };
+  if (header.type == session::kMapFile) {  // the file may have to be hashed
+    process_.fiber.Run(
+        [this, header, copy = std::vector(payload.begin(), payload.end())] {
+          return OnFileFrame(header, copy);
+        },
+        check);
+  } else {
+    check(HandleFrame(header, payload));
   }
 }
 

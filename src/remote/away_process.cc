@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/fault.h"
+#include "migration/image_wire.h"
 #include "proto/message.h"
 
 namespace ssi {
@@ -19,6 +20,12 @@ void AwayProcess::Transmit(proto::FrameType type,
                            const google::protobuf::MessageLite& message) {
   if (auto bytes = proto::EncodeMessage(message)) {
     channel.Send(type, 0, 0, *bytes);
+  }
+}
+
+void AwayProcess::CompareWithLocalCopy(const wire::MappedFile& file) const {
+  if (!file.sha256().empty()) {
+    (void)context.files.Prepare(migration::FileFromWire(file), {});
   }
 }
 

@@ -44,6 +44,8 @@ struct AwayProcess {
   // Fault injection point. If a test has armed `point`, breaks the connection
   // or returns an error.
   Status Pass(const char* point);
+  // Hashes this node's file of that name ahead of its use, best on the fiber.
+  void CompareWithLocalCopy(const wire::MappedFile& file) const;
 
   RemoteContext context;
   std::string name;  // for the log
@@ -51,8 +53,8 @@ struct AwayProcess {
   // The bulk connection for the process's image. Never null.
   std::shared_ptr<migration::BulkLink> memory;
   std::unique_ptr<Guest> guest;
-  // Runs the steps of an arrival. Frames and ptrace stops wait while one is
-  // suspended.
+  // Runs the steps of an arrival, and hashing. Frames and ptrace stops wait
+  // while one is suspended.
   Fiber fiber{context.loop};
 
   // For listings.

@@ -128,9 +128,7 @@ void GuestTarget::Admit() {
   // Check the local copies of the files while the process still runs at home.
   auto compare = [this] {
     for (const auto& file : details_->files()) {
-      if (!file.sha256().empty()) {
-        (void)process_.context.files.Prepare(migration::FileFromWire(file), {});
-      }
+      process_.CompareWithLocalCopy(file);
     }
     return Status();
   };

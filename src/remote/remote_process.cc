@@ -124,9 +124,24 @@ void RemoteProcess::OnFrame(const proto::FrameHeader& header,
         });
     return;
   }
-  if (auto status = HandleFrame(header, payload); !status) {
-    EndProcess(status.error().message);
+  const auto handle = [this, header](std::span<const std::byte> bytes) {
+    if (auto status = HandleFrame(header, bytes); !status) {
+      EndProcess(status.error().message);
+    }
+  };
+  if (header.type != proto::session::kMapFileReply) {
+    handle(payload);
+    return;
   }
+  const std::vector copy(payload.begin(), payload.end());
+  process_.fiber.Run(
+      [this, copy]() -> Status {
+        wire::MapFileReply reply;
+        SSI_TRY(proto::DecodeMessage(copy, reply));
+        process_.CompareWithLocalCopy(reply.file());
+        return {};
+      },
+      [handle, copy](const Status& /*compared*/) { handle(copy); });
 }
 
 Status RemoteProcess::HandleFrame(const proto::FrameHeader& header,
@@ -192,11 +207,13 @@ void RemoteProcess::OnLost(const Error& error) {
 }
 
 void RemoteProcess::OnHomeGone(const Error& error) {
+  process_.fiber.Finish();
   Feed(migration::LinkLost{Role::kHome, error.message});
   EndProcess(error.message);
 }
 
 void RemoteProcess::Leave() {
+  process_.fiber.Finish();
   const std::string reason = "the home node released it";
   Feed(migration::LinkLost{Role::kHome, reason});
   DropGuest();
@@ -280,7 +297,6 @@ Status RemoteProcess::OnOnward(std::span<const std::byte> payload) {
 }
 
 void RemoteProcess::Feed(migration::Event event) {
-  process_.fiber.Finish();
   mover_.Feed(
       mover_.HasActiveRole(Role::kTarget) ? Role::kTarget : Role::kSource,
       std::move(event));
