@@ -307,6 +307,10 @@ std::string JobsTable(const wire::JobsResponse& jobs, Names names) {
       }
       continue;
     }
+    if (job.waiting() > 0) {
+      advice += fmt::format("{}: {} waiting for a CPU\n", NameOf(job, names),
+                            job.waiting());
+    }
     if (kept.replicas_size() > 0) {
       newest += fmt::format(", also on {}", fmt::join(kept.replicas(), ", "));
     }
@@ -427,6 +431,8 @@ std::string WhyText(const wire::WhyResponse& why) {
                                why.history().rbegin()->text() == process.last();
     text +=
         process.last().empty() || is_in_history ? "" : process.last() + "\n";
+  } else if (process.state() == "waiting") {
+    text += "its job holds it until a CPU is free (see ssictl nodes)\n";
   } else if (process.steered()) {
     text += "it is pinned there (ssictl unlock hands it to the balancer)\n";
   } else if (!why.unattended().empty()) {

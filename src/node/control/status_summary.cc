@@ -78,10 +78,12 @@ std::string StatusSummary(const StatusFacts& facts) {
   int jobs = 0;
   unsigned processes = 0;
   unsigned away = 0;
+  unsigned waiting = 0;
   for (const auto& job : facts.jobs.jobs()) {
     jobs += job.is_replica() ? 0 : 1;
     processes += job.processes();
     away += job.away();
+    waiting += job.waiting();
   }
   const wire::NodeStatus& self = facts.nodes.nodes(0);
   std::string text = fmt::format(
@@ -90,6 +92,9 @@ std::string StatusSummary(const StatusFacts& facts) {
       "jobs here:  {}; processes: {}, of which {} on other nodes\n",
       self.info().name(), self.info().version(), self.load().guests(), up,
       facts.nodes.nodes_size(), cpus, load, jobs, processes, away);
+  if (waiting > 0) {
+    text += fmt::format("waiting:    {} of them, for a CPU\n", waiting);
+  }
   const auto direct = proto::SumDirectBatches(facts.jobs.batches());
   if (direct.batches > 0) {
     text += "direct:     " + direct.Text() + "\n";

@@ -25,6 +25,10 @@ constexpr std::uint32_t kUserSwitches = balancer::kStay | balancer::kLocalStay |
                                         balancer::kQuiet | balancer::kNoGuests |
                                         balancer::kAdopt;
 
+bool IsAtHome(const wire::ProcessStatus& process) {
+  return process.state() == "home" || process.state() == "waiting";
+}
+
 }  // namespace
 
 Steering::Steering(Loop& loop, Hooks hooks, std::uint32_t switches)
@@ -125,7 +129,7 @@ std::string Steering::Describe(const wire::ProcessStatus& process) const {
 }
 
 void Steering::OnProcess(const wire::ProcessStatus& process) {
-  bool away = process.guest() || process.state() != "home";
+  bool away = process.guest() || !IsAtHome(process);
   // A process that is at home only for a syscall would leave again afterwards.
   // So would a child of its visit, whose attempts to follow have all failed.
   const bool has_tried =
@@ -184,7 +188,7 @@ void Steering::Send(const wire::ProcessStatus& process) {
   if (!asked_.insert(process.pid()).second) {
     return;
   }
-  if (process.state() == "home") {
+  if (IsAtHome(process)) {
     stay_.insert(process.pid());
   }
   wire::MoveRequest move;

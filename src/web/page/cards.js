@@ -20,7 +20,7 @@ function tenths(part) {
 function describe(process) {
   const parts = [`${process.name}, ${process.direct ? "direct task" : "process"} ${process.pid}`];
   parts.push(process.away ? `guest from ${process.home}` : "at home");
-  parts.push(`${percent(tenths(process.cpu))} of a CPU`);
+  parts.push(process.waiting ? "waiting for a CPU" : `${percent(tenths(process.cpu))} of a CPU`);
   if (process.locked) {
     parts.push("stays where it is");
   }
@@ -50,6 +50,9 @@ function tellNode(node, small) {
   }
   if (node.switches.includes("block")) {
     parts.push("takes no guests");
+  }
+  if (node.switches.includes("login")) {
+    parts.push("login node");
   }
   if (node.switches.includes("owner")) {
     parts.push("its owner needs it");

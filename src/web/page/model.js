@@ -48,6 +48,7 @@ function readProcess(status) {
     direct: status.direct,
     state: status.state ?? "",
     moving: status.state === "moving" || status.state === "saving",
+    waiting: status.state === "waiting",
     locked: status.steered ?? false,
     cpu: status.cpu ?? 0,
     memory: Number(status.memory ?? 0),
@@ -80,6 +81,7 @@ export function readPicture(picture) {
 export function summarize(view) {
   const up = view.nodes.filter((node) => node.up);
   const away = view.processes.filter((process) => process.away).length;
+  const waiting = view.processes.filter((process) => process.waiting && !process.direct).length;
   const cpus = up.reduce((sum, node) => sum + node.cpus, 0);
   const busy = up.reduce((sum, node) => sum + Math.min(node.busy, node.cpus), 0);
   const parts = [
@@ -87,7 +89,8 @@ export function summarize(view) {
                                     : `${up.length} of ${view.nodes.length} nodes`,
     `${Math.round(busy)} of ${count(cpus, "CPU")} busy`,
     count(view.processes.length, "process", "processes") +
-      (away > 0 ? `, ${away} away from home` : ""),
+      (away > 0 ? `, ${away} away from home` : "") +
+      (waiting > 0 ? `, ${waiting} waiting` : ""),
   ];
   return parts.join(" · ");
 }
@@ -98,6 +101,9 @@ export function tellPlacement(process) {
     const state = process.state === "direct" ? "running" : process.state;
     return `Direct task${line ? `, line ${line}` : ""} of ssirun ${batch} on ${process.home}: ` +
       state + (process.where ? ` on ${process.where}` : "");
+  }
+  if (process.waiting) {
+    return `It waits for a free CPU, at home on ${process.home}`;
   }
   return process.away ? `Its home is ${process.home}, it runs on ${process.where}`
                       : `It runs at home, on ${process.home}`;

@@ -42,7 +42,8 @@ function fillJob(item, job, now) {
   setText(name, shortCommand(job.command));
   setText(about, [
     `on ${job.home} for ${duration(now - (job.started_at ?? now))}`,
-    count(job.processes ?? 0, "process", "processes") + (job.away > 0 ? `, ${job.away} away` : ""),
+    count(job.processes ?? 0, "process", "processes") + (job.away > 0 ? `, ${job.away} away` : "") +
+      (job.waiting > 0 ? `, ${job.waiting} waiting` : ""),
     saved,
   ].filter(Boolean).join(" · "));
   item.classList.toggle("failing", Boolean(job.checkpoints?.failure));

@@ -75,7 +75,8 @@ export class Table {
 }
 
 function fillRow(row, process) {
-  const texts = [process.name, process.pid, process.home, process.where || process.state,
+  const texts = [process.name, process.pid, process.home,
+    process.waiting ? process.state : process.where || process.state,
     percent(process.cpu), bytes(process.memory), process.hops];
   row.classList.toggle("away", process.away);
   texts.forEach((text, index) => {
