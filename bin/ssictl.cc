@@ -130,6 +130,7 @@ void AddLocal(CLI::App& app, int& status) {
       ->capture_default_str();
   up->add_flag("!--no-balance", options->balance,
                "Migrate processes only on request");
+  up->add_flag("--login-node", options->login_node, "Make n1 a login node");
   up->add_flag("--weak-sandbox", options->weak_sandbox,
                "Accept guests even without namespaces or Landlock");
   up->add_option("--ssid-program", options->ssid,

@@ -28,7 +28,10 @@ std::size_t DirectCpus(const wire::NodesResponse& nodes,
   constexpr std::uint32_t kHarmless = balancer::kFull | balancer::kQuiet;
   std::size_t cpus = 0;
   for (const auto& node : nodes.nodes()) {
-    const std::uint32_t switches = node.load().switches();
+    std::uint32_t switches = node.load().switches();
+    if (&node == &nodes.nodes(0)) {
+      switches &= ~std::uint32_t{balancer::kLoginNode};
+    }
     const bool is_allowed = near.empty() ? &node != &nodes.nodes(0)
                                          : near.contains(node.info().name());
     if (is_allowed && node.state() == "up" &&

@@ -104,6 +104,15 @@ void AddClusterUp(CLI::App& app, int& status) {
           "More options for the ssid of these hosts, like \"dfsa=/scratch "
           "owner=share\"")
       ->type_name("OPTIONS");
+  const auto add_role = [command, options](const char* flag, const char* help) {
+    return command->add_flag_callback(
+        flag, [options, flag] { options->login_option = flag; }, help);
+  };
+  auto* login =
+      add_role("--login-node", "Send whatever computes away from this machine");
+  add_role("--no-login-node",
+           "Let this machine compute, even with a pool of workers")
+      ->excludes(login);
   auto patience = std::make_shared<long>(options->patience.count());
   command
       ->add_option("--timeout", *patience,

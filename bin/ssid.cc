@@ -179,6 +179,17 @@ void AddDirectories(CLI::App& app, ssi::DaemonOptions& options) {
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
 }
 
+void AddLoginNode(CLI::App& app, ssi::DaemonOptions& options) {
+  app.add_flag_function(
+      "--login-node",
+      [&options](std::int64_t count) { options.login_node = count > 0; },
+      "Send whatever computes to other nodes, or let it wait for one; accept "
+      "no guests");
+  app.add_flag_callback(
+      "--no-login-node", [&options] { options.login_node = false; },
+      "Override --login-node, which a pool of ssictl workers implies");
+}
+
 // Adds the monitoring options (docs/watching.md).
 void AddWatching(CLI::App& app, ssi::DaemonOptions& options) {
   app.add_option("--web-port", options.web_port,
@@ -274,6 +285,10 @@ void WarnOfIneffectiveOptions(const CLI::App& app,
   if (options.adopt && !options.balance) {
     ssi::WarnOfNoEffect("ssid", "--adopt", "with --no-balance");
   }
+  if (options.login_node == true && !options.balance) {
+    ssi::WarnOfNoEffect("ssid", "--login-node",
+                        "on this node's jobs with --no-balance");
+  }
   for (const char* limit :
        {"--max-guests", "--memory", "--guest-memory", "--hours"}) {
     if (!options.accept_guests && app.count(limit) > 0) {
@@ -317,7 +332,8 @@ ssi::HelpPage Help() {
                    "--hours", "--accept-jobs", "--no-accept-jobs",
                    "--weak-sandbox"}},
                  {"Jobs started on this node",
-                  {"--no-balance", "--adopt", "--dfsa", "--dfsa-static"}},
+                  {"--login-node", "--no-login-node", "--no-balance", "--adopt",
+                   "--dfsa", "--dfsa-static"}},
                  {"Monitoring", {"--web-port", "--log-moves"}}},
       .examples = {"ssid --join login1:7421 --hours 18-8"}};
 }
@@ -388,6 +404,7 @@ int main(int argc, char** argv) {
   bool refuses_jobs = false;
   AddTrust(app, options, refuses_jobs);
   AddDirectories(app, options);
+  AddLoginNode(app, options);
   app.add_flag("--no-balance", no_balance,
                "Migrate this node's jobs only on request");
   app.add_flag("--adopt", options.adopt,

@@ -1,7 +1,7 @@
 ssi_library(balancer
   SOURCES arrivals.cc costs.cc cpu_credit.cc departures.cc events.cc
-          call_rates.cc history.cc job_tree.cc load_board.cc member_table.cc
+          call_rates.cc history.cc load_board.cc member_table.cc
           membership.cc gossip_queue.cc owner_priority.cc policy.cc probing.cc
           program_stats.cc rater.cc decide_several.cc slot_ledger.cc
-          successor.cc switches.cc task_nodes.cc
+          slot_plan.cc successor.cc switches.cc task_nodes.cc
   DEPS ssi::base)

@@ -45,26 +45,33 @@ Status Arrivals::Expect(const Arrival& arrival, unsigned guests,
   bool other = std::ranges::any_of(expected_, [&](const Expected& one) {
     return one.arrival.work > 0 && one.arrival.home != arrival.home;
   });
-  if (other && arrival.work > 0) {
+  if (other && arrival.work > 0 && !arrival.has_slot) {
     return Fail(ErrorCode::kRetry,
                 "another process is already migrating there");
   }
   expected_.push_back({arrival, now});
   // The value comes from the home node and is not trusted.
   double& work = expected_.back().arrival.work;
-  work = work > 0 ? std::min(work, kMaxWork) : 0;
+  work = work > 0 && !arrival.has_slot ? std::min(work, kMaxWork) : 0;
   return {};
 }
 
 void Arrivals::Settle(const std::string& job, std::int32_t pid) {
   std::erase_if(expected_, [&](const Expected& one) {
-    return one.arrival.job == job && one.arrival.pid == pid;
+    return one.arrival.pid == pid && one.arrival.job == job;
   });
 }
 
 unsigned Arrivals::count(Nanos now) {
   Forget(now);
   return static_cast<unsigned>(expected_.size());
+}
+
+unsigned Arrivals::CountOf(const std::string& job, Nanos now) const {
+  return static_cast<unsigned>(
+      std::ranges::count_if(expected_, [&](const Expected& one) {
+        return one.arrival.job == job && now - one.since < kLimit;
+      }));
 }
 
 double Arrivals::work(Nanos now) {

@@ -25,7 +25,8 @@ struct Arrival {
   std::string home;
   std::uint64_t memory = 0;  // with `work`: 0 if unknown (manual migration)
   double work = 0;
-  double seconds = 0;  // estimated transfer time of its memory
+  double seconds = 0;     // estimated transfer time of its memory
+  bool has_slot = false;  // its CPU is reserved already (slot_ledger.h)
 };
 
 // A node's limits on guests.
@@ -62,6 +63,7 @@ class Arrivals {
 
   // Totals over all reservations.
   [[nodiscard]] unsigned count(Nanos now);
+  [[nodiscard]] unsigned CountOf(const std::string& job, Nanos now) const;
   [[nodiscard]] double work(Nanos now);
   [[nodiscard]] std::uint64_t memory(Nanos now);
 

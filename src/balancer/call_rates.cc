@@ -26,8 +26,13 @@ constexpr double kShortCall = 1e-6;
 constexpr double kFault = 1e-6;
 constexpr double kTicks = 0.015;
 constexpr double kStartupSystemTime = 0.05;
-// Reads and writes attributed to startup (loading libraries and modules).
-constexpr std::uint64_t kStartupTransfers = 500;
+
+// A start-up ends with the first sample that is this long and this quiet.
+constexpr Nanos kComputingCpuTime = 100ms;
+constexpr double kComputingCallRate = 200;
+// A program that goes beyond these is past its start-up.
+constexpr double kMaxStartupCpu = 5;
+constexpr double kMaxStartupChildren = 4;
 
 // A trial migration shows whether the system time was syscalls. It is allowed
 // once the program has used kTrialCpuTime of CPU time, which makes it
@@ -63,6 +68,14 @@ void CallRates::AtHome(const HomeCounts& did) {
                                   kFault * static_cast<double>(did.faults)) /
                 kShortCall / time;
   now.bytes = static_cast<double>(did.bytes) / time;
+  if (cpu_ > kMaxStartupCpu || children_ > kMaxStartupChildren) {
+    phase_ = Phase::kRunning;
+  }
+  if (phase_ != Phase::kRunning && did.cpu >= kComputingCpuTime &&
+      did.children == 0 &&
+      now.calls + now.guessed < kComputingCallRate * now.cpu) {
+    ForgetStartup();
+  }
   if (recent_) {
     Smooth(recent_->cpu, now.cpu);
     Smooth(recent_->calls, now.calls);
@@ -76,22 +89,23 @@ void CallRates::AtHome(const HomeCounts& did) {
   cpu_ = cpu_ * left + cpu;
 }
 
-CallRates::Rates CallRates::OfNewProcess(HomeCounts did, bool is_known) {
-  did.time = std::max<Nanos>(10ms, did.time);
-  did.cpu = did.time;  // not rounded to ticks
-  did.transfers -= std::min(did.transfers, kStartupTransfers);
-  did.waits -= std::min(did.waits, kStartupTransfers);
-  // Do not infer syscalls from system time for a known program.
-  did.system = is_known ? Nanos(0) : did.system;
-  CallRates call_rates;
-  call_rates.AtHome(did);
-  return call_rates.Expected(did.cpu);
+void CallRates::ForgetStartup() {
+  if (std::exchange(phase_, Phase::kRunning) == Phase::kStartingAway) {
+    away_.reset();
+  }
+  recent_.reset();
+  children_ = 0;
 }
 
 void CallRates::Away(const RemoteCounts& did, Nanos used) {
   double time = InSeconds(did.time);
   if (time <= 0) {
     return;
+  }
+  if (InSeconds(used) > kMaxStartupCpu) {
+    phase_ = Phase::kRunning;
+  } else if (phase_ == Phase::kStarting && !recent_) {
+    phase_ = Phase::kStartingAway;
   }
   double cpus = std::max(1.0, did.cpus);
   double link = InSeconds(did.link) / time;

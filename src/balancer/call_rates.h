@@ -1,6 +1,6 @@
 // Estimates how often a process needs its home node, per second of CPU time:
-// forwarded syscalls, I/O bytes and temporary returns home. ProcessMeter and
-// ExecPlacement supply the counters and pass the rates to the policy.
+// forwarded syscalls, I/O bytes and temporary returns home. ProcessMeter
+// supplies the counters and passes the rates to the policy.
 #ifndef SSI_BALANCER_CALL_RATES_H_
 #define SSI_BALANCER_CALL_RATES_H_
 
@@ -34,6 +34,7 @@ struct RemoteCounts {
 
 // The rates are measured while the process is remote, and the measurement
 // remains valid for a while after it returns. At home they are inferred.
+// What a program did at its start-up is forgotten once it only computes.
 //
 // Owner:   ProcessMeter, which starts a new one after each exec.
 // Threads: none of its own; a plain value.
@@ -50,9 +51,6 @@ class CallRates {
   };
   // Returns the rates that a process now at home would have on a remote node.
   [[nodiscard]] Rates Expected(Nanos used) const;
-  // Like Expected(), for a process sampled for the first time. `did` covers its
-  // whole lifetime, and `did.time` is CPU time.
-  static Rates OfNewProcess(HomeCounts did, bool is_known);
   // Returns the rates of a remote process.
   [[nodiscard]] Rates Seen(Nanos used) const {
     return away_ && !arrived_ ? away_->rates : Expected(used);
@@ -77,6 +75,11 @@ class CallRates {
     Nanos visit_validity{};  // of rates.returns, in CPU time
   };
 
+  enum class Phase : std::uint8_t { kStarting, kStartingAway, kRunning };
+
+  void ForgetStartup();
+
+  Phase phase_ = Phase::kStarting;
   std::optional<Recent> recent_;
   // Children started and CPU time used, both with exponential decay.
   double children_ = 0;

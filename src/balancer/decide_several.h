@@ -1,6 +1,6 @@
 // Chooses several simultaneous migrations by running the policy (policy.h)
 // repeatedly, each time as if the earlier choices had been carried out. Called
-// by ExecPlacement.
+// by Balancing.
 #ifndef SSI_BALANCER_DECIDE_SEVERAL_H_
 #define SSI_BALANCER_DECIDE_SEVERAL_H_
 
@@ -15,7 +15,8 @@ namespace ssi::balancer {
 // The chosen migrations, best first.
 struct Moves {
   std::vector<Choice> choices;
-  std::vector<Finding> findings;  // the latest for each process
+  // The latest for each process, beginning with those of `choices`.
+  std::vector<Finding> findings;
 };
 Moves DecideSeveral(const std::vector<NodeView>& nodes,
                     std::vector<ProcessView> processes, const std::string& home,

@@ -52,16 +52,6 @@ void Departures::End(std::int32_t pid, const std::string& node, double work,
   sent_.push_back({pid, node, "", work, 0, now});
 }
 
-// If one of our processes exited there shortly before the node reported, then
-// its single home node is this one.
-bool Departures::HostsOnlyOurJobs(const NodeView& node, Nanos now) const {
-  return node.one_home && std::ranges::any_of(sent_, [&](const Sent& sent) {
-           const Nanos before = now - node.age - sent.at;
-           return sent.from == node.name && sent.to.empty() &&
-                  before > Nanos(0) && before < kLoadTimeConstant;
-         });
-}
-
 void Departures::Count(std::vector<NodeView>& views, Nanos now) {
   std::erase_if(
       sent_, [now](const Sent& sent) { return now - sent.at > kMaxEntryAge; });

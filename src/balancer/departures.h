@@ -24,9 +24,6 @@ class Departures {
   void End(std::int32_t pid, const std::string& node, double work, Nanos now);
   // Corrects the loads of `views`.
   void Count(std::vector<NodeView>& views, Nanos now);
-  // Returns whether only this home node has work on `node`. If so, its own
-  // count is more accurate than the reported load.
-  [[nodiscard]] bool HostsOnlyOurJobs(const NodeView& node, Nanos now) const;
 
  private:
   struct Sent {

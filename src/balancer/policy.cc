@@ -91,8 +91,8 @@ class Chooser {
   Finding Judge(const ProcessView& process, const NodeView& here);
   void JudgeByMemory(const ProcessView& process, const NodeView& here,
                      Finding& finding);
-  // Returns whether it has proposed to move the process from home to a worker.
-  bool OffloadToWorker(const ProcessView& process, Finding& finding);
+  // Returns whether it has proposed to move the process off its node.
+  bool LeaveLoginNode(const ProcessView& process, Finding& finding);
   void JudgeBySpeed(const ProcessView& process, Finding& finding);
   [[nodiscard]] std::string WhyHere(const ProcessView& process,
                                     const Candidate& here,
@@ -203,26 +203,33 @@ void Chooser::JudgeByMemory(const ProcessView& process, const NodeView& here,
           std::max(0.0, process.growth) * InSeconds(settings_.memory_horizon));
 }
 
-// A pool submits workers for such a process, even if home is idle.
-bool Chooser::OffloadToWorker(const ProcessView& process, Finding& finding) {
-  constexpr std::chrono::seconds kLongRunning{5};
-  if (process.where != home_ || process.used < kLongRunning ||
-      FindNode(home_)->is_worker) {
-    return false;
-  }
+bool Chooser::LeaveLoginNode(const ProcessView& process, Finding& finding) {
+  constexpr std::chrono::milliseconds kComputes{250};
+  // Jobs with queues of programs may never leave a CPU free for it.
+  constexpr std::chrono::seconds kSharesCpuAfter{5};
+  const Candidate* there = nullptr;
   for (const Candidate& one : finding.nodes) {
     const NodeView& node = *FindNode(one.node);
     // A process that would wait for home would soon be brought back.
-    if (node.is_worker && one.closed.empty() &&
-        HasFreeCpus(node, process.work) &&
-        rater_.Overhead(process, node) < settings_.max_waiting_on_worker / 3 &&
-        Sending(process, one) < process.used) {
-      Propose(finding, process, one, "a worker has a free CPU",
-              InSeconds(process.used));
-      return true;
+    if (node.is_login || !one.closed.empty() ||
+        rater_.Overhead(process, node) >= settings_.max_waiting_for_login / 3 ||
+        process.used < kComputes + Sending(process, one)) {
+      continue;
+    }
+    if (HasFreeCpus(node, process.work)) {
+      there = &one;
+      break;
+    }
+    if (there == nullptr && process.used >= kSharesCpuAfter) {
+      there = &one;
     }
   }
-  return false;
+  if (there != nullptr) {
+    Propose(finding, process, *there,
+            fmt::format("{} is a login node", process.where),
+            InSeconds(process.used));
+  }
+  return there != nullptr;
 }
 
 void Chooser::JudgeBySpeed(const ProcessView& process, Finding& finding) {
@@ -326,17 +333,17 @@ Finding Chooser::Judge(const ProcessView& process, const NodeView& here) {
     return finding;
   }
   finding.nodes = RateNodes(process);
-  if (here.is_worker && here.name != home_ && !crowded &&
-      process.waiting < settings_.max_waiting_on_worker) {
+  if (here.name != home_ && !crowded &&
+      process.waiting < settings_.max_waiting_for_login) {
     for (Candidate& one : finding.nodes) {
-      if (one.node == home_) {
-        one.closed = "it has workers to compute for it";
+      if (one.node == home_ && FindNode(home_)->is_login) {
+        one.closed = "it is a login node";
       }
     }
   }
   if (crowded) {
     JudgeByMemory(process, here, finding);
-  } else if (!OffloadToWorker(process, finding)) {
+  } else if (!here.is_login || !LeaveLoginNode(process, finding)) {
     JudgeBySpeed(process, finding);
   }
   return finding;
@@ -370,7 +377,7 @@ double Chooser::SpeedBound(const ProcessView& process) {
 // An upper bound on the value of migrating the process to any node.
 double Chooser::ValueBound(const ProcessView& process, const NodeView& here,
                            const Costs& best_link) {
-  if (WaitsForHome(process) || process.expected ||
+  if (WaitsForHome(process) || process.expected || here.is_login ||
       rater_.IsShortOfMemory(process, here)) {
     return std::numeric_limits<double>::infinity();
   }
@@ -439,7 +446,9 @@ std::string Place(const std::vector<NodeView>& nodes,
   std::vector<Candidate> rated;
   rated.reserve(nodes.size());
   for (const auto& node : nodes) {
-    rated.push_back(rater.Rate(process, node));
+    if (!node.is_login) {
+      rated.push_back(rater.Rate(process, node));
+    }
   }
   std::vector<const Candidate*> open;
   const Candidate* at_home = nullptr;

@@ -1,6 +1,6 @@
 // The load balancing policy: decides which process should migrate to which
 // node. These are pure functions without clock or I/O, and the caller supplies
-// the randomness. Used by Balancing, ExecPlacement and the simulator.
+// the randomness. Used by Balancing and the simulator.
 #ifndef SSI_BALANCER_POLICY_H_
 #define SSI_BALANCER_POLICY_H_
 
@@ -32,9 +32,8 @@ struct NodeView {
   // Why the node accepts no processes; empty if it does. A home node is never
   // closed to its own processes.
   std::string closed{};
-  bool keeps = false;     // the user has disabled migration from it
-  bool shares = false;    // owner and guests share its CPUs evenly
-  bool one_home = false;  // all jobs on it have the same home node
+  bool keeps = false;   // the user has disabled migration from it
+  bool shares = false;  // owner and guests share its CPUs evenly
   // Guests there see CPU features that home lacks. Code that they load may
   // select instructions that keep them from resuming at home.
   bool has_extra_cpu_features = false;
@@ -42,7 +41,7 @@ struct NodeView {
   std::string allocation{};  // the batch job that it runs in, if any
   // Until it must begin to leave that; nullopt if it lasts as long as home.
   std::optional<Nanos> time_left{};
-  bool is_worker = false;  // of a pool, which exists to keep work off home
+  bool is_login = false;   // whatever computes leaves, even if it is idle
   bool suspended = false;  // by the batch system
 };
 
@@ -90,9 +89,9 @@ struct Settings {
   // A process that waits for home for more than this fraction of its time
   // migrates without delay, and for a smaller speedup.
   double max_waiting = 0.05;
-  // From a worker it returns home only from this fraction on. It goes there
+  // It returns to a login node only from this fraction on. It leaves one
   // only well below it, since an estimate at home cannot see all of its calls.
-  double max_waiting_on_worker = 0.5;
+  double max_waiting_for_login = 0.5;
   double min_gain_when_waiting = 1.05;
   // Extra speedup required of a node with CPU features that home lacks.
   double extra_features_penalty = 1.5;
@@ -182,7 +181,8 @@ std::optional<Choice> Choose(const std::vector<NodeView>& nodes,
                              const Random& random);
 
 // Returns the cheapest node for a process that has yet to start, using the same
-// costs but with nothing to transfer. Prefers home in a tie.
+// costs but with nothing to transfer. Prefers home in a tie, but a login node
+// only if no other is open.
 std::string Place(const std::vector<NodeView>& nodes,
                   const ProcessView& process, const std::string& home,
                   const Settings& settings, const Random& random);

@@ -89,20 +89,45 @@ std::size_t SlotLedger::HeldBy(const std::string& batch) const {
   return account == accounts_.end() ? 0 : account->held.size();
 }
 
+unsigned SlotLedger::Renew(const std::string& job, const Lease& lease,
+                           Nanos now) {
+  auto account = Find(job);
+  if (account == accounts_.end() || account->size.cpus != lease.cpus) {
+    Remove(job);
+    Add(job, lease.cpus, lease.memory);
+    account = Find(job);
+  }
+  account->size.memory = lease.memory;
+  account->used = lease.used;
+  Want(job, lease.wanted);
+  Distribute(now);
+  while (account->held.size() > std::max(lease.used, account->quota)) {
+    Return(job, account->held.rbegin()->first);
+  }
+  return std::min(account->quota, account->Held().tasks);
+}
+
+Resources SlotLedger::Account::Held() const {
+  const auto slots = static_cast<unsigned>(held.size());
+  return {slots * size.cpus, slots * size.memory, slots};
+}
+
 Resources SlotLedger::Reserved() const {
   Resources sum;
   for (const Account& account : accounts_) {
-    const auto slots = static_cast<unsigned>(account.held.size());
-    sum.cpus += slots * account.size.cpus;
-    sum.memory += slots * account.size.memory;
-    sum.tasks += slots;
+    const Resources held = account.used ? Resources() : account.Held();
+    sum.cpus += held.cpus;
+    sum.memory += held.memory;
+    sum.tasks += held.tasks;
   }
   return sum;
 }
 
 Resources SlotLedger::Unreserved() const {
   Resources left = capacity_;
-  left.Subtract(Reserved());
+  for (const Account& account : accounts_) {
+    left.Subtract(account.Held());
+  }
   return left;
 }
 
@@ -131,9 +156,24 @@ std::vector<SlotLedger::Account*> SlotLedger::Admissible(Resources room) {
 
 void SlotLedger::GiveSlot(Account& account) {
   const auto end = std::next(free_cpus_.begin(), account.size.cpus);
-  const Slot& slot = account.unreported.emplace_back(free_cpus_.begin(), end);
+  const Slot slot(free_cpus_.begin(), end);
+  if (!account.used) {
+    account.unreported.push_back(slot);
+  }
   account.held[slot.front()] = slot;
   free_cpus_.erase(free_cpus_.begin(), end);
+}
+
+void SlotLedger::CoverUse(Nanos now) {
+  for (Account& account : accounts_) {
+    while (account.held.size() < account.used.value_or(0) &&
+           free_cpus_.size() >= account.size.cpus) {
+      if (account.held.empty()) {
+        account.turn_began = now;
+      }
+      GiveSlot(account);
+    }
+  }
 }
 
 void SlotLedger::ComputeQuotas() {
@@ -174,6 +214,7 @@ void SlotLedger::DrainFor(const Account& head, Nanos now) {
 }
 
 void SlotLedger::Distribute(Nanos now) {
+  CoverUse(now);
   for (Account* account : Admissible(Unreserved())) {
     GiveSlot(*account);
     account->turn_began = now;
@@ -203,8 +244,8 @@ void SlotLedger::Distribute(Nanos now) {
 std::vector<SlotLedger::Grant> SlotLedger::TakeGrants() {
   std::vector<Grant> grants;
   for (Account& account : accounts_) {
-    if (account.quota != account.reported_quota ||
-        !account.unreported.empty()) {
+    if (!account.used && (account.quota != account.reported_quota ||
+                          !account.unreported.empty())) {
       account.reported_quota = account.quota;
       grants.push_back({account.batch, std::exchange(account.unreported, {}),
                         account.quota});

@@ -1,11 +1,13 @@
-// Divides a node's CPUs and memory among batches of direct tasks. Pure; the
-// daemon's TaskAdmission reports the demand and passes on the grants.
+// Divides a node's CPUs and memory among batches of direct tasks and jobs that
+// place their programs. Pure; the daemon's TaskAdmission and GuestSlots report
+// the demand and pass on the grants.
 #ifndef SSI_BALANCER_SLOT_LEDGER_H_
 #define SSI_BALANCER_SLOT_LEDGER_H_
 
 #include <cstdint>
 #include <list>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -58,12 +60,24 @@ class SlotLedger {
   // A batch keeps a quota for one turn, by default from its first slot on.
   void StartTurn(const std::string& batch, Nanos at);
 
+  // A job has an account like a batch, but knows only the number of its slots.
+  struct Lease {
+    unsigned cpus = 1;
+    std::uint64_t memory = 0;
+    unsigned used = 0;    // these take free CPUs even beyond its quota
+    unsigned wanted = 0;  // including those in use
+  };
+  // Adds or updates the account, and takes back idle slots beyond its quota.
+  // Returns how many slots the job may fill.
+  unsigned Renew(const std::string& job, const Lease& lease, Nanos now);
+
   // Call after changes, and periodically.
   void Distribute(Nanos now);
-  // Returns what has changed since the last call.
+  // Returns what has changed for batches since the last call.
   std::vector<Grant> TakeGrants();
 
   [[nodiscard]] std::size_t HeldBy(const std::string& batch) const;
+  // By batches. The processes of jobs are counted as guests.
   [[nodiscard]] Resources Reserved() const;
 
  private:
@@ -71,11 +85,14 @@ class SlotLedger {
     std::string batch;
     Resources size;
     unsigned wanted = 0;
+    std::optional<unsigned> used;   // set for a job
     std::map<unsigned, Slot> held;  // by first CPU
     Nanos turn_began{};
     unsigned quota = 0;
     unsigned reported_quota = 0;
     std::vector<Slot> unreported;
+
+    [[nodiscard]] Resources Held() const;
   };
   using Accounts = std::list<Account>;
 
@@ -86,6 +103,7 @@ class SlotLedger {
   std::vector<Account*> Admissible(Resources room);
   [[nodiscard]] bool IsWaiting(const Account& account) const;
   void GiveSlot(Account& account);
+  void CoverUse(Nanos now);
   void ComputeQuotas();
   void DrainFor(const Account& head, Nanos now);
 

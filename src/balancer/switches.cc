@@ -12,9 +12,10 @@ struct Entry {
   const char* why_closed;  // nullptr if guests are accepted
 };
 
-constexpr std::array<Entry, 10> kSwitches = {{
+constexpr std::array<Entry, 11> kSwitches = {{
     {kLeaving, "leaving", "it leaves the cluster"},
     {kNoGuests, "block", "it takes no guests"},
+    {kLoginNode, "login", "it is a login node"},
     {kOwner, "owner", "its owner needs it"},
     {kHours, "hours", "it takes no guests at this time"},
     {kFull, "full", "it is full"},

@@ -28,15 +28,21 @@ enum Switch : std::uint16_t {
   kAdopt = 1 << 10,
   // Not shown to users: guests get the same CPU share as the owner.
   kShares = 1 << 11,
-  // Not shown to users: all jobs on the node come from one other home node.
-  kOneHome = 1 << 12,
+  // Releases up to 0.6 use bit 12.
   // Not shown to users: the node runs direct tasks whenever it is open.
   kTakesTasks = 1 << 13,
+  // Whatever computes leaves it, and it refuses the work of other nodes.
+  kLoginNode = 1 << 14,
 };
 
 // Describes the first reason that is set, such as "its owner needs it". Returns
 // an empty string if there is none.
 std::string WhyClosed(std::uint32_t switches);
+
+// Whether the node's own jobs migrate only on request.
+constexpr bool KeepsOwnJobs(std::uint32_t switches) {
+  return (switches & (kNoBalance | kStay | kLocalStay | kLeaving)) != 0;
+}
 
 // Returns the user-visible names of the set flags, such as "block" and "stay".
 std::vector<std::string> NamesOf(std::uint32_t switches);

@@ -30,6 +30,10 @@ std::size_t SlotsOf(const wire::NodesResponse& nodes, const std::string& on) {
     if (!on.empty() && on != node.info().name()) {
       continue;
     }
+    const bool is_login = (node.load().switches() & balancer::kLoginNode) != 0;
+    if (is_login && on.empty()) {
+      continue;
+    }
     slots += i == 0 ? static_cast<std::size_t>(node.info().cpus_size())
                     : SlotsOfOther(node);
   }

@@ -12,7 +12,7 @@ ssi_library(node COLD
           hosting/cgroup_limits.cc hosting/guest_hosts.cc check/obstacles.cc
           balancing/home_counters.cc balancing/home_affinity.cc
           hosting/hosting.cc hosting/hours.cc balancing/job_hints.cc
-          hosting/job_hosts.cc control/job_router.cc balancing/job_trees.cc
+          hosting/job_hosts.cc control/job_router.cc balancing/slot_broker.cc
           membership/links.cc hosting/load_meter.cc local_cluster.cc
           local_view.cc balancing/migration_log_file.cc
           balancing/migration_log.cc options.cc membership/peers.cc
@@ -24,7 +24,8 @@ ssi_library(node COLD
           hosting/replica_sender.cc hosting/replica_store.cc hosting/replicas.cc
           run_daemon.cc membership/self.cc hosting/session_hosts.cc
           hosting/sessions.cc hosting/speed.cc control/steering.cc
-          membership/link_meter.cc balancing/exec_placement.cc
+          membership/link_meter.cc balancing/slot_nodes.cc
+          hosting/guest_slots.cc hosting/guest_usage.cc
           check/probe_criu.cc adopting/adoption_history.cc
           adopting/supervisor_launcher.cc adopting/adoptions.cc
           adopting/process_origin.cc adopting/active_processes.cc

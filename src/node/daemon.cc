@@ -74,6 +74,7 @@ Status Daemon::Start() {
     return OnRegister(job);
   };
   control_hooks.on_job_ended = [this](const std::string& job) {
+    slots_->OnJobEnded(job);
     OnJobEnded(job);
   };
   SSI_TRY(MakePrivateDir(RuntimeDir()));
@@ -93,6 +94,7 @@ Status Daemon::Start() {
   }
   guests_->Prepare();
   StartBalancing();
+  StartSlotBroker();
   SSI_TRY(allocation_->Start());
   StartPreemptionHandler();
   SSI_TRY(StartWeb());  // last: it queries the nodes at once
@@ -207,6 +209,18 @@ bool Daemon::HasJobs() const {
   return adoptions_->NeedsBalancing() || !control_->jobs().empty();
 }
 
+std::vector<pid_t> Daemon::JobHeads() const {
+  auto heads = control_->supervisors();
+  for (const auto& [family, head] : adoptions_->heads()) {
+    heads.push_back(head);
+  }
+  return heads;
+}
+
+bool Daemon::IsLoginNode() const {
+  return options_.login_node.value_or(!pools_->empty());
+}
+
 void Daemon::StartHosting() {
   Hosting::Hooks hooks;
   hooks.wanted = [this] {
@@ -217,17 +231,12 @@ void Daemon::StartHosting() {
                     (node.load().switches() & balancer::kLooks) != 0;
            });
   };
-  hooks.heads = [this] {
-    auto heads = control_->supervisors();
-    for (const auto& [family, head] : adoptions_->heads()) {
-      heads.push_back(head);
-    }
-    return heads;
-  };
+  hooks.heads = std::bind_front(&Daemon::JobHeads, this);
   hooks.switches = [this] {
     bool looks = options_.balance && HasJobs();
     return steering_->switches() |
-           (looks ? std::uint32_t{balancer::kLooks} : 0U);
+           (looks ? std::uint32_t{balancer::kLooks} : 0U) |
+           (IsLoginNode() ? std::uint32_t{balancer::kLoginNode} : 0U);
   };
   hooks.promised = [this]() -> std::uint64_t {
     return balancing_ ? balancing_->promised() : 0;
@@ -253,17 +262,21 @@ void Daemon::PrepareAllocationWatch() {
           std::bind_front(&Suspensions::OnAnnouncement, suspensions_.get())});
 }
 
-// Sets the hooks that Balancing and Steering have in common.
-template <typename Hooks>
-void Daemon::SetProcessHooks(Hooks& hooks) {
-  hooks.processes = [this](Respond respond) {
-    requests_->List({}, std::move(respond));
-  };
-  hooks.move = [this](const wire::MoveRequest& move, Respond respond) {
-    wire::Request request;
-    *request.mutable_move() = move;
-    AskToMove(std::move(request), std::move(respond));
-  };
+void Daemon::MoveProcess(const wire::MoveRequest& move, Respond respond) {
+  wire::Request request;
+  *request.mutable_move() = move;
+  AskToMove(std::move(request), std::move(respond));
+}
+
+void Daemon::StartSlotBroker() {
+  slots_ = std::make_unique<SlotBroker>(
+      loop_, clock_, balancing_->costs(),
+      SlotBroker::Hooks{
+          std::bind_front(&Daemon::Nodes, this),
+          std::bind_front(&ControlServer::RegistrationOf, control_.get()),
+          std::bind_front(&Peers::Ask, peers_.get()),
+          std::bind_front(&Balancing::CpusForPlacing, balancing_.get()),
+          std::bind_front(&Hosting::MemoryFreeFor, hosting_.get())});
 }
 
 void Daemon::StartBalancing() {
@@ -272,7 +285,8 @@ void Daemon::StartBalancing() {
     return Nodes();
   };
   hooks.has_jobs = [this] {
-    return !steering_->leaving() && peers_->AnyUp() && HasJobs();
+    return !steering_->leaving() && (peers_->AnyUp() || IsLoginNode()) &&
+           HasJobs();
   };
   hooks.send_ping = [this](const std::string& node, std::size_t probe_payload,
                            std::function<void()> answered) {
@@ -289,25 +303,22 @@ void Daemon::StartBalancing() {
   hooks.job = [this](const std::string& job) {
     return control_->RegistrationOf(job);
   };
-  hooks.heads = [this] {
-    JobTrees::Jobs jobs;
-    for (const auto& job : control_->jobs()) {
-      const auto* about = control_->RegistrationOf(job);
-      if (!about->whole() && !about->adopted()) {
-        jobs[job] = {about->supervisor()};
-      }
-    }
-    for (const auto& [family, head] : adoptions_->heads()) {
-      jobs[family] = {head, true};
-    }
-    return jobs;
+  hooks.heads = std::bind_front(&Daemon::JobHeads, this);
+  hooks.is_placing = [this](const std::string& job) {
+    return slots_->IsPlacing(job);
   };
-  SetProcessHooks(hooks);
-  hooks.processes = [this, list = hooks.processes](Respond respond) {
-    list([this, respond = std::move(respond)](wire::Response response) {
-      home_affinity_.Look(response.processes());
-      respond(std::move(response));
-    });
+  hooks.cpus_in_slots = [this] {
+    return slots_->UsedCpus();
+  };
+  hooks.home_cpus = hosting_->HomeCpus();
+  hooks.move = std::bind_front(&Daemon::MoveProcess, this);
+  hooks.processes = [this](const wire::ProcessesRequest& request,
+                           Respond respond) {
+    requests_->List(
+        request, [this, respond = std::move(respond)](wire::Response response) {
+          home_affinity_.Look(response.processes());
+          respond(std::move(response));
+        });
   };
   hooks.shared =
       DirectoriesToShare(options_.shared, ReadMounts().value_or(Mounts()));
@@ -327,7 +338,7 @@ void Daemon::ListWithHostedTasks(Respond respond) {
 
 void Daemon::StartSteering() {
   Steering::Hooks hooks;
-  SetProcessHooks(hooks);
+  hooks.move = std::bind_front(&Daemon::MoveProcess, this);
   hooks.processes = std::bind_front(&Daemon::ListWithHostedTasks, this);
   hooks.ask_guests_to_leave = [this](const std::string& reason) {
     if (steering_->leaving()) {

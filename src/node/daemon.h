@@ -21,6 +21,7 @@
 #include "node/balancing/home_affinity.h"
 #include "node/balancing/migration_log.h"
 #include "node/balancing/migration_log_file.h"
+#include "node/balancing/slot_broker.h"
 #include "node/control/batch_list.h"
 #include "node/control/cluster_requests.h"
 #include "node/control/control_server.h"
@@ -92,6 +93,8 @@ class Daemon {
   wire::NodesResponse Nodes();
   // Returns whether the balancer has processes to manage.
   [[nodiscard]] bool HasJobs() const;
+  [[nodiscard]] std::vector<pid_t> JobHeads() const;
+  [[nodiscard]] bool IsLoginNode() const;
   Status StartDiscovery();
   Status StartWeb();
   void StartHosts();
@@ -100,8 +103,8 @@ class Daemon {
   void PrepareAllocationWatch();
   // Lists what Steering and PreemptionHandler wait for.
   void ListWithHostedTasks(Respond respond);
-  template <typename Hooks>
-  void SetProcessHooks(Hooks& hooks);
+  void MoveProcess(const wire::MoveRequest& move, Respond respond);
+  void StartSlotBroker();
   void StartBalancing();
   void StartSteering();
   void StartPreemptionHandler();
@@ -137,6 +140,7 @@ class Daemon {
   std::unique_ptr<AllocationWatch> allocation_;
   std::unique_ptr<Replicas> replicas_;
   std::unique_ptr<Balancing> balancing_;
+  std::unique_ptr<SlotBroker> slots_;
   std::unique_ptr<ClusterRequests> cluster_;
   std::unique_ptr<web::Server> web_;
   HomeAffinity home_affinity_;

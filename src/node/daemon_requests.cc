@@ -32,6 +32,8 @@ wire::Response AsResponse(const Status& status) {
 wire::Registered Daemon::OnRegister(const wire::RegisterJob& job) {
   wire::Registered registered;
   registered.set_node(options_.name);
+  registered.set_login_node(IsLoginNode() && options_.balance &&
+                            !balancer::KeepsOwnJobs(steering_->switches()));
   registered.set_grace_seconds(
       static_cast<std::uint32_t>(options_.grace.count()));
   for (unsigned cpu : options_.home_cpus) {
@@ -275,6 +277,8 @@ void Daemon::OnRequest(const wire::Request& request, Respond respond) {
       respond(OpenFiles());
       return;
     case wire::Request::kSlots:
+      slots_->OnRequest(request.slots(), std::move(respond));
+      return;
     case wire::Request::kSuspension:
     case wire::Request::kJobEnded:
     case wire::Request::kReplica:
@@ -299,6 +303,12 @@ void Daemon::OnPeerRequest(const wire::Request& request,
   if (request.has_suspension()) {
     suspensions_->OnAnnouncement(request.suspension());
     respond(wire::Response());
+    return;
+  }
+  if (request.has_slots()) {
+    wire::Response response;
+    *response.mutable_slots() = hosting_->LeaseSlots(request.slots());
+    respond(std::move(response));
     return;
   }
   if (request.has_replica()) {

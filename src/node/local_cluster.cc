@@ -165,6 +165,9 @@ NodePlan PlanOf(unsigned index, const LocalOptions& options,
   if (!options.balance) {
     plan.arguments.emplace_back("--no-balance");
   }
+  if (options.login_node && index == 0) {
+    plan.arguments.emplace_back("--login-node");
+  }
   if (options.weak_sandbox) {
     plan.arguments.emplace_back("--weak-sandbox");
   }

@@ -29,6 +29,7 @@ struct LocalOptions {
   // machine comes from the user who is trying the cluster.
   std::string owner = "share";
   bool balance = true;
+  bool login_node = false;  // node 1
   bool weak_sandbox = false;
   // CPUs to divide among the nodes, in this order, as if they were separate
   // machines. If empty, all allowed CPUs are divided, and programs at home may

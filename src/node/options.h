@@ -65,9 +65,10 @@ struct DaemonOptions {
   std::string sandbox;  // the kind found to work, as in wire::NodeInfo
   // Also accept whole jobs, which run here with all of this user's permissions.
   bool accept_jobs = false;
-  bool balance = true;      // balance this node's jobs
-  bool adopt = false;       // also the user's other CPU-bound processes
-  bool login_node = false;  // whatever computes leaves, even if it is idle
+  bool balance = true;  // balance this node's jobs
+  bool adopt = false;   // also the user's other CPU-bound processes
+  // Whatever computes leaves, even if it is idle. Unset: while it has a pool.
+  std::optional<bool> login_node;
   // Nodes that terminate together with this one, such as those of one batch
   // job.
   std::vector<std::string> ends_with;

@@ -33,7 +33,7 @@ UpOptions ForHosts(const Allocation& allocation, UpOptions options) {
 Result<bool> BringUpAlone(const UpOptions& options, Report& report) {
   SSI_ASSIGN(proto::Key key, EnsureKey(report));
   SSI_TRY(EnsureHome(
-      key, options.settings(),
+      key, options.home_settings(),
       options.ssid.empty() ? OptionSource::kSaved : OptionSource::kGiven,
       Outdated::kReplace, report));
   SavedCluster cluster;

@@ -256,6 +256,11 @@ std::optional<pid_t> PidOfSsid() {
 Result<bool> StartAll(const UpOptions& options, const SavedCluster& saved,
                       Report& report) {
   ClusterPlan plan(saved, options.hosts, options.settings());
+  // Being a login node is a property of this machine, whatever the hosts are.
+  auto& own = plan.cluster().home.options;
+  own = WithLoginOption(own, options.login_option.empty()
+                                 ? LoginOptionOf(saved.home.options)
+                                 : options.login_option);
   SSI_ASSIGN(const proto::Key key, EnsureKey(report));
   SSI_ASSIGN(const Home home,
              EnsureHome(key, plan.cluster().home, plan.source_for_home(),

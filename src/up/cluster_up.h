@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "up/daemon_options.h"
 #include "up/host_list.h"
 #include "up/node_choice.h"
 #include "up/report.h"
@@ -21,9 +22,13 @@ struct UpOptions {
   std::uint16_t port = 0;         // for the hosts; 0: any free port
   std::vector<std::string> ssid;  // extra options for their ssid
   std::chrono::seconds patience{30};
-  bool can_ask = false;  // a terminal is available for prompts
+  bool can_ask = false;        // a terminal is available for prompts
+  std::string login_option{};  // for this machine; empty: as before
 
   [[nodiscard]] DaemonSettings settings() const { return {port, ssid}; }
+  [[nodiscard]] DaemonSettings home_settings() const {
+    return {port, WithLoginOption(ssid, login_option)};
+  }
 };
 
 // Forms a cluster of this machine and the hosts, or starts its missing nodes.

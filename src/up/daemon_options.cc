@@ -14,10 +14,15 @@ namespace {
 
 constexpr std::string_view kWhiteSpace = " \t\n\r\v\f";
 
+bool IsLoginOption(const std::string& word) {
+  return word == "--login-node" || word == "--no-login-node";
+}
+
 bool TakesNextWord(const std::string& word) {
   constexpr auto kFlags = std::to_array<std::string_view>(
       {"--weak-sandbox", "--accept-jobs", "--no-accept-jobs", "--discover",
-       "--foreground", "--no-guests", "--no-balance", "--adopt"});
+       "--foreground", "--no-guests", "--no-balance", "--adopt", "--login-node",
+       "--no-login-node"});
   return word.starts_with('-') && !word.contains('=') &&
          std::ranges::count(kFlags, word) == 0;
 }
@@ -67,6 +72,20 @@ std::vector<std::string> ClusterWideOptions(
     }
   }
   return selected;
+}
+
+std::string LoginOptionOf(const std::vector<std::string>& options) {
+  const auto found = std::ranges::find_if(options, IsLoginOption);
+  return found == options.end() ? "" : *found;
+}
+
+std::vector<std::string> WithLoginOption(std::vector<std::string> options,
+                                         const std::string& login) {
+  std::erase_if(options, IsLoginOption);
+  if (!login.empty()) {
+    options.push_back(login);
+  }
+  return options;
 }
 
 std::vector<std::string> WithoutConfigFile(std::vector<std::string> options) {

@@ -24,6 +24,12 @@ std::vector<std::string> DaemonArguments(const std::string& text);
 std::vector<std::string> ClusterWideOptions(
     const std::vector<std::string>& options);
 
+// Returns "--login-node" or "--no-login-node" if `options` has one, or else "".
+std::string LoginOptionOf(const std::vector<std::string>& options);
+// Returns `options` with `login` in place of that.
+std::vector<std::string> WithLoginOption(std::vector<std::string> options,
+                                         const std::string& login);
+
 // Returns `options` without --config, whose file may exist only on the hosts.
 std::vector<std::string> WithoutConfigFile(std::vector<std::string> options);
 

@@ -52,11 +52,13 @@ std::vector<std::string> HomeArguments(
   std::vector<std::string> own = {
       "--listen", fmt::format("0.0.0.0:{}", settings.port), "--accept-jobs"};
   if (source == OptionSource::kSaved && !running.empty()) {
-    return WithUserOptionsOf(running, own);
+    own = WithUserOptionsOf(running, own);
+  } else {
+    const auto given = ClusterWideOptions(settings.options);
+    own.insert(own.end(), given.begin(), given.end());
   }
-  const auto given = ClusterWideOptions(settings.options);
-  own.insert(own.end(), given.begin(), given.end());
-  return own;
+  const std::string login = LoginOptionOf(settings.options);
+  return WithLoginOption(own, login.empty() ? LoginOptionOf(running) : login);
 }
 
 }  // namespace
@@ -90,6 +92,12 @@ Result<Home> EnsureHome(const proto::Key& key, const DaemonSettings& settings,
   SSI_ASSIGN(const std::string replaced,
              ssid ? CheckRunningHome(*ssid, key, own, outdated, report) : "");
   const bool was_there = ssid && replaced.empty();
+  if (was_there && LoginOptionOf(own) != LoginOptionOf(previous)) {
+    report.Failure(
+        fmt::format("{} has no effect on the ssid that runs here; stop it "
+                    "first (`ssictl leave`)",
+                    LoginOptionOf(own)));
+  }
   if (!was_there) {
     const Logout logout = QueryLogoutPolicy();
     if (const Status started = StartSsid(key, own, logout); !started) {

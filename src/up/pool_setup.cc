@@ -144,7 +144,8 @@ Status EnsurePoolHome(const workers::Settings& settings, Report& report) {
   if (auto given = ClusterWideOptions(
           {settings.ssid_options().begin(), settings.ssid_options().end()});
       !given.empty()) {
-    cluster.home.options = std::move(given);
+    cluster.home.options =
+        WithLoginOption(std::move(given), LoginOptionOf(cluster.home.options));
   }
   SSI_ASSIGN(const proto::Key key, EnsureKey(report));
   SSI_TRY(EnsureHome(key, cluster.home, OptionSource::kSaved, Outdated::kKeep,

@@ -55,7 +55,7 @@ class SlurmStartup {
       return false;
     }
     SSI_ASSIGN(home_,
-               EnsureHome(key_, options_.settings(), OptionSource::kGiven,
+               EnsureHome(key_, options_.home_settings(), OptionSource::kGiven,
                           Outdated::kKeep, report_));
     SSI_ASSIGN(auto missing, Missing());
     bool all = true;

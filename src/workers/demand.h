@@ -34,7 +34,7 @@ struct Capacity {
 
 struct Demand {
   Needs needs{};
-  std::vector<Capacity> other_nodes{};  // neither home nor a pool's worker
+  std::vector<Capacity> other_nodes{};  // neither a login node nor a worker
   bool guests_exceed_home = false;      // in memory
   std::string excluded{};  // waiting work that is not in `needs`, and why
 };

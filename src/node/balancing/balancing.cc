@@ -1,15 +1,18 @@
 #include "node/balancing/balancing.h"
 
 #include <algorithm>
+#include <cmath>
+#include <utility>
 
 #include <spdlog/spdlog.h>
 
+#include "balancer/decide_several.h"
 #include "balancer/rater.h"
 #include "base/clock.h"
 #include "node/balancing/job_hints.h"
+#include "node/balancing/slot_nodes.h"
 #include "node/balancing/views.h"
 #include "process/cpu/cpu_features.h"
-#include "process/procfs/program.h"
 
 namespace ssi {
 
@@ -27,6 +30,16 @@ constexpr int kTickBudgetFactor = 10;
 // Retry interval for bringing back a remote process that waits for home,
 // regardless of the backoff.
 constexpr Nanos kReturnRetryInterval = 1s;
+// Several migrations hide each other's round trips. Once they fill the link for
+// kLengthyTransfer, more would only prolong their downtimes.
+constexpr std::size_t kMovesAtOnce = 8;
+constexpr Nanos kLengthyTransfer = 100ms;
+// Margin by which the load must exceed the CPU count, since loads are noisy.
+constexpr double kOverloadMargin = 0.5;
+
+bool AwaitsPlacement(const wire::ProcessStatus& process) {
+  return process.placing() || process.state() == "waiting";
+}
 
 }  // namespace
 
@@ -37,84 +50,87 @@ Balancing::Balancing(Loop& loop, const Clock& clock, Hooks hooks)
       meter_(clock, hooks_.shared),
       link_meter_(clock, costs_, {hooks_.nodes, hooks_.send_ping}),
       random_(RandomId()),
-      exec_placement_(loop, clock, ExecPlacementHooks()),
-      overload_(loop, clock, {hooks_.has_jobs, [this] {
-                                Tick();
-                              }}) {}
-
-ExecPlacement::Hooks Balancing::ExecPlacementHooks() {
-  ExecPlacement::Hooks hooks;
-  hooks.shared = hooks_.shared;
-  hooks.nodes = [this] {
-    return ViewOpenNodes({});
-  };
-  hooks.hosts_only_our_jobs = [this](const balancer::NodeView& node) {
-    return departures_.HostsOnlyOurJobs(node, clock_.Boot());
-  };
-  hooks.is_newly_overloaded = [this] {
-    return overload_.IsNewlyOverloaded();
-  };
-  hooks.jobs = hooks_.heads;
-  hooks.job = hooks_.job;
-  hooks.is_free = [this](std::int32_t pid) {
-    auto known = known_.find(pid);
-    return !moving_.contains(pid) &&
-           (known == known_.end() ||
-            (!known->second.steered &&
-             clock_.Boot() >= known->second.retry_after));
-  };
-  hooks.found = [this](const balancer::Finding& finding,
-                       const balancer::ProcessView& process) {
-    known_[finding.pid].decisions.Add(finding, process, clock_.Real());
-  };
-  hooks.move = [this](const balancer::Choice& choice,
-                      const balancer::ProcessView& process) {
-    if (IsCostKnown(choice, process)) {
-      Move(choice, process, [](bool) {});
-    }
-  };
-  hooks.random = [this](std::size_t below) {
-    return Random(below);
-  };
-  return hooks;
-}
+      overload_(loop, clock, hooks_.home_cpus,
+                {hooks_.has_jobs, hooks_.heads,
+                 std::bind_front(&Balancing::TickAtOnce, this)}) {}
 
 void Balancing::OnJob() {
-  if (tick_.running()) {
-    overload_.Begin();
+  if (!tick_.running()) {
+    return;
+  }
+  overload_.OnJob();
+  if (overload_.IsOverloaded()) {  // the new job has yet to hear of it
+    tick_.Start(std::max(Nanos(0), rested_at_ - clock_.Boot()),
+                [this] { Tick(); });
   }
 }
 
 void Balancing::Start() {
-  overload_.set_cpus(ViewOf(hooks_.nodes().nodes(0), true, costs_).cpus);
+  home_ = hooks_.nodes().nodes(0).info().name();
   tick_.Start(kTick, [this] { Tick(); });
+}
+
+void Balancing::TickAtOnce() {
+  if (listing_ == Listing::kNone) {
+    tick_.Start({}, [this] { Tick(); });
+  } else {
+    listing_ = Listing::kOutdated;
+  }
 }
 
 void Balancing::Tick() {
   tick_.Start(kTick, [this] { Tick(); });
-  if (busy_) {
+  if (listing_ != Listing::kNone) {
     return;
   }
   bool decides = hooks_.has_jobs();
-  link_meter_.Look(decides);
+  if (moving_.empty()) {  // a transfer would delay the pings
+    link_meter_.Look(decides);
+  }
   if (!decides) {
     promised_ = 0;
     own_work_.clear();
+    unplaced_work_.clear();
     return;
   }
-  OnJob();
-  exec_placement_.Consider();
-  busy_ = true;
+  overload_.Begin();
+  wire::ProcessesRequest request;
+  request.set_home_is_full(IsHomeFull());
+  listing_ = Listing::kPending;
   Nanos begin = clock_.Boot();
-  hooks_.processes([this, begin](wire::Response response) {
-    busy_ = false;
+  hooks_.processes(request, [this, begin](wire::Response response) {
+    if (std::exchange(listing_, Listing::kNone) == Listing::kOutdated) {
+      TickAtOnce();
+      return;
+    }
     bool soon = Look(std::move(*response.mutable_processes()));
     const Nanos next = !soon                           ? kTick
                        : overload_.IsNewlyOverloaded() ? kOverloadTick
                                                        : kNewProcessTick;
-    tick_.Start(std::max(next, kTickBudgetFactor * (clock_.Boot() - begin)),
-                [this] { Tick(); });
+    const Nanos rest = kTickBudgetFactor * (clock_.Boot() - begin);
+    rested_at_ = clock_.Boot() + rest;
+    tick_.Start(std::max(next, rest), [this] { Tick(); });
   });
+}
+
+bool Balancing::IsHomeFull() const {
+  const auto nodes = hooks_.nodes();
+  const auto home = ViewOf(nodes.nodes(0), true, costs_);
+  if (home.keeps || home.is_login) {
+    return !home.keeps;
+  }
+  const double own = own_work_.contains(home_) ? own_work_.at(home_) : 0;
+  const double room = std::clamp<double>(home.cpus - home.owner - home.guests,
+                                         1, hooks_.home_cpus);
+  return (overload_.IsOverloaded() || own >= room + kOverloadMargin) &&
+         !NodesForSlots(nodes, {}, costs_).open.empty();
+}
+
+unsigned Balancing::CpusForPlacing() const {
+  const double taken =
+      unplaced_work_.contains(home_) ? unplaced_work_.at(home_) : 0;
+  return static_cast<unsigned>(
+      std::max(1L, std::lround(hooks_.home_cpus - taken)));
 }
 
 std::size_t Balancing::Random(std::size_t below) {
@@ -138,11 +154,12 @@ std::vector<balancer::NodeView> Balancing::ViewNodes(
     }
   }
   departures_.Count(views, clock_.Boot());
+  auto in_slots = hooks_.cpus_in_slots();
   for (auto& view : views) {
-    auto own = own_work_.find(view.name);
-    if (own != own_work_.end()) {
-      view.runnable = std::max(view.runnable, own->second);
-    }
+    // The process in a slot may sleep, so slots alone overload no node.
+    const double taken =
+        std::min(view.cpus, in_slots[view.name] + unplaced_work_[view.name]);
+    view.runnable = std::max({view.runnable, own_work_[view.name], taken});
   }
   return views;
 }
@@ -194,12 +211,19 @@ std::optional<balancer::ProcessView> Balancing::View(
     const wire::ProcessStatus& process) {
   const auto* rates = meter_.Find(process);
   if (process.guest() || process.steered() || rates == nullptr ||
-      moving_.contains(process.pid())) {
+      AwaitsPlacement(process) || moving_.contains(process.pid())) {
     return std::nullopt;
   }
   balancer::ProcessView view = ViewOf(process, *rates);
   Nanos now = clock_.Boot();
-  const Known& known = known_[process.pid()];
+  Known& known = known_[process.pid()];
+  if (view.where != process.home() && hooks_.is_placing(process.job())) {
+    // The job has weighed the calls of the program's start-up already.
+    known.left_at = known.left_at.value_or(now);
+    if (now - *known.left_at < balancer::Settings().residence) {
+      return std::nullopt;
+    }
+  }
   bool waits = view.waiting > balancer::Settings().max_waiting;
   bool paused = now < known.retry_after;
   // A process that keeps returning home for syscalls is usually "moving".
@@ -212,8 +236,8 @@ std::optional<balancer::ProcessView> Balancing::View(
   if (paused) {
     view.refused = known.refused;
   }
-  if (auto expected = ExpectationOf(process); expected.runs() > 0) {
-    view.expected = InNanos(expected.seconds());
+  if (process.expectation().runs() > 0) {
+    view.expected = InNanos(process.expectation().seconds());
   }
   if (const auto* job = hooks_.job(process.job())) {
     ApplyHints(*job, view);
@@ -225,25 +249,22 @@ void Balancing::Count(const wire::ProcessStatus& process,
                       const ProcessMeter::Rates& rates) {
   // A remote node reports only after a second. Until then, assume CPU-bound.
   bool sent = !rates.measured && process.where() != process.home();
-  own_work_[process.where()] += sent ? 1 : rates.work;
+  const auto moving = moving_.find(process.pid());
+  const bool moves = moving != moving_.end();
+  const std::string& node = moves ? moving->second.choice.to : process.where();
+  const double work = moves  ? moving->second.process.work
+                      : sent ? 1
+                             : rates.work;
+  const bool has_slot = hooks_.is_placing(process.job());
+  own_work_[node] += work;
+  unplaced_work_[node] += has_slot ? 0 : work;
+  known_[process.pid()].counted_on = has_slot ? "" : node;
   known_[process.pid()].work = rates.measured ? rates.work : 1;
   if (const auto* job = hooks_.job(process.job())) {
     std::uint64_t need = DeclaredMemory(*job, rates.work);
     known_[process.pid()].need = need;
     bool here = process.where() == process.home();
     promised_ += here ? need - std::min(need, process.memory()) : 0;
-  }
-}
-
-void Balancing::AccountToNode(const wire::ProcessStatus& process,
-                              const ProcessMeter::Rates& rates) {
-  if (!moving_.contains(process.pid())) {
-    Place(process.pid(), rates.place == process.home() ? "" : rates.place,
-          rates.measured ? rates.work : 1);
-  }
-  // At home, the processes of a whole job are also listed individually.
-  if (process.whole() == 0 || process.where() != process.home()) {
-    Count(process, rates);
   }
 }
 
@@ -254,14 +275,19 @@ bool Balancing::Look(wire::ProcessesResponse processes) {
   std::map<std::int32_t, Known> still;
   promised_ = 0;
   own_work_.clear();
+  unplaced_work_.clear();
   for (const auto& process : processes.processes()) {
     if (process.guest()) {
       continue;  // its home decides
     }
-    known_[process.pid()].steered = process.steered();
-    if (const auto* rates = meter_.Find(process)) {
-      young = young || !rates->measured;
-      AccountToNode(process, *rates);
+    const auto* rates = meter_.Find(process);
+    if (rates == nullptr || process.state() == "waiting") {
+      continue;
+    }
+    young = young || (!rates->measured && !hooks_.is_placing(process.job()));
+    // At home, the processes of a whole job are also listed individually.
+    if (process.whole() == 0 || process.where() != process.home()) {
+      Count(process, *rates);
     }
     if (auto view = View(process)) {
       views.push_back(*std::move(view));
@@ -277,59 +303,66 @@ bool Balancing::Look(wire::ProcessesResponse processes) {
 
 bool Balancing::Decide(const std::vector<balancer::NodeView>& nodes,
                        const std::vector<balancer::ProcessView>& processes) {
-  auto decision =
-      balancer::Decide(nodes, processes, nodes.front().name, {},
-                       [this](std::size_t below) { return Random(below); });
-  auto find = [&processes](std::int32_t pid) {
-    return std::ranges::find(processes, pid, &balancer::ProcessView::pid);
-  };
-  if (decision.choice &&
-      !IsCostKnown(*decision.choice, *find(decision.choice->pid))) {
-    return true;
+  const auto moves =
+      balancer::DecideSeveral(nodes, processes, home_, RoomForMoves(),
+                              std::bind_front(&Balancing::Random, this));
+  std::map<std::int32_t, const balancer::ProcessView*> by_pid;
+  for (const auto& process : processes) {
+    by_pid[process.pid] = &process;
   }
-  for (const auto& finding : decision.findings) {
-    known_[finding.pid].decisions.Add(finding, *find(finding.pid),
-                                      clock_.Real());
+  bool young = false;
+  for (std::size_t i = 0; i < moves.findings.size(); ++i) {
+    const balancer::Finding& finding = moves.findings[i];
+    const balancer::ProcessView& process = *by_pid.at(finding.pid);
+    const bool is_chosen = i < moves.choices.size();
+    if (is_chosen &&
+        (RoomForMoves() == 0 || !IsCostKnown(moves.choices[i], process))) {
+      return true;  // the other findings presume this migration
+    }
+    known_[finding.pid].decisions.Add(finding, process, clock_.Real());
+    if (is_chosen) {
+      Move(moves.choices[i], process);
+    }
+    young = young || finding.kind == balancer::Finding::Kind::kYoung;
   }
-  if (decision.choice) {
-    busy_ = true;
-    Move(*decision.choice, *find(decision.choice->pid), [this](bool again) {
-      busy_ = false;
-      if (again) {
-        Tick();  // there may be more to do
-      }
-    });
+  return young;
+}
+
+std::size_t Balancing::RoomForMoves() const {
+  Nanos transfers{};
+  for (const auto& [pid, move] : moving_) {
+    // One departure may be enough to end a shortage of memory.
+    transfers += move.choice.for_memory || move.process.whole
+                     ? kLengthyTransfer
+                     : move.transfer_time;
   }
-  return std::ranges::any_of(
-      decision.findings, [](const balancer::Finding& finding) {
-        return finding.kind == balancer::Finding::Kind::kYoung;
-      });
+  return transfers < kLengthyTransfer ? kMovesAtOnce - moving_.size() : 0;
 }
 
 bool Balancing::IsCostKnown(const balancer::Choice& choice,
                             const balancer::ProcessView& process) {
   // Anything smaller takes at most a third of a second at 100 Mbit/s.
   constexpr std::uint64_t kLarge = std::uint64_t{4} << 20;
-  return process.memory < kLarge || choice.for_memory ||
-         Away(choice.to).empty() || link_meter_.KnowsCapacity(choice.to);
+  return process.memory < kLarge || choice.for_memory || choice.to == home_ ||
+         link_meter_.KnowsCapacity(choice.to);
 }
 
 void Balancing::Move(const balancer::Choice& choice,
-                     const balancer::ProcessView& process,
-                     std::function<void(bool again)> then) {
+                     const balancer::ProcessView& process) {
   wire::MoveRequest move;
   move.set_pid(choice.pid);
   move.set_node(choice.to);
   move.set_reason(choice.why);
   move.set_asker(wire::MoveRequest::BALANCER);
   moving_[choice.pid] = {
-      process, choice.for_memory
-                   ? Nanos(0)
-                   : costs_.Of(choice.to).TransferTime(process.memory)};
+      process, choice,
+      choice.for_memory ? Nanos(0)
+                        : costs_.Of(choice.to).TransferTime(process.memory)};
   departures_.Add(choice, process, clock_.Boot());
-  Place(choice.pid, Away(choice.to), process.work);
-  hooks_.move(move, [this, choice,
-                     then = std::move(then)](const wire::Response& response) {
+  for (auto& [pid, other] : moving_) {
+    other.is_alone = moving_.size() == 1;
+  }
+  hooks_.move(move, [this, choice](const wire::Response& response) {
     bool moved = response.move().outcome() == wire::MoveResponse::MOVED;
     if (moved) {
       OnMoved(choice, response);
@@ -337,17 +370,22 @@ void Balancing::Move(const balancer::Choice& choice,
       OnMigrationFailed(choice, response);
     }
     moving_.erase(choice.pid);
-    then(moved || response.move().refusal() == wire::REFUSAL_ANOTHER);
+    // There may be more to do, and a pending list shows it in the old place.
+    if ((moved || response.move().refusal() == wire::REFUSAL_ANOTHER) &&
+        (moving_.size() <= kMovesAtOnce / 2 || listing_ != Listing::kNone)) {
+      TickAtOnce();
+    }
   });
 }
 
 void Balancing::OnMoved(const balancer::Choice& choice,
                         const wire::Response& response) {
-  bool returned = Away(choice.to).empty();
+  bool returned = choice.to == home_;
+  const Moving& move = moving_[choice.pid];
   // Ignore a return home whose time went into comparing pages, not sending
   // them.
-  if (!returned ||
-      2 * response.move().bytes() >= moving_[choice.pid].process.memory) {
+  if (move.is_alone &&
+      (!returned || 2 * response.move().bytes() >= move.process.memory)) {
     costs_.AddMove(returned ? choice.from : choice.to,
                    InNanos(response.move().milliseconds() / 1000),
                    response.move().bytes());
@@ -355,15 +393,11 @@ void Balancing::OnMoved(const balancer::Choice& choice,
   if (returned) {
     meter_.OnSentHome(choice.pid);
   }
-  if (auto* tree = exec_placement_.trees().Find(choice.pid)) {
-    tree->OnAttempt(choice.pid, true);
-  }
 }
 
 void Balancing::OnMigrationFailed(const balancer::Choice& choice,
                                   const wire::Response& response) {
   departures_.Cancel(choice.pid);
-  Place(choice.pid, Away(choice.from), moving_[choice.pid].process.work);
   Known& known = known_[choice.pid];
   std::string why = response.error() + response.move().reason();
   auto refusal = response.move().refusal();
@@ -386,56 +420,32 @@ void Balancing::OnMigrationFailed(const balancer::Choice& choice,
     known.pause = std::clamp<Nanos>(2 * known.pause, 1s, 5min);
     known.retry_after = clock_.Boot() + known.pause;
   }
-  auto* tree = exec_placement_.trees().Find(choice.pid);
-  if (tree != nullptr && refusal == wire::REFUSAL_OF_PROCESS) {
-    tree->OnAttempt(choice.pid, false);
-  }
   known.decisions.AddRefusal(
       fmt::format("was not moved to {}: {}", choice.to, why), clock_.Real());
   spdlog::debug("process {} was not moved to {}: {}", choice.pid, choice.to,
                 why);
 }
 
-std::string Balancing::Away(const std::string& node) const {
-  return node == hooks_.nodes().nodes(0).info().name() ? "" : node;
-}
-
-void Balancing::Place(std::int32_t pid, const std::string& node, double work) {
-  if (auto* tree = exec_placement_.trees().Find(pid)) {
-    tree->Place(pid, node, work);
-  }
-}
-
 void Balancing::OnEnded(const wire::ProcessEnded& ended) {
-  auto* tree = exec_placement_.trees().Find(ended.pid());
-  if (tree == nullptr) {
+  const auto entry = known_.extract(ended.pid());
+  if (!entry || entry.mapped().counted_on.empty()) {
     return;
   }
-  const auto& member = *tree->Find(ended.pid());
-  if (!member.where.empty()) {
-    departures_.End(ended.pid(), member.where, member.work, clock_.Boot());
-    own_work_[member.where] -= member.work;
-    exec_placement_.OnRemoteExit();
-  }
-  tree->OnEnded(ended.pid(), {.used = InNanos(ended.cpu()),
-                              .away = InNanos(ended.cpu_away()),
-                              .calls = ended.home_calls()});
+  const Known& known = entry.mapped();
+  departures_.End(ended.pid(), known.counted_on, known.work, clock_.Boot());
+  own_work_[known.counted_on] -= known.work;
+  unplaced_work_[known.counted_on] -= known.work;
 }
 
 wire::Expectation Balancing::ExpectationOf(
     const wire::ProcessStatus& process) const {
-  wire::Expectation expectation;
-  const auto* rates = meter_.Find(process);
-  Nanos used = InNanos(
-      rates != nullptr ? rates->used : process.cpu_home() + process.cpu_away());
-  balancer::Expectation expected{used, 0};
-  if (const auto* tree = exec_placement_.trees().Find(process.pid())) {
-    const auto& program = tree->Find(process.pid())->program;
-    expected = tree->programs().Expect(program, used);
-    expectation.set_program(ShortProgram(program));
+  wire::Expectation expectation = process.expectation();
+  if (expectation.runs() == 0) {
+    const auto* rates = meter_.Find(process);
+    expectation.set_seconds(rates != nullptr
+                                ? rates->used
+                                : process.cpu_home() + process.cpu_away());
   }
-  expectation.set_seconds(InSeconds(expected.left));
-  expectation.set_runs(expected.runs);
   return expectation;
 }
 

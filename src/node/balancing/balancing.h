@@ -1,6 +1,6 @@
 // The daemon's load balancing loop. Samples the nodes and the processes of this
 // node's jobs, runs the policy (balancer/policy.h), and asks the home
-// supervisor to migrate the process that gains most.
+// supervisor to migrate the processes that gain most.
 #ifndef SSI_NODE_BALANCING_BALANCING_H_
 #define SSI_NODE_BALANCING_BALANCING_H_
 
@@ -17,7 +17,6 @@
 #include "base/clock.h"
 #include "base/loop.h"
 #include "node/balancing/decision_log.h"
-#include "node/balancing/exec_placement.h"
 #include "node/balancing/overload_detector.h"
 #include "node/balancing/process_meter.h"
 #include "node/balancing/successors.h"
@@ -32,8 +31,7 @@ namespace ssi {
 //
 // Owner:      the daemon.
 // Threads:    event loop thread only.
-// Invariants: one migration at a time, except for newly started programs
-//             (exec_placement.h).
+// Invariants: no migration starts while a lengthy one is in progress.
 class Balancing {
  public:
   using Respond = std::function<void(wire::Response)>;
@@ -43,13 +41,17 @@ class Balancing {
     // Access to the processes of this node's jobs; not queried unless
     // has_jobs().
     std::function<bool()> has_jobs;
-    std::function<void(Respond)> processes;
+    std::function<void(const wire::ProcessesRequest&, Respond)> processes;
     std::function<void(const wire::MoveRequest&, Respond)> move;
     LinkMeter::SendPing send_ping;
     // Returns a job's registration, or nullptr if it has exited.
     std::function<const wire::RegisterJob*(const std::string& job)> job;
-    // Returns the roots of the jobs whose processes migrate individually.
-    std::function<JobTrees::Jobs()> heads;
+    // Returns the roots of the jobs.
+    std::function<std::vector<pid_t>()> heads;
+    // SlotBroker::IsPlacing() and UsedCpus().
+    std::function<bool(const std::string& job)> is_placing;
+    std::function<std::map<std::string, double>()> cpus_in_slots;
+    unsigned home_cpus = 1;           // for all jobs
     std::vector<std::string> shared;  // directories that all nodes see
   };
 
@@ -79,6 +81,9 @@ class Balancing {
   // Memory that this node's processes at home have declared (--mem) but not yet
   // used.
   [[nodiscard]] std::uint64_t promised() const { return promised_; }
+  // The CPUs at home that other jobs leave to those that place their programs.
+  [[nodiscard]] unsigned CpusForPlacing() const;
+  [[nodiscard]] const balancer::LinkCostTable& costs() const { return costs_; }
 
  private:
   struct Known {
@@ -88,16 +93,20 @@ class Balancing {
     std::vector<std::string> refused;   // nodes under backoff; empty: all
     std::optional<std::uint64_t> need;  // NeedOf(), once sampled
     double work = 1;                    // in threads, once measured
-    bool steered = false;               // placed by the user
+    std::string counted_on;             // its node in unplaced_work_, if any
+    std::optional<Nanos> left_at;  // when it was first seen on another node
     DecisionLog decisions;
   };
 
+  enum class Listing : std::uint8_t { kNone, kPending, kOutdated };
+
   void Tick();
+  // Lists the processes now, or again after the pending list.
+  void TickAtOnce();
+  [[nodiscard]] bool IsHomeFull() const;
   // Returns true if a process has just started and should be sampled again
   // soon.
   bool Look(wire::ProcessesResponse processes);
-  void AccountToNode(const wire::ProcessStatus& process,
-                     const ProcessMeter::Rates& rates);
   // Adds the process's load and declared memory to the totals.
   void Count(const wire::ProcessStatus& process,
              const ProcessMeter::Rates& rates);
@@ -114,17 +123,13 @@ class Balancing {
   // is under way.
   bool IsCostKnown(const balancer::Choice& choice,
                    const balancer::ProcessView& process);
-  ExecPlacement::Hooks ExecPlacementHooks();
+  // Returns how many more migrations may start now.
+  [[nodiscard]] std::size_t RoomForMoves() const;
   void Move(const balancer::Choice& choice,
-            const balancer::ProcessView& process,
-            std::function<void(bool again)> then);
+            const balancer::ProcessView& process);
   void OnMoved(const balancer::Choice& choice, const wire::Response& response);
   void OnMigrationFailed(const balancer::Choice& choice,
                          const wire::Response& response);
-  // Reports the node (empty: home) and the load of a process to ExecPlacement.
-  void Place(std::int32_t pid, const std::string& node, double work);
-  // Returns `node`, or an empty string if it is the home node.
-  [[nodiscard]] std::string Away(const std::string& node) const;
   [[nodiscard]] wire::Expectation ExpectationOf(
       const wire::ProcessStatus& process) const;
   std::size_t Random(std::size_t below);
@@ -132,24 +137,28 @@ class Balancing {
   const Clock& clock_;
   Hooks hooks_;
   Timer tick_;
-  bool busy_ = false;
+  std::string home_;
+  Listing listing_ = Listing::kNone;
+  Nanos rested_at_{};  // earliest next tick within the CPU budget
   std::uint64_t promised_ = 0;
   // Load of this node's processes, by node. Reported loads are averages and
   // miss newly started processes.
   std::map<std::string, double> own_work_;
+  std::map<std::string, double> unplaced_work_;  // the part without slots
   ProcessMeter meter_;
   balancer::LinkCostTable costs_;
   LinkMeter link_meter_;
   std::map<std::int32_t, Known> known_;
   struct Moving {
     balancer::ProcessView process;
+    balancer::Choice choice;
     Nanos transfer_time{};  // transfer time that must pay off
+    bool is_alone = true;   // so its duration measures the link
   };
   std::map<std::int32_t, Moving> moving_;
   balancer::Departures departures_;
   Successors successors_{costs_, departures_};
   std::mt19937_64 random_;
-  ExecPlacement exec_placement_;
   OverloadDetector overload_;
 };
 

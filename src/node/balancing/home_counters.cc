@@ -64,20 +64,21 @@ std::uint64_t WaitsOf(pid_t pid) {
       .value_or(0);
 }
 
-}  // namespace
-
-int NiceOf(pid_t pid) {
-  constexpr std::size_t kNice = 19;
-  auto stat = StatFields::Read(HostPid{pid});
-  return stat ? static_cast<int>(stat->Number(kNice).value_or(0)) : 0;
-}
-
+// Returns the most recently allocated pid or tid, or 0 if unknown.
 std::uint64_t LastPid() {
   auto text = ReadFile("/proc/loadavg");
   auto at = text ? text->rfind(' ') : std::string::npos;
   return at == std::string::npos
              ? 0
              : std::strtoull(text->c_str() + at, nullptr, 10);
+}
+
+}  // namespace
+
+int NiceOf(pid_t pid) {
+  constexpr std::size_t kNice = 19;
+  auto stat = StatFields::Read(HostPid{pid});
+  return stat ? static_cast<int>(stat->Number(kNice).value_or(0)) : 0;
 }
 
 HomeCounters HomeCounters::Read(pid_t pid,

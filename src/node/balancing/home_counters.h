@@ -1,5 +1,5 @@
 // Reads the counters in /proc/PID/{stat,status,io,fd} that predict how a
-// process would perform remotely. ProcessMeter and ExecPlacement turn them into
+// process would perform remotely. ProcessMeter turns them into
 // call rates (balancer/call_rates.h).
 #ifndef SSI_NODE_BALANCING_HOME_COUNTERS_H_
 #define SSI_NODE_BALANCING_HOME_COUNTERS_H_
@@ -37,9 +37,6 @@ struct HomeCounters {
 
 // Returns the nice value of a process, or 0 if it no longer exists.
 int NiceOf(pid_t pid);
-
-// Returns the most recently allocated pid or tid, or 0 if unknown.
-std::uint64_t LastPid();
 
 // Returns the activity since `before`. `children` counts the new children that
 // were observed; short-lived ones are inferred from the parent's count of child

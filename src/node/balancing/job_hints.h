@@ -1,6 +1,6 @@
 // Applies the user's hints about a job (ssirun --near, --mem, --cpu-bound,
-// --io-bound) to the policy's view of its processes. Used by Balancing,
-// ExecPlacement and the daemon's initial placement.
+// --io-bound) to the policy's view of its processes. Used by Balancing
+// and the daemon's initial placement.
 #ifndef SSI_NODE_BALANCING_JOB_HINTS_H_
 #define SSI_NODE_BALANCING_JOB_HINTS_H_
 

@@ -3,10 +3,15 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
+#include <set>
 #include <string_view>
 
 #include "base/files.h"
+#include "job/processes.h"
+#include "process/procfs/stat_fields.h"
+#include "process/procfs/threads.h"
 
 namespace ssi {
 
@@ -16,6 +21,13 @@ using namespace std::chrono_literals;
 
 constexpr Nanos kCalmPollInterval = 20ms;
 constexpr Nanos kOverloadPollInterval = 100ms;
+constexpr Nanos kAlertPollInterval = 5ms;
+constexpr Nanos kAlertTime = 200ms;
+// A large excess counts at once, and one thread too many only if it lasts.
+constexpr int kOverloadExcess = 4;
+// These bound the cost of counting in a job whose threads mostly sleep.
+constexpr int kMaxIdleThreadsRead = 256;
+constexpr Nanos kPausePerThreadRead = 1ms;
 // Time without overload before the state returns to kCalm.
 constexpr Nanos kOverloadHoldTime = 300ms;
 // Time until the load average shows an overload (hosting/load_meter.h).
@@ -31,6 +43,39 @@ int OtherRunnableThreads(const UniqueFd& counts) {
   return ParseNumber<int>(text.substr(text.rfind(' ') + 1)).value_or(1) - 1;
 }
 
+struct ThreadCount {
+  int read = 0;
+  int runnable = 0;
+};
+
+// Begins with the newest processes, and stops at `enough`.
+ThreadCount CountJobThreads(std::vector<pid_t> stack, int enough) {
+  std::set<pid_t> found(stack.begin(), stack.end());
+  ThreadCount count;
+  while (!stack.empty() && count.runnable < enough &&
+         count.read - count.runnable < kMaxIdleThreadsRead) {
+    const pid_t pid = stack.back();
+    stack.pop_back();
+    int runnable = 0;
+    for (const HostPid thread :
+         ssi::ThreadsOf(HostPid{pid}).value_or(std::vector<HostPid>())) {
+      const auto stat = StatFields::ReadThread(thread);
+      ++count.read;
+      if (!stat || IsOurName(stat->name())) {
+        break;
+      }
+      runnable += stat->state() == 'R' ? 1 : 0;
+    }
+    const auto children = ChildrenOf(pid);
+    // A shell is often runnable between its fork and its wait.
+    count.runnable += children.empty() ? runnable : std::max(0, runnable - 1);
+    std::ranges::copy_if(
+        children, std::back_inserter(stack),
+        [&found](pid_t child) { return found.insert(child).second; });
+  }
+  return count;
+}
+
 }  // namespace
 
 void OverloadDetector::Begin() {
@@ -38,9 +83,14 @@ void OverloadDetector::Begin() {
     counts_ = Open("/proc/loadavg", O_RDONLY).value_or(UniqueFd());
   }
   if (!timer_.running()) {
-    state_ = State::kCalm;
-    timer_.Start(kCalmPollInterval, [this] { Look(); });
+    excess_ = 0;
+    timer_.Start(kAlertPollInterval, [this] { Look(); });
   }
+}
+
+void OverloadDetector::OnJob() {
+  alert_until_ = clock_.Boot() + kAlertTime;
+  Begin();
 }
 
 bool OverloadDetector::IsNewlyOverloaded() const {
@@ -55,15 +105,25 @@ void OverloadDetector::Look() {
   }
   const Nanos now = clock_.Boot();
   const State before = state_;
-  if (OtherRunnableThreads(counts_) > cpus_) {
+  const ThreadCount count =
+      OtherRunnableThreads(counts_) > cpus_
+          ? CountJobThreads(hooks_.heads(), cpus_ + kOverloadExcess)
+          : ThreadCount();
+  excess_ = count.runnable > cpus_
+                ? std::min(kOverloadExcess, excess_ + count.runnable - cpus_)
+                : 0;
+  if (excess_ >= (IsOverloaded() ? 1 : kOverloadExcess)) {
     seen_ = now;
-    state_ = before == State::kCalm ? State::kSeenOnce : State::kOverloaded;
-  } else if (before != State::kOverloaded || now - seen_ > kOverloadHoldTime) {
+    state_ = State::kOverloaded;
+  } else if (now - seen_ > kOverloadHoldTime) {
     state_ = State::kCalm;
   }
-  timer_.Start(
-      state_ == State::kOverloaded ? kOverloadPollInterval : kCalmPollInterval,
-      [this] { Look(); });
+  const Nanos interval = IsOverloaded() ? kOverloadPollInterval
+                         : excess_ > 0 || now < alert_until_
+                             ? kAlertPollInterval
+                             : kCalmPollInterval;
+  timer_.Start(std::max(interval, count.read * kPausePerThreadRead),
+               [this] { Look(); });
   if (state_ == State::kOverloaded && before != State::kOverloaded) {
     since_ = now;
     hooks_.crowded();

@@ -11,6 +11,9 @@ namespace ssi {
 
 namespace {
 
+// Thousands of processes may sleep, and their priority is not worth reading.
+constexpr double kIdleWork = 0.01;
+
 std::string WhyNot(const wire::NodeStatus& node) {
   if (node.state() != "up") {
     return fmt::format("it is {}", node.state());
@@ -43,10 +46,9 @@ balancer::NodeView ViewOf(const wire::NodeStatus& node, bool self,
       balancer::kStay | (self ? balancer::kLocalStay : balancer::kQuiet);
   view.keeps = (node.load().switches() & stay) != 0;
   view.shares = (node.load().switches() & balancer::kShares) != 0;
-  view.one_home = (node.load().switches() & balancer::kOneHome) != 0;
   view.costs = costs.Of(view.name);
   view.allocation = node.info().batch_job();
-  view.is_worker = !node.info().pool_tag().empty();
+  view.is_login = (node.load().switches() & balancer::kLoginNode) != 0;
   view.suspended = !self && node.suspended();
   return view;
 }
@@ -73,7 +75,7 @@ balancer::ProcessView ViewOf(const wire::ProcessStatus& process,
   view.used = InNanos(rates.used);
   view.memory = process.memory();
   view.growth = rates.growth;
-  view.nice = NiceOf(process.pid());
+  view.nice = rates.work > kIdleWork ? NiceOf(process.pid()) : 0;
   view.whole = process.whole() > 0;
   if (view.whole) {
     return view;

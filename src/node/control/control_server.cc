@@ -125,6 +125,9 @@ void ControlServer::OnMessage(const std::shared_ptr<Client>& client,
   } else if (message.has_request()) {
     wire::Request& request = *message.mutable_request();
     ToNodePids(*client, request);
+    if (request.has_slots() && !client->job.empty()) {
+      request.mutable_slots()->set_job(client->job);
+    }
     hooks_.on_request(request, [weak = std::weak_ptr(client),
                                 id = request.id()](wire::Response response) {
       if (auto strong = weak.lock()) {

@@ -59,6 +59,7 @@ void JobRouter::List(const wire::ProcessesRequest& wanted, Respond respond) {
   hosts_.List(*guests.mutable_processes());
   wire::Request request;
   request.mutable_processes()->set_stats(wanted.stats());
+  request.mutable_processes()->set_home_is_full(wanted.home_is_full());
   // The result must fit into one frame. Half is reserved for the basic fields
   // of every process.
   request.mutable_processes()->set_most_bytes(

@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <set>
 
 #include <spdlog/spdlog.h>
 
@@ -172,7 +171,7 @@ Result<wire::SessionOpened> GuestHosts::Open(const wire::OpenSession& request) {
 void GuestHosts::OnArrival(Host& host, const wire::GuestArrival& wanted) {
   const wire::ProcessLoad& load = wanted.load();
   auto admitted = Admit({host.job, wanted.pid(), host.home, load.memory(),
-                         load.work(), load.seconds()});
+                         load.work(), load.seconds(), load.has_slot()});
   wire::GuestMessage message;
   auto& answer = *message.mutable_admission();
   answer.set_stream(wanted.stream());
@@ -218,13 +217,12 @@ void GuestHosts::OnMessage(const std::shared_ptr<Host>& host,
     return;
   }
   if (message.has_processes()) {
-    OnList(*host, message.processes());
+    OnList(*host, std::move(*message.mutable_processes()));
     host->asked = false;
   } else if (message.has_arrival()) {
     OnArrival(*host, message.arrival());
   } else if (message.has_left()) {
-    arrivals_.Settle(host->job, message.left().pid());
-    host->needs.erase(message.left().pid());
+    OnLeft(*host, message.left().pid());
   } else if (message.has_ended()) {
     sessions_.erase(message.ended().session());
     host->needs.clear();
@@ -237,8 +235,20 @@ void GuestHosts::OnMessage(const std::shared_ptr<Host>& host,
 
 void GuestHosts::OnList(Host& host, wire::ProcessesResponse processes) {
   host.processes = std::move(processes);
+  host.usage.Update(host.processes, host.needs, clock_.Boot());
   for (const auto& process : host.processes.processes()) {
     arrivals_.Settle(host.job, process.pid());
+  }
+}
+
+// Its place may be wanted again before the next list comes.
+void GuestHosts::OnLeft(Host& host, std::int32_t pid) {
+  arrivals_.Settle(host.job, pid);
+  host.needs.erase(pid);
+  auto& listed = *host.processes.mutable_processes();
+  const auto guest = std::ranges::find(listed, pid, &wire::ProcessStatus::pid);
+  if (guest != listed.end()) {
+    listed.erase(guest);
   }
 }
 
@@ -300,22 +310,21 @@ unsigned GuestHosts::guests() const {
   return count;
 }
 
-std::size_t GuestHosts::homes() const {
-  std::set<std::string_view> homes;
+std::map<std::string, GuestUsage> GuestHosts::UsageByJob() const {
+  std::map<std::string, GuestUsage> jobs;
   for (const auto& host : hosts_) {
-    if (!host->job.empty()) {
-      homes.insert(host->home);
-    }
+    GuestUsage& usage = jobs[host->job] = host->usage.total();
+    const unsigned arriving = arrivals_.CountOf(host->job, clock_.Boot());
+    usage.guests += arriving;
+    usage.work += arriving;
   }
-  return homes.size();
+  return jobs;
 }
 
 std::uint64_t GuestHosts::memory() const {
   std::uint64_t sum = 0;
   for (const auto& host : hosts_) {
-    for (const auto& process : host->processes.processes()) {
-      sum += process.memory();
-    }
+    sum += host->usage.total().memory;
   }
   return sum;
 }
@@ -323,12 +332,7 @@ std::uint64_t GuestHosts::memory() const {
 std::uint64_t GuestHosts::promised() const {
   std::uint64_t sum = 0;
   for (const auto& host : hosts_) {
-    for (const auto& process : host->processes.processes()) {
-      auto need = host->needs.find(process.pid());
-      if (need != host->needs.end()) {
-        sum += need->second - std::min(need->second, process.memory());
-      }
-    }
+    sum += host->usage.total().promised;
   }
   return sum;
 }

@@ -17,6 +17,7 @@
 #include "base/loop.h"
 #include "base/message_socket.h"
 #include "base/result.h"
+#include "node/hosting/guest_usage.h"
 #include "node/hosting/sessions.h"
 #include "node/options.h"
 #include "proto/control.pb.h"
@@ -77,8 +78,8 @@ class GuestHosts {
   [[nodiscard]] bool Has(const proto::SessionId& session) const;
   [[nodiscard]] bool HasSessions() const { return !sessions_.empty(); }
   [[nodiscard]] unsigned guests() const;
-  // Number of home nodes of the jobs that have or had guests here.
-  [[nodiscard]] std::size_t homes() const;
+  // Includes the guests in transit in the counts.
+  [[nodiscard]] std::map<std::string, GuestUsage> UsageByJob() const;
   // Total memory of all guests, as last reported.
   [[nodiscard]] std::uint64_t memory() const;
   // Memory that guests have declared but not yet used.
@@ -95,8 +96,8 @@ class GuestHosts {
     std::string home;  // of the job
     wire::ProcessesResponse processes;
     unsigned remote_jobs = 0;  // more than one while an old one closes
-    // Declared memory requirements, by pid.
-    std::map<std::int32_t, std::uint64_t> needs;
+    GuestUsageMeter::Needs needs;
+    GuestUsageMeter usage;
     bool asked = false;  // asked to leave; its process list is pending
     double grace_seconds = 0;
   };
@@ -106,6 +107,7 @@ class GuestHosts {
   void Retire(std::shared_ptr<Host> host);
   void OnArrival(Host& host, const wire::GuestArrival& wanted);
   Status Admit(const balancer::Arrival& arrival);
+  void OnLeft(Host& host, std::int32_t pid);
   void OnList(Host& host, wire::ProcessesResponse processes);
   void OnMessage(const std::shared_ptr<Host>& host,
                  std::span<const std::byte> data);

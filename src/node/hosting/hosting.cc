@@ -3,10 +3,12 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cmath>
 #include <limits>
 
 #include <spdlog/spdlog.h>
 
+#include "balancer/policy.h"
 #include "balancer/switches.h"
 #include "base/cpus.h"
 #include "job/processes.h"
@@ -15,6 +17,7 @@
 #include "node/hosting/speed.h"
 #include "node/membership/self.h"
 #include "process/procfs/private_memory.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi {
 
@@ -28,6 +31,21 @@ constexpr Nanos kEvictionRetryInterval = 2s;
 // If less than this fraction of the memory for guests is free, the largest
 // guest is evicted. Its home node should react earlier (balancer/policy.h).
 constexpr double kMinFree = 0.05;
+
+// Excludes kFull: Arrivals refuses with a message that has the guest count.
+constexpr std::uint32_t kClosedToAll = balancer::kNoGuests | balancer::kOwner |
+                                       balancer::kHours | balancer::kLeaving;
+constexpr std::uint32_t kClosedToOthers = kClosedToAll | balancer::kLoginNode;
+
+// A limit of 0 is none.
+template <typename Number>
+Number WithinLimit(Number value, Number limit) {
+  return limit == 0 ? value : std::min(value, limit);
+}
+
+unsigned WholeCpus(double load) {
+  return static_cast<unsigned>(std::lround(std::max(0.0, load)));
+}
 
 // Returns an empty list for the whole machine, which is cheaper to measure.
 std::vector<unsigned> CpusToWatch(const DaemonOptions& options) {
@@ -59,6 +77,7 @@ Hosting::Hosting(Loop& loop, const Clock& clock, const DaemonOptions& options,
       guests_(guests),
       tasks_(tasks),
       hooks_(std::move(hooks)),
+      slots_(options.name, tasks.admission().ledger()),
       timer_(loop),
       meter_(CpusToWatch(options)),
       speed_(options.speed > 0 ? options.speed : SpeedOfCpu(SpeedPath())),
@@ -83,7 +102,8 @@ unsigned Hosting::GuestCount() const {
 void Hosting::Later() {
   timer_.Start(kLoadSampleInterval, [this] {
     bool owner = options_.owner != OwnerRule::kShare && GuestCount() > 0;
-    meter_.Look(clock_.Boot(), hooks_.wanted() || owner, hooks_.heads());
+    meter_.Look(clock_.Boot(), owner || !slots_.empty() || hooks_.wanted(),
+                hooks_.heads());
     Look();
     Later();
   });
@@ -102,6 +122,7 @@ void Hosting::ReadMemory() {
 }
 
 void Hosting::Look() {
+  slots_.Expire(clock_.Boot());
   ReadMemory();
   cpu_pressure_ = PressureOf("cpu");
   balancer::OwnerPriority::Load load;
@@ -132,47 +153,109 @@ std::uint64_t Hosting::MemoryLeft() const {
          std::min(unreserved, hooks_.promised() + guests_.promised());
 }
 
+std::uint64_t Hosting::MemoryForGuests() const {
+  if (options_.guest_memory == 0) {
+    return MemoryLeft();
+  }
+  // The margin keeps evicted guests from returning at once.
+  const std::uint64_t most = options_.guest_memory - options_.guest_memory / 10;
+  const std::uint64_t taken =
+      guests_.memory() + tasks_.admission().Reserved().memory;
+  return std::min(MemoryLeft(), most - std::min(taken, most));
+}
+
+std::uint64_t Hosting::MemoryFreeFor(pid_t pid) const {
+  const std::uint64_t free = options_.memory_size == 0
+                                 ? MemoryFree()
+                                 : std::min(memory_free_, MemoryFree());
+  const auto own =
+      ReadCgroupLimits(ReadProc(HostPid{pid}, "cgroup").value_or(""));
+  return std::min(free, own.memory_free.value_or(free));
+}
+
+unsigned Hosting::HomeCpus() const {
+  return WithinLimit(task_cpus_,
+                     static_cast<unsigned>(options_.home_cpus.size()));
+}
+
+balancer::Resources Hosting::LargestSlot() const {
+  return {task_cpus_,
+          WithinLimit(WithinLimit(memory_total_, options_.guest_memory),
+                      options_.memory),
+          1};
+}
+
+balancer::Resources Hosting::SlotCapacity() const {
+  const GuestUsage others = slots_.Uncovered(guests_.UsageByJob());
+  balancer::Resources capacity{
+      WithinLimit(task_cpus_, owner_room_),
+      WithinLimit(memory_total_, options_.guest_memory),
+      WithinLimit(std::numeric_limits<unsigned>::max(),
+                  slots_.empty() ? options_.max_guests : guest_limit_)};
+  capacity.Subtract({0, others.memory, others.guests});
+  if (slots_.empty()) {
+    return capacity;  // balancers move other work out of the way of tasks
+  }
+  const double owner = meter_.knows_parts()
+                           ? meter_.owner_now()
+                           : meter_.runnable() - others.work -
+                                 slots_.UsedCpus() -
+                                 tasks_.admission().Reserved().cpus;
+  // An owner who needs the last CPU closes the node, or has agreed to share it.
+  const double left = std::clamp<double>(cpus_ - owner, 1, task_cpus_);
+  capacity.cpus =
+      std::min(capacity.cpus, WholeCpus(left - others.work - meter_.jobs()));
+  return capacity;
+}
+
+wire::SlotsResponse Hosting::LeaseSlots(const wire::SlotsRequest& request) {
+  slots_.Record(request, clock_.Boot());
+  SetLimits();
+  // A balancer would move guests off a node that has less.
+  const auto margin =
+      static_cast<std::uint64_t>(static_cast<double>(memory_total_) *
+                                 (1 - balancer::Settings().max_memory_usage));
+  GuestSlots::Offer offer{
+      balancer::WhyClosed(Switches() & (kClosedToOthers | balancer::kQuiet)),
+      LargestSlot(),
+      std::min(MemoryForGuests(),
+               MemoryLeft() - std::min(MemoryLeft(), margin))};
+  if (offer.closed.empty()) {
+    offer.closed = hooks_.closed_to(request.home());
+  }
+  auto response = slots_.Grant(request.job(), offer, clock_.Boot());
+  SetLimits();  // passes returned slots on
+  return response;
+}
+
 void Hosting::SetTaskLimits(const std::string& closed) {
-  auto within = [](auto value, auto limit) {
-    return limit == 0 ? value : std::min(value, limit);
-  };
   TaskLimits limits;
   if (!options_.accept_jobs) {
     limits.refused = "it takes no direct tasks (ssid --accept-jobs)";
   }
   limits.closed = closed;
-  limits.closed_to = hooks_.closed_to;
-  const std::uint64_t memory = within(memory_total_, options_.guest_memory);
-  limits.largest_task = {task_cpus_, within(memory, options_.memory), 1};
-  limits.capacity = {
-      within(task_cpus_, owner_room_), memory,
-      within(std::numeric_limits<unsigned>::max(), options_.max_guests)};
-  // Other guests reserve no CPUs: their balancers move them off a busy node.
-  limits.capacity.Subtract(
-      {0, guests_.memory() + guests_.promised(),
-       guests_.guests() + guests_.arrivals().count(clock_.Boot())});
+  limits.closed_to = [this](const std::string& home) {
+    return home != options_.name &&
+                   (hooks_.switches() & balancer::kLoginNode) != 0
+               ? balancer::WhyClosed(balancer::kLoginNode)
+               : hooks_.closed_to(home);
+  };
+  limits.largest_task = LargestSlot();
+  limits.capacity = SlotCapacity();
   tasks_.admission().SetLimits(std::move(limits));
 }
 
 void Hosting::SetLimits() {
-  // Excludes kFull: Arrivals refuses with a message that has the guest count.
-  constexpr std::uint32_t kClosed = balancer::kNoGuests | balancer::kOwner |
-                                    balancer::kHours | balancer::kLeaving;
+  const std::uint32_t switches = Switches();
   balancer::GuestLimits limits;
-  limits.closed = balancer::WhyClosed(Switches() & kClosed);
-  SetTaskLimits(limits.closed);
+  limits.closed = balancer::WhyClosed(switches & kClosedToOthers);
+  SetTaskLimits(balancer::WhyClosed(switches & kClosedToAll));
   const balancer::Resources reserved = tasks_.admission().Reserved();
   limits.guest_limit = guest_limit_ - std::min(guest_limit_, reserved.tasks);
   if (guest_limit_ != 0 && limits.guest_limit == 0 && limits.closed.empty()) {
     limits.closed = balancer::WhyClosed(balancer::kFull);
   }
-  limits.memory_left = MemoryLeft();
-  if (std::uint64_t most = options_.guest_memory; most != 0) {
-    most -= most / 10;  // keeps evicted guests from returning at once
-    limits.memory_left =
-        std::min(MemoryLeft(),
-                 most - std::min(guests_.memory() + reserved.memory, most));
-  }
+  limits.memory_left = MemoryForGuests();
   limits.time_left = TimeLeftInWindow(options_.hours, clock_.Real());
   if (const auto calm = owner_.ExpectedIdleTime(clock_.Boot())) {
     limits.time_left = std::min(*calm, limits.time_left.value_or(*calm));
@@ -241,10 +324,6 @@ std::uint32_t Hosting::Switches() {
   if (options_.accept_jobs) {
     bits |= balancer::kTakesTasks;
   }
-  if (guests_.homes() == 1 && GuestCount() == guests_.guests() &&
-      hooks_.heads().empty()) {
-    bits |= balancer::kOneHome;
-  }
   if (owner_.needs()) {
     bits |= balancer::kOwner;
   }
@@ -264,7 +343,8 @@ wire::NodeLoad Hosting::Load() {
   load.set_load(LoadAverage());
   auto& arrivals = guests_.arrivals();
   // The meter misses short tasks, and a reserved CPU is taken even if idle.
-  const double reserved = tasks_.admission().Reserved().cpus;
+  const double reserved =
+      tasks_.admission().Reserved().cpus + slots_.UsedCpus();
   load.set_runnable(std::max(meter_.runnable(), reserved) + arrivals.work(now));
   load.set_owner(meter_.owner());
   load.set_speed(speed_);

@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/loop.h"
 #include "node/hosting/guest_hosts.h"
+#include "node/hosting/guest_slots.h"
 #include "node/hosting/load_meter.h"
 #include "node/hosting/task_hosts.h"
 #include "node/options.h"
@@ -55,12 +56,21 @@ class Hosting {
   // Returns whether departing processes may retain pages here
   // (memory/retained_pages.h).
   [[nodiscard]] bool HasSpareMemory() const;
+  // Answers another node's daemon.
+  wire::SlotsResponse LeaseSlots(const wire::SlotsRequest& request);
+  // The CPUs that this node's jobs have together while others run elsewhere.
+  [[nodiscard]] unsigned HomeCpus() const;
+  // Measures what a process may still allocate, also within its own cgroup.
+  [[nodiscard]] std::uint64_t MemoryFreeFor(pid_t pid) const;
 
  private:
   void Later();
   void Look();
   void ReadMemory();
   void SetTaskLimits(const std::string& closed);
+  [[nodiscard]] balancer::Resources LargestSlot() const;
+  [[nodiscard]] balancer::Resources SlotCapacity() const;
+  [[nodiscard]] std::uint64_t MemoryForGuests() const;
   // Counts direct tasks too.
   [[nodiscard]] unsigned GuestCount() const;
   void EnforceOwnerPriority();
@@ -73,6 +83,7 @@ class Hosting {
   GuestHosts& guests_;
   TaskHosts& tasks_;
   Hooks hooks_;
+  GuestSlots slots_;
   Timer timer_;
   LoadMeter meter_;
   balancer::OwnerPriority owner_;

@@ -6,7 +6,6 @@
 #include <numeric>
 #include <string_view>
 
-#include "node/adopting/process_origin.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/sched_time.h"
 #include "process/procfs/stat_fields.h"
@@ -29,6 +28,12 @@ bool LoadMeter::IsHere(pid_t thread) const {
   auto stat = StatFields::ReadThread(HostPid{thread});
   return stat && cpus_.contains(static_cast<unsigned>(
                      stat->Number(kProcessor).value_or(-1)));
+}
+
+void LoadMeter::Busy::Add(ProcessOrigin::Kind kind, double part) {
+  all += part;
+  owner += kind == ProcessOrigin::Kind::kOwner ? part : 0;
+  jobs += kind == ProcessOrigin::Kind::kJob ? part : 0;
 }
 
 LoadMeter::Busy LoadMeter::Count(Nanos passed, bool first,
@@ -59,9 +64,9 @@ LoadMeter::Busy LoadMeter::Count(Nanos passed, bool first,
     bool here = employer.kind == ProcessOrigin::Kind::kJob && !cpus_.empty()
                     ? std::ranges::count(heads, employer.head) > 0
                     : IsHere(thread);
-    busy.all += here ? part : 0;
-    busy.owner +=
-        here && employer.kind == ProcessOrigin::Kind::kOwner ? part : 0;
+    if (here) {
+      busy.Add(employer.kind, part);
+    }
   };
   for (const HostPid pid : AllProcesses()) {
     (void)ForEachNumericEntry(
@@ -89,6 +94,7 @@ void LoadMeter::Look(Nanos now, bool closely, const std::vector<pid_t>& heads) {
     latest = counted ? threads : latest;
     owner_[looks_ % owner_.size()] = latest.owner;
   }
+  jobs_ = latest.jobs;
   // Moving average, so that one short burst does not count as load.
   constexpr double kNew = 0.6;
   bool as_before = std::exchange(counted_, counted) || !counted;

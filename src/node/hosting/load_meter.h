@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "node/adopting/process_origin.h"
 #include "node/hosting/busy_cpus.h"
 
 namespace ssi {
@@ -35,12 +36,18 @@ class LoadMeter {
   [[nodiscard]] double owner_now() const {
     return owner_[looks_ % owner_.size()];
   }
+  // The part of jobs that run here natively, in the latest sample.
+  [[nodiscard]] double jobs() const { return jobs_; }
+  [[nodiscard]] bool knows_parts() const { return counted_; }
 
  private:
   // The result of one sample.
   struct Busy {
     double all = 0;
     double owner = 0;
+    double jobs = 0;
+
+    void Add(ProcessOrigin::Kind kind, double part);
   };
   [[nodiscard]] bool IsHere(pid_t thread) const;
   Busy Count(Nanos passed, bool first, const std::vector<pid_t>& heads);
@@ -49,6 +56,7 @@ class LoadMeter {
   BusyCpus busy_;
   Nanos looked_{};
   double runnable_ = 0;
+  double jobs_ = 0;
   bool counted_ = false;           // the last sample counted threads
   std::array<double, 4> owner_{};  // the latest samples
   struct Seen {

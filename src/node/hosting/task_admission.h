@@ -64,6 +64,8 @@ class TaskAdmission {
   [[nodiscard]] balancer::Resources Reserved() const {
     return ledger_.Reserved();
   }
+  // For GuestSlots. SetLimits() passes its changes on to the task hosts.
+  [[nodiscard]] balancer::SlotLedger& ledger() { return ledger_; }
 
  private:
   enum class State : std::uint8_t {

@@ -15,6 +15,9 @@ void Daemon::StartPools() {
   };
   hooks.work.job =
       std::bind_front(&ControlServer::RegistrationOf, control_.get());
+  hooks.work.unsatisfied = [this] {
+    return slots_->Unsatisfied();
+  };
   hooks.nodes = std::bind_front(&Daemon::Nodes, this);
   hooks.on_report = [this](const std::string& node, bool suspended, Nanos at) {
     suspensions_->OnBatchSystemReport(node, suspended, at);

@@ -46,6 +46,23 @@ void AddDirectBatch(const wire::BatchStatus& batch,
   add(Kind::kTask, unfit);
 }
 
+// The slots in use count too, since the policy deducts whole workers.
+workers::Need NeedOfQueue(const wire::SlotsRequest& queue) {
+  std::uint64_t slots = queue.wanted();
+  for (const auto& used : queue.used()) {
+    slots += used.second;
+  }
+  return {workers::Need::Kind::kProcess, slots, std::max(1U, queue.cpus()),
+          queue.memory()};
+}
+
+bool IsInQueueNeed(const wire::ProcessStatus& process, const Workload& work) {
+  return (process.state() != "home" || process.placing()) &&
+         std::ranges::any_of(work.queues, [&](const auto& queue) {
+           return queue.job() == process.job();
+         });
+}
+
 workers::Capacity CapacityOfOther(const wire::NodeStatus& node) {
   constexpr std::uint32_t kHarmless = balancer::kFull | balancer::kQuiet;
   const std::uint32_t switches = node.load().switches();
@@ -101,13 +118,15 @@ workers::Demand MeasureDemand(const Workload& work,
   workers::Demand demand{.excluded = work.immovable};
   std::uint64_t away_memory = 0;
   for (const auto& process : work.processes) {
-    if (IsComputing(process)) {
+    if (IsComputing(process) && !IsInQueueNeed(process, work)) {
       demand.needs.push_back(
           {kProcess, 1, RunnableThreads(process), process.memory()});
     }
     away_memory += ours.all.contains(process.where()) ? process.memory() : 0;
   }
   demand.guests_exceed_home = away_memory > nodes.nodes(0).load().memory_free();
+  std::ranges::transform(work.queues, std::back_inserter(demand.needs),
+                         NeedOfQueue);
   // The processes of running lines must not count twice.
   std::uint64_t counted = demand.needs.size();
   for (const auto& batch : work.batches) {
@@ -125,6 +144,14 @@ workers::Demand MeasureDemand(const Workload& work,
         !ours.all.contains(node.info().name())) {
       demand.other_nodes.push_back(CapacityOfOther(node));
     }
+  }
+  // Processes leave any other home only when it is full.
+  if ((nodes.nodes(0).load().switches() & balancer::kLoginNode) == 0 &&
+      work.queues.empty()) {
+    const wire::NodeInfo& home = nodes.nodes(0).info();
+    demand.other_nodes.push_back({home.name(),
+                                  static_cast<unsigned>(home.cpus_size()),
+                                  home.memory_total(), false});
   }
   return demand;
 }

@@ -20,6 +20,8 @@ struct Workload {
   // Those that run on another node, or compute here and could migrate.
   std::vector<wire::ProcessStatus> processes{};
   std::string immovable{};  // about one that computes here and cannot
+  // Of the jobs whose programs wait for slots.
+  std::vector<wire::SlotsRequest> queues{};
 };
 
 struct PoolNodes {

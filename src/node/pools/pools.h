@@ -36,6 +36,7 @@ class Pools {
   void Start();
   void OnRequest(const wire::WorkersRequest& request, const Respond& respond);
   void AddTo(wire::NodesResponse& nodes) const;
+  [[nodiscard]] bool empty() const { return runners_.empty(); }
   // Submits no more jobs, and cancels the queued ones.
   void Stop();
   // Calls `then` when Stop() has done so, or after some seconds.

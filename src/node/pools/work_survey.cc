@@ -55,6 +55,12 @@ Workload WorkSurvey::Look() {
       work.batches.push_back(std::move(batch));
     }
   }
+  for (auto& request : hooks_.unsatisfied()) {
+    const auto* job = hooks_.job(request.job());
+    if (job != nullptr && job->near().empty()) {
+      work.queues.push_back(std::move(request));
+    }
+  }
   if (clock_.Boot() - asked_at_ > kSurveyLifetime) {
     candidates_.clear();
   }
@@ -93,7 +99,7 @@ void WorkSurvey::OnProcesses(const wire::ProcessesResponse& processes) {
   for (const auto& process : processes.processes()) {
     const auto* job = hooks_.job(process.job());
     // At home, the processes of a whole job are also listed individually.
-    if (process.guest() ||
+    if (process.guest() || process.state() == "waiting" ||
         (job != nullptr &&
          (!job->near().empty() || (job->whole() && process.whole() == 0)))) {
       continue;

@@ -28,6 +28,8 @@ class WorkSurvey {
     std::function<void(std::function<void(wire::Response)>)> processes;
     // Returns null if the job has exited.
     std::function<const wire::RegisterJob*(const std::string& job)> job;
+    // SlotBroker::Unsatisfied().
+    std::function<std::vector<wire::SlotsRequest>()> unsatisfied;
   };
 
   WorkSurvey(const Clock& clock, BatchList& batches, Hooks hooks)

@@ -53,8 +53,11 @@ void WorkerSet::OnNodes(const Result<wire::NodesResponse>& nodes) {
     node.slots =
         balancer::SlotsFor(static_cast<std::size_t>(info.cpus_size()),
                            info.memory_total(), options_.cpus, options_.memory);
+    // A login node runs its own tasks if the user names it.
+    const std::uint32_t waived =
+        &status == &nodes->nodes(0) ? std::uint32_t{balancer::kLoginNode} : 0U;
     node.closed =
-        balancer::WhyClosed(status.load().switches() &
+        balancer::WhyClosed(status.load().switches() & ~waived &
                             ~std::uint32_t{balancer::kFull | balancer::kQuiet});
     node.in_pool = !info.pool_tag().empty();
     if (status.suspended()) {

@@ -7,5 +7,5 @@ target_include_directories(check_test PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/integration/node)
 ssi_test(load_test LABEL integration
   SOURCES integration/node/process_origin_test.cc
-          integration/node/job_trees_test.cc integration/node/load_test.cc
+          integration/node/load_test.cc
   DEPS ssi::node ssi_test_support)

@@ -118,16 +118,25 @@ TEST_CASE("a remote measurement overrides a pessimistic estimate") {
   CHECK(call_rates.Expected(3s).calls == 0);  // also when it is home again
 }
 
-TEST_CASE("reads at startup do not count towards the call rate") {
-  HomeCounts did;
-  did.time = 100ms;
-  did.transfers = 300;
-  CHECK(CallRates::OfNewProcess(did, false).calls == 0);
-  did.transfers = 1500;
-  CHECK(CallRates::OfNewProcess(did, false).calls == Approx(10000));
-  did.system = 90ms;
-  CHECK(CallRates::OfNewProcess(did, false).calls == Approx(400000));
-  CHECK(CallRates::OfNewProcess(did, true).calls == Approx(10000));
+TEST_CASE("a start-up is forgotten once the program computes, but only once") {
+  HomeCounts imports = Computing();
+  imports.transfers = 3000;
+  imports.bytes = 27 << 20;
+  imports.system = 300ms;
+  imports.children = 1;
+  CallRates call_rates;
+  if (GENERATE(false, true)) {
+    call_rates.Away({.time = 250ms, .calls = 400, .link = 200ms}, 50ms);
+  }
+  call_rates.AtHome(imports);
+  REQUIRE(call_rates.Expected(1s).calls >= 3000);
+  call_rates.AtHome(Computing());
+  CHECK(call_rates.Expected(2s).calls == 0);
+  CHECK(call_rates.Expected(2s).bytes == 0);
+  CHECK(call_rates.Expected(2s).returns == 0);
+  call_rates.AtHome(imports);
+  call_rates.AtHome(Computing());
+  CHECK(call_rates.Expected(4s).calls > 500);
 }
 
 TEST_CASE("waiting time is shared among the CPUs of a multithreaded process") {

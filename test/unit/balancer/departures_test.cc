@@ -67,20 +67,3 @@ TEST_CASE("a migrated process stops counting as soon as it exits") {
   departures.Cancel(8);
   CHECK(load_at(11s, 0, 2s) == Approx(0).margin(1e-9));
 }
-
-TEST_CASE("a recent exit on a node shows that this is its only home") {
-  NodeView node;
-  node.name = "n2";
-  node.age = 200ms;
-  node.one_home = true;
-  Departures departures;
-  CHECK_FALSE(departures.HostsOnlyOurJobs(node, 10s));
-  departures.End(1, "n2", 1, 10s);
-  CHECK_FALSE(
-      departures.HostsOnlyOurJobs(node, 10100ms));  // it spoke before that
-  CHECK(departures.HostsOnlyOurJobs(node, 10500ms));
-  CHECK_FALSE(
-      departures.HostsOnlyOurJobs(node, 15s));  // it may be another by now
-  node.one_home = false;
-  CHECK_FALSE(departures.HostsOnlyOurJobs(node, 10500ms));
-}

@@ -50,19 +50,21 @@ std::string Chosen(const std::vector<NodeView>& nodes,
                 : "";
 }
 
-TEST_CASE("a long computation leaves an idle home for a free worker") {
+TEST_CASE("a computation leaves an idle login node") {
   std::vector nodes = {Node("n1", 1), Node("n2", 0)};
-  nodes[1].is_worker = true;
+  nodes[0].is_login = true;
   ProcessView loop = Loop(1, "n1");
   REQUIRE(Chosen(nodes, {loop}) == "1 n1 -> n2");
-  SECTION("no worker") {
-    nodes[1].is_worker = false;
+  SECTION("no login node") {
+    nodes[0].is_login = false;
   }
   SECTION("full") {
     nodes[1].runnable = 1;
+    CHECK(Chosen(nodes, {loop}) == "1 n1 -> n2");
+    loop.used = 2s;
   }
   SECTION("young") {
-    loop.used = 2s;
+    loop.used = 200ms;
   }
   SECTION("many calls") {
     loop.home_calls = 5000;
@@ -70,17 +72,25 @@ TEST_CASE("a long computation leaves an idle home for a free worker") {
   CHECK(Chosen(nodes, {loop}).empty());
 }
 
-TEST_CASE("a guest leaves a worker for home only if it mostly waits for home") {
+TEST_CASE("a guest returns to a login node only if it mostly waits for it") {
   std::vector nodes = {Node("n1", 0), Node("n2", 1)};
-  nodes[1].is_worker = true;
+  nodes[0].is_login = true;
   ProcessView loop = Loop(1, "n2");
   nodes[1].costs.call = 1ms;
   loop.waiting = GENERATE(0.3, 0.7);
   nodes[1].runnable = loop.work = 1 - loop.waiting;
   loop.home_calls = 1000 * loop.waiting / loop.work;
   CHECK(Chosen(nodes, {loop}) == (loop.waiting < 0.5 ? "" : "1 n2 -> n1"));
-  nodes[1].is_worker = false;
+  nodes[0].is_login = false;
   CHECK(Chosen(nodes, {loop}) == "1 n2 -> n1");
+}
+
+TEST_CASE("a login node is the best node only if no other is open") {
+  std::vector nodes = {Node("n1", 0), Node("n2", 3)};
+  nodes[0].is_login = true;
+  CHECK(Place(nodes, Loop(1, ""), "n1", {}, First) == "n2");
+  nodes[1].closed = "it is full";
+  CHECK(Place(nodes, Loop(1, ""), "n1", {}, First) == "n1");
 }
 
 TEST_CASE("one of two loops goes to the idle node") {
@@ -102,11 +112,11 @@ TEST_CASE("a node that is suspended or ends too soon is no target") {
   CHECK(Chosen(nodes, {loop}).empty());
 }
 
-TEST_CASE("a guest leaves a crowded worker for home only if it waits for it") {
+TEST_CASE("a guest does not return to a login node for speed") {
   std::vector nodes = {Node("n1", 0), Node("n2", 3)};
   ProcessView guest = Loop(1, "n2");
   CHECK(Chosen(nodes, {guest}) == "1 n2 -> n1");
-  nodes[1].is_worker = true;
+  nodes[0].is_login = true;
   CHECK(Chosen(nodes, {guest}).empty());
   guest.waiting = 0.5;
   CHECK(Chosen(nodes, {guest}) == "1 n2 -> n1");

@@ -20,4 +20,5 @@ ssi_test(replica_store_test LABEL unit
 ssi_test(task_slots_test LABEL unit
   SOURCES unit/balancer/slot_ledger_test.cc unit/node/task_admission_test.cc
           unit/node/task_router_test.cc unit/node/task_printing_test.cc
+          unit/node/slot_broker_test.cc
   DEPS ssi::node ssi_test_support)

@@ -3,12 +3,13 @@
 
 #include <catch2/catch.hpp>
 
+#include "balancer/switches.h"
 #include "node/pools/drain.h"
 
 namespace ssi {
 namespace {
 
-TEST_CASE("demand counts slots once, and home is no supply") {
+TEST_CASE("demand counts slots once, and a login node is no supply") {
   wire::NodesResponse nodes;
   for (const char* name : {"home", "desktop", "worker"}) {
     auto& node = *nodes.add_nodes();
@@ -25,6 +26,8 @@ TEST_CASE("demand counts slots once, and home is no supply") {
     return MeasureDemand(work, nodes, {{"worker"}});
   };
   CHECK(TotalCpus(measure().needs) == 5);
+  CHECK(measure().other_nodes.back().node == "home");
+  nodes.mutable_nodes(0)->mutable_load()->set_switches(balancer::kLoginNode);
   REQUIRE(measure().other_nodes.size() == 1);
   CHECK(measure().other_nodes[0].node == "desktop");
 
@@ -35,6 +38,26 @@ TEST_CASE("demand counts slots once, and home is no supply") {
   CHECK(measure().needs.back().refused.contains("worker"));
   batch.mutable_direct()->add_near("desktop");
   CHECK(TotalCpus(measure().needs) == 1);
+}
+
+TEST_CASE("waiting programs are demand, and running ones count once") {
+  wire::NodesResponse nodes;
+  nodes.add_nodes();
+  Workload work;
+  auto& queue = work.queues.emplace_back();
+  queue.set_job("j");
+  queue.set_cpus(2);
+  queue.set_memory(100);
+  queue.set_wanted(3);
+  (*queue.mutable_used())["worker"] = 1;
+  auto& process = work.processes.emplace_back();
+  process.set_job("j");
+  process.set_state("away");
+  process.set_cpu(2);
+  work.batches.emplace_back().set_running(1);
+  const auto needs = MeasureDemand(work, nodes, {{"worker"}}).needs;
+  CHECK(TotalCpus(needs) == 8);
+  CHECK(needs.front().memory == 100);
 }
 
 TEST_CASE("a worker is told to leave only when it has no direct task") {
