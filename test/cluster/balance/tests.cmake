@@ -1,3 +1,7 @@
+ssi_test(job_slots_test LABEL cluster TIMEOUT 120 ALONE ALL_SAMPLE
+  SOURCES cluster/balance/job_slots_test.cc
+  DEPS ssi::node ssi_test_support)
+add_dependencies(job_slots_test ssid ssirun ssictl)
 ssi_test(balance_test LABEL cluster TIMEOUT 700 ALONE
   SOURCES cluster/balance/balance_test.cc cluster/balance/exec_placement_test.cc
           cluster/balance/loops.cc
