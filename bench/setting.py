@@ -65,8 +65,16 @@ def measure_pool(bench: Bench, cluster: Cluster) -> None:
 def measure_readers(bench: Bench, cluster: Cluster) -> None:
     sent = pathlib.Path("/sys/class/net/lo/statistics/tx_bytes")
     before = int(sent.read_text())
-    cluster.output(["ssirun", "--dfsa", "shared", "sh", "-c",
-                    "ssirun --on n2 md5sum in & " * READERS + "wait"])
+    sums = cluster.output(["ssirun", "--dfsa", "shared", "--stats", cluster.stats_file,
+                           "sh", "-c", "ssirun --on n2 md5sum in & " * READERS + "wait"])
+    if sums != cluster.output(["md5sum", "in"]) * READERS:
+        raise ValueError("the readers' sums are not the native ones")
+    # Each prints its sum after the last read.
+    away = [process for process in cluster.stats()["processes"]
+            if [(hop["to"], hop["moved"]) for hop in process["hops"]] == [("n2", True)]
+            and any(call["name"] == "write" for call in process["calls"])]
+    if len(away) != READERS:
+        raise ValueError(f"only {len(away)} of {READERS} readers stayed away")
     bench.add(Row(f"{READERS} guests read one file: bytes sent",
                   (int(sent.read_text()) - before) / 1e6, "MB", "the file",
                   (cluster.work / "in").stat().st_size / 1e6, 1.2))
