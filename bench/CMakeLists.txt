@@ -30,6 +30,7 @@ ssi_bench_guest(calls)
 ssi_bench_guest(spin)
 ssi_bench_guest(resident)
 ssi_bench_guest(rewrite)
+ssi_bench_guest(task)
 ssi_bench_guest(transfer)
 
 add_subdirectory(simulation)

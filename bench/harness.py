@@ -26,8 +26,9 @@ class Row:
     unit: str
     against: str = ""
     baseline: float | None = None
-    max_ratio: float | None = None  # the budget is this or max_value
+    max_ratio: float | None = None  # the budget is one of these three
     max_value: float | None = None
+    min_value: float | None = None
 
     def ratio(self) -> float | None:
         return self.value / self.baseline if self.baseline else None
@@ -35,17 +36,22 @@ class Row:
     def is_over(self) -> bool:
         if self.max_ratio is not None:
             return round(self.ratio() or 0, 2) > self.max_ratio
+        if self.min_value is not None:
+            return self.value < self.min_value
         return self.max_value is not None and self.value > self.max_value
 
     def cells(self) -> list[str]:
         ratio = self.ratio()
         budget = (f"{self.max_ratio:g} ×" if self.max_ratio is not None else
                   "" if self.max_value is None else quantity(self.max_value, self.unit))
+        missed = " (**over**)"
+        if self.min_value is not None:
+            budget, missed = f"at least {quantity(self.min_value, self.unit)}", " (**under**)"
         return [self.what, quantity(self.value, self.unit),
                 "" if self.baseline is None else
                 f"{self.against}: {quantity(self.baseline, self.unit)}",
                 "" if ratio is None else f"{ratio:.2f}",
-                budget + (" (**over**)" if self.is_over() else "")]
+                budget + (missed if self.is_over() else "")]
 
 
 def check_away(stats: Any) -> None:

@@ -57,6 +57,7 @@ class Hosts:
         self.children: list[subprocess.Popen[str]] = []
         self.shells: dict[str, subprocess.Popen[str]] = {}
         self.pids: dict[str, str] = {}
+        self.memory_group: pathlib.Path | None = None  # of version 1
 
     def script(self, *words: str) -> str:
         return subprocess.check_output([str(SCRIPT), *words], env=self.env,
@@ -82,6 +83,29 @@ class Hosts:
             if group.exists():
                 wait_until(f"{host} is off", lambda: not self.processes(host))
                 group.rmdir()
+        if self.memory_group:
+            self.memory_group.rmdir()
+
+    def limit_home_memory(self, size: int) -> bool:
+        """Allows no swap either. Returns False without a memory controller."""
+        group = self.groups[HOME]
+        if (group / "memory.max").exists():
+            (group / "memory.max").write_text(str(size))
+            if (group / "memory.swap.max").exists():
+                (group / "memory.swap.max").write_text("0")
+            return True
+        own = pathlib.Path("/proc/self/cgroup").read_text().partition(":memory:")[2]
+        if not own:
+            return False
+        group = pathlib.Path("/sys/fs/cgroup/memory" + own.splitlines()[0], group.name)
+        group.mkdir()
+        self.memory_group = group
+        (group / "memory.limit_in_bytes").write_text(str(size))
+        (group / "memory.swappiness").write_text("0")
+        for pid in self.processes(HOME):
+            with contextlib.suppress(ProcessLookupError):
+                (group / "cgroup.procs").write_text(pid)
+        return True
 
     def start(self, host: str, command: str) -> "subprocess.Popen[str]":
         self.children.append(subprocess.Popen(

@@ -7,8 +7,9 @@ import sys
 
 PROGRAMS = {"setting": ("mawk",), "files": ("tar",), "balance": ("make", "g++"),
             "undo": ("make", "g++", "ar", "tar")}
-BUILT = ("bin/ssirun", "bin/ssictl", "bench/forks", "bench/calls", "bench/floors",
+BUILT = ("bench/forks", "bench/calls", "bench/floors",
          "bench/resident", "bench/rewrite", "bench/spin", "bench/transfer")
+BUILT_FOR = {"tasks": (), "scale": ("bench/task",)}  # instead of BUILT
 
 
 def python_with_numpy() -> str | None:
@@ -23,8 +24,10 @@ def python_with_numpy() -> str | None:
 def check(build: pathlib.Path, groups: list[str]) -> None:
     if len(os.sched_getaffinity(0)) < 2:
         sys.exit("bench/run: two CPUs are needed, one for each node")
-    for name in BUILT:
-        if not (build / name).exists() and (groups != ["tasks"] or "bin/" in name):
+    guests = [name for group in groups
+              for name in BUILT_FOR.get(group.partition(".")[0], BUILT)]
+    for name in ("bin/ssirun", "bin/ssictl", *guests):
+        if not (build / name).exists():
             sys.exit(f"bench/run: {build / name} is missing: "
                      f"cmake --build {build} --target installed bench")
     if missing := {program for group in groups for program in PROGRAMS.get(group, ())
