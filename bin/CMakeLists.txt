@@ -64,8 +64,8 @@ ssi_program(ssirun SMALL SOURCES
   DEPS ssi_static)
 ssi_program(ssi-job
   SOURCES ssirun_attempts.cc ssirun_batch.cc ssirun_checkpoints.cc
-          ssirun_direct.cc ssirun_warnings.cc
-  DEPS ssi::relay ssi::batch ssi::tasks)
+          ssirun_direct.cc ssirun_warnings.cc ssirun_wide.cc
+  DEPS ssi::relay ssi::batch ssi::tasks ssi::wide)
 add_dependencies(ssirun ssi-job)   # ssirun executes ssi-job
 ssi_program(ssictl
   SOURCES ssictl_ask.cc ssictl_ends_soon.cc ssictl_jobs.cc ssictl_kill.cc

@@ -40,6 +40,7 @@
 #include "ssirun_checkpoints.h"
 #include "ssirun_direct.h"
 #include "ssirun_warnings.h"
+#include "ssirun_wide.h"
 
 namespace {
 
@@ -159,6 +160,7 @@ void AddOptions(CLI::App& app, CommandLine& line) {
   ssi::AddBatchOptions(app, line.batch);
   AddAdopting(app, line);
   ssi::AddDirectOptions(app, line.batch);
+  ssi::AddWideOption(app);
   app.add_option("CMD", line.job.command, "Command and its arguments")
       ->required();
   app.prefix_command(false);
@@ -273,7 +275,7 @@ std::optional<int> ResolveSaveOptions(CommandLine& line) {
 
 // Cross-checks the options and derives the job's settings. Returns an exit
 // status if the options conflict.
-std::optional<int> Settle(CommandLine& line) {
+std::optional<int> Settle(const CLI::App& app, CommandLine& line) {
   if (line.home && !line.job.on.empty()) {
     return Complain("--home and --on exclude each other");
   }
@@ -309,7 +311,17 @@ std::optional<int> Settle(CommandLine& line) {
   if (auto ends = ResolveBatchOptions(line)) {
     return ends;
   }
-  return ResolveSaveOptions(line);
+  if (auto ends = ResolveSaveOptions(line)) {
+    return ends;
+  }
+  if (auto wrong = ssi::ResolveWideOptions(app, line.batch, line.job)) {
+    return Complain(*wrong);
+  }
+  if (auto applied = ssi::ApplyWideOptions(app, line.batch, line.job);
+      !applied) {
+    return Complain(applied.error().message);
+  }
+  return std::nullopt;
 }
 
 // Opens the --stats file up front, so that a bad path is reported before CMD
@@ -358,7 +370,7 @@ bool NeedsNoOwnJob(const CommandLine& line) {
          job.shared.empty() && job.static_directories.empty() && job.in_place &&
          job.share_files && job.read_cache && job.write_behind && !job.best &&
          job.near.empty() && job.memory == 0 && job.bound.empty() &&
-         !job.verbose && !job.debug;
+         !job.wide && job.cpus == 1 && !job.verbose && !job.debug;
 }
 
 // Executes CMD as part of the enclosing job, if any. Returns an exit status if
@@ -398,8 +410,8 @@ ssi::HelpPage Help() {
           "       ssirun [OPTIONS] -q FILE\n"
           "       ssirun [OPTIONS] --restart DIR",
       .groups = {{"Common options",
-                  {"--on", "--queue", "--direct", "--checkpoint", "--restart",
-                   "--verbose"}},
+                  {"--on", "--wide", "--queue", "--direct", "--checkpoint",
+                   "--restart", "--verbose"}},
                  {"Placement",
                   {"--best", "--near", "--cpus", "--mem", "--cpu-bound",
                    "--io-bound", "--home", "--engine"}},
@@ -413,7 +425,7 @@ ssi::HelpPage Help() {
                   {"--dfsa", "--dfsa-static", "--no-dfsa", "--no-readahead",
                    "--no-writebehind", "--no-in-place"}},
                  {"Measuring", {"--stats", "--explain", "--assume"}}},
-      .examples = {"ssirun make -j32", "ssirun -q tasks.txt",
+      .examples = {"ssirun --wide make", "ssirun -q tasks.txt",
                    "ssirun --direct --cpus 4 -q tasks.txt",
                    "ssirun --checkpoint ~/saved ./simulate"}};
 }
@@ -436,7 +448,7 @@ int main(int argc, char** argv) {
   if (auto ends = Parse(app, line, argc, argv)) {
     return *ends;
   }
-  if (auto ends = Settle(line)) {
+  if (auto ends = Settle(app, line)) {
     return *ends;
   }
   ssi::WarnOfCommandLine(app, line.job.command);

@@ -71,7 +71,8 @@ std::vector<std::string> OptionsOfJobs(const CLI::App& app,
     }
     const std::string name = "--" + option->get_lnames().at(0);
     for (const auto& value : option->results()) {
-      const bool is_flag = option->get_items_expected_max() == 0;
+      const bool is_flag = option->get_items_expected_max() == 0 &&
+                           (name != "--wide" || value == "true");
       words.push_back(is_flag ? name : name + "=" + value);
     }
   }

@@ -14,10 +14,10 @@ void AddDirectOptions(CLI::App& app, BatchFlags& flags) {
       "--direct", flags.options.direct,
       "Start CMD, or each line, on another node that shares this node's files");
   app.add_option("--cpus", flags.cpus,
-                 "Reserve N CPUs for each direct task (default 1)")
+                 "Reserve N CPUs for each task, and size its thread pools to "
+                 "match (default 1)")
       ->type_name("N")
-      ->check(CLI::Range(1U, 65536U))
-      ->needs(direct);
+      ->check(CLI::Range(1U, 65536U));
   for (const char* other : {"--home", "--explain", "--engine", "--adopt",
                             "--stats", "--save", "--replicas"}) {
     direct->excludes(other);

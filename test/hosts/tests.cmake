@@ -12,6 +12,10 @@ ssi_test(restart_objects_test LABEL cluster TIMEOUT 400
   SOURCES hosts/restart_objects_test.cc hosts/hosts.cc
   DEPS ssi_test_support ssi::base)
 add_dependencies(restart_objects_test ssid ssirun ssictl hosts_switch)
+ssi_test(wide_hosts_test LABEL cluster TIMEOUT 400
+  SOURCES hosts/wide_test.cc hosts/hosts.cc
+  DEPS ssi_test_support ssi::base)
+add_dependencies(wide_hosts_test ssid ssirun ssictl hosts_switch)
 
 # Each file in direct/cases is a test of direct tasks under failures.
 file(GLOB direct_cases CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_LIST_DIR}/direct/cases

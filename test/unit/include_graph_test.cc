@@ -58,13 +58,14 @@ const Edges kAllowed = {
      {"base", "process", "memory", "proto", "fs", "supervisor", "migration",
       "job", "remote", "balancer", "checkpoint", "web", "stand_in", "files",
       "workers"}},
+    {"wide", {"base", "proto", "balancer", "tasks"}},
     {"up", {"base", "process", "balancer", "proto", "node", "workers"}},
     {"mfs", {"base", "proto", "node"}},
-    {"bin",
-     {"base",       "process",  "proto",    "fs",     "supervisor", "migration",
-      "job",        "remote",   "balancer", "batch",  "compat",     "monitor",
-      "checkpoint", "web",      "node",     "relay",  "up",         "mfs",
-      "libssi",     "stand_in", "tasks",    "workers"}},
+    {"bin", {"base",      "process", "proto",      "fs",       "supervisor",
+             "migration", "job",     "remote",     "balancer", "batch",
+             "compat",    "monitor", "checkpoint", "web",      "node",
+             "relay",     "up",      "mfs",        "libssi",   "stand_in",
+             "tasks",     "workers", "wide"}},
 };
 
 // The directory named in `#include "directory/file.h"`, or "".

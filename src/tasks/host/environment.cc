@@ -28,15 +28,6 @@ constexpr std::array kNodeVariables = {"SLURM_",
                                        "SSI_CONTROL=",
                                        "SSI_TASK="};
 
-constexpr std::array kPoolVariables = {
-    "OMP_NUM_THREADS",   "OPENBLAS_NUM_THREADS", "MKL_NUM_THREADS",
-    "BLIS_NUM_THREADS",  "NUMEXPR_NUM_THREADS",  "NUMBA_NUM_THREADS",
-    "RAYON_NUM_THREADS", "POLARS_MAX_THREADS",   "JULIA_NUM_THREADS",
-    "GOMAXPROCS",        "PYTHON_CPU_COUNT",     "LOKY_MAX_CPU_COUNT",
-    "MC_CORES"};
-// These come first above. The others of them default to OMP_NUM_THREADS.
-constexpr std::size_t kOpenMpVariables = 5;
-
 bool DescribesNode(const std::string& variable) {
   return std::ranges::any_of(kNodeVariables, [&](const char* start) {
     return variable.starts_with(start);
@@ -47,7 +38,8 @@ bool IsVariable(const std::string& variable, std::string_view name) {
   return variable.starts_with(name) && variable[name.size()] == '=';
 }
 
-// make's job server is a pipe at home.
+}  // namespace
+
 void RemoveJobServer(Environment& environment) {
   for (const char* name : {"MAKEFLAGS", "MFLAGS"}) {
     std::string flags = ValueIn(environment, name);
@@ -63,8 +55,6 @@ void RemoveJobServer(Environment& environment) {
     SetVariable(environment, name, flags.erase(0, 1));
   }
 }
-
-}  // namespace
 
 std::string ValueIn(const Environment& environment, std::string_view name) {
   const auto found = std::ranges::find_if(
@@ -85,7 +75,7 @@ Environment TaskEnvironment(const Environment& caller, const Environment& node,
   std::ranges::remove_copy_if(caller, std::back_inserter(merged),
                               DescribesNode);
   std::ranges::copy_if(node, std::back_inserter(merged), DescribesNode);
-  RemoveJobServer(merged);
+  RemoveJobServer(merged);  // it is a pipe at home
   const std::string size = std::to_string(std::max(cpus, 1U));
   const bool caller_sets_openmp = !ValueIn(merged, kPoolVariables[0]).empty();
   for (std::size_t i = 0; i < kPoolVariables.size(); ++i) {

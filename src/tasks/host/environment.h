@@ -3,6 +3,7 @@
 #ifndef SSI_TASKS_HOST_ENVIRONMENT_H_
 #define SSI_TASKS_HOST_ENVIRONMENT_H_
 
+#include <array>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,6 +11,17 @@
 namespace ssi::tasks {
 
 using Environment = std::vector<std::string>;  // NAME=VALUE
+
+inline constexpr std::array kPoolVariables = {
+    "OMP_NUM_THREADS",   "OPENBLAS_NUM_THREADS", "MKL_NUM_THREADS",
+    "BLIS_NUM_THREADS",  "NUMEXPR_NUM_THREADS",  "NUMBA_NUM_THREADS",
+    "RAYON_NUM_THREADS", "POLARS_MAX_THREADS",   "JULIA_NUM_THREADS",
+    "GOMAXPROCS",        "PYTHON_CPU_COUNT",     "LOKY_MAX_CPU_COUNT",
+    "MC_CORES"};
+// These come first above. The others of them default to OMP_NUM_THREADS.
+inline constexpr std::size_t kOpenMpVariables = 5;
+// So many size pools of threads, and the rest pools of processes.
+inline constexpr std::size_t kThreadVariables = 10;
 
 // `cpus` is the user's --cpus, or 0. Thread pools get that size, unless the
 // caller has chosen a smaller one; without it, 1 unless the caller has chosen.
@@ -20,6 +32,9 @@ Environment TaskEnvironment(const Environment& caller, const Environment& node,
 std::string ValueIn(const Environment& environment, std::string_view name);
 void SetVariable(Environment& environment, std::string_view name,
                  const std::string& value);
+
+// Removes the job server of an enclosing make, and its -j.
+void RemoveJobServer(Environment& environment);
 
 // Not pure.
 Environment OwnEnvironment();
