@@ -1,5 +1,6 @@
 #include "deputy/remote_job_link.h"
 
+#include <cerrno>
 #include <span>
 #include <utility>
 
@@ -27,6 +28,8 @@ constexpr Nanos kEmptyLimitWithCache = 2min;
 constexpr std::uint64_t kMinCacheToKeep = 4 << 20;
 // Also bounds the pool of bulk connections.
 constexpr std::size_t kMaxTransfers = 32;
+// Long enough for a process to come back from a visit home.
+constexpr Nanos kIdleSyncDelay = 2s;
 
 }  // namespace
 
@@ -57,45 +60,67 @@ void RemoteJobLink::Join(Member& member) {
 void RemoteJobLink::Part(Member& member) {
   members_.erase(&member);
   EndTransfer(member);
+  if (knows_directories_) {
+    awaited_sync_ = last_sync_id_ + 1;
+  }
   StartIdleTimer();
 }
 
 void RemoteJobLink::StartIdleTimer() {
   if (members_.empty() && line_.state() != Reconnector::State::kOver) {
     const bool has_cache = pages_->cached_bytes() >= kMinCacheToKeep;
-    const Nanos half = (has_cache ? kEmptyLimitWithCache : kEmptyLimit) / 2;
+    const Nanos limit = has_cache ? kEmptyLimitWithCache : kEmptyLimit;
     // A later checkpoint could not ask for the sync.
-    empty_timer_.Start(half, [this, half] {
+    empty_timer_.Start(kIdleSyncDelay, [this, limit] {
       if (syncs_.empty()) {
         SyncFiles([](const Status& /*synced*/) {});
       }
-      empty_timer_.Start(half, [this] {
-        syncs_.empty() || !Connected() ? End() : StartIdleTimer();
+      empty_timer_.Start(limit - kIdleSyncDelay, [this] {
+        const bool waits = Connected() ? awaited_sync_ || !syncs_.empty()
+                                       : MayHaveLostWrites();
+        waits ? StartIdleTimer() : End();
       });
     });
   }
 }
 
+// A kernel that has closed the connection is alive, and writes back by itself.
+bool RemoteJobLink::MayHaveLostWrites() const {
+  return awaited_sync_ && went_silent_;
+}
+
 void RemoteJobLink::SyncFiles(OnSynced done) {
-  if (!knows_directories_ || (members_.empty() && !Connected())) {
+  if (MayHaveLostWrites()) {
+    done(Fail(
+        ErrorCode::kRetry,
+        "node {} does not answer, and has not yet written back the job's files",
+        node_));
+  } else if (!knows_directories_ ||
+             (members_.empty() && !(Connected() && awaited_sync_))) {
     done({});
-    return;
+  } else {
+    syncs_[++last_sync_id_] = std::move(done);
+    channel_.Send(proto::session::kSyncFiles, last_sync_id_);
   }
-  syncs_[++last_sync_id_] = std::move(done);
-  channel_.Send(proto::session::kSyncFiles, last_sync_id_);
 }
 
 void RemoteJobLink::OnFilesSynced(std::uint64_t id, std::string_view error) {
+  if (awaited_sync_ && id >= *awaited_sync_) {
+    awaited_sync_.reset();
+  }
+  // The kernel reports a failed writeback only once.
+  if (!error.empty()) {
+    *places_.written_back = Fail(ErrorCode::kSystem, "node {}: {}", node_,
+                                 error.substr(0, migration::kMaxPeerText));
+  }
   if (const auto sync = syncs_.extract(id)) {
-    sync.mapped()(error.empty()
-                      ? Status()
-                      : Fail(ErrorCode::kSystem, "node {}: {}", node_,
-                             error.substr(0, migration::kMaxPeerText)));
+    sync.mapped()(*places_.written_back);
   }
 }
 
 void RemoteJobLink::EndIfStale() {
-  if (members_.empty() && line_.state() == Reconnector::State::kLost) {
+  if (members_.empty() && line_.state() == Reconnector::State::kLost &&
+      !MayHaveLostWrites()) {
     End();
   }
 }
@@ -165,6 +190,7 @@ Reconnector::Hooks RemoteJobLink::ReconnectorHooks() {
     OnLost(error);
   };
   hooks.back = [this](Nanos after) {
+    went_silent_ = false;
     ConnectPages();
     Tell([after](Member& member) { member.OnBack(after); });
   };
@@ -194,6 +220,9 @@ proto::SharedChannel::Callbacks RemoteJobLink::ChannelCallbacks() {
 
 // Whatever broke the syscall channel may have broken the bulk connections too.
 void RemoteJobLink::OnLost(const Error& error) {
+  went_silent_ = error.sys_errno == ETIMEDOUT ||
+                 error.sys_errno == EHOSTUNREACH ||
+                 error.sys_errno == ENETUNREACH;
   for (auto& memory : std::exchange(idle_, {})) {
     DropBulk(std::move(memory));
   }
@@ -209,9 +238,14 @@ void RemoteJobLink::End() {
   idle_.clear();
   pages_timer_.Stop();
   page_connection_.reset();
-  while (!syncs_.empty()) {
-    OnFilesSynced(syncs_.begin()->first,
-                  "it was lost before it had written back the job's files");
+  const Status lost = Fail(
+      ErrorCode::kSystem,
+      "node {} was lost before it had written back the job's files", node_);
+  if (MayHaveLostWrites()) {
+    *places_.written_back = lost;
+  }
+  for (const auto& [id, done] : std::exchange(syncs_, {})) {
+    done(lost);
   }
   empty_();
 }

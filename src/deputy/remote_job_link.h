@@ -51,6 +51,8 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
     std::shared_ptr<const CachedVersions> cached =
         std::make_shared<CachedVersions>();
     std::shared_ptr<MemoryUsers> users = std::make_shared<MemoryUsers>();
+    // Fails for good once any node may have lost data that guests wrote.
+    std::shared_ptr<Status> written_back = std::make_shared<Status>();
   };
 
   // Observer for one process of the remote job. Called from the event loop; it
@@ -166,6 +168,7 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   void End();
   void AllowQueuedTransfers();
   void StartIdleTimer();
+  [[nodiscard]] bool MayHaveLostWrites() const;
   void OnFilesSynced(std::uint64_t id, std::string_view error);
   // Calls `what` for each member, skipping those that leave meanwhile.
   void Tell(const std::function<void(Member&)>& what);
@@ -190,6 +193,11 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   Timer empty_timer_;
   std::map<std::uint64_t, OnSynced> syncs_;  // by request
   std::uint64_t last_sync_id_ = 0;
+  // The first request that covers the writes of all former members, until it
+  // has been answered.
+  std::optional<std::uint64_t> awaited_sync_;
+  // The last connection timed out, so the node's kernel may have died.
+  bool went_silent_ = false;
 };
 
 }  // namespace ssi

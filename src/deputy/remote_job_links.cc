@@ -25,7 +25,7 @@ void RemoteJobLinks::SyncFiles(const RemoteJobLink::OnSynced& done) {
   for (const auto& [node, remote_job] : remote_jobs_) {
     remote_job->SyncFiles(collect);
   }
-  collect({});
+  collect(*places_.written_back);
 }
 
 void RemoteJobLinks::OnSuspension(const wire::Suspension& suspension) {

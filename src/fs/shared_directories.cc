@@ -49,7 +49,8 @@ Result<SharedDirectory> InspectDirectory(const std::string& given_path,
       .mount = look.mount,
       .shows_late = type.IsWeaklyCoherent() || IsFeatureDisabled("coherence"),
       .device = look.file_system,
-      .waits = !type.Has(FileSystemType::kReportsChanges),
+      .waits = !type.Has(FileSystemType::kReportsChanges) ||
+               IsFeatureDisabled("local_disks"),
       .read_only = (system.f_flags & ST_RDONLY) != 0,
       .appends_race = type.Has(FileSystemType::kAppendsRace)};
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 
 #include "base/check.h"
 #include "proto/socket.h"
@@ -312,7 +313,7 @@ void Channel::Core::OnTick() {
       Fail(Error{ErrorCode::kGone,
                  fmt::format("the peer was silent for {:.3g} s",
                              InSeconds(limits_.silence)),
-                 0});
+                 ETIMEDOUT});
     }
   }
   CheckForStall();
@@ -335,7 +336,8 @@ void Channel::Core::CheckForStall() {
                         : std::nullopt;
   if (sent && stall_detector_.HasFailed(*sent, clock_.Boot(), last_received_,
                                         limits_.silence)) {
-    Fail(Error{ErrorCode::kGone, "data sent to the peer is not arriving", 0});
+    Fail(Error{ErrorCode::kGone, "data sent to the peer is not arriving",
+               ETIMEDOUT});
   }
 }
 

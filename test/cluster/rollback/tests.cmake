@@ -8,6 +8,7 @@ ssi_test(random_rollback_test LABEL cluster TIMEOUT 1500
 add_dependencies(random_rollback_test ssid ssirun ssictl)
 ssi_test(rollback_cases_test LABEL cluster TIMEOUT 300
   SOURCES cluster/rollback/rollback_cases_test.cc
+          cluster/rollback/writeback_test.cc
   DEPS ssi_test_support)
 add_dependencies(rollback_cases_test ssid ssirun ssictl)
 
