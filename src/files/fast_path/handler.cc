@@ -8,13 +8,12 @@
 // program's own `syscall`.
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
-#include <linux/limits.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "files/fast_path/page_view.h"
 #include "files/fast_path/shared_page.h"
 
 #pragma GCC visibility push(hidden)
@@ -32,27 +31,10 @@ namespace ssi::fast_path {
 namespace {
 
 constexpr int64_t kFallBack = kNotExecuted;
-// The overflow id, which a user namespace shows for unmapped users and groups.
-constexpr uint32_t kUnknownId = 65534;
 
-template <typename T>
-T* At(uint64_t address) {
-  return reinterpret_cast<T*>(address);  // NOLINT: an argument of the program's
-}
-uint64_t AddressOf(const volatile void* pointer) {
-  return reinterpret_cast<uint64_t>(pointer);
-}
-
-// A directory fd and path, as the *at calls take them.
-struct PathArg {
-  uint64_t directory = 0;
-  uint64_t path = 0;  // 0 if it cannot be resolved locally
-  bool is_static = false;
-};
-
-class Call {
+class Call : private PageView {
  public:
-  Call(Frame& frame, volatile Page& page) : frame_(frame), page_(page) {}
+  Call(Frame& frame, volatile Page& page) : PageView(page), frame_(frame) {}
   int64_t Make();
   [[nodiscard]] bool acquires() const { return acquires_; }
 
@@ -83,33 +65,9 @@ class Call {
                : kFallBack;
   }
 
-  [[nodiscard]] FileState FileOf(uint64_t fd) const {
-    const auto at = static_cast<uint32_t>(fd);
-    return at < kFirstReservedFd ? page_.files[at] : FileState::kHomes;
-  }
-  [[nodiscard]] FdSlot SlotOf(uint64_t fd) const {
-    const auto at = static_cast<uint32_t>(fd);
-    return at < kFirstReservedFd ? page_.fd_slots[at] : FdSlot::kTaken;
-  }
-  [[nodiscard]] bool IsShared(uint64_t fd) const {
-    return FileOf(fd) == FileState::kShared ||
-           SlotOf(fd) == FdSlot::kDeferredFile;
-  }
-  [[nodiscard]] bool IsDirectory(uint64_t fd) const {
-    return SlotOf(fd) == FdSlot::kDirectory ||
-           SlotOf(fd) == FdSlot::kDeferredDirectory;
-  }
-  // A process that sees a change must also see all earlier write-behind data.
-  [[nodiscard]] bool MayChange() const {
-    return page_.ring.end == page_.ring.sent && page_.order.may_release;
-  }
-  [[nodiscard]] bool MayReadCache() const {
-    return page_.order.may_read_cache &&
-           page_.order.acquires == page_.order.fenced_acquires;
-  }
   // Returns false if the call must fall back (files/order/access_order.h).
   [[nodiscard]] bool Acquire() {
-    const AcquireMode mode = page_.order.acquire_mode;
+    const AcquireMode mode = page().order.acquire_mode;
     acquires_ = mode == AcquireMode::kCount;
     return mode != AcquireMode::kTrap;
   }
@@ -117,18 +75,9 @@ class Call {
     return at.path != 0 && (at.is_static || Acquire());
   }
   [[nodiscard]] bool MayStat(PathArg at) {
-    return LookAt(at) && (page_.order.may_always_stat ||
+    return LookAt(at) && (page().order.may_always_stat ||
                           *At<char>(at.path) == 0 || MayChange());
   }
-  [[nodiscard]] bool IsStatic(uint64_t fd) const {
-    return IsDeferred(SlotOf(fd)) ||
-           (FileOf(fd) == FileState::kShared &&
-            page_.is_static[static_cast<uint32_t>(fd)]);
-  }
-  // False while there are deferred opens, which home must still be able to
-  // replay.
-  [[nodiscard]] bool MayRemove() const;
-
   int64_t OnData();
   int64_t Write();
   int64_t QueueWrite();
@@ -137,16 +86,10 @@ class Call {
   int64_t Open(PathArg path_arg, uint64_t flags);
   [[nodiscard]] int64_t StatBeforeOpen(PathArg path_arg, uint64_t flags) const;
 
-  [[nodiscard]] PathArg Find(uint64_t directory, uint64_t path) const;
-  [[nodiscard]] PathArg FindFromRoot(const char* path) const;
   [[nodiscard]] PathArg PathAt(size_t at) const {
     return Find(Arg(at), Arg(at + 1));
   }
-
-  [[nodiscard]] PathArg File(uint64_t fd) const;
   [[nodiscard]] PathArg PathOrFd(uint64_t flags) const;
-  [[nodiscard]] const volatile Root* RootOn(uint64_t device) const;
-  bool FindOwner(uint64_t key, uint32_t& user, uint32_t& group) const;
   void SetUmask() const;
 
   int64_t OnLookup();
@@ -165,7 +108,6 @@ class Call {
   int64_t Change() { return Change(Arg(2), Arg(3)); }
 
   Frame& frame_;
-  volatile Page& page_;
   uint64_t nr_ = frame_.number;  // the program's call, or its *at form
   const uint64_t* args_ = frame_.args;
   uint64_t at_args_[supervisor::AtForm::kArgs] = {};
@@ -206,7 +148,7 @@ int64_t Call::Write() {
 }
 
 int64_t Call::QueueWrite() {
-  volatile Ring& ring = page_.ring;
+  volatile Ring& ring = page().ring;
   const bool positioned = nr_ == SYS_pwrite64;
   const uint64_t size = Arg(2);
   uint64_t idle = Ring::kIdle;
@@ -229,8 +171,8 @@ int64_t Call::QueueWrite() {
     uint64_t from = Arg(1);
     uint64_t left = size;
     __asm__ volatile("rep movsb" : "+D"(to), "+S"(from), "+c"(left)::"memory");
-    page_.written_behind[positioned ? 1 : 0] =
-        page_.written_behind[positioned ? 1 : 0] + 1;
+    page().written_behind[positioned ? 1 : 0] =
+        page().written_behind[positioned ? 1 : 0] + 1;
     result = FastPathStore(&ring.end, end, size, &frame_.made);
   }
   __atomic_store_n(&ring.holder, Ring::kIdle, __ATOMIC_RELEASE);
@@ -245,15 +187,15 @@ int64_t Call::Close() {
   frame_.marked = static_cast<uint32_t>(Arg(0));
   frame_.mark = static_cast<uint64_t>(FdSlot::kFree);
   const int64_t result = Effect(SYS_close, Arg(0));
-  page_.fd_slots[frame_.marked] = FdSlot::kFree;
+  page().fd_slots[frame_.marked] = FdSlot::kFree;
   return result;
 }
 
 // Returns the fd that home would allocate next, and prepares the local fd table
 // so that this kernel allocates the same one.
 int64_t Call::NextFd() const {
-  for (uint32_t at = 0; at < page_.opens_below; ++at) {
-    volatile FdSlot& slot = page_.fd_slots[at];
+  for (uint32_t at = 0; at < page().opens_below; ++at) {
+    volatile FdSlot& slot = page().fd_slots[at];
     if (slot == FdSlot::kFreed) {
       Query(SYS_close, at);
       slot = FdSlot::kFree;
@@ -262,7 +204,7 @@ int64_t Call::NextFd() const {
       return at;
     }
     if (slot == FdSlot::kTaken) {
-      if (page_.files[at] < FileState::kShared &&
+      if (page().files[at] < FileState::kShared &&
           Query(SYS_dup3, kFirstReservedFd, at) < 0) {
         break;
       }
@@ -308,11 +250,11 @@ int64_t Call::Open(PathArg path_arg, uint64_t flags) {
       kind == S_IFDIR ? FdSlot::kDeferredDirectory : FdSlot::kDeferredFile;
   frame_.marked = static_cast<uint64_t>(fd);
   frame_.mark = static_cast<uint64_t>(deferred);
-  page_.opened = page_.opened + 1;
+  page().opened = page().opened + 1;
   const int64_t result =
       Effect(SYS_openat, path_arg.directory, path_arg.path, how);
   if (result == fd) {
-    page_.fd_slots[fd] = deferred;
+    page().fd_slots[fd] = deferred;
   } else if (result >= 0) {
     Query(SYS_close, static_cast<uint64_t>(result));
     return kFallBack;
@@ -320,66 +262,7 @@ int64_t Call::Open(PathArg path_arg, uint64_t flags) {
   return IfConclusive(result);
 }
 
-bool Call::MayRemove() const {
-  for (uint32_t at = 0; page_.opened != 0 && at < kFirstReservedFd; at += 8) {
-    static_assert(static_cast<int>(FdSlot::kDeferredFile) == 5);
-    // Checks eight fds at once: adding 3 sets bit 3 in any byte of 5 or more.
-    const uint64_t eight =
-        *At<volatile uint64_t>(AddressOf(page_.fd_slots + at));
-    if (((eight + 0x0303030303030303) & 0x0808080808080808) != 0) {
-      return false;
-    }
-  }
-  return true;
-}
-
 // ---- path resolution --------------------------------------------------------
-
-PathArg Call::FindFromRoot(const char* path) const {
-  for (uint32_t i = 0; i < page_.root_count; ++i) {
-    const volatile Root& root = page_.roots[i];
-    const uint32_t size = root.size;
-    uint32_t at = 0;
-    while (at < size && path[at] == root.path[at]) {
-      ++at;
-    }
-    if (!root.has_fixed_path || at < size ||
-        (path[at] != '/' && path[at] != 0)) {
-      continue;
-    }
-    while (path[at] == '/') {
-      ++at;
-    }
-    const char* rest = path[at] == 0 ? "." : path + at;
-    while (path[at] != 0) {
-      ++at;
-    }
-    return {kFirstReservedFd + i, at < PATH_MAX ? AddressOf(rest) : 0,
-            root.is_static};
-  }
-  return {};
-}
-
-PathArg Call::Find(uint64_t directory, uint64_t path) const {
-  if (page_.root_count == 0 || path == 0 || *At<char>(path) == 0) {
-    return {};
-  }
-  if (*At<char>(path) == '/') {
-    return FindFromRoot(At<char>(path));
-  }
-  if (static_cast<int>(directory) == AT_FDCWD) {
-    return {kWorkingDirectory, page_.working != Working::kNone ? path : 0,
-            page_.working == Working::kStatic};
-  }
-  return {directory, IsDirectory(directory) ? path : 0,
-          SlotOf(directory) == FdSlot::kDeferredDirectory};
-}
-
-PathArg Call::File(uint64_t fd) const {
-  const bool is_here =
-      page_.root_count != 0 && (IsShared(fd) || IsDirectory(fd));
-  return {fd, is_here ? AddressOf("") : 0, IsStatic(fd)};
-}
 
 PathArg Call::PathOrFd(uint64_t flags) const {
   return (flags & AT_EMPTY_PATH) != 0 && Arg(1) != 0 && *At<char>(Arg(1)) == 0
@@ -387,36 +270,16 @@ PathArg Call::PathOrFd(uint64_t flags) const {
              : PathAt(0);
 }
 
-const volatile Root* Call::RootOn(uint64_t device) const {
-  for (uint32_t i = 0; i < page_.root_count; ++i) {
-    if (page_.roots[i].device == device) {
-      return &page_.roots[i];
-    }
-  }
-  return nullptr;
-}
-
 void Call::SetUmask() const {
-  const uint32_t mask = page_.umask;
+  const uint32_t mask = page().umask;
   // Without shared directories the filter may send this call home.
-  if (page_.root_count != 0 && page_.umask_set != mask + 1) {
+  if (page().root_count != 0 && page().umask_set != mask + 1) {
     Query(SYS_umask, mask);
-    page_.umask_set = mask + 1;
+    page().umask_set = mask + 1;
   }
 }
 
 // ---- lookups ----------------------------------------------------------------
-
-bool Call::FindOwner(uint64_t key, uint32_t& user, uint32_t& group) const {
-  if (user != kUnknownId && group != kUnknownId) {
-    return true;
-  }
-  const volatile Owner& owner = page_.owners[OwnerSlotOf(key)];
-  const bool was = owner.key == key;
-  user = owner.user;
-  group = owner.group;
-  return was && owner.key == key;
-}
 
 int64_t Call::Stat(PathArg path_arg, uint64_t to, uint64_t flags) {
   const int64_t result =
@@ -498,7 +361,7 @@ int64_t Call::OnLookup() {
 
 // The guest has no capabilities, so home might treat a set-id bit differently.
 int64_t Call::OnChange() {
-  if (!page_.may_change) {
+  if (!page().may_change) {
     return kFallBack;
   }
   const bool is_file = File(Arg(0)).path != 0;
@@ -574,12 +437,12 @@ int64_t Call::Make() {
     default:
       break;
   }
-  constexpr size_t kAnswers = sizeof page_.answers / sizeof page_.answers[0];
-  const uint64_t known = nr_ < kAnswers ? page_.answers[nr_] : 0;
+  constexpr size_t kAnswers = sizeof page().answers / sizeof page().answers[0];
+  const uint64_t known = nr_ < kAnswers ? page().answers[nr_] : 0;
   if (known != 0) {
     return static_cast<int64_t>(known - 1);
   }
-  for (const volatile supervisor::AtForm& form : page_.at_forms) {
+  for (const volatile supervisor::AtForm& form : page().at_forms) {
     if (form.nr == frame_.number) {
       nr_ = form.Convert(frame_.args, at_args_);
       args_ = at_args_;
