@@ -17,7 +17,11 @@ class ChangeRecorder {
  public:
   virtual ~ChangeRecorder() = default;
 
-  // Changes only while all processes are at home. The other methods require it.
+  // Whether the job has a checkpoint, even one without an undo log. A guest can
+  // outlive its home, and its direct changes would then race the rollback.
+  [[nodiscard]] virtual bool MayRollBack() const = 0;
+
+  // Changes only while all processes are at home. The methods below require it.
   [[nodiscard]] virtual bool IsRecording() const = 0;
 
   // Records and executes one write to an fd of the caller. Returns its count or
@@ -32,6 +36,10 @@ class ChangeRecorder {
   // Call once the process is known to run on no other node.
   virtual void EndDirectWrites(HostPid pid) = 0;
 };
+
+inline bool MayRollBack(const ChangeRecorder* recorder) {
+  return recorder != nullptr && recorder->MayRollBack();
+}
 
 inline bool IsRecording(const ChangeRecorder* recorder) {
   return recorder != nullptr && recorder->IsRecording();

@@ -345,7 +345,7 @@ void HomeFiles::OnPathStateRequest(std::uint64_t question) {
         return DescribePathState(pid, directories);
       },
       [this, question](wire::Names names) {
-        names.set_lookups_only(IsRecording(parts_.recorder));
+        names.set_lookups_only(MayRollBack(parts_.recorder));
         router_.OnPathState(names);
         Transmit(session::kNames, names, question);
       });

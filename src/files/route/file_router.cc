@@ -18,7 +18,7 @@ RouteContext FileRouter::ContextOn(Node node) const {
   RouteContext context = parts_.options;
   context.node_has_fuse = node.has_fuse;
   context.refused_directories = node.refused_directories;
-  context.records_writes = IsRecording(parts_.recorder);
+  context.records_writes = MayRollBack(parts_.recorder);
   if (!node.knows_directories) {
     context.no_dfsa = SlowCause::kNotOnNode;
   }
@@ -31,8 +31,10 @@ RouteContext FileRouter::ContextOn(Node node) const {
 
 RoutedFile FileRouter::Route(int fd, FileAccess access, Node node) const {
   RouteContext context = ContextOn(node);
-  context.records_writes = context.records_writes &&
-                           !parts_.recorder->AllowsDirectWrites(parts_.pid, fd);
+  if (IsRecording(parts_.recorder) &&
+      parts_.recorder->AllowsDirectWrites(parts_.pid, fd)) {
+    context.records_writes = false;
+  }
   RoutedFile routed =
       RouteOpenFile(parts_.pid, fd, access, parts_.directories, context);
   if (routed.route.kind == FileRoute::Kind::kWriteBehind) {

@@ -49,6 +49,12 @@ class JobUndoLog final : public ChangeRecorder {
   // Call once no process of the job is left.
   void Seal();
 
+  // Call if an earlier generation of the job has left a checkpoint.
+  void OnEarlierCheckpoint() { has_earlier_checkpoint_ = true; }
+
+  [[nodiscard]] bool MayRollBack() const override {
+    return is_recording_ || has_earlier_checkpoint_;
+  }
   [[nodiscard]] bool IsRecording() const override { return is_recording_; }
   std::optional<std::int64_t> Write(int fd, std::optional<std::uint64_t> offset,
                                     std::span<const std::byte> data) override;
@@ -72,6 +78,7 @@ class JobUndoLog final : public ChangeRecorder {
   std::unique_ptr<undo::Recorder> recorder_;
   std::string last_warning_;
   bool is_recording_ = false;
+  bool has_earlier_checkpoint_ = false;
   bool has_gap_ = false;  // in this segment
 };
 

@@ -163,6 +163,9 @@ Status NamespacedJob::BeginCheckpoints(const std::string& criu,
                        static_cast<int>(checkpoints_->newest().number));
                    ReplicateCheckpoint();
                  }));
+  if (LastCheckpoint() > 0) {
+    undo_log_->OnEarlierCheckpoint();
+  }
   if (!task_) {
     termination_ =
         std::make_unique<Termination>(job_, *checkpoints_, *undo_log_);

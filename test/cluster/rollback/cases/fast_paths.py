@@ -4,6 +4,7 @@ import json
 import os
 import resource
 import shlex
+import shutil
 import subprocess
 
 import processes
@@ -186,6 +187,19 @@ def restart_keeps_the_options(job):
     finish(job)
     check_calls_at_home(job, "read", range(3000, 4000))
     check_calls_at_home(job, "write", range(3000, 4000))
+
+
+@case()
+def nothing_is_changed_directly_without_a_log(job):
+    job = in_shared_directory(job)
+    start_away(job, 'stop(1); open F, "+<old"; copy(F); mkdir $_ for 1 .. 50',
+               "--no-writebehind", "--replicas", "1")
+    job.kill()
+    shutil.rmtree(job.saved / "ssi-undo")
+    restart_away(job)
+    finish(job)
+    check_calls_at_home(job, "write", range(3000, 4000))
+    check_calls_at_home(job, "mkdir", [50])
 
 
 @case({"stdout": ["ssi-home"], "relayed stdout": ["ssi-relay", "--on-loss", "restart"]})
