@@ -297,12 +297,13 @@ Deputy::Hooks HomeSupervisor::HooksOf(pid_t pid) {
   };
   hooks.lost = [this, pid](const std::string& reason) {
     if (!RestartFromCheckpoint(reason)) {
+      space_.OnDamaged("the job has lost a process");
       OnLost(pid, reason);
       ::kill(pid, SIGKILL);
     }
   };
   hooks.spoiled = [this, pid](const std::string& reason) {
-    space_.OnWriteLost();
+    space_.OnDamaged("data that the job wrote is lost");
     OnLost(pid, reason);
   };
   // A process that is no longer traced may have been stopped meanwhile.

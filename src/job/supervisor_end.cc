@@ -49,7 +49,8 @@ void HomeSupervisor::OnFrontMessage(const FrontMessage& message,
     space_.PauseUntilReadable(fds.front());
   } else if (message.kind == FrontMessage::Kind::kAwake) {
     front_stops_.OnAwake();
-  } else if (job_.options.task) {
+  } else if (job_.options.task ||
+             message.kind == FrontMessage::Kind::kNoOffsets) {
     space_.OnTaskMessage(message, text);
   }
 }

@@ -302,6 +302,11 @@ void Relay::ExpediteOutput() {
 }
 
 void Relay::SendSettled(std::int32_t number) {
+  if (lost_) {  // a dump would record the output as delivered
+    Say(supervisor_, std::string(BytesOf({FrontKind::kNoOffsets, number})) +
+                         "data that the job wrote is lost");
+    return;
+  }
   auto unread = streams_.UnreadInput();
   if (logs_ != nullptr && unread) {
     SettleLogs(*unread);

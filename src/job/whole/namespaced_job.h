@@ -37,8 +37,9 @@ class NamespacedJob {
   // `on_resumed` is called whenever the job resumes after being stopped.
   Status Begin(std::function<void()> on_resumed);
   void OnEnded(bool well);
-  // Refuses all further dumps, which would record a lost write as complete.
-  void OnWriteLost() { has_lost_write_ = true; }
+  // Refuses all further dumps, from which a restart would end as if
+  // nothing had been lost.
+  void OnDamaged(std::string reason) { damage_ = std::move(reason); }
   // Returns whether the job is stopped for a dump, or being gathered for one.
   [[nodiscard]] bool IsHeld() const { return quiescer_ && quiescer_->Holds(); }
   void Postpone(std::function<void()> what) {
@@ -99,7 +100,7 @@ class NamespacedJob {
   wire::JobHistory history_;
   OnSettled on_settled_;
   std::int32_t settle_number_ = 0;  // id of the last kSettle
-  bool has_lost_write_ = false;
+  std::optional<std::string> damage_;
   std::unique_ptr<JobUndoLog> undo_log_;
   std::unique_ptr<JobQuiescer> quiescer_;
   std::unique_ptr<TaskSaves> task_;  // only for a direct task

@@ -239,8 +239,8 @@ void NamespacedJob::OnEnded(bool well) {
 
 void NamespacedJob::SettleStreams(OnSettled on_settled) {
   // Not earlier: the loss may become known when its process returns home.
-  if (has_lost_write_) {
-    on_settled(Fail(ErrorCode::kSystem, "data that the job wrote is lost"));
+  if (damage_) {
+    on_settled(Fail(ErrorCode::kSystem, "{}", *damage_));
     return;
   }
   on_settled_ = std::move(on_settled);

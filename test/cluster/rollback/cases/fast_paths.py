@@ -212,16 +212,19 @@ def failed_write_is_reported(job, row):
     job.check_said("is lost")
 
 
-@case()
-def failed_write_is_not_saved(job):
-    start_away(job, 'stop(1); syswrite STDOUT, "x" x 1000 for 1 .. 101; stop(2)')
+@case({"stdout": ["ssi-home"], "relayed stdout": ["ssi-relay", "--on-loss", "restart"]})
+def failed_write_is_not_saved(job, row):
+    start_away(job, 'stop(1); syswrite STDOUT, "x" x 1000 for 1 .. 101; stop(2)',
+               *row[1:])
 
     def limit_file_size(size):
-        for pid in processes.named("ssi-home", job.process.pid):
+        for pid in processes.named(row[0], job.process.pid):
             resource.prlimit(pid, resource.RLIMIT_FSIZE, (size, resource.RLIM_INFINITY))
 
     limit_file_size(100_000)
     job.run_to(2)
+    if row[0] == "ssi-relay":
+        job.check_said("is lost")
     limit_file_size(resource.RLIM_INFINITY)
     check_equal("data that the job wrote is lost" in job.ssictl("checkpoint"), True)
     job.kill()

@@ -4,7 +4,30 @@ import shutil
 import signal
 
 import processes
-from scripted_job import case, check_equal
+from scripted_job import case, check_equal, python
+
+
+def lose_guest(job, name):
+    [guest] = processes.named(name, job.remote_daemon)
+    for pid in processes.descendants(job.remote_daemon):
+        if guest in processes.descendants(pid):
+            os.kill(pid, signal.SIGKILL)
+            break
+
+
+@case()
+def lost_child_is_not_saved(job):
+    name = f"lost{job.root.name}"
+    job.start("stop 1; " + python(f"""open("/proc/self/comm", "w").write("{name}")
+stop(2); print("child")""") + " || :; stop 3")
+    job.run_to(2)
+    [child] = processes.named(name, job.process.pid)
+    check_equal(processes.error_of(processes.start_ssictl("migrate", child, "n2")), "")
+    lose_guest(job, name)
+    processes.eventually((job.cache / "at3").exists, "the parent")
+    check_equal("has lost a process" in job.ssictl("checkpoint"), True)
+    job.kill()
+    job.check_exact()
 
 
 @case()
@@ -18,11 +41,7 @@ def on_loss_restart(job):
               "--on-loss", "restart")
     check_equal(job.ssictl("migrate", "n2"), "")
     job.run_to(3)
-    [guest] = processes.named(name, job.remote_daemon)
-    for pid in processes.descendants(job.remote_daemon):
-        if guest in processes.descendants(pid):
-            os.kill(pid, signal.SIGKILL)
-            break
+    lose_guest(job, name)
     job.check_said("rolled back")
     job.allow()
     check_equal(job.wait(), 0)
