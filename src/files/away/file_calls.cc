@@ -100,6 +100,8 @@ bool FileCalls::OnDeferred() {
 void FileCalls::SendHome() {
   if (files_.deferred().Any()) {
     RestartWhenAllStopped(call_.thread);
+  } else if (files_.guest().IsFreezing()) {
+    thread_.Answer(kRestartNoIntr);  // it may be too late to cancel the call
   } else {
     thread_.SendHome(call_);
   }

@@ -74,7 +74,9 @@ bool Forwarder::Forward(const supervisor::CallRow& row, const CallArgs& args,
       Cancel();
     });
   }
-  SendRequest(0);
+  // During a migration, home holds back a new call until it is cancelled, and
+  // the cancellation may already have been spent on the first part.
+  SendRequest(before.is_follow_up ? proto::session::kFollowing : 0);
   return true;
 }
 

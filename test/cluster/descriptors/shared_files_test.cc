@@ -431,5 +431,32 @@ TEST_CASE("two nodes and an outsider use the same files, 100000 steps") {
   }
 }
 
+TEST_CASE("a process returns during sendfile from a shared file", "[sample]") {
+  const ClusterWithDirectory shared;
+  Spawn spawn;
+  spawn.directory = shared.directory.path();
+  std::ofstream(spawn.directory + "/in") << std::string(1 << 20, 'a');
+  Job job(shared.cluster, {}, {"python3", "-c", R"(
+import os
+source, target = os.open('in', os.O_RDONLY), os.memfd_create('out')
+while not os.path.exists('end'):
+    sent = os.sendfile(target, source, None, 1 << 20)
+    assert os.lseek(source, -sent, os.SEEK_CUR) == 0
+    os.lseek(target, 0, os.SEEK_SET)
+    if not os.path.exists('copied'): os.mkdir('copied'))"},
+          spawn);
+  REQUIRE(job.CommandPid() > 0);
+  const std::string copied = spawn.directory + "/copied";
+  for (int hop = 0; hop < 30; ++hop) {
+    std::filesystem::remove(copied);
+    REQUIRE(Eventually([&] { return std::filesystem::exists(copied); }, 20s));
+    const bool moved = job.MoveTo(hop % 2 == 0 ? "n2" : "n1");
+    INFO(job.last_refusal());
+    REQUIRE(moved);
+  }
+  std::ofstream(spawn.directory + "/end").close();
+  CHECK(Describe(job.front().Wait(20s)) == "exit 0");
+}
+
 }  // namespace
 }  // namespace ssi::test
