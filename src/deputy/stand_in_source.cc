@@ -167,6 +167,7 @@ void StandInSource::Complete(CapturedProcess& captured) {
   // The remote kernel would not enforce RLIMIT_FSIZE on shared files.
   node.knows_directories &= image.limits[RLIMIT_FSIZE].soft == RLIM_INFINITY;
   image.shared_files = process_.open_files->FilesToMigrate(node);
+  process_.open_files->router().RouteSharedMemory(image.files);
   if (!process_.cpu_before_restart) {
     // Only at the first migration: later the offsets include remote time.
     const bool is_known = process_.thread_cpu.empty() &&

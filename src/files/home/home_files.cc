@@ -227,10 +227,15 @@ bool HomeFiles::AcceptsAfterReturn(proto::FrameType type) {
   return type == session::kWrite || type == session::kFence;
 }
 
-// Memory that the node may own comes back only with the process.
+// Memory that the node may own or map directly comes back only with the
+// process.
 bool HomeFiles::CanSuspendDfsa() const {
   using migration::SharedObject;
-  return std::ranges::none_of(parts_.mapped.All(), [](const MappedFile* file) {
+  return std::ranges::none_of(parts_.mapped.All(), [this](
+                                                       const MappedFile* file) {
+    if (file->is_mapped_alike && IsInChannel(parts_.directories, file->path)) {
+      return true;
+    }
     return file->at_home && SharedObject::Of(file->in_maps.device,
                                              file->in_maps.inode, file->path)
                                     .kind == SharedObject::Kind::kAnonymous;

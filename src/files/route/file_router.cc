@@ -74,6 +74,16 @@ bool FileRouter::CanOvertakeInvalidation(const MappedFile& file) const {
             FileView(LivingThread(parts_.pid)).is_separate())));
 }
 
+void FileRouter::RouteSharedMemory(std::span<MappedFile> files) const {
+  if (std::ranges::any_of(files, [this](const MappedFile& file) {
+        return CanOvertakeInvalidation(file);
+      })) {
+    for (MappedFile& file : files) {
+      file.is_mapped_alike = false;
+    }
+  }
+}
+
 std::string FileRouter::WhyNoDfsa() const {
   for (const MappedFile* file : parts_.mapped.All()) {
     if (CanOvertakeInvalidation(*file)) {

@@ -45,6 +45,9 @@ class FileRouter {
   [[nodiscard]] SharedDirectories UsableDirectories() const;
   // Whether mapping this file rules out DFSA.
   [[nodiscard]] bool CanOvertakeInvalidation(const MappedFile& file) const;
+  // Keeps the shared memory among a departing process's `files` at home if
+  // one of them rules out DFSA.
+  void RouteSharedMemory(std::span<MappedFile> files) const;
   void OnDeparture();
   void OnMappingsChanged() { why_no_dfsa_ = WhyNoDfsa(); }
   void InheritFrom(const FileRouter& parent);

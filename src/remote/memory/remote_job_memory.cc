@@ -65,8 +65,9 @@ Result<RemoteJobMemory::Ownership*> RemoteJobMemory::Join(
     const MappedFile& file, SharedMemoryUser& user) {
   const auto object =
       SharedObject::Of(file.in_maps.device, file.in_maps.inode, file.path);
-  auto found = std::ranges::find_if(ownerships_, [&object](const auto& entry) {
-    return entry.second.object == object;
+  auto found = std::ranges::find_if(ownerships_, [&](const auto& entry) {
+    return entry.second.object == object &&
+           (file.is_mapped_alike || entry.second.state != State::kCoherent);
   });
   if (found == ownerships_.end()) {
     Ownership ownership{++numbers_, object};

@@ -12,6 +12,7 @@
 #include <catch2/catch.hpp>
 
 #include "cluster/descriptors/shared.h"
+#include "cluster/memory/sharing.h"
 #include "cluster/signals/subject.h"
 
 namespace ssi::test {
@@ -456,6 +457,39 @@ while not os.path.exists('end'):
   }
   std::ofstream(spawn.directory + "/end").close();
   CHECK(Describe(job.front().Wait(20s)) == "exit 0");
+}
+
+TEST_CASE("a flag in shared memory does not overtake a recall", "[sample]") {
+  const ClusterWithDirectory shared;
+  const std::string data = shared.cluster.directory() + "/data";
+  const std::string flag = shared.directory.path() + "/flag";
+  std::ofstream(data) << 'a';
+  std::ofstream(flag) << '0';
+  Subject subject(&shared.cluster, Mode::kAway,
+                  {"python3", "-c", R"(
+import mmap, os, sys
+flag = mmap.mmap(os.open(sys.argv[1], os.O_RDWR), 1)
+os.closerange(3, 10)
+print('flag', flush=True)
+while flag[0] == ord('0'): pass
+data = mmap.mmap(os.open(sys.argv[2], os.O_RDONLY), 1, prot=mmap.PROT_READ)
+print(chr(data[0]), flush=True)
+while flag[0] == ord('1'): pass
+print(chr(data[0])))",
+                   flag, data});
+  const auto is_direct = [&] {
+    return GuestsWithPagesOf(shared.cluster, "n2", flag) == 1;
+  };
+  REQUIRE(subject.Await("flag"));
+  CHECK(Eventually(is_direct, 20s));
+  std::fstream(flag) << '1';
+  REQUIRE(subject.Await("a"));
+  CHECK(shared.cluster.SeenComputing("n2"));
+  CHECK(!is_direct());
+  std::fstream(data) << 'b';
+  std::fstream(flag) << '2';
+  CHECK(Describe(subject.End(20s)) == "exit 0");
+  CHECK(subject.out() == "flag\na\nb\n");
 }
 
 }  // namespace
