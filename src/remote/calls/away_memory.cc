@@ -12,7 +12,10 @@ namespace ssi {
 bool AwayCalls::OnSharedMemory(const Notification& call) {
   using Bytes = SharedMappings::Bytes;
   const SharedMappings& areas = parts_.shared_areas;
-  const SharedMappings::Use use = areas.UseBy(call);
+  const SharedMappings::Use use =
+      parts_.files.guest().HasOneThread() && areas.MapsFileElsewhere(call)
+          ? SharedMappings::Use()
+          : areas.UseBy(call);
   uses_shared_memory_ =
       use.bytes != Bytes::kNotShared ||
       (uses_shared_memory_ && call.number == SYS_restart_syscall);

@@ -147,6 +147,19 @@ void SharedMappings::AddMessages(const Notification& call,
   }
 }
 
+bool SharedMappings::MapsFileElsewhere(const Notification& call) const {
+  if (call.number != SYS_mmap || call.args[2] != PROT_READ ||
+      call.args[3] != MAP_SHARED) {
+    return false;
+  }
+  const auto vmas = ReadVmaRanges(call.thread);
+  return vmas && std::ranges::all_of(areas_, [&vmas](const Area& area) {
+           const Vma* vma = FindVma(*vmas, area.run.address);
+           return vma != nullptr &&
+                  vma->end >= area.run.address + area.run.size;
+         });
+}
+
 SharedMappings::Use SharedMappings::UseBy(const Notification& call) const {
   using supervisor::ArgKind;
   const auto* row = supervisor::FindCall(call.number);

@@ -60,6 +60,9 @@ class SharedMappings {
   [[nodiscard]] Use At(HostPid thread, std::uint64_t address) const;
   // Returns the most restrictive use among the syscall's pointers.
   [[nodiscard]] Use UseBy(const Notification& call) const;
+  // Whether the syscall maps a file read-only, and cannot put it where shared
+  // memory was: that is recognized by its address. No other thread may run.
+  [[nodiscard]] bool MapsFileElsewhere(const Notification& call) const;
 
  private:
   struct Area {

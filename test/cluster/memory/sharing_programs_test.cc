@@ -119,12 +119,50 @@ with joblib.Parallel(2) as pool:
     repeat(lambda: pool(joblib.delayed(part)(data, n) for n in range(6))))"));
 }
 
-// As a DataLoader's workers do.
+// As joblib's workers do for each task.
+TEST_CASE("a user of a semaphore maps a file read-only without a visit",
+          "[sample]") {
+  const Cluster cluster;
+  Spawn spawn;
+  spawn.directory = cluster.directory();
+  spawn.out = spawn.directory + "/out";
+  std::ofstream(spawn.directory + "/data") << 'a';
+  Job job(cluster, {}, {kPython, "-c", R"(
+import mmap, multiprocessing, os, time
+def stop(name):
+    print(name, flush=True)
+    while not os.path.exists(name): time.sleep(0.01)
+def view(): return mmap.mmap(os.open('data', os.O_RDONLY), 1, prot=mmap.PROT_READ)
+lock = multiprocessing.Lock(); stop('locked')
+views = [view()]; stop('mapped')
+del lock  # one of these views takes its address
+views += [view() for _ in range(50)]; stop('replaced')
+assert all(one[:] == b'a' for one in views))"},
+          spawn);
+  const auto reaches = [&](const std::string& stop) {
+    return Eventually([&] { return ReadAllOf(spawn.out).contains(stop); }, 20s);
+  };
+  REQUIRE(reaches("locked"));
+  REQUIRE(job.CommandPid() > 0);
+  REQUIRE(job.MoveTo("n2"));
+  const auto guests = cluster.Bodies("n2");
+  std::ofstream(spawn.directory + "/locked").close();
+  REQUIRE(reaches("mapped"));
+  CHECK(cluster.Bodies("n2") == guests);
+  std::ofstream(spawn.directory + "/mapped").close();
+  REQUIRE(reaches("replaced"));
+  CHECK(Eventually([&] { return job.MoveTo("n1"); }, 20s));
+  std::ofstream(spawn.directory + "/replaced").close();
+  CHECK(Describe(job.front().Wait(20s)) == "exit 0");
+}
+
+// As a DataLoader's workers do. Each batch takes a visit home, so the work for
+// it must be worth a stay on the node.
 TEST_CASE("workers hand batches over in shared memory") {
   CheckSharing(Python("multiprocessing.shared_memory as m, numpy", R"(
 import multiprocessing, multiprocessing.resource_tracker
 def load(n):
-    batch = numpy.arange(50000) * (work(n) % 1000)
+    batch = numpy.arange(50000) * (sum(map(work, range(n, n + 15))) % 1000)
     room = m.SharedMemory(create=True, size=batch.nbytes)
     room.buf[:] = batch.tobytes(); room.close()
     return room.name
