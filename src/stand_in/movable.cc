@@ -28,6 +28,7 @@
 #include "process/tracing/shared_tracer.h"
 #include "stand_in/file_view.h"
 #include "stand_in/io_rings.h"
+#include "stand_in/mpi_ranks.h"
 #include "stand_in/yama.h"
 
 namespace ssi {
@@ -243,6 +244,9 @@ std::optional<std::string> WhyNotMovable(HostPid pid, const Baseline& baseline,
   }
   // The /proc files of an exited leader are useless, and owned by root.
   HostPid living = LivingThread(pid);
+  if (auto why = WhyMpiForbids(living)) {
+    return why;
+  }
   if (Is32Bit(living)) {
     return "it is a 32-bit program";
   }

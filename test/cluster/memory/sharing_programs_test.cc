@@ -22,6 +22,7 @@ struct Sharing {
   // They come home at once for their memory, so the test checks that they
   // arrived instead of their remote CPU time.
   bool only_visit = false;
+  std::string refusal{};  // if they are to stay at home, part of the reason
 };
 
 std::vector<pid_t> Named(pid_t job, const Sharing& program) {
@@ -31,6 +32,50 @@ std::vector<pid_t> Named(pid_t job, const Sharing& program) {
     return !program.all && NameOf(ParentOf(pid)) != program.name;
   });
   return named;
+}
+
+void SendAway(const Cluster& cluster, pid_t job, const Sharing& program) {
+  Witness witness(cluster, "n2");
+  std::set<pid_t> visitors;
+  auto was_away = [&] {
+    const auto bodies = cluster.Bodies("n2");
+    visitors.insert(bodies.begin(), bodies.end());
+    return program.only_visit ? visitors.size() >= 10
+                              : witness.AwaySeconds() > 0.3;
+  };
+  CHECK(Eventually(
+      [&] {
+        std::vector<Child> moves;
+        for (const pid_t pid : Named(job, program)) {
+          Spawn move = cluster.Ours({std::string(SSI_BIN_DIR) + "/ssictl",
+                                     "migrate", std::to_string(pid), "n2"});
+          move.out = move.err = "/dev/null";
+          moves.emplace_back(move);
+        }
+        std::ranges::for_each(moves, [](Child& move) { move.Wait(30s); });
+        return Eventually(
+            [&] {
+              return was_away() &&
+                     (program.pages.empty() ||
+                      GuestsWithPagesOf(cluster, "n2", program.pages) >=
+                          program.guests);
+            },
+            500ms);
+      },
+      80s));
+}
+
+void CheckKeptHome(const Cluster& cluster, pid_t job, const Sharing& program) {
+  const auto is_refused = [&](pid_t pid) {
+    return cluster.Ssictl({"migrate", std::to_string(pid), "n2"})
+        .err.contains(program.refusal);
+  };
+  CHECK(Eventually(
+      [&] {
+        return std::ranges::count_if(Named(job, program), is_refused) ==
+               program.guests;
+      },
+      60s));
 }
 
 void CheckSharing(const Sharing& program) {
@@ -56,35 +101,11 @@ void CheckSharing(const Sharing& program) {
   Job job(shared.cluster, {}, spawn.command, spawn);
   CHECK(Eventually(
       [&] { return std::filesystem::exists(directory + "/begun"); }, 60s));
-  Witness witness(shared.cluster, "n2");
-  std::set<pid_t> visitors;
-  auto was_away = [&] {
-    const auto bodies = shared.cluster.Bodies("n2");
-    visitors.insert(bodies.begin(), bodies.end());
-    return program.only_visit ? visitors.size() >= 10
-                              : witness.AwaySeconds() > 0.3;
-  };
-  CHECK(Eventually(
-      [&] {
-        std::vector<Child> moves;
-        for (const pid_t pid : Named(job.front().pid(), program)) {
-          Spawn move =
-              shared.cluster.Ours({std::string(SSI_BIN_DIR) + "/ssictl",
-                                   "migrate", std::to_string(pid), "n2"});
-          move.out = move.err = "/dev/null";
-          moves.emplace_back(move);
-        }
-        std::ranges::for_each(moves, [](Child& move) { move.Wait(30s); });
-        return Eventually(
-            [&] {
-              return was_away() &&
-                     (program.pages.empty() ||
-                      GuestsWithPagesOf(shared.cluster, "n2", program.pages) >=
-                          program.guests);
-            },
-            500ms);
-      },
-      80s));
+  if (program.refusal.empty()) {
+    SendAway(shared.cluster, job.front().pid(), program);
+  } else {
+    CheckKeptHome(shared.cluster, job.front().pid(), program);
+  }
   std::ofstream(directory + "/seen") << "\n";
   CHECK(Describe(job.front().Wait(100s)) == "exit 0");
   CHECK(ReadAllOf(spawn.out) == native.out);
@@ -218,19 +239,33 @@ export GFORTRAN_UNBUFFERED_ALL=y
 solve() {
   mpirun.)sh" +
               mpi + " " + options + " -n " + std::to_string(ranks) + " " +
-              program + R"sh( 2>/dev/null | while read -r line; do
+              program + R"sh( 2>errors | while read -r line; do
     case $line in WALL*) : >begun; echo "${line##* }"; esac
   done | uniq -c
 }
-until solve >result; grep -q '20 PASSED' result; test -e seen; do :; done
+while solve >result; do
+  grep -q '20 PASSED' result || { cat result errors >&2; exit 1; }
+  if test -e seen; then break; fi
+done
 cat result)sh",
           "xdlu"};
 }
 
 TEST_CASE("ranks of MPICH") {
   const int ranks = GENERATE(1, 2, 4);
-  Sharing program = Solver("mpich", "", ranks);
+  Sharing program =
+      Solver("mpich", ranks > 1 ? "-genv UCX_TLS ^cma" : "", ranks);
   program.only_visit = ranks > 1;  // System V memory stays at home
+  CheckSharing(program);
+}
+
+TEST_CASE("ranks that read each other's memory stay at home") {
+  Sharing program = GENERATE(
+      Solver("mpich", "", 2),
+      Solver("openmpi",
+             "--oversubscribe --bind-to none --mca mpi_yield_when_idle 1", 2));
+  program.refusal = "other MPI ranks read its memory";
+  program.guests = 2;
   CheckSharing(program);
 }
 
