@@ -23,9 +23,8 @@ constexpr std::uint64_t SiteSize(std::size_t windows) {
   return kAgentCodeSize + windows * kWindowSize;
 }
 
-// An address range that the kernel's mmap, the usual allocators, Go's arenas
-// and the sanitizers' shadow memory leave unused. The site takes its lowest
-// free part.
+// An address range that the kernel's mmap, the usual allocators and Go's arenas
+// leave unused. It is the second choice for a site (site_address.h).
 constexpr std::uint64_t kSiteFrom = 0x3000'0000'0000;   // 48 TiB
 constexpr std::uint64_t kSiteLimit = 0x5000'0000'0000;  // 80 TiB
 
