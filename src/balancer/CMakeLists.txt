@@ -4,4 +4,5 @@ ssi_library(balancer
           membership.cc gossip_queue.cc owner_priority.cc policy.cc probing.cc
           program_stats.cc rater.cc decide_several.cc slot_ledger.cc
           slot_plan.cc successor.cc switches.cc task_nodes.cc
+          placement_queue.cc placement_round.cc start_up.cc
   DEPS ssi::base)

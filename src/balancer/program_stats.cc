@@ -49,13 +49,20 @@ Expectation ProgramStats::Expect(const std::string& program, Nanos used) const {
   return {*middle - used, static_cast<unsigned>(as_far.size())};
 }
 
-bool ProgramStats::HasChildren(const std::string& program) const {
-  auto found = programs_.find(program);
-  if (found == programs_.end()) {
-    return false;
-  }
-  const auto& runs = found->second.runs;
-  return 2 * std::ranges::count_if(runs, &Run::had_children) > std::ssize(runs);
+std::optional<StartUp> ProgramStats::StartUpOf(
+    const std::string& program) const {
+  const auto found = programs_.find(program);
+  return found == programs_.end() ? std::nullopt : found->second.start_up;
+}
+
+void ProgramStats::AddMemory(const std::string& program, std::uint64_t bytes) {
+  Program& known = At(program);
+  known.memory = std::max(known.memory, bytes);
+}
+
+std::uint64_t ProgramStats::MemoryOf(const std::string& program) const {
+  const auto found = programs_.find(program);
+  return found == programs_.end() ? 0 : found->second.memory;
 }
 
 double ProgramStats::HomeCalls(const std::string& program) const {

@@ -1,6 +1,6 @@
 // Per-job statistics on finished runs of each program, which predict the CPU
-// time and the syscall rate of the next runs. JobTree records them for the
-// placement of short-lived programs.
+// time and the syscall rate of the next runs. PlacementQueue records and uses
+// them.
 #ifndef SSI_BALANCER_PROGRAM_STATS_H_
 #define SSI_BALANCER_PROGRAM_STATS_H_
 
@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "base/clock.h"
@@ -22,7 +23,15 @@ struct Expectation {
   unsigned runs = 0;
 };
 
-// Owner:   JobTree.
+// What a run did at home before it was seen to compute.
+struct StartUp {
+  Nanos cpu{};
+  std::uint64_t calls = 0;  // an estimate of those that would be forwarded
+  std::uint64_t bytes = 0;  // read and written
+  std::uint64_t memory = 0;
+};
+
+// Owner:   PlacementQueue.
 // Threads: none of its own; a plain value.
 class ProgramStats {
  public:
@@ -36,7 +45,6 @@ class ProgramStats {
   // A finished run.
   struct Run {
     Nanos used{};
-    bool had_children = false;
     Nanos away{};             // remote part of `used`
     std::uint64_t calls = 0;  // syscalls forwarded home
   };
@@ -47,8 +55,15 @@ class ProgramStats {
   // Predicts the remaining time of a run that has consumed `used`.
   [[nodiscard]] Expectation Expect(const std::string& program,
                                    Nanos used) const;
-  // Returns whether most runs had children.
-  [[nodiscard]] bool HasChildren(const std::string& program) const;
+  void SetStartUp(const std::string& program, const StartUp& start_up) {
+    At(program).start_up = start_up;
+  }
+  // Returns nullopt unless a run has been seen to compute.
+  [[nodiscard]] std::optional<StartUp> StartUpOf(
+      const std::string& program) const;
+  // The most memory that a run has used.
+  void AddMemory(const std::string& program, std::uint64_t bytes);
+  [[nodiscard]] std::uint64_t MemoryOf(const std::string& program) const;
   // Returns the forwarded syscalls per second of remote CPU time.
   [[nodiscard]] double HomeCalls(const std::string& program) const;
   // Returns false during the exponential backoff that follows failed migrations
@@ -58,6 +73,8 @@ class ProgramStats {
  private:
   struct Program {
     std::deque<Run> runs;
+    std::optional<StartUp> start_up;
+    std::uint64_t memory = 0;
     std::uint64_t last = 0;  // when a run was added, by `added_`
     unsigned refusals = 0;   // consecutive failures
     unsigned pause = 0;      // runs still to skip

@@ -40,7 +40,7 @@ Stop BehindShield(const Tracee& thread, const Stop& stop) {
 
 }  // namespace
 
-CallTracer::CallTracer(Loop& loop, FileChangeObserver& observer)
+CallTracer::CallTracer(Loop& loop, FileChangeObserver* observer)
     : observer_(observer),
       notified_(loop, {.on_ready = [this] { Poll(); },
                        .before =
@@ -49,7 +49,7 @@ CallTracer::CallTracer(Loop& loop, FileChangeObserver& observer)
                            },
                        .after =
                            [this](HostPid thread) {
-                             observer_.After(thread, std::nullopt);
+                             observer_->After(thread, std::nullopt);
                            }}),
       timer_(loop) {}
 
@@ -141,6 +141,10 @@ Status CallTracer::LeaveListening(Thread& thread) {
 void CallTracer::Poll() {
   constexpr int kMaxStops = 64;
   const DirectAccess direct;
+  if (!TracesWholeJob()) {
+    PollFollowed();
+    return;
+  }
   auto event = NextEvent();
   int stops = 0;
   for (; event && stops < kMaxStops && Serve(event->first, event->second);
@@ -155,9 +159,8 @@ void CallTracer::Poll() {
     }
     event = NextEvent();
   }
-  has_other_events_ = event && (stops < kMaxStops ||
-                                SystemClock().Monotonic() >= next_full_poll_);
-  if (has_other_events_) {
+  if (event &&
+      (stops < kMaxStops || SystemClock().Monotonic() >= next_full_poll_)) {
     PollAllThreads();
   } else if (event) {
     ::kill(::getpid(), SIGCHLD);  // go on after the event loop's turn
@@ -210,6 +213,7 @@ std::optional<std::pair<HostPid, Stop>> CallTracer::NextEvent() {
 void CallTracer::PollThread(HostPid thread) {
   const auto stop = Tracee(thread).PeekNow();
   if (!stop) {
+    FollowRenamed(thread);
     OnDeath(thread);
   } else if (*stop) {
     Serve(thread, **stop);
@@ -278,7 +282,7 @@ bool CallTracer::OnDeath(HostPid tid) {
   Thread* thread = Find(tid);
   if (thread != nullptr &&
       std::exchange(thread->state, State::kDead) == State::kFollowed) {
-    observer_.After(tid, std::nullopt);
+    observer_->After(tid, std::nullopt);
   }
   // A borrower reaps its threads.
   if (Tracee(tid).PeekNow() &&
@@ -322,18 +326,18 @@ void CallTracer::OnExec(HostPid tid) {
   }
   constexpr unsigned kCodeSegment32 = 0x23;
   if (const auto registers = Tracee(tid).GetRegisters();
-      registers && registers->raw().cs == kCodeSegment32) {
-    observer_.OnUnobservable(ProcLink(tid, "exe") + " is a 32-bit program");
+      TracesWholeJob() && registers && registers->raw().cs == kCodeSegment32) {
+    observer_->OnUnobservable(ProcLink(tid, "exe") + " is a 32-bit program");
   }
 }
 
 // The child may have stopped first, and may even be gone by now.
-void CallTracer::OnChild(const Thread& parent, const Stop& stop) {
+void CallTracer::OnChild(Thread& parent, const Stop& stop) {
   const HostPid tid = EventThreadOf(parent.tracee.pid());
   if (!Tracee(tid).PeekNow()) {
     return;
   }
-  if (Find(tid) == nullptr) {
+  if (Find(tid) == nullptr && TracesWholeJob()) {
     ::kill(::getpid(), SIGCHLD);  // its first stop may have been passed over
   }
   Thread& child = Add(tid);
@@ -344,14 +348,21 @@ void CallTracer::OnChild(const Thread& parent, const Stop& stop) {
   if (!child.loan && IsForBorrower(parent, stop)) {
     child.loan = Loan{ProcessOf(tid), parent.loan->options};
   }
+  if (std::exchange(parent.last_child, tid) != tid) {
+    ReportChild(parent, child, stop);
+  }
 }
 
 void CallTracer::OnOwnStop(Thread& thread, const Stop& stop) {
   const Tracee tracee = thread.tracee;
   if (stop.kind == Stop::Kind::kExiting) {
+    ReportExit(thread);
     if (tracee.Detach()) {
       threads_.erase(tracee.pid());
     }
+    return;
+  }
+  if (stop.kind == Stop::Kind::kExec && ReportExec(thread)) {
     return;
   }
   const bool is_event_stop = stop.kind == Stop::Kind::kGroupStop ||
@@ -369,7 +380,9 @@ void CallTracer::OnOwnStop(Thread& thread, const Stop& stop) {
   if (stop.kind == Stop::Kind::kGroupStop) {
     thread.state = State::kListening;
     thread.stop_signal = stop.value;
-    (void)tracee.Listen();
+    if (!ApplyIntent(thread, stop)) {
+      (void)tracee.Listen();
+    }
     return;
   }
   int signal = stop.kind == Stop::Kind::kSignal ? stop.value : 0;
@@ -379,12 +392,15 @@ void CallTracer::OnOwnStop(Thread& thread, const Stop& stop) {
   } else if (is_event_stop || signal != 0) {
     HideWakeUp(thread, signal);
   }
-  Resume(thread, signal);
+  if (!ApplyIntent(thread, stop)) {
+    Resume(thread, signal);
+  }
 }
 
 void CallTracer::Resume(Thread& thread, int signal) {
   const Loan loan = thread.loan.value_or(Loan());
-  const bool is_due = thread.wait && thread.wait->interrupted();
+  const bool is_due = (thread.wait && thread.wait->interrupted()) ||
+                      thread.intent != TraceIntent::kFollow;
   // Every stop clears a pending interrupt (kernel/signal.c, ptrace_stop).
   if (thread.loan ? loan.is_interrupted : is_due || thread.wanted_until) {
     (void)thread.tracee.Interrupt();

@@ -6,6 +6,10 @@
 // signal arrives. Such a call fails with ENOSYS without a tracer, so a thread
 // is never detached while it can run: deputies and checkpoints borrow it
 // (shared_tracer.h). A guest's forwarded calls are trapped in its stand-in.
+//
+// Exec-time placement uses the same tracer to hear of new programs and to hold
+// them. Without an undo log it is *selective*: it follows only chosen processes
+// and their descendants, installs no filter, and can detach.
 #ifndef SSI_CALL_TRACER_CALL_TRACER_H_
 #define SSI_CALL_TRACER_CALL_TRACER_H_
 
@@ -16,28 +20,48 @@
 #include "base/loop.h"
 #include "call_tracer/file_change.h"
 #include "call_tracer/notified_calls.h"
+#include "call_tracer/process_observer.h"
 #include "process/tracing/shared_tracer.h"
 #include "process/tracing/tracee.h"
 #include "stand_in/held_wait.h"
 
 namespace ssi {
 
-// Owner:      the home supervisor, until it exits. That kills the job.
+// Owner:      the home supervisor, until it exits, which kills the job;
+//             if selective, until it is empty.
 // Threads:    event loop thread only; call Poll() after each SIGCHLD.
 // Invariants: the exits of the supervisor's own children are not reaped here.
 // Errors:     ptrace requests fail only for a killed thread, whose exit
 //             follows.
 class CallTracer final : public SharedTracer {
  public:
-  CallTracer(Loop& loop, FileChangeObserver& observer);
+  CallTracer(Loop& loop, FileChangeObserver& observer)
+      : CallTracer(loop, &observer) {}
+  // A selective tracer.
+  explicit CallTracer(Loop& loop) : CallTracer(loop, nullptr) {}
+
+  // ---- for placement ----
+  void set_process_observer(ProcessObserver* observer) {
+    process_observer_ = observer;
+  }
+  // Attaches if need be. Takes effect at each thread's next stop, and not for
+  // lent threads.
+  void SetIntent(HostPid process, TraceIntent intent);
+  void ReleaseAll();
+  // Whether its main thread has reached the stop in which it is held.
+  [[nodiscard]] bool IsHeld(HostPid process);
+  // Like Tracee::Seize(), but leaves the held main thread in its current stop.
+  void LendHeld(HostPid process, unsigned long options);
+  [[nodiscard]] bool empty() const { return threads_.empty(); }
 
   // Traces a process that is stopped by SIGSTOP, and all its future threads and
   // children. Call it again to watch more fds.
   Status Attach(HostPid process, WatchedFds watched);
 
+  [[nodiscard]] bool TracesWholeJob() const override {
+    return observer_ != nullptr;
+  }
   void Poll() override;
-  // Whether the last Poll() has left an exit or a stop for others to wait for.
-  [[nodiscard]] bool has_other_events() const { return has_other_events_; }
 
   std::optional<Status> Request(int request, HostPid thread,
                                 std::uint64_t data) override;
@@ -62,6 +86,9 @@ class CallTracer final : public SharedTracer {
       PTRACE_O_TRACECLONE;
   // Detached in its exit stop, a process ends as if it had never been traced.
   static constexpr unsigned long kOptions = kNeededOptions | PTRACE_O_TRACEEXIT;
+  static constexpr unsigned long kSelectiveOptions =
+      kOptions &
+      ~static_cast<unsigned long>(PTRACE_O_EXITKILL | PTRACE_O_TRACESECCOMP);
 
   enum class State : std::uint8_t {
     kRunning,
@@ -69,6 +96,7 @@ class CallTracer final : public SharedTracer {
     kDeferred,   // in a seccomp stop, until the observer is ready
     kFollowed,   // in a call whose result the observer awaits
     kWaiting,    // in a trapped wait, which may end with a spurious EINTR
+    kHeld,       // in a stop that has been consumed; see TraceIntent
     kDead,       // its borrower reaps it
   };
   // What the borrower believes the kernel to have.
@@ -82,6 +110,9 @@ class CallTracer final : public SharedTracer {
     explicit Thread(HostPid tid) : tracee(tid) {}
     Tracee tracee;
     State state = State::kRunning;
+    TraceIntent intent = TraceIntent::kFollow;
+    HostPid process{};  // only if selective
+    HostPid last_child{};
     int stop_signal = 0;  // while kListening
     std::optional<Loan> loan;
     std::optional<HeldWait> wait;  // that an ignored signal has interrupted
@@ -93,6 +124,8 @@ class CallTracer final : public SharedTracer {
     std::uint64_t added_sleeps = 0;
     bool has_own_filter = false;
   };
+
+  CallTracer(Loop& loop, FileChangeObserver* observer);
 
   // ---- call_tracer.cc: stops ----
   Thread* Find(HostPid thread);
@@ -111,7 +144,7 @@ class CallTracer final : public SharedTracer {
   bool OnDeath(HostPid tid);
   HostPid FormerTidOf(HostPid leader);
   void OnExec(HostPid tid);
-  void OnChild(const Thread& parent, const Stop& stop);
+  void OnChild(Thread& parent, const Stop& stop);
   void OnOwnStop(Thread& thread, const Stop& stop);
   static void Resume(Thread& thread, int signal = 0);
 
@@ -137,10 +170,25 @@ class CallTracer final : public SharedTracer {
   // ---- call_tracer_loans.cc ----
   static bool IsForBorrower(const Thread& thread, const Stop& stop);
   [[nodiscard]] bool MayBeLent(HostPid child) const;
-  static Status UpdateOptions(Thread& thread);
+  Status UpdateOptions(Thread& thread) const;
   Status EndLoan(Thread& thread, int signal);
 
-  FileChangeObserver& observer_;
+  // ---- call_tracer_placement.cc ----
+  void FollowAll(HostPid process);
+  Thread& AddFollowed(HostPid tid, HostPid process);
+  void ChangeIntent(Thread& thread, TraceIntent intent);
+  [[nodiscard]] TraceIntent Possible(TraceIntent intent) const;
+  void PollFollowed();
+  void FollowRenamed(HostPid former);
+  void ReportChild(const Thread& parent, Thread& child, const Stop& stop);
+  void ReportExit(const Thread& thread);
+  // These return true if the thread is now held or detached.
+  bool ReportExec(Thread& thread);
+  bool ApplyIntent(Thread& thread, const Stop& stop);
+  void Surrender(const Thread& thread);
+
+  FileChangeObserver* observer_;  // null if selective
+  ProcessObserver* process_observer_ = nullptr;
   std::map<HostPid, Thread> threads_;
   std::deque<HostPid> deferred_;                   // oldest first
   std::set<std::pair<Nanos, HostPid>> deadlines_;  // of Thread::wait
@@ -154,7 +202,6 @@ class CallTracer final : public SharedTracer {
   bool untraced_have_filters_ = false;
   bool any_own_filter_ = false;
   bool continued_since_dump_ = false;
-  bool has_other_events_ = false;
 };
 
 }  // namespace ssi

@@ -90,19 +90,20 @@ CallTracer::Verdict CallTracer::Examine(HostPid thread, std::uint64_t nr,
     shield->OnCall(thread, nr, args);
   }
   if (call->kind && !IsInspectable(thread)) {
-    observer_.OnUnobservable(ReadThreadName(thread).value_or("a process") +
-                             " is not dumpable, so its changes cannot be seen");
+    observer_->OnUnobservable(
+        ReadThreadName(thread).value_or("a process") +
+        " is not dumpable, so its changes cannot be seen");
     return {};
   }
   if (const auto change = DecodeFileChange(thread, nr, args)) {
-    return observer_.Before(*change);
+    return observer_->Before(*change);
   }
   if (nr == SYS_ptrace && args[0] != PTRACE_TRACEME) {
     return OnAttachRequest(HostPid{static_cast<pid_t>(args[1])});
   }
   if (nr == SYS_io_uring_enter) {
-    observer_.OnUnobservable(ReadThreadName(thread).value_or("a process") +
-                             " uses io_uring");
+    observer_->OnUnobservable(ReadThreadName(thread).value_or("a process") +
+                              " uses io_uring");
   }
   // Without a program, these calls only probe the kernel.
   if ((nr == SYS_seccomp || nr == SYS_prctl) && args[2] != 0) {
@@ -153,7 +154,7 @@ CallTracer::Verdict CallTracer::OnAttachRequest(HostPid target) {
 void CallTracer::FinishCall(Thread& thread, const Stop& stop) {
   thread.state = State::kRunning;
   const auto registers = thread.tracee.GetRegisters();
-  const WatchedFds fds = observer_.After(
+  const WatchedFds fds = observer_->After(
       thread.tracee.pid(),
       registers ? std::optional(registers->result()) : std::nullopt);
   if (stop.kind == Stop::Kind::kSyscall) {
@@ -168,7 +169,7 @@ void CallTracer::Watch(Thread& thread, WatchedFds fds) {
   thread.watched.Add(fds);
   const Status injected = InjectTraceFilter(thread.tracee, thread.watched);
   if (!injected && injected.error().code != ErrorCode::kGone) {
-    observer_.OnUnobservable(injected.error().message);
+    observer_->OnUnobservable(injected.error().message);
   }
 }
 

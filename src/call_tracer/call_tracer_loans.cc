@@ -9,7 +9,7 @@ std::optional<Status> CallTracer::Request(int request, HostPid thread,
                                           std::uint64_t data) {
   const DirectAccess direct;
   Thread* its = Find(thread);
-  if (request == PTRACE_SEIZE && its == nullptr) {
+  if (request == PTRACE_SEIZE && its == nullptr && TracesWholeJob()) {
     // Either it has yet to report its first stop, or it is not traced.
     if (Status seized = Seize(thread);
         !seized && (HasExited(thread) || !IsTracedByThisThread(thread))) {
@@ -22,7 +22,13 @@ std::optional<Status> CallTracer::Request(int request, HostPid thread,
   }
   if (request == PTRACE_SEIZE && !its->loan) {
     its->loan = Loan{ProcessOf(thread), data};
+    its->intent = TraceIntent::kFollow;
     ForgetDeadline(*its);
+    if (its->state == State::kHeld) {
+      its->state = State::kRunning;
+      SSI_TRY(its->tracee.Interrupt());
+      return its->tracee.Continue();  // into a stop that the borrower sees
+    }
     if (its->state != State::kListening) {
       return Status();
     }
@@ -77,7 +83,10 @@ Status CallTracer::EndLoan(Thread& thread, int signal) {
   return {};
 }
 
-Status CallTracer::UpdateOptions(Thread& thread) {
+Status CallTracer::UpdateOptions(Thread& thread) const {
+  if (!TracesWholeJob()) {
+    return {};  // see Surrender()
+  }
   const unsigned long options =
       thread.loan ? thread.loan->options | kNeededOptions : kOptions;
   if (thread.options != options) {
@@ -100,7 +109,8 @@ bool CallTracer::BeginWait(HostPid thread) {
 
 bool CallTracer::Intercept(HostPid thread, const Stop& stop) {
   const DirectAccess direct;
-  if (Find(thread) == nullptr && stop.kind != Stop::Kind::kExec) {
+  if (Find(thread) == nullptr &&
+      (stop.kind != Stop::Kind::kExec || !TracesWholeJob())) {
     return false;
   }
   if (Serve(thread, stop)) {
@@ -109,6 +119,7 @@ bool CallTracer::Intercept(HostPid thread, const Stop& stop) {
   }
   if (Thread* its = Find(thread); its != nullptr && its->loan) {
     its->loan->is_interrupted = false;
+    Surrender(*its);
   }
   return false;
 }
@@ -155,6 +166,9 @@ std::uint64_t CallTracer::AddedSleeps(HostPid thread) const {
 }
 
 bool CallTracer::HasOwnFilter(HostPid thread) const {
+  if (!TracesWholeJob()) {
+    return true;  // any filter is the program's
+  }
   const auto found = threads_.find(thread);
   return found == threads_.end() ? untraced_have_filters_
                                  : found->second.has_own_filter;
@@ -180,7 +194,7 @@ Status CallTracer::WithoutTracing(std::span<const HostPid> processes,
   status = status ? action() : status;
   for (const HostPid process : processes) {
     if (Status seized = SeizeAll(process); !seized) {
-      observer_.OnUnobservable(seized.error().message);
+      observer_->OnUnobservable(seized.error().message);
       status = std::move(seized);
     }
   }

@@ -177,6 +177,16 @@ void Deputy::PlaceNextProgram(HostPid thread, const std::string& node,
   }
 }
 
+void Deputy::MoveHeld(placement::Asked asked, bool is_at_exec, OnMoved moved) {
+  RegisterRequest(std::move(moved));
+  if (is_at_exec) {
+    Feed(placement::Begun{asked.node, asked.reason});
+  } else {
+    process_.found.stopped = process_.pid;
+    Feed(std::move(asked));
+  }
+}
+
 void Deputy::PlaceAtEntry(const std::string& node) {
   Feed(placement::Begun{node});
 }

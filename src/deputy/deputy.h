@@ -89,6 +89,9 @@ class Deputy final : private MemoryUser {
   // Migrates a new program to `node` when it reaches its entry point. It must
   // have been started traced and be stopped at PTRACE_EVENT_EXEC.
   void PlaceAtEntry(const std::string& node);
+  // Like Move(), for a settled process whose main thread the caller hands over
+  // in a ptrace stop. From an exec stop it first runs to its entry point.
+  void MoveHeld(placement::Asked asked, bool is_at_exec, OnMoved moved);
   // Sends a process that is settled at home to a node as if after a visit, with
   // retries.
   void Assign(placement::Assigned assigned);

@@ -225,6 +225,7 @@ void Machine::Leave(const std::string& node, Cause cause, std::string reason,
 void Machine::OnBegun(const Begun& begun, Actions& out) {
   state_ = State::kBeginning;
   place_ = begun.node;
+  begun_for_ = begun.reason;
   out.push_back(TraceToEntry{});
 }
 
@@ -237,6 +238,8 @@ void Machine::OnBorn(const Born& born, Actions& /*out*/) {
 void Machine::AtEntry(const RunOver& /*over*/, Actions& out) {
   if (place_ == home_) {
     BeHome(out);
+  } else if (!begun_for_.empty()) {
+    Leave(place_, Cause::kAsked, std::exchange(begun_for_, ""), out);
   } else {
     Leave(place_, Cause::kAtStart, "initial placement", out);
   }
@@ -249,7 +252,10 @@ void Machine::BeHome(Actions& out) {
   out.push_back(LetRun{});
 }
 
-void Machine::OnLetGo(const LetGo& /*let_go*/, Actions& /*out*/) {
+void Machine::OnLetGo(const LetGo& /*let_go*/, Actions& out) {
+  if (!std::exchange(begun_for_, "").empty()) {
+    out.push_back(Answer{Answer::Outcome::kStayed, "it is privileged"});
+  }
   state_ = State::kHome;
   place_ = home_;
 }

@@ -54,6 +54,7 @@ struct Asked {
 // A new program, now in its exec stop, is to run on `node`.
 struct Begun {
   std::string node;
+  std::string reason{};  // if set, this is a request like Asked
 };
 // The process was forked on `node` and runs there. Programs that it executes
 // start at home.
@@ -223,6 +224,8 @@ class Machine {
   [[nodiscard]] State state() const { return state_; }
   // The assigned node, to which the process goes back after a syscall at home.
   [[nodiscard]] const std::string& place() const { return place_; }
+  // The target of the current migration.
+  [[nodiscard]] const std::string& target() const { return to_; }
   // Returns whether the process is in a transient state (a migration, exec or
   // traced run) and can soon migrate again.
   [[nodiscard]] bool IsUnderWay() const;
@@ -306,6 +309,7 @@ class Machine {
   std::string to_;     // migration target
   // The node for the next program executed, if it differs from `place_`.
   std::optional<std::string> next_;
+  std::string begun_for_;  // Begun::reason
   Cause cause_ = Cause::kAsked;
   std::optional<Need> need_;  // not met yet
   bool for_need_ = false;     // in kReturning: caused by need_

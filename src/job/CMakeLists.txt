@@ -15,6 +15,8 @@ ssi_library(job COLD
           whole/open_host.cc whole/departure_checks.cc whole/job_undo_log.cc
           whole/file_options.cc
           whole/task_saves.cc
+          placement/placer.cc placement/process_probe.cc
+          placement/process_tracker.cc placement/slot_client.cc
   DEPS ssi::deputy ssi::home_calls ssi::stand_in ssi::base ssi::checkpoint
        ssi::process ssi::proto ssi::fs ssi::supervisor ssi::migration
-       ssi::undo ssi_static)
+       ssi::balancer ssi::call_tracer ssi::undo ssi_static)

@@ -40,7 +40,8 @@ HomeSupervisor::HomeSupervisor(Loop& loop, JobOptions options, UniqueFd front)
       members_(job_, [this](pid_t pid) { return HooksOf(pid); }),
       children_(loop, members_, ChildHooks()),
       space_(job_, members_),
-      requests_(job_, members_, space_) {
+      requests_(job_, members_, space_),
+      placer_(job_, members_, [this] { return ending_ || space_.IsHeld(); }) {
   job_.front = std::make_unique<FrontLink>(
       loop, std::move(front),
       FrontLink::Hooks{std::bind_front(&HomeSupervisor::OnFrontMessage, this),
@@ -69,6 +70,9 @@ Status HomeSupervisor::ConnectDaemon() {
   JobLink::Hooks hooks;
   hooks.on_request = [this](const wire::Request& request) {
     if (!idle_exit_ || AcceptWhileAdopted(request)) {
+      if (request.processes().home_is_full()) {
+        placer_.OnHomeFull();
+      }
       requests_.OnRequest(request);
     }
   };
@@ -209,12 +213,15 @@ std::optional<int> HomeSupervisor::Start(Launch launch) {
   ::prctl(PR_SET_TIMERSLACK, 1);
   job_.front->Tell(FrontMessage::Kind::kStarted, job_.pids.ToNode(job_.main));
   if (job_.options.InOwnNamespaces()) {
-    if (auto begun = space_.Begin([this] { OnChildSignal(); }); !begun) {
+    if (auto begun = space_.Begin([this] { return placer_.Withdraw(); },
+                                  [this] { OnChildSignal(); });
+        !begun) {
       spdlog::warn("the job cannot be checkpointed or migrated as a whole: {}",
                    begun.error().message);
     }
     space_.PlaceWhole(registered_.best());
   }
+  placer_.OnStarted(registered_.login_node());
   OnChildSignal();
   return std::nullopt;
 }

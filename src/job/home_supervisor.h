@@ -18,6 +18,7 @@
 #include "job/job_children.h"
 #include "job/job_members.h"
 #include "job/job_requests.h"
+#include "job/placement/placer.h"
 #include "job/startup/launch.h"
 #include "job/whole/namespaced_job.h"
 
@@ -98,6 +99,7 @@ class HomeSupervisor {
   JobChildren children_;
   NamespacedJob space_;
   JobRequests requests_;
+  Placer placer_;
   bool front_gone_ = false;
   bool lost_ = false;  // a process was lost with its remote node
   bool ending_ = false;

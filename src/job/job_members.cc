@@ -211,6 +211,7 @@ void JobMembers::DescribeTo(wire::Enter& enter) {
     load->clear_memory();
     load->clear_work();
     load->clear_seconds();
+    load->clear_has_slot();
   } else {
     enter.mutable_load()->set_need(job_.options.memory);
   }
@@ -267,6 +268,7 @@ void JobMembers::Retire(pid_t pid) {
   if (WantsStats() && (pid == job_.main || was_away)) {
     DescribeMember(*found->second, ended_.emplace_back());
   }
+  observer_.retired(*found->second);
   ReportExit(*found->second);
   home_usage_.erase(pid);
   // Destroyed later: this may run inside one of its callbacks.
@@ -346,6 +348,7 @@ wire::ProcessStatus JobMembers::StatusOf(pid_t pid) const {
       status.set_last(far);
     }
   }
+  observer_.describe(pid, status);
   return status;
 }
 

@@ -51,6 +51,17 @@ class JobMembers {
   // Adds the process's load to the request that the target node receives.
   void DescribeTo(wire::Enter& enter);
 
+  // ---- for Placer ----
+  struct Observer {
+    std::function<void(const Deputy&)> retired;
+    std::function<void(pid_t, wire::ProcessStatus&)> describe;
+    std::function<unsigned()> count_waiting;
+  };
+  void set_observer(Observer observer) { observer_ = std::move(observer); }
+  [[nodiscard]] unsigned CountWaiting() const {
+    return observer_.count_waiting();
+  }
+
   // ---- exits ----
   // Call just before reaping `pid`.
   void OnEnded(pid_t pid);
@@ -93,6 +104,7 @@ class JobMembers {
   const Job& job_;
   std::function<Deputy::Hooks(pid_t)> hooks_of_;
   std::map<pid_t, std::unique_ptr<HomeUsage>> home_usage_;  // for --stats
+  Observer observer_;
   std::set<pid_t> steered_;
   std::map<pid_t, Asked> asked_;
   std::map<pid_t, Eviction> evictions_;

@@ -170,6 +170,7 @@ void JobRequests::OnJobsRequest(const wire::Request& request) {
   for (const auto& [pid, deputy] : members_.deputies()) {
     job.set_away(job.away() + (deputy->Away() ? 1 : 0));
   }
+  job.set_waiting(members_.CountWaiting());
   job.set_started_at(
       InSeconds(job_.clock.Real() - (job_.clock.Monotonic() - job_.started)));
   space_.DescribeCheckpoints(job);
@@ -341,9 +342,11 @@ void JobRequests::OnWhyRequest(const wire::Request& request) {
   Deputy& deputy = members_.DeputyOf(pid);
   AddHistory(deputy.history(), why);
   deputy.slow_files().Describe(*why.mutable_slow_files());
-  for (const std::string& now : {deputy.DescribeRemoteAccesses(),
-                                 deputy.placement_machine().DescribeVisit(),
-                                 deputy.DescribeProgress()}) {
+  for (const std::string& now :
+       {why.process().state() == "waiting" ? why.process().last() : "",
+        deputy.DescribeRemoteAccesses(),
+        deputy.placement_machine().DescribeVisit(),
+        deputy.DescribeProgress()}) {
     if (!now.empty()) {
       auto& entry = *why.add_history();
       entry.set_time(InSeconds(job_.clock.Real()));

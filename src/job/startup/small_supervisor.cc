@@ -42,6 +42,7 @@ constexpr unsigned kFront = 9;
 constexpr unsigned kRelease = 12;
 constexpr unsigned kCpus = 2;  // of Registered
 constexpr unsigned kError = 3;
+constexpr unsigned kLoginNode = 22;
 
 // After this, ssi-job retries with a longer timeout.
 constexpr int kDaemonLimitMs = 500;
@@ -92,7 +93,9 @@ bool Register(Handover& state, std::vector<unsigned>& cpus) {
                     state.answer_size};
   const field registered = find(answer, kRegistered);
   cpus = CpusIn(registered.bytes);
+  // On a login node, programs are placed from the start.
   return registered.number == kRegistered &&
+         find(registered.bytes, kLoginNode).number != kLoginNode &&
          find(registered.bytes, kError).bytes.size == 0;
 }
 

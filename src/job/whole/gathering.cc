@@ -26,11 +26,12 @@ bool IsHomeAndFree(const Deputy& deputy) {
 }  // namespace
 
 Gathering::Gathering(Loop& loop, const Clock& clock, std::string home,
-                     Deputies deputies)
+                     Deputies deputies, std::function<bool()> release_held)
     : loop_(loop),
       clock_(clock),
       home_(std::move(home)),
       deputies_(std::move(deputies)),
+      release_held_(std::move(release_held)),
       timer_(loop) {}
 
 void Gathering::Begin(const std::string& reason,
@@ -63,14 +64,18 @@ void Gathering::Look() {
       Call(*deputy);
     }
   }
-  if (missing == nullptr) {
+  if (missing == nullptr && release_held_()) {
     state_ = State::kTogether;
     std::exchange(then_, nullptr)({});
   } else if (clock_.Monotonic() - began_ > kLimit) {
-    const Status late = Fail(
-        ErrorCode::kRetry, "process {} ({}) did not return home within {} s{}",
-        Raw(missing->pid()), missing->command(), kLimit / 1s,
-        obstacle_.empty() ? "" : ": " + obstacle_);
+    const Status late =
+        missing == nullptr
+            ? Fail(ErrorCode::kRetry, "a process did not stop within {} s",
+                   kLimit / 1s)
+            : Fail(ErrorCode::kRetry,
+                   "process {} ({}) did not return home within {} s{}",
+                   Raw(missing->pid()), missing->command(), kLimit / 1s,
+                   obstacle_.empty() ? "" : ": " + obstacle_);
     LetGo();
     std::exchange(then_, nullptr)(late);
   } else {

@@ -30,8 +30,8 @@ class Gathering {
  public:
   // Returns the deputies of all processes that are or were remote.
   using Deputies = std::function<std::vector<Deputy*>()>;
-  Gathering(Loop& loop, const Clock& clock, std::string home,
-            Deputies deputies);
+  Gathering(Loop& loop, const Clock& clock, std::string home, Deputies deputies,
+            std::function<bool()> release_held);
   ~Gathering() = default;
   Gathering(const Gathering&) = delete;
   Gathering& operator=(const Gathering&) = delete;
@@ -64,6 +64,7 @@ class Gathering {
   const Clock& clock_;
   std::string home_;
   Deputies deputies_;
+  std::function<bool()> release_held_;  // see Placer::Withdraw()
   State state_ = State::kFree;
   std::string reason_;
   std::function<void(Status)> then_;

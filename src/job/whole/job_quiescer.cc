@@ -18,7 +18,7 @@ JobQuiescer::JobQuiescer(Loop& loop, const Clock& clock,
     : clock_(clock),
       root_(root),
       hooks_(std::move(hooks)),
-      gathering_(loop, clock, home, hooks_.deputies),
+      gathering_(loop, clock, home, hooks_.deputies, hooks_.release_held),
       timer_(loop) {}
 
 void JobQuiescer::Begin(const std::string& reason,
@@ -84,7 +84,7 @@ void JobQuiescer::Tell(Result<checkpoint::StoppedStreams> streams) {
 }
 
 Status JobQuiescer::Pause(const std::function<Status()>& look) const {
-  if (!gathering_.AreAllHome()) {
+  if (!gathering_.AreAllHome() || !hooks_.release_held()) {
     return {};
   }
   SSI_ASSIGN(auto still, checkpoint::StoppedJob::Stop(root_, kStopLimit));

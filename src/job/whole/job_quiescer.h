@@ -29,6 +29,7 @@ class JobQuiescer {
  public:
   struct Hooks {
     Gathering::Deputies deputies;
+    std::function<bool()> release_held;  // see Placer::Withdraw()
     // Reports the state of the job's streams once all its output has reached
     // the user. May never call back.
     std::function<void(std::function<void(Result<checkpoint::StoppedStreams>)>)>

@@ -35,7 +35,8 @@ class NamespacedJob {
   // Null if the job has neither checkpoints nor a shield.
   [[nodiscard]] JobUndoLog* undo_log() { return undo_log_.get(); }
   // `on_resumed` is called whenever the job resumes after being stopped.
-  Status Begin(std::function<void()> on_resumed);
+  Status Begin(std::function<bool()> release_held,
+               std::function<void()> on_resumed);
   void OnEnded(bool well);
   // Refuses all further dumps, from which a restart would end as if
   // nothing had been lost.

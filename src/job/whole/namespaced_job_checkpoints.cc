@@ -79,12 +79,14 @@ void NamespacedJob::BeginUndoLog() {
   }
 }
 
-Status NamespacedJob::Begin(std::function<void()> on_resumed) {
+Status NamespacedJob::Begin(std::function<bool()> release_held,
+                            std::function<void()> on_resumed) {
   SSI_ASSIGN(auto criu, job_.options.task
                             ? Result<checkpoint::Criu>(
                                   checkpoint::Criu{job_.options.task->criu, {}})
                             : FindCriuDespiteSignals());
   JobQuiescer::Hooks hooks;
+  hooks.release_held = std::move(release_held);
   hooks.deputies = [this] {
     std::vector<Deputy*> all;
     for (const auto& [pid, deputy] : members_.deputies()) {

@@ -1,4 +1,4 @@
-// A thread has only one tracer. While a whole job is traced permanently
+// A thread has only one tracer. While a job is traced
 // (call_tracer/call_tracer.h), Tracee therefore borrows its threads: Seize()
 // and Detach() only change who gets a thread's stops. This is the interface
 // between the two.
@@ -39,6 +39,9 @@ class SharedTracer {
   // Handles pending stops. Code that waits for the job outside the event loop
   // must call it.
   virtual void Poll() = 0;
+
+  // If not, it has installed no filters, and a borrower gets a thread for good.
+  [[nodiscard]] virtual bool TracesWholeJob() const = 0;
 
   // ---- for Tracee ----
   // Returns nullopt if the ptrace request goes to the kernel unchanged.

@@ -212,7 +212,9 @@ Result<Stop> Tracee::Wait() const {
   }
   for (;;) {
     // It may depend on other threads that the shared tracer must resume.
-    SSI_ASSIGN(auto stop, SharedTracer::Current() != nullptr || MayYieldInWait()
+    const SharedTracer* shared = SharedTracer::Current();
+    SSI_ASSIGN(auto stop, (shared != nullptr && shared->TracesWholeJob()) ||
+                                  MayYieldInWait()
                               ? WaitFor(std::chrono::seconds(1))
                               : TakeStop(0));
     if (stop) {

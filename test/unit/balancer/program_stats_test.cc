@@ -39,15 +39,8 @@ TEST_CASE("with fewer than three runs the estimate is the time used so far") {
   CHECK(book.Expect("cc1plus", 100ms).runs == 3);
 }
 
-TEST_CASE("the book records whether a program forks and calls home") {
+TEST_CASE("the rate of forwarded calls covers the remote runs") {
   ProgramStats book;
-  book.Add("sh", {.used = 1ms, .had_children = true});
-  book.Add("sh", {.used = 1ms, .had_children = false});
-  CHECK_FALSE(book.HasChildren("sh"));
-  book.Add("sh", {.used = 1ms, .had_children = true});
-  CHECK(book.HasChildren("sh"));
-  CHECK_FALSE(book.HasChildren("as"));
-
   book.Add("as", {.used = 5s});
   CHECK(book.HomeCalls("as") == 0);
   book.Add("as", {.used = 2s, .away = 1s, .calls = 300});

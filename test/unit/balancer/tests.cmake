@@ -8,3 +8,7 @@ ssi_test(balancer_test LABEL unit HAS_LONG
           unit/balancer/schedules_test.cc unit/balancer/decide_several_test.cc
           unit/balancer/simulation_test.cc
   DEPS ssi::simulation)
+
+ssi_test(placement_queue_test LABEL unit
+  SOURCES unit/balancer/placement_queue_test.cc
+  DEPS ssi::balancer)
