@@ -24,9 +24,9 @@ namespace {
 using namespace std::string_view_literals;
 
 constexpr std::array kExecutableMarks = {
-    "ptrace"sv,      "libasan"sv,   "liblsan"sv,
-    "__asan_init"sv, "__lsan_"sv,   "liblldb"sv,
-    "libfuse"sv,     "/dev/fuse"sv, "dwfl_linux_proc_attach"sv};
+    "ptrace"sv,      "libasan.so"sv, "liblsan.so"sv,
+    "__asan_init"sv, "__lsan_"sv,    "liblldb"sv,
+    "libfuse"sv,     "/dev/fuse"sv,  "dwfl_linux_proc_attach"sv};
 constexpr std::array kEnvironmentMarks = {
     "PMI_RANK="sv, "PMIX_RANK="sv,       "OMPI_COMM_WORLD_RANK="sv, "libasan"sv,
     "liblsan"sv,   "libclang_rt.asan"sv, "SSI_PLACEMENT=off"sv};

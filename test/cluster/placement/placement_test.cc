@@ -125,6 +125,14 @@ for i in {1..20}; do timeout -s KILL --foreground 0.03 sh -c 'while :; do (:); d
         0);
 }
 
+TEST_CASE("a compiler driver is followed though it names the sanitizers") {
+  SkipTestWithout("gcc");
+  const Cluster cluster(2, kLoginNode);
+  Job job(cluster, {},
+          {"gcc", "-wrapper", "sh,-c,sleep 60", "-E", "-xc", "/dev/null"});
+  CHECK(Eventually([&] { return TracerOf(job.CommandPid()) > 0; }, 10s));
+}
+
 TEST_CASE("a pipeline of five ends with two free CPUs") {
   const Cluster cluster(
       2, GENERATE(std::vector<std::string>{"--balance"}, kLoginNode));
