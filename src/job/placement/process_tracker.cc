@@ -263,6 +263,10 @@ void ProcessTracker::CheckHeld(pid_t pid) {
   if (IsTaken(pid) || !signals || has_escaped) {
     queue_.OnRunning(pid, State::kResident, Nanos(0), Now());
     SetIntent(pid, TraceIntent::kDetach);
+  } else if (signals->AnyTerminating(~signals->blocked)) {
+    // Shells block signals around a fork, and some programs use sigwait(3).
+    queue_.OnRunning(pid, State::kStarting, 60s, Now());
+    SetIntent(pid, TraceIntent::kFollow);
   } else if (signals->AnyNative()) {
     // A handler may have much to clean up.
     const Nanos grace = (signals->pending & signals->caught) == 0   ? 0s

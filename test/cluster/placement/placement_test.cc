@@ -133,6 +133,20 @@ TEST_CASE("a compiler driver is followed though it names the sanitizers") {
   CHECK(Eventually([&] { return TracerOf(job.CommandPid()) > 0; }, 10s));
 }
 
+TEST_CASE("a waiting program gets a signal that its main thread blocks") {
+  const Cluster cluster(2, kLoginNode);
+  REQUIRE(Describe(OnNode(cluster, "n2", {"block"}).status) == "exit 0");
+  Job job(cluster, {}, {"python3", "-c", R"(
+import os, signal, threading
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+threading.Thread(target=lambda: os._exit(signal.sigwait([signal.SIGTERM]))).start()
+while True: pass)"});
+  REQUIRE(Eventually(
+      [&] { return cluster.Ssictl({"ps"}).out.contains("waiting"); }, 30s));
+  job.front().Kill(SIGTERM);
+  CHECK(Describe(job.front().Wait(10s)) == "exit 15");
+}
+
 TEST_CASE("a pipeline of five ends with two free CPUs") {
   const Cluster cluster(
       2, GENERATE(std::vector<std::string>{"--balance"}, kLoginNode));
