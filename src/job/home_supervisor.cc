@@ -41,7 +41,10 @@ HomeSupervisor::HomeSupervisor(Loop& loop, JobOptions options, UniqueFd front)
       children_(loop, members_, ChildHooks()),
       space_(job_, members_),
       requests_(job_, members_, space_),
-      placer_(job_, members_, [this] { return ending_ || space_.IsHeld(); }) {
+      placer_(job_, members_, [this] {
+        return ending_ || space_.IsHeld() ||
+               (idle_exit_ && idle_exit_->state() != IdleExit::State::kServing);
+      }) {
   job_.front = std::make_unique<FrontLink>(
       loop, std::move(front),
       FrontLink::Hooks{std::bind_front(&HomeSupervisor::OnFrontMessage, this),

@@ -42,8 +42,9 @@ Placer::~Placer() = default;
 
 bool Placer::IsAllowed() const {
   const JobOptions& options = job_.options;
-  return job_.link && options.on.empty() && !options.moves_whole &&
-         options.away_from.empty() && options.bound != "io" && !is_job_held_();
+  return job_.link && !options.adopted && options.on.empty() &&
+         !options.moves_whole && options.away_from.empty() &&
+         options.bound != "io" && !is_job_held_();
 }
 
 unsigned Placer::CountRunnable() const {
