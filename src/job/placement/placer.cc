@@ -5,8 +5,10 @@
 #include <spdlog/spdlog.h>
 
 #include "job/placement/process_tracker.h"
+#include "process/memory/vmas.h"
 #include "process/procfs/program.h"
 #include "process/procfs/stat_fields.h"
+#include "stand_in/movable.h"
 #include "stand_in/traced_run.h"
 
 namespace ssi {
@@ -159,7 +161,7 @@ void Placer::Place() {
   for (const balancer::PlacementOrder& order : queue_.Next(now)) {
     if (order.kind == Kind::kSend) {
       to_send_.insert(order.pid);
-    } else {
+    } else if (order.kind == Kind::kRun || !KeepIfUnmovable(order.pid)) {
       tracker_->SetIntent(order.pid, order.kind == Kind::kHold
                                          ? TraceIntent::kHold
                                          : TraceIntent::kFollow);
@@ -178,6 +180,27 @@ void Placer::Place() {
   }
   now - last_needed_ > kCalmTime ? TurnOff(State::kDetaching)
                                  : TickAt(tracker_->NextTurn());
+}
+
+// Without a node, no failed migration would tell that it waits in vain.
+bool Placer::KeepIfUnmovable(pid_t pid) {
+  const QueuedTask* task = queue_.Find(pid);
+  if (!queue_.offer().nodes.empty() || task == nullptr ||
+      task->state != QueuedTask::State::kPaused) {
+    return false;
+  }
+  const HostPid process{pid};
+  const bool is_unmovable =
+      WhyNotMovable(process, job_.context->baseline, /*traced_by_us=*/false) ||
+      WhyMappingsForbid(ReadVmas(process).value_or(std::vector<Vma>()));
+  if (queue_.Find(pid) == nullptr) {
+    return true;  // the check has polled the tracer, which saw its exit
+  }
+  if (is_unmovable) {
+    queue_.OnRunning(pid, QueuedTask::State::kResident, Nanos(0),
+                     job_.clock.Monotonic());
+  }
+  return is_unmovable;
 }
 
 bool Placer::Send(pid_t pid) {

@@ -54,6 +54,8 @@ class Placer {
   void TickAt(Nanos time);
   void Tick();
   void Place();
+  // Returns true if an order to hold the process is void.
+  bool KeepIfUnmovable(pid_t pid);
   // Returns false if the process has not stopped yet.
   bool Send(pid_t pid);
   void OnMoved(pid_t pid, const Deputy::MoveResult& result);

@@ -147,6 +147,16 @@ while True: pass)"});
   CHECK(Describe(job.front().Wait(10s)) == "exit 15");
 }
 
+TEST_CASE("a program that cannot migrate does not wait for a worker") {
+  const Cluster cluster(2, kLoginNode);
+  REQUIRE(Describe(OnNode(cluster, "n2", {"block"}).status) == "exit 0");
+  CompareWithNative(cluster, R"(python3 -c '
+import ctypes, time
+io_setup = 206
+assert ctypes.CDLL(None).syscall(io_setup, 1, ctypes.byref(ctypes.c_long())) == 0
+while time.process_time() < 2: sum(range(100000))')");
+}
+
 TEST_CASE("a pipeline of five ends with two free CPUs") {
   const Cluster cluster(
       2, GENERATE(std::vector<std::string>{"--balance"}, kLoginNode));
