@@ -93,6 +93,12 @@ void ProcessTracker::Add(pid_t pid) {
   if (is_free) {
     SetIntent(pid, TraceIntent::kFollow);
   }
+  // An exec before the attach is not reported.
+  if (is_free && exemptions_.Covers(process)) {
+    entries_.at(pid).stage = Stage::kExempt;
+    queue_.OnRunning(pid, State::kResident, Nanos(0), Now());
+    SetIntent(pid, TraceIntent::kDetach);
+  }
   Schedule(pid, Nanos(0));
 }
 
