@@ -4,6 +4,7 @@
 
 #include "deputy/visit_children.h"
 #include "process/procfs/private_memory.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
 #include "process/signals/signal_queues.h"
@@ -294,6 +295,14 @@ void ProcessTracker::Sample(pid_t pid) {
   }
   const balancer::QueuedTask& task = *queue_.Find(pid);
   Entry& entry = entries_.at(pid);
+  // An exemption ends with its program, such as a nested ssirun.
+  if (entry.stage == Stage::kExempt &&
+      ProcLink(HostPid{pid}, "exe") != task.facts.file &&
+      !RunsParentsProgram(HostPid{pid}) && !exemptions_.Covers(HostPid{pid})) {
+    Remove(pid, Nanos(0), 0);
+    AddTree(pid);
+    return;
+  }
   const bool is_taken = IsTaken(pid);
   const Nanos used_before = task.used;
   if (is_taken && task.state != State::kResident) {

@@ -157,6 +157,21 @@ assert ctypes.CDLL(None).syscall(io_setup, 1, ctypes.byref(ctypes.c_long())) == 
 while time.process_time() < 2: sum(range(100000))')");
 }
 
+TEST_CASE("the command of a nested ssirun is followed") {
+  const Cluster cluster(2, kLoginNode);
+  Job job(cluster, {},
+          {"sh", "-c", R"(
+while grep -q 'TracerPid:.0' /proc/$$/status; do :; done
+exec "$0" xargs -a /dev/null sleep 60)",
+           std::string(SSI_BIN_DIR) + "/ssirun"});
+  CHECK(Eventually(
+      [&] {
+        const pid_t pid = job.CommandPid();
+        return NameOf(pid) == "xargs" && TracerOf(pid) > 0;
+      },
+      10s));
+}
+
 TEST_CASE("a pipeline of five ends with two free CPUs") {
   const Cluster cluster(
       2, GENERATE(std::vector<std::string>{"--balance"}, kLoginNode));
