@@ -75,6 +75,8 @@ Status HomeSupervisor::ConnectDaemon() {
     if (!idle_exit_ || AcceptWhileAdopted(request)) {
       if (request.processes().home_is_full()) {
         placer_.OnHomeFull();
+      } else if (request.move().asker() == wire::MoveRequest::ITS_NODE) {
+        placer_.OnRecall();
       }
       requests_.OnRequest(request);
     }

@@ -71,6 +71,12 @@ void Placer::OnHomeFull() {
   }
 }
 
+void Placer::OnRecall() {
+  balancer::SlotOffer offer = queue_.offer();
+  offer.nodes.clear();
+  queue_.SetOffer(std::move(offer));
+}
+
 void Placer::OnOffer(std::optional<balancer::SlotOffer> offer) {
   if (offer) {
     queue_.SetOffer(*offer);
@@ -292,6 +298,8 @@ void Placer::Describe(pid_t pid, wire::ProcessStatus& status) const {
             ? slots_.shortage()
             : "programs start a few at a time",
         status.pid()));
+  } else if (task->state == QueuedTask::State::kDeparting) {
+    status.set_state("moving");
   }
   // While others wait, home is fuller than its load tells the balancer.
   status.set_placing(task->state == QueuedTask::State::kAway

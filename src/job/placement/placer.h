@@ -33,6 +33,8 @@ class Placer {
   // Call once CMD runs.
   void OnStarted(bool is_login_node);
   void OnHomeFull();
+  // Home calls a process back, so nothing leaves before the next offer.
+  void OnRecall();
   // Lets all processes run for a dump. Call it again until it returns true.
   bool Withdraw();
 

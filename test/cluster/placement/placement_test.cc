@@ -172,6 +172,17 @@ exec "$0" xargs -a /dev/null sleep 60)",
       10s));
 }
 
+TEST_CASE("no waiting program takes the place of one that is brought home") {
+  const Cluster cluster(2, kLoginNode);
+  Job job(cluster, {},
+          {"bash", "-c", "for i in {1..16}; do " + kEndless + " & done; wait"});
+  Witness witness(cluster, "n2");
+  REQUIRE(Eventually([&] { return witness.AwaySeconds() > 0.2; }, 30s));
+  REQUIRE(Describe(cluster.Ssictl({"bring"}).status) == "exit 0");
+  CHECK(Eventually([&] { return TracerOf(job.CommandPid()) == 0; }, 10s));
+  CHECK(cluster.WaitForBodies("n2", 0));
+}
+
 TEST_CASE("a pipeline of five ends with two free CPUs") {
   const Cluster cluster(
       2, GENERATE(std::vector<std::string>{"--balance"}, kLoginNode));
