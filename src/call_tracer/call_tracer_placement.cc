@@ -1,5 +1,6 @@
 // CallTracer: following, holding and detaching processes for exec-time
 // placement.
+#include <signal.h>
 #include <sys/syscall.h>
 
 #include <utility>
@@ -139,8 +140,15 @@ void CallTracer::FollowRenamed(HostPid former) {
       !IsTracedByThisThread(thread->process)) {
     return;
   }
-  AddFollowed(thread->process, thread->process).intent = thread->intent;
-  PollThread(thread->process);
+  const HostPid leader = thread->process;
+  AddFollowed(leader, leader).intent = thread->intent;
+  // If it is CMD, the wait for its job control may have consumed the stop.
+  if (const auto info = Tracee(leader).GetSignalInfo();
+      info && info->si_code == (SIGTRAP | PTRACE_EVENT_EXEC << 8)) {
+    Serve(leader, {Stop::Kind::kExec});
+  } else {
+    PollThread(leader);
+  }
 }
 
 void CallTracer::ReportChild(const Thread& parent, Thread& child,
@@ -182,6 +190,16 @@ bool CallTracer::ReportExec(Thread& thread) {
 void CallTracer::ReportExit(const Thread& thread) {
   if (process_observer_ != nullptr) {
     process_observer_->OnExit(thread.tracee.pid());
+  }
+  // The observer has forgotten the process, whose other threads may live on.
+  if (const HostPid leader = thread.tracee.pid();
+      thread.intent == TraceIntent::kHold && IsProcess(leader)) {
+    for (const HostPid tid :
+         ThreadsOf(leader).value_or(std::vector<HostPid>())) {
+      if (Thread* other = Find(tid); other != nullptr && tid != leader) {
+        ChangeIntent(*other, TraceIntent::kDetach);
+      }
+    }
   }
   if (TracesWholeJob()) {
     return;
