@@ -19,6 +19,7 @@
 #include "process/time/clock_offsets.h"
 #include "process/tracing/shared_tracer.h"
 #include "waits/last_sleep.h"
+#include "waits/restarted_call.h"
 #include "waits/timeouts.h"
 
 namespace ssi::checkpoint {
@@ -151,6 +152,12 @@ Result<std::optional<Wait>> FindWait(HostPid thread, const Manifest& before,
     wait->set_number(known->number());
   } else if (seen) {
     wait->set_number(seen->nr);
+  } else if (wait->number() == SYS_restart_syscall) {
+    const Wait* inferred = FindBefore(*wait, marks);
+    wait->set_number(inferred != nullptr
+                         ? inferred->number()
+                         : waits::RestartedCall(ArgsOf(*wait), "0"));
+    mark = FindMark(*wait, marks);
   }
   const Timeout* call = FindTimed(wait->number());
   if (call == nullptr) {
@@ -257,6 +264,10 @@ void MarkWaits(std::span<const HostPid> processes, Manifest& manifest) {
       // Read before the call, so that any later wakeup changes the sleep count.
       auto sched = waits::ReadSched(thread);
       auto wait = sched ? ReadWait(thread) : std::nullopt;
+      if (wait && wait->number() == SYS_restart_syscall) {
+        wait->set_number(waits::RestartedCall(
+            ArgsOf(*wait), ReadProc(thread, "wchan").value_or("0")));
+      }
       const Timeout* call = wait ? FindTimed(wait->number()) : nullptr;
       auto since = call != nullptr ? times.Since(*sched) : std::nullopt;
       if (const auto seen = since ? SeenByTracer(*wait) : std::nullopt;

@@ -183,6 +183,35 @@ TEST_CASE("no waiting program takes the place of one that is brought home") {
   CHECK(cluster.WaitForBodies("n2", 0));
 }
 
+TEST_CASE("a wait that tracing has interrupted goes on after a restart") {
+  CriuOrSkip();
+  const Cluster cluster(2, kLoginNode);
+  const std::string saved = cluster.directory() + "/saved";
+  Job job(cluster, {"--checkpoint", saved}, {"python3", "-c", R"(
+import ctypes, os
+libc = ctypes.CDLL(None)
+libc.prctl(15, b"poller")  # PR_SET_NAME
+os._exit(7 + libc.poll(None, 0, 8000)))"});
+  REQUIRE(Eventually(
+      [&] {
+        return std::ranges::any_of(
+            DescendantsOf(job.front().pid()), [](pid_t pid) {
+              return NameOf(pid) == "poller" && TracerOf(pid) == 0;
+            });
+      },
+      30s));
+  REQUIRE(
+      Describe(cluster.Ssictl({"checkpoint", std::to_string(job.front().pid())})
+                   .status) == "exit 0");
+  REQUIRE(Describe(job.front().Wait(30s)) == "exit 7");
+  const Output again =
+      RunToEnd(cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "--restart",
+                             saved, "--rollback"}),
+               1min);
+  INFO(again.err);
+  CHECK(Describe(again.status) == "exit 7");
+}
+
 TEST_CASE("a pipeline of five ends with two free CPUs") {
   const Cluster cluster(
       2, GENERATE(std::vector<std::string>{"--balance"}, kLoginNode));
