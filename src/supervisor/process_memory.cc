@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <deque>
 
 #include "process/kernel.h"
 #include "process/memory/memory.h"
@@ -83,6 +84,23 @@ bool ProcessMemory::GrowStack(RemoteAddr at) const {
          ::pread(memory->get(), &byte, 1, static_cast<off_t>(Raw(at))) == 1;
 }
 
+// A finder holds an fd, so only the latest threads keep theirs.
+const VmaFinder& ProcessMemory::Finder() {
+  constexpr std::size_t kMaxFinders = 64;
+  thread_local std::deque<std::weak_ptr<std::optional<VmaFinder>>> finders;
+  if (vmas_->has_value()) {
+    return **vmas_;
+  }
+  if (finders.size() == kMaxFinders) {
+    if (const auto oldest = finders.front().lock()) {
+      oldest->reset();
+    }
+    finders.pop_front();
+  }
+  finders.emplace_back(vmas_);
+  return vmas_->emplace();
+}
+
 // Checks the mappings instead of writing, so it cannot race with a signal or
 // with another thread's store, only with a change of mappings.
 std::size_t ProcessMemory::Writable(RemoteAddr at, std::size_t length) {
@@ -94,9 +112,9 @@ std::size_t ProcessMemory::Writable(RemoteAddr at, std::size_t length) {
   }
   std::size_t done = 0;
   while (done < length) {
-    auto vma = vmas_.Query(pid_, Raw(at) + done);
+    auto vma = Finder().Query(pid_, Raw(at) + done);
     if (vma && !*vma && GrowStack(at + done)) {
-      vma = vmas_.Query(pid_, Raw(at) + done);
+      vma = Finder().Query(pid_, Raw(at) + done);
     }
     if (!vma) {
       return WritableWithoutQuery(at, length);

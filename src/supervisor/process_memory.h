@@ -4,6 +4,9 @@
 #ifndef SSI_SUPERVISOR_PROCESS_MEMORY_H_
 #define SSI_SUPERVISOR_PROCESS_MEMORY_H_
 
+#include <memory>
+#include <optional>
+
 #include "base/ids.h"
 #include "process/memory/vmas.h"
 #include "supervisor/guest_memory.h"
@@ -26,12 +29,14 @@ class ProcessMemory final : public supervisor::GuestMemory {
                                                  std::size_t length) const;
 
  private:
+  const VmaFinder& Finder();
   // Grows the stack down to `at` if possible. Returns whether `at` is mapped.
   [[nodiscard]] bool GrowStack(RemoteAddr at) const;
 
   HostPid pid_;
   supervisor::ProtectionCache* cache_;
-  VmaFinder vmas_;
+  std::shared_ptr<std::optional<VmaFinder>> vmas_ =
+      std::make_shared<std::optional<VmaFinder>>();
 };
 
 }  // namespace ssi
