@@ -129,6 +129,8 @@ def crowd(kind: str) -> None:
 
 
 def costs(kind: str) -> None:
+    # Waking a stand-in on another CPU costs twice as much.
+    os.sched_setaffinity(os.getppid(), os.sched_getaffinity(0))
     command = [SSIRUN, "--on", "n2", *MYSELF, "measure", str(os.getppid())]
     before = subprocess.check_output(command).split()
     tasks = Echo(*MYSELF, "crowd", kind)
@@ -145,7 +147,7 @@ def stuck_freeze() -> None:
     """The parent of a vfork cannot stop, and its freeze is given 200 ms."""
     os.mkfifo("fifo")
     if (stuck := os.fork()) == 0:
-        os.posix_spawn("/bin/true", ["true"], {},
+        os.posix_spawn("/bin/true", ["true"], os.environ,
                        file_actions=[(os.POSIX_SPAWN_OPEN, 0, "fifo", os.O_RDONLY, 0)])
         os._exit(os.wait()[1])
     wait_until(lambda: children_of(stuck))
