@@ -15,6 +15,7 @@
 #include "process/signals/signal_queues.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
+#include "stand_in/io_rings.h"
 #include "waits/interrupted_calls.h"
 
 namespace ssi {
@@ -36,6 +37,16 @@ bool ConcernsAllThreads(const Tracee& leader) {
   const auto stop = leader.PeekNow().value_or(std::nullopt);
   return stop && (stop->Dead() || stop->kind == Stop::Kind::kExiting ||
                   stop->kind == Stop::Kind::kExec);
+}
+
+// The threads of an io_uring are not traced, so they vanish without a SIGCHLD,
+// perhaps just after they were listed.
+bool HasThreadsToReap(HostPid leader) {
+  const auto threads = ThreadsOf(leader);
+  return threads && std::ranges::any_of(*threads, [leader](HostPid thread) {
+           return thread != leader && !IsIoRingThread(thread) &&
+                  StatFields::ReadThread(thread).has_value();
+         });
 }
 
 bool IsOurChild(HostPid process) {
@@ -326,8 +337,7 @@ bool Deputy::PollThreads(const std::vector<HostPid>& threads) {
     return process_.stand_in && process_.stand_in->threads().empty() &&
            !executing_ && !Tracee(process_.pid).WaitFor(Nanos(0));
   }
-  auto there = ThreadsOf(process_.pid);
-  const bool alone = !there || there->size() <= 1;
+  const bool alone = !HasThreadsToReap(process_.pid);
   const auto* first = process_.threads.Find(process_.pid);
   if (executing_ || (first != nullptr && first->ending) ||
       IsOurChild(process_.pid) || (!alone && !process_.stand_in)) {

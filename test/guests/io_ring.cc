@@ -1,7 +1,8 @@
 // Reads a pipe into private memory through an io_uring, one step for each file
 // "goN" that appears, and prints N before it waits for that file. Argument:
 // plain, polled (by a kernel thread), pending (the read is submitted a step
-// early), fixed (a registered buffer) or provided (a buffer ring).
+// early), fixed (a registered buffer), provided (a buffer ring) or exits (like
+// polled, but without the last read).
 #include <fcntl.h>
 #include <linux/io_uring.h>
 #include <sys/mman.h>
@@ -56,7 +57,7 @@ void Await(unsigned step) {
 int main(int argc, char** argv) {
   SSI_EQ(argc, 2);
   const std::string mode = argv[1];
-  params.flags = mode == "polled" ? IORING_SETUP_SQPOLL : 0;
+  params.flags = mode == "polled" || mode == "exits" ? IORING_SETUP_SQPOLL : 0;
   params.sq_thread_idle = 60'000;  // so that a store alone submits
   ring = static_cast<int>(syscall(SYS_io_uring_setup, 4, &params));
   if (syscall(SYS_io_uring_register, ring, kRegisterBufferStatus, buffer, 1) ==
@@ -87,6 +88,9 @@ int main(int argc, char** argv) {
       Submit(step);
     }
     Await(step);
+    if (mode == "exits" && step == 2) {
+      break;
+    }
     SSI_OK(write(ends[1], "x", 1));
     Submit(step);
     while (Word(params.cq_off.tail) == step) {

@@ -167,6 +167,13 @@ TEST_CASE("an idle io_uring stays at home and can be used", "[sample]") {
   CheckTravels({RingGuest(), GENERATE("plain", "polled")});
 }
 
+TEST_CASE("a shell sees the exit of a guest whose io_uring has a thread",
+          "[sample]") {
+  CheckTravels({"sh", "-c",
+                R"(sh -c 'printf $$ >pid; exec "$0" exits' "$0"; exit $?)",
+                RingGuest()});
+}
+
 TEST_CASE("an io_uring that refers to memory keeps its process at home",
           "[sample]") {
   CheckStays({RingGuest(), "pending"}, "requests in flight");
