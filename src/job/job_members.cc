@@ -152,8 +152,13 @@ void JobMembers::OfferSentSignal(HostPid sender, Task receiver) {
 
 bool JobMembers::BringHome(pid_t pid, std::function<void()> then, int tries) {
   auto found = deputies_.find(pid);
-  if (found == deputies_.end() ||
-      (!found->second->Away() && !found->second->InTransit())) {
+  if (found == deputies_.end()) {
+    return false;
+  }
+  // A departing process counts as away only once its stand-in is empty.
+  if (const Deputy& deputy = *found->second;
+      !deputy.Away() && !deputy.InTransit() &&
+      !(deputy.Moving() && deputy.Traced())) {
     return false;
   }
   auto look_again = [this, pid, then = std::move(then), tries] {
