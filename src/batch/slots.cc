@@ -25,19 +25,24 @@ std::size_t SlotsOfOther(const wire::NodeStatus& node) {
 
 std::size_t SlotsOf(const wire::NodesResponse& nodes, const std::string& on) {
   std::size_t slots = 0;
+  std::size_t fallback = 1;
   for (int i = 0; i < nodes.nodes_size(); ++i) {
     const auto& node = nodes.nodes(i);
     if (!on.empty() && on != node.info().name()) {
       continue;
     }
-    const bool is_login = (node.load().switches() & balancer::kLoginNode) != 0;
-    if (is_login && on.empty()) {
-      continue;
+    const auto cpus = static_cast<std::size_t>(node.info().cpus_size());
+    const std::uint32_t switches = node.load().switches();
+    const bool is_spared = on.empty() && (switches & balancer::kLoginNode) != 0;
+    if (i != 0) {
+      slots += is_spared ? 0 : SlotsOfOther(node);
+    } else if (is_spared && !balancer::KeepsOwnJobs(switches)) {
+      fallback = std::max(fallback, cpus);
+    } else {
+      slots += cpus;
     }
-    slots += i == 0 ? static_cast<std::size_t>(node.info().cpus_size())
-                    : SlotsOfOther(node);
   }
-  return std::max<std::size_t>(1, slots);
+  return slots != 0 ? slots : fallback;
 }
 
 }  // namespace ssi::batch

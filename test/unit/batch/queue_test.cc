@@ -185,5 +185,16 @@ TEST_CASE("the cluster takes one job for each CPU that is there for it") {
   CHECK(SlotsOf(nodes, "home") == 2);
 }
 
+TEST_CASE("a login node counts while it is alone or keeps its jobs") {
+  wire::NodesResponse nodes;
+  AddNode(nodes, "home", 8, "up", balancer::kLoginNode);
+  CHECK(SlotsOf(nodes, "") == 8);
+  AddNode(nodes, "worker", 4, "up", 0);
+  CHECK(SlotsOf(nodes, "") == 4);
+  nodes.mutable_nodes(0)->mutable_load()->set_switches(balancer::kLoginNode |
+                                                       balancer::kLocalStay);
+  CHECK(SlotsOf(nodes, "") == 8 + 4);
+}
+
 }  // namespace
 }  // namespace ssi::batch
