@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <utility>
 #include "balancer/placement_round.h"
 
 namespace ssi::balancer {
@@ -43,7 +44,7 @@ void PlacementQueue::Begin(std::int32_t pid, std::int32_t parent,
   }
   task.facts = std::move(facts);
   task.meter = StartUpMeter(first);
-  task.used = {};
+  task.used = task.computing_from = {};
   task.memory = first.memory;
   task.sampled = now;
   task.busy_samples = 1;
@@ -65,12 +66,14 @@ void PlacementQueue::OnSample(std::int32_t pid, const HomeSample& sample,
     return;
   }
   const auto start_up = task.meter.Add(sample, terms());
-  if (!is_busy || task.children > 0) {
+  if (!is_busy || task.children > 0 || (offer_.is_login_node && !task.meter.is_quiet())) {
     task.state = State::kStarting;
   } else if (start_up) {
     stats_.AddMemory(task.facts.program, task.memory);
     if (task.state == State::kStarting) {
+      if (std::exchange(task.computing_from, used) == Nanos(0)) {
       stats_.SetStartUp(task.facts.program, *start_up);
+}
       task.Enter(State::kComputing, now);
     }
   }

@@ -78,6 +78,7 @@ struct QueuedTask {
   unsigned refusals = 0;  // by nodes
   StartUpMeter meter;
   Nanos used{};  // by this program, at home
+  Nanos computing_from{};  // `used` when it last began to compute
   Nanos sampled{};
   std::uint64_t memory = 0;
   unsigned busy_samples = 1;  // in a row

@@ -231,10 +231,12 @@ void PlacementRound::Restrain(QueuedTask& task) {
     }
     return;
   }
+  // The short bursts of an interactive program do not add up.
+  const Nanos computed = task.used - task.computing_from;
   const bool has_rivals = !held_.empty() || is_crowded;
-  const bool must_leave = offer_.is_login_node
-                              ? has_rivals || task.used >= kLoginLeaveTime
-                              : HomeRoom() < 0;
+  const bool must_leave = offer_.is_login_node ? has_rivals || away_.all > 0 ||
+                                                     computed >= kLoginLeaveTime
+                                               : HomeRoom() < 0;
   if (!must_leave || !IsWorthSending(task)) {
     return;
   }
@@ -245,7 +247,7 @@ void PlacementRound::Restrain(QueuedTask& task) {
     Send(task, *target);
   } else if (may_wait &&
              ((has_rivals && !targets_.empty()) ||
-              (offer_.is_login_node && task.used >= kLoginWaitTime))) {
+              (offer_.is_login_node && computed >= kLoginWaitTime))) {
     Hold(task, State::kPaused);
   } else {
     ++demand_.wanted;
@@ -294,7 +296,10 @@ bool PlacementRound::Admit(QueuedTask& task) {
   // paused.
   const bool is_alone = offer_.is_login_node && offer_.nodes.empty() &&
                         task.state == State::kWaiting;
-  if (plan == Plan::kAway && !is_alone) {
+  // This run of `sort` may be a tiny one, for which a script is waiting.
+  const bool gets_trial = held_.size() == 1 && task.state == State::kWaiting &&
+                          now_ - task.since > 5 * kFreshTime;
+  if (plan == Plan::kAway && !is_alone && (!gets_trial || FreeSlots() > 0)) {
     Target* target = away_.departing < kMovesAtOnce
                          ? Pick(task, /*overcommits=*/false)
                          : nullptr;
@@ -304,6 +309,7 @@ bool PlacementRound::Admit(QueuedTask& task) {
     return target != nullptr;
   }
   const bool has_prospect = plan != Plan::kHomeFirst || is_alone ||
+                            gets_trial ||
                             FreeSlots() + HomeRoom() > home_.future_guests;
   if (plan == Plan::kTrivial || (has_prospect && MayStartAtHome(task))) {
     RunAtHome(task, State::kStarting);
@@ -326,11 +332,15 @@ bool PlacementRound::MayStartAtHome(const QueuedTask& task) const {
   if (alike == 0) {
     return home_.fresh_starters < StarterLimit();
   }
-  // Nothing is known yet about its memory.
-  const bool is_unknown =
-      !queue_.stats_.StartUpOf(task.facts.program) && offer_.is_login_node;
-  return home_.starters < StarterLimit() &&
-         alike < (is_unknown ? 2 : 2 * StarterLimit() + 2) && FitsAtHome(task);
+  // Nothing is known yet about its memory. But a short script need not wait for
+  // paused ones.
+  if (!queue_.stats_.StartUpOf(task.facts.program)) {
+    return home_.starters < (offer_.is_login_node ? std::min(2, StarterLimit())
+                                                  : StarterLimit()) &&
+           alike < 2 * StarterLimit() + 4;
+  }
+  return home_.starters < StarterLimit() && alike < 2 * StarterLimit() + 2 &&
+         FitsAtHome(task);
 }
 
 // Lets a task go on without a slot, where it does the least harm.

@@ -51,11 +51,11 @@ std::optional<StartUp> StartUpMeter::Add(const HomeSample& now,
   const bool is_in_kernel =
       InSeconds(now.system - window_.system) > seconds / 2 &&
       (terms.tolerance < 2 || UsedAt(now.cpu) < 500ms);
-  const bool is_quiet =
+  is_quiet_ =
       !is_loading && !is_in_kernel && forks_ == forks_before_window_ &&
       LinkSeconds(terms.link, transfers, now.bytes - window_.bytes) <=
           terms.tolerance * seconds;
-  if (is_quiet && cpu < needed) {
+  if (is_quiet_ && cpu < needed) {
     return std::nullopt;
   }
   const StartUp start_up{UsedAt(now.cpu),
@@ -63,7 +63,7 @@ std::optional<StartUp> StartUpMeter::Add(const HomeSample& now,
                          window_.bytes - first_.bytes, now.memory};
   window_ = now;
   forks_before_window_ = forks_;
-  return is_quiet ? std::optional(start_up) : std::nullopt;
+  return is_quiet_ ? std::optional(start_up) : std::nullopt;
 }
 
 bool IsWorthSending(const ProgramStats& stats, const std::string& program,

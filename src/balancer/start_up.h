@@ -41,6 +41,8 @@ class StartUpMeter {
 
   // Returns the start-up so far if the process computes now.
   std::optional<StartUp> Add(const HomeSample& now, const Terms& terms);
+  // Whether the current stretch has had few calls so far.
+  [[nodiscard]] bool is_quiet() const { return is_quiet_; }
   void OnFork() { ++forks_; }
   [[nodiscard]] Nanos UsedAt(Nanos cpu) const { return cpu - first_.cpu; }
 
@@ -49,6 +51,7 @@ class StartUpMeter {
   HomeSample window_;  // where the current stretch began
   std::uint64_t forks_ = 0;
   std::uint64_t forks_before_window_ = 0;
+ bool is_quiet_ = true;
 };
 
 enum class Plan : std::uint8_t {

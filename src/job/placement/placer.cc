@@ -21,7 +21,12 @@ using balancer::QueuedTask;
 // A job that has fitted on home for this long is no longer traced.
 constexpr Nanos kCalmTime = 5s;
 // A round looks at all tasks, so events are batched the more there are.
-constexpr Nanos kRoundPausePerTask = 10us;
+constexpr Nanos kRoundPausePerTask = 5us;
+
+bool IsRunnable(pid_t pid) {
+  const auto stat = StatFields::Read(HostPid{pid});
+  return stat && stat->state() == 'R';
+}
 
 }  // namespace
 
@@ -51,10 +56,7 @@ bool Placer::IsAllowed() const {
 
 unsigned Placer::CountRunnable() const {
   return static_cast<unsigned>(
-      std::ranges::count_if(members_.All(), [](pid_t pid) {
-        const auto stat = StatFields::Read(HostPid{pid});
-        return stat && stat->state() == 'R';
-      }));
+      std::ranges::count_if(members_.All(), IsRunnable));
 }
 
 void Placer::OnStarted(bool is_login_node) {
@@ -173,7 +175,7 @@ void Placer::Place() {
                                          : TraceIntent::kFollow);
     }
   }
-  std::erase_if(to_send_, [this](pid_t pid) { return Send(pid); });
+  SendSome();
 
   const balancer::SlotDemand& demand = queue_.demand();
   slots_.Report(demand);
@@ -207,6 +209,31 @@ bool Placer::KeepIfUnmovable(pid_t pid) {
                      job_.clock.Monotonic());
   }
   return is_unmovable;
+}
+
+// A departing process needs a CPU at home to load its libraries and to be
+// emptied.
+void Placer::SendSome() {
+  if (to_send_.empty()) {
+    return;
+  }
+  const Nanos now = job_.clock.Monotonic();
+  std::erase_if(sent_,
+                [now](const auto& entry) { return now - entry.second > 50ms; });
+  auto room = 2L * queue_.offer().home_slots -
+              std::ranges::count_if(sent_, [](const auto& entry) {
+                return IsRunnable(entry.first);
+              });
+  for (auto at = to_send_.begin(); at != to_send_.end() && room > 0;) {
+    if (Send(*at)) {
+      sent_[*at] = now;
+      --room;
+      at = to_send_.erase(at);
+    } else {
+      ++at;
+    }
+  }
+  TickAt(now + 1ms);
 }
 
 bool Placer::Send(pid_t pid) {

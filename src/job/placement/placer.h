@@ -11,6 +11,7 @@
 
 #include "balancer/placement_queue.h"
 #include "job/job_members.h"
+#include <map>
 #include "job/placement/slot_client.h"
 
 namespace ssi {
@@ -58,6 +59,7 @@ class Placer {
   void Place();
   // Returns true if an order to hold the process is void.
   bool KeepIfUnmovable(pid_t pid);
+  void SendSome();
   // Returns false if the process has not stopped yet.
   bool Send(pid_t pid);
   void OnMoved(pid_t pid, const Deputy::MoveResult& result);
@@ -75,6 +77,7 @@ class Placer {
   CallTracer* tracer_ = nullptr;
   std::unique_ptr<ProcessTracker> tracker_;  // in kOn
   std::set<pid_t> to_send_;
+  std::map<pid_t, Nanos> sent_;  // lately
   Timer timer_;
   Nanos due_{};  // of the timer
   Nanos last_round_{};

@@ -38,6 +38,14 @@ Nanos TotalOf(const CpuTime& time) {
   return time.user + time.system;
 }
 
+std::uint64_t TotalHomeCalls(const Deputy& deputy) {
+  std::uint64_t calls = 0;
+  for (const auto& [nr, count] : deputy.HomeCalls()) {
+    calls += count;
+  }
+  return calls;
+}
+
 }  // namespace
 
 ProcessTracker::ProcessTracker(const Job& job, const JobMembers& members,
@@ -204,11 +212,7 @@ void ProcessTracker::OnRetired(const Deputy& deputy) {
   if (!entries_.contains(pid)) {
     return;
   }
-  std::uint64_t calls = 0;
-  for (const auto& [nr, count] : deputy.HomeCalls()) {
-    calls += count;
-  }
-  Remove(pid, Nanos(0), calls);
+  Remove(pid, Nanos(0), TotalHomeCalls(deputy));
 }
 
 // ---- samples ----------------------------------------------------------------
@@ -251,8 +255,12 @@ void ProcessTracker::UpdateRemote() {
                       deputy->MemoryAway(), Now());
     } else if (task->state == State::kAway &&
                (members_.IsSettledAtHome(*deputy) || machine.IsKeptHome())) {
-      // One that a worker has evicted waits for the next.
+      // One that a worker has evicted waits for the next, but not one that came
+      // for its calls.
+      const Nanos waited = queue_.offer().link.call *
+                           static_cast<std::int64_t>(TotalHomeCalls(*deputy));
       const bool may_leave = queue_.offer().is_login_node &&
+                             2 * waited < TotalOf(deputy->CpuAway()) &&
                              entries_.at(pid).stage != Stage::kExempt;
       queue_.OnRunning(pid, may_leave ? State::kStarting : State::kResident,
                        Nanos(0), Now());

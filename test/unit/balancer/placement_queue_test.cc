@@ -164,6 +164,19 @@ TEST_CASE("a login node without workers computes only briefly") {
   CHECK(std::ranges::count(job.sent_after, 0ms) >= 16);
 }
 
+TEST_CASE("the bursts of an interactive program do not make it wait for a worker") {
+  PlacementQueue queue;
+  queue.SetOffer(OfferOf(0, true));
+  queue.Begin(1, 0, {"vim", "vim"}, {}, State::kStarting, 0s);
+  HomeSample sample;
+  for (int step = 1; step < 2000; ++step) {
+    sample.is_runnable = step % 100 < 20;
+    sample.cpu += sample.is_runnable ? kStep : 0ms;
+    queue.OnSample(1, sample, step * kStep);
+    REQUIRE(queue.Next(step * kStep).empty());
+  }
+}
+
 TEST_CASE("tasks do not go where their memory does not fit") {
   SlotOffer offer = OfferOf(64, true);
   offer.nodes[0].memory_free = 450 * kMiB;
