@@ -1,8 +1,9 @@
 // Reads a pipe into private memory through an io_uring, one step for each file
 // "goN" that appears, and prints N before it waits for that file. Argument:
 // plain, polled (by a kernel thread), pending (the read is submitted a step
-// early), fixed (a registered buffer), provided (a buffer ring) or exits (like
-// polled, but without the last read).
+// early), fixed (a registered buffer), provided (a buffer ring), private (a
+// second ring in its own memory) or exits (like polled, but without the last
+// read).
 #include <fcntl.h>
 #include <linux/io_uring.h>
 #include <sys/mman.h>
@@ -44,6 +45,15 @@ void Submit(unsigned step) {
   }
 }
 
+void AddPrivateRing() {
+  alignas(4096) static char pages[2][4096];
+  // An io_uring_params; older headers do not name these fields.
+  std::uint64_t words[15] = {0, 1U << 14};               // IORING_SETUP_NO_MMAP
+  words[9] = reinterpret_cast<std::uint64_t>(pages[0]);  // sq_off.user_addr
+  words[14] = reinterpret_cast<std::uint64_t>(pages[1]);  // cq_off.user_addr
+  SSI_OK(syscall(SYS_io_uring_setup, 4, words));
+}
+
 void Await(unsigned step) {
   dprintf(STDOUT_FILENO, "%u\n", step);
   while (access(("go" + std::to_string(step)).c_str(), F_OK) != 0) {
@@ -75,6 +85,8 @@ int main(int argc, char** argv) {
   } else if (mode == "provided") {
     const std::uint64_t group[5] = {address, 1 | 4711UL << 32};  // entries, id
     SSI_OK(syscall(SYS_io_uring_register, ring, kRegisterBufferRing, group, 1));
+  } else if (mode == "private") {
+    AddPrivateRing();
   }
   int ends[2];
   SSI_OK(pipe2(ends, O_CLOEXEC));

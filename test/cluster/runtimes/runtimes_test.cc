@@ -179,6 +179,7 @@ TEST_CASE("an io_uring that refers to memory keeps its process at home",
   CheckStays({RingGuest(), "pending"}, "requests in flight");
   CheckStays({RingGuest(), "fixed"}, "registered buffers");
   CheckStays({RingGuest(), "provided"}, "registered buffers");
+  CheckStays({RingGuest(), "private"}, "not known to be idle");
 }
 
 TEST_CASE("Julia migrates with its io_urings") {
