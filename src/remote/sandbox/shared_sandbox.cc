@@ -19,7 +19,7 @@ SharedSandbox::~SharedSandbox() {
 
 void SharedSandbox::GiveUpIfDead() {
   if (sandbox_ && !sandbox_->Serves()) {
-    dead_.push_back(*std::exchange(sandbox_, std::nullopt));
+    dead_.push_back(std::move(sandbox_));
   }
 }
 
@@ -28,10 +28,10 @@ Result<Sandbox*> SharedSandbox::Get() {
   if (!sandbox_) {
     SSI_ASSIGN(auto made, Sandbox::Make(kind_));
     SSI_TRY(watchdog_.Guard(made.init_pid_fd()));
-    sandbox_.emplace(std::move(made));
+    sandbox_ = std::make_unique<Sandbox>(std::move(made));
     ServeFiles();
   }
-  return &*sandbox_;
+  return sandbox_.get();
 }
 
 void SharedSandbox::ServeFiles() {
@@ -98,7 +98,7 @@ void SharedSandbox::Poll() {
     }
     body = ending_.erase(body);
   }
-  std::erase_if(dead_, [](Sandbox& sandbox) { return sandbox.TryReap(); });
+  std::erase_if(dead_, [](const auto& sandbox) { return sandbox->TryReap(); });
   for (auto waiting = waiting_.begin(); waiting != waiting_.end();) {
     if (Free(waiting->tids)) {
       auto then = std::move(waiting->then);

@@ -69,9 +69,10 @@ class SharedSandbox final : public SandboxInterface {
   Loop& loop_;
   Watchdog& watchdog_;
   SandboxKind kind_;
-  std::optional<Sandbox> sandbox_;
+  std::unique_ptr<Sandbox> sandbox_;  // a suspended rebuild may point to it
   std::shared_ptr<FileServer> files_;
-  std::list<Sandbox> dead_;  // inits that cannot be reaped before their guests
+  // Inits that cannot be reaped before their guests.
+  std::list<std::unique_ptr<Sandbox>> dead_;
   std::list<Body> ending_;
   std::list<Waiting> waiting_;
 };
