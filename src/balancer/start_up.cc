@@ -42,10 +42,11 @@ std::optional<StartUp> StartUpMeter::Add(const HomeSample& now,
 
   // Loading touches new memory. A stream's reads and writes do not, and mostly
   // stay on the node.
-  const bool is_loading =
-      now.faults - window_.faults > transfers / 2 &&
-      static_cast<double>(kCallsPerRead * transfers) * kServingSeconds >
-          seconds / 4;
+  const bool grows = now.faults - window_.faults > transfers / 2;
+  const bool is_loading = grows && static_cast<double>(kCallsPerRead * transfers) * kServingSeconds > seconds / 4;
+  // A compiler reads its headers in bursts, and searches many directories for each.
+  const auto average = static_cast<std::uint64_t>(static_cast<double>(earlier) * seconds / std::max(seconds, InSeconds(UsedAt(window_.cpu))));
+  const std::uint64_t calls = grows && transfers > 2 ? 2 * kCallsPerRead * std::max(transfers, average) : transfers;
   // Other calls show only as system time. Where much is to gain, a trial tells
   // more.
   const bool is_in_kernel =
@@ -53,7 +54,7 @@ std::optional<StartUp> StartUpMeter::Add(const HomeSample& now,
       (terms.tolerance < 2 || UsedAt(now.cpu) < 500ms);
   is_quiet_ =
       !is_loading && !is_in_kernel && forks_ == forks_before_window_ &&
-      LinkSeconds(terms.link, transfers, now.bytes - window_.bytes) <=
+      LinkSeconds(terms.link, calls, now.bytes - window_.bytes) <=
           terms.tolerance * seconds;
   if (is_quiet_ && cpu < needed) {
     return std::nullopt;
