@@ -59,6 +59,9 @@ void PlacementQueue::OnSample(std::int32_t pid, const HomeSample& sample,
       sample.is_runnable ||
       3 * (used - task.used) > std::max<Nanos>(now - task.sampled, 10ms);
   task.busy_samples = is_busy ? task.busy_samples + 1 : 0;
+  if (is_busy && task.children == 0 && used >= kShortRun) {
+short_runs_ = 0;
+}
   task.used = used;
   task.sampled = now;
   task.memory = sample.memory;
@@ -141,6 +144,7 @@ void PlacementQueue::OnExit(std::int32_t pid, Nanos cpu, std::uint64_t calls,
     longest_run_ = std::max(longest_run_, stay);
   }
   run.used += run.away;
+ short_runs_ = run.used < kShortRun ? short_runs_ + 1 : 0;
   if (!task.IsHeld()) {
     stats_.Add(task.facts.program, run);
   }

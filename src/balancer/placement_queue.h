@@ -104,6 +104,9 @@ class PlacementQueue {
   // A program that has used this much CPU time at home is no longer new.
   static constexpr Nanos kLongestStartUp = std::chrono::seconds(3);
 
+  // A run that uses less is not worth watching.
+  static constexpr Nanos kShortRun = std::chrono::milliseconds(20);
+
   void SetOffer(SlotOffer offer) { offer_ = std::move(offer); }
   [[nodiscard]] const SlotOffer& offer() const { return offer_; }
 
@@ -128,6 +131,8 @@ class PlacementQueue {
   std::vector<PlacementOrder> Next(Nanos now);
 
   [[nodiscard]] std::int64_t size() const { return std::ssize(tasks_); }
+  // Whether the job has lately run many programs, and none that could gain by leaving.
+  [[nodiscard]] bool RunsOnlyShortPrograms() const { return short_runs_ > 200 && demand_.used.empty() && demand_.wanted == 0; }
   [[nodiscard]] const SlotDemand& demand() const { return demand_; }
   [[nodiscard]] const QueuedTask* Find(std::int32_t pid) const;
   [[nodiscard]] Plan PlanOf(const std::string& program) const {
@@ -146,6 +151,7 @@ class PlacementQueue {
   std::map<std::int32_t, QueuedTask> tasks_;
   std::map<std::string, Nanos> avoided_until_;  // nodes that have refused
   std::uint64_t arrivals_ = 0;
+  std::uint64_t short_runs_ = 0;  // in a row
   Nanos longest_run_{};
   std::uint64_t head_ = 0;  // number of the first task that is held
   Nanos head_since_{};

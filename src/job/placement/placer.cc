@@ -9,6 +9,7 @@
 #include "process/procfs/program.h"
 #include "process/procfs/stat_fields.h"
 #include "stand_in/movable.h"
+#include "process/procfs/threads.h"
 #include "stand_in/traced_run.h"
 
 namespace ssi {
@@ -26,6 +27,11 @@ constexpr Nanos kRoundPausePerTask = 5us;
 bool IsRunnable(pid_t pid) {
   const auto stat = StatFields::Read(HostPid{pid});
   return stat && stat->state() == 'R';
+}
+
+bool IsLongTask(pid_t pid) {
+  const auto sample = SampleAtHome(HostPid{pid});
+  return sample && sample->is_runnable && sample->cpu >= balancer::PlacementQueue::kShortRun && ChildrenOf(pid).empty();
 }
 
 }  // namespace
@@ -67,7 +73,7 @@ void Placer::OnStarted(bool is_login_node) {
 }
 
 void Placer::OnHomeFull() {
-  if (state_ == State::kOff && IsAllowed() && CountRunnable() > 1) {
+  if (state_ == State::kOff && IsAllowed() && CountRunnable() > 1 && (!queue_.RunsOnlyShortPrograms() || std::ranges::any_of(members_.All(), IsLongTask))) {
     state_ = State::kAsking;
     slots_.Report({});
   }
@@ -180,14 +186,14 @@ void Placer::Place() {
   const balancer::SlotDemand& demand = queue_.demand();
   slots_.Report(demand);
   ReportWaiting();
-  if (queue_.offer().is_login_node || job_.options.wide || demand.waiting > 0 ||
-      !demand.used.empty() ||
-      (demand.used_at_home > queue_.offer().home_slots &&
-       !queue_.offer().nodes.empty())) {
+  if (demand.waiting > 0 || !demand.used.empty() || (demand.used_at_home > queue_.offer().home_slots && !queue_.offer().nodes.empty())) {
     last_needed_ = now;
   }
-  now - last_needed_ > kCalmTime ? TurnOff(State::kDetaching)
-                                 : TickAt(tracker_->NextTurn());
+  if (queue_.offer().is_login_node || job_.options.wide || (now - last_needed_ < kCalmTime && !queue_.RunsOnlyShortPrograms())) {
+    TickAt(tracker_->NextTurn());
+  } else {
+    TurnOff(State::kDetaching);
+  }
 }
 
 // Without a node, no failed migration would tell that it waits in vain.

@@ -177,6 +177,16 @@ TEST_CASE("the bursts of an interactive program do not make it wait for a worker
   }
 }
 
+TEST_CASE("a job of short programs needs no placement until one computes") {
+  SimulatedJob job(OfferOf(8));
+  job.Start(250, {.length = kStep});
+  REQUIRE(job.RunFor(10s));
+  CHECK(job.queue.RunsOnlyShortPrograms());
+  job.Start(1);
+  job.RunFor(100ms);
+  CHECK_FALSE(job.queue.RunsOnlyShortPrograms());
+}
+
 TEST_CASE("tasks do not go where their memory does not fit") {
   SlotOffer offer = OfferOf(64, true);
   offer.nodes[0].memory_free = 450 * kMiB;
