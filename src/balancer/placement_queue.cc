@@ -129,18 +129,29 @@ void PlacementQueue::OnRemote(std::int32_t pid, const std::string& node,
   stats_.AddMemory(task.facts.program, memory);
 }
 
-void PlacementQueue::OnExit(std::int32_t pid, Nanos cpu, std::uint64_t calls,
+void PlacementQueue::OnCalls(std::int32_t pid, std::uint64_t calls, Nanos now) {
+  QueuedTask& task = tasks_.at(pid);
+  task.calls = std::max(task.calls, calls);
+  const bool is_starting = task.state == State::kAway && task.computing_from == Nanos(0) && task.used < kLongestStartUp &&
+      now - task.since < 1s + offer_.link.call * static_cast<std::int64_t>(calls);
+  if (is_starting) {
+    task.start_up_calls = calls;
+    stats_.AddStartUpCalls(task.facts.program, calls);
+  }
+}
+
+void PlacementQueue::OnExit(std::int32_t pid, Nanos cpu,
                             Nanos now) {
   const QueuedTask& task = tasks_.at(pid);
   ProgramStats::Run run{.used = std::max(task.used, task.meter.UsedAt(cpu)),
                         .away = task.used_away,
-                        .calls = calls};
+                        .calls = task.calls - task.start_up_calls};
   if (task.state == State::kAway) {
     // What counts is how long it needs a slot, apart from waiting for the link.
     const Nanos stay = now - task.since;
     run.away =
         std::max({run.away, stay / 20,
-                  stay - offer_.link.call * static_cast<std::int64_t>(calls)});
+                  stay - offer_.link.call * static_cast<std::int64_t>(task.calls)});
     longest_run_ = std::max(longest_run_, stay);
   }
   run.used += run.away;

@@ -83,6 +83,8 @@ struct QueuedTask {
   std::uint64_t memory = 0;
   unsigned busy_samples = 1;  // in a row
   Nanos used_away{};
+ std::uint64_t calls = 0;  // forwarded
+ std::uint64_t start_up_calls = 0;  // those of its start-up
   Nanos last_busy_away{};
   Nanos protected_until{};  // it is not held before then
 };
@@ -122,8 +124,10 @@ class PlacementQueue {
   // runnable.
   void OnRemote(std::int32_t pid, const std::string& node, Nanos used,
                 std::uint64_t memory, Nanos now);
-  // `cpu` is its total at home; `calls` were forwarded.
-  void OnExit(std::int32_t pid, Nanos cpu, std::uint64_t calls, Nanos now);
+  // `calls` is the total of those that were forwarded.
+ void OnCalls(std::int32_t pid, std::uint64_t calls, Nanos now);
+  // `cpu` is its total at home.
+  void OnExit(std::int32_t pid, Nanos cpu, Nanos now);
   // Removes a process without learning from it.
   void Forget(std::int32_t pid);
 

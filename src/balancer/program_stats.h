@@ -58,6 +58,8 @@ class ProgramStats {
   void SetStartUp(const std::string& program, const StartUp& start_up) {
     At(program).start_up = start_up;
   }
+  // Corrects the estimate by the calls of a run that began on another node.
+  void AddStartUpCalls(const std::string& program, std::uint64_t calls);
   // Returns nullopt unless a run has been seen to compute.
   [[nodiscard]] std::optional<StartUp> StartUpOf(
       const std::string& program) const;
@@ -74,6 +76,7 @@ class ProgramStats {
   struct Program {
     std::deque<Run> runs;
     std::optional<StartUp> start_up;
+ std::uint64_t start_up_calls = 0;
     std::uint64_t memory = 0;
     std::uint64_t last = 0;  // when a run was added, by `added_`
     unsigned refusals = 0;   // consecutive failures

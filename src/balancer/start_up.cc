@@ -16,6 +16,12 @@ constexpr std::uint64_t kCallsPerFork = 100;
 // Assumed for a program that computes, until some of its runs have ended.
 constexpr Nanos kAssumedRunTime = 1s;
 
+// Programs that load much also search much: g++ makes over 20 calls for each header.
+std::uint64_t StartUpCalls(std::uint64_t transfers) {
+  constexpr std::uint64_t kFew = 50;
+  return kCallsPerRead * (transfers + 3 * (std::max(transfers, kFew) - kFew));
+}
+
 double LinkSeconds(const Costs& link, std::uint64_t calls,
                    std::uint64_t bytes) {
   return static_cast<double>(calls) * InSeconds(link.call) +
@@ -60,7 +66,7 @@ std::optional<StartUp> StartUpMeter::Add(const HomeSample& now,
     return std::nullopt;
   }
   const StartUp start_up{UsedAt(now.cpu),
-                         kCallsPerRead * earlier + kCallsPerFork * forks_,
+                         StartUpCalls(earlier) + kCallsPerFork * forks_,
                          window_.bytes - first_.bytes, now.memory};
   window_ = now;
   forks_before_window_ = forks_;

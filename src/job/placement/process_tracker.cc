@@ -111,10 +111,10 @@ void ProcessTracker::Add(pid_t pid) {
   Schedule(pid, Nanos(0));
 }
 
-void ProcessTracker::Remove(pid_t pid, Nanos cpu, std::uint64_t calls) {
+void ProcessTracker::Remove(pid_t pid, Nanos cpu) {
   turns_.erase({entries_.at(pid).due, pid});
   entries_.erase(pid);
-  queue_.OnExit(pid, cpu, calls, Now());
+  queue_.OnExit(pid, cpu, Now());
   on_change_();
 }
 
@@ -203,7 +203,7 @@ TraceIntent ProcessTracker::OnExec(HostPid process) {
 
 void ProcessTracker::OnExit(HostPid process) {
   if (entries_.contains(Raw(process))) {
-    Remove(Raw(process), TotalOf(CpuTimeOf(process).value_or(CpuTime())), 0);
+    Remove(Raw(process), TotalOf(CpuTimeOf(process).value_or(CpuTime())));
   }
 }
 
@@ -212,7 +212,8 @@ void ProcessTracker::OnRetired(const Deputy& deputy) {
   if (!entries_.contains(pid)) {
     return;
   }
-  Remove(pid, Nanos(0), TotalHomeCalls(deputy));
+  queue_.OnCalls(pid, TotalHomeCalls(deputy), Now());
+Remove(pid, Nanos(0));
 }
 
 // ---- samples ----------------------------------------------------------------
@@ -245,6 +246,7 @@ void ProcessTracker::UpdateRemote() {
     if (task == nullptr || task->state == State::kDeparting) {
       continue;
     }
+    queue_.OnCalls(pid, TotalHomeCalls(*deputy), Now());
     const auto& machine = deputy->placement_machine();
     const bool is_departing =
         machine.state() == placement::Machine::State::kDeparting &&
@@ -258,7 +260,7 @@ void ProcessTracker::UpdateRemote() {
       // One that a worker has evicted waits for the next, but not one that came
       // for its calls.
       const Nanos waited = queue_.offer().link.call *
-                           static_cast<std::int64_t>(TotalHomeCalls(*deputy));
+                           static_cast<std::int64_t>(task->calls);
       const bool may_leave = queue_.offer().is_login_node &&
                              2 * waited < TotalOf(deputy->CpuAway()) &&
                              entries_.at(pid).stage != Stage::kExempt;
@@ -298,7 +300,7 @@ void ProcessTracker::Sample(pid_t pid) {
   const auto sample = SampleAtHome(HostPid{pid});
   if (!sample) {
     tracer_.SetIntent(HostPid{pid}, TraceIntent::kDetach);
-    Remove(pid, Nanos(0), 0);
+    Remove(pid, Nanos(0));
     return;
   }
   const balancer::QueuedTask& task = *queue_.Find(pid);
@@ -307,7 +309,7 @@ void ProcessTracker::Sample(pid_t pid) {
   if (entry.stage == Stage::kExempt &&
       ProcLink(HostPid{pid}, "exe") != task.facts.file &&
       !RunsParentsProgram(HostPid{pid}) && !exemptions_.Covers(HostPid{pid})) {
-    Remove(pid, Nanos(0), 0);
+    Remove(pid, Nanos(0));
     AddTree(pid);
     return;
   }

@@ -58,7 +58,7 @@ class ProcessTracker final : public ProcessObserver {
 
   void AddTree(pid_t root);
   void Add(pid_t pid);
-  void Remove(pid_t pid, Nanos cpu, std::uint64_t calls);
+  void Remove(pid_t pid, Nanos cpu);
   void Schedule(pid_t pid, Nanos delay);
   void UpdateRemote();
   void CheckHeld(pid_t pid);

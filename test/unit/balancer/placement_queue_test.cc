@@ -101,7 +101,7 @@ struct SimulatedJob {
         const bool has_ended =
             !queue.Find(at->first)->IsHeld() && Advance(at->first, at->second);
         if (has_ended) {
-          queue.OnExit(at->first, at->second.sample.cpu, 0, now);
+          queue.OnExit(at->first, at->second.sample.cpu, now);
         }
         at = has_ended ? processes.erase(at) : std::next(at);
       }
@@ -185,6 +185,16 @@ TEST_CASE("a job of short programs needs no placement until one computes") {
   job.Start(1);
   job.RunFor(100ms);
   CHECK_FALSE(job.queue.RunsOnlyShortPrograms());
+}
+
+TEST_CASE("a start-up that proves costly from afar moves back to home") {
+  SimulatedJob job(OfferOf(4, true));
+  job.Start(4);
+  job.RunFor(300ms);
+  REQUIRE(job.queue.PlanOf("work") == Plan::kAway);
+  job.queue.OnCalls(4, 30'000, job.now);
+  REQUIRE(job.RunFor(5s));
+  CHECK(job.queue.PlanOf("work") == Plan::kHomeFirst);
 }
 
 TEST_CASE("tasks do not go where their memory does not fit") {
