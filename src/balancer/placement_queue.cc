@@ -1,8 +1,8 @@
 #include "balancer/placement_queue.h"
 
 #include <algorithm>
-
 #include <utility>
+
 #include "balancer/placement_round.h"
 
 namespace ssi::balancer {
@@ -60,8 +60,8 @@ void PlacementQueue::OnSample(std::int32_t pid, const HomeSample& sample,
       3 * (used - task.used) > std::max<Nanos>(now - task.sampled, 10ms);
   task.busy_samples = is_busy ? task.busy_samples + 1 : 0;
   if (is_busy && task.children == 0 && used >= kShortRun) {
-short_runs_ = 0;
-}
+    short_runs_ = 0;
+  }
   task.used = used;
   task.sampled = now;
   task.memory = sample.memory;
@@ -69,14 +69,15 @@ short_runs_ = 0;
     return;
   }
   const auto start_up = task.meter.Add(sample, terms());
-  if (!is_busy || task.children > 0 || (offer_.is_login_node && !task.meter.is_quiet())) {
+  if (!is_busy || task.children > 0 ||
+      (offer_.is_login_node && !task.meter.is_quiet())) {
     task.state = State::kStarting;
   } else if (start_up) {
     stats_.AddMemory(task.facts.program, task.memory);
     if (task.state == State::kStarting) {
       if (std::exchange(task.computing_from, used) == Nanos(0)) {
-      stats_.SetStartUp(task.facts.program, *start_up);
-}
+        stats_.SetStartUp(task.facts.program, *start_up);
+      }
       task.Enter(State::kComputing, now);
     }
   }
@@ -132,16 +133,18 @@ void PlacementQueue::OnRemote(std::int32_t pid, const std::string& node,
 void PlacementQueue::OnCalls(std::int32_t pid, std::uint64_t calls, Nanos now) {
   QueuedTask& task = tasks_.at(pid);
   task.calls = std::max(task.calls, calls);
-  const bool is_starting = task.state == State::kAway && task.computing_from == Nanos(0) && task.used < kLongestStartUp &&
-      now - task.since < 1s + offer_.link.call * static_cast<std::int64_t>(calls);
+  const bool is_starting =
+      task.state == State::kAway && task.computing_from == Nanos(0) &&
+      task.used < kLongestStartUp &&
+      now - task.since <
+          1s + offer_.link.call * static_cast<std::int64_t>(calls);
   if (is_starting) {
     task.start_up_calls = calls;
     stats_.AddStartUpCalls(task.facts.program, calls);
   }
 }
 
-void PlacementQueue::OnExit(std::int32_t pid, Nanos cpu,
-                            Nanos now) {
+void PlacementQueue::OnExit(std::int32_t pid, Nanos cpu, Nanos now) {
   const QueuedTask& task = tasks_.at(pid);
   ProgramStats::Run run{.used = std::max(task.used, task.meter.UsedAt(cpu)),
                         .away = task.used_away,
@@ -149,13 +152,13 @@ void PlacementQueue::OnExit(std::int32_t pid, Nanos cpu,
   if (task.state == State::kAway) {
     // What counts is how long it needs a slot, apart from waiting for the link.
     const Nanos stay = now - task.since;
-    run.away =
-        std::max({run.away, stay / 20,
-                  stay - offer_.link.call * static_cast<std::int64_t>(task.calls)});
+    run.away = std::max(
+        {run.away, stay / 20,
+         stay - offer_.link.call * static_cast<std::int64_t>(task.calls)});
     longest_run_ = std::max(longest_run_, stay);
   }
   run.used += run.away;
- short_runs_ = run.used < kShortRun ? short_runs_ + 1 : 0;
+  short_runs_ = run.used < kShortRun ? short_runs_ + 1 : 0;
   if (!task.IsHeld()) {
     stats_.Add(task.facts.program, run);
   }

@@ -77,14 +77,14 @@ struct QueuedTask {
   unsigned children = 0;
   unsigned refusals = 0;  // by nodes
   StartUpMeter meter;
-  Nanos used{};  // by this program, at home
+  Nanos used{};            // by this program, at home
   Nanos computing_from{};  // `used` when it last began to compute
   Nanos sampled{};
   std::uint64_t memory = 0;
   unsigned busy_samples = 1;  // in a row
   Nanos used_away{};
- std::uint64_t calls = 0;  // forwarded
- std::uint64_t start_up_calls = 0;  // those of its start-up
+  std::uint64_t calls = 0;           // forwarded
+  std::uint64_t start_up_calls = 0;  // those of its start-up
   Nanos last_busy_away{};
   Nanos protected_until{};  // it is not held before then
 };
@@ -125,7 +125,7 @@ class PlacementQueue {
   void OnRemote(std::int32_t pid, const std::string& node, Nanos used,
                 std::uint64_t memory, Nanos now);
   // `calls` is the total of those that were forwarded.
- void OnCalls(std::int32_t pid, std::uint64_t calls, Nanos now);
+  void OnCalls(std::int32_t pid, std::uint64_t calls, Nanos now);
   // `cpu` is its total at home.
   void OnExit(std::int32_t pid, Nanos cpu, Nanos now);
   // Removes a process without learning from it.
@@ -135,8 +135,11 @@ class PlacementQueue {
   std::vector<PlacementOrder> Next(Nanos now);
 
   [[nodiscard]] std::int64_t size() const { return std::ssize(tasks_); }
-  // Whether the job has lately run many programs, and none that could gain by leaving.
-  [[nodiscard]] bool RunsOnlyShortPrograms() const { return short_runs_ > 200 && demand_.used.empty() && demand_.wanted == 0; }
+  // Whether the job has lately run many programs, and none that could gain by
+  // leaving.
+  [[nodiscard]] bool RunsOnlyShortPrograms() const {
+    return short_runs_ > 200 && demand_.used.empty() && demand_.wanted == 0;
+  }
   [[nodiscard]] const SlotDemand& demand() const { return demand_; }
   [[nodiscard]] const QueuedTask* Find(std::int32_t pid) const;
   [[nodiscard]] Plan PlanOf(const std::string& program) const {

@@ -52,14 +52,16 @@ Expectation ProgramStats::Expect(const std::string& program, Nanos used) const {
 std::optional<StartUp> ProgramStats::StartUpOf(
     const std::string& program) const {
   const auto found = programs_.find(program);
-  auto start_up = found == programs_.end() ? std::nullopt : found->second.start_up;
+  auto start_up =
+      found == programs_.end() ? std::nullopt : found->second.start_up;
   if (start_up) {
     start_up->calls = std::max(start_up->calls, found->second.start_up_calls);
   }
   return start_up;
 }
 
-void ProgramStats::AddStartUpCalls(const std::string& program, std::uint64_t calls) {
+void ProgramStats::AddStartUpCalls(const std::string& program,
+                                   std::uint64_t calls) {
   Program& known = At(program);
   known.start_up_calls = std::max(known.start_up_calls, calls);
 }

@@ -76,7 +76,7 @@ class ProgramStats {
   struct Program {
     std::deque<Run> runs;
     std::optional<StartUp> start_up;
- std::uint64_t start_up_calls = 0;
+    std::uint64_t start_up_calls = 0;
     std::uint64_t memory = 0;
     std::uint64_t last = 0;  // when a run was added, by `added_`
     unsigned refusals = 0;   // consecutive failures

@@ -16,7 +16,8 @@ constexpr std::uint64_t kCallsPerFork = 100;
 // Assumed for a program that computes, until some of its runs have ended.
 constexpr Nanos kAssumedRunTime = 1s;
 
-// Programs that load much also search much: g++ makes over 20 calls for each header.
+// Programs that load much also search much: g++ makes over 20 calls for each
+// header.
 std::uint64_t StartUpCalls(std::uint64_t transfers) {
   constexpr std::uint64_t kFew = 50;
   return kCallsPerRead * (transfers + 3 * (std::max(transfers, kFew) - kFew));
@@ -49,19 +50,26 @@ std::optional<StartUp> StartUpMeter::Add(const HomeSample& now,
   // Loading touches new memory. A stream's reads and writes do not, and mostly
   // stay on the node.
   const bool grows = now.faults - window_.faults > transfers / 2;
-  const bool is_loading = grows && static_cast<double>(kCallsPerRead * transfers) * kServingSeconds > seconds / 4;
-  // A compiler reads its headers in bursts, and searches many directories for each.
-  const auto average = static_cast<std::uint64_t>(static_cast<double>(earlier) * seconds / std::max(seconds, InSeconds(UsedAt(window_.cpu))));
-  const std::uint64_t calls = grows && transfers > 2 ? 2 * kCallsPerRead * std::max(transfers, average) : transfers;
+  const bool is_loading =
+      grows &&
+      static_cast<double>(kCallsPerRead * transfers) * kServingSeconds >
+          seconds / 4;
+  // A compiler reads its headers in bursts, and searches many directories for
+  // each.
+  const auto average = static_cast<std::uint64_t>(
+      static_cast<double>(earlier) * seconds /
+      std::max(seconds, InSeconds(UsedAt(window_.cpu))));
+  const std::uint64_t calls =
+      grows && transfers > 2 ? 2 * kCallsPerRead * std::max(transfers, average)
+                             : transfers;
   // Other calls show only as system time. Where much is to gain, a trial tells
   // more.
   const bool is_in_kernel =
       InSeconds(now.system - window_.system) > seconds / 2 &&
       (terms.tolerance < 2 || UsedAt(now.cpu) < 500ms);
-  is_quiet_ =
-      !is_loading && !is_in_kernel && forks_ == forks_before_window_ &&
-      LinkSeconds(terms.link, calls, now.bytes - window_.bytes) <=
-          terms.tolerance * seconds;
+  is_quiet_ = !is_loading && !is_in_kernel && forks_ == forks_before_window_ &&
+              LinkSeconds(terms.link, calls, now.bytes - window_.bytes) <=
+                  terms.tolerance * seconds;
   if (is_quiet_ && cpu < needed) {
     return std::nullopt;
   }

@@ -51,7 +51,7 @@ class StartUpMeter {
   HomeSample window_;  // where the current stretch began
   std::uint64_t forks_ = 0;
   std::uint64_t forks_before_window_ = 0;
- bool is_quiet_ = true;
+  bool is_quiet_ = true;
 };
 
 enum class Plan : std::uint8_t {

@@ -10,8 +10,10 @@
 #include "base/files.h"
 #include "base/paths.h"
 
+// NOLINTBEGIN(readability-identifier-naming): symbols of the assembler
 extern "C" const char ssi_wide_64[], ssi_wide_64_end[];
 extern "C" const char ssi_wide_32[], ssi_wide_32_end[];
+// NOLINTEND(readability-identifier-naming)
 
 namespace ssi::wide {
 

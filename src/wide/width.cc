@@ -75,7 +75,8 @@ Width WidthOf(const wire::NodesResponse& cluster, unsigned cpus,
     const std::string& name = node.info().name();
     const bool is_near = near.empty() || std::ranges::count(near, name) > 0;
     const bool is_login_node =
-        (node.load().switches() & balancer::kLoginNode) != 0 && !balancer::KeepsOwnJobs(node.load().switches());
+        (node.load().switches() & balancer::kLoginNode) != 0 &&
+        !balancer::KeepsOwnJobs(node.load().switches());
     if (!is_login_node &&
         (&node == &cluster.nodes(0) || (is_near && IsOpen(node)))) {
       tasks += static_cast<unsigned>(node.info().cpus_size()) / cpus;

@@ -229,6 +229,13 @@ Status RenewWait(const Wait& wait, Nanos now) {
   return held->WaitIn(wait.number(), args);
 }
 
+void NameRestartedCall(HostPid thread, std::optional<Wait>& wait) {
+  if (wait && wait->number() == SYS_restart_syscall) {
+    wait->set_number(waits::RestartedCall(
+        ArgsOf(*wait), ReadProc(thread, "wchan").value_or("0")));
+  }
+}
+
 }  // namespace
 
 Nanos DeadlineOfWait(const Wait& wait, const Manifest& before, Nanos now,
@@ -264,10 +271,7 @@ void MarkWaits(std::span<const HostPid> processes, Manifest& manifest) {
       // Read before the call, so that any later wakeup changes the sleep count.
       auto sched = waits::ReadSched(thread);
       auto wait = sched ? ReadWait(thread) : std::nullopt;
-      if (wait && wait->number() == SYS_restart_syscall) {
-        wait->set_number(waits::RestartedCall(
-            ArgsOf(*wait), ReadProc(thread, "wchan").value_or("0")));
-      }
+      NameRestartedCall(thread, wait);
       const Timeout* call = wait ? FindTimed(wait->number()) : nullptr;
       auto since = call != nullptr ? times.Since(*sched) : std::nullopt;
       if (const auto seen = since ? SeenByTracer(*wait) : std::nullopt;

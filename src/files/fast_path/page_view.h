@@ -17,7 +17,7 @@ template <typename T>
 T* At(uint64_t address) {
   return reinterpret_cast<T*>(address);  // NOLINT: an argument of the program's
 }
-uint64_t AddressOf(const volatile void* pointer) {
+inline uint64_t AddressOf(const volatile void* pointer) {
   return reinterpret_cast<uint64_t>(pointer);
 }
 

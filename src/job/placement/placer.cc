@@ -8,8 +8,8 @@
 #include "process/memory/vmas.h"
 #include "process/procfs/program.h"
 #include "process/procfs/stat_fields.h"
-#include "stand_in/movable.h"
 #include "process/procfs/threads.h"
+#include "stand_in/movable.h"
 #include "stand_in/traced_run.h"
 
 namespace ssi {
@@ -31,7 +31,9 @@ bool IsRunnable(pid_t pid) {
 
 bool IsLongTask(pid_t pid) {
   const auto sample = SampleAtHome(HostPid{pid});
-  return sample && sample->is_runnable && sample->cpu >= balancer::PlacementQueue::kShortRun && ChildrenOf(pid).empty();
+  return sample && sample->is_runnable &&
+         sample->cpu >= balancer::PlacementQueue::kShortRun &&
+         ChildrenOf(pid).empty();
 }
 
 }  // namespace
@@ -73,7 +75,9 @@ void Placer::OnStarted(bool is_login_node) {
 }
 
 void Placer::OnHomeFull() {
-  if (state_ == State::kOff && IsAllowed() && CountRunnable() > 1 && (!queue_.RunsOnlyShortPrograms() || std::ranges::any_of(members_.All(), IsLongTask))) {
+  if (state_ == State::kOff && IsAllowed() && CountRunnable() > 1 &&
+      (!queue_.RunsOnlyShortPrograms() ||
+       std::ranges::any_of(members_.All(), IsLongTask))) {
     state_ = State::kAsking;
     slots_.Report({});
   }
@@ -186,10 +190,13 @@ void Placer::Place() {
   const balancer::SlotDemand& demand = queue_.demand();
   slots_.Report(demand);
   ReportWaiting();
-  if (demand.waiting > 0 || !demand.used.empty() || (demand.used_at_home > queue_.offer().home_slots && !queue_.offer().nodes.empty())) {
+  if (demand.waiting > 0 || !demand.used.empty() ||
+      (demand.used_at_home > queue_.offer().home_slots &&
+       !queue_.offer().nodes.empty())) {
     last_needed_ = now;
   }
-  if (queue_.offer().is_login_node || job_.options.wide || (now - last_needed_ < kCalmTime && !queue_.RunsOnlyShortPrograms())) {
+  if (queue_.offer().is_login_node || job_.options.wide ||
+      (now - last_needed_ < kCalmTime && !queue_.RunsOnlyShortPrograms())) {
     TickAt(tracker_->NextTurn());
   } else {
     TurnOff(State::kDetaching);

@@ -6,12 +6,12 @@
 #define SSI_JOB_PLACEMENT_PLACER_H_
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <set>
 
 #include "balancer/placement_queue.h"
 #include "job/job_members.h"
-#include <map>
 #include "job/placement/slot_client.h"
 
 namespace ssi {

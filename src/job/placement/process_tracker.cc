@@ -213,7 +213,7 @@ void ProcessTracker::OnRetired(const Deputy& deputy) {
     return;
   }
   queue_.OnCalls(pid, TotalHomeCalls(deputy), Now());
-Remove(pid, Nanos(0));
+  Remove(pid, Nanos(0));
 }
 
 // ---- samples ----------------------------------------------------------------
@@ -259,8 +259,8 @@ void ProcessTracker::UpdateRemote() {
                (members_.IsSettledAtHome(*deputy) || machine.IsKeptHome())) {
       // One that a worker has evicted waits for the next, but not one that came
       // for its calls.
-      const Nanos waited = queue_.offer().link.call *
-                           static_cast<std::int64_t>(task->calls);
+      const Nanos waited =
+          queue_.offer().link.call * static_cast<std::int64_t>(task->calls);
       const bool may_leave = queue_.offer().is_login_node &&
                              2 * waited < TotalOf(deputy->CpuAway()) &&
                              entries_.at(pid).stage != Stage::kExempt;

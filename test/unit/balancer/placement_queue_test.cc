@@ -164,7 +164,8 @@ TEST_CASE("a login node without workers computes only briefly") {
   CHECK(std::ranges::count(job.sent_after, 0ms) >= 16);
 }
 
-TEST_CASE("the bursts of an interactive program do not make it wait for a worker") {
+TEST_CASE(
+    "the bursts of an interactive program do not make it wait for a worker") {
   PlacementQueue queue;
   queue.SetOffer(OfferOf(0, true));
   queue.Begin(1, 0, {"vim", "vim"}, {}, State::kStarting, 0s);
