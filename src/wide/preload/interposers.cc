@@ -7,6 +7,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdint>
 #include <cstdio>
@@ -60,33 +61,58 @@ auto* next_popen = LibcPopen;
   }
 }
 
-// Returns the file name of the library at `address`; "" for the program itself.
-std::string_view LibraryAt(const void* address) {
+struct LoadedObject {
+  const char* path = "?";
+  std::uintptr_t base = 0;
+  std::span<const Elf64_Phdr> segments;
+
+  [[nodiscard]] bool Contains(const void* address) const {
+    const auto offset = reinterpret_cast<std::uintptr_t>(address) - base;
+    return std::ranges::any_of(segments, [offset](const Elf64_Phdr& segment) {
+      return segment.p_type == PT_LOAD &&
+             offset - segment.p_vaddr < segment.p_memsz;
+    });
+  }
+};
+
+// Takes a lock of the loader.
+LoadedObject ObjectAt(const void* address) {
   struct Search {
-    std::uintptr_t address;
-    const char* path;
-  } search{reinterpret_cast<std::uintptr_t>(address), "?"};
+    const void* address;
+    LoadedObject found;
+  } search{address, {}};
   ::dl_iterate_phdr(
-      [](dl_phdr_info* object, std::size_t, void* data) {
+      [](dl_phdr_info* info, std::size_t, void* data) {
         auto& wanted = *static_cast<Search*>(data);
-        for (const auto& segment :
-             std::span(object->dlpi_phdr, object->dlpi_phnum)) {
-          if (segment.p_type == PT_LOAD &&
-              wanted.address - object->dlpi_addr - segment.p_vaddr <
-                  segment.p_memsz) {
-            wanted.path = object->dlpi_name;
-            return 1;
-          }
+        const LoadedObject object{info->dlpi_name, info->dlpi_addr,
+                                  std::span(info->dlpi_phdr, info->dlpi_phnum)};
+        if (!object.Contains(wanted.address)) {
+          return 0;
         }
-        return 0;
+        wanted.found = object;
+        return 1;
       },
       &search);
-  return BaseName(search.path);
+  return search.found;
+}
+
+// Returns the file name of the library at `address`; "" for the program itself.
+std::string_view LibraryAt(const void* address) {
+  return BaseName(ObjectAt(address).path);
+}
+
+// Found in advance. Python calls with the GIL held, and a thread that has the
+// loader's lock may be waiting for the GIL, as in threadpoolctl.
+constinit LoadedObject interpreter{};
+
+[[gnu::constructor]] void FindInterpreter() {
+  if (PythonInterpreter() != nullptr) {
+    interpreter = ObjectAt(PythonInterpreter());
+  }
 }
 
 bool IsPython(const void* caller) {
-  return settings.width != 0 && PythonInterpreter() != nullptr &&
-         LibraryAt(caller) == LibraryAt(PythonInterpreter());
+  return settings.width != 0 && interpreter.Contains(caller);
 }
 
 bool IsR() {
