@@ -9,6 +9,7 @@
 #include <list>
 
 #include "base/cpus.h"
+#include "base/files.h"
 #include "batch/line_guard.h"
 #include "batch/line_processes.h"
 #include "batch/script.h"
@@ -21,6 +22,20 @@ namespace {
 
 std::vector<Candidate> OwnChildren() {
   return ReadCandidates(ChildrenOf(::getpid()));
+}
+
+std::size_t CpusPerLine(const Options& options) {
+  constexpr std::string_view kPrefix = "--cpus=";
+  for (const std::string& word : options.job_options) {
+    if (word.starts_with(kPrefix)) {
+      return ParseNumber<unsigned>(word.substr(kPrefix.size())).value_or(1U);
+    }
+  }
+  return 1;
+}
+
+std::size_t SlotsWithoutDaemon(const Options& options) {
+  return std::max<std::size_t>(1, AllowedCpus().size() / CpusPerLine(options));
 }
 
 class LocalExecutor final : public Executor {
@@ -82,7 +97,7 @@ class LocalExecutor final : public Executor {
   LineGuard guard_;
   std::unique_ptr<SignalSource> exits_;
   Daemon daemon_ = Daemon::kAwaited;
-  std::size_t slots_ = AllowedCpus().size();
+  std::size_t slots_ = SlotsWithoutDaemon(options_);
   Jobs jobs_;
   Nanos suspended_at_{};
   Timer answer_timer_;
@@ -112,7 +127,7 @@ void LocalExecutor::OnNodes(const Result<wire::NodesResponse>& nodes) {
     return;
   }
   if (nodes) {
-    slots_ = SlotsOf(*nodes, options_.on);
+    slots_ = SlotsOf(*nodes, options_.on, CpusPerLine(options_));
     daemon_ = Daemon::kAssumed;
   } else if (!options_.on.empty()) {
     if (daemon_ == Daemon::kAwaited) {
@@ -120,7 +135,7 @@ void LocalExecutor::OnNodes(const Result<wire::NodesResponse>& nodes) {
     }
   } else if (std::exchange(daemon_, Daemon::kAbsent) != Daemon::kAbsent) {
     client_.Say(nodes.error().message + "; the lines run at home");
-    slots_ = AllowedCpus().size();
+    slots_ = SlotsWithoutDaemon(options_);
   }
 }
 

@@ -180,6 +180,9 @@ TEST_CASE("the cluster takes one job for each CPU that is there for it") {
   CHECK(SlotsOf(nodes, "") == 2 + 4 + 3);
   CHECK(SlotsOf(nodes, "good") == 4);
   CHECK(SlotsOf(nodes, "down") == 1);
+  CHECK(SlotsOf(nodes, "", 2) == 1 + 2 + 3);
+  CHECK(SlotsOf(nodes, "", 3) == 0 + 1 + 3);
+  CHECK(SlotsOf(nodes, "", 64) == 1);
   nodes.mutable_nodes(0)->mutable_load()->set_switches(balancer::kLoginNode);
   CHECK(SlotsOf(nodes, "") == 4 + 3);
   CHECK(SlotsOf(nodes, "home") == 2);
