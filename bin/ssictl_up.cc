@@ -126,6 +126,12 @@ void AddClusterUp(CLI::App& app, int& status) {
     options->can_ask = CanAsk();
     status = WithHosts(*named, [&](auto hosts, up::Report& report) {
       options->hosts = std::move(hosts);
+      if (const auto role = up::LoginOptionOf(options->ssid); !role.empty()) {
+        report.Failure(
+            "warning: --ssid passes " + role +
+            " only to the other hosts; for this machine, use `ssictl up " +
+            role + "`");
+      }
       return up::BringUpHere(*options, report);
     });
   });
