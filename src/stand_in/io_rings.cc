@@ -12,6 +12,7 @@
 #include <set>
 #include <span>
 
+#include "base/fiber.h"
 #include "base/unique_fd.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/stat_fields.h"
@@ -100,6 +101,7 @@ std::optional<bool> PinsUnlistedMemory(const UniqueFd& ring) {
                : 0;
   };
   for (std::uint32_t group = 0; group <= UINT16_MAX; ++group) {
+    Fiber::YieldIfDue();
     std::array<std::uint32_t, 10> status = {group};  // io_uring_buf_status
     const int error = error_of(kRegisterBufferStatus, status.data());
     if (error != ENOENT) {

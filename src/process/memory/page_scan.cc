@@ -8,6 +8,7 @@
 #include <cerrno>
 
 #include "base/disabled_features.h"
+#include "base/fiber.h"
 #include "process/kernel.h"
 #include "process/procfs/proc_files.h"
 
@@ -71,6 +72,7 @@ Status PageScanner::ScanByIoctl(const Vma& vma, ScannedPages& pages,
   // One ioctl can return early although the vector has room (seen on 6.18), so
   // loop on walk_end.
   while (scan.start < scan.end) {
+    Fiber::YieldIfDue();
     int count = ::ioctl(fd_.get(), kPagemapScan, &scan);
     if (count < 0 && errno == EINVAL && scan.return_mask != 0) {
       scan.return_mask = 0;  // before 6.15 there is no guard category
@@ -125,6 +127,7 @@ Status PageScanner::ScanByRead(const Vma& vma, ScannedPages& pages) const {
   std::array<std::uint64_t, 2048> entries;
   std::uint64_t at = vma.start;
   while (at < vma.end) {
+    Fiber::YieldIfDue();  // a sanitizer's shadow takes seconds
     std::uint64_t wanted =
         std::min<std::uint64_t>(entries.size(), (vma.end - at) / kPageSize);
     ssize_t n = ::pread(fd_.get(), entries.data(), wanted * 8,
