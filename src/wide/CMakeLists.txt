@@ -18,7 +18,9 @@ add_library(wide_preload MODULE
   preload/interposers.cc preload/launchers.cc preload/python.cc preload/settings.cc)
 target_link_libraries(wide_preload PRIVATE ssi_flags)
 target_compile_options(wide_preload PRIVATE -O2 -fno-exceptions -fno-rtti
-  -fvisibility=hidden -fno-threadsafe-statics -U_GLIBCXX_ASSERTIONS)
+  -fvisibility=hidden -fno-threadsafe-statics
+  # These need libstdc++. A plain -U loses to the -Wp,-D of distributions.
+  -Wp,-U_GLIBCXX_ASSERTIONS)
 target_link_options(wide_preload PRIVATE -nostdlib -s
   LINKER:--version-script=${CMAKE_CURRENT_SOURCE_DIR}/preload/exports.map
   LINKER:-z,now,--no-as-needed,${empty_libc},--as-needed)
