@@ -14,6 +14,20 @@ using namespace std::chrono_literals;
 
 thread_local Fiber* current_fiber = nullptr;
 
+void SwitchContext(ucontext_t& from, const ucontext_t& to) {
+#ifdef __SANITIZE_ADDRESS__
+  // Its swapcontext prints a warning, into the job's standard error.
+  volatile bool has_left = false;
+  ::getcontext(&from);
+  if (!has_left) {
+    has_left = true;
+    ::setcontext(&to);
+  }
+#else
+  ::swapcontext(&from, &to);
+#endif
+}
+
 }  // namespace
 
 struct Fiber::Context {
@@ -92,7 +106,7 @@ void Fiber::Enter(State state) {
   state_ = state;
   entered_ = SystemClock().Monotonic();
   Fiber* const outer = std::exchange(current_fiber, this);
-  ::swapcontext(&context_->caller, &context_->own);
+  SwitchContext(context_->caller, context_->own);
   current_fiber = outer;
   if (IsSuspended()) {
     return;
@@ -140,7 +154,7 @@ void Fiber::Abandon() {
 void Fiber::Suspend(Nanos delay) {
   state_ = State::kSuspended;
   timer_.Start(delay, [this] { Resume(); });
-  ::swapcontext(&context_->own, &context_->caller);
+  SwitchContext(context_->own, context_->caller);
 }
 
 bool Fiber::CanYield() {
