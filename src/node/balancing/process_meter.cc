@@ -210,8 +210,8 @@ void ProcessMeter::SampleProcess(const wire::ProcessStatus& process,
     return;
   }
   Counted counted = Count(process, now);
-  const bool has_run = !same || counted.cpu != known.counted.cpu;
-  if (!process.guest() && has_run && IsNewProgram(process, known)) {
+  const bool may_have_run = home || !same || counted.cpu != known.counted.cpu;
+  if (!process.guest() && may_have_run && IsNewProgram(process, known)) {
     known.cpu_before = is_new ? 0 : counted.cpu;
     known.rates = {.place = place, .came = known.rates.came};
     known.children = 0;
@@ -219,9 +219,9 @@ void ProcessMeter::SampleProcess(const wire::ProcessStatus& process,
   }
   if (same) {
     // For a whole job, the CPU usage indicates the number of running threads.
-    double most = process.guest() || (!has_run && !home) ? 1
-                  : process.whole() > 0                  ? known.rates.cpu + 1
-                                        : ThreadsOf(process.pid());
+    double most = process.guest() || !may_have_run ? 1
+                  : process.whole() > 0            ? known.rates.cpu + 1
+                                                   : ThreadsOf(process.pid());
     Measure(known.counted, counted, home, node(place).crowd, known);
     known.rates.work = std::min(known.rates.work, std::max(1.0, most));
   }
