@@ -78,7 +78,7 @@ struct LoadedObject {
 // Takes a lock of the loader.
 LoadedObject ObjectAt(const void* address) {
   struct Search {
-    const void* address;
+    const void* address = nullptr;
     LoadedObject found;
   } search{address, {}};
   ::dl_iterate_phdr(
