@@ -13,6 +13,7 @@
 #include "node/balancing/slot_nodes.h"
 #include "node/balancing/views.h"
 #include "process/cpu/cpu_features.h"
+#include "process/procfs/program.h"
 
 namespace ssi {
 
@@ -451,6 +452,10 @@ wire::Expectation Balancing::ExpectationOf(
 
 void Balancing::Explain(wire::WhyResponse& why) const {
   *why.mutable_expectation() = ExpectationOf(why.process());
+  if (why.expectation().program().empty()) {
+    why.mutable_expectation()->set_program(
+        ShortProgram(ProgramOf(why.process().pid())));
+  }
   auto known = known_.find(why.process().pid());
   if (known != known_.end()) {
     known->second.decisions.List(why);
