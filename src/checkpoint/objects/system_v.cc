@@ -4,10 +4,13 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
+#include <ctime>
 #include <iterator>
 #include <map>
 #include <sstream>
+#include <thread>
 
 #include "base/files.h"
 #include "checkpoint/objects/job_fds.h"
@@ -91,6 +94,26 @@ bool IsCreatedByThisUser(IpcRow& row) {
   return row["cuid"] == ::geteuid();
 }
 
+// A program usually uses an object just after it has created it. Waits for
+// that, unless the object is old already.
+IpcUser AwaitFirstUser(const IpcKind& kind, IpcRow row) {
+  constexpr std::time_t kMaxAgeSeconds = 3;
+  const std::int64_t id = row[kind.id_column];
+  const std::time_t created = row["ctime"];
+  while (std::abs(std::time(nullptr) - created) < kMaxAgeSeconds) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    std::vector<IpcRow> rows = ReadIpcTable(kind);
+    const auto now = std::ranges::find(
+        rows, id, [&kind](IpcRow& one) { return one[kind.id_column]; });
+    const IpcUser user =
+        now == rows.end() ? IpcUser::kOthers : kind.user_of(*now);
+    if (user != IpcUser::kNobody) {
+      return user;
+    }
+  }
+  return IpcUser::kNobody;
+}
+
 // A thread that waits for an object is not its last user yet.
 Status CheckNoneWaitsForIpc(std::span<const HostPid> processes) {
   for (const HostPid pid : processes) {
@@ -127,14 +150,19 @@ Status CheckUsesNoSystemV(std::span<const HostPid> processes) {
   const std::string older = ReadProc(kInit, "environ").value_or("");
   for (const IpcKind& kind : kIpcKinds) {
     for (IpcRow& row : ReadIpcTable(kind)) {
-      const IpcUser user = kind.user_of(row);
+      IpcUser user = kind.user_of(row);
+      if (user == IpcUser::kNobody) {
+        const bool is_new =
+            IsCreatedByThisUser(row) &&
+            !older.contains(EnvironmentEntryOf(kind, row) + '\0');
+        user = is_new ? AwaitFirstUser(kind, row) : IpcUser::kOthers;
+      }
       if (user == IpcUser::kJob) {
         return Fail(ErrorCode::kUnsupported,
                     "the job uses the System V {} {}, which cannot be saved",
                     kind.words, row[kind.id_column]);
       }
-      if (user == IpcUser::kNobody && IsCreatedByThisUser(row) &&
-          !older.contains(EnvironmentEntryOf(kind, row) + '\0')) {
+      if (user == IpcUser::kNobody) {
         return Fail(ErrorCode::kUnsupported,
                     "the job may have created the System V {0} {1}, which "
                     "cannot be saved; "

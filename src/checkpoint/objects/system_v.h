@@ -18,7 +18,8 @@ namespace ssi::checkpoint {
 // new job. An object that nobody has used yet is the job's unless listed there.
 std::vector<std::string> ListSystemVObjects();
 
-// Call inside the job's namespaces.
+// Call inside the job's namespaces. May wait a few seconds for the first use of
+// a new object.
 Status CheckUsesNoSystemV(std::span<const HostPid> processes);
 
 }  // namespace ssi::checkpoint

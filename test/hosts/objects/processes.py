@@ -4,6 +4,7 @@ import os
 import signal
 import struct
 import threading
+import time
 
 from table import attempt, await_mark, events_of, fork, libc, mark, pause, row, until
 
@@ -182,6 +183,24 @@ def system_v_segment_detached():
     segment = libc.shmget(IPC_PRIVATE, 4096, 0o600)
     pause()
     print(libc.shmctl(segment, IPC_RMID, None))
+
+
+def slow_neighbour():
+    yield
+    await_mark("started")
+    semaphores = libc.semget(IPC_PRIVATE, 1, 0o600)
+    mark("paused")
+    time.sleep(1)  # its start-up, during which the checkpoint begins
+    libc.semctl(semaphores, 0, SETVAL, 1)
+    await_mark("over")
+    libc.semctl(semaphores, 0, IPC_RMID)
+
+
+@row(outside=slow_neighbour)
+def system_v_object_just_created_by_another():
+    print("no semaphore")
+    mark("started")
+    await_mark("go")
 
 
 def unrelated_queues():
