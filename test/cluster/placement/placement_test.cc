@@ -215,10 +215,11 @@ os._exit(7 + libc.poll(None, 0, 8000)))"});
 TEST_CASE("a pipeline of five ends with two free CPUs") {
   const Cluster cluster(
       2, GENERATE(std::vector<std::string>{"--balance"}, kLoginNode));
-  CompareWithNative(
-      cluster,
-      R"(stage() { exec mawk '{for (i = 0; i < 300; i++) s = (s * 31 + $1) % 1000003; print s}'; }
-seq 40000 | stage | stage | stage | stage | stage | cksum)");
+  CHECK(
+      CompareWithNative(
+          cluster,
+          R"(stage() { exec mawk '{for (i = 0; i < 900; i++) s = (s * 31 + $1) % 1000003; print s}'; }
+seq 40000 | stage | stage | stage | stage | stage | cksum)") > 0.2);
 }
 
 TEST_CASE(
@@ -250,6 +251,17 @@ TEST_CASE("eight MPI ranks end with two free CPUs") {
 from mpi4py.MPI import COMM_WORLD as world
 total = world.allreduce(sum(range(20000000 + world.rank)))
 world.rank or print(total)')");
+}
+
+TEST_CASE("MPI ranks that do not read each other's memory leave a login node") {
+  SkipTestWithout("mpirun.openmpi");
+  const Cluster cluster(2, kLoginNode);
+  CHECK(CompareWithNative(cluster, R"(
+export OMPI_MCA_btl_vader_single_copy_mechanism=none OMPI_MCA_smsc=^cma UCX_TLS=^cma
+mpirun.openmpi --allow-run-as-root --oversubscribe --bind-to none -np 8 /usr/bin/python3 -c '
+from mpi4py.MPI import COMM_WORLD as world
+total = world.allreduce(sum(range(100000000 + world.rank)))
+world.rank or print(total)')") > 0.2);
 }
 
 TEST_CASE(
