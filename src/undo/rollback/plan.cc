@@ -229,6 +229,9 @@ class Planner {
   Plan::Action ChooseForWritten(const Node& node, const Sighting& now) {
     const bool is_new = node.origin == Node::Origin::kCreated;
     if (IsLeftToCheckpoint(node, now)) {
+      if (node.contents.IsChanged()) {
+        plan_.left_to_checkpoint[OriginalPath(*node.entries.front())] = &node;
+      }
       return kNames;
     }
     const bool is_own = (around_.streams.contains(now.path) && !now.is_copy) ||

@@ -56,6 +56,8 @@ struct Plan {
   std::set<std::string> shared;
   std::set<std::string>
       companions;  // `conflicts`, and the files that stay with them
+  // Changed by the job, and restored from the checkpoint's own copies.
+  std::map<std::string, const Node*> left_to_checkpoint;
   OwnOutputs own_outputs;
   std::map<std::string, Extents>
       repeats;  // in shared logs other than `streams`

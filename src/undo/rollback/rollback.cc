@@ -5,6 +5,7 @@
 #include "fs/same_file.h"
 #include "undo/record/pending_repeats.h"
 #include "undo/rollback/execute.h"
+#include "undo/rollback/restore_file.h"
 
 namespace ssi::undo {
 
@@ -77,6 +78,20 @@ void AddLastingRecords(const Entry& entry, const Plan& plan,
   }
   if (is_open && node.is_locked) {
     add(Record::LOCKED, node.held_lock ? 1 : 0);
+  }
+}
+
+// The checkpoint skips a file that still equals its copy. To an older segment,
+// that file's new time would look like another program's change.
+void RestoreTimesOfCopied(const Plan& plan) {
+  for (const auto& [path, node] : plan.left_to_checkpoint) {
+    const auto now = ReadInfo(path);
+    if (now && IsSameInode(*now, node->inodes.back()) &&
+        now->size() == node->info.size() &&
+        now->modified_at() != node->info.modified_at() &&
+        !plan.companions.contains(path)) {
+      (void)RestoreAttributes(*node, path, {Record::TIME});
+    }
   }
 }
 
@@ -160,6 +175,7 @@ Status Rollback::Execute(checkpoint::RollbackBackup& backup) const {
 }
 
 Status Rollback::Retire() const {
+  RestoreTimesOfCopied(plan_);
   std::set<std::string> paths;
   std::vector<Record> records;
   for (const Entry& entry : plan_.history->entries()) {

@@ -1,6 +1,7 @@
 """Which files a rollback undoes, wherever they are, and which it leaves alone."""
 import os
 
+import processes
 from scripted_job import case, check_equal, python
 
 SETUP = """echo 1 | tee n gone old >../scratch/n; ln -s ../scratch link
@@ -163,3 +164,27 @@ os.setxattr(fd, "user.a", b"1")
 os.pwrite(fd, b"new", 0)
 stop(2)"""))
     job.check_exact()
+
+
+@case({"written": "os.pwrite(fd, b'2', 0)", "allocated": "os.posix_fallocate(fd, 0, 1)"})
+def only_the_time_has_changed(job, change):
+    job.start(python(f"""stop(1)
+fd = os.open("n", os.O_WRONLY)
+os.write(fd, b"2" * 9000)
+stop(2)
+{change}
+stop(3)"""), "--keep", "2", setup=SETUP)
+    job.run_to(2)
+    job.save()
+    saved_at = (job.work / "n").stat().st_mtime_ns
+    job.run_to(3)
+    job.kill()
+    job.resume()
+    processes.eventually(lambda: (job.work / "n").stat().st_mtime_ns == saved_at,
+                         "the time of the checkpoint")
+    job.run_to(3)
+    job.kill()
+    job.allow()
+    job.ssirun("--restart", job.saved / "1", "--rollback")
+    check_equal(job.wait(), 0)
+    job.check_native()
