@@ -150,6 +150,11 @@ Result<std::optional<Wait>> FindWait(HostPid thread, const Manifest& before,
                                                           : std::nullopt;
   if (wait->number() == SYS_restart_syscall && known != nullptr) {
     wait->set_number(known->number());
+    // Its deadline may have passed while the job was being stopped.
+    const Wait* asleep = FindMark(*wait, marks);
+    if (asleep != nullptr && asleep->marked_at() < known->until()) {
+      mark = known;
+    }
   } else if (seen) {
     wait->set_number(seen->nr);
   } else if (wait->number() == SYS_restart_syscall) {
@@ -264,6 +269,7 @@ void MarkWaits(std::span<const HostPid> processes, Manifest& manifest) {
   MarkPauses(
       SleepsOfStopped(processes.front()) ? processes.first(0) : processes,
       manifest);
+  const Nanos marked_at = SystemClock().Monotonic();
   waits::SleepTimes times;
   for (HostPid pid : processes) {
     auto threads = ThreadsOf(pid);
@@ -280,6 +286,7 @@ void MarkWaits(std::span<const HostPid> processes, Manifest& manifest) {
       }
       if (since) {
         wait->set_sleeps(OwnSleeps(thread, *sched));
+        wait->set_marked_at(marked_at.count());
         wait->set_until(After(*since, LimitOf(*wait, *call)).count());
         *manifest.add_waits() = *std::move(wait);
       }

@@ -22,6 +22,7 @@
 
 #include "base/clock.h"
 #include "base/unique_fd.h"
+#include "process/procfs/thread_call.h"
 #include "support/child.h"
 
 namespace ssi::checkpoint {
@@ -86,6 +87,39 @@ void CheckTime(const Waited& waited) {
   CHECK(waited.lasted >= kLimit - 1ms);
   // Else it would have begun again.
   CHECK(waited.lasted < kLimit + kStoppedAfter);
+}
+
+TEST_CASE("a wait that expires during a second stop does not start over") {
+  const pid_t pid = ::fork();
+  if (pid == 0) {
+    ::_exit(::poll(nullptr, 0, 60'000));
+  }
+  const std::array processes{HostPid{pid}};
+  const auto stop_in = [&](std::uint64_t nr, const Manifest& before,
+                           Nanos delay) {
+    CHECK(test::Eventually(
+        [&] {
+          const auto call = ReadThreadCall(HostPid{pid});
+          return call && call->number == nr;
+        },
+        10s));
+    Manifest manifest;
+    MarkWaits(processes, manifest);
+    ::kill(pid, SIGSTOP);
+    ::waitpid(pid, nullptr, WUNTRACED);
+    const Nanos now = SystemClock().Monotonic() + delay;
+    CHECK(FindWaits(processes, before, now, manifest));
+    CHECK(RenewWaits(manifest, now));
+    ::kill(pid, SIGCONT);
+    return manifest;
+  };
+  const Manifest first = stop_in(SYS_poll, {}, 0s);
+  const Manifest second = stop_in(SYS_restart_syscall, first, 61s);
+  ::kill(pid, SIGKILL);
+  ::waitpid(pid, nullptr, 0);
+  REQUIRE(first.waits_size() == 1);
+  REQUIRE(second.waits_size() == 1);
+  CHECK(second.waits(0).until() == first.waits(0).until());
 }
 
 TEST_CASE("a wait that was stopped ends at its time") {
