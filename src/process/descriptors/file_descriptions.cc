@@ -14,6 +14,17 @@
 
 namespace ssi {
 
+namespace {
+
+std::int64_t SeekIn(HeldDescriptor file, std::int64_t offset, int whence) {
+  auto process = PidFdOpen(Raw(file.process));
+  auto opened = process ? PidFdGetFd(process->get(), file.number)
+                        : std::unexpected(process.error());
+  return opened ? ::lseek(opened->get(), offset, whence) : -1;
+}
+
+}  // namespace
+
 bool MayShareDescription(HeldDescriptor one, HeldDescriptor other) {
   const long order = ::syscall(SYS_kcmp, Raw(one.process), Raw(other.process),
                                KCMP_FILE, one.number, other.number);
@@ -35,12 +46,12 @@ bool HasPrivateFdTable(HostPid process) {
 }
 
 void SetPosition(HeldDescriptor file, std::int64_t position) {
-  auto process = PidFdOpen(Raw(file.process));
-  auto opened = process ? PidFdGetFd(process->get(), file.number)
-                        : std::unexpected(process.error());
-  if (opened) {
-    ::lseek(opened->get(), position, SEEK_SET);
-  }
+  SeekIn(file, position, SEEK_SET);
+}
+
+std::optional<std::int64_t> AwaitPosition(HeldDescriptor file) {
+  const std::int64_t position = SeekIn(file, 0, SEEK_CUR);
+  return position >= 0 ? std::optional(position) : std::nullopt;
 }
 
 }  // namespace ssi

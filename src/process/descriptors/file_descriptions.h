@@ -5,6 +5,7 @@
 #define SSI_PROCESS_DESCRIPTORS_FILE_DESCRIPTIONS_H_
 
 #include <cstdint>
+#include <optional>
 
 #include "base/ids.h"
 
@@ -26,6 +27,10 @@ bool HasPrivateFdTable(HostPid process);
 // Sets the file position as lseek(2) in the process would. No-op if the fd is
 // no longer open.
 void SetPosition(HeldDescriptor file, std::int64_t position);
+
+// Unlike /proc/PID/fdinfo, this waits for a read or write that is under way in
+// any process that shares the description.
+std::optional<std::int64_t> AwaitPosition(HeldDescriptor file);
 
 }  // namespace ssi
 

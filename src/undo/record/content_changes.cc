@@ -4,8 +4,10 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "process/descriptors/file_descriptions.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
+#include "process/procfs/threads.h"
 #include "undo/log/file_info.h"
 #include "undo/record/appends.h"
 
@@ -69,6 +71,20 @@ Handling Overwrite(Recording& recording, const AccessedFile& accessed,
   });
 }
 
+// Whoever shares an inherited stream shares its offset too. Their write extends
+// the file first, and moves the offset when it returns. Returns true, and
+// updates `stream`, if that is why the two differ.
+bool FollowToEnd(AccessedFile& stream, const FileChange& write) {
+  const auto offset = AwaitPosition({ProcessOf(write.thread), write.file.fd});
+  auto now = ReadCachedInfo(stream.access);
+  if (!offset || !now || std::cmp_less(*offset, stream.info.size()) ||
+      std::cmp_greater(*offset, now->size())) {
+    return false;
+  }
+  stream.info = *std::move(now);
+  return true;
+}
+
 void MarkLocked(Recording& recording, TrackedFile& file) {
   if (!std::exchange(file.is_locked, true)) {
     recording.log.Add(MakeRecord(Record::LOCKED, file.id));
@@ -104,7 +120,7 @@ WatchedFds OnOpened(Recording& recording, const FilePtr& file,
 }
 
 Handling BeforeWrite(Recording& recording, const FileChange& change) {
-  const auto accessed = FileOfFd(recording, change.thread, change.file.fd);
+  auto accessed = FileOfFd(recording, change.thread, change.file.fd);
   if (!accessed || accessed->file->phase == FilePhase::kExposed) {
     return {};
   }
@@ -128,15 +144,9 @@ Handling BeforeWrite(Recording& recording, const FileChange& change) {
   const std::uint64_t offset =
       appends ? size
               : change.offset.value_or(static_cast<std::uint64_t>(fd.position));
-  // Whoever shares an inherited stream shares its offset too, and may move it.
-  const bool is_at_end =
-      appends ||
-      (file.is_stream && !change.offset &&
-       (offset == size ||
-        (offset > size &&
-         offset <=
-             ReadCachedInfo(accessed->access).value_or(FileInfo()).size())));
-  if (is_at_end && file.phase == FilePhase::kSettled) {
+  if (file.phase == FilePhase::kSettled &&
+      (appends || (file.is_stream && !change.offset &&
+                   (offset == size || FollowToEnd(*accessed, change))))) {
     return BeforeAppend(recording, *accessed, change);
   }
   return Overwrite(recording, *accessed, {offset, change.length});

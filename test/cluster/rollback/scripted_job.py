@@ -79,6 +79,7 @@ class Job(contextlib.ExitStack):
         self.environment = dict(os.environ, HOME=str(root), TMPDIR=f"{root}/tmp",
                                 XDG_CACHE_HOME=str(self.cache))
         self.script = self.setup = ""
+        self.shared_stdout = None
         (root / "said").touch()
 
     def shell(self, script):
@@ -94,7 +95,8 @@ class Job(contextlib.ExitStack):
               open(self.root / "said", "wb") as said):
             self.process = subprocess.Popen(
                 ["ssirun", *words], cwd=self.work, env=self.environment,
-                stdin=subprocess.DEVNULL, stdout=out, stderr=subprocess.PIPE)
+                stdin=subprocess.DEVNULL, stdout=self.shared_stdout or out,
+                stderr=subprocess.PIPE)
             # A restart would truncate a file.
             self.listener = subprocess.Popen("cat", stdin=self.process.stderr,
                                              stdout=said)

@@ -170,3 +170,23 @@ def common_log(job, script):
     job.finish()
     check_equal(job.shell("sort log").split(),
                 "job1 job2 job3 job4 other1 other2 other3".split())
+
+
+@case()
+def prints_during_a_neighbours_write(job):
+    """As in `(job & neighbour) >out`, where both share the file offset."""
+    size = 64 << 20
+    job.shared_stdout = job.enter_context(open(job.files / "out", "wb"))
+    job.start(python("""stop(1)
+open(os.environ["XDG_CACHE_HOME"] + "/at2", "w").close()
+while os.fstat(1).st_size == 0:
+    pass
+os.write(1, b"job\\n")
+stop(3)"""))
+    job.run_to(2)
+    job.shared_stdout.write(b"\n" * size)
+    job.run_to(3)
+    job.kill()
+    job.finish()
+    printed = (job.files / "out").read_bytes()
+    check_equal((printed.find(b"job\n"), len(printed)), (size, size + 4))
