@@ -121,22 +121,27 @@ def continued_during_dump(job):
     job.start("exec beside_timer")
     job.await_ready()
     [pid] = processes.named("beside_timer", job.front.pid)
+
+    def tracer():
+        return read_proc(f"{pid}/status").split("TracerPid:")[1].split()[0]
+
+    tracers = {"0": "none", tracer(): "ssi"}
     hits = 0
     for _ in range(200):
         request = start_ssictl("checkpoint", job.front.pid)
         # In turn before CRIU attaches, while it is attached, and afterwards.
-        untraced = [True, False, True][:hits % 3 + 1]
-        while untraced and request.poll() is None:
-            if ("TracerPid:\t0\n" in read_proc(f"{pid}/status")) == untraced[0]:
-                untraced.pop(0)
-        if not untraced:
+        awaited = [["none"], ["criu"], ["criu", "none"]][hits % 3]
+        while awaited and request.poll() is None:
+            if tracers.get(tracer(), "criu") == awaited[0]:
+                awaited.pop(0)
+        if not awaited:
             os.kill(pid, signal.SIGCONT)
             hits += 1
         error_of(request)  # the checkpoint may fail, but not the job
         assert job.front.poll() is None
         if hits == 9:
             break
-    assert hits == 9
+    assert hits == 9, hits
     job.request("checkpoint")
     job.restart()
     job.finish()
