@@ -101,7 +101,8 @@ class TemporaryDirectory {
 
 std::vector<pid_t> ChildrenOf(pid_t pid);
 std::vector<pid_t> DescendantsOf(pid_t pid);
-std::string NameOf(pid_t pid);  // comm
+std::vector<pid_t> AllDescendantsOf(pid_t pid);  // with ssirun's signal witness
+std::string NameOf(pid_t pid);                   // comm
 // Returns the user time in clock ticks, or 0 if the process is gone.
 unsigned long UserTicks(pid_t pid);
 // Like UserTicks(), plus system time.

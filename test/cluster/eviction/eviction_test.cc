@@ -36,7 +36,8 @@ constexpr const char* kNativeOutput = "begun\n1305600000\n";
 enum class Reach { kTask, kTree };
 
 void Signal(pid_t root, Reach reach, std::initializer_list<int> signals) {
-  auto all = reach == Reach::kTree ? DescendantsOf(root) : std::vector<pid_t>();
+  auto all =
+      reach == Reach::kTree ? AllDescendantsOf(root) : std::vector<pid_t>();
   all.push_back(root);
   for (const int signal : signals) {
     for (const pid_t pid : all) {
