@@ -252,7 +252,12 @@ void Ways() {
   static const int memory = SSI_OK(open("/proc/self/mem", O_RDONLY));
   unsigned char* area = Map(1);
   const auto check = [area](const std::string& maps) {
-    SSI_TRUE(Is(AreaOf(guest::Areas(maps), area), "rw-p"));
+    const bool is_listed = Is(AreaOf(guest::Areas(maps), area), "rw-p");
+    if (!is_listed) {
+      (void)fprintf(stderr, "%p is not in:\n%s", static_cast<void*>(area),
+                    maps.c_str());
+    }
+    SSI_TRUE(is_listed);
   };
   const std::string pid = std::to_string(getpid());
   check(ReadFile("/proc/" + pid + "/maps"));
