@@ -99,7 +99,7 @@ TEST_CASE("tasks are listed in great numbers, and without their ssirun") {
   CheckGroup("watching", "^long_tasks");
 }
 
-TEST_CASE("direct tasks are suggested only where they help") {
+TEST_CASE("direct tasks are suggested only where they help", "[.][alone]") {
   CheckGroup("watching", "^long_.*suggestion");
 }
 
