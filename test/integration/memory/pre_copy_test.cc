@@ -38,9 +38,9 @@ std::byte* At(std::uint64_t address) {
   return reinterpret_cast<std::byte*>(address);  // NOLINT: a chosen address
 }
 
-void MapAnew(const MemoryRun& run) {
+void MapAnew(const MemoryRun& run, int flags = 0) {
   (void)::mmap(At(run.address), run.size, PROT_READ | PROT_WRITE,
-               MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0);
+               MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED | flags, -1, 0);
 }
 
 void Pause() {
@@ -298,7 +298,7 @@ Status ReceiveInStagingArea(proto::BulkStream& stream) {
   SSI_ASSIGN(const Record first, ReadRecord(stream, buffer));
   SSI_ASSIGN(const PreCopy offer, ParseStagingRecord(first.payload));
   const MemoryRun whole = offer.staging.Whole();
-  MapAnew(whole);
+  MapAnew(whole, MAP_NORESERVE);
   SSI_ASSIGN(const Staged staged,
              ReadPreCopy(stream, offer.staging, HostPid{::getpid()}));
   for (const MemoryRun& area : staged.areas) {
@@ -320,7 +320,13 @@ TEST_CASE(
   INFO("seed " << seed);
   Source source([seed] { ChangeMemoryForEver(seed); });
   source.Resume();
-  auto received = std::async([&] { return ReceiveInStagingArea(*source.in); });
+  auto received = std::async([&] {
+    Status status = ReceiveInStagingArea(*source.in);
+    if (!status) {
+      source.out->Interrupt();  // or the sender would wait for ever
+    }
+    return status;
+  });
   CHECK(source.sender.SendToStagingArea(*source.out));
   source.SignalAndAwaitStop(SIGSTOP);
   const auto vmas = source.ArenaMappings();
