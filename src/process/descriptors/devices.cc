@@ -123,9 +123,13 @@ bool IsDeviceReadCutShort(HostPid thread, const Registers& registers) {
     case SYS_getrandom:
       return lacks(args[1]);
     case SYS_read:
-    case SYS_pread64:
-      return lacks(args[2]) &&
-             DeviceOf(thread, static_cast<int>(args[0])) != Device::kNone;
+    case SYS_pread64: {
+      const Device device = lacks(args[2])
+                                ? DeviceOf(thread, static_cast<int>(args[0]))
+                                : Device::kNone;
+      // /dev/null has no data, so another thread has since replaced the fd.
+      return device != Device::kNone && device != Device::kNull;
+    }
     default:
       return false;
   }

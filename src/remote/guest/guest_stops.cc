@@ -213,7 +213,10 @@ void Guest::OnInterrupted(GuestTask& task) {
   files_.fast_path().Leave(tracee);
   NoteStop(task);
   auto registers = tracee.GetRegisters();
-  if (registers && IsDeviceReadCutShort(tracee.pid(), *registers)) {
+  // This kernel may still have a device under an fd that is now a file of home.
+  if (registers && IsDeviceReadCutShort(tracee.pid(), *registers) &&
+      (registers->call_number() == SYS_getrandom ||
+       files_.table().IsHere(static_cast<int>(registers->args()[0])))) {
     registers->RewindCall(registers->call_number());
     (void)tracee.SetRegisters(*registers);
   }

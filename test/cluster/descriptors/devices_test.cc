@@ -65,6 +65,23 @@ syswrite($null, 'kept'))"});
   }
 }
 
+TEST_CASE("no short read is lost after a pipe has replaced a device",
+          "[sample]") {
+  const ClusterWithDirectory home(ClusterWithDirectory::By::kHome);
+  auto run = home.cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "--on",
+                                "n2", "--stats", "stats", "perl", "-e", R"(
+pipe(my $from, my $to);
+syswrite($to, 'kept') and close($to) or die;
+syscall(33, fileno($from), 0);  # dup2
+sysread(STDIN, $_, 100);
+print)"});
+  run.directory = home.directory.path();
+  run.in = GENERATE("/dev/null", "/dev/zero");
+  CHECK(RunToEnd(run).out == "kept");
+  const auto stats = StatsOfJob(run.directory + "/stats", 1);
+  CHECK(CallsOf(stats.processes(0), "home", "dup2") > 0);
+}
+
 // The kernel ends such a read at each stop, and only a signal may.
 TEST_CASE("a long read of /dev/zero is not cut short by migration",
           "[sample]") {
