@@ -109,10 +109,15 @@ std::optional<std::uint64_t> Locate(const SampledExtent& write,
 void AfterAppend(SegmentWriter& log, const AccessedFile& accessed,
                  FdOfThread fd, SampledExtent write,
                  Handling::CallResult result) {
-  // The thread may be gone, or may have closed the fd.
-  auto now = ReadCachedInfo(accessed.access);
+  // The thread may be gone, or may have closed the fd. Without a result it is
+  // not stopped, and can do so at any moment.
+  const UniqueFd pinned =
+      result ? UniqueFd() : Open(accessed.access, O_PATH).value_or(UniqueFd());
+  const std::string by_fd =
+      result ? accessed.access : fmt::format("/proc/self/fd/{}", pinned.get());
+  auto now = ReadCachedInfo(by_fd);
   const bool is_open = now && IsSameInode(*now, accessed.info);
-  const std::string& access = is_open ? accessed.access : accessed.file->path;
+  const std::string& access = is_open ? by_fd : accessed.file->path;
   const std::uint64_t size =
       (is_open ? now : ReadInfo(access)).value_or(accessed.info).size();
   const std::uint64_t intended = write.extent.length;
