@@ -29,6 +29,13 @@ bool HasChangedNames(const Node& node) {
   });
 }
 
+// `paths` are as of the checkpoint. A renamed directory may have brought
+// another file to one of them.
+bool IsAmong(const std::set<std::string>& paths, const Sighting& now) {
+  return paths.contains(now.path) &&
+         (now.entry == nullptr || OriginalPath(*now.entry) == now.path);
+}
+
 // A rollback overrides the permissions of what the user owns.
 bool MayChange(const std::string& path) {
   const std::string existing = checkpoint::ExistingPartOf(path);
@@ -129,7 +136,7 @@ class Planner {
       return kNames;
     }
     if (!is_new && !node.contents.is_rewritten &&
-        around_.streams.contains(now->path) && !HasChangedNames(node)) {
+        IsAmong(around_.streams, *now) && !HasChangedNames(node)) {
       plan_.own_outputs[now->path] = JudgeOwnership(node, *now).appended;
       return kNames;
     }
@@ -175,7 +182,7 @@ class Planner {
     const Ownership ownership = JudgeOwnership(node, now);
     if (ownership.kind == Ownership::Kind::kChangedByOthers) {
       return now.info.size() < node.info.size() &&
-                     around_.copied.contains(now.path) &&
+                     IsAmong(around_.copied, now) &&
                      !node.contents.has_foreign_changes
                  ? kNames
                  : Refuse(plan_.conflicts, node, kByOthers);
@@ -217,13 +224,13 @@ class Planner {
   [[nodiscard]] bool IsLeftToCheckpoint(const Node& node,
                                         const Sighting& now) const {
     return node.origin == Node::Origin::kFound &&
-           around_.copied.contains(now.path) && !HasChangedNames(node) &&
+           IsAmong(around_.copied, now) && !HasChangedNames(node) &&
            node.attributes.empty() && !node.has_foreign_past &&
            (now.info.size() == 0 ||
             (!node.is_locked && !node.contents.has_foreign_changes &&
              node.open_flags &&
              ((*node.open_flags & O_ACCMODE) == O_WRONLY ||
-              around_.mapped.contains(now.path))));
+              IsAmong(around_.mapped, now))));
   }
 
   Plan::Action ChooseForWritten(const Node& node, const Sighting& now) {
@@ -234,7 +241,7 @@ class Planner {
       }
       return kNames;
     }
-    const bool is_own = (around_.streams.contains(now.path) && !now.is_copy) ||
+    const bool is_own = (IsAmong(around_.streams, now) && !now.is_copy) ||
                         JudgeOwnership(node, now).kind == Ownership::Kind::kOwn;
 
     if (!node.contents.is_rewritten) {

@@ -188,3 +188,10 @@ stop(3)"""), "--keep", "2", setup=SETUP)
     job.ssirun("--restart", job.saved / "1", "--rollback")
     check_equal(job.wait(), 0)
     job.check_native()
+
+
+@case()
+def directory_takes_the_place_of_one_with_an_open_file(job):
+    job.crash("exec 3>>a/f; stop 1; mv a old; mv b a; cat a/f; : >a/f; stop 2",
+              setup="mkdir a b; echo open >a/f; echo closed >b/f")
+    job.check_exact()
