@@ -176,10 +176,21 @@ void GuestSource::OnSent(const Result<migration::SendResult>& sent) {
   hooks_.tell(migration::ImageSent{sent->checksum});
 }
 
+// If the connection closed at once, the target might report that to home before
+// the real cause of the failure arrives there.
+void GuestSource::LetOutboundLinger() {
+  constexpr std::chrono::seconds kLinger{5};
+  if (outbound_ && outbound_->link().StillGood()) {
+    lingering_ = std::move(outbound_);
+    linger_timer_.Start(kLinger, [this] { lingering_.reset(); });
+  }
+}
+
 void GuestSource::Resume(const std::string& reason) {
   spdlog::info("{}: resumes here: {}", process_.name, reason);
   process_.memory->WhenGood(nullptr);
   process_.memory->Stop();
+  LetOutboundLinger();
   Close();
   process_.guest->Resume();
 }

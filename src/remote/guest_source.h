@@ -28,7 +28,8 @@ class GuestSource : public migration::SourceEndpoint {
   GuestSource(AwayProcess& process, Hooks hooks)
       : process_(process),
         hooks_(std::move(hooks)),
-        timer_(process.context.loop) {}
+        timer_(process.context.loop),
+        linger_timer_(process.context.loop) {}
 
   // Connects to the target of an onward migration while the guest still runs.
   void Connect(const wire::SessionOpened& where,
@@ -59,6 +60,7 @@ class GuestSource : public migration::SourceEndpoint {
   // Calls `then` once the bulk connection is ready. Returns false if it is
   // lost.
   bool WithLink(std::function<void(migration::BulkLink&)> then);
+  void LetOutboundLinger();
   void Track(int tries);
   void SendRounds(migration::BulkLink& link);
   void ReportPreCopyDone(const Status& status);
@@ -76,6 +78,8 @@ class GuestSource : public migration::SourceEndpoint {
   // meanwhile.
   std::shared_ptr<migration::BulkLink> pre_copy_link_;
   Timer timer_;  // runs until a thread has stopped to start dirty tracking
+  std::unique_ptr<migration::BulkClient> lingering_;
+  Timer linger_timer_;
 };
 
 }  // namespace ssi
