@@ -17,4 +17,5 @@ ssi_test(traced_job_test LABEL cluster TIMEOUT 600
   SOURCES cluster/rollback/traced_job_test.cc
   DEPS ssi_test_support
   GUESTS beside_timer)
+ssi_discover(traced_job_test long 600 SPEC "[alone]" ALONE TRUE)
 add_dependencies(traced_job_test ssid ssirun ssictl guests)

@@ -24,7 +24,7 @@ TEST_CASE("a restarting write is not taken for a partial one", "[sample]") {
   CheckCases({"blocked_writer", "signalled_writer"});
 }
 
-TEST_CASE("traced waits keep their deadlines") {
+TEST_CASE("traced waits keep their deadlines", "[.][alone]") {
   CheckCases({"deadlines", "deadlines_across_checkpoints",
               "deadlines_across_migration"});
 }
@@ -61,7 +61,7 @@ TEST_CASE("traced processes may be killed at any moment") {
   CheckCases({"killed_children"});
 }
 
-TEST_CASE("idle threads hardly slow down trapped calls") {
+TEST_CASE("idle threads hardly slow down trapped calls", "[.][alone]") {
   CheckCases({"idle_threads"});
 }
 
