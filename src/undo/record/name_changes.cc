@@ -18,6 +18,12 @@ std::optional<FileInfo> InfoAt(const std::string& path) {
   return info ? std::optional(*std::move(info)) : std::nullopt;
 }
 
+// A call that is bound to fail gets no record. If the job were killed during
+// it, the log would claim that a missing directory exists.
+bool IsVacant(const Slot& slot) {
+  return !slot.info && slot.directory;
+}
+
 // Without a result, the call has succeeded if the slot has changed.
 bool HasSucceeded(Handling::CallResult result, const Slot& slot) {
   if (result) {
@@ -48,7 +54,7 @@ class OpenCall {
   // Returns false if the call must be deferred.
   bool Begin() {
     if (!slot_.info) {
-      if ((flags_ & O_CREAT) != 0) {
+      if (MayCreate() && IsVacant(slot_)) {
         call_.Create(slot_, flags_);
       }
       return true;
@@ -75,9 +81,10 @@ class OpenCall {
     const std::string access =
         fd < 0 ? slot_.place.access : FdPath(thread_, fd);
     const auto info = result.value_or(0) < 0 ? std::nullopt : InfoAt(access);
-    if (info && slot_.info && IsExclusive() && result) {
-      call_.Create(slot_,
-                   flags_);  // another program has removed it just in time
+    // Another program may have made it possible just in time.
+    if (info && result && !IsVacant(slot_) &&
+        (slot_.info ? IsExclusive() : MayCreate())) {
+      call_.Create(slot_, flags_);
     }
     const FilePtr created = call_.Finish(info.has_value(), info);
     if (!info || !S_ISREG(info->mode())) {
@@ -100,6 +107,7 @@ class OpenCall {
   }
 
  private:
+  [[nodiscard]] bool MayCreate() const { return (flags_ & O_CREAT) != 0; }
   [[nodiscard]] bool IsExclusive() const {
     return (flags_ & (O_CREAT | O_EXCL)) == (O_CREAT | O_EXCL);
   }
@@ -170,7 +178,7 @@ Handling BeforeCreate(Recording& recording, const FileChange& change) {
     return {};
   }
   NameCall call(recording);
-  const bool is_possible = !slot.info && slot.directory;
+  const bool is_possible = IsVacant(slot);
   if (is_possible) {
     call.Create(slot, 0);
   }
@@ -198,13 +206,13 @@ Handling BeforeLink(Recording& recording, const FileChange& change) {
   // It may be written through the new name, even if that is not covered.
   recording.files.Track(from.place, *from.info);
   NameCall call(recording);
-  if (!to.info) {
+  if (IsVacant(to)) {
     call.Link(from, to);
   }
   return Handling::Follow([call, from,
                            to](Handling::CallResult result) mutable {
-    if (result == 0 && to.info) {
-      call.Link(from, to);  // another program has removed the name just in time
+    if (result == 0 && !IsVacant(to)) {
+      call.Link(from, to);  // another program has made it possible just in time
     }
     call.Finish(HasSucceeded(result, to));
     return WatchedFds();

@@ -32,6 +32,14 @@ def exact(job, script):
     job.check_exact()
 
 
+@case({"open": 'open F, ">d/new"', "link": 'link "n", "d/new"'})
+def killed_in_a_call_below_a_removed_directory(job, call):
+    job.crash(f"""stop 1; rm -r d; perl -e '$at = $ENV{{XDG_CACHE_HOME}};
+        until (-e "$at/go2") {{ {call} and die; open M, ">$at/at2" if ++$n == 9 }}'""",
+              setup=SETUP)
+    job.check_exact()
+
+
 @case()
 def scratch_needs_no_option(job):
     job.crash("stop 1; sed -i s/1/11/ ../scratch/n; stop 2", setup=SETUP)
