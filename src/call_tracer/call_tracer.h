@@ -133,6 +133,7 @@ class CallTracer final : public SharedTracer {
   Status Seize(HostPid tid);
   static HostPid CreatorOf(HostPid child);
   Status SeizeAll(HostPid process);
+  Status RetakeAll(HostPid process);
   static Status LeaveListening(Thread& thread);
   std::optional<std::pair<HostPid, Stop>> NextEvent();
   std::optional<std::pair<HostPid, Stop>> PeekAtRecent();

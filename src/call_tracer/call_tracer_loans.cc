@@ -1,4 +1,6 @@
 // CallTracer: lending threads to other users of Tracee, and to CRIU.
+#include <thread>
+
 #include "call_tracer/call_tracer.h"
 #include "call_tracer/signal_shield.h"
 #include "process/procfs/threads.h"
@@ -174,6 +176,24 @@ bool CallTracer::HasOwnFilter(HostPid thread) const {
                                  : found->second.has_own_filter;
 }
 
+// After a failure, CRIU cannot detach from a thread that is running. It replies
+// first, and releases that thread only when it exits.
+Status CallTracer::RetakeAll(HostPid process) {
+  const Nanos end = SystemClock().Monotonic() + std::chrono::seconds(30);
+  for (const HostPid tid :
+       ThreadsOf(process).value_or(std::vector<HostPid>())) {
+    while (Find(tid) != nullptr && !Seize(tid) && !HasExited(tid) &&
+           !IsTracedByThisThread(tid)) {
+      if (SystemClock().Monotonic() > end) {
+        return Fail(ErrorCode::kRetry, "another program traces process {}",
+                    Raw(process));
+      }
+      std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    }
+  }
+  return {};
+}
+
 Status CallTracer::WithoutTracing(std::span<const HostPid> processes,
                                   const std::function<Status()>& action) {
   Poll();
@@ -193,7 +213,8 @@ Status CallTracer::WithoutTracing(std::span<const HostPid> processes,
   Status status = detach_all();
   status = status ? action() : status;
   for (const HostPid process : processes) {
-    if (Status seized = SeizeAll(process); !seized) {
+    const Status retaken = RetakeAll(process);
+    if (Status seized = retaken ? SeizeAll(process) : retaken; !seized) {
       observer_->OnUnobservable(seized.error().message);
       status = std::move(seized);
     }

@@ -137,7 +137,8 @@ def continued_during_dump(job):
         if not awaited:
             os.kill(pid, signal.SIGCONT)
             hits += 1
-        error_of(request)  # the checkpoint may fail, but not the job
+        error = error_of(request)  # the checkpoint may fail, but not the job
+        assert "cannot be stopped" not in error, error
         assert job.front.poll() is None
         if hits == 9:
             break
