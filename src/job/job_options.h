@@ -89,6 +89,8 @@ struct JobOptions {
   // nor its terminal.
   int node_proc = -1;
   int relay_queries = -1;  // borrowed; see process/relay_queries.h
+  std::vector<std::string>
+      file_outputs;  // pipes that the relay copies to files
   [[nodiscard]] bool InOwnNamespaces() const { return node_proc >= 0; }
   bool verbose = false;
   bool debug = false;

@@ -3,6 +3,7 @@
 #include <poll.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <array>
 
 #include "base/unix_socket.h"
@@ -16,10 +17,20 @@ constexpr timeval kAnswerTimeout{5, 0};
 
 int relay_socket = -1;
 
+std::vector<std::string>& PipesRelayedToFiles() {
+  static std::vector<std::string> pipes;
+  return pipes;
+}
+
 }  // namespace
 
-void UseRelay(int socket) {
+void UseRelay(int socket, std::vector<std::string> file_outputs) {
   relay_socket = socket;
+  PipesRelayedToFiles() = std::move(file_outputs);
+}
+
+bool IsRelayedToFile(std::string_view pipe) {
+  return std::ranges::count(PipesRelayedToFiles(), pipe) != 0;
 }
 
 bool HasRelay() {

@@ -8,6 +8,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/ids.h"
 #include "base/unique_fd.h"
@@ -21,15 +22,16 @@ enum class RelayQuery : std::uint8_t {
   kCredentials,    // of a process
   kFdSharing,      // of a process, for a list of fds
   kOutsideSharer,  // of removed files that a job has mapped
-  kIsFileOutput,   // the name of a pipe
   kWriteOutput,    // to a pipe
 };
 // Any other answer means no.
 inline constexpr std::string_view kRelayYes = "y";
 
 // Call before this process starts threads. `socket` is borrowed for good.
-void UseRelay(int socket);
+void UseRelay(int socket, std::vector<std::string> file_outputs);
 bool HasRelay();
+// Whether the relay copies this pipe, such as "pipe:[7]", to a regular file.
+bool IsRelayedToFile(std::string_view pipe);
 
 // These block, and work on any thread. All queries but kWriteOutput fail if the
 // relay does not answer within seconds.

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "checkpoint/memory/outside_sharers.h"
+#include "checkpoint/streams/streams.h"
 #include "files/home/directory_watchers.h"
 #include "files/home/open_files.h"
 #include "files/home/path_state.h"
@@ -41,6 +42,16 @@ checkpoint::Pump* FindFileOutput(std::span<checkpoint::Pump> outputs,
 
 }  // namespace
 
+std::vector<std::string> PipesToFiles(std::span<checkpoint::Pump> outputs) {
+  std::vector<std::string> pipes;
+  for (const checkpoint::Pump& output : outputs) {
+    if (output.from() >= 0 && checkpoint::Streams::IsFile(output.to())) {
+      pipes.push_back(NameOfPipe(output.from()));
+    }
+  }
+  return pipes;
+}
+
 bool AnswerQuery(const UniqueFd& socket, HostPid front,
                  std::span<checkpoint::Pump> outputs) {
   const auto answer = [&](RelayQuery query, const std::string& text, int fd) {
@@ -57,8 +68,6 @@ bool AnswerQuery(const UniqueFd& socket, HostPid front,
         return DescribeFdSharing(ProcessOfPidFd(fd), front, text);
       case RelayQuery::kOutsideSharer:
         return checkpoint::FindOutsideSharer(ProcessOfPidFd(fd), text);
-      case RelayQuery::kIsFileOutput:
-        return YesIf(FindFileOutput(outputs, text) != nullptr);
       case RelayQuery::kWriteOutput:
         if (auto* output = FindFileOutput(outputs, NameOfPipe(fd))) {
           output->Append(text);

@@ -14,6 +14,9 @@ namespace ssi {
 bool AnswerQuery(const UniqueFd& socket, HostPid front,
                  std::span<checkpoint::Pump> outputs);
 
+// Returns the names of the pipes for which kWriteOutput works.
+std::vector<std::string> PipesToFiles(std::span<checkpoint::Pump> outputs);
+
 }  // namespace ssi
 
 #endif  // SSI_RELAY_ANSWER_QUERY_H_

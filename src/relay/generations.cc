@@ -29,6 +29,7 @@
 #include "job/startup/run_supervisor.h"
 #include "job/stats.h"
 #include "job/whole/directory_metadata.h"
+#include "relay/answer_query.h"
 #include "relay/home_end.h"
 #include "relay/lock_checkpoints.h"
 #include "relay/memory_server.h"
@@ -270,6 +271,7 @@ Result<Generations::Generation> Generations::StartLocal() {
   generation.queries = std::move(queries.first);
   JobOptions options = options_;
   options.relay_queries = queries.second.get();
+  options.file_outputs = PipesToFiles(generation.streams.outputs());
   if (restarted_) {
     options.undo_log = restarted_->UndoLog();
     options.restore = [this] {

@@ -62,10 +62,7 @@ const SharedDirectory* FindDirectoryByIdentity(
 }
 
 bool IsRelayedOutput(const SharedFile& file) {
-  return HasRelay() && file.path.starts_with("pipe:") &&
-         (file.flags & O_ACCMODE) != O_RDONLY &&
-         AskRelay(RelayQuery::kIsFileOutput, file.path).value_or("") ==
-             kRelayYes;
+  return (file.flags & O_ACCMODE) != O_RDONLY && IsRelayedToFile(file.path);
 }
 
 }  // namespace

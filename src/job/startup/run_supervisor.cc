@@ -107,7 +107,7 @@ int RunHomeSupervisor(JobOptions options, UniqueFd front,
   std::optional<FdExporter> shown;
   if (options.InOwnNamespaces()) {
     MergeFileOptions(options);
-    UseRelay(options.relay_queries);
+    UseRelay(options.relay_queries, options.file_outputs);
     shown.emplace();
   }
   Loop loop;

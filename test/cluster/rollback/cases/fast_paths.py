@@ -5,6 +5,7 @@ import os
 import resource
 import shlex
 import shutil
+import signal
 import subprocess
 
 import processes
@@ -94,6 +95,19 @@ def few_calls(job, row):
 @case(OUTPUTS)
 def few_calls_in_shared_directory(job, row):
     few_calls(in_shared_directory(job), row)
+
+
+@case()
+def busy_relay_does_not_slow_stdout(job):
+    start_away(job, """stop(1); stop(2); syswrite STDOUT, "x"; stop(3);
+                       syswrite STDOUT, "x" for 1 .. 3000""", "--on-loss", "restart")
+    job.run_to(2)
+    relay = processes.named("ssi-relay", job.process.pid)[0]
+    os.kill(relay, signal.SIGSTOP)
+    job.run_to(3)
+    os.kill(relay, signal.SIGCONT)
+    finish(job)
+    check_calls_at_home(job, "write")
 
 
 @case()
