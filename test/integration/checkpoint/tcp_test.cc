@@ -272,6 +272,38 @@ TEST_CASE("TCP sockets keep their addresses in every state") {
   CHECK(job.Restart() == expected);
 }
 
+UniqueFd ListenOn(const std::string& port) {
+  UniqueFd other(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_port = htons(static_cast<std::uint16_t>(std::stoi(port)));
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  const int one = 1;
+  ::setsockopt(other.get(), SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
+  REQUIRE(::bind(other.get(), reinterpret_cast<sockaddr*>(&address),
+                 sizeof address) == 0);
+  REQUIRE(::listen(other.get(), 1) == 0);
+  return other;
+}
+
+// connect(2) may give one port to several connections, but bind(2) may not.
+TEST_CASE("a connection whose port is taken continues on another") {
+  SavedJob job(R"(exec python3 -c '
+import os, socket, struct, time
+listener = socket.create_server(("127.0.0.1", 0))
+one = socket.create_connection(listener.getsockname(), source_address=("127.0.0.1", 0))
+other, address = listener.accept()
+for s in one, other: s.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+one.send(b"unread")
+open("port", "w").write(str(address[1]))
+os.rename("port", "begun")
+while not os.path.exists(os.environ["SAVED"]): time.sleep(0.01)
+print(other.recv(9), one.getsockname() == other.getpeername() != address)')");
+  REQUIRE(job.SaveAndKill("begun", 0ms) == "saved");
+  const UniqueFd other = ListenOn(ReadAllOf(job.Work() + "/begun"));
+  CHECK(job.Restart() == "exit 0\nb'unread' True\n");
+}
+
 TEST_CASE("a checkpoint leaves all bytes in a connection with fixed buffers") {
   SavedJob job(R"(exec python3 -c '
 import os, select, socket, time
@@ -304,16 +336,7 @@ TEST_CASE("a job that listens says who has taken its port") {
   SavedJob job(kServer);
   REQUIRE(job.SaveAndKill("begun", 0ms) == "saved");
   const std::string port = ReadAllOf(job.Work() + "/begun");
-  UniqueFd other(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(static_cast<std::uint16_t>(std::stoi(port)));
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  const int one = 1;
-  ::setsockopt(other.get(), SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
-  REQUIRE(::bind(other.get(), reinterpret_cast<sockaddr*>(&address),
-                 sizeof address) == 0);
-  REQUIRE(::listen(other.get(), 1) == 0);
+  UniqueFd other = ListenOn(port);
   CHECK_THAT(job.Restart(),
              Catch::StartsWith("port " + port + ", where") &&
                  Catch::Contains("(python3) listens, is in use"));
