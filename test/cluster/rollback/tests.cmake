@@ -1,7 +1,7 @@
 ssi_guest(file_changes STATIC SOURCE file_changes/main)
 target_sources(guest_file_changes PRIVATE guests/file_changes/contents.cc
   guests/file_changes/names.cc guests/file_changes/state.cc)
-ssi_test(random_rollback_test LABEL cluster TIMEOUT 1500
+ssi_test(random_rollback_test LABEL cluster TIMEOUT 1500 PROCESSORS 4
   SOURCES cluster/rollback/random_rollback_test.cc
   DEPS ssi_test_support
   GUESTS file_changes)
