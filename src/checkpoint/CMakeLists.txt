@@ -6,7 +6,8 @@ set_target_properties(job_init PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 
 # A module that criu loads. Embedded below as data, not linked into ssi.
-add_library(hidden_areas MODULE criu/hidden_areas_module.cc)
+add_library(hidden_areas MODULE criu/hidden_areas_module.cc
+  criu/hidden_traps_module.cc)
 target_link_libraries(hidden_areas PRIVATE ssi_flags)
 target_compile_options(hidden_areas PRIVATE
   -fno-exceptions -fno-rtti -fvisibility=hidden)

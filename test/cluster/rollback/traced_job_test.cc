@@ -13,7 +13,8 @@ TEST_CASE("trapped calls do not fail beside a timer", "[sample]") {
 }
 
 TEST_CASE("trapped calls do not fail if a dump is disturbed") {
-  CheckCases({"continued_during_dump", "front_end_signals"});
+  CheckCases({"continued_during_dump", "continued_throughout_dump",
+              "front_end_signals"});
 }
 
 TEST_CASE("ignored signals do not end traced calls early", "[sample]") {

@@ -117,22 +117,46 @@ def timer(job):
     job.finish()
 
 
+def tracer_of(pid):
+    status = read_proc(f"{pid}/status")
+    assert status, "the job has ended"
+    return status.split("TracerPid:")[1].split()[0]
+
+
+def continued_throughout_dump(job):
+    job.start("exec beside_timer")
+    job.await_ready()
+    [pid] = processes.named("beside_timer", job.front.pid)
+    others = {"0", tracer_of(pid)}
+    signals = 0
+    for number in range(30):
+        request = start_ssictl("checkpoint", job.front.pid)
+        delay = 10 * number  # in polls
+        while request.poll() is None:
+            if tracer_of(pid) not in others and (delay := delay - 1) < 0:
+                os.kill(pid, signal.SIGCONT)
+                signals += 1
+        error = error_of(request)
+        assert "cannot be stopped" not in error, error
+        assert "task interruption" not in error and "si_code" not in error, error  # CRIU's
+    assert signals > 0
+    job.request("checkpoint")
+    job.restart()
+    job.finish()
+
+
 def continued_during_dump(job):
     job.start("exec beside_timer")
     job.await_ready()
     [pid] = processes.named("beside_timer", job.front.pid)
-
-    def tracer():
-        return read_proc(f"{pid}/status").split("TracerPid:")[1].split()[0]
-
-    tracers = {"0": "none", tracer(): "ssi"}
+    tracers = {"0": "none", tracer_of(pid): "ssi"}
     hits = 0
     for _ in range(200):
         request = start_ssictl("checkpoint", job.front.pid)
         # In turn before CRIU attaches, while it is attached, and afterwards.
         awaited = [["none"], ["criu"], ["criu", "none"]][hits % 3]
         while awaited and request.poll() is None:
-            if tracers.get(tracer(), "criu") == awaited[0]:
+            if tracers.get(tracer_of(pid), "criu") == awaited[0]:
                 awaited.pop(0)
         if not awaited:
             os.kill(pid, signal.SIGCONT)
@@ -329,7 +353,7 @@ def passes(name, directory, other_node):
         print(f"{name} passed in {time.monotonic() - start:.1f} s", flush=True)
         return True
     except (AssertionError, processes.Failure, subprocess.SubprocessError):
-        print(f"{name} FAILED: {traceback.format_exc()}{text_of('err')}", flush=True)
+        print(f"{name} FAILED: {traceback.format_exc()}{text_of('err')}{job.front}", flush=True)
         return False
     finally:
         os.chdir("/")
