@@ -52,7 +52,7 @@ class SteppedProgram {
     Release("0");
     AwaitStep("1");
     CHECK(cluster_.SeenComputing("n2"));
-    CHECK(cluster_.Ssictl({"home", pid_}).err == "");
+    CHECK(ErrorOf({"home", pid_}) == "");
     CHECK(cluster_.WaitForBodies("n2", 0));
     Release("1");
     AwaitStep("2");
@@ -60,9 +60,7 @@ class SteppedProgram {
   }
 
   // Returns the refusal, or "".
-  std::string Migrate() {
-    return cluster_.Ssictl({"migrate", pid_, "n2"}, 60s).err;
-  }
+  std::string Migrate() { return ErrorOf({"migrate", pid_, "n2"}); }
 
   // Compares the result with the native one, and returns standard error.
   std::string Finish(const std::string& status = "exit 0") {
@@ -80,6 +78,12 @@ class SteppedProgram {
   }
 
  private:
+  // A slow migration reports its progress on standard error too.
+  std::string ErrorOf(const Words& request) {
+    const Output output = cluster_.Ssictl(request, 60s);
+    const std::string status = Describe(output.status);
+    return status == "exit 0" ? "" : status + ": " + output.err;
+  }
   [[nodiscard]] std::string PathOf(const std::string& name) const {
     return shared_.path() + "/" + name;
   }
