@@ -14,6 +14,7 @@
 #include "base/files.h"
 #include "base/log.h"
 #include "base/paths.h"
+#include "checkpoint/criu/kerndat_cache.h"
 #include "node/daemon.h"
 #include "node/hosting/sessions.h"
 #include "node/membership/self.h"
@@ -182,6 +183,7 @@ int RunDaemon(DaemonOptions options) {
     spdlog::error("{}", status.error().message);
     return 1;
   }
+  checkpoint::KerndatCache::Forget();  // direct tasks leave it for each other
   if (auto dir = SlurmJobDir(); !dir.empty() && dir == RuntimeDir()) {
     std::error_code ignored;
     std::filesystem::remove_all(dir, ignored);
