@@ -10,8 +10,6 @@
 #include <thread>
 #include <utility>
 
-#include <spdlog/spdlog.h>
-
 #include "checkpoint/sockets/tcp_bytes.h"
 
 namespace ssi::checkpoint {
@@ -87,11 +85,6 @@ Status BindAgain(const TcpSocket& socket, const TcpAddress& address,
     if (!keeps_port || !bound) {
       at.port = 0;
       bound = socket.Bind(at);
-    }
-    if (bound && keeps_port && at.port != address.port) {
-      spdlog::warn(
-          "port {} is in use; a connection within the job now has port {}",
-          address.port, socket.BoundAddress().port);
     }
     if (bound) {
       return bound;
