@@ -10,6 +10,7 @@
 
 #include "base/exit_status.h"
 #include "base/fd_reserve.h"
+#include "base/log.h"
 #include "base/unix_socket.h"
 #include "checkpoint/sockets/tcp_delivery.h"
 #include "job/front/front_log.h"
@@ -41,6 +42,8 @@ Result<Launch> Started(const JobOptions& options, const sigset_t& mask) {
 // elsewhere; the relay decides which one runs.
 Result<Launch> Restored(const JobOptions& options, const UniqueFd& front) {
   (void)::signal(SIGCHLD, SIG_DFL);  // the restore waits for children
+  // The default logger would write to the job's standard output.
+  LogToStderr("ssirun", LogLevel::kWarning);
   SSI_ASSIGN(pid_t pid, options.restore());
   const FrontMessage restored{FrontMessage::Kind::kRestored, 0};
   SSI_TRY(SendWithFds(front.get(), std::as_bytes(std::span(&restored, 1)), {}));
