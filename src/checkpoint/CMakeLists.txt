@@ -38,6 +38,7 @@ ssi_library(checkpoint COLD
     store/draft.cc
     files/directory_prescan.cc
     criu/find_criu.cc
+    criu/ghost_files.cc
     files/find_files.cc
     files/directory_contents.cc
     store/directories.cc

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/fd_reserve.h"
 #include "checkpoint/criu/adapt_images.h"
+#include "checkpoint/criu/ghost_files.h"
 #include "checkpoint/criu/orphans.h"
 #include "checkpoint/criu/prepared_restore.h"
 #include "checkpoint/files/copy_file.h"
@@ -84,6 +85,14 @@ std::string KeepLog(const std::string& images, const Store& store) {
              : "";
 }
 
+// Differs between jobs, and between copies of one job's checkpoints.
+std::string OwnerOfGhosts(const Store& store, const Manifest& manifest) {
+  std::error_code error;
+  return fmt::format(
+      "{} {}", manifest.job_started_at(),
+      std::filesystem::canonical(store.directory(), error).native());
+}
+
 }  // namespace
 
 Result<std::vector<std::string>> CheckRestart(const Store& store,
@@ -108,6 +117,8 @@ Result<HostPid> RestoreJob(Store& store, unsigned number,
   SSI_TRY(CheckNamedPipesAreUnused(manifest.objects()));
   SSI_ASSIGN(const auto substitutes, RestorePrograms(store, manifest, place));
   SSI_ASSIGN(auto images, UnpackedImages::Make(store, number, manifest));
+  SSI_ASSIGN(const GhostDirectories ghosts,
+             PlaceGhosts(images.directory(), OwnerOfGhosts(store, manifest)));
   SSI_TRY(AdaptImages(images.directory(), manifest, substitutes));
   SSI_ASSIGN(const auto zombie,
              AddParentOfOrphans(images.directory(), manifest));
@@ -120,6 +131,7 @@ Result<HostPid> RestoreJob(Store& store, unsigned number,
   SSI_ASSIGN(auto criu,
              PreparedRestore::Begin(place, streams, taken, high_exits));
   auto root = criu->Restore(images.directory());
+  RemoveGhostDirectories(ghosts);
   if (!root) {
     return Fail(root.error().code, "{}{}", root.error().message,
                 KeepLog(images.directory(), store));

@@ -32,6 +32,10 @@ TEST_CASE("a rollback undoes the job's own changes", "[sample]") {
   CheckCases("own_files");
 }
 
+TEST_CASE("a restart restores deleted files without a trace", "[sample]") {
+  CheckCases("deleted_files");
+}
+
 TEST_CASE("a rollback cuts a trajectory and spares a common log", "[sample]") {
   CheckCases("large_files,neighbours", "cut_back|common_log");
 }
