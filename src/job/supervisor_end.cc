@@ -29,6 +29,8 @@ void HomeSupervisor::OnFrontMessage(const FrontMessage& message,
   JobDeparture* departure = space_.departure();
   if (message.kind == FrontMessage::Kind::kSettled) {
     space_.OnStreamsSettled(message.value, text, fds);
+  } else if (message.kind == FrontMessage::Kind::kSyncing) {
+    space_.OnStreamsSyncing(message.value);
   } else if (message.kind == FrontMessage::Kind::kRequest) {
     requests_.OnHomeRequest(text);
   } else if (message.kind == FrontMessage::Kind::kStays &&

@@ -294,7 +294,10 @@ void JobHost::OnSettled(const FrontMessage& message, std::string_view text) {
   auto unread = streams_->Unread();
   // A checkpoint or migration would forget that output was lost.
   if (!settled || !unread || streams_->failure()) {
-    return;  // the supervisor then gives up
+    Tell({Kind::kNoOffsets, message.value},
+         streams_->failure() ? "data that the job wrote is lost"
+                             : "cannot save the job's unread input");
+    return;
   }
   *unread += tunnel_.Unwritten(STDIN_FILENO);
   for (auto& file : settled->files) {

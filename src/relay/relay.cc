@@ -262,6 +262,10 @@ void Relay::OnSupervisor() {
 
 void Relay::Forward() {
   const bool is_due = pending_ && streams_.Reached(due_);
+  if (is_due && pending_->kind == FrontKind::kSettle) {
+    Say(supervisor_,
+        std::string(BytesOf({FrontKind::kSyncing, pending_->value})));
+  }
   for (auto& output : streams_.outputs()) {
     if (is_due) {
       output.Flush();

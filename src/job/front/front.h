@@ -47,6 +47,8 @@ struct FrontMessage {
     // follows as text (checkpoint/streams/settled_streams.h), and its unread
     // input as an fd.
     kSettled = 16,
+    // Before kSettled: all output is written, and its files are being synced.
+    kSyncing = 52,
     // To the relay. kSaved: there is a new checkpoint, as of the last kSettle.
     // kRestartFromCheckpoint: kill the job and restart it from the newest
     // checkpoint; the

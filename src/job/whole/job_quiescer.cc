@@ -10,6 +10,8 @@ namespace {
 constexpr std::chrono::seconds kStopLimit{5};
 // The reader of the job's output may have stopped reading.
 constexpr std::chrono::seconds kSettleLimit{5};
+// Gigabytes of output may have to reach a busy file server.
+constexpr std::chrono::minutes kOutputSyncLimit{2};
 
 }  // namespace
 
@@ -70,6 +72,16 @@ void JobQuiescer::StopAll(const Status& together) {
           Tell(std::move(streams));
         }
       });
+}
+
+void JobQuiescer::OnSyncing() {
+  if (then_ && still_) {
+    timer_.Start(kOutputSyncLimit, [this] {
+      Tell(Fail(ErrorCode::kRetry,
+                "the job's output has not reached the disk in {} minutes",
+                kOutputSyncLimit.count()));
+    });
+  }
 }
 
 void JobQuiescer::Tell(Result<checkpoint::StoppedStreams> streams) {

@@ -52,6 +52,9 @@ class JobQuiescer {
   // !Holds().
   void Begin(const std::string& reason, std::function<Status()> prepare,
              OnQuiesced then);
+  // Gives settle_streams more time, since it now waits for a disk, not a
+  // reader.
+  void OnSyncing();
   // Abandons a Begin() that has not called back yet, and resumes the job.
   void Cancel();
   void RestoreDeadlines(checkpoint::Manifest& about) const {

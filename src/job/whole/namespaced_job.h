@@ -55,6 +55,7 @@ class NamespacedJob {
     return termination_ &&
            (termination_->IsSaving() || termination_->MayBeDying());
   }
+  void OnStreamsSyncing(std::int32_t number);
   void OnStreamsSettled(std::int32_t number, std::string_view text,
                         const std::vector<UniqueFd>& fds);
   void OnTaskMessage(const FrontMessage& message, std::string_view text);

@@ -249,6 +249,12 @@ void NamespacedJob::SettleStreams(OnSettled on_settled) {
   job_.front->Tell(FrontMessage::Kind::kSettle, ++settle_number_);
 }
 
+void NamespacedJob::OnStreamsSyncing(std::int32_t number) {
+  if (number == settle_number_ && on_settled_ && quiescer_) {
+    quiescer_->OnSyncing();
+  }
+}
+
 void NamespacedJob::OnStreamsSettled(std::int32_t number, std::string_view text,
                                      const std::vector<UniqueFd>& fds) {
   if (number != settle_number_ || !on_settled_) {

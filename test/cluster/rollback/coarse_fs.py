@@ -1,10 +1,12 @@
 """coarse_fs.py DISK MOUNT FAULT shows DISK with times in whole seconds, as Lustre
 does. While the file FAULT says "full", no file can grow. While it says "quota",
-such writes are lost and only the next sync fails, as on NFS."""
+such writes are lost and only the next sync fails, as on NFS. If it says "slow",
+the next sync or close takes seven seconds and removes it."""
 import errno
 import os
 import pathlib
 import sys
+import time
 
 import fusepy  # type: ignore
 
@@ -57,6 +59,9 @@ class CoarseFs(fusepy.Operations):
         return len(data)
 
     def flush(self, path, fd):
+        if os.path.exists(FAULT) and pathlib.Path(FAULT).read_text() == "slow":
+            os.unlink(FAULT)
+            time.sleep(7)
         if fd in self.failed:
             self.failed.remove(fd)
             raise fusepy.FuseOSError(errno.EDQUOT)

@@ -1,6 +1,6 @@
-"""File systems with coarse times, or without free space."""
+"""File systems with coarse times, slow syncs, or no free space."""
 from cases.broken_logs import SCRIPT, SETUP, check_healed
-from scripted_job import case
+from scripted_job import case, check_equal
 
 ADD = "read n <n; echo $((n + 1)) 1<>n"
 
@@ -33,3 +33,18 @@ def full(job, row):
     fault.unlink()
     job.check_refused("incomplete", cause)
     check_healed(job)
+
+
+@case()
+def output_syncs_slowly(job):
+    fault = job.mount(job.root / "mount")
+    job.shared_stdout = job.enter_context(open(job.root / "mount/out", "ab"))
+    job.start("echo before; stop 1; echo after", "--on-loss", "restart")  # relays stdout
+    # Otherwise the start of ssictl, which closes its copy, would take the delay.
+    job.shared_stdout.close()
+    fault.write_text("slow")
+    job.save()
+    check_equal(fault.exists(), False)
+    job.allow()
+    check_equal(job.wait(), 0)
+    check_equal((job.root / "mount/out").read_text(), "before\nafter\n")
