@@ -55,14 +55,22 @@ bool WaitsForExitOf(HostPid other, HostPid pid) {
                   call->number == SYS_rt_sigsuspend);
 }
 
-// Whether fds are queued on a socket of the process; they could refer to any
-// file. ssi's own processes never pass a program's fds.
+// ssi's own processes never pass a program's fds, and CRIU passes only those
+// that another process holds too. A new process has not set its name yet.
+bool IsRuntimeProcess(HostPid pid) {
+  const std::string program = ProcLink(pid, "exe");
+  return program.ends_with("/ssid") || program.ends_with("/criu") ||
+         program.starts_with("/memfd:ssi-sandbox") ||
+         ReadThreadName(pid).value_or("").starts_with("ssi");
+}
+
+// Whether fds that could refer to any file are queued on one of its sockets.
 bool HasQueuedFds(HostPid pid) {
   return std::ranges::any_of(
       FdTableCache::Read(pid), [pid](const FdLink& link) {
         return link.target.starts_with("socket:") &&
                StatusNumber(FdInfo::Read(pid, link.fd).text, "scm_fds") > 0U &&
-               !ReadThreadName(pid).value_or("").starts_with("ssi");
+               !IsRuntimeProcess(pid);
       });
 }
 

@@ -1,10 +1,12 @@
 """A shell script that runs as a job with checkpoints, for the cases in cases/.
 At `stop N` it waits for the test."""
 import contextlib
+import fcntl
 import hashlib
 import os
 import pathlib
 import shlex
+import signal
 import stat
 import subprocess
 
@@ -148,6 +150,18 @@ class Job(contextlib.ExitStack):
 
     def resume(self, options="--rollback"):
         self.ssirun("--restart", self.saved, *options.split())
+
+    @contextlib.contextmanager
+    def blocked_restore(self, name):
+        """A lease holds CRIU up at a file that the job has open for writing."""
+        with open(self.work / name, "rb") as leased:
+            fcntl.fcntl(leased, fcntl.F_SETSIG, signal.SIGURG)
+            fcntl.fcntl(leased, fcntl.F_SETLEASE, fcntl.F_RDLCK)
+            self.resume()
+            processes.eventually(
+                lambda: fcntl.fcntl(leased, fcntl.F_GETLEASE) == fcntl.F_UNLCK,
+                "CRIU to open the file")
+            yield
 
     def finish(self, options="--rollback"):
         self.allow()

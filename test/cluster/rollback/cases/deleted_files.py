@@ -1,10 +1,6 @@
 """A restart recreates the deleted files and directories that the job has open.
 It must not touch what has taken their paths, and must leave nothing behind."""
-import fcntl
-import signal
-
-import processes
-from scripted_job import case
+from scripted_job import case, check_equal
 
 SETUP = "mkdir -p a/b/c; echo old >a/f; echo top >top"
 REPORT = """
@@ -46,12 +42,7 @@ def open_file_is_deleted(job, change):
 @case()
 def restore_is_killed(job):
     job.crash(f"exec 3<a/f 4<a/b/c 5>>top; rm -r a/f a/b{REPORT}", setup=SETUP)
-    # The lease blocks CRIU when it opens the file for writing.
-    with open(job.work / "top", "rb") as leased:
-        fcntl.fcntl(leased, fcntl.F_SETSIG, signal.SIGURG)
-        fcntl.fcntl(leased, fcntl.F_SETLEASE, fcntl.F_RDLCK)
-        job.resume()
-        processes.eventually(lambda: len(list((job.work / "a").iterdir())) >= 2,
-                             "CRIU's temporary file and directory")
+    with job.blocked_restore("top"):
+        check_equal(len(list((job.work / "a").iterdir())), 2)
         job.kill()
     job.check_exact()

@@ -263,6 +263,15 @@ def stdin_of_a_waiting_shell_is_read_directly(job):
 
 
 @case()
+def restart_does_not_slow_another_job(job):
+    """CRIU keeps fds queued in a socket."""
+    other = job.enter_context(Job(job.root / "other", job.kills_all))
+    other.crash("exec 3>>held; stop 1; stop 2")
+    with other.blocked_restore("held"):
+        stdin_of_a_waiting_shell_is_read_directly(job)
+
+
+@case()
 def offset_is_shared_with_an_outside_process(job):
     job = in_shared_directory(job)
     command = reader_of_stdin(job)
