@@ -131,12 +131,20 @@ bool IsAsLeft(const Node& node, const Sighting& now) {
       break;
   }
   return (node.contents.version
-              ? HasVersion(now.path, now.info, *node.contents.version)
+              ? HasLastVersion(node, now)
               : AppendCheck(node, now).Run().kind == Ownership::Kind::kOwn) ||
          IsExplainedByCrash(node, now.info);
 }
 
 }  // namespace
+
+bool HasLastVersion(const Node& node, const Sighting& now) {
+  const auto& version = node.contents.version;
+  return (version && HasVersion(now.path, now.info, *version)) ||
+         (node.attributes.contains(Record::TIME) &&
+          !node.contents.IsChanged() &&
+          HasVersion(now.path, now.info, node.info));
+}
 
 bool IsAppendOnly(const Node& node) {
   const ContentHistory& contents = node.contents;

@@ -24,6 +24,10 @@ bool IsAppendOnly(const Node& node);
 // Reads small parts of the file.
 Ownership JudgeOwnership(const Node& node, const Sighting& now);
 
+// Whether the file is as in `node.contents.version`, or as an interrupted
+// rollback would have left it by restoring only its time.
+bool HasLastVersion(const Node& node, const Sighting& now);
+
 }  // namespace ssi::undo
 
 #endif  // SSI_UNDO_ROLLBACK_OWNERSHIP_H_

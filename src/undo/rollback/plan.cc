@@ -191,7 +191,7 @@ class Planner {
     if (const auto& version = node.contents.version;
         !is_new && version && version->size() == now.info.size() &&
         !node.epoch->may_have_crashed && !node.contents.has_foreign_changes &&
-        !HasVersion(now.path, now.info, *version)) {
+        !HasLastVersion(node, now)) {
       return node.HasAllContents() ? kRewrite
                                    : Refuse(plan_.conflicts, node, kByOthers);
     }

@@ -203,3 +203,14 @@ def directory_takes_the_place_of_one_with_an_open_file(job):
     job.crash("exec 3>>a/f; stop 1; mv a old; mv b a; cat a/f; : >a/f; stop 2",
               setup="mkdir a b; echo open >a/f; echo closed >b/f")
     job.check_exact()
+
+
+@case()
+def rollback_is_killed_after_it_has_restored_a_time(job):
+    job.crash(python("stop(1); f = open('big', 'a'); os.utime('big', (9, 9)); stop(2)"),
+              setup="seq 9999 >big")
+    job.shell(f"""SSI_FAULT=rollback_step#1=kill sh -c \
+        'ssirun --restart {job.saved} --rollback; exit' >>../out 2>/dev/null || :""")
+    processes.await_unlocked(job.saved)
+    check_equal((job.work / "big").stat().st_mtime > 9, True)
+    job.check_exact()
