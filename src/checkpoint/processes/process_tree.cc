@@ -33,8 +33,9 @@ std::vector<HostPid> JobTreesOf(HostPid guardian) {
   auto [begin, end] = all.equal_range(Raw(guardian));
   for (auto at = begin; at != end; ++at) {
     auto stat = StatFields::Read(at->second);
-    if (stat && stat->name() != kSnapshotName && !HasExited(at->second) &&
-        ::getsid(Raw(at->second)) != session) {
+    // In this order: getsid(2) fails for a helper that has just been reaped.
+    if (stat && stat->name() != kSnapshotName &&
+        ::getsid(Raw(at->second)) != session && !HasExited(at->second)) {
       trees.emplace_back(stat->started().value_or(Nanos(0)), at->second);
     }
   }
