@@ -8,6 +8,7 @@
 #include <sstream>
 #include <string>
 
+#include "base/files.h"
 #include "files/home/fd_table_cache.h"
 #include "process/descriptors/file_descriptions.h"
 #include "process/procfs/fd_info.h"
@@ -58,10 +59,13 @@ bool WaitsForExitOf(HostPid other, HostPid pid) {
 // ssi's own processes never pass a program's fds, and CRIU passes only those
 // that another process holds too. A new process has not set its name yet.
 bool IsRuntimeProcess(HostPid pid) {
+  // A bundled CRIU runs through its own loader.
+  constexpr std::string_view kCriuWords("/criu\0swrk\0", 11);
   const std::string program = ProcLink(pid, "exe");
-  return program.ends_with("/ssid") || program.ends_with("/criu") ||
+  return program.ends_with("/ssid") ||
          program.starts_with("/memfd:ssi-sandbox") ||
-         ReadThreadName(pid).value_or("").starts_with("ssi");
+         ReadThreadName(pid).value_or("").starts_with("ssi") ||
+         ReadFile(ProcPath(pid, "cmdline")).value_or("").contains(kCriuWords);
 }
 
 // Whether fds that could refer to any file are queued on one of its sockets.
