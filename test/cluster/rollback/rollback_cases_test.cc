@@ -70,6 +70,10 @@ TEST_CASE("the undo log copes with coarse times and full disks") {
   CheckCases("file_systems");
 }
 
+TEST_CASE("a removed directory comes back as the same inode") {
+  CheckCases("inodes");
+}
+
 TEST_CASE("files are rolled back after the loss of a node") {
   CheckCases("lost_nodes");
 }
