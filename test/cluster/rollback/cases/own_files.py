@@ -207,7 +207,7 @@ def directory_takes_the_place_of_one_with_an_open_file(job):
 
 @case()
 def rollback_is_killed_after_it_has_restored_a_time(job):
-    job.crash(python("stop(1); f = open('big', 'a'); os.utime('big', (9, 9)); stop(2)"),
+    job.crash(python("stop(1); f = open('big', 'a'); os.utime('big', (9, 8.123)); stop(2)"),
               setup="seq 9999 >big")
     job.shell(f"""SSI_FAULT=rollback_step#1=kill sh -c \
         'ssirun --restart {job.saved} --rollback; exit' >>../out 2>/dev/null || :""")
