@@ -213,6 +213,9 @@ void Proxy::Move(Connection& connection, Side& from, Side& to) {
     if (planned && connection.budget == 0 && !connection.over) {
       --cuts_left_;
       Close(connection, cuts_left_ % 2 == 0);
+      for (Connection& other : connections_) {
+        other.budget = cuts_left_ == 0 ? 0 : other.budget;
+      }
     }
   }
 }
