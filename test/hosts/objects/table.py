@@ -74,10 +74,10 @@ def fork(function):
 
 def fill(write):
     """Writes until the buffer is full, and returns the data."""
-    data = b""
+    data = bytearray()
     while True:
         block = os.urandom(1000)
         try:
             data += block[:write(block)]
         except BlockingIOError:
-            return data
+            return bytes(data)
