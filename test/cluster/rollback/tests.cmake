@@ -6,7 +6,7 @@ ssi_test(random_rollback_test LABEL cluster TIMEOUT 1500 PROCESSORS 4
   DEPS ssi_test_support
   GUESTS file_changes)
 add_dependencies(random_rollback_test ssid ssirun ssictl)
-ssi_test(rollback_cases_test LABEL cluster TIMEOUT 300
+ssi_test(rollback_cases_test LABEL cluster TIMEOUT 300 PROCESSORS 4
   SOURCES cluster/rollback/rollback_cases_test.cc
           cluster/rollback/writeback_test.cc
   DEPS ssi_test_support)
