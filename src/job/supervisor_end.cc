@@ -250,7 +250,11 @@ void HomeSupervisor::KillJob(const std::string& reason) {
     }
     ReportStats();
   }
-  KillDescendants();
+  KillDescendants([this](HostPid thread) {
+    if (JobUndoLog* log = space_.undo_log()) {
+      log->OnKilled(thread);
+    }
+  });
   SealUndoLog();
   job_.loop.stop();
 }

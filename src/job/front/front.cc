@@ -137,7 +137,7 @@ bool ConsumePendingSignal(int signal) {
   return signal != SIGCHLD && ::sigtimedwait(&set, nullptr, &now) == signal;
 }
 
-void KillDescendants() {
+void KillDescendants(const std::function<void(HostPid)>& on_stop) {
   for (;;) {
     // The children of a killed process are reparented to us, and are found in
     // the next round at the latest.
@@ -153,6 +153,9 @@ void KillDescendants() {
     int status = 0;
     pid_t ended = ::waitpid(-1, &status, __WALL);
     if (ended > 0 && WIFSTOPPED(status)) {
+      if (on_stop) {
+        on_stop(HostPid{ended});
+      }
       (void)::ptrace(PTRACE_CONT, ended, nullptr, nullptr);
     }
   }

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "base/ids.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
 #include "job/front/front_signals.h"
@@ -205,7 +206,8 @@ bool ConsumePendingSignal(int signal);
 
 // Kills every descendant of this process and reaps its children, again and
 // again until nothing new appears. Needs to be a child subreaper.
-void KillDescendants();
+// `on_stop` sees each stop of a traced thread.
+void KillDescendants(const std::function<void(HostPid)>& on_stop = {});
 
 }  // namespace ssi
 

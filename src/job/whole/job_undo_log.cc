@@ -115,6 +115,13 @@ Status JobUndoLog::Commit() {
   return recorder_->Commit();
 }
 
+void JobUndoLog::OnKilled(HostPid thread) {
+  if (const auto registers = Tracee(thread).GetRegisters();
+      registers && recorder_) {
+    recorder_->After(thread, registers->result());
+  }
+}
+
 void JobUndoLog::Seal() {
   if (recorder_) {
     recorder_->Seal();

@@ -46,6 +46,8 @@ class JobUndoLog final : public ChangeRecorder {
 
   // Call after BeginAt(), before the checkpoint is committed.
   Status Commit();
+  // Records the result of the last call of a thread that is in its exit stop.
+  void OnKilled(HostPid thread);
   // Call once no process of the job is left.
   void Seal();
 
