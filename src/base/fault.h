@@ -29,8 +29,9 @@ Action Hit(std::string_view point);
 // Like Hit(), but returns an error if the action is "fail".
 Status Try(std::string_view point);
 
-// Returns the names of the points of a migration. The only other one is
-// "rollback_step", between the steps of a rollback.
+// Returns the names of the points of a migration. The others are
+// "rollback_step", between the steps of a rollback, and "append_step", before
+// and after a recorded append.
 std::span<const std::string_view> Points();
 
 }  // namespace ssi::fault

@@ -13,8 +13,8 @@ namespace ssi::undo {
 struct OwnOutput {
   // What the job has appended since the checkpoint, and is still in the file.
   Extents written;
-  // A power failure has cost the last records, and others have written later:
-  // some of the remaining bytes may be the job's too.
+  // A kill or a power failure has cost the last records, and others have
+  // written too: some of the remaining bytes may be the job's.
   bool is_partial = false;
 };
 

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include "base/fault.h"
 #include "checkpoint/store/directories.h"
 #include "process/procfs/fd_info.h"
 #include "undo/log/file_info.h"
@@ -69,10 +70,13 @@ void BeginAppend(SegmentWriter& log, const AccessedFile& accessed,
   }
   file.run.next = next;
   WriteRun(log, file);
+  log.Write();
+  fault::Hit("append_step");
 }
 
 void EndAppend(SegmentWriter& log, TrackedFile& file,
                const SampledExtent& written) {
+  fault::Hit("append_step");
   SampledExtent& done = file.run.done;
   file.run.next = {};
   if (done.extent.length > 0 && done.extent.end() == written.extent.offset) {
@@ -150,7 +154,6 @@ Status AppendForJob(SegmentWriter& log, const AccessedFile& accessed,
         return data.substr(part.offset, part.length);
       });
   BeginAppend(log, accessed, write);
-  log.Write();
   const Status written = WriteAll(file.get(), data.data(), data.size());
   AfterAppend(log, accessed, {HostPid{::getpid()}, file.get()}, write,
               std::nullopt);

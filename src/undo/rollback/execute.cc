@@ -10,6 +10,7 @@
 #include "base/fault.h"
 #include "checkpoint/store/directories.h"
 #include "fs/same_file.h"
+#include "undo/rollback/ownership.h"
 #include "undo/rollback/restore_file.h"
 
 namespace ssi::undo {
@@ -110,6 +111,27 @@ class Execution {
     return Note(kind, node, std::move(record));
   }
 
+  // After `remove`, another program's lines can take the place of the job's. A
+  // repeated rollback must not claim them, even if they are equal.
+  Status RemoveAppends(const Sighting& now,
+                       const std::function<Status()>& remove) {
+    Record record;
+    record.set_kind(Record::TRUNCATE);
+    record.set_file(now.node->id);
+    record.set_call(++last_call_);
+    *record.mutable_info() = now.info;
+    record.set_flags(1);
+    SSI_TRY(Note(Record::TRUNCATE, *now.node, record));
+    record.set_flags(0);
+    journal_.Append(record.SerializeAsString());
+    SSI_TRY(journal_.Flush());
+    Status removed = remove();
+    if (!removed && removed.error().code == ErrorCode::kRetry) {
+      SSI_TRY(Note(Record::FAILED, *now.node, std::move(record)));
+    }
+    return removed;
+  }
+
   // Gives the owner full access until Finish().
   Status Unprotect(const Node& node, const std::string& path) {
     SSI_ASSIGN(const FileInfo now, ReadInfo(path));
@@ -138,7 +160,8 @@ class Execution {
     }
     if (action == kTruncate) {
       SSI_TRY(backup_.CopyPart(now.path, node.info.size(), now.info.size()));
-      SSI_TRY(RestoreSize(node, now.path, now.info.size()));
+      SSI_TRY(RemoveAppends(
+          now, [&] { return RestoreSize(node, now.path, now.info.size()); }));
     } else if (action == kRewrite) {
       SSI_TRY(BackUpChanges(node, now));
       SSI_TRY(CheckUnchanged(now));
@@ -147,7 +170,8 @@ class Execution {
     } else {
       return {};
     }
-    SSI_ASSIGN(const FileInfo restored, ReadInfo(now.path));
+    SSI_ASSIGN(FileInfo restored, ReadInfo(now.path));
+    restored.set_size(node.info.size());  // any more is another program's
     return NoteInfo(Record::RESTORED, node, restored);
   }
 
@@ -192,8 +216,13 @@ class Execution {
   Status Discard(const Sighting& now) {
     const mode_t mode = now.info.mode();
     if (S_ISLNK(mode) || S_ISREG(mode)) {
-      SSI_TRY(CheckUnchanged(now));
-      return backup_.Move(now.path);
+      const auto remove = [&]() -> Status {
+        SSI_TRY(CheckUnchanged(now));
+        return backup_.Move(now.path);
+      };
+      return S_ISREG(mode) && IsAppendOnly(*now.node)
+                 ? RemoveAppends(now, remove)
+                 : remove();
     }
     SSI_TRY(S_ISDIR(mode)
                 ? checkpoint::RemoveDirectory(now.path + "/" + kPythonCache)
@@ -282,6 +311,7 @@ class Execution {
 
   const Plan& plan_;
   RecordWriter journal_;
+  std::uint64_t last_call_ = 0;
   checkpoint::RollbackBackup& backup_;
   std::map<const Node*, Location> locations_;  // of the files that remain
   std::map<const Node*, mode_t> modes_;        // before Unprotect()

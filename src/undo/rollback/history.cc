@@ -339,6 +339,7 @@ Status History::ApplyToFile(const Record& record, Node& node,
       }
       return {};
     case Record::APPEND:
+    case Record::TRUNCATE:
     case Record::WRITING:
       return record.flags() == 0 || epoch->may_have_crashed
                  ? ApplyToUse(record, node)
@@ -399,6 +400,10 @@ Status History::ApplyToUse(const Record& record, Node& node) {
 
     case Record::APPEND:
       return OnAppend(contents, record.data());
+    case Record::TRUNCATE:
+      contents.truncated_from = record.info();
+      contents.version.reset();
+      return {};
     case Record::STREAM:
       node.is_stream = true;
       return {};

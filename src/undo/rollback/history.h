@@ -44,6 +44,8 @@ struct ContentHistory {
   std::uint64_t append_base = 0;      // the size before `appended`
   std::vector<SampledExtent> appended{};
   SampledExtent unconfirmed{};
+  // An interrupted rollback may have removed the appends from this version.
+  std::optional<FileInfo> truncated_from{};
   bool is_rewritten = false;
   bool has_foreign_changes = false;
 };

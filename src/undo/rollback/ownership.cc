@@ -36,7 +36,7 @@ class AppendCheck {
                    (contents.has_foreign_changes && node_.info.is_on_network());
       end = std::max(end, write.extent.end());
     }
-    Claim(Shifted(contents.unconfirmed));
+    ClaimUnconfirmed(Shifted(contents.unconfirmed));
     if (IsInLostBurst(node_) && end < size) {
       ClaimIfAlone({end, size - end});
     }
@@ -49,6 +49,8 @@ class AppendCheck {
   }
 
  private:
+  static constexpr std::uint64_t kRange = 64 << 10;  // of searches near a write
+
   [[nodiscard]] std::string Read(const Extent& part) const {
     return ReadAt(file_, part, now_.path).value_or("");
   }
@@ -56,7 +58,6 @@ class AppendCheck {
   // Another program may have appended just before the job's last write. A text
   // that occurs twice may be that program's, though.
   [[nodiscard]] SampledExtent Shifted(SampledExtent write) const {
-    constexpr std::uint64_t kRange = 64 << 10;
     const std::uint64_t start =
         write.extent.offset - std::min(write.extent.offset, kRange);
     const std::string near =
@@ -67,6 +68,45 @@ class AppendCheck {
       write.extent.offset = std::max(write.extent.offset, start + at);
     }
     return write;
+  }
+
+  // The job may have ended before this write. Its bytes prove nothing if other
+  // programs write the same.
+  void ClaimUnconfirmed(const SampledExtent& write) {
+    const std::vector<std::uint64_t> copies = UnclaimedCopiesOf(write);
+    if (copies.size() > 1 && copies.back() >= write.extent.offset &&
+        !(was_alone_ && IsInLostBurst(node_))) {
+      own_.is_partial = true;
+    } else {
+      Claim(write);
+    }
+  }
+
+  // The offsets near `write` at which it, or a line like it, seems to begin.
+  [[nodiscard]] std::vector<std::uint64_t> UnclaimedCopiesOf(
+      const SampledExtent& write) const {
+    std::vector<std::uint64_t> copies;
+    if (write.head.size == 0) {
+      return copies;
+    }
+    const auto [offset, length] = write.extent;
+    const std::uint64_t start =
+        std::max(offset - std::min(offset, kRange),
+                 node_.has_foreign_past ? 0 : node_.contents.append_base);
+    const std::string near = Read({start, 2 * kRange});
+    const Extents own = Clip(own_.written, start, start + near.size());
+    const std::string head = write.head.text();
+    for (auto at = near.find(head); at != std::string::npos;
+         at = near.find(head, at + 1)) {
+      const Extent copy{start + at, length};
+      if ((copy.offset == offset || at == 0 || near[at - 1] == '\n') &&
+          !Covers(own, copy.offset, copy.offset + 1) &&
+          Read({copy.end() - write.tail.size, write.tail.size}) ==
+              write.tail.text()) {
+        copies.push_back(copy.offset);
+      }
+    }
+    return copies;
   }
 
   // Returns false if other bytes are in its place.
@@ -110,6 +150,24 @@ class AppendCheck {
   bool was_alone_;
   OwnOutput own_;
 };
+
+// A rollback has ended at about the time when it truncated or removed the file,
+// which was as in `before`. `seeming` is what its bytes suggest.
+Ownership JudgeAfterTruncation(const Node& node, const FileInfo& before,
+                               const FileInfo& now, Ownership seeming) {
+  using enum Ownership::Kind;
+  const std::uint64_t base = node.contents.append_base;
+  const bool is_new = node.origin == Node::Origin::kCreated;
+  if (is_new && !IsSameInode(before, now)) {
+    return {kAppendedByOthers};
+  }
+  if (now.size() <= base || HasVersion("", now, before)) {
+    return seeming;
+  }
+  const bool may_remain = before.size() > base &&
+                          Covers(seeming.appended.written, base, before.size());
+  return {kAppendedByOthers, {.written = {}, .is_partial = may_remain}};
+}
 
 // Whether a crash explains that the file is not as the log last saw it.
 bool IsExplainedByCrash(const Node& node, const FileInfo& now) {
@@ -163,7 +221,10 @@ bool IsAppendOnly(const Node& node) {
 
 Ownership JudgeOwnership(const Node& node, const Sighting& now) {
   if (IsAppendOnly(node)) {
-    return AppendCheck(node, now).Run();
+    const Ownership seeming = AppendCheck(node, now).Run();
+    const auto& before = node.contents.truncated_from;
+    return before ? JudgeAfterTruncation(node, *before, now.info, seeming)
+                  : seeming;
   }
   return {!node.contents.has_foreign_changes && IsAsLeft(node, now)
               ? Ownership::Kind::kOwn

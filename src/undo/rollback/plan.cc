@@ -201,11 +201,6 @@ class Planner {
              : now.info.size() > node.info.size() ? kTruncate
                                                   : kNames;
     }
-    if (ownership.appended.is_partial) {
-      return Refuse(plan_.conflicts, node,
-                    "has lines of other programs, and the record of the job's "
-                    "own is incomplete");
-    }
     const std::string path =
         is_new ? now.path : OriginalPath(*node.entries.front());
     plan_.shared.insert(path);
@@ -215,6 +210,11 @@ class Planner {
           {path,
            "is not truncated, since other programs write to it; "
            "lines that the job repeats exactly are omitted"});
+    }
+    if (ownership.appended.is_partial) {
+      return Refuse(plan_.conflicts, node,
+                    "has lines of other programs, and the record of the job's "
+                    "own is incomplete");
     }
     return is_new ? kLeave : kNames;
   }

@@ -66,6 +66,10 @@ TEST_CASE("a rollback loses nothing of a neighbour") {
   CheckCases("neighbours");
 }
 
+TEST_CASE("a neighbour's equal line is not taken for the job's") {
+  CheckCases("equal_lines");
+}
+
 TEST_CASE("the undo log copes with coarse times and full disks") {
   CheckCases("file_systems");
 }

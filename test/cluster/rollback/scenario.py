@@ -22,6 +22,9 @@ OPTIONAL = """rmdir mknod unlink rename renameat2 link symlink dirfd chmod times
 # file that it has made read-only, or holds one under a removed name.
 OBSTACLES = ("n2 does not let this user open ",
              "whose other hard link was not found")
+# Both writers print this line. If ssi is killed between a write and its record,
+# nothing shows whose it is, and ssi must say so; see cases/equal_lines.py.
+EQUAL_LINE = "converged\n"
 
 
 class RightlyRefused(Exception):
@@ -228,6 +231,12 @@ class Trial(Setting):
         if fault and status in (-signal.SIGKILL, 128 + signal.SIGKILL):
             self.note("fault hit")
             return
+        if (status == 125 and "log" in self.scenario.common
+                and "/log has lines of other programs" in self.job.messages
+                and self.counts["killed all"]
+                and EQUAL_LINE in (self.work / "log").read_text()):
+            self.note("refused for an equal line")
+            raise RightlyRefused
         if not (status == 125 and both_wrote and "database" in self.job.messages):
             raise self.job.failure()
         if changes := list(trees.differences(before, trees.snapshot(self.files))):
@@ -273,6 +282,15 @@ class Trial(Setting):
         self.neighbour.finish(10)
         self.compare()
 
+    def expect_announced_duplicates(self, native):
+        if "print" in self.scenario.common and any(
+                "lines that appear twice" in line for line in self.job.lines):
+            self.note("warned of an equal line")
+            surplus = (self.out.read_text().count(EQUAL_LINE)
+                       - native.out.read_text().count(EQUAL_LINE))
+            with native.out.open("a") as out:
+                out.write(EQUAL_LINE * min(surplus, self.counts["killed all"]))
+
     def compare(self):
         native = Setting(self.scenario, self.root / "native")
         with contextlib.closing(native):
@@ -284,6 +302,7 @@ class Trial(Setting):
                 native.start(theirs)
                 theirs.finish(0)
                 found += ours.divergence(theirs)
+        self.expect_announced_duplicates(native)
         # After a divergence most files differ.
         found = found or list(trees.differences(native.snapshot(), self.snapshot()))
         if found:
