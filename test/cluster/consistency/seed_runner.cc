@@ -244,6 +244,11 @@ class SeedRun {
           return false;
         },
         120s);
+    // Tells a hang from a run that only its many migrations have held up.
+    if (run_.Runs()) {
+      std::cout << "seed " << plan_.seed << ": slow, so no longer migrated\n";
+      AwaitEnd(120s);
+    }
   }
 
   bool AwaitEnd(std::chrono::milliseconds limit) {
