@@ -33,6 +33,10 @@ bool IsRelayedToFile(std::string_view pipe) {
   return std::ranges::count(PipesRelayedToFiles(), pipe) != 0;
 }
 
+bool HasRelayedFiles() {
+  return !PipesRelayedToFiles().empty();
+}
+
 bool HasRelay() {
   return relay_socket >= 0;
 }
@@ -42,7 +46,7 @@ bool HasRelay() {
 Result<std::string> AskRelay(RelayQuery query, std::string_view text, int fd) {
   SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_STREAM));
   const int ours = sockets.first.get();
-  if (query != RelayQuery::kWriteOutput) {
+  if (query != RelayQuery::kWriteOutput && query != RelayQuery::kFilterAppend) {
     ::setsockopt(ours, SOL_SOCKET, SO_RCVTIMEO, &kAnswerTimeout,
                  sizeof kAnswerTimeout);
   }

@@ -23,6 +23,7 @@ enum class RelayQuery : std::uint8_t {
   kFdSharing,      // of a process, for a list of fds
   kOutsideSharer,  // of removed files that a job has mapped
   kWriteOutput,    // to a pipe
+  kFilterAppend,   // to a file; kRelayYes precedes the rest, see FileSink
 };
 // Any other answer means no.
 inline constexpr std::string_view kRelayYes = "y";
@@ -32,9 +33,10 @@ void UseRelay(int socket, std::vector<std::string> file_outputs);
 bool HasRelay();
 // Whether the relay copies this pipe, such as "pipe:[7]", to a regular file.
 bool IsRelayedToFile(std::string_view pipe);
+bool HasRelayedFiles();
 
-// These block, and work on any thread. All queries but kWriteOutput fail if the
-// relay does not answer within seconds.
+// These block, and work on any thread. All queries but those with output fail
+// if the relay does not answer within seconds.
 Result<std::string> AskRelay(RelayQuery query, std::string_view text = {},
                              int fd = -1);
 Result<std::string> AskRelayAbout(HostPid process, RelayQuery query,

@@ -7,6 +7,7 @@
 #include "files/home/directory_watchers.h"
 #include "files/home/open_files.h"
 #include "files/home/path_state.h"
+#include "fs/file_stat.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/file_credentials.h"
 #include "process/procfs/proc_files.h"
@@ -40,6 +41,24 @@ checkpoint::Pump* FindFileOutput(std::span<checkpoint::Pump> outputs,
   return found == outputs.end() ? nullptr : &*found;
 }
 
+std::string FilterAppend(std::span<checkpoint::Pump> outputs, int file,
+                         std::string_view data) {
+  const auto wanted = StatFile(file);
+  const checkpoint::FileSink* sink = nullptr;
+  for (checkpoint::Pump& output : outputs) {
+    const auto its = StatFile(output.to());
+    if (output.sink && wanted && its &&
+        its->file_system == wanted->file_system &&
+        its->inode == wanted->inode) {
+      sink = &*output.sink;
+      // What the job has printed before must precede the append.
+      output.Expedite();
+      output.Run();
+    }
+  }
+  return sink != nullptr ? YesIf(true) + sink->filter_append(data) : "";
+}
+
 }  // namespace
 
 std::vector<std::string> PipesToFiles(std::span<checkpoint::Pump> outputs) {
@@ -68,6 +87,8 @@ bool AnswerQuery(const UniqueFd& socket, HostPid front,
         return DescribeFdSharing(ProcessOfPidFd(fd), front, text);
       case RelayQuery::kOutsideSharer:
         return checkpoint::FindOutsideSharer(ProcessOfPidFd(fd), text);
+      case RelayQuery::kFilterAppend:
+        return FilterAppend(outputs, fd, text);
       case RelayQuery::kWriteOutput:
         if (auto* output = FindFileOutput(outputs, NameOfPipe(fd))) {
           output->Append(text);

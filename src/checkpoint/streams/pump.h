@@ -30,6 +30,8 @@ struct FileSink {
   // Returns false to have more data collected first, if it can wait.
   std::function<bool()> admit;
   std::function<Result<std::size_t>(int fd, std::string_view)> write;
+  // Like `filter`, for what the job appends to the file by its name.
+  std::function<std::string(std::string_view)> filter_append{};
 };
 
 // Other programs share the open files, so O_NONBLOCK is not set on them; only

@@ -87,6 +87,9 @@ void OutputFiles::Attach(checkpoint::Streams& streams) {
     sink.filter = [this, file](std::string_view output) {
       return Filter(file, output);
     };
+    sink.filter_append = [this, file](std::string_view data) {
+      return repeats_.contains(file) ? Filter(file, data) : std::string(data);
+    };
     // Each write costs a sync, so a fast writer's output goes out in batches.
     sink.admit = [this] {
       return !journal_.is_recording() ||

@@ -1,5 +1,9 @@
 #include "undo/record/pending_repeats.h"
 
+#include <fcntl.h>
+
+#include "process/procfs/proc_files.h"
+#include "process/relay_queries.h"
 #include "undo/log/file_info.h"
 #include "undo/log/file_io.h"
 
@@ -29,7 +33,7 @@ std::optional<std::string> PendingRepeats::Filter(const TrackedFile& file,
                                                   const FileChange& write) {
   const auto log = logs_.find(KeyOf(file.info));
   if (log == logs_.end() || log->second.output.done()) {
-    return std::nullopt;
+    return FilterInRelay(file, write);
   }
   const std::string data = ReadWritten(write, {0, write.length});
   if (data.size() != write.length) {
@@ -37,6 +41,31 @@ std::optional<std::string> PendingRepeats::Filter(const TrackedFile& file,
   }
   *log->second.path = file.path;
   std::string kept = log->second.output.Filter(data);
+  return kept == data ? std::nullopt : std::optional(std::move(kept));
+}
+
+std::optional<std::string> PendingRepeats::FilterInRelay(
+    const TrackedFile& file, const FileChange& write) {
+  constexpr std::size_t kQueryBytes = 64 << 10;
+  if (!HasRelayedFiles() || file.is_new ||
+      not_relayed_.contains(KeyOf(file.info))) {
+    return std::nullopt;
+  }
+  const auto fd = Open(FdPath(write.thread, write.file.fd), O_PATH);
+  const std::string data = fd ? ReadWritten(write, {0, write.length}) : "";
+  std::string kept;
+  for (std::size_t at = 0; at < data.size(); at += kQueryBytes) {
+    const auto answer = AskRelay(RelayQuery::kFilterAppend,
+                                 data.substr(at, kQueryBytes), fd->get());
+    if (!answer || !answer->starts_with(kRelayYes)) {
+      if (answer) {
+        not_relayed_.insert(KeyOf(file.info));
+      }
+      kept.append(data, at);
+      break;
+    }
+    kept.append(*answer, kRelayYes.size());
+  }
   return kept == data ? std::nullopt : std::optional(std::move(kept));
 }
 

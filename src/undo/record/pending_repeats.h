@@ -1,9 +1,10 @@
 // The output that a restarted job will repeat in the shared logs that it opens
-// itself.
+// itself. The relay has that of a log that is its standard output or error too.
 #ifndef SSI_UNDO_RECORD_PENDING_REPEATS_H_
 #define SSI_UNDO_RECORD_PENDING_REPEATS_H_
 
 #include <map>
+#include <set>
 
 #include "checkpoint/manifest.pb.h"
 #include "undo/log/repeated_output.h"
@@ -34,7 +35,12 @@ class PendingRepeats {
     std::shared_ptr<std::string> path;  // follows renames
     RepeatedOutput output;
   };
+
+  std::optional<std::string> FilterInRelay(const TrackedFile& file,
+                                           const FileChange& write);
+
   std::map<InodeKey, Log> logs_;
+  std::set<InodeKey> not_relayed_;
 };
 
 }  // namespace ssi::undo

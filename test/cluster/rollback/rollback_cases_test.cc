@@ -70,6 +70,14 @@ TEST_CASE("a neighbour's equal line is not taken for the job's") {
   CheckCases("equal_lines");
 }
 
+TEST_CASE("lines appended to the output by name are not repeated") {
+  CheckCases("named_outputs", "at_home|guest");
+}
+
+TEST_CASE("a whole job does not repeat lines appended to its output by name") {
+  CheckCases("named_outputs", "whole job");
+}
+
 TEST_CASE("the undo log copes with coarse times and full disks") {
   CheckCases("file_systems");
 }

@@ -1,0 +1,47 @@
+"""A job appends by name to the file that is also its standard output."""
+import processes
+from scripted_job import Job, case, check_equal
+
+SCRIPT = """for i in 1 2 3 4; do
+  stop $i; echo printed$i; echo named$i >>../out; echo same | tee -a ../out
+done"""
+
+
+def crash_and_resume(job, engine="home"):
+    job.crash(SCRIPT, "--engine", engine)
+    job.shell("echo other >>../out")
+    job.resume(f"--rollback --engine {engine}")
+
+
+def expected_lines():
+    lines = [line for i in "1234"
+             for line in (f"printed{i}", f"named{i}", "same", "same")]
+    return [*lines[:4], "other", *lines[4:]]
+
+
+@case({"old checkpoint": False, "new checkpoint": True})
+def common_log_at_home(job, saves_again):
+    crash_and_resume(job)
+    job.run_to(3)
+    if saves_again:
+        processes.await_registration(job.process.pid)
+        job.save()
+    job.run_to(4)
+    job.kill()
+    job.finish()
+    check_equal(job.shell("cat ../out").split(), expected_lines())
+
+
+@case({"guest": "home", "whole job": "criu"})
+def common_log_away(private, engine):
+    job = private.enter_context(Job(
+        private.root.parent.with_name("shared") / private.root.name,
+        private.kills_all, private.remote_daemon))
+    crash_and_resume(job, engine)
+    processes.await_registration(job.process.pid)
+    check_equal(job.ssictl("migrate", "n2"), "")
+    processes.eventually(lambda: processes.named("bash", job.remote_daemon),
+                         "the job to appear on n2")
+    job.allow()
+    check_equal(job.wait(), 0)
+    check_equal(sorted(job.shell("cat ../out").split()), sorted(expected_lines()))
