@@ -131,17 +131,30 @@ TEST_CASE("a sample of seeds with all settings", "[sample]") {
   CheckSetting(kAllTogether, {1, 3, 4, 7, 13, 15, 21, 29, 463});
 }
 
-TEST_CASE("a thousand seeds with all settings: first quarter") {
-  CheckSetting(kAllTogether, Seeds(250, 0));
+// In parts that run in parallel, and that a resumed run need not repeat.
+TEST_CASE("a thousand seeds with all settings: part 1") {
+  CheckSetting(kAllTogether, Seeds(125, 0));
 }
-TEST_CASE("a thousand seeds with all settings: second quarter") {
-  CheckSetting(kAllTogether, Seeds(250, 1));
+TEST_CASE("a thousand seeds with all settings: part 2") {
+  CheckSetting(kAllTogether, Seeds(125, 1));
 }
-TEST_CASE("a thousand seeds with all settings: third quarter") {
-  CheckSetting(kAllTogether, Seeds(250, 2));
+TEST_CASE("a thousand seeds with all settings: part 3") {
+  CheckSetting(kAllTogether, Seeds(125, 2));
 }
-TEST_CASE("a thousand seeds with all settings: last quarter") {
-  CheckSetting(kAllTogether, Seeds(250, 3));
+TEST_CASE("a thousand seeds with all settings: part 4") {
+  CheckSetting(kAllTogether, Seeds(125, 3));
+}
+TEST_CASE("a thousand seeds with all settings: part 5") {
+  CheckSetting(kAllTogether, Seeds(125, 4));
+}
+TEST_CASE("a thousand seeds with all settings: part 6") {
+  CheckSetting(kAllTogether, Seeds(125, 5));
+}
+TEST_CASE("a thousand seeds with all settings: part 7") {
+  CheckSetting(kAllTogether, Seeds(125, 6));
+}
+TEST_CASE("a thousand seeds with all settings: part 8") {
+  CheckSetting(kAllTogether, Seeds(125, 7));
 }
 
 }  // namespace
