@@ -22,6 +22,11 @@ std::vector<std::string>& PipesRelayedToFiles() {
   return pipes;
 }
 
+bool CarriesOutput(RelayQuery query) {
+  return query == RelayQuery::kWriteOutput ||
+         query == RelayQuery::kFilterAppend || query == RelayQuery::kAppend;
+}
+
 }  // namespace
 
 void UseRelay(int socket, std::vector<std::string> file_outputs) {
@@ -33,10 +38,6 @@ bool IsRelayedToFile(std::string_view pipe) {
   return std::ranges::count(PipesRelayedToFiles(), pipe) != 0;
 }
 
-bool HasRelayedFiles() {
-  return !PipesRelayedToFiles().empty();
-}
-
 bool HasRelay() {
   return relay_socket >= 0;
 }
@@ -46,7 +47,7 @@ bool HasRelay() {
 Result<std::string> AskRelay(RelayQuery query, std::string_view text, int fd) {
   SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_STREAM));
   const int ours = sockets.first.get();
-  if (query != RelayQuery::kWriteOutput && query != RelayQuery::kFilterAppend) {
+  if (!CarriesOutput(query)) {
     ::setsockopt(ours, SOL_SOCKET, SO_RCVTIMEO, &kAnswerTimeout,
                  sizeof kAnswerTimeout);
   }
@@ -69,23 +70,28 @@ Result<std::string> AskRelayAbout(HostPid process, RelayQuery query,
   return AskRelay(query, text, pid_fd.get());
 }
 
-bool ServeRelayQuery(const UniqueFd& socket, const RelayAnswerer& answer) {
+void ReceivedQuery::Answer(std::string_view answer) const {
+  const std::size_t size = answer.size();
+  if (WriteAll(answer_socket.get(), &size, sizeof size)) {
+    (void)WriteAll(answer_socket.get(), answer.data(), size);
+  }
+}
+
+bool ServeRelayQuery(const UniqueFd& socket,
+                     const std::function<void(ReceivedQuery)>& on_query) {
   if (pollfd waits{socket.get(), POLLIN, 0}; ::poll(&waits, 1, 0) <= 0) {
     return true;
   }
-  const auto message = ReceiveWithFds(socket.get(), kMaxQueryBytes);
+  auto message = ReceiveWithFds(socket.get(), kMaxQueryBytes);
   if (!message || message->data.empty() || message->fds.empty()) {
     return false;
   }
-  const auto& [data, fds] = *message;
-  const std::string text =
-      answer(static_cast<RelayQuery>(data[0]),
-             {reinterpret_cast<const char*>(data.data()) + 1, data.size() - 1},
-             fds.size() > 1 ? fds[1].get() : -1);
-  const std::size_t size = text.size();
-  if (WriteAll(fds[0].get(), &size, sizeof size)) {
-    (void)WriteAll(fds[0].get(), text.data(), size);
-  }
+  auto& [data, fds] = *message;
+  fds.resize(2);
+  on_query({static_cast<RelayQuery>(data[0]),
+            {reinterpret_cast<const char*>(data.data()) + 1, data.size() - 1},
+            std::move(fds[1]),
+            std::move(fds[0])});
   return true;
 }
 

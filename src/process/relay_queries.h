@@ -24,6 +24,7 @@ enum class RelayQuery : std::uint8_t {
   kOutsideSharer,  // of removed files that a job has mapped
   kWriteOutput,    // to a pipe
   kFilterAppend,   // to a file; kRelayYes precedes the rest, see FileSink
+  kAppend,         // likewise, but the relay writes as much as it can
 };
 // Any other answer means no.
 inline constexpr std::string_view kRelayYes = "y";
@@ -33,7 +34,6 @@ void UseRelay(int socket, std::vector<std::string> file_outputs);
 bool HasRelay();
 // Whether the relay copies this pipe, such as "pipe:[7]", to a regular file.
 bool IsRelayedToFile(std::string_view pipe);
-bool HasRelayedFiles();
 
 // These block, and work on any thread. All queries but those with output fail
 // if the relay does not answer within seconds.
@@ -42,12 +42,19 @@ Result<std::string> AskRelay(RelayQuery query, std::string_view text = {},
 Result<std::string> AskRelayAbout(HostPid process, RelayQuery query,
                                   std::string_view text = {});
 
-// `fd` is a pidfd for AskRelayAbout(), and -1 if the query has none.
-using RelayAnswerer =
-    std::function<std::string(RelayQuery, const std::string& text, int fd)>;
-// Answers the next query, if one waits. Returns false once the supervisor has
+struct ReceivedQuery {
+  RelayQuery kind{};
+  std::string text;
+  UniqueFd fd;  // a pidfd for AskRelayAbout(); invalid if the query has none
+  UniqueFd answer_socket;
+
+  void Answer(std::string_view answer) const;
+};
+
+// Passes on the next query, if one waits. Returns false once the supervisor has
 // closed the socket.
-bool ServeRelayQuery(const UniqueFd& socket, const RelayAnswerer& answer);
+bool ServeRelayQuery(const UniqueFd& socket,
+                     const std::function<void(ReceivedQuery)>& on_query);
 
 }  // namespace ssi
 

@@ -4,7 +4,7 @@ ssi_library(relay COLD
           memory_server.cc relay.cc restarted_job.cc restarted_streams.cc
           restarted_input.cc file_plan.cc scratch.cc shared_log.cc
           generations_restart.cc run_relay.cc stream_log.cc stream_tunnel.cc
-          lock_checkpoints.cc output_plan.cc answer_query.cc
+          lock_checkpoints.cc output_plan.cc answer_query.cc append_tunnel.cc
           restart_cpu.cc restart_point.cc undo_plan.cc
           outputs/output_claim.cc outputs/output_files.cc
           outputs/output_journal.cc outputs/output_tail.cc

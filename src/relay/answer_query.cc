@@ -1,5 +1,6 @@
 #include "relay/answer_query.h"
 
+#include <fcntl.h>
 #include <unistd.h>
 
 #include "checkpoint/memory/outside_sharers.h"
@@ -12,7 +13,6 @@
 #include "process/procfs/file_credentials.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/status_text.h"
-#include "process/relay_queries.h"
 #include "stand_in/file_writers.h"
 
 namespace ssi {
@@ -41,8 +41,9 @@ checkpoint::Pump* FindFileOutput(std::span<checkpoint::Pump> outputs,
   return found == outputs.end() ? nullptr : &*found;
 }
 
-std::string FilterAppend(std::span<checkpoint::Pump> outputs, int file,
-                         std::string_view data) {
+// Returns the sink of `file`, or null if it is none of the outputs.
+const checkpoint::FileSink* PrepareAppend(std::span<checkpoint::Pump> outputs,
+                                          int file) {
   const auto wanted = StatFile(file);
   const checkpoint::FileSink* sink = nullptr;
   for (checkpoint::Pump& output : outputs) {
@@ -56,7 +57,25 @@ std::string FilterAppend(std::span<checkpoint::Pump> outputs, int file,
       output.Run();
     }
   }
-  return sink != nullptr ? YesIf(true) + sink->filter_append(data) : "";
+  return sink;
+}
+
+std::string AnswerAppend(const ReceivedQuery& query,
+                         std::span<checkpoint::Pump> outputs) {
+  const checkpoint::FileSink* sink = PrepareAppend(outputs, query.fd.get());
+  if (sink == nullptr) {
+    return YesIf(false);
+  }
+  std::string rest = sink->filter_append(query.text);
+  if (query.kind == RelayQuery::kAppend && !rest.empty()) {
+    // The output's own fd need not append. An error that a file server defers
+    // reaches that fd too; the job gets any other when it writes the rest.
+    if (const auto file = Open(FdPath(HostPid{::getpid()}, query.fd.get()),
+                               O_WRONLY | O_APPEND)) {
+      rest.erase(0, sink->write(file->get(), rest).value_or(0));
+    }
+  }
+  return YesIf(true) + rest;
 }
 
 }  // namespace
@@ -71,33 +90,33 @@ std::vector<std::string> PipesToFiles(std::span<checkpoint::Pump> outputs) {
   return pipes;
 }
 
-bool AnswerQuery(const UniqueFd& socket, HostPid front,
-                 std::span<checkpoint::Pump> outputs) {
-  const auto answer = [&](RelayQuery query, const std::string& text, int fd) {
-    switch (query) {
-      case RelayQuery::kHasWriters:
-        return YesIf(AnyProcessWritesTo(text));
-      case RelayQuery::kIsOwnedByRoot:
-        return YesIf(IsOwnedByRoot(text));
-      case RelayQuery::kWatches:
-        return ListWatches();
-      case RelayQuery::kCredentials:
-        return FileCredentialsIn(ReadStatus(ProcessOfPidFd(fd)));
-      case RelayQuery::kFdSharing:
-        return DescribeFdSharing(ProcessOfPidFd(fd), front, text);
-      case RelayQuery::kOutsideSharer:
-        return checkpoint::FindOutsideSharer(ProcessOfPidFd(fd), text);
-      case RelayQuery::kFilterAppend:
-        return FilterAppend(outputs, fd, text);
-      case RelayQuery::kWriteOutput:
-        if (auto* output = FindFileOutput(outputs, NameOfPipe(fd))) {
-          output->Append(text);
-          return YesIf(true);
-        }
-    }
-    return YesIf(false);
-  };
-  return ServeRelayQuery(socket, answer);
+std::string AnswerTo(const ReceivedQuery& query, HostPid front,
+                     std::span<checkpoint::Pump> outputs) {
+  const std::string& text = query.text;
+  const int fd = query.fd.get();
+  switch (query.kind) {
+    case RelayQuery::kHasWriters:
+      return YesIf(AnyProcessWritesTo(text));
+    case RelayQuery::kIsOwnedByRoot:
+      return YesIf(IsOwnedByRoot(text));
+    case RelayQuery::kWatches:
+      return ListWatches();
+    case RelayQuery::kCredentials:
+      return FileCredentialsIn(ReadStatus(ProcessOfPidFd(fd)));
+    case RelayQuery::kFdSharing:
+      return DescribeFdSharing(ProcessOfPidFd(fd), front, text);
+    case RelayQuery::kOutsideSharer:
+      return checkpoint::FindOutsideSharer(ProcessOfPidFd(fd), text);
+    case RelayQuery::kFilterAppend:
+    case RelayQuery::kAppend:
+      return AnswerAppend(query, outputs);
+    case RelayQuery::kWriteOutput:
+      if (auto* output = FindFileOutput(outputs, NameOfPipe(fd))) {
+        output->Append(text);
+        return YesIf(true);
+      }
+  }
+  return YesIf(false);
 }
 
 }  // namespace ssi

@@ -7,12 +7,13 @@
 
 #include "base/ids.h"
 #include "checkpoint/streams/pump.h"
+#include "process/relay_queries.h"
 
 namespace ssi {
 
-// See ServeRelayQuery. `outputs` are those that the caller copies for the job.
-bool AnswerQuery(const UniqueFd& socket, HostPid front,
-                 std::span<checkpoint::Pump> outputs);
+// `outputs` are those that the caller copies for the job.
+std::string AnswerTo(const ReceivedQuery& query, HostPid front,
+                     std::span<checkpoint::Pump> outputs);
 
 // Returns the names of the pipes for which kWriteOutput works.
 std::vector<std::string> PipesToFiles(std::span<checkpoint::Pump> outputs);

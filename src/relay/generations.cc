@@ -299,7 +299,11 @@ Result<Generations::Generation> Generations::StartRemote(
   }
   SSI_ASSIGN(auto streams, checkpoint::Streams::Make(files));
   Generation generation{std::nullopt, {}, {}, {}, std::move(streams)};
+  SSI_ASSIGN(auto queries, MakeSocketPair(SOCK_SEQPACKET));
+  generation.queries = std::move(queries.first);
   MigratedJob away;
+  away.relay_queries = queries.second.get();
+  away.output_files = RelayedOutputFiles(generation.streams);
   away.where = moved;
   away.front = options_.front;
   away.command = options_.command;
@@ -479,20 +483,6 @@ Result<std::optional<Generations::Generation>> Generations::RunOne(
   }
   SSI_ASSIGN(Generation again, AutoRestart(relay));
   return std::optional(std::move(again));
-}
-
-Result<Generations::Generation> Generations::AutoRestart(const Relay& last) {
-  auto_restarted_ = true;
-  input_ended_ = last.input_ended();
-  files_ = last.files();
-  options_.checkpoints.restart = ChangedFiles::kRollBack;
-  auto prepared = PrepareNext();
-  // Not earlier: stderr may be a file that has just been rolled back.
-  Tell(*last.goes_back());
-  SSI_TRY(prepared);
-  SSI_ASSIGN(Generation again, StartLocal());
-  SSI_TRY(Go(again));
-  return again;
 }
 
 }  // namespace ssi

@@ -1,4 +1,4 @@
-// Prepares files and streams for a generation that starts from a checkpoint.
+// Starts a generation from a checkpoint, and prepares its files and streams.
 
 #include <unistd.h>
 
@@ -152,6 +152,20 @@ Status Generations::SuppressRepeatedOutput(
     logs_.repeated_output.at(i) = is_exact ? "" : *before;
   }
   return {};
+}
+
+Result<Generations::Generation> Generations::AutoRestart(const Relay& last) {
+  auto_restarted_ = true;
+  input_ended_ = last.input_ended();
+  files_ = last.files();
+  options_.checkpoints.restart = ChangedFiles::kRollBack;
+  auto prepared = PrepareNext();
+  // Not earlier: stderr may be a file that has just been rolled back.
+  Tell(*last.goes_back());
+  SSI_TRY(prepared);
+  SSI_ASSIGN(Generation again, StartLocal());
+  SSI_TRY(Go(again));
+  return again;
 }
 
 }  // namespace ssi

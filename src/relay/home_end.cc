@@ -131,7 +131,8 @@ void HomeEnd::TunnelStreams(Streams streams) {
   UniqueFd& error = streams[STDERR_FILENO];
   const bool one_output =
       output.valid() && error.valid() && KeyOf(output) == KeyOf(error);
-  streams_.on_all_written = [this] {
+  streams_.on_written = [this] {
+    appends_.Deliver();
     Pass();
   };
   if (output.valid()) {
@@ -193,6 +194,7 @@ void HomeEnd::Connect() {
       return;
     }
     SendWindowSize();
+    appends_.Announce(job_.output_files);
   };
   hooks.on_frame = [this](const proto::FrameHeader& header,
                           std::span<const std::byte> payload) {
@@ -224,22 +226,22 @@ void HomeEnd::Connect() {
 
 void HomeEnd::OnFrame(const proto::FrameHeader& header,
                       std::span<const std::byte> payload) {
-  if (streams_.OnFrame(header, payload)) {
+  const std::string_view text(reinterpret_cast<const char*>(payload.data()),
+                              payload.size());
+  if (streams_.OnFrame(header, payload) || appends_.OnFrame(header, text)) {
     return;
   }
-  const std::string text(reinterpret_cast<const char*>(payload.data()),
-                         payload.size());
   if (header.type == kTunnelMessage && payload.size() >= sizeof(FrontMessage)) {
-    OnMessage(text);
+    OnMessage(std::string(text));
   } else if (header.type == kTunnelOffset) {
     OnFileOffset(header.id, payload);
   } else if (header.type == kTunnelClosed) {
     over_ = true;
     Pass();
   } else if (header.type == kTunnelLeave) {
-    Evacuate("", text);
+    Evacuate("", std::string(text));
   } else if (header.type == proto::kNodeEnds) {
-    OnNodeEnds(header.id, text);
+    OnNodeEnds(header.id, std::string(text));
   } else if (header.type == proto::kEcho) {
     session_->channel().Send(proto::kEcho, 0, header.id, payload);
   }
@@ -344,7 +346,8 @@ int RunHomeEnd(MigratedJob job, UniqueFd relay) {
   (void)BlockSignals({SIGWINCH, SIGPIPE, SIGINT, SIGTERM, SIGHUP, SIGTSTP,
                       SIGTTIN, SIGTTOU, SIGCONT, SIGQUIT});
   HomeEnd::Streams streams;
-  std::vector<int> keep = {relay.get()};
+  UseRelay(job.relay_queries, {});
+  std::vector<int> keep = {relay.get(), job.relay_queries};
   for (int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
     if (auto its = Duplicate(stream)) {
       keep.push_back(its->get());

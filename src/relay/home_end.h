@@ -23,6 +23,7 @@
 #include "job/front/front.h"
 #include "job/job_link.h"
 #include "proto/whole.pb.h"
+#include "relay/append_tunnel.h"
 #include "relay/job_host_link.h"
 #include "relay/stream_tunnel.h"
 
@@ -38,6 +39,8 @@ struct MigratedJob {
   bool goes_back = false;         // restart automatically if the node is lost
   bool verbose = false;
   bool debug = false;
+  int relay_queries = -1;    // borrowed; see UseRelay
+  OutputPaths output_files;  // that the relay writes
 };
 
 // Appears to the relay as the home supervisor, and to the daemon as the job.
@@ -103,6 +106,7 @@ class HomeEnd {
   std::unique_ptr<JobLink> link_;
   std::unique_ptr<JobHostLink> session_;
   StreamTunnel streams_;
+  AppendReceiver appends_{streams_};
   UniqueFd terminal_;  // valid if a stream is a terminal
   Streams files_;      // files that the remote job accesses directly
   std::vector<int> network_outputs_;  // among files_

@@ -322,7 +322,14 @@ Result<UniqueFd> JobHost::ServeQueries() {
   SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_SEQPACKET));
   queries_ = std::move(sockets.first);
   query_watch_ = std::make_unique<ReadWatch>(loop_, queries_.get(), [this] {
-    if (!AnswerQuery(queries_, HostPid{::getpid()}, {})) {
+    const auto answer = [this](ReceivedQuery query) {
+      if (query.kind == RelayQuery::kFilterAppend) {
+        appends_.Forward(std::move(query));
+      } else {
+        query.Answer(AnswerTo(query, HostPid{::getpid()}, {}));
+      }
+    };
+    if (!ServeRelayQuery(queries_, answer)) {
       query_watch_.reset();
     }
   });

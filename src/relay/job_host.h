@@ -28,6 +28,7 @@
 #include "proto/key.h"
 #include "proto/resumable_channel.h"
 #include "proto/whole.pb.h"
+#include "relay/append_tunnel.h"
 #include "relay/host_streams.h"
 #include "relay/job_directory.h"
 #include "relay/memory_server.h"
@@ -142,6 +143,7 @@ class JobHost {
   bool home_has_offsets_ =
       false;  // its offsets in the output files are current
   StreamTunnel tunnel_;
+  AppendSender appends_{tunnel_};
   Timer timer_;
 };
 

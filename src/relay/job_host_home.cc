@@ -234,7 +234,8 @@ void JobHost::WatchHome() {
 
 void JobHost::OnFrame(const proto::FrameHeader& header,
                       std::span<const std::byte> payload) {
-  if (tunnel_.OnFrame(header, payload)) {
+  if (tunnel_.OnFrame(header, payload) ||
+      appends_.OnFrame(header, TextOf(payload))) {
     return;
   }
   if (header.type == kTunnelUnread) {

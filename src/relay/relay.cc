@@ -86,6 +86,9 @@ bool Relay::SupervisorIsAlive() const {
 }
 
 void Relay::Run() {
+  const auto answer = [this](const ReceivedQuery& query) {
+    query.Answer(AnswerTo(query, front_pid_, streams_.outputs()));
+  };
   while (!goes_back_ && !moved_) {
     // Check only once: an exit after this point must wake the poll.
     const bool lives = SupervisorIsAlive();
@@ -99,7 +102,7 @@ void Relay::Run() {
     OnSignals();
     OnFront();
     OnSupervisor();
-    if (!AnswerQuery(queries_, front_pid_, streams_.outputs())) {
+    if (!ServeRelayQuery(queries_, answer)) {
       queries_.Reset();
     }
     streams_.Run();

@@ -95,6 +95,13 @@ void StreamTunnel::ReadAll() {
   }
 }
 
+void StreamTunnel::ReadBuffered(std::uint64_t stream) {
+  std::uint64_t pieces = sources_.contains(stream) ? kMaxInFlight / kPiece : 0;
+  while (pieces > 0 && ReadSome(stream)) {
+    --pieces;
+  }
+}
+
 void StreamTunnel::Hold(bool held) {
   held_ = held;
   if (!held) {
@@ -154,8 +161,8 @@ void StreamTunnel::WriteSome(std::uint64_t stream) {
     sink.to->close();
     sink.to.reset();
   }
-  if (AllWritten() && on_all_written) {
-    on_all_written();
+  if (sink.text.empty() && on_written) {
+    on_written();
   }
 }
 

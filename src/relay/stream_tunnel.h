@@ -32,6 +32,10 @@ inline constexpr proto::FrameType kTunnelClosed{22};   // local peer is gone
 inline constexpr proto::FrameType kTunnelLeave{23};    // text: eviction reason
 // id: a stream that the remote job has open as a file; u64: its offset.
 inline constexpr proto::FrameType kTunnelOffset{24};
+// See append_tunnel.h. id: the stream. The first has a path; the second has the
+// data, and returns with the relay's answer.
+inline constexpr proto::FrameType kTunnelOutputFile{25};
+inline constexpr proto::FrameType kTunnelAppend{26};
 
 // Bytes read at one end are written in order at the other. No more is in flight
 // than a pipe would hold.
@@ -61,10 +65,17 @@ class StreamTunnel {
 
   // Sends all currently readable data, ignoring flow control.
   void ReadAll();
+  // Likewise for one stream, whose writer may still be running.
+  void ReadBuffered(std::uint64_t stream);
+  // Sends a frame that follows the data read so far.
+  void SendFrame(proto::FrameType type, std::uint64_t stream,
+                 std::string_view payload) {
+    send_(type, stream, std::as_bytes(std::span(payload)));
+  }
   // Whether all received data has been written.
   [[nodiscard]] bool AllWritten() const;
-  // Called whenever AllWritten becomes true.
-  std::function<void()> on_all_written;
+  // Called whenever all received data of a stream has been written.
+  std::function<void()> on_written;
   // Sees received data before it is written.
   std::function<void(std::string_view)> on_data;
 

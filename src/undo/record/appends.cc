@@ -5,6 +5,7 @@
 #include "base/fault.h"
 #include "checkpoint/store/directories.h"
 #include "process/procfs/fd_info.h"
+#include "process/procfs/threads.h"
 #include "undo/log/file_info.h"
 #include "undo/log/file_io.h"
 
@@ -160,6 +161,14 @@ Status AppendForJob(SegmentWriter& log, const AccessedFile& accessed,
   return written ? checkpoint::FlushFile(file.get()) : written;
 }
 
+// Moves the file offset as the skipped write would have.
+Status SeekPastAppend(const FileChange& write) {
+  SSI_ASSIGN(const UniqueFd process, PidFdOpen(Raw(ProcessOf(write.thread))));
+  SSI_ASSIGN(const UniqueFd file, PidFdGetFd(process.get(), write.file.fd));
+  ::lseek(file.get(), 0, SEEK_END);
+  return {};
+}
+
 }  // namespace
 
 Handling BeforeAppend(Recording& recording, const AccessedFile& accessed,
@@ -180,6 +189,9 @@ Handling BeforeAppend(Recording& recording, const AccessedFile& accessed,
   if (const auto rest = recording.repeats.Filter(file, write)) {
     const Status appended =
         rest->empty() ? Status() : AppendForJob(recording.log, accessed, *rest);
+    if (!write.offset) {
+      (void)SeekPastAppend(write);
+    }
     return {{Handling::Action::kSkip,
              appended ? static_cast<std::int64_t>(write.length)
                       : -std::max(appended.error().sys_errno, EIO)}};

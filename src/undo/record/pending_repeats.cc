@@ -47,8 +47,7 @@ std::optional<std::string> PendingRepeats::Filter(const TrackedFile& file,
 std::optional<std::string> PendingRepeats::FilterInRelay(
     const TrackedFile& file, const FileChange& write) {
   constexpr std::size_t kQueryBytes = 64 << 10;
-  if (!HasRelayedFiles() || file.is_new ||
-      not_relayed_.contains(KeyOf(file.info))) {
+  if (!HasRelay() || file.is_new || not_relayed_.contains(KeyOf(file.info))) {
     return std::nullopt;
   }
   const auto fd = Open(FdPath(write.thread, write.file.fd), O_PATH);

@@ -4,7 +4,9 @@ from scripted_job import Job, case, check_equal
 
 SCRIPT = """for i in 1 2 3 4; do
   stop $i; echo printed$i; echo named$i >>../out; echo same | tee -a ../out
-done"""
+done
+exec 3>>../out; echo last >&3
+grep -x "pos:.$(wc -c <../out)" /proc/self/fdinfo/3 >/dev/null || echo wrong-offset"""
 
 
 def crash_and_resume(job, engine="home"):
@@ -16,7 +18,7 @@ def crash_and_resume(job, engine="home"):
 def expected_lines():
     lines = [line for i in "1234"
              for line in (f"printed{i}", f"named{i}", "same", "same")]
-    return [*lines[:4], "other", *lines[4:]]
+    return [*lines[:4], "other", *lines[4:], "last"]
 
 
 @case({"old checkpoint": False, "new checkpoint": True})
@@ -32,8 +34,7 @@ def common_log_at_home(job, saves_again):
     check_equal(job.shell("cat ../out").split(), expected_lines())
 
 
-@case({"guest": "home", "whole job": "criu"})
-def common_log_away(private, engine):
+def resume_on_n2(private, engine):
     job = private.enter_context(Job(
         private.root.parent.with_name("shared") / private.root.name,
         private.kills_all, private.remote_daemon))
@@ -42,6 +43,21 @@ def common_log_away(private, engine):
     check_equal(job.ssictl("migrate", "n2"), "")
     processes.eventually(lambda: processes.named("bash", job.remote_daemon),
                          "the job to appear on n2")
+    return job
+
+
+@case({"guest": "home", "whole job": "criu"})
+def common_log_away(private, engine):
+    job = resume_on_n2(private, engine)
     job.allow()
     check_equal(job.wait(), 0)
-    check_equal(sorted(job.shell("cat ../out").split()), sorted(expected_lines()))
+    check_equal(job.shell("cat ../out").split(), expected_lines())
+
+
+@case({"whole job": "criu"})
+def killed_again_away(private, engine):
+    job = resume_on_n2(private, engine)
+    job.run_to(4)
+    job.kill()
+    job.finish()
+    check_equal(job.shell("cat ../out").split(), expected_lines())
