@@ -51,6 +51,13 @@ class Family {
         },
         60s);
   }
+  [[nodiscard]] std::string Explain() const {
+    std::string text = subject_.out() + subject_.err();
+    for (const pid_t pid : members_) {
+      text += cluster_.Ssictl({"why", std::to_string(pid)}).out;
+    }
+    return text;
+  }
   void CheckEnd() {
     until_.Now();
     CheckPassed(subject_);
@@ -134,12 +141,17 @@ TEST_CASE("connections break during remote accesses and ownership transfers",
   for (std::size_t round = 0; round < 3; ++round) {
     REQUIRE(family.Gather("n2"));
     nodes.proxy().CutAtRandom(kCuts, kSeed + round, 30'000);
-    CHECK(Eventually(
+    const bool is_cut = Eventually(
         [&] {
           family.Send(round, "n1");
+          // On a busy machine their timers bring the others home for minutes.
+          family.Send(round + 1, "n2");
+          family.Send(round + 2, "n2");
           return nodes.proxy().cuts_left() == 0;
         },
-        60s));
+        60s);
+    INFO(nodes.proxy().cuts_left() << " cuts left\n" << family.Explain());
+    CHECK(is_cut);
   }
   family.CheckEnd();
 }
