@@ -97,6 +97,23 @@ Status SendWithFds(int socket, std::span<const std::byte> data,
   }
 }
 
+std::vector<UniqueFd> TakePassedFds(msghdr& message) {
+  std::vector<UniqueFd> fds;
+  for (cmsghdr* header = CMSG_FIRSTHDR(&message); header != nullptr;
+       header = CMSG_NXTHDR(&message, header)) {
+    if (header->cmsg_level != SOL_SOCKET || header->cmsg_type != SCM_RIGHTS) {
+      continue;
+    }
+    std::size_t count = (header->cmsg_len - CMSG_LEN(0)) / sizeof(int);
+    for (std::size_t i = 0; i < count; ++i) {
+      int fd = -1;
+      std::memcpy(&fd, CMSG_DATA(header) + i * sizeof(int), sizeof fd);
+      fds.emplace_back(fd);
+    }
+  }
+  return fds;
+}
+
 Result<ReceivedMessage> ReceiveWithFds(int socket, std::size_t limit) {
   ReceivedMessage received;
   // Size the buffer for the pending message rather than for the limit.
@@ -114,18 +131,7 @@ Result<ReceivedMessage> ReceiveWithFds(int socket, std::size_t limit) {
   SSI_ASSIGN(size, Receive("recvmsg", [&] {
                return ::recvmsg(socket, &message, MSG_CMSG_CLOEXEC);
              }));
-  for (cmsghdr* header = CMSG_FIRSTHDR(&message); header != nullptr;
-       header = CMSG_NXTHDR(&message, header)) {
-    if (header->cmsg_level != SOL_SOCKET || header->cmsg_type != SCM_RIGHTS) {
-      continue;
-    }
-    std::size_t count = (header->cmsg_len - CMSG_LEN(0)) / sizeof(int);
-    for (std::size_t i = 0; i < count; ++i) {
-      int fd = -1;
-      std::memcpy(&fd, CMSG_DATA(header) + i * sizeof(int), sizeof fd);
-      received.fds.emplace_back(fd);
-    }
-  }
+  received.fds = TakePassedFds(message);
   if ((message.msg_flags & (MSG_TRUNC | MSG_CTRUNC)) != 0) {
     return Fail(ErrorCode::kProtocol, "message over {} bytes", limit);
   }

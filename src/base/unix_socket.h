@@ -4,6 +4,7 @@
 #ifndef SSI_BASE_UNIX_SOCKET_H_
 #define SSI_BASE_UNIX_SOCKET_H_
 
+#include <sys/socket.h>
 #include <sys/types.h>
 
 #include <cstddef>
@@ -31,6 +32,8 @@ struct ReceivedMessage {
 };
 // Receives one message of at most `limit` bytes.
 Result<ReceivedMessage> ReceiveWithFds(int socket, std::size_t limit);
+// Takes ownership of the fds that recvmsg(2) has put into `message`.
+std::vector<UniqueFd> TakePassedFds(msghdr& message);
 
 // Pathname sockets preserve message boundaries (SOCK_SEQPACKET).
 //

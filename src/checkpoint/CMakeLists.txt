@@ -25,7 +25,8 @@ ssi_library(checkpoint COLD
     store/compressor.cc
     sockets/connections.cc
     memory/conversion_plan.cc
-    memory/conversions.cc memory/outside_sharers.cc
+    memory/conversions.cc memory/outside_sharers.cc memory/queued_files.cc
+    sockets/queued_fds.cc
     files/copy_file.cc
     files/compare_files.cc
     files/store_paths.cc

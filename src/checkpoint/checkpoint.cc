@@ -26,6 +26,7 @@
 #include "checkpoint/machine.h"
 #include "checkpoint/memory/conversions.h"
 #include "checkpoint/memory/outside_sharers.h"
+#include "checkpoint/memory/queued_files.h"
 #include "checkpoint/objects/kernel_objects.h"
 #include "checkpoint/objects/pipes.h"
 #include "checkpoint/objects/system_v.h"
@@ -229,7 +230,10 @@ Result<std::optional<SnapshotPages>> SaveStoppedJob(
   SaveCpuUse(processes, about);
   SSI_TRY(KeepProgramsOf(job, store, about));
   const ConversionPlan conversions = PlanConversions(job);
+  // Twice, since an outside process may receive or send an fd meanwhile.
+  SSI_TRY(CheckNoMappedFileIsQueued(job));
   SSI_TRY(CheckNoOutsideSharers(conversions));
+  SSI_TRY(CheckNoMappedFileIsQueued(job));
   SSI_TRY(RemapByPath(conversions.renamed));
   const SuspendedLeases leases(processes);
   *about.mutable_leases() = leases.all();

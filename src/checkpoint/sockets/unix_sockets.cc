@@ -15,6 +15,7 @@
 #include "base/unix_socket.h"
 #include "checkpoint/objects/replace_description.h"
 #include "checkpoint/sockets/datagram_queue.h"
+#include "checkpoint/sockets/queued_fds.h"
 #include "checkpoint/sockets/unix_table.h"
 #include "fs/file_stat.h"
 #include "fs/same_file.h"
@@ -119,8 +120,14 @@ class UnixSocketSaver {
         GetSocketOption(socket, SO_PASSCRED) > 0) {
       return refuse("data with credentials");
     }
-    if (info.type == SOCK_STREAM ||
-        (info.type == SOCK_SEQPACKET && !info.peer)) {
+    if (info.type == SOCK_STREAM) {
+      // CRIU attaches the fds to that data, so a plain read would discard them.
+      SSI_ASSIGN(const QueuedFds queued, PeekQueuedFds(socket));
+      return queued.follow_plain_data
+                 ? refuse("data that precedes a file descriptor")
+                 : Status();
+    }
+    if (info.type == SOCK_SEQPACKET && !info.peer) {
       return {};
     }
     SSI_ASSIGN(const auto datagrams, PeekDatagrams(socket));

@@ -128,7 +128,7 @@ TEST_CASE("consistency on RHEL 9") {
 }
 
 TEST_CASE("a sample of seeds with all settings", "[sample]") {
-  CheckSetting(kAllTogether, {1, 3, 4, 7, 13, 15, 21, 29, 463});
+  CheckSetting(kAllTogether, {1, 3, 4, 7, 13, 15, 21, 29, 463, 3371076458});
 }
 
 // In parts that run in parallel, and that a resumed run need not repeat.

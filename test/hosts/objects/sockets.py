@@ -1,4 +1,6 @@
 """Rows for Unix, UDP, TCP and netlink sockets."""
+import ctypes
+import mmap
 import os
 import select
 import socket as S
@@ -113,6 +115,61 @@ def unix_fd_in_flight():
     os.close(reader)
     pause()
     print(os.read(S.recv_fds(other, 1, 1)[1][0], 99))
+
+
+@row(refused="data that precedes a file descriptor")
+def unix_data_and_fd_in_flight():
+    own, other = S.socketpair()
+    own.send(b"a")
+    S.send_fds(own, [b"b"], os.pipe())
+    pause()
+    print(other.recv(1), len(S.recv_fds(other, 1, 2)[1]))
+
+
+def map_page(fd):
+    """Unlike mmap.mmap, it keeps no duplicate of `fd`."""
+    os.ftruncate(fd, mmap.PAGESIZE)
+    libc = ctypes.CDLL(None)
+    libc.mmap.restype = ctypes.POINTER(ctypes.c_byte)
+    return libc.mmap(None, mmap.PAGESIZE, mmap.PROT_READ | mmap.PROT_WRITE,
+                     mmap.MAP_SHARED, fd, 0)
+
+
+def removed_file():
+    fd = os.open("removed", os.O_RDWR | os.O_CREAT)
+    os.unlink("removed")
+    return fd
+
+
+def store_while_in_flight(fd, kind):
+    memory = map_page(fd)
+    own, other = S.socketpair(type=kind)
+    S.send_fds(own, [b"a"], [os.pipe()[0]])
+    S.send_fds(own, [b"several bytes"], [fd])
+    own.send(b"c")
+    os.close(fd)
+    pause()
+    memory[0] = 7
+    print(other.recv(1, S.MSG_PEEK), other.recv(1))
+    print(os.pread(S.recv_fds(other, 1, 1)[1][0], 1, 0))
+
+
+@row(refused="has yet to receive a file descriptor")
+def unix_mapped_file_in_flight():
+    store_while_in_flight(removed_file(), S.SOCK_STREAM)
+
+
+@row(refused="has yet to receive a file descriptor")
+def unix_mapped_memfd_in_flight():
+    store_while_in_flight(os.memfd_create("memory"), S.SOCK_DGRAM)
+
+
+@row()
+def unix_open_mapped_file_in_flight():
+    unrelated = os.memfd_create("unrelated")
+    map_page(unrelated)
+    os.close(unrelated)
+    store_while_in_flight(os.dup(removed_file()), S.SOCK_STREAM)
 
 
 @row(refused="data with credentials")
