@@ -130,7 +130,11 @@ std::vector<const MappedFile*> MappedFiles::All() const {
 bool MappedFiles::Has(std::uint64_t device, std::uint64_t inode) const {
   return std::ranges::any_of(entries_, [&](const auto& entry) {
     const MappedFile& file = entry.second.file;
-    return file.device == device && file.inode == inode;
+    // A file that was mapped by a removed name may still have another. Only the
+    // maps identify it, and their device can differ from that of stat(2).
+    return entry.second.kept.size != 0
+               ? file.in_maps.inode == inode
+               : file.device == device && file.inode == inode;
   });
 }
 

@@ -110,6 +110,24 @@ stage("done"))"))
       .FinishOnN2();
 }
 
+TEST_CASE("a mapping of a removed name shows own writes through another link",
+          "[sample]") {
+  const Environment delay("SSI_DELAY", "3000");
+  const Cluster cluster;
+  StagedRun(cluster, Python(R"(
+import mmap
+with open("data", "wb") as f: f.write(b"x" * 4096)
+with open("data", "rb") as f: m = mmap.mmap(f.fileno(), 0, access=mmap.ACCESS_COPY)
+os.link("data", "other"); os.remove("data")
+fd = os.open("other", os.O_WRONLY)
+stage("ready")
+for beyond in range(4096, 4196): os.pwrite(fd, b"y", beyond)
+os.pwrite(fd, b"z", 0)
+print(m[0])
+stage("done"))"))
+      .FinishOnN2();
+}
+
 TEST_CASE("a large file is mapped after mlockall with MCL_FUTURE", "[sample]") {
   const Cluster cluster;
   StagedRun(cluster, Python(R"(
