@@ -442,7 +442,7 @@ void Generations::Observe(Relay& relay, const Generation& generation) {
 Result<std::optional<Generations::Generation>> Generations::RunOne(
     Generation generation) {
   SSI_ASSIGN(UniqueFd to_front, Duplicate(front_.get()));
-  outputs_.Attach(generation.streams);
+  SSI_TRY(outputs_.Attach(generation.streams));
   Relay relay(std::move(to_front), std::move(generation.socket),
               generation.process.get(), std::move(generation.streams),
               options_.saving.goes_back() ? &logs_ : nullptr);

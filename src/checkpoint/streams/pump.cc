@@ -107,6 +107,12 @@ void Pump::Append(std::string_view data) {
   Take(data);
 }
 
+Status Pump::KeepOpen() {
+  SSI_ASSIGN(idle_writer_,
+             Open(fmt::format("/proc/self/fd/{}", from_.get()), O_WRONLY));
+  return {};
+}
+
 void Pump::RunSink() {
   ReadAvailable();
   if (const std::size_t size = NextBatchSize(); size > 0) {

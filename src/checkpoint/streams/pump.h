@@ -92,6 +92,8 @@ class Pump {
   void Precede(const std::string& text, bool alone);
   // With a sink: takes `data` as if it had just been written to the source.
   void Append(std::string_view data);
+  // Keeps the source, a pipe, from reaching EOF when its writers close it.
+  Status KeepOpen();
 
   // With a sink, the start of a line briefly waits for its end, so that other
   // writers of the file do not get in between.
@@ -112,6 +114,7 @@ class Pump {
 
   UniqueFd from_;
   UniqueFd to_;
+  UniqueFd idle_writer_;       // see KeepOpen()
   std::size_t max_write_ = 0;  // largest write that cannot block
   std::string text_;           // read and not written yet
   std::string left_out_;

@@ -77,12 +77,17 @@ OutputFiles::OutputFiles(std::string store, NoticePrinter warn)
   }
 }
 
-void OutputFiles::Attach(checkpoint::Streams& streams) {
+Status OutputFiles::Attach(checkpoint::Streams& streams) {
   for (checkpoint::Pump& pump : streams.outputs()) {
     if (!checkpoint::Streams::IsFile(pump.to())) {
       continue;
     }
     const std::uint64_t file = OutputIdOf(pump.to());
+    // The job may close the stream and repeat its lines by the file's name, as
+    // after `exec >>log`. The sink and the checkpoints must still cover it.
+    if (repeats_.contains(file)) {
+      SSI_TRY(pump.KeepOpen());
+    }
     checkpoint::FileSink& sink = pump.sink.emplace();
     sink.filter = [this, file](std::string_view output) {
       return Filter(file, output);
@@ -103,6 +108,7 @@ void OutputFiles::Attach(checkpoint::Streams& streams) {
       return count;
     };
   }
+  return {};
 }
 
 std::string OutputFiles::Filter(std::uint64_t file, std::string_view output) {

@@ -26,7 +26,7 @@ class OutputFiles {
   OutputFiles(std::string store, NoticePrinter warn);
 
   // Routes the relayed outputs that are regular files through this object.
-  void Attach(checkpoint::Streams& streams);
+  Status Attach(checkpoint::Streams& streams);
   // Call when the job is frozen and its output delivered. Returns
   // Manifest::output_segment.
   unsigned OnSettled(const checkpoint::SettledStreams& streams);

@@ -9,8 +9,8 @@ exec 3>>../out; echo last >&3
 grep -x "pos:.$(wc -c <../out)" /proc/self/fdinfo/3 >/dev/null || echo wrong-offset"""
 
 
-def crash_and_resume(job, engine="home"):
-    job.crash(SCRIPT, "--engine", engine)
+def crash_and_resume(job, engine="home", script=SCRIPT):
+    job.crash(script, "--engine", engine)
     job.shell("echo other >>../out")
     job.resume(f"--rollback --engine {engine}")
 
@@ -34,11 +34,11 @@ def common_log_at_home(job, saves_again):
     check_equal(job.shell("cat ../out").split(), expected_lines())
 
 
-def resume_on_n2(private, engine):
+def resume_on_n2(private, engine, script=SCRIPT):
     job = private.enter_context(Job(
         private.root.parent.with_name("shared") / private.root.name,
         private.kills_all, private.remote_daemon))
-    crash_and_resume(job, engine)
+    crash_and_resume(job, engine, script)
     processes.await_registration(job.process.pid)
     check_equal(job.ssictl("migrate", "n2"), "")
     processes.eventually(lambda: processes.named("bash", job.remote_daemon),
@@ -61,3 +61,32 @@ def killed_again_away(private, engine):
     job.kill()
     job.finish()
     check_equal(job.shell("cat ../out").split(), expected_lines())
+
+
+REOPENS = {"before the checkpoint": "exec >>../out; stop 1",
+           "after the checkpoint": "stop 1; exec >>../out"}
+
+
+@case(REOPENS)
+def reopened_at_home(job, reopen):
+    job.start(f"{reopen}; echo a; stop 2; echo b; stop 3; echo c")
+    job.run_to(3)
+    job.kill()
+    job.shell("echo other >>../out")
+    job.resume()
+    job.run_to(2)
+    processes.await_registration(job.process.pid)
+    job.save()
+    job.kill()
+    job.finish()
+    check_equal(job.shell("cat ../out").split(), ["a", "b", "other", "c"])
+
+
+@case({f"{name} {when}": (engine, reopen) for when, reopen in REOPENS.items()
+       for name, engine in (("guest", "home"), ("whole job", "criu"))})
+def reopened_away(private, row):
+    engine, reopen = row
+    job = resume_on_n2(private, engine, f"{reopen}; echo a; stop 2; echo b")
+    job.allow()
+    check_equal(job.wait(), 0)
+    check_equal(job.shell("cat ../out").split(), ["a", "other", "b"])
