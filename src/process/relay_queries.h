@@ -23,7 +23,7 @@ enum class RelayQuery : std::uint8_t {
   kFdSharing,      // of a process, for a list of fds
   kOutsideSharer,  // of removed files that a job has mapped
   kWriteOutput,    // to a pipe
-  kFilterAppend,   // to a file; kRelayYes precedes the rest, see FileSink
+  kFilterAppend,   // to a file; the answer is a FilteredAppend, or ""
   kAppend,         // likewise, but the relay writes as much as it can
 };
 // Any other answer means no.

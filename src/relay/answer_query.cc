@@ -66,16 +66,17 @@ std::string AnswerAppend(const ReceivedQuery& query,
   if (sink == nullptr) {
     return YesIf(false);
   }
-  std::string rest = sink->filter_append(query.text);
+  auto [rest, end] = sink->filter_append(query.text);
   if (query.kind == RelayQuery::kAppend && !rest.empty()) {
     // The output's own fd need not append. An error that a file server defers
     // reaches that fd too; the job gets any other when it writes the rest.
     if (const auto file = Open(FdPath(HostPid{::getpid()}, query.fd.get()),
                                O_WRONLY | O_APPEND)) {
       rest.erase(0, sink->write(file->get(), rest).value_or(0));
+      end = static_cast<std::uint64_t>(::lseek(file->get(), 0, SEEK_CUR));
     }
   }
-  return YesIf(true) + rest;
+  return FilteredAppend{std::move(rest), end}.ToText();
 }
 
 }  // namespace

@@ -17,6 +17,7 @@
 #include "base/clock.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
+#include "process/filtered_append.h"
 
 namespace ssi::checkpoint {
 
@@ -31,7 +32,7 @@ struct FileSink {
   std::function<bool()> admit;
   std::function<Result<std::size_t>(int fd, std::string_view)> write;
   // Like `filter`, for what the job appends to the file by its name.
-  std::function<std::string(std::string_view)> filter_append{};
+  std::function<FilteredAppend(std::string_view)> filter_append{};
 };
 
 // Other programs share the open files, so O_NONBLOCK is not set on them; only

@@ -93,7 +93,8 @@ Status OutputFiles::Attach(checkpoint::Streams& streams) {
       return Filter(file, output);
     };
     sink.filter_append = [this, file](std::string_view data) {
-      return repeats_.contains(file) ? Filter(file, data) : std::string(data);
+      return repeats_.contains(file) ? repeats_.at(file).FilterAppend(data)
+                                     : FilteredAppend{std::string(data)};
     };
     // Each write costs a sync, so a fast writer's output goes out in batches.
     sink.admit = [this] {

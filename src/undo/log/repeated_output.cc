@@ -33,6 +33,18 @@ void EraseBytes(std::deque<Extent>& extents, std::uint64_t at,
   }
 }
 
+// Returns where the first `length` bytes of the extents' concatenation end.
+std::uint64_t EndOfPrefix(const std::deque<Extent>& extents,
+                          std::uint64_t length) {
+  for (const Extent& extent : extents) {
+    if (length <= extent.length) {
+      return extent.offset + length;
+    }
+    length -= extent.length;
+  }
+  return 0;
+}
+
 }  // namespace
 
 std::string RepeatedOutput::Filter(std::string_view output) {
@@ -44,6 +56,11 @@ std::string RepeatedOutput::Filter(std::string_view output) {
     output.remove_prefix(part.size());
   }
   return kept.append(output);
+}
+
+FilteredAppend RepeatedOutput::FilterAppend(std::string_view output) {
+  std::string rest = Filter(output);
+  return {std::move(rest), omitted_end_};
 }
 
 std::string RepeatedOutput::FilterLine(std::string_view part) {
@@ -59,6 +76,7 @@ std::string RepeatedOutput::FilterLine(std::string_view part) {
   }
   misses_ = 0;
   const std::size_t matched = std::min(line.size(), window_.size() - *at);
+  omitted_end_ = EndOfPrefix(own_, *at + matched);
   if (matched == line.size() && matched < kMaxLineBytes &&
       !line.ends_with('\n')) {
     omitted_ = std::move(line);

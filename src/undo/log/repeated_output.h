@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "process/filtered_append.h"
 #include "undo/log/extents.h"
 
 namespace ssi::undo {
@@ -28,6 +29,8 @@ class RepeatedOutput {
   // Returns what must be written in place of `output`. That includes the
   // omitted start of a line whose end turns out to be new.
   std::string Filter(std::string_view output);
+  // Also tells where the log has the omitted data.
+  FilteredAppend FilterAppend(std::string_view output);
 
   // Whether Filter() will never omit anything again.
   [[nodiscard]] bool done() const { return own_.empty(); }
@@ -41,9 +44,10 @@ class RepeatedOutput {
 
   std::deque<Extent> own_;
   Reader read_;
-  std::string window_;          // the first bytes of `own_`
-  std::size_t last_match_ = 0;  // in `window_`
-  std::string omitted_;         // of the current line
+  std::string window_;             // the first bytes of `own_`
+  std::size_t last_match_ = 0;     // in `window_`
+  std::string omitted_;            // of the current line
+  std::uint64_t omitted_end_ = 0;  // in the log
   bool is_all_read_ = false;
   bool is_new_line_ = false;  // the start of the current line was written
   int misses_ = 0;            // new lines in a row

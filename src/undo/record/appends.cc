@@ -1,9 +1,12 @@
 #include "undo/record/appends.h"
 
+#include <fcntl.h>
 #include <unistd.h>
 
 #include "base/fault.h"
+#include "checkpoint/files/client_caches.h"
 #include "checkpoint/store/directories.h"
+#include "fs/file_stat.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/threads.h"
 #include "undo/log/file_info.h"
@@ -146,9 +149,11 @@ void AfterAppend(SegmentWriter& log, const AccessedFile& accessed,
   EndAppend(log, *accessed.file, write);
 }
 
-// Appends what remains of a write whose other lines are repeats.
-Status AppendForJob(SegmentWriter& log, const AccessedFile& accessed,
-                    const std::string& data) {
+// Appends what remains of a write whose other lines are repeats. Returns where
+// it ends.
+Result<std::uint64_t> AppendForJob(SegmentWriter& log,
+                                   const AccessedFile& accessed,
+                                   const std::string& data) {
   SSI_ASSIGN(const UniqueFd file, Open(accessed.access, O_WRONLY | O_APPEND));
   SampledExtent write = TakeSamples(
       {accessed.info.size(), data.size()}, [&data](const Extent& part) {
@@ -158,14 +163,27 @@ Status AppendForJob(SegmentWriter& log, const AccessedFile& accessed,
   const Status written = WriteAll(file.get(), data.data(), data.size());
   AfterAppend(log, accessed, {HostPid{::getpid()}, file.get()}, write,
               std::nullopt);
-  return written ? checkpoint::FlushFile(file.get()) : written;
+  SSI_TRY(written ? checkpoint::FlushFile(file.get()) : written);
+  return static_cast<std::uint64_t>(::lseek(file.get(), 0, SEEK_CUR));
 }
 
-// Moves the file offset as the skipped write would have.
-Status SeekPastAppend(const FileChange& write) {
+// Leaves the job's fd as if the skipped write had put its data before `end`.
+Status CompleteSkippedAppend(const FileChange& write, std::uint64_t end) {
   SSI_ASSIGN(const UniqueFd process, PidFdOpen(Raw(ProcessOf(write.thread))));
   SSI_ASSIGN(const UniqueFd file, PidFdGetFd(process.get(), write.file.fd));
-  ::lseek(file.get(), 0, SEEK_END);
+  // The relay may have written it through another NFS client.
+  if (StatFile(file.get()).value_or(FileStat()).size < end) {
+    checkpoint::RevalidateFile(file.get());
+  }
+  if (write.offset) {
+    return {};
+  }
+  // Without O_APPEND, the next write would overwrite the lines that follow.
+  if ((::fcntl(file.get(), F_GETFL) & O_APPEND) != 0) {
+    ::lseek(file.get(), static_cast<off_t>(end), SEEK_SET);
+  } else {
+    ::lseek(file.get(), 0, SEEK_END);
+  }
   return {};
 }
 
@@ -186,15 +204,15 @@ Handling BeforeAppend(Recording& recording, const AccessedFile& accessed,
   reduce_version();
   recording.contents.AddChecksums(file.old, accessed.access);
   recording.files.MarkActive(accessed.file);
-  if (const auto rest = recording.repeats.Filter(file, write)) {
-    const Status appended =
-        rest->empty() ? Status() : AppendForJob(recording.log, accessed, *rest);
-    if (!write.offset) {
-      (void)SeekPastAppend(write);
+  if (const auto kept = recording.repeats.Filter(file, write)) {
+    const auto end = kept->rest.empty()
+                         ? Result<std::uint64_t>(kept->end)
+                         : AppendForJob(recording.log, accessed, kept->rest);
+    if (!end) {
+      return {{Handling::Action::kSkip, -std::max(end.error().sys_errno, EIO)}};
     }
-    return {{Handling::Action::kSkip,
-             appended ? static_cast<std::int64_t>(write.length)
-                      : -std::max(appended.error().sys_errno, EIO)}};
+    (void)CompleteSkippedAppend(write, *end);
+    return {{Handling::Action::kSkip, static_cast<std::int64_t>(write.length)}};
   }
   SampledExtent next = TakeSamples(
       {accessed.info.size(), write.length},

@@ -29,8 +29,8 @@ PendingRepeats::PendingRepeats(const checkpoint::UndoState& state) {
   }
 }
 
-std::optional<std::string> PendingRepeats::Filter(const TrackedFile& file,
-                                                  const FileChange& write) {
+std::optional<FilteredAppend> PendingRepeats::Filter(const TrackedFile& file,
+                                                     const FileChange& write) {
   const auto log = logs_.find(KeyOf(file.info));
   if (log == logs_.end() || log->second.output.done()) {
     return FilterInRelay(file, write);
@@ -40,11 +40,11 @@ std::optional<std::string> PendingRepeats::Filter(const TrackedFile& file,
     return std::nullopt;
   }
   *log->second.path = file.path;
-  std::string kept = log->second.output.Filter(data);
-  return kept == data ? std::nullopt : std::optional(std::move(kept));
+  FilteredAppend kept = log->second.output.FilterAppend(data);
+  return kept.rest == data ? std::nullopt : std::optional(std::move(kept));
 }
 
-std::optional<std::string> PendingRepeats::FilterInRelay(
+std::optional<FilteredAppend> PendingRepeats::FilterInRelay(
     const TrackedFile& file, const FileChange& write) {
   constexpr std::size_t kQueryBytes = 64 << 10;
   if (!HasRelay() || file.is_new || not_relayed_.contains(KeyOf(file.info))) {
@@ -52,20 +52,22 @@ std::optional<std::string> PendingRepeats::FilterInRelay(
   }
   const auto fd = Open(FdPath(write.thread, write.file.fd), O_PATH);
   const std::string data = fd ? ReadWritten(write, {0, write.length}) : "";
-  std::string kept;
+  FilteredAppend kept;
   for (std::size_t at = 0; at < data.size(); at += kQueryBytes) {
     const auto answer = AskRelay(RelayQuery::kFilterAppend,
                                  data.substr(at, kQueryBytes), fd->get());
-    if (!answer || !answer->starts_with(kRelayYes)) {
+    const auto part = FilteredAppend::Parse(answer.value_or(""));
+    if (!part) {
       if (answer) {
         not_relayed_.insert(KeyOf(file.info));
       }
-      kept.append(data, at);
+      kept.rest.append(data, at);
       break;
     }
-    kept.append(*answer, kRelayYes.size());
+    kept.rest += part->rest;
+    kept.end = part->end;
   }
-  return kept == data ? std::nullopt : std::optional(std::move(kept));
+  return kept.rest == data ? std::nullopt : std::optional(std::move(kept));
 }
 
 checkpoint::UndoState PendingRepeats::State() const {

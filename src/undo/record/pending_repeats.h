@@ -24,8 +24,8 @@ class PendingRepeats {
 
   // Returns what to append in place of `write`, or nullopt if that is all of
   // it.
-  std::optional<std::string> Filter(const TrackedFile& file,
-                                    const FileChange& write);
+  std::optional<FilteredAppend> Filter(const TrackedFile& file,
+                                       const FileChange& write);
   void Drop(const TrackedFile& file) { logs_.erase(KeyOf(file.info)); }
 
   [[nodiscard]] checkpoint::UndoState State() const;
@@ -36,8 +36,8 @@ class PendingRepeats {
     RepeatedOutput output;
   };
 
-  std::optional<std::string> FilterInRelay(const TrackedFile& file,
-                                           const FileChange& write);
+  std::optional<FilteredAppend> FilterInRelay(const TrackedFile& file,
+                                              const FileChange& write);
 
   std::map<InodeKey, Log> logs_;
   std::set<InodeKey> not_relayed_;

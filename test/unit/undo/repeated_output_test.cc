@@ -28,6 +28,14 @@ TEST_CASE("each of the job's own lines is omitted once and in any order") {
   CHECK(repeats.done());
 }
 
+TEST_CASE("an omitted append ends where the log has its data") {
+  auto repeats = MatcherFor("a\nb\nother\ncd\n", {{0, 4}, {10, 3}});
+  CHECK(repeats.FilterAppend("b\n").end == 4);
+  CHECK(repeats.FilterAppend("c").end == 11);
+  CHECK(repeats.FilterAppend("d\n").end == 13);
+  CHECK(repeats.FilterAppend("a\n").end == 2);
+}
+
 TEST_CASE("a new line that begins or ends like an old one stays whole") {
   auto repeats = MatcherFor("energy: 1\n2\n");
   CHECK(repeats.Filter("energy: ") == "");

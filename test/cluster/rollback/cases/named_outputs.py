@@ -90,3 +90,31 @@ def reopened_away(private, row):
     job.allow()
     check_equal(job.wait(), 0)
     check_equal(job.shell("cat ../out").split(), ["a", "other", "b"])
+
+
+def indexer(log):
+    """A script that notes the file offset after each of its two records."""
+    return f"""for i in 1 2; do
+      stop $i; {{ echo record$i >&3; head -1 /proc/self/fdinfo/3 >>index; }} 3>>{log}
+    done"""
+
+
+def check_index(job, log):
+    check_equal(job.shell(f"cat {log}"), "record1\nother\nrecord2\n")
+    check_equal(job.shell("cut -f2 index").split(), ["8", "22"])
+
+
+@case({"output": "../out", "other log": "log"})
+def offsets_at_home(job, log):
+    job.crash(indexer(log), setup=f"touch {log}")
+    job.shell(f"echo other >>{log}")
+    job.finish()
+    check_index(job, log)
+
+
+@case({"guest": "home", "whole job": "criu"})
+def offsets_away(private, engine):
+    job = resume_on_n2(private, engine, indexer("../out"))
+    job.allow()
+    check_equal(job.wait(), 0)
+    check_index(job, "../out")
