@@ -108,9 +108,11 @@ def exiting_children():
     with concurrent.futures.ThreadPoolExecutor() as pool:
         waits = [pool.submit(LIBC.epoll_wait, epoll.fileno(), event, 1, timeout)
                  for timeout in (-1, -1, 600000)]
-        for _ in range(150):
+        for batch in range(1, 151):
             for child in [os.fork() or os._exit(0) for _ in range(20)]:
                 os.waitpid(child, 0)
+            if batch % 15 == 0:
+                os.mkdir(f"tenth{batch // 15}")
         os.write(writer, b"x")
         results = [wait.result() for wait in waits]
     assert results == [1, 1, 1], results

@@ -207,6 +207,9 @@ def signalled_writer(job):
 
 def exiting_children(job):
     job.start(f"{PROGRAM} exiting_children")
+    # A timeout for each part tells a hang from a busy machine.
+    for name in (f"tenth{number}" for number in range(1, 11)):
+        eventually(lambda: os.path.exists(name) or job.front.poll() is not None, name)
     job.finish()
 
 
