@@ -417,15 +417,16 @@ TEST_CASE("two nodes and an outsider use the same files of home", "[sample]") {
   home.mostly_reads = true;
   CheckTogether(home, 3, 1000);
 }
-TEST_CASE(
-    "two nodes and an outsider use the same files of home, 100000 steps") {
+TEST_CASE("two nodes and an outsider use the same files of home, 100000 steps",
+          "[.][alone]") {
   ClusterWithDirectory home(ClusterWithDirectory::By::kHome);
   for (int seed = 30; seed < 40; ++seed) {
     home.mostly_reads = seed % 2 == 0;
     CheckTogether(home, seed, 10'000);
   }
 }
-TEST_CASE("two nodes and an outsider use the same files, 100000 steps") {
+TEST_CASE("two nodes and an outsider use the same files, 100000 steps",
+          "[.][alone]") {
   ClusterWithDirectory shared;
   for (int seed = 10; seed < 20; ++seed) {
     CheckTogether(shared, seed, 10'000);

@@ -251,7 +251,8 @@ cat result)sh",
           "xdlu"};
 }
 
-TEST_CASE("ranks of MPICH") {
+// They wait for each other by spinning, and crawl beside other tests.
+TEST_CASE("ranks of MPICH", "[.][alone]") {
   const int ranks = GENERATE(1, 2, 4);
   Sharing program =
       Solver("mpich", ranks > 1 ? "-genv UCX_TLS ^cma" : "", ranks);

@@ -9,4 +9,5 @@ ssi_test(shared_memory_test LABEL cluster TIMEOUT 300
           cluster/channel/proxy.cc cluster/channel/behind_proxy.cc
   DEPS ssi_test_support ssi::proto
   GUESTS shared_litmus shared_touches shared_vectors)
+ssi_discover(shared_memory_test long 300 SPEC "[alone]" ALONE TRUE)
 add_dependencies(shared_memory_test ssid ssirun ssictl)
