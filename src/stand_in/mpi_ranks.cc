@@ -56,7 +56,8 @@ const char* MissingMpiSetting(const InitialEnvironment& environment,
   };
   if (maps("/libuct_cma.so") && (maps("/SYSV") || maps("/ucx_shm_")) &&
       UcxAllowsCma(environment.Get("UCX_TLS"))) {
-    return "UCX_TLS=^cma";
+    // UCX would use TCP instead, with which MPICH 4.0 hangs in MPI_Finalize.
+    return "UCX_TLS=^cma,tcp";
   }
   if (maps("/dev/shm/vader_segment.") &&
       environment.Get("OMPI_MCA_btl_vader_single_copy_mechanism") != "none") {

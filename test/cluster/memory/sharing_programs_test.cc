@@ -251,11 +251,11 @@ cat result)sh",
           "xdlu"};
 }
 
-// They wait for each other by spinning, and crawl beside other tests.
+// They wait for each other by spinning, so they need the CPU to themselves.
 TEST_CASE("ranks of MPICH", "[.][alone]") {
   const int ranks = GENERATE(1, 2, 4);
   Sharing program =
-      Solver("mpich", ranks > 1 ? "-genv UCX_TLS ^cma" : "", ranks);
+      Solver("mpich", ranks > 1 ? "-genv UCX_TLS ^cma,tcp" : "", ranks);
   program.only_visit = ranks > 1;  // System V memory stays at home
   CheckSharing(program);
 }
@@ -265,7 +265,10 @@ TEST_CASE("ranks that read each other's memory stay at home") {
       Solver("mpich", "", 2),
       Solver("openmpi",
              "--oversubscribe --bind-to none --mca mpi_yield_when_idle 1", 2));
-  program.refusal = "other MPI ranks read its memory";
+  program.refusal = "other MPI ranks read its memory directly; start the job ";
+  if (program.script.contains("mpirun.mpich")) {
+    program.refusal += "with UCX_TLS=^cma,tcp ";
+  }
   program.guests = 2;
   CheckSharing(program);
 }
