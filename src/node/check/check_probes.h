@@ -43,6 +43,7 @@ Result<Probed> PageTableScan();
 Result<Probed> DirtyTracking();
 Result<Probed> SoftDirty();
 Result<Probed> MemoryLayout();
+Result<Probed> PatchedVdso();
 Result<Probed> MovedVdso();
 Result<Probed> ExecutableMemfd();
 

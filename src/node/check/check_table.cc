@@ -102,6 +102,10 @@ constexpr std::array kTraceRows = {
         "injection", "system call injection", "installing the agent", kRequired,
         "trace_child", kBlocksTracing, probes::InjectedCall,
         "Nothing can migrate. Use a kernel with a vdso (no vdso=0 at boot)."},
+    CheckRow{"vdso_patch", "redirecting the vdso", "clocks on other nodes",
+             kRequired, "", kNoObstacle, probes::PatchedVdso,
+             "No process can migrate from this node; `ssirun --direct` works. "
+             "Report this with the output of `uname -r`."},
     CheckRow{"process_memory", "access to another process's memory",
              "copying images and call buffers", kRequired, "", kBlocksTracing,
              probes::ForeignMemory,

@@ -26,6 +26,7 @@
 #include "process/memory/page_scan.h"
 #include "process/memory/vmas.h"
 #include "process/procfs/stat_fields.h"
+#include "process/time/vdso.h"
 #include "process/tracing/agent_site.h"
 
 namespace ssi::probes {
@@ -247,6 +248,20 @@ Result<Probed> MemoryLayout() {
   if (::prctl(PR_SET_MM, PR_SET_MM_MAP, &map, sizeof map, 0) != 0) {
     return FailErrno(errno, "PR_SET_MM_MAP");
   }
+  return Probed{};
+}
+
+// Patches a copy, as the target of a migration does.
+Result<Probed> PatchedVdso() {
+  const HostPid self{::getpid()};
+  SSI_ASSIGN(const auto vmas, ReadVmaRanges(self));
+  const auto vdso = std::ranges::find(vmas, Vma::Kind::kVdso, &Vma::kind);
+  if (vdso == vmas.end()) {
+    return Fail(ErrorCode::kUnsupported, "no vdso");
+  }
+  const std::span code(reinterpret_cast<const std::byte*>(vdso->start),
+                       vdso->size());
+  SSI_TRY(MakeDetours(code, code, {}));
   return Probed{};
 }
 

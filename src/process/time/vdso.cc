@@ -248,6 +248,46 @@ const VdsoFunction* Find(const std::vector<VdsoFunction>& functions,
   return found == functions.end() ? nullptr : &*found;
 }
 
+// Whether `code` has only the NOPs and int3s that align the next function.
+bool IsPadding(Bytes code) {
+  using std::string_view_literals::operator""sv;
+  constexpr std::array kFillers = {"\x90"sv,
+                                   "\xcc"sv,
+                                   "\x0f\x1f\0"sv,
+                                   "\x0f\x1f\x40\0"sv,
+                                   "\x0f\x1f\x44\0\0"sv,
+                                   "\x0f\x1f\x80\0\0\0\0"sv,
+                                   "\x0f\x1f\x84\0\0\0\0\0"sv};
+  constexpr std::string_view kPrefixes = "\x66\x2e";
+  std::string_view rest(reinterpret_cast<const char*>(code.data()),
+                        code.size());
+  while (!rest.empty()) {
+    rest.remove_prefix(
+        std::min(rest.find_first_not_of(kPrefixes), rest.size()));
+    const auto* filler = std::ranges::find_if(
+        kFillers,
+        [rest](std::string_view one) { return rest.starts_with(one); });
+    if (filler == kFillers.end()) {
+      return false;
+    }
+    rest.remove_prefix(filler->size());
+  }
+  return true;
+}
+
+// In RHEL 9.6, two functions are a single jump of five bytes, plus padding.
+bool HasRoomForJump(Bytes code, const VdsoFunction& function) {
+  constexpr std::uint64_t kFunctionAlignment = 16;
+  if (function.offset > code.size() ||
+      code.size() - function.offset < kFunctionAlignment) {
+    return false;
+  }
+  return function.size >= kJumpSize ||
+         (function.offset % kFunctionAlignment == 0 &&
+          IsPadding(code.subspan(function.offset, kFunctionAlignment)
+                        .subspan(function.size)));
+}
+
 void Copy(const std::vector<std::byte>& from, std::vector<std::byte>& to,
           std::uint64_t at) {
   std::copy(from.begin(), from.end(),
@@ -299,8 +339,7 @@ Result<VdsoDetours> MakeDetours(Bytes carried, Bytes local,
     if (function == nullptr) {
       continue;
     }
-    if (function->size < kJumpSize || function->offset > carried.size() ||
-        carried.size() - function->offset < kJumpSize) {
+    if (!HasRoomForJump(carried, *function)) {
       return Fail(ErrorCode::kUnsupported,
                   "no room for a jump in {} of the home node's vdso",
                   detour.name);

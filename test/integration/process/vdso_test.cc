@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 
@@ -255,6 +256,38 @@ TEST_CASE("a thread inside the patched bytes is detected") {
     CHECK(carried.detours.IsInsideJump(entry.function + 11));
     CHECK_FALSE(carried.detours.IsInsideJump(entry.function + 12));
   }
+}
+
+// Replaces clock_gettime by a jump of five bytes, followed by `rest`.
+std::vector<std::byte> WithShortFunction(std::string_view rest) {
+  auto code = OwnVdso().code;
+  const auto functions = FindVdsoFunctions(code).value();
+  const auto function =
+      *std::ranges::find(functions, "clock_gettime", &VdsoFunction::name);
+  const std::array value_and_size = {function.offset, function.size};
+  const std::array<std::uint64_t, 2> shortened = {code.size() - 16, 5};
+  while (const auto symbol = std::ranges::search(
+             code, std::as_bytes(std::span(value_and_size)))) {
+    std::memcpy(symbol.data(), shortened.data(), sizeof shortened);
+  }
+  code[shortened[0]] = std::byte{0xe9};
+  std::memcpy(&code[shortened[0] + 5], rest.data(), rest.size());
+  return code;
+}
+
+TEST_CASE("a jump may cover a short function's padding, but not code") {
+  using std::string_view_literals::operator""sv;
+  const auto local = OwnVdso().code;
+  for (const auto padding : {"\x66\x66\x2e\x0f\x1f\x84\0\0\0\0\0"sv,
+                             "\xcc\x90\x66\x0f\x1f\x44\0\0\x0f\x1f\0"sv}) {
+    const auto made = MakeDetours(WithShortFunction(padding), local, {});
+    REQUIRE(made);
+    CHECK(Raw(made->entries.at(0).function) == local.size() - 16);
+    CHECK(made->code.at(local.size() - 5) == std::byte{0xe0});  // jmp *%rax
+  }
+  CHECK_FALSE(MakeDetours(
+      WithShortFunction("\x90\x90\x90\x31\xc0\xc3\x90\x90\x90\x90\x90"), local,
+      {}));
 }
 
 // The bytes may come from another node: whatever they are, an answer.
