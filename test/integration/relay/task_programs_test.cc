@@ -92,6 +92,23 @@ for (f in files) cat(length(readLines(f)))
                 "33");
 }
 
+TEST_CASE("a task with a cluster of R goes on", "[long][programs]") {
+  SkipTestWithout("Rscript");
+  CheckSurvives("Rscript p.R", "p.R", R"(
+library(parallel)
+cluster <- makeCluster(2)
+sums <- clusterEvalQ(cluster, n <- 0)
+for (name in c("one", "two", "three")) {
+  writeLines(name)
+  while (!file.exists(name)) Sys.sleep(.02)
+  sums <- clusterEvalQ(cluster, n <- n + 1)
+}
+stopCluster(cluster)
+cat(unlist(sums))
+)",
+                "3 3");
+}
+
 TEST_CASE("a task with Java goes on", "[long][programs]") {
   SkipTestWithout("javac");
   CheckSurvives("java P.java", "P.java", R"(

@@ -83,6 +83,20 @@ TEST_CASE("a task takes its temporary files along") {
   CHECK(fs::exists(fmt::format("/dev/shm/ssi-{}/criu.kdat", ::getuid())));
 }
 
+TEST_CASE("a task with an orphan is saved more than once") {
+  const TaskDirectory directory;
+  HostedTask task(R"(
+    (until [ -e two ]; do sleep .05; done && echo orphan >result &)
+    gate one; gate two; until [ -s result ]; do sleep .05; done; cat result)");
+  for (const char* gate : {"one", "two"}) {
+    task.RunTo(gate);
+    REQUIRE(task.Checkpoint() == "");
+    REQUIRE(task.Stop() == "");
+    OpenGate(gate);
+  }
+  CHECK(task.FinishResumed() == "one\ntwo\norphan\n");
+}
+
 TEST_CASE("a large task is saved from a fork snapshot") {
   const TaskDirectory directory;
   HostedTask task("printf -v big %20000000s; gate one; echo ${#big}");
