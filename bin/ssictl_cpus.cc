@@ -7,6 +7,7 @@
 
 #include "balancer/switches.h"
 #include "base/paths.h"
+#include "batch/future_workers.h"
 #include "batch/slots.h"
 #include "node/control/control_client.h"
 #include "ssictl_ask.h"
@@ -23,10 +24,12 @@ struct CpusOptions {
 
 // `nodes` begins with this node.
 std::size_t DirectCpus(const wire::NodesResponse& nodes,
-                       const std::set<std::string>& near) {
+                       const CpusOptions& options) {
+  const auto& near = options.near;
   // Tasks wait for a full node, and need no load report.
   constexpr std::uint32_t kHarmless = balancer::kFull | balancer::kQuiet;
   std::size_t cpus = 0;
+  std::set<std::string> counted;
   for (const auto& node : nodes.nodes()) {
     std::uint32_t switches = node.load().switches();
     if (&node == &nodes.nodes(0)) {
@@ -38,6 +41,15 @@ std::size_t DirectCpus(const wire::NodesResponse& nodes,
         (switches & balancer::kTakesTasks) != 0 &&
         balancer::WhyClosed(switches & ~kHarmless).empty()) {
       cpus += static_cast<std::size_t>(node.info().cpus_size());
+      counted.insert(node.info().name());
+    }
+  }
+  // The JSON field counts only the CPUs that exist.
+  if (near.empty() && !options.json) {
+    const auto future = batch::FutureSlotsOf(nodes, 1, counted);
+    cpus += future.count;
+    for (const std::string& warning : future.warnings) {
+      (void)Complain(warning);
     }
   }
   return cpus;
@@ -48,6 +60,7 @@ Result<std::size_t> CountClusterCpus(const CpusOptions& options) {
   request.mutable_nodes();
   SSI_ASSIGN(const auto response, AskDaemon(ControlSocketPaths(), request));
   wire::NodesResponse chosen;
+  *chosen.mutable_pools() = response.nodes().pools();
   std::set<std::string> unknown = options.near;
   for (const auto& node : response.nodes().nodes()) {
     if (unknown.erase(node.info().name()) > 0 || options.near.empty() ||
@@ -60,8 +73,8 @@ Result<std::size_t> CountClusterCpus(const CpusOptions& options) {
                 "no node {} in this cluster (see ssictl nodes)",
                 *unknown.begin());
   }
-  const std::size_t cpus = options.direct ? DirectCpus(chosen, options.near)
-                                          : batch::SlotsOf(chosen, "");
+  const std::size_t cpus =
+      options.direct ? DirectCpus(chosen, options) : batch::SlotsOf(chosen, "");
   if (cpus == 0 && !options.json) {
     return Fail(ErrorCode::kDenied,
                 "no node takes direct tasks now (see ssictl nodes, and ssid "
@@ -90,7 +103,8 @@ void AddCpus(CLI::App& app, int& status) {
   auto* cpus =
       app.add_subcommand("cpus", "Print the number of CPUs that jobs can use");
   cpus->add_flag("--direct", options->direct,
-                 "Count only the other nodes that take direct tasks");
+                 "Count only the other nodes that take direct tasks, and the "
+                 "workers that pools may get");
   cpus->add_option("--near", options->near,
                    "Of the other nodes, count only these")
       ->delimiter(',')

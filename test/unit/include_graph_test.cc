@@ -58,7 +58,7 @@ const Edges kAllowed = {
      {"base", "process", "memory", "proto", "fs", "supervisor", "migration",
       "job", "remote", "balancer", "checkpoint", "web", "stand_in", "files",
       "workers"}},
-    {"wide", {"base", "proto", "balancer", "tasks"}},
+    {"wide", {"base", "proto", "balancer", "batch", "tasks"}},
     {"up", {"base", "process", "balancer", "proto", "node", "workers"}},
     {"mfs", {"base", "proto", "node"}},
     {"bin", {"base",      "process", "proto",      "fs",       "supervisor",
