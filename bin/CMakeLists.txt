@@ -63,8 +63,8 @@ ssi_program(ssirun SMALL SOURCES
   proto/find_daemon.cc
   DEPS ssi_static)
 ssi_program(ssi-job
-  SOURCES ssirun_attempts.cc ssirun_batch.cc ssirun_checkpoints.cc
-          ssirun_direct.cc ssirun_warnings.cc ssirun_wide.cc
+  SOURCES ssirun_arguments.cc ssirun_attempts.cc ssirun_batch.cc
+          ssirun_checkpoints.cc ssirun_direct.cc ssirun_warnings.cc ssirun_wide.cc
   DEPS ssi::relay ssi::batch ssi::tasks ssi::wide)
 add_dependencies(ssirun ssi-job)   # ssirun executes ssi-job
 ssi_program(ssictl

@@ -35,6 +35,7 @@
 #include "job/stats.h"
 #include "libssi/ssi.h"
 #include "relay/run_relay.h"
+#include "ssirun_arguments.h"
 #include "ssirun_attempts.h"
 #include "ssirun_batch.h"
 #include "ssirun_checkpoints.h"
@@ -171,58 +172,6 @@ void AddOptions(CLI::App& app, CommandLine& line) {
       "the same signal); 124 after --timeout; 125 if ssirun fails or a node "
       "that ran CMD is lost; "
       "126 if CMD cannot be executed; 127 if it is not found.");
-}
-
-// Whether the value of the last option in `word` is the next word: as in
-// `--on n2` and `-vr n2`, but not in `--on=n2` and `-vrn2`.
-bool NextIsValue(const CLI::App& app, const std::string& word) {
-  auto takes_value = [&app](const std::string& name) {
-    const auto* option = app.get_option_no_throw(name);
-    return option != nullptr && option->get_items_expected_min() > 0;
-  };
-  if (word.starts_with("--")) {
-    return takes_value(word);
-  }
-  for (std::size_t i = 1; i < word.size(); ++i) {
-    if (takes_value({'-', word[i]})) {
-      return i + 1 == word.size();
-    }
-  }
-  return false;
-}
-
-// True if the command comes from a checkpoint or is already running.
-bool NeedsNoCommand(const std::vector<std::string>& words) {
-  return std::any_of(words.begin(), words.end(), [](const auto& word) {
-    const std::string name = word.substr(0, word.find('='));
-    return name == "--restart" || name == "--adopt";
-  });
-}
-
-// Parses ssirun's options up to the first non-option argument; the rest is CMD
-// with its own options. Returns an exit status if the program should exit now.
-std::optional<int> Parse(CLI::App& app, CommandLine& line, int argc,
-                         char** argv) {
-  int first = 1;
-  while (first < argc && argv[first][0] == '-' && argv[first][1] != '\0' &&
-         std::strcmp(argv[first], "--") != 0) {
-    first += NextIsValue(app, argv[first]) ? 2 : 1;
-  }
-  first = std::min(first, argc);
-  int command_at =
-      first < argc && std::strcmp(argv[first], "--") == 0 ? first + 1 : first;
-  std::vector<std::string> own(argv + 1, argv + first);
-  if (command_at < argc) {
-    own.emplace_back(argv[command_at]);  // satisfies the required positional
-  }
-  if (command_at >= argc && NeedsNoCommand(own)) {
-    own.emplace_back("");
-  }
-  std::reverse(own.begin(), own.end());  // CLI11 wants reverse order
-  auto ends = ssi::ParseCommandLine(
-      app, [&] { app.parse(own); }, ssi::kOwnFailure);
-  line.job.command.assign(argv + command_at, argv + argc);
-  return ends;
 }
 
 int Complain(const std::string& what) {
@@ -445,7 +394,8 @@ int main(int argc, char** argv) {
   ssi::HelpFormatter::Install(app, Help());
   CommandLine line;
   AddOptions(app, line);
-  if (auto ends = Parse(app, line, argc, argv)) {
+  if (auto ends =
+          ssi::ParseArguments(app, {argv + 1, argv + argc}, line.job.command)) {
     return *ends;
   }
   if (auto ends = Settle(app, line)) {

@@ -100,6 +100,17 @@ TEST_CASE("barriers order the stages, also in the failed list", "[sample]") {
                "1\n2\n1\n2\n1\nline 1\nline 3\nline 4\n");
 }
 
+TEST_CASE("options may follow a task file, but not a command", "[sample]") {
+  CheckSession(R"sh(
+    lines 'echo one' 'test -e ok && echo two'
+    ssirun -S1 jobs; touch ok; ssirun -vq jobs --resume --retries 1
+    ssirun -q jobs --resume jobs; echo $?
+    ssirun -q jobs --joblog; echo $? $(wc -l <jobs)
+    ssirun --retries 1 echo -q jobs --resume
+  )sh",
+               "one\ntwo\n125\n125 2\n-q jobs --resume\n");
+}
+
 TEST_CASE("failed lines and commands are retried", "[sample]") {
   CheckSession(R"sh(
     lines 'echo >>a; [ $(wc -l <a) = 2 ]' 'echo >>b; false'
