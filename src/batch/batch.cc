@@ -177,8 +177,8 @@ Status Batch::Open() {
   SSI_TRY(ledger_.PrepareTaskFile());
   SSI_ASSIGN(source_, LineSource::Open(loop_, options_.file));
   SSI_TRY(ledger_.OpenForLines(source_->is_file()));
-  source_->Begin({[this](std::string line) {
-                    ledger_.AddLine(std::move(line));
+  source_->Begin({[this](const std::string& line) {
+                    ledger_.AddLine(line);
                     AdvanceSoon();
                   },
                   [this] {

@@ -119,8 +119,17 @@ void Ledger::WarnAt(std::uint64_t line_number, const std::string& warning) {
   }
 }
 
-void Ledger::AddLine(std::string line) {
+void Ledger::AddLine(const std::string& line) {
   ++line_number_;
+  if (const Status expanded = expander_.Expand(
+          line, std::bind_front(&Ledger::AddExpandedLine, this));
+      !expanded) {
+    fail_(expanded.error().WithContext(options_.file).message);
+    GiveUp();  // later lines may need its results
+  }
+}
+
+void Ledger::AddExpandedLine(std::string line) {
   if (const Barrier barrier = BarrierOf(line); barrier != Barrier::kNone) {
     queue_.AddBarrier(barrier, line_number_);
     journal_->AddBarrier(barrier);

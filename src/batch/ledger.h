@@ -8,6 +8,7 @@
 #include <string>
 
 #include "batch/batch.h"
+#include "batch/disbatch.h"
 #include "batch/failed_lines.h"
 #include "batch/job_log.h"
 #include "batch/journal/journal.h"
@@ -30,7 +31,7 @@ class Ledger {
   Status OpenForCommand();
 
   // Takes the next line of the input, whatever it is.
-  void AddLine(std::string line);
+  void AddLine(const std::string& line);
   void EndInput();
   // Call before a line starts.
   void Flush() { journal_->Flush(); }
@@ -72,6 +73,7 @@ class Ledger {
   };
 
   Status Begin();
+  void AddExpandedLine(std::string line);
   void AddTask(std::string line);
   void PassBarriers();
   void List(const Task& task);
@@ -91,6 +93,7 @@ class Ledger {
   JobLog log_;
   std::optional<Journal> journal_;
   std::string run_directory_;
+  DisbatchExpander expander_{options_.file};
   WarningLimit warnings_;
   std::uint64_t line_number_ = 0;
   std::size_t earlier_lines_ = 0;

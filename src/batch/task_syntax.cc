@@ -201,9 +201,15 @@ bool IsBlankOrComment(std::string_view line) {
   return line.empty() || line.starts_with('#');
 }
 
+std::string_view WithoutTrailingBlanks(std::string_view line) {
+  const std::size_t end = line.find_last_not_of(" \t") + 1;
+  return line.substr(0, line.substr(0, end).ends_with('\\') ? end + 1 : end);
+}
+
 std::optional<std::string> WarningFor(std::string_view line) {
   if (Unindented(line).starts_with("#DISBATCH")) {
-    return "this directive of disBatch is ignored; only BARRIER is supported";
+    return "this directive of disBatch is ignored; only PREFIX, SUFFIX, REPEAT "
+           "and BARRIER are supported";
   }
   const Words words = SplitShellWords(line);
   const std::vector<SimpleCommand> commands = CommandsOf(words);

@@ -22,6 +22,8 @@ enum class Barrier : std::uint8_t {
 Barrier BarrierOf(std::string_view line);
 std::string BarrierText(Barrier barrier);
 bool IsBlankOrComment(std::string_view line);
+// Keeps a blank that follows a backslash.
+std::string_view WithoutTrailingBlanks(std::string_view line);
 
 // Returns why a line that is no barrier will not do what its author meant.
 // Consults the environment.

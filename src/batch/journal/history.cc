@@ -53,7 +53,7 @@ bool History::Apply(std::string_view record) {
 bool History::ApplyToLine(std::string_view kind, std::string_view rest) {
   const auto id = ParseNumber<std::uint32_t>(TakeField(rest)).value_or(0);
   if (kind == "line" && id == lines_.size() + 1) {
-    lines_.push_back({.hash = HashOfText(rest)});
+    lines_.push_back({.hash = HashOfText(WithoutTrailingBlanks(rest))});
     failed_.push_back(false);
     if (texts_ != nullptr) {
       texts_->Append(rest);
@@ -120,7 +120,7 @@ std::optional<std::uint32_t> History::Match(std::string_view text) {
   if (by_text_.size() != lines_.size()) {
     SortByText();
   }
-  const std::uint64_t hash = HashOfText(text);
+  const std::uint64_t hash = HashOfText(WithoutTrailingBlanks(text));
   const auto found = std::partition_point(
       by_text_.begin(), by_text_.end(), [&](std::uint32_t index) {
         const std::uint64_t other = lines_[index].hash;

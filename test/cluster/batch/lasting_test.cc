@@ -111,6 +111,29 @@ TEST_CASE("options may follow a task file, but not a command", "[sample]") {
                "one\ntwo\n125\n125 2\n-q jobs --resume\n");
 }
 
+TEST_CASE("disBatch's directives shape the lines", "[sample]") {
+  CheckSession(R"sh(
+    mkdir sub; echo 'echo $DISBATCH_REPEAT_INDEX_ZP' >sub/script
+    lines '#DISBATCH PREFIX ( cd sub ; ' '#DISBATCH SUFFIX  ) >log.$DISBATCH_TASKID' \
+      ls '# note' '#DISBATCH BARRIER' '#DISBATCH REPEAT 2 start 5 step 10 sh script' \
+      'cat late' '#DISBATCH SUFFIX' '#DISBATCH PREFIX echo $DISBATCH_REPEAT_INDEX' \
+      '#DISBATCH repeat 2'
+    ssirun -S1 jobs; echo here >sub/late; ssirun -q jobs.failed; grep . log.*
+    ssirun -q jobs --resume 2>&1 | grep -o '6 of 6'
+    lines '#DISBATCH REPEAT many echo a' 'echo merged'; ssirun -q jobs; echo $?
+  )sh",
+               "0\n1\nlog.0:script\nlog.2:000005\nlog.3:000015\nlog.4:here\n6 "
+               "of 6\n125\n");
+}
+
+TEST_CASE("trailing blanks do not make a line new", "[sample]") {
+  CheckSession(R"sh(
+    lines 'echo a ' 'echo b' 'echo c\'; ssirun -S1 jobs >/dev/null
+    lines 'echo a' 'echo b  ' 'echo c\ '; ssirun -S1 --resume jobs
+  )sh",
+               "c \n");
+}
+
 TEST_CASE("failed lines and commands are retried", "[sample]") {
   CheckSession(R"sh(
     lines 'echo >>a; [ $(wc -l <a) = 2 ]' 'echo >>b; false'

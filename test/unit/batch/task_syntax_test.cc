@@ -37,7 +37,7 @@ TEST_CASE("lines of a script get a warning") {
                            "f() { a; }",
                            "cat <<END",
                            "wait; merge",
-                           "#DISBATCH PREFIX cd x;",
+                           "#DISBATCH PERENGINE START setup",
                            "run >out.$LAUNCHER_JID",
                            "run \"${DISBATCH_TASKID}\""}) {
     INFO(line);
