@@ -7,7 +7,7 @@ set_target_properties(job_init PROPERTIES
 
 # A module that criu loads. Embedded below as data, not linked into ssi.
 add_library(hidden_areas MODULE criu/hidden_areas_module.cc
-  criu/hidden_traps_module.cc)
+  criu/hidden_traps_module.cc criu/unmapped_owners_module.cc)
 target_link_libraries(hidden_areas PRIVATE ssi_flags)
 target_compile_options(hidden_areas PRIVATE
   -fno-exceptions -fno-rtti -fvisibility=hidden)
@@ -46,6 +46,7 @@ ssi_library(checkpoint COLD
     space/fork_into.cc
     files/held_locks.cc
     files/task_files.cc
+
     processes/held_process.cc
     criu/hidden_areas.cc
     criu/hidden_areas_blob.S
@@ -81,6 +82,7 @@ ssi_library(checkpoint COLD
     files/sparse_files.cc
     processes/cpu_use.cc
     space/graft.cc
+          space/nscd.cc
     memory/snapshot_pages.cc
     files/suspended_leases.cc
     machine.cc

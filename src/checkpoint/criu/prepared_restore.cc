@@ -63,11 +63,8 @@ Result<std::unique_ptr<PreparedRestore>> PreparedRestore::Begin(
   SSI_ASSIGN(const HiddenAreas library, HiddenAreas::Make());
   const ScopedEnvVar zombies(kHighExitsVariable,
                              fmt::format(",{},", fmt::join(high_exits, ",")));
-  std::optional<ScopedEnvVar> preload;
-  if (!high_exits.empty()) {
-    preload.emplace("LD_PRELOAD", library.module());
-    inherited.push_back(library.descriptors()[0]);
-  }
+  const ScopedEnvVar preload("LD_PRELOAD", library.module());
+  inherited.push_back(library.descriptors()[0]);
   SSI_ASSIGN(UniqueFd socket, place.StartCriu(inherited, taken, std::nullopt));
   restore->criu_.emplace(std::move(socket));
   return restore;

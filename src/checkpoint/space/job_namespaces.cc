@@ -19,6 +19,7 @@
 #include "base/spawn.h"
 #include "base/user_namespace.h"
 #include "checkpoint/objects/system_v.h"
+#include "checkpoint/space/nscd.h"
 #include "checkpoint/space/setup_report.h"
 #include "process/procfs/proc_files.h"
 
@@ -56,6 +57,7 @@ struct Plan {
   std::optional<ClockTimes> clocks;
   std::string terminal;
   std::optional<Graft> graft;
+  bool hides_nscd = ShouldHideNscd();
   UniqueFd program;  // of init
   std::vector<std::string> environment;
   Pipe reports;
@@ -89,6 +91,9 @@ bool MountProc() {
     GiveUp(pipe, SetupStep::kProc, errno);
   }
   MountTerminals(plan.terminal);
+  if (plan.hides_nscd) {
+    HideNscd();
+  }
   if (!Tell(pipe, Report<SetupStep>{SetupStep::kProc})) {
     ::_exit(1);  // the caller died before PR_SET_PDEATHSIG
   }
@@ -280,6 +285,7 @@ void JobNamespaces::End() {
 }
 
 Result<HostPid> ForkAsInit(const std::function<int()>& main) {
+  const bool hides_nscd = ShouldHideNscd();
   SSI_ASSIGN(Pipe mapped, MakePipe());
   const pid_t init =
       ForkWith(CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWIPC);
@@ -291,7 +297,13 @@ Result<HostPid> ForkAsInit(const std::function<int()>& main) {
   if (init == 0) {
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     mapped.in.Reset();
-    ::_exit(ReadAll(mapped.out.get(), &byte, 1) ? main() : 1);
+    if (!ReadAll(mapped.out.get(), &byte, 1)) {
+      ::_exit(1);
+    }
+    if (hides_nscd) {
+      HideNscd();
+    }
+    ::_exit(main());
   }
   Status status = MapUsers(init);
   if (status) {
