@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "call_tracer/inject_filter.h"
+#include "call_tracer/real_ids.h"
 #include "call_tracer/signal_shield.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
@@ -91,6 +92,9 @@ Status CallTracer::Attach(HostPid process, WatchedFds watched) {
   watched.Add(thread->watched);
   Status injected = InjectTraceFilter(thread->tracee, watched);
   thread->watched = injected ? watched : thread->watched;
+  if (injected && ReadsRealIds(tid)) {
+    injected = InjectIdFilter(thread->tracee);
+  }
   (void)thread->tracee.Interrupt();
   Resume(*thread);
   (void)thread->tracee.Peek();
@@ -364,6 +368,11 @@ void CallTracer::OnOwnStop(Thread& thread, const Stop& stop) {
   }
   if (stop.kind == Stop::Kind::kExec && ReportExec(thread)) {
     return;
+  }
+  if (stop.kind == Stop::Kind::kExec && !thread.has_own_filter &&
+      ReadsRealIds(tracee.pid())) {
+    (void)InjectIdFilterAtExec(tracee);
+    return;  // it has a new stop to report
   }
   const bool is_event_stop = stop.kind == Stop::Kind::kGroupStop ||
                              stop.kind == Stop::Kind::kInterrupted;

@@ -5,6 +5,7 @@
 
 #include "call_tracer/call_tracer.h"
 #include "call_tracer/inject_filter.h"
+#include "call_tracer/real_ids.h"
 #include "call_tracer/signal_shield.h"
 #include "call_tracer/trapped_calls.h"
 #include "process/procfs/proc_files.h"
@@ -66,7 +67,7 @@ void CallTracer::OnCall(Thread& thread) {
     }
     return;  // it has a new stop to report
   }
-  if (verdict.action == Verdict::Action::kFollow) {
+  if (verdict.action == Verdict::Action::kFollow || MayNameUnmappedIds(nr)) {
     thread.state = State::kFollowed;
   } else if (verdict.action == Verdict::Action::kSkip || nr == SYS_clone) {
     Registers registers = tracee.GetRegisters().value_or(Registers());
@@ -82,6 +83,9 @@ void CallTracer::OnCall(Thread& thread) {
 CallTracer::Verdict CallTracer::Examine(HostPid thread, std::uint64_t nr,
                                         const CallArgs& args) {
   const TrappedCall* call = FindTrappedCall(nr, args);
+  if (call == nullptr && MayNameUnmappedIds(nr)) {
+    return {};
+  }
   if (call == nullptr) {
     // The program's own filter asks for a tracer, and it has none.
     return {Verdict::Action::kSkip, -ENOSYS};
@@ -153,7 +157,11 @@ CallTracer::Verdict CallTracer::OnAttachRequest(HostPid target) {
 // A thread that was killed in the call still has the result in its exit stop.
 void CallTracer::FinishCall(Thread& thread, const Stop& stop) {
   thread.state = State::kRunning;
-  const auto registers = thread.tracee.GetRegisters();
+  auto registers = thread.tracee.GetRegisters();
+  if (registers && stop.kind == Stop::Kind::kSyscall &&
+      MayNameUnmappedIds(registers->call_number())) {
+    CorrectUnmappedIds(thread.tracee, *registers);
+  }
   const WatchedFds fds = observer_->After(
       thread.tracee.pid(),
       registers ? std::optional(registers->result()) : std::nullopt);

@@ -18,27 +18,6 @@ namespace ssi {
 
 namespace {
 
-std::optional<FileName> ReadFileName(HostPid thread, const NameArguments& where,
-                                     const CallArgs& args) {
-  const auto arg = [&args](int index) {
-    return index < 0 ? 0 : args.at(static_cast<std::size_t>(index));
-  };
-  FileName name;
-  name.fd = where.fd < 0 ? AT_FDCWD : static_cast<int>(arg(where.fd));
-  name.follows = where.follows
-                     ? (arg(where.at_flags) & AT_SYMLINK_NOFOLLOW) == 0
-                     : (arg(where.at_flags) & AT_SYMLINK_FOLLOW) != 0;
-  if (arg(where.path) != 0) {
-    auto path = ReadPath(thread, RemoteAddr{arg(where.path)});
-    if (!path ||
-        (path->empty() && (arg(where.at_flags) & AT_EMPTY_PATH) == 0)) {
-      return std::nullopt;
-    }
-    name.path = *std::move(path);
-  }
-  return name;
-}
-
 bool DecodeOpen(std::uint64_t nr, const CallArgs& args, FileChange& change) {
   // struct open_how begins with the flags.
   change.flags = nr == SYS_creat     ? O_WRONLY | O_CREAT | O_TRUNC

@@ -7,7 +7,9 @@
 
 #include <functional>
 
+#include "call_tracer/real_ids.h"
 #include "call_tracer/trapped_calls.h"
+#include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
 #include "process/tracing/abort_rseq.h"
 #include "process/tracing/injector.h"
@@ -120,6 +122,14 @@ Result<std::uint64_t> LoadFilter(HostPid thread, const InjectedCall& call,
   return result;
 }
 
+std::vector<sock_filter> IdFilterFor(const Tracee& thread,
+                                     std::uint32_t action) {
+  constexpr std::size_t kStartBrk = 47;
+  const auto stat = StatFields::Read(thread.pid());
+  return BuildIdFilter(action,
+                       stat ? stat->Unsigned(kStartBrk).value_or(0) : 0);
+}
+
 }  // namespace
 
 Status PostponeCall(const Tracee& thread) {
@@ -143,15 +153,34 @@ Status InjectTraceFilter(const Tracee& thread, WatchedFds watched) {
   });
 }
 
+Status InjectIdFilter(const Tracee& thread) {
+  return InjectCalls(thread, [&](const InjectedCall& call) -> Status {
+    SSI_TRY(LoadFilter(thread.pid(), call,
+                       IdFilterFor(thread, SECCOMP_RET_TRACE),
+                       SECCOMP_FILTER_FLAG_TSYNC));
+    return {};
+  });
+}
+
+Status InjectIdFilterAtExec(const Tracee& thread) {
+  PassedStops unused;  // no signal is delivered within a call
+  SSI_TRY(StepToCallExit(thread, unused));
+  return InjectIdFilter(thread);
+}
+
 Result<UniqueFd> InjectNotifyFilter(const Tracee& thread) {
   SSI_ASSIGN(const UniqueFd process, PidFdOpen(Raw(ProcessOf(thread.pid()))));
+  auto filter = BuildTrapFilter(SECCOMP_RET_USER_NOTIF, WatchedFds::All());
+  if (ReadsRealIds(thread.pid())) {
+    filter.pop_back();  // it allows all other calls
+    std::ranges::copy(IdFilterFor(thread, SECCOMP_RET_USER_NOTIF),
+                      std::back_inserter(filter));
+  }
   Result<UniqueFd> listener;
   const auto inject = [&](const InjectedCall& call) -> Status {
-    SSI_ASSIGN(
-        const std::uint64_t fd,
-        LoadFilter(thread.pid(), call,
-                   BuildTrapFilter(SECCOMP_RET_USER_NOTIF, WatchedFds::All()),
-                   SECCOMP_FILTER_FLAG_NEW_LISTENER));
+    SSI_ASSIGN(const std::uint64_t fd,
+               LoadFilter(thread.pid(), call, filter,
+                          SECCOMP_FILTER_FLAG_NEW_LISTENER));
     listener = PidFdGetFd(process.get(), static_cast<int>(fd));
     SSI_TRY(call(SYS_close, {fd}));
     return {};

@@ -21,6 +21,10 @@ Status PostponeCall(const Tracee& thread);
 // precedence, and returns its listener.
 Status InjectTraceFilter(const Tracee& thread, WatchedFds watched);
 Result<UniqueFd> InjectNotifyFilter(const Tracee& thread);
+// Adds the filter of real_ids.h to the whole process.
+Status InjectIdFilter(const Tracee& thread);
+// Likewise, in an exec stop.
+Status InjectIdFilterAtExec(const Tracee& thread);
 
 }  // namespace ssi
 

@@ -153,6 +153,26 @@ constexpr TrappedCall kCalls[] = {
     {SYS_clone, {}, {}, {Is(0, CLONE_UNTRACED, CLONE_UNTRACED | CLONE_VFORK)}},
 };
 
+using Ids = IdCall::Kind;
+constexpr IdNamingCall kIdNamingCalls[] = {
+    {SYS_stat, Ids::kGetOwner, kFollowed, 1},
+    {SYS_lstat, Ids::kGetOwner, kEntry, 1},
+    {SYS_fstat, Ids::kGetOwner, kFd, 1},
+    {SYS_newfstatat, Ids::kGetOwner, FollowedAt(3), 2},
+    {SYS_statx, Ids::kGetOwner, FollowedAt(2), 4},
+    {SYS_chown, Ids::kSetOwner, kFollowed, 1},
+    {SYS_lchown, Ids::kSetOwner, kEntry, 1},
+    {SYS_fchown, Ids::kSetOwner, kFd, 1},
+    {SYS_fchownat, Ids::kSetOwner, FollowedAt(4), 2},
+    {SYS_getxattr, Ids::kGetAcl, kFollowed, 2},
+    {SYS_lgetxattr, Ids::kGetAcl, kEntry, 2},
+    {SYS_fgetxattr, Ids::kGetAcl, kFd, 2},
+    {SYS_setxattr, Ids::kSetAcl, kFollowed, 2},
+    {SYS_lsetxattr, Ids::kSetAcl, kEntry, 2},
+    {SYS_fsetxattr, Ids::kSetAcl, kFd, 2},
+    {SYS_getgroups, Ids::kGetGroups, {}, 1},
+};
+
 using Program = std::vector<sock_filter>;
 
 sock_filter Statement(std::uint16_t code, std::size_t k = 0) {
@@ -216,6 +236,23 @@ void AddCalls(std::span<const TrappedCall> calls, std::uint32_t action,
   program.insert(program.end(), body.begin(), body.end());
 }
 
+Program Build(std::span<const TrappedCall> rest, std::uint32_t action,
+              WatchedFds watched) {
+  const sock_filter allow = Statement(BPF_RET, SECCOMP_RET_ALLOW);
+  Program program = {Load(offsetof(seccomp_data, arch)),
+                     Jump(BPF_JEQ, AUDIT_ARCH_X86_64, 1, 0), allow};
+  while (!rest.empty()) {
+    std::size_t count = 1;
+    while (count < rest.size() && rest[count].tests == rest[0].tests) {
+      ++count;
+    }
+    AddCalls(rest.first(count), action, watched, program);
+    rest = rest.subspan(count);
+  }
+  program.push_back(allow);
+  return program;
+}
+
 }  // namespace
 }  // namespace trapped
 
@@ -235,22 +272,57 @@ const TrappedCall* FindTrappedCall(std::uint64_t nr, const CallArgs& args) {
   return nullptr;
 }
 
+std::optional<FileName> ReadFileName(HostPid thread, const NameArguments& where,
+                                     const CallArgs& args) {
+  const auto arg = [&args](int index) {
+    return index < 0 ? 0 : args.at(static_cast<std::size_t>(index));
+  };
+  FileName name;
+  name.fd = where.fd < 0 ? AT_FDCWD : static_cast<int>(arg(where.fd));
+  name.follows = where.follows
+                     ? (arg(where.at_flags) & AT_SYMLINK_NOFOLLOW) == 0
+                     : (arg(where.at_flags) & AT_SYMLINK_FOLLOW) != 0;
+  if (arg(where.path) != 0) {
+    auto path = ReadPath(thread, RemoteAddr{arg(where.path)});
+    if (!path ||
+        (path->empty() && (arg(where.at_flags) & AT_EMPTY_PATH) == 0)) {
+      return std::nullopt;
+    }
+    name.path = *std::move(path);
+  }
+  return name;
+}
+
+const IdNamingCall* FindIdNamingCall(std::uint64_t nr) {
+  const auto* call =
+      std::ranges::find(trapped::kIdNamingCalls, nr, &IdNamingCall::nr);
+  return call == std::end(trapped::kIdNamingCalls) ? nullptr : call;
+}
+
+std::vector<sock_filter> BuildIdFilter(std::uint32_t action,
+                                       std::uint64_t heap) {
+  std::vector<TrappedCall> calls;
+  for (const IdNamingCall& call : trapped::kIdNamingCalls) {
+    calls.push_back({call.nr});
+  }
+  // CRIU's parasite calls getgroups(2) while ssi is not the tracer, and would
+  // get ENOSYS. Its buffer is far from the heap.
+  constexpr std::size_t kSizeAt = offsetof(seccomp_data, args);
+  constexpr std::size_t kUpperHalfOfBufferAt = kSizeAt + 12;
+  auto program = trapped::Build(calls, action, {});
+  program.insert(
+      program.begin(),
+      {trapped::Load(offsetof(seccomp_data, nr)),
+       trapped::Jump(BPF_JEQ, SYS_getgroups, 0, 5), trapped::Load(kSizeAt),
+       trapped::Jump(BPF_JEQ, 0, 2, 0), trapped::Load(kUpperHalfOfBufferAt),
+       trapped::Jump(BPF_JEQ, static_cast<std::uint32_t>(heap >> 32), 1, 0),
+       trapped::Statement(BPF_RET, SECCOMP_RET_ALLOW)});
+  return program;
+}
+
 std::vector<sock_filter> BuildTrapFilter(std::uint32_t action,
                                          WatchedFds watched) {
-  const sock_filter allow = trapped::Statement(BPF_RET, SECCOMP_RET_ALLOW);
-  std::vector program = {trapped::Load(offsetof(seccomp_data, arch)),
-                         trapped::Jump(BPF_JEQ, AUDIT_ARCH_X86_64, 1, 0),
-                         allow};
-  for (std::span<const TrappedCall> rest = trapped::kCalls; !rest.empty();) {
-    std::size_t count = 1;
-    while (count < rest.size() && rest[count].tests == rest[0].tests) {
-      ++count;
-    }
-    trapped::AddCalls(rest.first(count), action, watched, program);
-    rest = rest.subspan(count);
-  }
-  program.push_back(allow);
-  return program;
+  return trapped::Build(trapped::kCalls, action, watched);
 }
 
 }  // namespace ssi

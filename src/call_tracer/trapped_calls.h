@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "call_tracer/file_change.h"
+#include "call_tracer/id_proxy.h"
 
 namespace ssi {
 
@@ -48,6 +49,22 @@ struct TrappedCall {
   std::array<ArgumentTest, 3> tests{};  // all must hold
   NameArguments source{};
 };
+
+// A call that reads or sets the ids of users and groups; see real_ids.h.
+struct IdNamingCall {
+  std::uint32_t nr = 0;
+  IdCall::Kind kind = IdCall::Kind::kGetOwner;
+  NameArguments file{};
+  std::size_t value = 0;  // the argument with the buffer or the owner
+};
+const IdNamingCall* FindIdNamingCall(std::uint64_t nr);
+// Traps these calls in a process whose heap begins at `heap`.
+std::vector<sock_filter> BuildIdFilter(std::uint32_t action,
+                                       std::uint64_t heap);
+
+// Returns nullopt if the path is unreadable.
+std::optional<FileName> ReadFileName(HostPid thread, const NameArguments& where,
+                                     const CallArgs& args);
 
 // The last argument of the tracer's own seccomp calls, which are not trapped.
 constexpr std::uint32_t kOwnFilterMark = 0x73736966;
