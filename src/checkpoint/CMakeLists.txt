@@ -46,7 +46,7 @@ ssi_library(checkpoint COLD
     space/fork_into.cc
     files/held_locks.cc
     files/task_files.cc
-
+          files/local_files.cc
     processes/held_process.cc
     criu/hidden_areas.cc
     criu/hidden_areas_blob.S

@@ -31,6 +31,7 @@ struct TaskOptions {
   std::vector<int> fds;                    // stay open
   pid_t command = -1;  // already running; -1: it is restored
   bool is_checkpoint_due = false;
+  bool awaits_tracer = false;  // `command` has stopped itself before its exec
 };
 
 struct JobOptions {

@@ -54,11 +54,16 @@ JobFile CurrentVersionOf(const std::string& path) {
 }  // namespace
 
 bool IsPrivatePath(const TaskState& task, const std::string& path) {
-  const auto contains = [&path](const std::string& directory) {
-    return IsInOrBelow(path, directory);
+  const auto innermost = [&path](const auto& directories) {
+    std::size_t length = 0;
+    for (const std::string& directory : directories) {
+      length =
+          std::max(length, IsInOrBelow(path, directory) ? directory.size() : 0);
+    }
+    return length;
   };
-  return std::ranges::any_of(task.private_directories(), contains) &&
-         std::ranges::none_of(task.real_directories(), contains);
+  return innermost(task.private_directories()) >
+         innermost(task.real_directories());
 }
 
 bool LocksSharedFile(std::span<const HostPid> processes,

@@ -66,8 +66,14 @@ Status JobUndoLog::Trace() {
     SSI_TRY(checkpoint::AwaitGroupStop(pid));
     SSI_TRY(recorder_->tracer().Attach(pid, {}));
   }
-  shield_->OnAttached(LivingOf(root_));
+  if (shield_) {
+    shield_->OnAttached(LivingOf(root_));
+  }
   return {};
+}
+
+std::set<std::string> JobUndoLog::TakeWrittenPaths() {
+  return recorder_ ? recorder_->TakeWrittenPaths() : std::set<std::string>();
 }
 
 Result<unsigned> JobUndoLog::BeginSegment(const checkpoint::UndoState& state,

@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 
 #include "base/loop.h"
 #include "checkpoint/checkpoint.h"
@@ -41,8 +42,11 @@ class JobUndoLog final : public ChangeRecorder {
   // See SignalShield. Call it before the job is traced.
   Status InstallShield();
   [[nodiscard]] bool IsShielded() const;
-  // Traces the stopped job for its shield, without recording yet.
+  // Traces the stopped job, without recording yet.
   Status Trace();
+
+  // See Recorder::TakeWrittenPaths().
+  std::set<std::string> TakeWrittenPaths();
 
   // Call after BeginAt(), before the checkpoint is committed.
   Status Commit();

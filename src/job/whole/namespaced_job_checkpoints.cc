@@ -72,6 +72,11 @@ void NamespacedJob::BeginUndoLog() {
                                     restored->directory);
   } else if (shielded && job_.options.shield == Shield::kAlways) {
     shielded = undo_log_->Trace();
+  } else if (job_.options.task && job_.options.task->awaits_tracer) {
+    if (const Status traced = undo_log_->Trace(); !traced) {
+      spdlog::warn("the task cannot be traced: {}", traced.error().message);
+    }
+    ::kill(job_.main, SIGCONT);
   }
   if (!shielded) {
     spdlog::warn("the end of {}'s allocation may kill the job: {}", job_.node(),

@@ -10,9 +10,12 @@
 #include <cstring>
 #include <thread>
 
+#include <spdlog/spdlog.h>
+
 #include "base/check.h"
 #include "base/files.h"
 #include "checkpoint/files/client_caches.h"
+#include "checkpoint/files/local_files.h"
 #include "checkpoint/files/task_files.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/stopped_job.h"
@@ -129,8 +132,33 @@ Status TaskSaves::OnFrozen(checkpoint::Manifest& manifest) {
     return FailErrno(EDEADLK, "it has taken another lock");
   }
   task.mutable_stream_offsets()->Assign(offsets_.begin(), offsets_.end());
+  NoteLocalFiles(manifest);
   SSI_TRY(checkpoint::FlushJobFiles(frozen_, manifest));
   return checkpoint::SaveLockedFiles(frozen_, task);
+}
+
+void TaskSaves::NoteLocalFiles(checkpoint::Manifest& manifest) {
+  const auto first_at_risk = [this] {
+    for (const checkpoint::JobFile& file : state_.local_files()) {
+      if (checkpoint::IsOnOtherLocalDisk(file.path())) {
+        return file.path();
+      }
+    }
+    return std::string();
+  };
+  const bool has_warned = !first_at_risk().empty();
+  constexpr std::chrono::seconds kTimestampLag{1};
+  checkpoint::UpdateLocalFiles(undo_log_.TakeWrittenPaths(),
+                               (job_.started_real - kTimestampLag).count(),
+                               state_);
+  *manifest.mutable_task()->mutable_local_files() = state_.local_files();
+  if (const std::string path = has_warned ? "" : first_at_risk();
+      !path.empty()) {
+    spdlog::warn(
+        "it has written {} on its node's own disk, and cannot resume without "
+        "its files there; use $TMPDIR, which is saved",
+        path);
+  }
 }
 
 Status TaskSaves::OnDumped(checkpoint::TakenCheckpoint& taken) const {

@@ -20,7 +20,7 @@ class TaskSaves {
   static constexpr std::chrono::milliseconds kRetryPause{50};
 
   TaskSaves(const Job& job, JobUndoLog& undo_log)
-      : job_(job), undo_log_(undo_log) {}
+      : job_(job), undo_log_(undo_log), state_(job.options.task->state) {}
 
   void Adapt(JobCheckpoints::Plan& plan);
   void OnRequest(JobCheckpoints& checkpoints, JobCheckpoints::Ending ending);
@@ -41,9 +41,11 @@ class TaskSaves {
 
  private:
   [[noreturn]] void Stop(const checkpoint::Store& store, unsigned number);
+  void NoteLocalFiles(checkpoint::Manifest& manifest);
 
   const Job& job_;
   JobUndoLog& undo_log_;
+  checkpoint::TaskState state_;
   std::array<std::uint64_t, 3> offsets_{};
   std::vector<HostPid> frozen_;
   bool was_unlocked_ = false;  // just before this attempt

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "call_tracer/signal_shield.h"
+#include "fs/same_file.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/threads.h"
@@ -97,6 +98,29 @@ std::vector<std::string> Recorder::LocalDirectories() const {
                     : std::vector<std::string>();
 }
 
+std::set<std::string> Recorder::TakeWrittenPaths() {
+  auto paths = recording_ ? recording_->files.LocalPaths()
+                          : std::exchange(early_writes_, {});
+  std::erase_if(paths, [this](const std::string& path) {
+    return !paths_.At(path).is_covered;
+  });
+  return paths;
+}
+
+void Recorder::NoteEarlyWrite(const FileChange& change) {
+  constexpr std::size_t kMaxPaths = 10'000;
+  if (change.kind > FileChange::Kind::kRename ||
+      options_.task.private_directories().empty() ||
+      early_writes_.size() >= kMaxPaths) {
+    return;
+  }
+  if (const auto place = paths_.Resolve(change.thread, change.file);
+      place && place->is_covered &&
+      !IsInOrBelow(place->path, options_.working_directory)) {
+    early_writes_.insert(place->path);
+  }
+}
+
 std::optional<std::int64_t> Recorder::WriteForJob(
     int fd, std::optional<std::uint64_t> offset,
     std::span<const std::byte> data) {
@@ -145,6 +169,7 @@ void Recorder::BeginDirectWrites(FdOfThread holder) {
 
 Recorder::Verdict Recorder::Before(const FileChange& change) {
   if (!recording_) {
+    NoteEarlyWrite(change);
     return {};
   }
   last_call_ = MonotonicCoarse();

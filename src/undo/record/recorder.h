@@ -47,6 +47,9 @@ class Recorder final : public FileChangeObserver {
   void Seal();
 
   [[nodiscard]] std::vector<std::string> LocalDirectories() const;
+  // The paths on local disks that a task may have written in this segment, or
+  // while it was traced before the first.
+  std::set<std::string> TakeWrittenPaths();
   [[nodiscard]] CallTracer& tracer() { return tracer_; }
 
   // For guests; see files/home/change_recorder.h.
@@ -68,6 +71,7 @@ class Recorder final : public FileChangeObserver {
   };
 
   Handling Dispatch(const FileChange& change);
+  void NoteEarlyWrite(const FileChange& change);
   void SettleClosed(bool polls);
   void SettleTrapped();
   void Write();
@@ -75,6 +79,7 @@ class Recorder final : public FileChangeObserver {
 
   Options options_;
   JobPaths paths_;
+  std::set<std::string> early_writes_;
   PendingRepeats repeats_;
   CloseWatcher closes_;
   std::unique_ptr<Recording> recording_;

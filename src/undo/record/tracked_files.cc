@@ -221,6 +221,17 @@ void TrackedFiles::AddWithInfo(Record record, const FileInfo& info) {
   log_.Add(record);
 }
 
+std::set<std::string> TrackedFiles::LocalPaths() const {
+  std::set<std::string> paths;
+  for (const auto& [key, file] : files_) {
+    if (!file->info.is_on_network() &&
+        (file->is_new || S_ISREG(file->info.mode()))) {
+      paths.insert(file->path);
+    }
+  }
+  return paths;
+}
+
 std::vector<std::string> TrackedFiles::LocalDirectories() const {
   std::vector<std::string> directories;
   for (const auto& [device, system] : file_systems_) {

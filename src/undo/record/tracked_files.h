@@ -84,6 +84,8 @@ class TrackedFiles {
 
   // One for each local file system that the job has changed.
   [[nodiscard]] std::vector<std::string> LocalDirectories() const;
+  // The regular and the new files there.
+  [[nodiscard]] std::set<std::string> LocalPaths() const;
 
  private:
   struct FileSystem {
