@@ -51,7 +51,7 @@ function(ssi_program name)
           RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 endfunction()
 
-ssi_program(ssid DEPS ssi::node ssi::mfs ssi::relay ssi::tasks ssi::up)
+ssi_program(ssid DEPS ssi::node ssi::mfs ssi::relay ssi::task_commands ssi::up)
 ssi_program(ssirun SMALL SOURCES
   base/program_output.cc base/check.cc base/clock.cc base/cpus.cc base/files.cc
   base/name_service.cc base/paths.cc base/fd_reserve.cc base/result.cc base/spawn.cc

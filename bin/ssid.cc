@@ -26,6 +26,7 @@
 #include "proto/address.h"
 #include "relay/job_host.h"
 #include "remote/guest_supervisor.h"
+#include "tasks/commands/commands.h"
 #include "tasks/host/task_host.h"
 #include "up/host_list.h"
 #include "up/start_ssid.h"
@@ -301,6 +302,9 @@ void WarnOfIneffectiveOptions(const CLI::App& app,
 // ssid re-executes itself in one of these roles, passing a socket. Returns
 // nullopt for any other command line.
 std::optional<int> RunRole(int argc, char** argv) {
+  if (auto status = ssi::tasks::RunTaskCommand({argv, argv + argc})) {
+    return *status;
+  }
   const std::map<std::string_view, int (*)(int)> roles = {
       {"guest-supervisor", ssi::RunGuestSupervisor},
       {"job-host", ssi::RunJobHost},

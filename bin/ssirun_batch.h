@@ -18,6 +18,8 @@ struct BatchFlags {
   batch::Options options;
   std::string timeout;
   unsigned cpus = 0;
+  unsigned ranks = 0;
+  bool keeps_worker_job = false;
   std::set<const CLI::Option*> own;  // not passed on to the jobs
 
   [[nodiscard]] bool has_file() const {

@@ -1,5 +1,7 @@
 #include "ssirun_direct.h"
 
+#include <sys/resource.h>
+
 #include <cstdlib>
 
 #include "base/files.h"
@@ -18,6 +20,17 @@ void AddDirectOptions(CLI::App& app, BatchFlags& flags) {
                  "match (default 1)")
       ->type_name("N")
       ->check(CLI::Range(1U, 65536U));
+  app.add_option("--ntasks", flags.ranks,
+                 "Give each direct task room for N ranks of srun or mpirun, "
+                 "with --cpus for each")
+      ->type_name("N")
+      ->check(CLI::Range(1U, 4096U))
+      ->needs(direct);
+  app.add_flag("--worker-job", flags.keeps_worker_job,
+               "Show direct tasks the Slurm or PBS job of their worker, not "
+               "one of their own")
+      ->needs(direct)
+      ->excludes("--ntasks");
   for (const char* other : {"--home", "--explain", "--engine", "--adopt",
                             "--stats", "--save", "--replicas"}) {
     direct->excludes(other);
@@ -52,7 +65,17 @@ std::optional<std::string> ResolveDirectOptions(BatchFlags& flags,
            " is not open on another node; let a shell there open it: ssirun "
            "--direct bash -c '...'";
   }
-  options.cpus = flags.cpus;
+  options.cpus =
+      flags.ranks == 0 ? flags.cpus : flags.ranks * std::max(flags.cpus, 1U);
+  options.ranks = flags.ranks;
+  options.cpus_per_rank = flags.cpus;
+  options.keeps_worker_job = flags.keeps_worker_job;
+  // Before the batch raises its own limit on open files.
+  for (int resource = 0; resource < RLIMIT_NLIMITS; ++resource) {
+    rlimit limit{};
+    ::getrlimit(resource, &limit);
+    options.limits.push_back(limit.rlim_cur);
+  }
   options.memory = job.memory;
   options.near = job.on.empty() ? job.near : std::vector{job.on};
   options.checkpoints = job.checkpoints;

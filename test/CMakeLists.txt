@@ -210,7 +210,7 @@ function(ssi_other_ssid name test)
   target_compile_options(${name} PRIVATE $<$<COMPILE_LANGUAGE:CXX>:-O1>)
   target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR}/src)
   target_link_libraries(${name} PRIVATE ssi::node ssi::mfs ssi::relay ssi::up
-                        ssi::tasks CLI11::CLI11 ssi_commit)
+                        ssi::task_commands CLI11::CLI11 ssi_commit)
   target_compile_definitions(${name} PRIVATE
     _GNU_SOURCE BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED)
   set_target_properties(${name} PROPERTIES

@@ -155,6 +155,10 @@ std::vector<std::string> ObstaclesIn(const std::vector<ProcessFacts>& job,
         found.push_back(std::move(line));
       }
     };
+    if (process.program == "srun") {
+      add("waits for a step that Slurm runs outside the job; start the program "
+          "without srun");
+    }
     if (process.filters_calls) {
       add("has a seccomp filter, which criu cannot save");
     }

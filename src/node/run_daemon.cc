@@ -19,6 +19,7 @@
 #include "node/hosting/sessions.h"
 #include "node/membership/self.h"
 #include "proto/key_line.h"
+#include "proto/task_numbers.h"
 #include "stand_in/yama.h"
 
 namespace ssi {
@@ -151,6 +152,8 @@ Status ServeAsWorker(DaemonOptions options) {
   }
   ::setenv("SSI_RUNTIME_DIR", directory.c_str(), 1);
   ::unsetenv("SSI_CONTROL");
+  ::setenv(proto::kWorkerStartVariable,
+           std::to_string(SystemClock().Real().count()).c_str(), 1);
   Status status = Serve(std::move(options), UniqueFd());
   std::error_code ignored;
   std::filesystem::remove_all(directory, ignored);

@@ -14,4 +14,14 @@ ssi_library(tasks COLD
           home/pool_outlook.cc home/progress_rules.cc home/suggestion.cc
           home/triage.cc host/host_context.cc host/hosted_task_end.cc
           host/save_history.cc host/task_list.cc
-  DEPS ssi::balancer ssi::batch ssi::relay ssi::task_messages)
+          home/job_ids.cc job/command_directory.cc job/early_tracing.cc
+          job/job_builder.cc job/job_script.cc job/site_scratch.cc
+          job/task_environment.cc job/unmet_options.cc job/variables.cc
+  DEPS ssi::balancer ssi::batch ssi::relay ssi::task_messages ssi::workers)
+
+ssi_library(task_commands COLD
+  SOURCES commands/cancel.cc commands/commands.cc commands/job_queries.cc
+          commands/mpi_launcher.cc commands/options.cc commands/own_job.cc
+          commands/rank_streams.cc commands/ranks.cc commands/srun.cc
+          commands/step.cc commands/step_cpus.cc
+  DEPS ssi::tasks)

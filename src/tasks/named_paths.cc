@@ -9,6 +9,7 @@
 
 #include "batch/shell_words.h"
 #include "checkpoint/files/client_caches.h"
+#include "fs/same_file.h"
 
 namespace ssi::tasks {
 
@@ -51,6 +52,11 @@ std::vector<std::string> PathWords(std::string_view line,
     }
   }
   return paths;
+}
+
+bool IsTemporaryPath(const std::string& path) {
+  return IsInOrBelow(path, "/tmp") || IsInOrBelow(path, "/var/tmp") ||
+         IsInOrBelow(path, "/dev/shm");
 }
 
 PathRefresh::PathRefresh(std::string working_directory, std::string home)

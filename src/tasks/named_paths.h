@@ -16,6 +16,9 @@ namespace ssi::tasks {
 std::vector<std::string> PathWords(std::string_view line,
                                    const std::string& home);
 
+// Whether it is in /tmp, /var/tmp or /dev/shm. Pure.
+bool IsTemporaryPath(const std::string& path);
+
 class PathRefresh {
  public:
   // Does nothing unless one of the two is on a file server.

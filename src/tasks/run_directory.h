@@ -10,6 +10,7 @@
 //   output-TASK.FD       the output of a task that can be saved
 //   output-TASK.FD.TRY   the output of one attempt, for home to print
 //   line-TASK            a line that is too long for an argument
+//   nodes-N              PBS_NODEFILE for a task with N slots
 #ifndef SSI_TASKS_RUN_DIRECTORY_H_
 #define SSI_TASKS_RUN_DIRECTORY_H_
 

@@ -62,13 +62,17 @@ std::shared_ptr<const BatchSystem> MakeBatchSystem(const Settings& settings,
                timeout});
 }
 
+bool IsKeptByPools(const std::string& name) {
+  // Slurm itself sets SBATCH_MEM_BIND* inside a job.
+  return MatchesAny(kKeptVariables, name, 0) &&
+         !name.starts_with("SBATCH_MEM_BIND");
+}
+
 std::vector<std::string> PoolEnvironment(const char* const* environment) {
   std::vector<std::string> kept;
   for (; *environment != nullptr; ++environment) {
     const std::string entry = *environment;
-    // Slurm itself sets SBATCH_MEM_BIND* inside a job.
-    if (MatchesAny(kKeptVariables, entry.substr(0, entry.find('=')), 0) &&
-        !entry.starts_with("SBATCH_MEM_BIND")) {
+    if (IsKeptByPools(entry.substr(0, entry.find('=')))) {
       kept.push_back(entry);
     }
   }

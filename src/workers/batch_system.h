@@ -74,6 +74,7 @@ std::shared_ptr<const BatchSystem> MakeBatchSystem(
 
 // Selects the variables that the commands and the workers need.
 std::vector<std::string> PoolEnvironment(const char* const* environment);
+bool IsKeptByPools(const std::string& name);
 
 // ---- for the implementations ------------------------------------------------
 

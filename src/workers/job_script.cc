@@ -11,7 +11,8 @@ namespace {
 
 // ssid runs as a step, because only steps hear of GraceTime. A step that asks
 // for nothing gets the whole allocation, so srun must not see the job's
-// per-task settings. ssid reads the job's size from the SSI_SLURM_ variables.
+// per-task settings. ssid reads the job's size from the SSI_SLURM_ variables,
+// and passes the site's own on to tasks.
 constexpr const char* kSlurmLaunch = R"sh(
 for name in JOB_ID JOB_NODELIST JOB_CPUS_PER_NODE MEM_PER_NODE MEM_PER_CPU; do
   eval "export SSI_SLURM_$name=\"\$SLURM_$name\""
@@ -21,7 +22,7 @@ for name in $(env | sed -nE 's/^((SLURM|SRUN)_[A-Za-z0-9_]*)=.*/\1/p'); do
   case $name in
     SLURM_JOB* | SLURM_NODELIST | SLURM_NODE_ALIASES | SLURM_CONF* | SLURM_JWT) ;;
     SLURM_*CLUSTER* | SLURM_STEPMGR | SLURM_SACK_* | SLURM_SUBMIT_* | SLURM_TMPDIR) ;;
-    *) unset "$name" ;;
+    *) eval "export SSI_$name=\"\$$name\""; unset "$name" ;;
   esac
 done
 export SLURM_OOM_KILL_STEP=0

@@ -53,7 +53,7 @@ const Edges kAllowed = {
       "remote", "checkpoint", "undo", "call_tracer", "files", "stand_in"}},
     {"tasks",
      {"base", "process", "proto", "fs", "migration", "balancer", "batch", "job",
-      "checkpoint", "undo", "relay"}},
+      "checkpoint", "undo", "relay", "workers", "call_tracer"}},
     {"node",
      {"base", "process", "memory", "proto", "fs", "supervisor", "migration",
       "job", "remote", "balancer", "checkpoint", "web", "stand_in", "files",

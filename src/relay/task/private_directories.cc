@@ -7,14 +7,19 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <map>
 #include <set>
 #include <sstream>
+
+#include <fmt/ranges.h>
 
 #include "base/paths.h"
 #include "checkpoint/files/client_caches.h"
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/files/task_files.h"
+#include "checkpoint/space/graft.h"
+#include "fs/file_stat.h"
 #include "fs/same_file.h"
 #include "relay/job_directory.h"
 
@@ -101,6 +106,31 @@ Status BindDirectory(const std::string& source, const std::string& target) {
              : FailErrno(errno, "mount the task's {}", target);
 }
 
+// Beside the storage, since checkpoints save all that is in it.
+std::string MountPointList(const std::string& storage) {
+  return storage + ".mounts";
+}
+
+// The parent of a scratch directory usually belongs to root.
+Status MountAtNewPath(const std::string& source, const std::string& path) {
+  if (checkpoint::ExistingPartOf(path) == "/") {
+    return Fail(ErrorCode::kUnsupported,
+                "this node has no place for its scratch directory {}", path);
+  }
+  if (MakeMissingDirectories(path)) {
+    const auto own =
+        std::filesystem::path(TargetOf(kPrivateStorage)).filename();
+    std::ofstream(MountPointList(kPrivateStorage / (".." / own)), std::ios::app)
+        << path << '\0';
+    return BindDirectory(source, path);
+  }
+  const std::string staging = source + ".staging";
+  SSI_TRY(MakeMissingDirectories(staging));
+  Status grafted = checkpoint::MountGraft({path, source, staging, {}});
+  ::rmdir(staging.c_str());
+  return grafted;
+}
+
 Status MountPrivate(const std::string& path) {
   std::string name = path.substr(1);
   std::ranges::replace(name, '/', '-');
@@ -111,7 +141,8 @@ Status MountPrivate(const std::string& path) {
                              : ::chmod(source.c_str(), 01777)) != 0) {
     return FailErrno(errno, "create the task's {}", path);
   }
-  return BindDirectory(source, path);
+  return ::access(path.c_str(), F_OK) == 0 ? BindDirectory(source, path)
+                                           : MountAtNewPath(source, path);
 }
 
 }  // namespace
@@ -134,9 +165,37 @@ std::uint64_t SizeOfPrivateStorage(const std::string& storage) {
   return bytes;
 }
 
-Result<checkpoint::ScratchDirectory> MakePrivateStorage() {
-  static const std::string parent = PrepareStorageParent();
-  return checkpoint::ScratchDirectory::MakeIn(parent);
+Result<checkpoint::ScratchDirectory> MakePrivateStorage(
+    const std::string& parent) {
+  static const std::string usual = PrepareStorageParent();
+  // Hidden from the `rm *` of tasks that use the node's scratch as it is.
+  return checkpoint::ScratchDirectory::MakeIn(
+      parent.empty() ? usual
+                     : fmt::format("{}/.ssi-tasks-{}", parent, ::geteuid()));
+}
+
+void RemoveMountPoints(const std::string& storage) {
+  std::ifstream list(MountPointList(storage));
+  for (std::string path; std::getline(list, path, '\0');) {
+    ::rmdir(path.c_str());
+  }
+  if (list.is_open()) {
+    ::unlink(MountPointList(storage).c_str());
+  }
+}
+
+Result<checkpoint::TaskState> PlanToResume(checkpoint::TaskState plan,
+                                           const checkpoint::TaskState& saved) {
+  const auto& usual = plan.private_directories();
+  if (std::ranges::mismatch(usual, saved.private_directories()).in1 !=
+      usual.end()) {
+    return Fail(ErrorCode::kUnsupported,
+                "its temporary directories ({}) have other paths here",
+                fmt::join(saved.private_directories(), ", "));
+  }
+  *plan.mutable_private_directories() = saved.private_directories();
+  *plan.mutable_local_files() = saved.local_files();
+  return plan;
 }
 
 checkpoint::TaskState PlanDirectories(const TaskRelay::Spec& spec,
@@ -181,10 +240,13 @@ Status MountDirectories(const checkpoint::TaskState& plan) {
   }
   for (const std::string& path : plan.private_directories()) {
     SSI_TRY(MountPrivate(path));
-  }
-  for (const auto& [path, directory] : real) {
-    SSI_TRY(MakeMissingDirectories(path));
-    SSI_TRY(BindDirectory(fmt::format("/proc/1/fd/{}", directory.get()), path));
+    for (const auto& [below, directory] : real) {
+      if (IsInOrBelow(below, path)) {
+        SSI_TRY(MakeMissingDirectories(below));
+        SSI_TRY(BindDirectory(fmt::format("/proc/1/fd/{}", directory.get()),
+                              below));
+      }
+    }
   }
   return {};
 }

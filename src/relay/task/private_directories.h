@@ -1,5 +1,6 @@
-// Gives a direct task its own /tmp, /var/tmp and /dev/shm, which its
-// checkpoints save. TaskRelay plans them, and the task's init mounts them.
+// Gives a direct task its own /tmp, /var/tmp, /dev/shm and scratch directories,
+// which its checkpoints save. TaskRelay plans them, and the task's init mounts
+// them.
 #ifndef SSI_RELAY_TASK_PRIVATE_DIRECTORIES_H_
 #define SSI_RELAY_TASK_PRIVATE_DIRECTORIES_H_
 
@@ -22,8 +23,10 @@ inline constexpr const char* kNodeMemory = "/proc/1/fd/5";
 // differ from node to node.
 inline constexpr const char* kNodeRuntime = "/var/tmp/.ssi-node";
 
-// Creates the directory for a task's private files, on this node's storage.
-Result<checkpoint::ScratchDirectory> MakePrivateStorage();
+// Creates the directory for a task's private files, in `parent` or else in this
+// node's TMPDIR.
+Result<checkpoint::ScratchDirectory> MakePrivateStorage(
+    const std::string& parent);
 
 // Returns the bytes in use there. Gives up after a few milliseconds.
 std::uint64_t SizeOfPrivateStorage(const std::string& storage);
@@ -34,10 +37,18 @@ checkpoint::TaskState PlanDirectories(const TaskRelay::Spec& spec,
                                       const std::string& working_directory,
                                       const std::string& criu);
 
+// Returns the plan for a resumed task, which keeps its scratch directories and
+// local files.
+Result<checkpoint::TaskState> PlanToResume(checkpoint::TaskState plan,
+                                           const checkpoint::TaskState& saved);
+
 // Call in the task's init, before it opens anything else.
 Status OpenHiddenDirectories(const std::string& storage);
 // Call once it has its own /proc.
 Status MountDirectories(const checkpoint::TaskState& plan);
+
+// Removes those that the task's init had to create on the node.
+void RemoveMountPoints(const std::string& storage);
 
 // Returns the value of a variable in the task's environment, or "".
 std::string VariableOf(const TaskRelay::Spec& spec, const std::string& name);

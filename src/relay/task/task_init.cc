@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
@@ -15,9 +16,12 @@
 
 #include "base/cpus.h"
 #include "base/exit_status.h"
+#include "base/paths.h"
 #include "base/spawn.h"
+#include "call_tracer/real_ids.h"
 #include "checkpoint/checkpoint.h"
 #include "checkpoint/criu/kerndat_cache.h"
+#include "checkpoint/files/task_files.h"
 #include "checkpoint/space/job_namespaces.h"
 #include "checkpoint/store/store.h"
 #include "job/processes.h"
@@ -31,12 +35,27 @@ namespace ssi {
 
 namespace {
 
+// The child stops itself, so that it can be traced from its exec on.
+Result<pid_t> ForkStopped(const std::vector<std::string>& command) {
+  const pid_t child = ::fork();
+  if (child < 0) {
+    return FailErrno(errno, "fork");
+  }
+  if (child == 0) {
+    ::setsid();
+    ::close_range(STDERR_FILENO + 1, ~0U, 0);
+    (void)::signal(SIGPIPE, SIG_DFL);
+    ::kill(::getpid(), SIGSTOP);
+    ExecuteTask(ArgumentsOf(command).data());
+  }
+  ::waitpid(child, nullptr, WUNTRACED);
+  return child;
+}
+
 Result<pid_t> SpawnTaskCommand(const TaskPlan& plan) {
   std::vector<std::string> environment = plan.spec.environment;
-  if (const auto& own = plan.directories.private_directories(); !own.empty()) {
-    std::erase_if(environment, [](const std::string& variable) {
-      return variable.starts_with("TMPDIR=");
-    });
+  if (const auto& own = plan.directories.private_directories();
+      !own.empty() && VariableOf(plan.spec, "TMPDIR").empty()) {
     environment.push_back("TMPDIR=" + own[0]);
   }
   for (std::string& variable : environment) {
@@ -52,7 +71,9 @@ Result<pid_t> SpawnTaskCommand(const TaskPlan& plan) {
   const SpawnOptions options{
       .streams = {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO},
       .own_session = true};
-  auto command = Spawn(plan.spec.command, options);
+  auto command = plan.spec.is_traced_from_start
+                     ? ForkStopped(plan.spec.command)
+                     : Spawn(plan.spec.command, options);
   if (!command &&
       command.error().sys_errno == ENOEXEC) {  // a script without #!
     std::vector<std::string> words = {"/bin/sh", "-c", R"(exec "$0" "$@")"};
@@ -180,25 +201,55 @@ Result<std::string> AdoptTaskStream(int stream) {
   return "";
 }
 
+Result<JobOptions> SetUpNewTask(TaskPlan& plan) {
+  for (const std::string& path : plan.spec.scratch_mounts) {
+    if (!IsPrivatePath(plan.directories, path)) {
+      plan.directories.add_private_directories(path);
+    }
+  }
+  SSI_ASSIGN(JobOptions options, SetUpTask(plan, std::nullopt));
+  for (const std::string& path : plan.spec.new_directories) {
+    SSI_TRY(MakeMissingDirectories(path));
+  }
+  if (plan.spec.is_traced_from_start) {
+    SSI_TRY(checkpoint::Store::SharePrograms(plan.spec.checkpoints.directory,
+                                             plan.spec.programs));
+  }
+  return options;
+}
+
 }  // namespace
 
-void DetachFromTaskHost(const TaskRelay::Spec& spec, int socket) {
+void ExecuteTask(char* const* arguments) {
+  sigset_t none;
+  sigemptyset(&none);
+  ::sigprocmask(SIG_SETMASK, &none, nullptr);
+  ::execvp(arguments[0], arguments);
+  const int error = errno;
+  ::dprintf(STDERR_FILENO, "ssirun: %s\n",
+            WhyNotExecuted(arguments[0], error).c_str());
+  ::_exit(StatusOfExecError(error));
+}
+
+void DetachFromTaskHost(const TaskRelay::Spec& spec, int socket, int id_proxy) {
   sigset_t all;
   sigfillset(&all);
   ::sigprocmask(SIG_SETMASK, &all, nullptr);
   spdlog::default_logger_raw()->set_level(spdlog::level::off);
-  std::array fds = {spec.streams[0], spec.streams[1], spec.streams[2], socket};
+  // The copies of `socket` reserve kPrivateStorageFd and kNodeMemoryFd.
+  std::array fds = {spec.streams[0], spec.streams[1], spec.streams[2], socket,
+                    socket,          socket,          id_proxy};
+  static_assert(fds.size() == kIdProxyFd + 1);
   for (int& fd : fds) {
-    fd = fd > kTaskSocketFd ? fd
-                            : ::fcntl(fd, F_DUPFD_CLOEXEC, kTaskSocketFd + 1);
+    fd = fd > kIdProxyFd ? fd : ::fcntl(fd, F_DUPFD_CLOEXEC, kIdProxyFd + 1);
   }
   for (int number = 0; const int fd : fds) {
-    if (::dup3(fd, number, number == kTaskSocketFd ? O_CLOEXEC : 0) < 0) {
+    if (::dup3(fd, number, number >= kTaskSocketFd ? O_CLOEXEC : 0) < 0) {
       ::_exit(kOwnFailure);
     }
     ++number;
   }
-  ::close_range(kTaskSocketFd + 1, ~0U, 0);
+  ::close_range(kIdProxyFd + 1, ~0U, 0);
 }
 
 Result<JobOptions> SetUpTask(
@@ -207,7 +258,13 @@ Result<JobOptions> SetUpTask(
   SSI_TRY(OpenHiddenDirectories(plan.storage));
   SSI_ASSIGN(UniqueFd proc, Open("/proc", O_PATH | O_DIRECTORY));
   SSI_TRY(checkpoint::SetUpAsInit(clocks));
+  for (const auto& [path, source] : plan.spec.replaced_files) {
+    (void)::mount(source.c_str(), path.c_str(), nullptr, MS_BIND, nullptr);
+  }
   SSI_TRY(MountDirectories(plan.directories));
+  if (::geteuid() != 0) {  // root's namespace maps all ids
+    UseIdProxy(kIdProxyFd);
+  }
   if (::chdir(plan.working_directory.c_str()) != 0) {
     return FailErrno(errno, "the working directory {}", plan.working_directory);
   }
@@ -230,7 +287,7 @@ Result<JobOptions> SetUpTask(
     SSI_ASSIGN(key, AdoptTaskStream(stream++));
   }
   options.node_proc = proc.Release();
-  task.fds = {kTaskSocketFd, kPrivateStorageFd, kNodeMemoryFd,
+  task.fds = {kTaskSocketFd, kPrivateStorageFd, kNodeMemoryFd, kIdProxyFd,
               options.node_proc};
   return options;
 }
@@ -246,9 +303,9 @@ int SuperviseTask(JobOptions options) {
   return RunHomeSupervisor(std::move(options), UniqueFd(kTaskSocketFd), {});
 }
 
-int RunNewTask(const TaskPlan& plan) {
+int RunNewTask(TaskPlan plan) {
   using enum FrontMessage::Kind;
-  auto options = SetUpTask(plan, std::nullopt);
+  auto options = SetUpNewTask(plan);
   if (!options) {
     SendTaskMessage(kTaskSocketFd, {kNotStarted}, options.error().message);
     return kOwnFailure;
@@ -265,8 +322,12 @@ int RunNewTask(const TaskPlan& plan) {
     return 0;
   }
   CloseInheritedFds(options->task->fds, Stderr::kLetGo);
+  options->task->awaits_tracer = plan.spec.is_traced_from_start;
   const auto outcome =
-      UnsavedTask(plan.spec, *command, Nanos(options->saving.every())).Watch();
+      plan.spec.is_traced_from_start
+          ? UnsavedTask::Outcome::kRequested
+          : UnsavedTask(plan.spec, *command, Nanos(options->saving.every()))
+                .Watch();
   if (outcome == UnsavedTask::Outcome::kOver) {
     return 0;
   }

@@ -15,6 +15,7 @@
 namespace ssi {
 
 inline constexpr int kTaskSocketFd = 3;  // leads to the TaskRelay
+inline constexpr int kIdProxyFd = 6;     // likewise; see call_tracer/id_proxy.h
 
 // What the processes of a task inherit from TaskRelay::Start().
 struct TaskPlan {
@@ -28,8 +29,12 @@ struct TaskPlan {
 };
 
 // Call first in a child of the task host. Installs the task's streams and
-// kTaskSocketFd, closes all other fds, and blocks all signals.
-void DetachFromTaskHost(const TaskRelay::Spec& spec, int socket);
+// both sockets, closes all other fds, and blocks all signals.
+void DetachFromTaskHost(const TaskRelay::Spec& spec, int socket, int id_proxy);
+
+// Unblocks all signals and executes the command, or else fails as a shell
+// would.
+[[noreturn]] void ExecuteTask(char* const* arguments);
 
 // The following are for the init.
 
@@ -41,7 +46,7 @@ void PrepareForCriu();
 int SuperviseTask(JobOptions options);
 
 // Does all that for a task that starts afresh. Returns the init's exit status.
-int RunNewTask(const TaskPlan& plan);
+int RunNewTask(TaskPlan plan);
 
 }  // namespace ssi
 

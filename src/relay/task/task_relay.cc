@@ -14,6 +14,7 @@
 
 #include "base/disabled_features.h"
 #include "base/unix_socket.h"
+#include "call_tracer/id_proxy.h"
 #include "checkpoint/criu/find_criu.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/space/job_namespaces.h"
@@ -81,9 +82,12 @@ class ForkedTask final : public TaskRelay {
     shield_ = plan.spec.is_shielded ? plan.shield : nullptr;
     SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_SEQPACKET));
     SSI_TRY(SetNonBlocking(sockets.first.get(), true));
+    SSI_ASSIGN(auto proxy, MakeSocketPair(SOCK_SEQPACKET));
+    SSI_TRY(SetNonBlocking(proxy.first.get(), true));
     if (IsReallyMissing(plan.spec.checkpoints.directory)) {
       SSI_ASSIGN(const HostPid init, checkpoint::ForkAsInit([&] {
-                   DetachFromTaskHost(plan.spec, sockets.second.get());
+                   DetachFromTaskHost(plan.spec, sockets.second.get(),
+                                      proxy.second.get());
                    return RunNewTask(plan);
                  }));
       child_ = init_ = Raw(init);
@@ -94,12 +98,20 @@ class ForkedTask final : public TaskRelay {
         return FailErrno(errno, "fork");
       }
       if (child_ == 0) {
-        DetachFromTaskHost(plan.spec, sockets.second.get());
+        DetachFromTaskHost(plan.spec, sockets.second.get(), proxy.second.get());
         ::_exit(ResumeTask(plan));
       }
     }
     socket_ = std::move(sockets.first);
     watch_.emplace(loop_, socket_.get(), [this] { Receive(); });
+    id_proxy_ = std::move(proxy.first);
+    id_watch_.emplace(loop_, id_proxy_.get(), [this] {
+      if (const Status served = ServeIdCall(id_proxy_.get());
+          !served && served.error().code != ErrorCode::kRetry) {
+        ::shutdown(id_proxy_.get(), SHUT_RDWR);  // the init must not wait
+        id_watch_->Stop();
+      }
+    });
     return {};
   }
 
@@ -359,6 +371,9 @@ class ForkedTask final : public TaskRelay {
     watch_.reset();
     socket_.Reset();
     grace_.Stop();
+    id_watch_.reset();
+    id_proxy_.Reset();
+    RemoveMountPoints(storage_->path());
     storage_.reset();
     Call(hooks_.on_ended, End(end_));
   }
@@ -378,6 +393,8 @@ class ForkedTask final : public TaskRelay {
   bool told_unsavable_ = false;
   UniqueFd socket_;
   std::optional<ReadWatch> watch_;  // of the socket, then of `init_fd_`
+  UniqueFd id_proxy_;
+  std::optional<ReadWatch> id_watch_;
   std::shared_ptr<SignalShield> shield_;
   Timer grace_;
   Timer settle_timer_;
@@ -392,7 +409,7 @@ Status TaskRelay::CheckSupport() {
     return Fail(ErrorCode::kUnsupported, "user namespaces are not available");
   }
   SSI_TRY(CriuForTasks());
-  SSI_TRY(MakePrivateStorage());
+  SSI_TRY(MakePrivateStorage(""));
   SSI_ASSIGN(
       const HostPid init, checkpoint::ForkAsInit([] {
         return checkpoint::SetUpAsInit(checkpoint::ClockTimes::Now()) ? 0 : 1;
@@ -419,7 +436,7 @@ Result<std::unique_ptr<TaskRelay>> TaskRelay::Start(Loop& loop,
     return FailErrno(error.value(), "the working directory");
   }
   SSI_ASSIGN(const auto criu, CriuForTasks());
-  SSI_ASSIGN(auto storage, MakePrivateStorage());
+  SSI_ASSIGN(auto storage, MakePrivateStorage(spec.storage));
   SSI_ASSIGN(const auto shield, SignalShield::Make(spec.hold));
   const TaskPlan plan{spec,
                       directory,

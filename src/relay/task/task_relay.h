@@ -9,6 +9,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -31,8 +32,8 @@ class TaskRelay {
   using StreamOffsets = std::array<std::uint64_t, 3>;
 
   struct Spec {
-    std::vector<std::string> command;  // found in the PATH of `environment`
-    std::vector<std::string> environment;
+    std::vector<std::string> command;      // found in the PATH of `environment`
+    std::vector<std::string> environment;  // TMPDIR defaults to /tmp
     std::vector<unsigned> cpus;  // its affinity; empty: that of the caller
     // Borrowed during Start(). Pipes, except that fd 0 may be /dev/null. The
     // last two may be the same.
@@ -43,6 +44,15 @@ class TaskRelay {
     std::string programs;  // for the saved programs of all tasks of the batch
     // Stay the real ones, even below the task's private /tmp.
     std::vector<std::string> real_directories;
+    // The node's directory for the private files; empty: its TMPDIR.
+    std::string storage;
+    // Further private directories. A resumed task keeps those that it had.
+    std::vector<std::string> scratch_mounts;
+    std::vector<std::string> new_directories;  // within the private ones
+    // Files of the node, each with the one that is mounted over it.
+    std::map<std::string, std::string> replaced_files;
+    // Or else only from its first checkpoint on; see call_tracer/real_ids.h.
+    bool is_traced_from_start = false;
     // From its first checkpoint on; see call_tracer/signal_shield.h.
     bool is_shielded = false;
     const std::atomic<bool>* hold = nullptr;

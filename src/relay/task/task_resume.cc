@@ -10,13 +10,12 @@
 #include <ranges>
 #include <thread>
 
-#include <fmt/ranges.h>
-
 #include "base/exit_status.h"
 #include "base/unix_socket.h"
 #include "checkpoint/files/client_caches.h"
 #include "checkpoint/files/compare_files.h"
 #include "checkpoint/files/find_files.h"
+#include "checkpoint/files/local_files.h"
 #include "checkpoint/files/open_paths.h"
 #include "checkpoint/files/restore_programs.h"
 #include "checkpoint/files/roll_back.h"
@@ -120,10 +119,18 @@ class TaskRestorer {
 
   // Call in the init. Leaves the processes stopped.
   Result<JobOptions> Restore() {
+    SSI_ASSIGN(plan_.directories, PlanToResume(plan_.directories, state_));
     SSI_ASSIGN(JobOptions options, SetUpTask(plan_, job_.Clocks()));
     PrepareForCriu();
     SSI_TRY(RestorePrivateFiles());
-    SSI_TRY(ForGood(was_stopped_ ? CheckSharedFiles() : RollBackSharedFiles()));
+    // A rollback brings back the local files that the task itself has removed.
+    SSI_TRY(was_stopped_ ? Status() : ForGood(RollBackSharedFiles()));
+    SSI_ASSIGN(
+        const auto recreated,
+        CheckLocalFiles(job_.manifest(),
+                        was_stopped_ && job_.manifest().node() != NodeName()));
+    std::ranges::for_each(recreated, NotifyTaskUser, RecreatedNotice);
+    SSI_TRY(was_stopped_ ? ForGood(CheckSharedFiles()) : Status());
     SSI_ASSIGN(const pid_t command, RestoreProcesses());
     // The last node's SIGTERM may have arrived during the dump.
     if (std::ranges::any_of(
@@ -147,12 +154,6 @@ class TaskRestorer {
 
  private:
   Status RestorePrivateFiles() {
-    if (!std::ranges::equal(state_.private_directories(),
-                            plan_.directories.private_directories())) {
-      return Fail(ErrorCode::kUnsupported,
-                  "its temporary directories ({}) have other paths here",
-                  fmt::join(state_.private_directories(), ", "));
-    }
     SSI_ASSIGN(auto differences, CompareFiles(job_.store(), job_.manifest()));
     // Only mount points are new.
     std::erase_if(differences, [](const checkpoint::Difference& one) {
@@ -232,7 +233,7 @@ class TaskRestorer {
     return ForGood(std::move(command));
   }
 
-  const TaskPlan& plan_;
+  TaskPlan plan_;
   RestartedJob job_;
   checkpoint::TaskState state_;
   bool was_stopped_;
@@ -315,10 +316,6 @@ Result<HostPid> ForkRestoredOrAfresh(const TaskPlan& plan) {
 int ResumeTask(const TaskPlan& plan) {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   ::prctl(PR_SET_NAME, "ssi-relay");
-  // The init needs these numbers.
-  for (const int reserved : {kPrivateStorageFd, kNodeMemoryFd}) {
-    ::dup3(kTaskSocketFd, reserved, O_CLOEXEC);
-  }
   const auto init = ForkRestoredOrAfresh(plan);
   if (!init) {
     SendTaskMessage(kTaskSocketFd, {FrontMessage::Kind::kUnfit},

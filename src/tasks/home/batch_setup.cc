@@ -10,6 +10,7 @@
 #include "base/standard_streams.h"
 #include "batch/script.h"
 #include "fs/file_stat.h"
+#include "relay/restarted_job.h"
 #include "tasks/named_paths.h"
 
 namespace ssi::tasks {
@@ -48,6 +49,12 @@ BatchSetup DescribeBatch(const Options& options, const CallerPaths& caller,
     *setup.mutable_saving() = SaveSettingsOf(options.checkpoints);
   }
   setup.set_batch(::getpid());
+  JobSettings& job = *setup.mutable_job();
+  job.set_is_wanted(!options.keeps_worker_job);
+  job.set_ranks(options.ranks);
+  job.set_cpus_per_rank(options.cpus_per_rank);
+  job.set_submit_host(NodeName());
+  setup.mutable_limits()->Add(options.limits.begin(), options.limits.end());
   return setup;
 }
 

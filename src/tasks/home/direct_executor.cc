@@ -8,6 +8,7 @@
 
 #include "base/paths.h"
 #include "tasks/home/batch_setup.h"
+#include "tasks/home/job_ids.h"
 #include "tasks/home/line_warnings.h"
 #include "tasks/home/reporter.h"
 #include "tasks/home/run.h"
@@ -75,6 +76,7 @@ class DirectExecutor final : public batch::Executor {
   Phase phase_ = Phase::kWorking;
   int cancel_signal_ = 0;
   bool may_be_stopped_ = false;  // by Ctrl-Z
+  JobIds job_ids_;
   TaskTable tasks_;
   WorkerSet workers_;
   Triage triage_{tasks_, workers_};
@@ -234,7 +236,11 @@ void DirectExecutor::StartOn(Worker& worker, DirectTask& task) {
     task.unfit[worker.node()] = "it does not share " + path;
     return;
   }
+  if (task.job_id == 0 && worker.needs_job_ids()) {
+    task.job_id = job_ids_.Next();
+  }
   StartTask start = task.NextStart();
+  start.set_shares_tmpdir(worker.shares_tmpdir());
   start.set_number(requests_.NumberOf(task));
   if (LiveOutput* output = streams_.OutputOf(task.task.id)) {
     output->Restart();
@@ -320,6 +326,7 @@ void DirectExecutor::OnInherited(const Worker& worker,
   }
   if (task != nullptr && task->IsSupersededBy(id)) {
     task->id = id;
+    task->job_id = started.job_id();
     task->started_at = Nanos(started.started_at());
     task->run_time = Nanos(started.run_time());
     tasks_.OnStarted(*task, worker.id(), worker.node());

@@ -17,11 +17,6 @@ namespace {
 
 constexpr std::size_t kMaxRememberedPaths = 10'000;
 
-bool IsTemporary(const std::string& path) {
-  return IsInOrBelow(path, "/tmp") || IsInOrBelow(path, "/var/tmp") ||
-         IsInOrBelow(path, "/dev/shm");
-}
-
 }  // namespace
 
 std::vector<std::string> LineWarnings::Check(const batch::Task& task) {
@@ -54,14 +49,14 @@ std::string LineWarnings::CheckAppends(const batch::Task& task) {
                                                   words[i - 2].text == "tee";
     const bool may_differ =
         name.contains("$$") || name.contains("SSI_TASK") ||
-        name.ends_with('$') ||
+        name.contains("DISBATCH_") || name.ends_with('$') ||
         (has_left_directory && name.find_first_of("/~$.") != 0);
     if (!appends || may_differ || name.starts_with("/dev/")) {
       continue;
     }
-    const std::uint64_t first =
-        appended_.try_emplace(name, task.line_number).first->second;
-    if (first != task.line_number) {
+    const auto [first_id, first] =
+        appended_.try_emplace(name, task.id, task.line_number).first->second;
+    if (first_id != task.id) {
       return fmt::format(
           "lines {} and {} both append to {}, and NFS loses appends from "
           "different nodes; print the data and redirect the output of ssirun "
@@ -74,7 +69,7 @@ std::string LineWarnings::CheckAppends(const batch::Task& task) {
 
 // Whether tasks could write there, each node to its own disk.
 bool LineWarnings::IsLocalScratch(std::string directory) const {
-  if (IsTemporary(directory)) {
+  if (IsTemporaryPath(directory)) {
     return true;
   }
   while (directory != "/" && !StatFile(directory)) {
@@ -106,13 +101,14 @@ std::string LineWarnings::CheckPaths(const batch::Task& task) {
     }
     const bool is_new = checked_.size() < kMaxRememberedPaths &&
                         checked_.insert(DirectoryOf(path)).second;
-    if (IsTemporary(path) || (is_new && IsLocalScratch(DirectoryOf(path)))) {
+    if (IsTemporaryPath(path) ||
+        (is_new && IsLocalScratch(DirectoryOf(path)))) {
       return fmt::format("{} names {}, {}",
                          task.line_number == 0
                              ? "the command"
                              : fmt::format("line {}", task.line_number),
                          path,
-                         has_private_tmp_ && IsTemporary(path)
+                         has_private_tmp_ && IsTemporaryPath(path)
                              ? "which is private to a task under --checkpoint, "
                                "and removed when it ends"
                              : "which is on a local disk: a direct task uses "

@@ -31,8 +31,9 @@ class LineWarnings {
   const CallerPaths& caller_;
   bool has_private_tmp_;
   std::set<Kind> reported_;
-  std::map<std::string, std::uint64_t> appended_;  // to the first line's number
-  std::set<std::string> checked_;                  // directories
+  // With the first task's id and line number.
+  std::map<std::string, std::pair<std::uint64_t, std::uint64_t>> appended_;
+  std::set<std::string> checked_;  // directories
 };
 
 }  // namespace ssi::tasks

@@ -12,10 +12,14 @@
 namespace ssi::tasks {
 
 struct Options {
-  unsigned cpus = 0;  // for each task; 0: one, without pinning
+  unsigned cpus = 0;   // for each task; 0: one, without pinning
+  unsigned ranks = 0;  // --ntasks, and then --cpus; 0 if not given
+  unsigned cpus_per_rank = 0;
+  bool keeps_worker_job = false;
   std::uint64_t memory = 0;
   std::vector<std::string> near;  // empty: all nodes but home
   CheckpointOptions checkpoints;
+  std::vector<std::uint64_t> limits;  // the caller's soft limits, by resource
   Nanos timeout{};
   std::vector<std::string> command;  // empty for a task file
   bool streams_output = false;

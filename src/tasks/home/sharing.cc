@@ -8,8 +8,10 @@
 #include <sstream>
 
 #include "base/paths.h"
+#include "checkpoint/files/local_files.h"
 #include "fs/same_file.h"
 #include "proto/message.h"
+#include "tasks/job/variables.h"
 #include "tasks/named_paths.h"
 #include "tasks/run_directory.h"
 
@@ -37,6 +39,21 @@ FileNeed NeedOfDirectory(const std::string& path) {
              : FileNeed{AskedFile::THERE, X_OK};
 }
 
+// A task can outlast both this node and the caller's own allocation.
+bool MayShareTmpdir(const Environment& environment, const CallerPaths& caller) {
+  const std::string path = ValueIn(environment, "TMPDIR");
+  std::error_code error;
+  const std::string real = std::filesystem::canonical(path, error);
+  return path.starts_with('/') && path != caller.home &&
+         ::access((path + "/.").c_str(), W_OK) == 0 &&
+         (!IsTemporaryPath(real) ||
+          (IsTemporaryPath(DirectoryOf(real)) &&
+           IsTemporaryPath(caller.working_directory))) &&
+         !checkpoint::IsOnOtherLocalDisk(path) &&
+         !HasJobId(path, ValueIn(environment, "SLURM_JOB_ID")) &&
+         !HasJobId(path, ValueIn(environment, "PBS_JOBID"));
+}
+
 }  // namespace
 
 Result<CallerPaths> CallerPaths::Read() {
@@ -47,8 +64,11 @@ Result<CallerPaths> CallerPaths::Read() {
     return FailErrno(error.value(), "find the working directory");
   }
   caller.home = HomeDir().value_or("");
-  const char* path = std::getenv("PATH");
-  std::istringstream entries(path == nullptr ? "" : path);
+  const Environment environment = WithoutJobVariables(OwnEnvironment());
+  if (MayShareTmpdir(environment, caller)) {
+    caller.tmpdir = ValueIn(environment, "TMPDIR");
+  }
+  std::istringstream entries(ValueIn(environment, "PATH"));
   for (std::string entry; std::getline(entries, entry, ':');) {
     if (entry.starts_with('/')) {
       caller.programs.push_back(entry);
@@ -69,16 +89,19 @@ Result<std::shared_ptr<SharingCheck>> SharingCheck::Begin(
     // Many clusters mount it read-only on their compute nodes.
     needs[caller.home] = {NeedOfDirectory(caller.home).need, 0};
   }
+  if (!caller.tmpdir.empty()) {
+    needs[caller.tmpdir] = NeedOfDirectory(caller.tmpdir);
+  }
   std::vector<std::string> required = {caller.working_directory, run_directory};
   for (const std::string& directory : required) {
     needs[directory] = NeedOfDirectory(directory);
   }
   SSI_ASSIGN(FileInquiry inquiry, FileInquiry::Begin(needs, kInquiryLimit));
-  return std::make_shared<SharingCheck>(std::move(inquiry),
-                                        std::move(required));
+  return std::make_shared<SharingCheck>(std::move(inquiry), std::move(required),
+                                        caller.tmpdir);
 }
 
-Result<std::vector<std::string>> SharingCheck::Judge(
+Result<SharingCheck::Verdict> SharingCheck::Judge(
     const std::string& answer) const {
   FileAnswer parsed;
   SSI_TRY(proto::DecodeMessage(std::as_bytes(std::span(answer)), parsed));
@@ -97,11 +120,15 @@ Result<std::vector<std::string>> SharingCheck::Judge(
               : "name a shared directory with --checkpoint or SSI_TASK_STATE");
     }
   }
-  std::vector<std::string> lacking;
+  Verdict verdict{{}, !tmpdir_.empty()};
   for (const auto& one : unseen) {
-    lacking.push_back(one.path);
+    if (one.path == tmpdir_) {
+      verdict.has_tmpdir = false;
+    } else {
+      verdict.lacking.push_back(one.path);
+    }
   }
-  return lacking;
+  return verdict;
 }
 
 std::string UnsharedPathOf(const std::string& line, const CallerPaths& caller,

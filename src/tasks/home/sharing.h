@@ -21,27 +21,36 @@ struct CallerPaths {
 
   std::string working_directory;
   std::string home;
+  std::string tmpdir;                 // if other nodes may share it
   std::vector<std::string> programs;  // the absolute entries of $PATH
 };
 
 // Marker files exist for as long as this object does.
 class SharingCheck {
  public:
+  struct Verdict {
+    std::vector<std::string> lacking;
+    bool has_tmpdir = false;
+  };
+
   static Result<std::shared_ptr<SharingCheck>> Begin(
       const CallerPaths& caller, const std::string& run_directory);
-  SharingCheck(FileInquiry inquiry, std::vector<std::string> required)
-      : inquiry_(std::move(inquiry)), required_(std::move(required)) {}
+  SharingCheck(FileInquiry inquiry, std::vector<std::string> required,
+               std::string tmpdir)
+      : inquiry_(std::move(inquiry)),
+        required_(std::move(required)),
+        tmpdir_(std::move(tmpdir)) {}
 
   [[nodiscard]] std::string Question() const {
     return inquiry_.question().SerializeAsString();
   }
-  // Returns the directories that the node lacks. Fails if it needs one of them.
-  [[nodiscard]] Result<std::vector<std::string>> Judge(
-      const std::string& answer) const;
+  // Fails if the node lacks a directory that it needs.
+  [[nodiscard]] Result<Verdict> Judge(const std::string& answer) const;
 
  private:
   FileInquiry inquiry_;
   std::vector<std::string> required_;
+  std::string tmpdir_;
 };
 
 // Returns a path or program that `line` names within `unshared`, or "".

@@ -40,6 +40,7 @@ void DirectTask::RetryUnfit(Nanos now) {
 StartTask DirectTask::NextStart() const {
   StartTask start;
   *start.mutable_id() = id;
+  start.set_job_id(job_id);
   start.set_line_number(task.line_number);
   start.set_started_at(started_at.count());
   start.set_run_time(run_time.count());

@@ -45,9 +45,10 @@ struct DirectTask {
 
   batch::Task task;
   State state = State::kWaiting;
-  StartId id;              // the current start, or else the next
-  std::int32_t index = 0;  // within the batch's task numbers
-  std::string host;        // of its last start
+  StartId id;                // the current start, or else the next
+  std::int32_t index = 0;    // within the batch's task numbers
+  std::uint32_t job_id = 0;  // once it has started on a worker
+  std::string host;          // of its last start
   std::string node;
   Nanos started_at{};
   Nanos run_time{};

@@ -153,12 +153,13 @@ void Worker::SendSetup() {
 Status Worker::OnWelcome(const Welcome& welcome) {
   if (const auto check = std::exchange(check_, nullptr);
       check && !welcome.file_answer().empty()) {
-    SSI_ASSIGN(unshared_, check->Judge(welcome.file_answer()));
+    SSI_ASSIGN(sharing_, check->Judge(welcome.file_answer()));
     cannot_save_ = welcome.cannot_save();
   }
   if (!welcome.error().empty()) {
     return Fail(ErrorCode::kDenied, "{}", welcome.error());
   }
+  needs_job_ids_ = welcome.needs_job_ids();
   lease_time_ = migration::BoundedGrace(Nanos(welcome.lease_time()));
   if (state_ == State::kUnreachable) {
     SSI_TRY(ReadLog());

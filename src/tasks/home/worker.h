@@ -103,8 +103,10 @@ class Worker : public std::enable_shared_from_this<Worker> {
   // An inherited host has the environment of its own ssirun, and gets no lines.
   [[nodiscard]] bool is_inherited() const { return origin_ != Origin::kOwn; }
   [[nodiscard]] const std::vector<std::string>& unshared() const {
-    return unshared_;
+    return sharing_.lacking;
   }
+  [[nodiscard]] bool shares_tmpdir() const { return sharing_.has_tmpdir; }
+  [[nodiscard]] bool needs_job_ids() const { return needs_job_ids_; }
   // Why its node cannot save tasks despite --checkpoint, or "".
   [[nodiscard]] const std::string& cannot_save() const { return cannot_save_; }
   // Why it has ended early: kDenied if the node is of no use to this batch.
@@ -146,7 +148,8 @@ class Worker : public std::enable_shared_from_this<Worker> {
   std::unique_ptr<proto::Dial> dial_;
   std::unique_ptr<proto::Channel> channel_;
   std::shared_ptr<SharingCheck> check_;
-  std::vector<std::string> unshared_;
+  SharingCheck::Verdict sharing_;
+  bool needs_job_ids_ = false;
   std::string cannot_save_;
 
   std::optional<std::uint32_t> wanted_;  // as last sent

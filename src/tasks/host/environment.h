@@ -1,5 +1,5 @@
-// Builds the environment of direct tasks: the caller's, except for what
-// describes the node or its allocation. Pure.
+// Reads and changes lists of environment variables, and names those that size
+// pools of threads and processes. Pure.
 #ifndef SSI_TASKS_HOST_ENVIRONMENT_H_
 #define SSI_TASKS_HOST_ENVIRONMENT_H_
 
@@ -18,16 +18,14 @@ inline constexpr std::array kPoolVariables = {
     "RAYON_NUM_THREADS", "POLARS_MAX_THREADS",   "JULIA_NUM_THREADS",
     "GOMAXPROCS",        "PYTHON_CPU_COUNT",     "LOKY_MAX_CPU_COUNT",
     "MC_CORES"};
-// These come first above. The others of them default to OMP_NUM_THREADS.
+// The first five of kPoolVariables default to OMP_NUM_THREADS.
 inline constexpr std::size_t kOpenMpVariables = 5;
-// So many size pools of threads, and the rest pools of processes.
+// The first ten size pools of threads, and the rest pools of processes.
 inline constexpr std::size_t kThreadVariables = 10;
 
-// `cpus` is the user's --cpus, or 0. Thread pools get that size, unless the
-// caller has chosen a smaller one; without it, 1 unless the caller has chosen.
-Environment TaskEnvironment(const Environment& caller, const Environment& node,
-                            unsigned cpus);
-
+inline std::string NameOfVariable(const std::string& variable) {
+  return variable.substr(0, variable.find('='));
+}
 // Returns "" if the variable is not set.
 std::string ValueIn(const Environment& environment, std::string_view name);
 void SetVariable(Environment& environment, std::string_view name,

@@ -1,6 +1,7 @@
 #include "tasks/host/host_context.h"
 
 #include <fcntl.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <sstream>
@@ -9,6 +10,7 @@
 #include "batch/script.h"
 #include "fs/same_file.h"
 #include "relay/task/task_relay.h"
+#include "tasks/job/variables.h"
 
 namespace ssi::tasks {
 
@@ -29,15 +31,25 @@ std::vector<std::string> RealDirectories(const HostContext& context) {
   return directories;
 }
 
+// Tasks inherit them. A login node's lower limits are not meant for computing.
+void RaiseLimits(const BatchSetup& setup) {
+  for (int i = 0; i < std::min<int>(setup.limits_size(), RLIMIT_NLIMITS); ++i) {
+    rlimit limit{};
+    if (::getrlimit(i, &limit) == 0 && limit.rlim_cur < setup.limits(i)) {
+      limit.rlim_cur = std::min<rlim_t>(setup.limits(i), limit.rlim_max);
+      ::setrlimit(i, &limit);
+    }
+  }
+}
+
 }  // namespace
 
 Status HostContext::Adopt(const BatchSetup& given) {
   setup = given;
   run = RunDirectory(setup.run_directory());
-  environment =
-      TaskEnvironment({setup.environment().begin(), setup.environment().end()},
-                      OwnEnvironment(), setup.cpus());
-  SetVariable(environment, "SSI_CONTROL", ControlSocketPath());
+  environment = WithoutJobVariables(
+      {setup.environment().begin(), setup.environment().end()});
+  RaiseLimits(setup);
   SSI_ASSIGN(null, Open("/dev/null", O_RDONLY));
   if (::access(setup.shell().c_str(), X_OK) != 0) {
     setup.set_shell(batch::ShellForLines());
@@ -51,6 +63,7 @@ Status HostContext::Adopt(const BatchSetup& given) {
     real_directories = RealDirectories(*this);
     can_save = TaskRelay::CheckSupport();
   }
+  jobs.emplace(setup, can_save.has_value());
   return {};
 }
 

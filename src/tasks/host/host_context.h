@@ -11,6 +11,7 @@
 #include "tasks/host/environment.h"
 #include "tasks/host/guard.h"
 #include "tasks/host/run_clock.h"
+#include "tasks/job/job_builder.h"
 #include "tasks/run_directory.h"
 #include "tasks/tasks.pb.h"
 
@@ -22,7 +23,8 @@ struct HostContext {
   HostLease& lease;
   BatchSetup setup{};
   RunDirectory run{};
-  Environment environment{};
+  Environment environment{};  // the caller's
+  std::optional<JobBuilder> jobs{};
   UniqueFd null{};  // /dev/null
   // Whether tasks run under a relay, and else why they do not.
   Status can_save{};

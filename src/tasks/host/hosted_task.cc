@@ -33,6 +33,7 @@ TaskEvent HostedTask::Event(TaskEvent::Kind kind) const {
   *event.mutable_id() = start_.id();
   event.set_started_at(start_.started_at());
   event.set_run_time(start_.run_time() + Age().count());
+  event.set_job_id(start_.job_id());
   event.set_cpu_seconds(saved_cpu_seconds_);
   return event;
 }
@@ -76,8 +77,6 @@ TaskRelay::Spec HostedTask::SpecFor(const std::vector<unsigned>& cpus) const {
   if (spec.command.empty()) {
     spec.command = {setup.shell(), "-c", start_.script()};
   }
-  spec.environment = context_.environment;
-  spec.environment.push_back(Marker());
   spec.cpus = cpus;
   if (context_.can_save) {
     spec.checkpoints = CheckpointOptionsOf(setup.saving());
@@ -92,6 +91,13 @@ TaskRelay::Spec HostedTask::SpecFor(const std::vector<unsigned>& cpus) const {
 
 Status HostedTask::Launch(const std::vector<unsigned>& cpus) {
   TaskRelay::Spec spec = SpecFor(cpus);
+  SSI_ASSIGN(const auto warnings, context_.jobs->Build(start_, spec));
+  spec.environment.push_back(Marker());
+  for (const std::string& warning : warnings) {
+    if (start_.run_time() == 0) {
+      context_.Notify(TaskNotice::WARNING, start_.id().task(), warning);
+    }
+  }
   if (context_.setup.has_input()) {
     SSI_ASSIGN(Pipe pipe, MakePipe());
     SSI_TRY(SetNonBlocking(pipe.in.get(), true));

@@ -215,6 +215,11 @@ void HostedTask::AddOutput(TaskEvent& end) {
       end.set_text("its output is lost: " + output.error().message);
     }
     *end.add_output() = std::move(output).value_or(SpooledOutput());
+    if (const auto cause =
+            relay_ ? ExplainUnmappedIds(end.output().rbegin()->tail()) : "";
+        !cause.empty()) {
+      context_.Notify(TaskNotice::WARNING, start_.id().task(), cause);
+    }
   }
 }
 
@@ -222,6 +227,7 @@ void HostedTask::Finish() {
   state_ = State::kOver;
   InterruptIfSignalled();
   limit_.Stop();
+  context_.jobs->CleanUp(start_);
   context_.lease.AwaitValid();
   TaskEvent end = Event(verdict_);
   end.set_text(reason_);

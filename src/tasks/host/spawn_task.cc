@@ -10,7 +10,7 @@
 #include "base/cpus.h"
 #include "base/exit_status.h"
 #include "base/spawn.h"
-#include "job/startup/exec_error.h"
+#include "relay/task/task_init.h"
 
 namespace ssi::tasks {
 
@@ -29,14 +29,7 @@ namespace {
   if (!spec.cpus.empty()) {
     SetCpus(0, spec.cpus);
   }
-  sigset_t none;
-  sigemptyset(&none);
-  ::sigprocmask(SIG_SETMASK, &none, nullptr);
-  ::execvp(arguments[0], arguments);
-  const int error = errno;
-  ::dprintf(STDERR_FILENO, "ssirun: %s\n",
-            WhyNotExecuted(arguments[0], error).c_str());
-  ::_exit(StatusOfExecError(error));
+  ExecuteTask(arguments);
 }
 
 }  // namespace

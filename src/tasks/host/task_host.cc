@@ -292,6 +292,7 @@ void TaskHost::OnSetup(const BatchSetup& setup) {
   }
   welcome.set_error(status ? "" : status.error().message);
   welcome.set_lease_time(LeaseTime().count());
+  welcome.set_needs_job_ids(context_.jobs && context_.jobs->gives_own_jobs());
   for (const auto& [id, task] : tasks_) {
     *welcome.add_running() = task->start().id();
     task->OnHomeGone();  // until home says how much output it has

@@ -53,6 +53,23 @@ TEST_CASE("nodes follow the changes of their allocation and their home") {
   CheckGroup("allocated_nodes", "^long");
 }
 
+TEST_CASE("a task on a worker has a job of its own", "[sample]") {
+  (void)CriuOrSkip();
+  CheckGroup("own_jobs", "^sample");
+}
+
+TEST_CASE("a task with checkpoints copies ACLs") {
+  (void)CriuOrSkip();
+  SkipTestWithout("setfacl");
+  CheckGroup("own_jobs", "^long_acl");
+}
+
+TEST_CASE("srun in a task connects MPI ranks, or fails") {
+  SkipTestWithout("mpicc.openmpi");
+  SkipTestWithout("mpicc.mpich");
+  CheckGroup("own_jobs", "^long_mpi");
+}
+
 TEST_CASE("direct tasks outlive their ssirun", "[sample]") {
   CheckGroup("resuming", "^sample");
 }

@@ -1,0 +1,92 @@
+#include "tasks/commands/commands.h"
+
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <fstream>
+
+#include "base/clock.h"
+#include "tasks/commands/cancel.h"
+#include "tasks/commands/job_queries.h"
+#include "tasks/commands/srun.h"
+#include "tasks/job/command_directory.h"
+
+namespace ssi::tasks {
+
+namespace {
+
+// Accounting and dependencies know only the current worker.
+Words AskAboutWorker(const OwnJob& job, const std::string& name,
+                     Words arguments) {
+  std::string id;
+  std::string node;
+  std::ifstream(job.Get(kCommandsVariable) + "/" + kWorkerFile) >> id >> node;
+  id = id.substr(0, id.find('.'));
+  for (std::string& word : arguments) {
+    const bool is_dependency = (name == "sbatch" || name == "qsub") &&
+                               word.contains("after") &&
+                               HasJobId(word, ":" + job.id());
+    if (is_dependency) {
+      PrintTo(STDERR_FILENO, name +
+                                 ": warning: the new job waits for the current "
+                                 "worker of ssi, not for this task\n");
+    }
+    if (!id.empty() && (is_dependency || name == "sacct" || name == "sstat" ||
+                        name == "qstat")) {
+      word = ReplaceJobId(word, job.id(), id);
+    } else if (!node.empty() && name == "scontrol" && word == "localhost") {
+      word = node;
+    }
+  }
+  return arguments;
+}
+
+Result<int> DispatchCommand(const std::string& name, const Words& arguments) {
+  const OwnJob job{OwnEnvironment()};
+  if (name == "srun") {
+    return RunSrun(job, arguments);
+  }
+  if (name == "scancel" || name == "qdel") {
+    return RunCancel(job, name, arguments);
+  }
+  if (name == "scontrol" || name == "squeue") {
+    const SystemClock clock;
+    const QueryTime now{clock.Real() / std::chrono::seconds(1),
+                        clock.Monotonic() / std::chrono::seconds(1)};
+    SSI_ASSIGN(const auto answer,
+               (name == "squeue" ? AnswerSqueue : AnswerScontrol)(
+                   job, arguments, now));
+    if (answer) {
+      PrintTo(STDOUT_FILENO, answer->text);
+      return answer->rest.empty() ? 0
+                                  : ExecuteRealCommand(job, name, answer->rest);
+    }
+  }
+  return ExecuteRealCommand(job, name, AskAboutWorker(job, name, arguments));
+}
+
+}  // namespace
+
+std::optional<int> RunTaskCommand(std::vector<std::string> argv) {
+  const std::string name =
+      argv.empty() ? "" : argv[0].substr(argv[0].rfind('/') + 1);
+  if (std::ranges::count(kSlurmCommands, name) +
+          std::ranges::count(kPbsCommands, name) ==
+      0) {
+    return std::nullopt;
+  }
+  ::prctl(PR_SET_NAME,
+          ("ssi-" + name).c_str());  // a real srun prevents checkpoints
+  argv.erase(argv.begin(),
+             argv.begin() +
+                 (argv.size() > 2 && argv[1] == kInterpreterOption ? 3 : 1));
+  const auto status = DispatchCommand(name, argv);
+  if (!status) {
+    PrintTo(STDERR_FILENO,
+            fmt::format("{}: error: {}\n", name, status.error().message));
+  }
+  return status.value_or(1);
+}
+
+}  // namespace ssi::tasks

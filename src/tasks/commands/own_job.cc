@@ -1,0 +1,72 @@
+#include "tasks/commands/own_job.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <fmt/ranges.h>
+
+#include "base/files.h"
+#include "base/spawn.h"
+#include "base/unique_fd.h"
+#include "fs/file_stat.h"
+#include "workers/command.h"
+
+namespace ssi::tasks {
+
+unsigned OwnJob::Number(std::string_view name) const {
+  return ParseNumber<unsigned>(Get(name)).value_or(0);
+}
+
+std::string OwnJob::id() const {
+  const std::string text =
+      Get(Get("SLURM_JOB_ID").empty() ? "PBS_JOBID" : "SLURM_JOB_ID");
+  return text.substr(0, text.find('.'));
+}
+
+bool OwnJob::IsNamedBy(const std::string& word) const {
+  return !word.empty() && word.substr(0, word.find('.')) == id();
+}
+
+std::string FindProgram(const std::string& name,
+                        const Environment& environment) {
+  for (const std::string& directory :
+       workers::SplitAt(ValueIn(environment, "PATH") + ":/usr/bin", ':')) {
+    std::string path = name.contains('/')
+                           ? name
+                           : (directory.empty() ? "." : directory) + "/" + name;
+    if (::access(path.c_str(), X_OK) == 0 &&
+        S_ISREG(StatFile(path).value_or(FileStat()).mode)) {
+      return path;
+    }
+  }
+  return "";
+}
+
+Result<int> Execute(const Words& command, const Environment& environment) {
+  ::execvpe(command.front().c_str(), ArgumentsOf(command).data(),
+            ArgumentsOf(environment).data());
+  return FailErrno(errno, "execve(): {}", command.front());
+}
+
+Result<int> ExecuteRealCommand(const OwnJob& job, const std::string& name,
+                               Words arguments) {
+  const Environment environment = WithoutJobVariables(job.environment);
+  Environment search = environment;
+  // The task may have cleared the variable that names our directory.
+  Words directories = workers::SplitAt(ValueIn(environment, "PATH"), ':');
+  std::erase_if(directories, [](const std::string& directory) {
+    return StatFile(directory + "/" + kWorkerFile).has_value();
+  });
+  SetVariable(search, "PATH", fmt::to_string(fmt::join(directories, ":")));
+  arguments.insert(arguments.begin(), FindProgram(name, search));
+  if (arguments.front().empty()) {
+    return Fail(ErrorCode::kUnsupported, "this node has no {} in PATH", name);
+  }
+  return Execute(arguments, environment);
+}
+
+void PrintTo(int fd, std::string_view text) {
+  (void)WriteAll(fd, text.data(), text.size());
+}
+
+}  // namespace ssi::tasks

@@ -1,0 +1,29 @@
+// Installs the commands of tasks/commands in a node's runtime directory, as
+// links to its ssid. A task with checkpoints has the current node's directory
+// mounted at one path, which therefore outlasts workers and upgrades.
+#ifndef SSI_TASKS_JOB_COMMAND_DIRECTORY_H_
+#define SSI_TASKS_JOB_COMMAND_DIRECTORY_H_
+
+#include <map>
+#include <string>
+
+#include "base/result.h"
+#include "tasks/host/environment.h"
+
+namespace ssi::tasks {
+
+inline constexpr const char* kCommandDirectory =
+    "/bin";  // below the runtime directory
+// The first argument of a command that is run as a script's interpreter.
+inline constexpr const char* kInterpreterOption = "--ssi-interpreter";
+
+// Several task hosts may do this at once.
+Status InstallCommands(const std::string& runtime, const Environment& node);
+
+// For TaskRelay::Spec: each real srun in the search path, and its replacement.
+std::map<std::string, std::string> SrunReplacements(
+    const std::string& runtime, const std::string& search_path);
+
+}  // namespace ssi::tasks
+
+#endif  // SSI_TASKS_JOB_COMMAND_DIRECTORY_H_

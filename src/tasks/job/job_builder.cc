@@ -1,0 +1,182 @@
+#include "tasks/job/job_builder.h"
+
+#include <unistd.h>
+
+#include <filesystem>
+
+#include "base/files.h"
+#include "base/paths.h"
+#include "fs/same_file.h"
+#include "proto/task_numbers.h"
+#include "relay/task/private_directories.h"
+#include "tasks/job/command_directory.h"
+#include "tasks/job/unmet_options.h"
+#include "tasks/job/variables.h"
+
+namespace ssi::tasks {
+
+namespace {
+
+constexpr std::array kJobIdVariables = {"SLURM_JOB_ID", "SLURM_JOBID",
+                                        "PBS_JOBID"};
+
+}  // namespace
+
+JobBuilder::JobBuilder(const BatchSetup& setup, bool is_movable)
+    : caller_(setup.environment().begin(), setup.environment().end()),
+      runtime_(DirectoryOf(ControlSocketPath())) {
+  const JobSettings& settings = setup.job();
+  common_.request = {
+      settings.ranks(),
+      settings.ranks() == 0 ? setup.cpus() : settings.cpus_per_rank(),
+      setup.memory()};
+  common_.is_movable = is_movable;
+  const std::string slurm_id = ValueIn(node_, "SLURM_JOB_ID");
+  const std::string id =
+      slurm_id.empty() ? ValueIn(node_, "PBS_JOBID") : slurm_id;
+  const auto started_at =
+      ParseNumber<std::int64_t>(ValueIn(node_, proto::kWorkerStartVariable));
+  if (!settings.is_wanted()) {
+    common_.view = TaskJob::View::kUnchanged;
+  } else if (started_at && !id.empty()) {
+    common_.view = TaskJob::View::kOwnJob;
+    common_.submit_directory = setup.working_directory();
+    common_.submit_host = settings.submit_host();
+    common_.commands =
+        (is_movable ? kNodeRuntime : runtime_) + kCommandDirectory;
+    common_.timeout = Nanos(setup.timeout()) / std::chrono::seconds(1);
+    if (slurm_id.empty()) {
+      common_.node_file = fmt::format("{}/nodes-{}", setup.run_directory(),
+                                      common_.request.slots());
+    }
+    worker_ = {id.substr(0, id.find('.')), *started_at, SiteVariables(node_)};
+    scratch_ = FindSiteScratch(worker_, ValueIn(node_, "USER"));
+  }
+}
+
+Status JobBuilder::Install() {
+  SSI_TRY(InstallCommands(runtime_, node_));
+  if (!common_.node_file.empty() &&
+      ::access(common_.node_file.c_str(), F_OK) != 0) {
+    std::string nodes;
+    for (unsigned i = 0; i < common_.request.slots(); ++i) {
+      nodes += "localhost\n";
+    }
+    SSI_TRY(WriteFileAtomically(common_.node_file, nodes, 0600));
+  }
+  replaced_files_.emplace();
+  if (gives_own_jobs() && common_.is_movable && common_.node_file.empty()) {
+    replaced_files_ = SrunReplacements(
+        runtime_, ValueIn(caller_, "PATH") + ":" + ValueIn(node_, "PATH"));
+  }
+  return {};
+}
+
+Result<std::vector<std::string>> JobBuilder::Build(const StartTask& start,
+                                                   TaskRelay::Spec& spec) {
+  // A task that was saved on a worker may resume on any node.
+  if (gives_own_jobs() || (start.job_id() != 0 && common_.is_movable)) {
+    SSI_TRY(replaced_files_ ? Status() : Install());
+    spec.replaced_files = *replaced_files_;
+    spec.real_directories.push_back(ProgramDirectory());
+  }
+  TaskJob job = common_;
+  shares_tmpdir_ = job.shares_tmpdir =
+      shares_tmpdir_.value_or(start.shares_tmpdir());
+  if (job.shares_tmpdir) {
+    spec.real_directories.push_back(ValueIn(caller_, "TMPDIR"));
+  }
+  job.script = ReadJobScript(start.script(), caller_);
+  std::vector<std::string> warnings;
+  if (gives_own_jobs()) {
+    job.id = std::to_string(start.job_id());
+    job.steps = StepsFile(start);
+    job.start = SystemClock().Monotonic() / std::chrono::seconds(1);
+    if (job.is_movable) {
+      MakeScratchPrivate(ScratchFor(job.script), job, spec);
+    } else {
+      warnings.push_back(ShareScratch(ScratchFor(job.script), job));
+    }
+  }
+  spec.environment = TaskEnvironment(caller_, node_, job);
+  SetVariable(spec.environment, "SSI_CONTROL", ControlSocketPath());
+  spec.is_traced_from_start =
+      job.is_movable && early_tracing_.IsNeeded(job.script, spec.environment,
+                                                spec.new_directories);
+  warnings.push_back(
+      UnmetOptions(job, MemoryOf(job.request, node_), spec.environment));
+  std::erase(warnings, "");
+  return warnings;
+}
+
+void JobBuilder::CleanUp(const StartTask& start) const {
+  if (gives_own_jobs() && !common_.is_movable) {
+    ::unlink(StepsFile(start).c_str());
+  }
+}
+
+std::string JobBuilder::StepsFile(const StartTask& start) const {
+  return fmt::format("{}/.ssi-steps-{}",
+                     common_.is_movable ? "/var/tmp" : runtime_,
+                     start.job_id());
+}
+
+SiteScratch JobBuilder::ScratchFor(const JobScript& script) const {
+  SiteScratch scratch = scratch_;
+  if (std::ranges::any_of(kJobIdVariables,
+                          std::bind_front(&JobScript::Mentions, &script))) {
+    Environment as_worker = worker_.site;
+    as_worker.push_back("SLURM_JOBID=" + worker_.id);
+    as_worker.insert(as_worker.end(), caller_.begin(), caller_.end());
+    std::erase_if(as_worker, [this](const std::string& variable) {
+      return scratch_.by_variable.contains(NameOfVariable(variable));
+    });
+    AddSpelledOutScratch(worker_, ExpandWords(script.words, as_worker),
+                         scratch);
+  }
+  return scratch;
+}
+
+void JobBuilder::MakeScratchPrivate(const SiteScratch& scratch, TaskJob& job,
+                                    TaskRelay::Spec& spec) const {
+  spec.storage = ChooseStorage(scratch);
+  for (const std::string& path : scratch.by_job_id) {
+    const std::string own = PrivateScratchPath(scratch, path, worker_, job.id);
+    std::error_code unused;
+    spec.scratch_mounts.push_back(
+        std::filesystem::weakly_canonical(own, unused));
+    spec.new_directories.push_back(own);
+  }
+  for (const auto& [name, path] : scratch.by_variable) {
+    job.scratch[name] = PrivateScratchPath(scratch, path, worker_, job.id);
+    spec.new_directories.push_back(job.scratch[name]);
+  }
+}
+
+// Without a mount namespace, a path with the job's id exists only for the
+// worker's.
+std::string JobBuilder::ShareScratch(const SiteScratch& scratch,
+                                     TaskJob& job) const {
+  job.scratch = scratch.by_variable;
+  std::vector<std::string> shared;
+  if (!scratch.by_job_id.empty()) {
+    job.id = worker_.id;
+    shared.assign(kJobIdVariables.begin(), kJobIdVariables.end());
+  }
+  for (const auto& [name, path] : scratch.by_variable) {
+    if (name != "TMPDIR" || !job.shares_tmpdir) {
+      shared.push_back(name);
+    }
+  }
+  for (const std::string& name : shared) {
+    if (job.script.Mentions("$" + name) || job.script.Mentions("${" + name)) {
+      return fmt::format(
+          "${} is the same for all tasks on a worker, so they must use "
+          "different file names; a task with --checkpoint has its own",
+          name);
+    }
+  }
+  return "";
+}
+
+}  // namespace ssi::tasks

@@ -1,0 +1,17 @@
+// Compares a script's #SBATCH lines with what its task gets. Pure.
+#ifndef SSI_TASKS_JOB_UNMET_OPTIONS_H_
+#define SSI_TASKS_JOB_UNMET_OPTIONS_H_
+
+#include <string>
+
+#include "tasks/job/task_environment.h"
+
+namespace ssi::tasks {
+
+// Returns a warning, or "". `memory` is the result of MemoryOf().
+std::string UnmetOptions(const TaskJob& job, std::uint64_t memory,
+                         const Environment& environment);
+
+}  // namespace ssi::tasks
+
+#endif  // SSI_TASKS_JOB_UNMET_OPTIONS_H_

@@ -1,0 +1,54 @@
+// The variables by which the commands in tasks/commands know their task. Saved
+// tasks keep them across upgrades, so their meaning never changes. Pure.
+#ifndef SSI_TASKS_JOB_VARIABLES_H_
+#define SSI_TASKS_JOB_VARIABLES_H_
+
+#include <array>
+#include <string>
+
+#include "tasks/host/environment.h"
+
+namespace ssi::tasks {
+
+// The directory of the commands.
+inline constexpr const char* kCommandsVariable = "SSI_JOB_COMMANDS";
+// The file in which steps lock their CPUs. No other task in sight has this
+// value.
+inline constexpr const char* kStepsVariable = "SSI_JOB_STEPS";
+// --ntasks, or 0. Without it the CPUs may serve as threads or as ranks.
+inline constexpr const char* kRanksVariable = "SSI_JOB_RANKS";
+// Seconds of CLOCK_MONOTONIC, which stands still while a task is saved.
+inline constexpr const char* kStartVariable = "SSI_JOB_START";
+inline constexpr const char* kTimeoutVariable = "SSI_JOB_TIMEOUT";  // seconds
+// The script's path, which scripts get from `scontrol show job`.
+inline constexpr const char* kScriptVariable = "SSI_JOB_SCRIPT";
+// The fingerprints of the variables that ssi has set.
+inline constexpr const char* kDefaultsVariable = "SSI_JOB_DEFAULTS";
+
+inline constexpr std::array kSlurmCommands = {
+    "srun", "scontrol", "squeue", "scancel", "sbatch", "sacct", "sstat"};
+inline constexpr std::array kPbsCommands = {"qdel", "qstat", "qsub"};
+// In their directory: the current worker's job id and node name.
+inline constexpr const char* kWorkerFile = ".worker";
+
+// `variable` is NAME=VALUE.
+std::string FingerprintOf(const std::string& variable);
+
+// The variable in which bash exports a function.
+inline std::string FunctionVariable(const std::string& name) {
+  return "BASH_FUNC_" + name + "%%";
+}
+
+// Removes what ssi has added for a task and the task has not changed.
+Environment WithoutJobVariables(Environment environment);
+
+// Replaces `id` wherever it is not part of a longer number.
+std::string ReplaceJobId(std::string text, const std::string& id,
+                         const std::string& replacement);
+inline bool HasJobId(const std::string& text, const std::string& id) {
+  return ReplaceJobId(text, id, "") != text;
+}
+
+}  // namespace ssi::tasks
+
+#endif  // SSI_TASKS_JOB_VARIABLES_H_
