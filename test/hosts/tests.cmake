@@ -38,3 +38,14 @@ foreach(name IN ITEMS long-job many-lines guest full-quota commands)
       ENVIRONMENT SSI_BUILD=${PROJECT_BINARY_DIR})
   endforeach()
 endforeach()
+
+# Each job script runs under a real sbatch, and as a task that is moved twice.
+file(GLOB job_scripts CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/direct/job-scripts/*.sh)
+foreach(script IN LISTS job_scripts)
+  cmake_path(GET script STEM name)
+  add_test(NAME job_scripts.${name}
+    COMMAND ${CMAKE_CURRENT_LIST_DIR}/direct/run-case ../slurm/job-script linuxproc ${name})
+  set_tests_properties(job_scripts.${name} PROPERTIES
+    LABELS long TIMEOUT 600 SKIP_RETURN_CODE 77 RUN_SERIAL TRUE
+    ENVIRONMENT SSI_BUILD=${PROJECT_BINARY_DIR})
+endforeach()
