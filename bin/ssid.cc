@@ -303,7 +303,7 @@ void WarnOfIneffectiveOptions(const CLI::App& app,
 // nullopt for any other command line.
 std::optional<int> RunRole(int argc, char** argv) {
   if (auto status = ssi::tasks::RunTaskCommand({argv, argv + argc})) {
-    return *status;
+    return status;
   }
   const std::map<std::string_view, int (*)(int)> roles = {
       {"guest-supervisor", ssi::RunGuestSupervisor},

@@ -16,7 +16,7 @@ ssi_library(tasks COLD
           host/save_history.cc host/task_list.cc
           home/job_ids.cc job/command_directory.cc job/early_tracing.cc
           job/job_builder.cc job/job_script.cc job/site_scratch.cc
-          job/task_environment.cc job/unmet_options.cc job/variables.cc
+          job/task_environment.cc job/script_request.cc job/variables.cc
   DEPS ssi::balancer ssi::batch ssi::relay ssi::task_messages ssi::workers)
 
 ssi_library(task_commands COLD

@@ -1,6 +1,7 @@
 #include "checkpoint/files/save_files.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <set>
@@ -49,6 +50,24 @@ Result<DirectoryContents> Collect(const FilesToSave& what,
     }
   }
   return contents;
+}
+
+Status AddOwnPaths(const FilesToSave& what, Manifest& manifest,
+                   DirectoryContents& contents) {
+  for (const std::string& path : manifest.task().own_paths()) {
+    struct stat info {};
+    if (::lstat(path.c_str(), &info) != 0) {
+      continue;
+    }
+    if (S_ISDIR(info.st_mode)) {
+      manifest.add_watched_directories(path);
+      manifest.add_watched_modes(info.st_mode);
+    }
+    const DirectoryWalk walk(what.left_out);
+    SSI_TRY(S_ISDIR(info.st_mode) ? walk.AddAll({path}, contents)
+                                  : walk.RescanPath(path, contents));
+  }
+  return {};
 }
 
 JobFile& Note(const FoundFile& file, Manifest& manifest) {
@@ -101,6 +120,7 @@ Status SaveFiles(const FilesToSave& what, std::span<const HostPid> processes,
     manifest.add_watched_modes(look ? look->mode : 0);
   }
   SSI_ASSIGN(auto contents, Collect(what, processes, manifest));
+  SSI_TRY(AddOwnPaths(what, manifest, contents));
   for (auto& [path, entry] : contents.others) {
     *manifest.add_others() = std::move(entry);
   }

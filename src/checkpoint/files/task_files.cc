@@ -2,11 +2,13 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <map>
 
 #include "checkpoint/files/find_files.h"
+#include "checkpoint/store/directories.h"
 #include "fs/same_file.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
@@ -62,8 +64,18 @@ bool IsPrivatePath(const TaskState& task, const std::string& path) {
     }
     return length;
   };
-  return innermost(task.private_directories()) >
+  return std::max(innermost(task.private_directories()),
+                  innermost(task.own_paths())) >
          innermost(task.real_directories());
+}
+
+Status ClearOwnPaths(const TaskState& task) {
+  for (const std::string& path : task.own_paths()) {
+    SSI_TRY(::unlink(path.c_str()) == 0 || errno == ENOENT
+                ? Status()
+                : RemoveDirectory(path));
+  }
+  return {};
 }
 
 bool LocksSharedFile(std::span<const HostPid> processes,

@@ -16,6 +16,9 @@ namespace ssi::checkpoint {
 // `path` is as the task sees it. Pure.
 bool IsPrivatePath(const TaskState& task, const std::string& path);
 
+// Removes this node's version of them. A checkpoint must have the valid one.
+Status ClearOwnPaths(const TaskState& task);
+
 bool LocksSharedFile(std::span<const HostPid> processes, const TaskState& task);
 
 // Lists the shared files that the stopped `processes` have locked. Fails with

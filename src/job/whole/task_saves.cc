@@ -15,6 +15,7 @@
 #include "base/check.h"
 #include "base/files.h"
 #include "checkpoint/files/client_caches.h"
+#include "checkpoint/files/find_files.h"
 #include "checkpoint/files/local_files.h"
 #include "checkpoint/files/task_files.h"
 #include "checkpoint/processes/process_tree.h"
@@ -79,6 +80,7 @@ void TaskSaves::Stop(const checkpoint::Store& store, unsigned number) {
     undo_log_.Seal();
     (void)store.MarkStopped(number);  // or else the undo log decides
   }
+  (void)ClearOwnPaths(state_);  // the script cleans up only on its last node
   job_.front->Tell(FrontMessage::Kind::kTaken, static_cast<int>(number));
   ::_exit(0);
 }
@@ -140,7 +142,8 @@ Status TaskSaves::OnFrozen(checkpoint::Manifest& manifest) {
 void TaskSaves::NoteLocalFiles(checkpoint::Manifest& manifest) {
   const auto first_at_risk = [this] {
     for (const checkpoint::JobFile& file : state_.local_files()) {
-      if (checkpoint::IsOnOtherLocalDisk(file.path())) {
+      if (checkpoint::StatRegularFile(file.path()) &&
+          checkpoint::IsOnOtherLocalDisk(file.path())) {
         return file.path();
       }
     }

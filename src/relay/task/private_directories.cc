@@ -194,6 +194,7 @@ Result<checkpoint::TaskState> PlanToResume(checkpoint::TaskState plan,
                 fmt::join(saved.private_directories(), ", "));
   }
   *plan.mutable_private_directories() = saved.private_directories();
+  *plan.mutable_own_paths() = saved.own_paths();
   *plan.mutable_local_files() = saved.local_files();
   return plan;
 }

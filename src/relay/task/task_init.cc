@@ -207,6 +207,11 @@ Result<JobOptions> SetUpNewTask(TaskPlan& plan) {
       plan.directories.add_private_directories(path);
     }
   }
+  for (const std::string& path : plan.spec.own_paths) {
+    if (!IsPrivatePath(plan.directories, path)) {
+      plan.directories.add_own_paths(path);
+    }
+  }
   SSI_ASSIGN(JobOptions options, SetUpTask(plan, std::nullopt));
   for (const std::string& path : plan.spec.new_directories) {
     SSI_TRY(MakeMissingDirectories(path));

@@ -79,6 +79,7 @@ class ForkedTask final : public TaskRelay {
   ForkedTask& operator=(const ForkedTask&) = delete;
 
   Status Fork(const TaskPlan& plan) {
+    own_paths_ = plan.spec.own_paths;
     shield_ = plan.spec.is_shielded ? plan.shield : nullptr;
     SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_SEQPACKET));
     SSI_TRY(SetNonBlocking(sockets.first.get(), true));
@@ -160,7 +161,11 @@ class ForkedTask final : public TaskRelay {
   }
 
   [[nodiscard]] std::uint64_t PrivateFileSize() const override {
-    return storage_ ? SizeOfPrivateStorage(storage_->path()) : 0;
+    std::uint64_t bytes = storage_ ? SizeOfPrivateStorage(storage_->path()) : 0;
+    for (const std::string& path : own_paths_) {
+      bytes += SizeOfPrivateStorage(path);
+    }
+    return bytes;
   }
 
   void Kill() override {
@@ -381,6 +386,7 @@ class ForkedTask final : public TaskRelay {
   Loop& loop_;
   Hooks hooks_;
   std::optional<checkpoint::ScratchDirectory> storage_;
+  std::vector<std::string> own_paths_;
   State state_ = State::kStarting;
   End end_;
   pid_t child_ = -1;

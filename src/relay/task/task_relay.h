@@ -49,6 +49,9 @@ class TaskRelay {
     // Further private directories. A resumed task keeps those that it had.
     std::vector<std::string> scratch_mounts;
     std::vector<std::string> new_directories;  // within the private ones
+    // On the node's own disks; saved like private files if the task creates
+    // them.
+    std::vector<std::string> own_paths;
     // Files of the node, each with the one that is mounted over it.
     std::map<std::string, std::string> replaced_files;
     // Or else only from its first checkpoint on; see call_tracer/real_ids.h.

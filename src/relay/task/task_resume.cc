@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "base/exit_status.h"
+#include "base/paths.h"
 #include "base/unix_socket.h"
 #include "checkpoint/files/client_caches.h"
 #include "checkpoint/files/compare_files.h"
@@ -154,6 +155,10 @@ class TaskRestorer {
 
  private:
   Status RestorePrivateFiles() {
+    SSI_TRY(ClearOwnPaths(state_));
+    for (const std::string& path : state_.own_paths()) {
+      (void)MakeMissingDirectories(DirectoryOf(path));  // or the rollback fails
+    }
     SSI_ASSIGN(auto differences, CompareFiles(job_.store(), job_.manifest()));
     // Only mount points are new.
     std::erase_if(differences, [](const checkpoint::Difference& one) {

@@ -9,6 +9,7 @@
 
 #include <fmt/ranges.h>
 
+#include "base/files.h"
 #include "workers/command.h"
 
 namespace ssi::tasks {
@@ -163,6 +164,15 @@ constexpr std::array kJobDescription = {
     "Command=%o",
     "WorkDir=%Z"};
 
+bool OnlyLabelsJob(const Words& words) {
+  constexpr std::array kLabels = {"update",  "job",  "jobid",
+                                  "jobname", "name", "comment"};
+  return std::ranges::all_of(words, [&](const std::string& word) {
+    return ParseNumber<unsigned>(word) ||
+           std::ranges::count(kLabels, LowerCase(NameOfVariable(word))) > 0;
+  });
+}
+
 }  // namespace
 
 Result<std::optional<QueryAnswer>> AnswerScontrol(const OwnJob& job,
@@ -176,7 +186,7 @@ Result<std::optional<QueryAnswer>> AnswerScontrol(const OwnJob& job,
   };
   const bool is_named = std::ranges::any_of(arguments, names_job);
   Words words = options ? options->operands : Words();
-  words.resize(3);
+  words.resize(4);
   const bool shows = LowerCase(words[0]).starts_with("sho");
   const std::string entity = LowerCase(words[1]);
   if (shows && entity.starts_with("host") &&
@@ -187,6 +197,22 @@ Result<std::optional<QueryAnswer>> AnswerScontrol(const OwnJob& job,
     return std::nullopt;
   }
   SSI_TRY(options);
+  if (OnlyLabelsJob(options->operands)) {
+    PrintTo(
+        STDERR_FILENO,
+        "scontrol: warning: a task of ssi keeps its name and has no comment\n");
+    return QueryAnswer();
+  }
+  if (entity == "batch_script" && !job.Get(kScriptVariable).empty()) {
+    SSI_ASSIGN(const std::string script, ReadFile(job.Get(kScriptVariable)));
+    const std::string file =
+        words[3].empty() ? "slurm-" + job.id() + ".sh" : words[3];
+    SSI_TRY(file == "-" ? Status() : WriteFileAtomically(file, script, 0600));
+    return QueryAnswer{
+        file == "-" ? script
+                    : fmt::format("batch script for job {} written to {}\n",
+                                  job.id(), file)};
+  }
   if (!shows || !entity.starts_with("job")) {
     return Fail(
         ErrorCode::kUnsupported,

@@ -7,6 +7,7 @@
 
 #include "base/files.h"
 #include "base/paths.h"
+#include "fs/file_stat.h"
 #include "relay/task/private_directories.h"
 #include "tasks/job/variables.h"
 #include "workers/command.h"
@@ -22,8 +23,15 @@ constexpr const char* kSrunScript = "/.srun";
 
 Status InstallCommands(const std::string& runtime, const Environment& node) {
   const std::string directory = runtime + kCommandDirectory;
-  if (::access((directory + "/" + kWorkerFile).c_str(), F_OK) == 0) {
+  const std::string program = ProgramDirectory() + "/ssid";
+  const std::string installed =
+      TargetOf(directory + "/srun") + TargetOf(directory + "/qsub");
+  if (installed == program) {
     return {};
+  }
+  std::error_code unused;
+  if (!installed.empty()) {  // by an earlier ssid
+    std::filesystem::remove_all(directory, unused);
   }
   const std::string draft = fmt::format("{}.{}", directory, ::getpid());
   SSI_TRY(MakeMissingDirectories(draft));
@@ -32,8 +40,7 @@ Status InstallCommands(const std::string& runtime, const Environment& node) {
   using Names = std::span<const char* const>;
   for (const char* name :
        is_pbs ? Names(kPbsCommands) : Names(kSlurmCommands)) {
-    if (::symlink((ProgramDirectory() + "/ssid").c_str(),
-                  (draft + "/" + name).c_str()) != 0 &&
+    if (::symlink(program.c_str(), (draft + "/" + name).c_str()) != 0 &&
         errno != EEXIST) {
       return FailErrno(errno, "create {}/{}", draft, name);
     }
@@ -53,7 +60,6 @@ Status InstallCommands(const std::string& runtime, const Environment& node) {
       errno != EEXIST) {
     return FailErrno(errno, "create {}", directory);
   }
-  std::error_code unused;
   std::filesystem::remove_all(draft, unused);
   return {};
 }

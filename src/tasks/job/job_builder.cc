@@ -10,7 +10,7 @@
 #include "proto/task_numbers.h"
 #include "relay/task/private_directories.h"
 #include "tasks/job/command_directory.h"
-#include "tasks/job/unmet_options.h"
+#include "tasks/job/script_request.h"
 #include "tasks/job/variables.h"
 
 namespace ssi::tasks {
@@ -90,6 +90,7 @@ Result<std::vector<std::string>> JobBuilder::Build(const StartTask& start,
   std::vector<std::string> warnings;
   if (gives_own_jobs()) {
     job.id = std::to_string(start.job_id());
+    job.request = job.node_file.empty() ? RequestAsScripted(job) : job.request;
     job.steps = StepsFile(start);
     job.start = SystemClock().Monotonic() / std::chrono::seconds(1);
     if (job.is_movable) {
@@ -100,6 +101,10 @@ Result<std::vector<std::string>> JobBuilder::Build(const StartTask& start,
   }
   spec.environment = TaskEnvironment(caller_, node_, job);
   SetVariable(spec.environment, "SSI_CONTROL", ControlSocketPath());
+  if (gives_own_jobs() && job.is_movable) {
+    spec.own_paths = LocalPathsWithId(
+        ExpandWords(job.script.words, spec.environment), job.id);
+  }
   spec.is_traced_from_start =
       job.is_movable && early_tracing_.IsNeeded(job.script, spec.environment,
                                                 spec.new_directories);

@@ -10,6 +10,7 @@
 #include "base/file_system_types.h"
 #include "checkpoint/files/client_caches.h"
 #include "checkpoint/files/find_files.h"
+#include "checkpoint/files/local_files.h"
 #include "fs/file_stat.h"
 #include "fs/same_file.h"
 #include "tasks/job/variables.h"
@@ -108,6 +109,27 @@ void AddSpelledOutScratch(const WorkerJob& worker,
       }
     }
   }
+}
+
+std::vector<std::string> LocalPathsWithId(const std::set<std::string>& paths,
+                                          const std::string& id) {
+  std::vector<std::string> found;
+  for (const std::string& word : paths) {
+    const std::filesystem::path path =
+        word.substr(0, word.find('/', word.find(id)));
+    if (!path.is_absolute() || !HasJobId(path, id) ||
+        path.native().find_first_of("$*? ") != std::string::npos) {
+      continue;
+    }
+    std::error_code error;
+    const auto parent =
+        std::filesystem::weakly_canonical(path.parent_path(), error);
+    if (!error &&
+        checkpoint::IsOnOtherLocalDisk(checkpoint::ExistingPartOf(parent))) {
+      found.push_back(parent / path.filename());
+    }
+  }
+  return found;
 }
 
 // A parallel file system comes second, since it is slow for small files.

@@ -32,6 +32,11 @@ void AddSpelledOutScratch(const WorkerJob& worker,
                           const std::set<std::string>& paths,
                           SiteScratch& scratch);
 
+// Returns where `paths` lead to a name with a task's `id` on one of the node's
+// own disks, as in `mkdir /scratch/$USER/$SLURM_JOB_ID`.
+std::vector<std::string> LocalPathsWithId(const std::set<std::string>& paths,
+                                          const std::string& id);
+
 // Returns the best of them for a task's private files, or "".
 std::string ChooseStorage(const SiteScratch& scratch);
 

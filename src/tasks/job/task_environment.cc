@@ -174,7 +174,13 @@ class EnvironmentBuilder {
         (job_.script.Mentions("mpirun") || job_.script.Mentions("mpiexec"));
     const bool caller_sets_openmp =
         !ValueIn(result_, kPoolVariables[0]).empty();
-    for (std::size_t i = 0; i < kPoolVariables.size(); ++i) {
+    // GROMACS fails if OMP_NUM_THREADS contradicts its options, and keeps to a
+    // pinned task's CPUs anyway.
+    const bool omits_openmp = job_.view == TaskJob::View::kOwnJob &&
+                              cpus_ > 1 && !caller_sets_openmp &&
+                              job_.script.Mentions("mdrun") &&
+                              !job_.script.Mentions(kPoolVariables[0]);
+    for (std::size_t i = omits_openmp ? 1 : 0; i < kPoolVariables.size(); ++i) {
       const std::string chosen = ValueIn(result_, kPoolVariables.at(i));
       const bool is_chosen =
           !chosen.empty() || (caller_sets_openmp && i < kOpenMpVariables);

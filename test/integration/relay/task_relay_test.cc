@@ -97,6 +97,30 @@ TEST_CASE("a task with an orphan is saved more than once") {
   CHECK(task.FinishResumed() == "one\ntwo\norphan\n");
 }
 
+TEST_CASE("a task's own path on the node is saved and rolled back") {
+  const TaskDirectory directory;
+  const TemporaryDirectory disk;
+  const std::string own = disk.path() + "/7";
+  HostedTask task(R"(set -e
+    gate one; mkdir $OWN; echo a >>$OWN/log
+    gate two; mkdir $OWN/new; echo b >>$OWN/log
+    gate three)");
+  task.spec.real_directories = {disk.path()};
+  task.spec.own_paths = {own};
+  task.spec.environment.push_back("OWN=" + own);
+  for (const char* gate : {"one", "two"}) {
+    task.RunTo(gate);
+    REQUIRE(task.Stop() == "");
+    CHECK(fs::is_empty(disk.path()));
+    OpenGate(gate);
+  }
+  task.RunTo("three");
+  task.Crash();
+  OpenGate("three");
+  CHECK(task.FinishResumed() == "one\ntwo\nthree\n");
+  CHECK(ReadAllOf(own + "/log") == "a\nb\n");
+}
+
 TEST_CASE("a large task is saved from a fork snapshot") {
   const TaskDirectory directory;
   HostedTask task("printf -v big %20000000s; gate one; echo ${#big}");

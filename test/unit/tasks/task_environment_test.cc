@@ -3,8 +3,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "tasks/job/script_request.h"
 #include "tasks/job/site_scratch.h"
-#include "tasks/job/unmet_options.h"
 #include "tasks/job/variables.h"
 #include "workers/command.h"
 
@@ -111,6 +111,19 @@ const std::vector<EnvironmentRow> kEnvironmentRows = {
      "SLURM_ARRAY_TASK_ID= TMPDIR=/local PATH=/mine SITE="},
     {"", [](TaskJob& job) { job.view = TaskJob::View::kNodeJob; },
      "SLURM_JOB_ID= SLURM_CPUS_PER_TASK= SLURM_ARRAY_TASK_ID=3"},
+    {kSlurmWorker,
+     [](TaskJob& job) {
+       job.request = {0, 6};
+       job.script.options = SbatchOptionsIn("#SBATCH -n 3 -c 2");
+       job.request = RequestAsScripted(job);
+     },
+     "SLURM_NTASKS=3 SLURM_CPUS_PER_TASK=2 OMP_NUM_THREADS=2"},
+    {kSlurmWorker,
+     [](TaskJob& job) {
+       job.request = {0, 2};
+       job.script.words = {"mdrun"};
+     },
+     "OMP_NUM_THREADS= MKL_NUM_THREADS=2"},
     {kPbsWorker,
      [](TaskJob& job) {
        job.request = {0, 2};

@@ -13,6 +13,8 @@ for n in 1 2; do
   describe
   /usr/bin/srun ./pause "$n"
 done
+scontrol write batch_script "$SLURM_JOB_ID" - | cksum
+scontrol update JobId="$SLURM_JOB_ID" Comment=ending
 trap 'echo signalled >result' USR1
 scancel --batch --signal=USR1 "$SLURM_JOB_ID"
 until [[ -e result ]]; do sleep 0.1; done

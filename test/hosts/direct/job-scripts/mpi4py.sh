@@ -1,6 +1,6 @@
 #!/bin/bash
 #SBATCH -n 2
-# ssirun: --ntasks 2
+# ssirun: --cpus 2
 # needs: python3 -c 'import mpi4py'
 cat >sum.py <<'END'
 import os

@@ -1,4 +1,4 @@
-#include "tasks/job/unmet_options.h"
+#include "tasks/job/script_request.h"
 
 #include <cctype>
 #include <cstdlib>
@@ -14,6 +14,13 @@ namespace {
 // The minimum of a range such as "1-4"; at least 1.
 std::uint64_t CountOption(const JobScript& script, const char* name) {
   return std::max(std::strtoul(script.Option(name).c_str(), nullptr, 10), 1UL);
+}
+
+std::uint64_t ScriptedRanks(const JobScript& script) {
+  return script.options.contains("ntasks")
+             ? CountOption(script, "ntasks")
+             : CountOption(script, "nodes") *
+                   CountOption(script, "ntasks-per-node");
 }
 
 // In MiB, which is also sbatch's default unit.
@@ -38,6 +45,17 @@ bool AsksForGpus(const JobScript& script) {
 
 }  // namespace
 
+TaskRequest RequestAsScripted(const TaskJob& job) {
+  const std::uint64_t ranks = ScriptedRanks(job.script);
+  const std::uint64_t cpus = CountOption(job.script, "cpus-per-task");
+  if (job.request.ranks != 0 || job.request.cpus() == 1 ||
+      ranks * cpus != job.request.cpus()) {
+    return job.request;
+  }
+  return {static_cast<unsigned>(ranks),
+          cpus == 1 ? 0 : static_cast<unsigned>(cpus), job.request.memory};
+}
+
 std::string UnmetOptions(const TaskJob& job, std::uint64_t memory,
                          const Environment& environment) {
   const JobScript& script = job.script;
@@ -45,10 +63,7 @@ std::string UnmetOptions(const TaskJob& job, std::uint64_t memory,
     return "";
   }
   const std::uint64_t nodes = CountOption(script, "nodes");
-  const std::uint64_t ranks =
-      script.options.contains("ntasks")
-          ? CountOption(script, "ntasks")
-          : nodes * CountOption(script, "ntasks-per-node");
+  const std::uint64_t ranks = ScriptedRanks(script);
   const std::uint64_t cpus = CountOption(script, "cpus-per-task");
   const std::uint64_t wanted_memory =
       std::max(MemoryOption(script, "mem"),
