@@ -195,7 +195,8 @@ std::optional<int> ResolveBatchOptions(CommandLine& line) {
 
 std::optional<int> ResolveSaveOptions(CommandLine& line) {
   if (auto wrong = ssi::ResolveCheckpointOptions(line.checkpoints,
-                                                 !line.job.command.empty())) {
+                                                 !line.job.command.empty(),
+                                                 line.batch.options.direct)) {
     return Complain(*wrong);
   }
   line.job.checkpoints = line.checkpoints.options;
@@ -216,7 +217,8 @@ std::optional<int> ResolveSaveOptions(CommandLine& line) {
         "--retries starts CMD from the beginning; a job with checkpoints "
         "survives a lost node with --on-loss restart");
   }
-  if (auto wrong = ssi::ResolveDirectOptions(line.batch, line.job)) {
+  if (auto wrong = ssi::ResolveDirectOptions(line.batch, line.job,
+                                             line.checkpoints.as_is)) {
     return Complain(*wrong);
   }
   return std::nullopt;
@@ -353,31 +355,32 @@ int RunJobs(const CLI::App& app, ssi::BatchFlags& flags) {
 }
 
 ssi::HelpPage Help() {
-  return {
-      .usage =
-          "ssirun [OPTIONS] CMD [ARGUMENTS]\n"
-          "       ssirun [OPTIONS] -q FILE\n"
-          "       ssirun [OPTIONS] --restart DIR",
-      .groups = {{"Common options",
-                  {"--on", "--wide", "--queue", "--direct", "--checkpoint",
-                   "--restart", "--verbose"}},
-                 {"Placement",
-                  {"--best", "--near", "--cpus", "--ntasks", "--mem",
-                   "--worker-job", "--cpu-bound", "--io-bound", "--home",
-                   "--engine"}},
-                 {"Task files",
-                  {"--jobs", "--resume", "--retries", "--timeout", "--joblog",
-                   "--failed", "--no-group", "--progress"}},
-                 {"Checkpoints",
-                  {"--every", "--keep", "--save", "--save-limit", "--on-loss",
-                   "--replicas", "--rollback", "--as-is", "--new-input"}},
-                 {"File access",
-                  {"--dfsa", "--dfsa-static", "--no-dfsa", "--no-readahead",
-                   "--no-writebehind", "--no-in-place"}},
-                 {"Measuring", {"--stats", "--explain", "--assume"}}},
-      .examples = {"ssirun --wide make", "ssirun -q tasks.txt",
-                   "ssirun --direct --cpus 4 -q tasks.txt",
-                   "ssirun --checkpoint ~/saved ./simulate"}};
+  return {.usage =
+              "ssirun [OPTIONS] CMD [ARGUMENTS]\n"
+              "       ssirun [OPTIONS] -q FILE\n"
+              "       ssirun [OPTIONS] --restart DIR",
+          .groups = {{"Common options",
+                      {"--on", "--wide", "--queue", "--direct", "--checkpoint",
+                       "--restart", "--verbose"}},
+                     {"Placement",
+                      {"--best", "--near", "--cpus", "--ntasks", "--mem",
+                       "--worker-job", "--cpu-bound", "--io-bound", "--home",
+                       "--engine"}},
+                     {"Task files",
+                      {"--jobs", "--resume", "--from-checkpoint",
+                       "--start-over", "--retries", "--halt", "--timeout",
+                       "--joblog", "--failed", "--no-group", "--progress"}},
+                     {"Checkpoints",
+                      {"--every", "--keep", "--save", "--save-limit",
+                       "--on-loss", "--replicas", "--rollback", "--as-is",
+                       "--any-cpu", "--new-input"}},
+                     {"File access",
+                      {"--dfsa", "--dfsa-static", "--no-dfsa", "--no-readahead",
+                       "--no-writebehind", "--no-in-place"}},
+                     {"Measuring", {"--stats", "--explain", "--assume"}}},
+          .examples = {"ssirun --wide make", "ssirun -q tasks.txt",
+                       "ssirun --direct --cpus 4 -q tasks.txt",
+                       "ssirun --checkpoint ~/saved ./simulate"}};
 }
 
 }  // namespace

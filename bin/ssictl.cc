@@ -27,11 +27,14 @@
 #include "proto/find_daemon.h"
 #include "proto/key.h"
 #include "ssictl_ask.h"
+#include "ssictl_clean.h"
 #include "ssictl_cpus.h"
+#include "ssictl_debug.h"
 #include "ssictl_ends_soon.h"
 #include "ssictl_get_criu.h"
 #include "ssictl_jobs.h"
 #include "ssictl_kill.h"
+#include "ssictl_logs.h"
 #include "ssictl_mount.h"
 #include "ssictl_steering.h"
 #include "ssictl_up.h"
@@ -354,9 +357,12 @@ ssi::HelpPage Help() {
           {{"Common commands", {"up", "down", "ps", "migrate", "why"}},
            {"Set up a cluster",
             {"workers", "check", "local", "init", "join", "leave"}},
-           {"Control processes", {"home", "where", "lock", "unlock", "kill"}},
-           {"Checkpoints", {"jobs", "checkpoint", "ends-soon", "get-criu"}},
-           {"Monitor", {"status", "nodes", "cpus", "events", "web", "metrics"}},
+           {"Control processes",
+            {"home", "where", "lock", "unlock", "kill", "debug"}},
+           {"Checkpoints",
+            {"jobs", "checkpoint", "clean", "ends-soon", "get-criu"}},
+           {"Monitor",
+            {"status", "logs", "nodes", "cpus", "events", "web", "metrics"}},
            {"Files of other nodes", {"mount", "unmount"}},
            {"Control this node",
             {"bring", "expel", "block", "noblock", "stay", "nostay", "lstay",
@@ -405,6 +411,9 @@ int main(int argc, char** argv) {
   ssi::AddJobs(app, status);
   ssi::AddSteering(app, status);
   ssi::AddKill(app, status);
+  ssi::AddLogs(app, status);
+  ssi::AddDebug(app, status);
+  ssi::AddClean(app, status);
   ssi::AddEndsSoon(app, status);
   ssi::AddWeb(app, status);
   ssi::AddMount(app, status);

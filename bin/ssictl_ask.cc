@@ -56,6 +56,23 @@ wire::Request RequestAbout(const NamedProcess& process) {
   return request;
 }
 
+Status Inspect(const NamedProcess& task,
+               const google::protobuf::MessageLite& query,
+               google::protobuf::MessageLite& answer) {
+  wire::Request request = RequestAbout(task);
+  request.mutable_inspect()->set_pid(task.pid);
+  request.mutable_inspect()->set_query(query.SerializeAsString());
+  SSI_ASSIGN(
+      const wire::Response response,
+      AskDaemon(ControlSocketPaths(), request, std::chrono::seconds(30)));
+  if (!response.has_inspect() ||
+      !answer.ParseFromString(response.inspect().answer())) {
+    return Fail(ErrorCode::kUnsupported,
+                "the task was started by an older release of ssi");
+  }
+  return {};
+}
+
 std::string NameOf(const NamedProcess& process) {
   return process.node.empty() ? std::to_string(process.pid)
                               : fmt::format("{}@{}", process.pid, process.node);

@@ -10,6 +10,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "base/result.h"
 #include "proto/control.pb.h"
 
 namespace ssi {
@@ -35,6 +36,11 @@ struct NamedProcess {
 std::string NameOf(const NamedProcess& process);
 // Returns a request addressed to the process's home, with no operation set.
 wire::Request RequestAbout(const NamedProcess& process);
+// Asks about a direct task (tasks/inspect.proto). Error::sys_errno is ESRCH if
+// it has ended, and EBUSY if a later query may succeed.
+Status Inspect(const NamedProcess& task,
+               const google::protobuf::MessageLite& query,
+               google::protobuf::MessageLite& answer);
 // Adds a PID argument. It also accepts PID@NODE, and "self" for ssictl's
 // parent.
 CLI::Option* AddProcess(CLI::App& command, NamedProcess& process);

@@ -29,6 +29,10 @@ void AddBatchOptions(CLI::App& app, BatchFlags& flags) {
                      "Run a failed line or CMD up to N more times")
           ->type_name("N")
           ->check(CLI::Range(0U, 1'000'000U)),
+      app.add_option("--halt", flags.options.halt,
+                     "Start no more lines once N have failed")
+          ->type_name("N")
+          ->check(CLI::PositiveNumber),
       app.add_option("--timeout", flags.timeout,
                      "Terminate a line or CMD after this time, like 90s or 2h")
           ->type_name("TIME")
@@ -51,6 +55,9 @@ std::optional<std::string> ResolveBatchOptions(
   }
   if (!options.failed.empty() || !options.group || options.progress) {
     return "--failed, --no-group and --progress are for -S and -q";
+  }
+  if (options.halt > 0) {
+    return "--halt is for -S and -q";
   }
   if (options.resume && !options.direct) {
     return "--resume is for -S, -q and --direct; --restart DIR resumes a job "

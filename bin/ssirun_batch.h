@@ -20,6 +20,8 @@ struct BatchFlags {
   unsigned cpus = 0;
   unsigned ranks = 0;
   bool keeps_worker_job = false;
+  bool from_checkpoint = false;
+  bool start_over = false;
   std::set<const CLI::Option*> own;  // not passed on to the jobs
 
   [[nodiscard]] bool has_file() const {

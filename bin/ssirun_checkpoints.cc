@@ -63,6 +63,9 @@ void AddCheckpointOptions(CLI::App& app, CheckpointFlags& line) {
                "On restart, undo the job's changes to files");
   app.add_flag("--as-is", line.as_is,
                "On restart, accept changed files as they are");
+  app.add_flag("--any-cpu", line.options.any_cpu,
+               "Resume even on a CPU on which the program may crash or compute "
+               "wrong results");
   app.add_flag("--new-input", line.new_input,
                "On restart, standard input has only the data that the job has "
                "not read yet")
@@ -77,8 +80,12 @@ void AddCheckpointOptions(CLI::App& app, CheckpointFlags& line) {
 }
 
 std::optional<std::string> ResolveCheckpointOptions(CheckpointFlags& line,
-                                                    bool has_command) {
+                                                    bool has_command,
+                                                    bool is_direct) {
   CheckpointOptions& options = line.options;
+  if (options.any_cpu && line.restart.empty() && !is_direct) {
+    return "--any-cpu is for --restart and --direct";
+  }
   if (options.directory.empty() && line.restart.empty()) {
     const bool for_them = !line.every.empty() || !options.save.empty() ||
                           !line.save_limit.empty() || !line.on_loss.empty() ||
@@ -89,7 +96,7 @@ std::optional<std::string> ResolveCheckpointOptions(CheckpointFlags& line,
                      "--replicas are for --checkpoint and --restart")
                : std::nullopt;
   }
-  if (line.restart.empty() && (line.roll_back || line.as_is)) {
+  if (line.restart.empty() && (line.roll_back || line.as_is) && !is_direct) {
     return "--rollback and --as-is are for --restart";
   }
   if (!line.restart.empty() && has_command) {

@@ -30,7 +30,8 @@ void AddCheckpointOptions(CLI::App& app, CheckpointFlags& line);
 // Cross-checks the options and completes `line.options`. `has_command` is true
 // if CMD was given. Returns an error message, or nullopt.
 std::optional<std::string> ResolveCheckpointOptions(CheckpointFlags& line,
-                                                    bool has_command);
+                                                    bool has_command,
+                                                    bool is_direct);
 
 }  // namespace ssi
 

@@ -31,6 +31,13 @@ void AddDirectOptions(CLI::App& app, BatchFlags& flags) {
                "one of their own")
       ->needs(direct)
       ->excludes("--ntasks");
+  app.add_flag("--from-checkpoint", flags.from_checkpoint,
+               "Like --resume, but direct tasks that have failed go on from "
+               "their last checkpoint")
+      ->needs(direct);
+  app.add_flag("--start-over", flags.start_over,
+               "Like --resume, but direct tasks that cannot resume begin again")
+      ->needs(direct);
   for (const char* other : {"--home", "--explain", "--engine", "--adopt",
                             "--stats", "--save", "--replicas"}) {
     direct->excludes(other);
@@ -38,7 +45,8 @@ void AddDirectOptions(CLI::App& app, BatchFlags& flags) {
 }
 
 std::optional<std::string> ResolveDirectOptions(BatchFlags& flags,
-                                                const JobOptions& job) {
+                                                const JobOptions& job,
+                                                bool as_is) {
   batch::Options& batch = flags.options;
   tasks::Options options;
   options.verbose = job.verbose;
@@ -79,6 +87,11 @@ std::optional<std::string> ResolveDirectOptions(BatchFlags& flags,
   options.memory = job.memory;
   options.near = job.on.empty() ? job.near : std::vector{job.on};
   options.checkpoints = job.checkpoints;
+  options.from_checkpoint = flags.from_checkpoint;
+  options.start_over = flags.start_over;
+  options.as_is = as_is;
+  batch.resume =
+      batch.resume || as_is || flags.from_checkpoint || flags.start_over;
   options.timeout = batch.timeout;
   options.command = batch.command;
   batch.executor = tasks::DirectExecutorFor(std::move(options));

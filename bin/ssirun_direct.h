@@ -17,7 +17,8 @@ void AddDirectOptions(CLI::App& app, BatchFlags& flags);
 
 // Chooses the executors of a batch. Returns an error message, or nullopt.
 std::optional<std::string> ResolveDirectOptions(BatchFlags& flags,
-                                                const JobOptions& job);
+                                                const JobOptions& job,
+                                                bool as_is);
 
 // Whether this is a recipe that runs where its make does: one that calls make
 // again, or one of a sub-make within a task.

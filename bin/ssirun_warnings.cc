@@ -41,7 +41,10 @@ std::map<std::string, std::string> IneffectiveOptions(const CLI::App& app) {
     const char* why;
   };
   const std::vector<Rule> rules = {
-      {!has("--restart"),
+      {has("--direct"),
+       {"--rollback"},
+       "with --direct: a task's files are always rolled back"},
+      {!has("--restart") && !has("--direct"),
        {"--rollback", "--as-is"},
        "without --restart DIR: CMD starts from the beginning"},
       {std::ranges::all_of(app.get_option("--dfsa")->results(),

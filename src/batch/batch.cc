@@ -44,6 +44,10 @@ class Batch final : public Executor::Client {
   std::optional<Task> Take() override;
   std::optional<Task> Reclaim(std::uint64_t id, std::uint32_t attempt) override;
   void PutBack(std::uint64_t id) override;
+  [[nodiscard]] bool WillRetry(std::uint64_t id,
+                               const TaskResult& result) const override {
+    return ledger_.WillRetry(id, result);
+  }
   void OnEnded(std::uint64_t id, TaskResult result) override;
   void Say(const std::string& text) override {
     progress_.line().Say("ssirun: " + text);
@@ -97,10 +101,11 @@ class Batch final : public Executor::Client {
   Timer retry_timer_;
   Timer kill_timer_;
   bool advance_pending_ = false;
-  int stopped_by_ = 0;                 // the signal that aborted the batch
-  std::string failure_;                // error of the batch itself
-  std::optional<int> command_status_;  // of a single command
-  Executor* active_ = nullptr;         // the one that has started last
+  int stopped_by_ = 0;                  // the signal that aborted the batch
+  std::size_t failures_to_record_ = 0;  // their output is being printed
+  std::string failure_;                 // error of the batch itself
+  std::optional<int> command_status_;   // of a single command
+  Executor* active_ = nullptr;          // the one that has started last
   NodeObserver observer_ = [](const auto& /*nodes*/) {
   };
   std::unique_ptr<Executor> recovery_;
@@ -136,7 +141,10 @@ OutputCollector::Hooks Batch::OutputHooks() {
             }
             Abort(SIGPIPE);
           },
-          std::bind_front(&Batch::Say, this)};
+          std::bind_front(&Batch::Say, this),
+          [this](std::uint64_t id, std::string_view text) {
+            ledger_.OnPrinted(id, text);
+          }};
 }
 
 UserSignals::Hooks Batch::SignalHooks() {
@@ -269,7 +277,10 @@ void Batch::Advance() {
 }
 
 std::size_t Batch::Startable() const {
-  return output_.IsBehind() || recovering()
+  const bool halts_soon =
+      options_.halt > 0 &&
+      queue_.counts().failed + failures_to_record_ >= options_.halt;
+  return output_.IsBehind() || recovering() || halts_soon
              ? 0
              : queue_.Startable(options_.limit());
 }
@@ -298,12 +309,17 @@ void Batch::PutBack(std::uint64_t id) {
 std::string Batch::MessageFor(const Task& task,
                               const TaskResult& result) const {
   const bool retry = ledger_.WillRetry(task.id, result);
-  const bool own_status = result.outcome == TaskResult::Outcome::kError ||
-                          result.outcome == TaskResult::Outcome::kTimedOut;
+  const bool own_status =
+      !result.error.empty() || result.outcome == TaskResult::Outcome::kTimedOut;
   if (Succeeded(result) || (single() && !retry && !own_status)) {
     return "";
   }
   std::string text = OutcomeText(result);
+  // The node matters where the next attempt may fare better on another.
+  if (!result.node.empty() && result.outcome != TaskResult::Outcome::kError &&
+      (options_.retries > 0 || !result.error.empty())) {
+    text = fmt::format("on {}: {}", result.node, text);
+  }
   if (retry) {
     text += "; " + RetryText(queue_.RetriesOf(task.id) + 1, options_.retries);
   }
@@ -317,8 +333,13 @@ void Batch::OnEnded(std::uint64_t id, TaskResult result) {
   }
   const std::string message = MessageFor(*task, result);
   const Output::Job job = output_.Collect(id, result.output);
-  job->on_printed = [this, task = *std::move(task), result = std::move(result)](
-                        const JobOutput& output) mutable {
+  const std::size_t failures =
+      Succeeded(result) || ledger_.WillRetry(id, result) ? 0 : 1;
+  failures_to_record_ += failures;
+  job->on_printed = [this, failures, task = *std::move(task),
+                     result =
+                         std::move(result)](const JobOutput& output) mutable {
+    failures_to_record_ -= failures;
     OnPrinted(task, result, output);
   };
   output_.Print(job, message);

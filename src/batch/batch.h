@@ -33,6 +33,7 @@ struct Options {
   bool direct = false;
   bool resume = false;   // skip the lines that the journal records as done
   unsigned retries = 0;  // further attempts after a failure
+  std::size_t halt = 0;  // start no more lines after so many failures
   Nanos timeout{};       // for each attempt; 0: none. The executor enforces it.
   std::string joblog;
   // A single command in place of `file`. Run() then needs `executor`.

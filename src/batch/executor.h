@@ -46,7 +46,7 @@ struct TaskResult {
   };
   Outcome outcome = Outcome::kExited;
   int wait_status = 0;
-  std::string error;
+  std::string error;   // may also explain a signal
   std::string node;    // where it ended; empty: at home
   Nanos started_at{};  // CLOCK_REALTIME
   Nanos run_time{};
@@ -71,6 +71,9 @@ class Executor {
     virtual std::optional<Task> Reclaim(std::uint64_t id,
                                         std::uint32_t attempt) = 0;
     virtual void PutBack(std::uint64_t id) = 0;
+    // Whether another attempt would follow this result.
+    [[nodiscard]] virtual bool WillRetry(std::uint64_t id,
+                                         const TaskResult& result) const = 0;
     virtual void OnEnded(std::uint64_t id, TaskResult result) = 0;
 
     // Prints "ssirun: " and `text`.

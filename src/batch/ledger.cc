@@ -3,6 +3,9 @@
 #include <sys/stat.h>
 
 #include <filesystem>
+#include <span>
+
+#include <fmt/ranges.h>
 
 #include "batch/journal/complete_list.h"
 #include "batch/outcome.h"
@@ -79,8 +82,45 @@ Status Ledger::OpenForLines(bool from_regular_file) {
                 "--resume needs a journal, which is kept beside the list of "
                 "failed lines: name a regular file with --failed");
   }
+  SSI_TRY(RestoreOutput());
   SSI_TRY(Begin());
   return list_.Clear();
+}
+
+Status Ledger::RestoreOutput() {
+  if (!found_.file) {
+    return {};
+  }
+  copy_.emplace(found_.file->path(), found_.history);
+  auto refill = copy_->Restore(found_.history, options_.resume);
+  if (!refill) {
+    return std::unexpected(
+        refill.error().WithContext("cannot print the earlier results again"));
+  }
+  if (!refill->restored.empty()) {
+    warn_(fmt::format(
+        "standard output had lost the results of {} finished line{}, which "
+        "have been printed again",
+        refill->restored.size(), refill->restored.size() == 1 ? "" : "s"));
+  }
+  lost_output_ = std::move(refill->lost);
+  return {};
+}
+
+void Ledger::ReportLostOutput() {
+  const std::span numbers(lost_line_numbers_);
+  const std::size_t named = std::min(numbers.size(), kMaxLinesListed);
+  fail_(fmt::format(
+      "standard output has lost the results of line{} {}{}, which had finished "
+      "and of which there is no copy: run these again, and append with >> when "
+      "you resume",
+      numbers.size() == 1 ? "" : "s", fmt::join(numbers.first(named), ", "),
+      numbers.size() > named
+          ? fmt::format(" and {} more", numbers.size() - named)
+          : ""));
+  warn_(
+      "the results of finished lines are gone from standard output; the "
+      "last message names them");
 }
 
 Status Ledger::OpenForCommand() {
@@ -151,6 +191,9 @@ void Ledger::AddTask(std::string line) {
     task.id = journal_->AddLine(task.line);
   } else if (options_.resume && found_.history.line(*id).done_in != 0) {
     ++skipped_;
+    if (lost_output_.contains(*id)) {
+      lost_line_numbers_.push_back(line_number_);
+    }
     if (queued_before_barrier_ > 0) {
       WarnAt(line_number_,
              "this line is done and is not repeated, although lines before its "
@@ -177,6 +220,9 @@ void Ledger::EndInput() {
   found_ = {};
   if (skipped_ > 0) {
     warn_(fmt::format("{} of {} already done", skipped_, counts().all()));
+  }
+  if (!lost_line_numbers_.empty()) {
+    ReportLostOutput();
   }
 }
 
@@ -206,6 +252,22 @@ bool Ledger::WillRetry(std::uint64_t id, const TaskResult& result) const {
          queue_.RetriesOf(id) < options_.retries;
 }
 
+void Ledger::OnPrinted(std::uint64_t id, std::string_view text) {
+  if (copy_) {
+    copy_->Add(id, queue_.AttemptOf(id), text);
+  }
+}
+
+void Ledger::HaltIfDue() {
+  const Counts now = queue_.counts();
+  if (options_.halt > 0 && now.failed >= options_.halt && !queue_.given_up()) {
+    warn_(fmt::format(
+        "no more lines are started, because {} failed (--halt)",
+        now.failed == 1 ? "1 has" : fmt::format("{} have", now.failed)));
+    GiveUp();
+  }
+}
+
 void Ledger::Record(const Task& task, const TaskResult& result,
                     std::uint64_t printed) {
   using enum Journal::Verdict;
@@ -218,6 +280,13 @@ void Ledger::Record(const Task& task, const TaskResult& result,
   const bool logged = log_.file().valid() && verdict != kRetry &&
                       result.outcome != TaskResult::Outcome::kCancelled;
   const std::string row = logged ? JobLogRow(task, result, printed) : "";
+  if (copy_ && succeeded && !options_.group) {
+    copy_->AddUncopied(task.id, task.attempt);
+  }
+  if (copy_ && copy_->fd() >= 0) {
+    copy_->Flush();
+    journal_->AddOutput(copy_->fd());
+  }
   journal_->AddResult(task, verdict, row);
   journal_->Flush();
   if (auto added = log_.Add(row); !added) {
@@ -237,6 +306,7 @@ void Ledger::Record(const Task& task, const TaskResult& result,
     listing_.needs_rewrite |= succeeded;
   } else if (!succeeded) {
     List(task);
+    HaltIfDue();
   }
   PassBarriers();
 }

@@ -12,6 +12,7 @@
 #include "batch/failed_lines.h"
 #include "batch/job_log.h"
 #include "batch/journal/journal.h"
+#include "batch/journal/output_copy.h"
 #include "batch/queue.h"
 
 namespace ssi::batch {
@@ -43,6 +44,8 @@ class Ledger {
   }
   [[nodiscard]] bool WillRetry(std::uint64_t id,
                                const TaskResult& result) const;
+  // This output of a line has gone to stdout.
+  void OnPrinted(std::uint64_t id, std::string_view text);
   // Records an attempt, after `printed` bytes of its output.
   void Record(const Task& task, const TaskResult& result,
               std::uint64_t printed);
@@ -73,6 +76,9 @@ class Ledger {
   };
 
   Status Begin();
+  Status RestoreOutput();
+  void ReportLostOutput();
+  void HaltIfDue();
   void AddExpandedLine(std::string line);
   void AddTask(std::string line);
   void PassBarriers();
@@ -91,7 +97,10 @@ class Ledger {
   FailedLines list_;
   Listing listing_;
   JobLog log_;
+  std::optional<OutputCopy> copy_;  // outlives the journal's thread
   std::optional<Journal> journal_;
+  std::set<std::uint64_t> lost_output_;  // ids, until the end of the input
+  std::vector<std::uint64_t> lost_line_numbers_;
   std::string run_directory_;
   DisbatchExpander expander_{options_.file};
   WarningLimit warnings_;

@@ -16,11 +16,11 @@ bool Succeeded(const TaskResult& result) {
 
 std::string OutcomeText(const TaskResult& result) {
   using enum TaskResult::Outcome;
-  if (result.outcome == kError) {
-    return result.error;
-  }
   if (result.outcome == kTimedOut) {
     return "timed out";
+  }
+  if (result.outcome == kError || !result.error.empty()) {
+    return result.error;
   }
   return WIFSIGNALED(result.wait_status)
              ? fmt::format("signal {}", WTERMSIG(result.wait_status))

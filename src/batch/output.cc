@@ -152,6 +152,10 @@ void Output::WriteSome(Target& target) {
     }
     ssize_t written = ::write(target.fd, bytes.data(), bytes.size());
     if (written >= 0) {
+      if (&target == &out_) {
+        hooks_.on_written(job.id,
+                          bytes.substr(0, static_cast<std::size_t>(written)));
+      }
       spool.Drop(static_cast<std::size_t>(written));
       job.size += job.ended ? 0 : static_cast<std::size_t>(written);
     } else if (errno != EAGAIN && errno != EINTR) {

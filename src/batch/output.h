@@ -20,6 +20,7 @@ namespace ssi::batch {
 // The output of one job. A stream that is closed in this process is closed in
 // the job too, and has no spool.
 struct JobOutput {
+  std::uint64_t id = 0;
   std::unique_ptr<Spool> out;
   std::unique_ptr<Spool> error;
   bool ended = false;      // the job has exited
@@ -59,6 +60,8 @@ class Output {
     std::function<void()> on_empty;
     // A write to stdout or stderr failed with this errno (EPIPE: no reader).
     std::function<void(int error)> on_lost;
+    // These bytes of a job have gone to stdout.
+    std::function<void(std::uint64_t id, std::string_view text)> on_written;
   };
 
   Output(Loop& loop, Hooks hooks);

@@ -11,7 +11,7 @@ OutputCollector::OutputCollector(Loop& loop, Hooks hooks)
       hooks_(std::move(hooks)),
       output_(loop, {hooks_.before_terminal,
                      [this](const Output::Job& job) { OnPrinted(job); },
-                     hooks_.on_empty, hooks_.on_lost}) {}
+                     hooks_.on_empty, hooks_.on_lost, hooks_.on_written}) {}
 
 void OutputCollector::DetachPipes() {
   std::vector<UniqueFd> pipes;
@@ -33,6 +33,7 @@ Result<std::unique_ptr<Spool>> OutputCollector::MakeSpool(
 Status OutputCollector::Begin(std::uint64_t id, UniqueFd& out,
                               UniqueFd& error) {
   auto job = std::make_shared<JobOutput>();
+  job->id = id;
   // A closed stream stays closed for the job, so that its writes fail.
   if (WasStreamOpen(1)) {
     SSI_ASSIGN(job->out, MakeSpool(job));
@@ -68,6 +69,7 @@ Output::Job OutputCollector::Collect(std::uint64_t id,
     return std::move(spooled.mapped());
   }
   auto job = std::make_shared<JobOutput>();
+  job->id = id;
   for (const int fd : {1, 2}) {
     auto spool = Spool::Of(loop_, fd == 1 ? stored[0] : stored[1]);
     if (WasStreamOpen(fd)) {

@@ -26,6 +26,7 @@ class OutputCollector {
     std::function<void()> on_empty;  // all queued output is written
     std::function<void(int error)> on_lost;
     std::function<void(const std::string& text)> say;
+    std::function<void(std::uint64_t id, std::string_view text)> on_written;
   };
 
   OutputCollector(Loop& loop, Hooks hooks);

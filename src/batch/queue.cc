@@ -164,6 +164,11 @@ unsigned Queue::RetriesOf(std::uint64_t id) const {
   return entries_[index_of_.at(id)].retries;
 }
 
+std::uint32_t Queue::AttemptOf(std::uint64_t id) const {
+  const Entry& entry = entries_[index_of_.at(id)];
+  return entry.attempt - (entry.state == State::kRunning ? 0 : 1);
+}
+
 std::size_t Queue::StageOf(std::uint64_t id) const {
   return StageAt(index_of_.at(id));
 }

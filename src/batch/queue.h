@@ -82,6 +82,8 @@ class Queue {
 
   [[nodiscard]] bool given_up() const { return given_up_; }
   [[nodiscard]] unsigned RetriesOf(std::uint64_t id) const;
+  // The number of the attempt whose output is being printed.
+  [[nodiscard]] std::uint32_t AttemptOf(std::uint64_t id) const;
   [[nodiscard]] std::size_t StageOf(std::uint64_t id) const;
   // Returns the strongest barrier after stage `from` and before stage `to`.
   [[nodiscard]] Barrier BarrierBetween(std::size_t from, std::size_t to) const;

@@ -54,6 +54,12 @@ class CallTracer final : public SharedTracer {
   void LendHeld(HostPid process, unsigned long options);
   [[nodiscard]] bool empty() const { return threads_.empty(); }
 
+  // The value of a queued SIGCHLD by which `ssictl debug` asks for that.
+  static constexpr int kDebuggerWaits = 0x646267;
+  // Makes this thread's tracer, if any, leave its threads to a debugger. Their
+  // changes are still recorded, and the next checkpoint takes them back.
+  static void YieldToDebugger();
+
   // Traces a process that is stopped by SIGSTOP, and all its future threads and
   // children. Call it again to watch more fds.
   Status Attach(HostPid process, WatchedFds watched);

@@ -154,6 +154,25 @@ CallTracer::Verdict CallTracer::OnAttachRequest(HostPid target) {
   return {};
 }
 
+void CallTracer::YieldToDebugger() {
+  auto* self = dynamic_cast<CallTracer*>(SharedTracer::Current());
+  if (self == nullptr) {
+    return;
+  }
+  const DirectAccess direct;
+  for (auto at = self->threads_.begin(); at != self->threads_.end();) {
+    auto& [tid, thread] = *at++;
+    if (thread.loan) {
+      continue;
+    }
+    if (self->TracesWholeJob()) {
+      self->OnAttachRequest(tid);
+    } else if (thread.intent == TraceIntent::kFollow) {
+      self->ChangeIntent(thread, TraceIntent::kDetach);
+    }
+  }
+}
+
 // A thread that was killed in the call still has the result in its exit stop.
 void CallTracer::FinishCall(Thread& thread, const Stop& stop) {
   thread.state = State::kRunning;

@@ -64,6 +64,7 @@ ssi_library(checkpoint COLD
     objects/temporary_xattrs.cc
     objects/timer_fds.cc
     objects/unnamed_files.cc
+    processes/save_masks.cc
     processes/sessions.cc
     sockets/datagram_queue.cc
     sockets/udp_queues.cc

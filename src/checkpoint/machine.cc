@@ -4,10 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
-#include <iterator>
 #include <set>
-#include <string_view>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -15,7 +12,6 @@
 #include "base/cpus.h"
 #include "base/files.h"
 #include "process/cpu/cpu_features.h"
-#include "process/cpu/linker_save_area.h"
 
 namespace ssi::checkpoint {
 
@@ -35,37 +31,6 @@ void SaveCpuAffinity(Manifest& manifest) {
       chosen.mutable_cpus()->Assign(cpus.begin(), cpus.end());
     }
   }
-}
-
-// A CPU without one of these ignores a prefix and executes another instruction:
-// bsr for lzcnt, bsf for tzcnt, MMX for SSE2.
-constexpr auto kMisdecoded =
-    std::to_array<std::string_view>({"abm", "bmi1", "sse2"});
-
-std::optional<std::string> WhyMisdecoded(std::vector<std::string> missing) {
-  std::erase_if(missing, [](const std::string& name) {
-    return std::ranges::count(kMisdecoded, name) == 0;
-  });
-  if (missing.empty()) {
-    return std::nullopt;
-  }
-  return fmt::format(
-      "the CPU here lacks {}, and would compute wrong results without an "
-      "error; use a machine with a newer CPU",
-      FormatFeatureList(missing));
-}
-
-std::optional<std::string> WhyRegistersOverflow(const CpuTable& origin,
-                                                const CpuTable& here) {
-  auto overflowing = OverflowingRegisters(origin, here, CpuidShows::kTarget);
-  if (!overflowing.empty()) {
-    return fmt::format(
-        "the CPU here has more registers than the one the job ran on ({}), and "
-        "saving them could overwrite the job's stack; use a machine with the "
-        "same kind of CPU as before",
-        ssi::FormatFeatureList(overflowing));
-  }
-  return std::nullopt;
 }
 
 }  // namespace
@@ -114,49 +79,6 @@ std::vector<std::string> WhyNotHere(const Manifest& then, const Manifest& now) {
                     fmt::join(GroupsOf(now.user()), ",")));
   }
   return reasons;
-}
-
-std::optional<std::string> WhyNotOnThisCpu(const Manifest& then,
-                                           const Manifest& now) {
-  auto origin = CpuTableFrom(then.machine().cpu_features());
-  auto here = CpuTableFrom(now.machine().cpu_features());
-  if (!origin || !here) {
-    return std::nullopt;
-  }
-  auto missing =
-      CpuFeatureSet::Of(*origin).MissingFrom(CpuFeatureSet::Of(*here));
-  if (!missing.empty()) {
-    return fmt::format("the CPU here lacks {}",
-                       ssi::FormatFeatureList(missing));
-  }
-  return WhyRegistersOverflow(*origin, *here);
-}
-
-Result<std::vector<std::string>> CheckCpuForRestart(const Manifest& then,
-                                                    const Manifest& now) {
-  const auto origin = CpuTableFrom(then.machine().cpu_features());
-  const auto here = CpuTableFrom(now.machine().cpu_features());
-  if (!origin || !here) {
-    return {};
-  }
-  const CpuFeatureSet features = CpuFeatureSet::Of(*here);
-  auto missing = CpuFeatureSet::Of(*origin).MissingFrom(features);
-  auto why = WhyMisdecoded(missing);
-  if (!why) {
-    why = WhyRegistersOverflow(*origin, *here);
-  }
-  if (why) {
-    return Fail(ErrorCode::kUnsupported, "the job cannot resume here: {}",
-                *why);
-  }
-  // The job still remembers the features of the CPUs before `origin`.
-  const auto present = features.MissingFrom(CpuFeatureSet());
-  std::ranges::copy_if(then.settings().missing_cpu_features(),
-                       std::back_inserter(missing),
-                       [&present](const std::string& name) {
-                         return std::ranges::count(present, name) == 0;
-                       });
-  return missing;
 }
 
 }  // namespace ssi::checkpoint

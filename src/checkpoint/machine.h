@@ -4,7 +4,6 @@
 #ifndef SSI_CHECKPOINT_MACHINE_H_
 #define SSI_CHECKPOINT_MACHINE_H_
 
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,18 +21,8 @@ void DescribeMachine(Manifest& manifest);
 void RestoreCpuAffinity(const Manifest& manifest);
 
 // Returns user-readable reasons why a checkpoint taken as `then` cannot be
-// restored as `now`. Pure.
+// restored as `now`. It does not compare the CPUs (restart/cpu_rules.h). Pure.
 std::vector<std::string> WhyNotHere(const Manifest& then, const Manifest& now);
-// The same for the CPU, which WhyNotHere does not compare. This is the rule for
-// a migration: a job that can stay where it is must not risk SIGILL. Pure.
-std::optional<std::string> WhyNotOnThisCpu(const Manifest& then,
-                                           const Manifest& now);
-
-// The rule for a restart. Fails only if the job could compute a wrong result on
-// this CPU. Otherwise returns the features that the job may rely on and whose
-// use raises SIGILL here. Pure.
-Result<std::vector<std::string>> CheckCpuForRestart(const Manifest& then,
-                                                    const Manifest& now);
 
 }  // namespace ssi::checkpoint
 

@@ -13,7 +13,7 @@ ssi_library(job COLD
           whole/namespaced_job_checkpoints.cc whole/namespaced_job_migration.cc
           whole/termination.cc
           whole/open_host.cc whole/departure_checks.cc whole/job_undo_log.cc
-          whole/file_options.cc
+          whole/file_options.cc debug/run_beside.cc
           whole/task_saves.cc
           placement/placer.cc placement/process_probe.cc
           placement/process_tracker.cc placement/slot_client.cc

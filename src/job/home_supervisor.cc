@@ -14,6 +14,7 @@
 #include "base/exit_status.h"
 #include "base/paths.h"
 #include "base/version.h"
+#include "call_tracer/call_tracer.h"
 #include "checkpoint/sockets/tcp_delivery.h"
 #include "job/startup/exec_error.h"
 #include "migration/limits.h"
@@ -345,6 +346,10 @@ JobChildren::Hooks HomeSupervisor::ChildHooks() {
 }
 
 void HomeSupervisor::OnChildSignal(const signalfd_siginfo& signal) {
+  if (signal.ssi_code == SI_QUEUE &&
+      signal.ssi_int == CallTracer::kDebuggerWaits) {
+    CallTracer::YieldToDebugger();
+  }
   if (!explainer_) {
     children_.OnSignal(signal);
   } else if (!ending_) {

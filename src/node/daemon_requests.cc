@@ -116,6 +116,12 @@ void Daemon::OnProcessRequest(const wire::Request& request, Respond respond) {
     case wire::Request::kSignal:
       respond(SendSignal(request));
       return;
+    case wire::Request::kInspect:
+      respond(
+          ErrorResponse(fmt::format("{} is not a direct task (see ssictl ps)",
+                                    request.inspect().pid()),
+                        ENOTSUP));
+      return;
     default:
       return;
   }
@@ -235,6 +241,7 @@ void Daemon::OnRequest(const wire::Request& request, Respond respond) {
     case wire::Request::kSteer:
     case wire::Request::kCheckpoint:
     case wire::Request::kSignal:
+    case wire::Request::kInspect:
       OnProcessRequest(request, std::move(respond));
       return;
     case wire::Request::kJoin:

@@ -33,8 +33,8 @@
 #include "relay/home_end.h"
 #include "relay/lock_checkpoints.h"
 #include "relay/memory_server.h"
-#include "relay/restart_cpu.h"
-#include "relay/shared_log.h"
+#include "restart/restart_cpu.h"
+#include "restart/shared_log.h"
 
 namespace ssi {
 
@@ -326,7 +326,11 @@ Result<Generations::Generation> Generations::Follow(
   if (moved.directory().empty()) {
     return StartRemote(moved);
   }
-  SSI_ASSIGN(auto back, RestartedJob::Choose(moved.directory()));
+  SSI_ASSIGN(
+      RestartPlan plan,
+      AsResult(PlanRestart({.subject = RestartRequest::Subject::kMigration,
+                            .directory = moved.directory()})));
+  RestartedJob& back = plan.job;
   if (scratch_) {
     back.UseScratch(*scratch_);
   }

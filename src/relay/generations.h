@@ -18,10 +18,10 @@
 #include "checkpoint/streams/streams.h"
 #include "job/job_options.h"
 #include "proto/whole.pb.h"
-#include "relay/job_directory.h"
 #include "relay/outputs/output_files.h"
 #include "relay/relay.h"
-#include "relay/restarted_job.h"
+#include "restart/job_directory.h"
+#include "restart/plan_restart.h"
 
 namespace ssi {
 
@@ -63,11 +63,14 @@ class Generations {
   void Tell(const std::string& text) const;
   Status Prepare();
   Status PrepareNext();
-  Status MakeTemporaryDirectory(const NoticePrinter& tell);
+  Result<RestartRequest::Scratch> OnChosen(RestartedJob& job,
+                                           const NoticePrinter& tell);
+  Status MakeTemporaryDirectory(RestartedJob& job, const NoticePrinter& tell);
   // Prepares the user's files and the standard streams for a restart.
-  Status SettleFiles(const NoticePrinter& tell);
+  Status SettleFiles(const RestartRequest& request, RestartPlan& plan);
   // `first_fd` is 1 if stdin is already set up.
-  Status SettleStreams(int first_fd, const NoticePrinter& tell);
+  Status SettleStreams(const RestartedJob& job, int first_fd,
+                       const NoticePrinter& tell);
   Result<checkpoint::Streams> MakeStreams();
   // Returns the streams that the job may access directly if they are files.
   [[nodiscard]] checkpoint::Streams::FdFlags OwnFiles() const;
@@ -94,8 +97,10 @@ class Generations {
   Result<std::optional<Generation>> RunOne(Generation generation);
   // Starts a generation from the newest checkpoint after `last` was lost.
   Result<Generation> AutoRestart(const Relay& last);
-  // `cut` marks the outputs that were truncated to their checkpointed size.
-  Status SuppressRepeatedOutput(const checkpoint::Streams::FdFlags& cut);
+  // `cut` marks the outputs that were truncated to their size at checkpoint
+  // `number`.
+  Status SuppressRepeatedOutput(const checkpoint::Streams::FdFlags& cut,
+                                unsigned number);
 
   JobOptions options_;
   const UniqueFd& front_;

@@ -35,6 +35,7 @@
 #include "proto/tls.h"
 #include "relay/answer_query.h"
 #include "remote/calls/guest_realtime.h"
+#include "restart/plan_restart.h"
 
 namespace ssi {
 
@@ -79,8 +80,9 @@ std::vector<std::string> WhyNotHere(const checkpoint::Manifest& about,
   std::vector<std::string> reasons = checkpoint::WhyNotHere(about, here);
   // `about` has the CPU of the job's current node, which may have more features
   // than home, where the job started.
-  if (auto cpu = checkpoint::WhyNotOnThisCpu(about, here); cpu && !comes_home) {
-    reasons.push_back(*std::move(cpu));
+  if (const auto cpu = CompareCpus(about, here, CpuRule::kNoRisk);
+      !cpu && !comes_home) {
+    reasons.push_back(cpu.error().message);
   }
   if (auto criu = checkpoint::FindCriu(); !criu) {
     reasons.push_back(criu.error().message);
@@ -336,10 +338,13 @@ Result<UniqueFd> JobHost::ServeQueries() {
   return std::move(sockets.second);
 }
 
-// The supervisor reports the outcome later.
-Status JobHost::Begin() {
-  SSI_ASSIGN(auto criu, checkpoint::FindCriu());
-  SSI_ASSIGN(job_, RestartedJob::Choose(arrival_->directory.path()));
+Status JobHost::PrepareFiles() {
+  SSI_ASSIGN(
+      RestartPlan plan,
+      AsResult(PlanRestart({.subject = RestartRequest::Subject::kMigration,
+                            .directory = arrival_->directory.path(),
+                            .cpu = CpuRule::kNoRisk})));
+  job_ = std::move(plan.job);
   SSI_TRY(job_->EnterWorkingDirectory());
   SSI_ASSIGN(temporary_, job_->MakeTemporaryDirectory());
   if (temporary_->is_ours()) {  // else both nodes share the directory
@@ -349,6 +354,17 @@ Status JobHost::Begin() {
         fmt::format("{}/{}", arrival_->directory.path(), kMetadataFileName),
         [this] { return job_->SettleFiles(); }));
   }
+  return {};
+}
+
+Status JobHost::InstallArrivedMemory() {
+  return InstallMemory(arrival_->memory, supervisor_pid_);
+}
+
+// The supervisor reports the outcome later.
+Status JobHost::Begin() {
+  SSI_ASSIGN(auto criu, checkpoint::FindCriu());
+  SSI_TRY(PrepareFiles());
   SSI_ASSIGN(auto streams, HostStreams::Make(job_->manifest()));
   streams_.emplace(std::move(streams));
   SSI_ASSIGN(auto space, checkpoint::JobNamespaces::Make(job_->Clocks(),

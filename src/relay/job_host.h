@@ -30,12 +30,12 @@
 #include "proto/whole.pb.h"
 #include "relay/append_tunnel.h"
 #include "relay/host_streams.h"
-#include "relay/job_directory.h"
 #include "relay/memory_server.h"
-#include "relay/restarted_job.h"
 #include "relay/stream_tunnel.h"
 #include "remote/home_contact.h"
 #include "remote/sandbox/watchdog.h"
+#include "restart/job_directory.h"
+#include "restart/restarted_job.h"
 
 namespace ssi {
 
@@ -75,7 +75,9 @@ class JobHost {
   void Receive();
   void Make();
   Status Lock();
+  Status PrepareFiles();
   Status Begin();
+  Status InstallArrivedMemory();
   // Returns the supervisor's end of the socket (answer_query.h).
   Result<UniqueFd> ServeQueries();
   void Answer(const wire::JobArrived& arrived);

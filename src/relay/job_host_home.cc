@@ -48,8 +48,7 @@ void JobHost::OnSupervisor(std::span<const std::byte> data) {
   if (state_ == State::kMaking) {
     if (message.kind == Kind::kRestored) {
       wire::JobArrived arrived;
-      if (auto given = InstallMemory(arrival_->memory, supervisor_pid_);
-          !given) {
+      if (auto given = InstallArrivedMemory(); !given) {
         arrived.set_error(given.error().message);
       } else {
         state_ = State::kStopped;

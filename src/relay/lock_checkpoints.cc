@@ -2,7 +2,7 @@
 
 #include "checkpoint/store/layout.h"
 #include "job/front/front.h"
-#include "relay/restarted_job.h"
+#include "restart/restarted_job.h"
 
 namespace ssi {
 namespace {

@@ -21,8 +21,8 @@
 #include "checkpoint/streams/streams.h"
 #include "job/front/front.h"
 #include "proto/whole.pb.h"
-#include "relay/restarted_input.h"
 #include "relay/stream_log.h"
+#include "restart/restarted_input.h"
 
 namespace ssi {
 

@@ -1,4 +1,4 @@
-ssi_messages(task_messages tasks.proto)
+ssi_messages(task_messages inspect.proto tasks.proto)
 
 ssi_library(tasks COLD
   SOURCES home/batch_setup.cc home/direct_executor.cc home/input_source.cc
@@ -17,6 +17,9 @@ ssi_library(tasks COLD
           home/job_ids.cc job/command_directory.cc job/early_tracing.cc
           job/job_builder.cc job/job_script.cc job/site_scratch.cc
           job/task_environment.cc job/script_request.cc job/variables.cc
+          ended_output.cc home/failed_checkpoints.cc home/node_health.cc
+          home/resume_tries.cc home/task_inspection.cc host/debug_sessions.cc
+          host/oom_watch.cc
   DEPS ssi::balancer ssi::batch ssi::relay ssi::task_messages ssi::workers)
 
 ssi_library(task_commands COLD

@@ -41,11 +41,22 @@ constexpr bool DiedOf(int wait_status, int signal) {
                                   : WEXITSTATUS(wait_status) == 128 + signal;
 }
 
-// Whether the task may yet go on from its checkpoints. SIGKILL usually comes
-// from the OOM killer, and says nothing about the task.
-inline bool KeepsCheckpoints(const TaskEvent& end) {
-  return end.kind() == TaskEvent::EXITED ? DiedOf(end.wait_status(), SIGKILL)
-                                         : end.kind() != TaskEvent::TIMED_OUT;
+// What becomes of a task's checkpoints after an event.
+enum class Disposal : std::uint8_t {
+  kResume,    // the next start goes on from them
+  kSetAside,  // it has failed, and starts afresh unless --from-checkpoint
+  kRemove,
+};
+
+// SIGKILL usually comes from the OOM killer, and says nothing about the task.
+inline Disposal DisposalAfter(const TaskEvent& end) {
+  if (end.kind() != TaskEvent::EXITED) {
+    return end.kind() == TaskEvent::TIMED_OUT ? Disposal::kSetAside
+                                              : Disposal::kResume;
+  }
+  return end.wait_status() == 0               ? Disposal::kRemove
+         : DiedOf(end.wait_status(), SIGKILL) ? Disposal::kResume
+                                              : Disposal::kSetAside;
 }
 
 }  // namespace ssi::tasks

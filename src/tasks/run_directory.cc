@@ -1,15 +1,23 @@
 #include "tasks/run_directory.h"
 
+#include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <thread>
 
 #include "base/clock.h"
 #include "base/paths.h"
+#include "batch/ended_run.h"
 #include "checkpoint/files/client_caches.h"
 #include "checkpoint/store/layout.h"
+#include "checkpoint/store/store.h"
+#include "tasks/messages.h"
+#include "tasks/named_paths.h"
+#include "undo/log/segments.h"
 
 namespace ssi::tasks {
 
@@ -17,6 +25,10 @@ namespace {
 
 bool IsDisplacedData(const std::string& name) {
   return name.ends_with(".rolled-back");
+}
+
+std::string KeptSpool(const std::string& checkpoints, std::size_t stream) {
+  return fmt::format("{}/output.{}", checkpoints, stream + 1);
 }
 
 // Returns false if anything else remains.
@@ -55,6 +67,19 @@ Result<std::vector<std::string>> NamesIn(const std::string& directory) {
   return names;
 }
 
+std::uint64_t DiskUsageOf(const std::string& directory) {
+  constexpr std::uint64_t kBlockSize = 512;
+  std::uint64_t bytes = 0;
+  std::error_code error;
+  for (std::filesystem::recursive_directory_iterator at(directory, error), end;
+       !error && at != end; at.increment(error)) {
+    if (struct stat info{}; ::lstat(at->path().c_str(), &info) == 0) {
+      bytes += static_cast<std::uint64_t>(info.st_blocks) * kBlockSize;
+    }
+  }
+  return bytes;
+}
+
 Result<RunDirectory> RunDirectory::Choose(
     const std::string& checkpoints, const std::string& working_directory) {
   const std::string name = fmt::format("ssi-tasks-{:016x}", RandomId());
@@ -85,6 +110,10 @@ Result<RunDirectory> RunDirectory::Choose(
 
 std::string RunDirectory::Checkpoints(std::uint64_t task) const {
   return fmt::format("{}/{}", Saved(), task);
+}
+
+std::string RunDirectory::Failed(std::uint64_t task) const {
+  return fmt::format("{}/{}", Failed(), task);
 }
 
 std::string RunDirectory::Line(std::uint64_t task) const {
@@ -135,25 +164,72 @@ Result<std::size_t> RunDirectory::CountSaved() const {
   return count;
 }
 
-void RunDirectory::RemoveCheckpoints(std::uint64_t task) const {
+// The output goes last, so Revive() finds it in either place after a crash.
+void RunDirectory::SetAside(std::uint64_t task) const {
+  auto store = checkpoint::Store::OpenToRead(Checkpoints(task));
+  if (!store) {
+    return;
+  }
+  if (store->Prune(1)) {
+    (void)undo::Segments(store->directory()).Prune();
+  }
+  ::mkdir(Failed().c_str(), 0700);
+  RefreshPath(Failed());
+  std::error_code unused;
+  std::filesystem::remove_all(Failed(task), unused);
+  if (std::rename(Checkpoints(task).c_str(), Failed(task).c_str()) == 0) {
+    for (const std::size_t stream : {0U, 1U}) {
+      (void)std::rename(Spool(task, stream).c_str(),
+                        KeptSpool(Failed(task), stream).c_str());
+    }
+  }
+}
+
+void RunDirectory::Dispose(const TaskEvent& end) const {
+  const std::uint64_t task = end.id().task();
+  if (DisposalAfter(end) == Disposal::kResume) {
+    return;
+  }
+  if (DisposalAfter(end) == Disposal::kSetAside) {
+    SetAside(task);
+  }
   std::error_code unused;
   std::filesystem::remove_all(Checkpoints(task), unused);
   ::unlink(Spool(task, 0).c_str());
   ::unlink(Spool(task, 1).c_str());
 }
 
-void RunDirectory::Remove() const {
+Status RunDirectory::Revive(std::uint64_t task) const {
+  for (const std::size_t stream : {0U, 1U}) {
+    (void)std::rename(KeptSpool(Failed(task), stream).c_str(),
+                      Spool(task, stream).c_str());
+  }
+  if (std::rename(Failed(task).c_str(), Checkpoints(task).c_str()) != 0) {
+    return FailErrno(errno, "rename {}", Failed(task));
+  }
+  return {};
+}
+
+bool RunDirectory::Remove() const {
+  const auto failed = NamesIn(Failed());
+  const bool has_failed = !failed || !failed->empty();
+  const auto is_kept = [has_failed](const std::string& name) {
+    return name == "saved" || (has_failed && (name == batch::kFailedName ||
+                                              name == batch::kProgramsName));
+  };
   // A host may rename its lease meanwhile. On NFS, the log of a host on this
   // node stays under another name until that has exited.
   for (int tries = 0; tries < 50; ++tries) {
     const bool is_cleared = RemoveAllBut(Saved(), IsDisplacedData);
-    if (RemoveAllBut(path_,
-                     [](const std::string& name) { return name == "saved"; }) &&
-        is_cleared) {
-      return;
+    if (RemoveAllBut(path_, is_kept) && is_cleared) {
+      break;
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(tries));
   }
+  if (has_failed) {
+    (void)Open(path_ + "/" + batch::kEndedName, O_WRONLY | O_CREAT, 0600);
+  }
+  return has_failed;
 }
 
 }  // namespace ssi::tasks

@@ -6,6 +6,8 @@
 //   host-ID/log-limit    the last record that counts, if the host was lost
 //   saved/TASK/          the checkpoints of a task
 //   saved/TASK.rolled-back/  the data that its rollbacks have displaced
+//   failed/TASK/         the last checkpoint of a task that has failed
+//   ended                see batch/ended_run.h
 //   programs/            the programs that they need
 //   output-TASK.FD       the output of a task that can be saved
 //   output-TASK.FD.TRY   the output of one attempt, for home to print
@@ -45,6 +47,8 @@ class RunDirectory {
   }
   [[nodiscard]] std::string Programs() const { return path_ + "/programs"; }
   [[nodiscard]] std::string Saved() const { return path_ + "/saved"; }
+  [[nodiscard]] std::string Failed() const { return path_ + "/failed"; }
+  [[nodiscard]] std::string Failed(std::uint64_t task) const;
   [[nodiscard]] std::string Checkpoints(std::uint64_t task) const;
   [[nodiscard]] std::string Line(std::uint64_t task) const;
   // `stream` is 0 for stdout and 1 for stderr.
@@ -58,16 +62,25 @@ class RunDirectory {
       const std::string& id) const;
   [[nodiscard]] Result<std::size_t> CountSaved() const;
 
-  void RemoveCheckpoints(std::uint64_t task) const;
-  // Keeps only the data that rollbacks have displaced.
-  void Remove() const;
+  // Does with a task's checkpoints what follows from its `end`.
+  void Dispose(const TaskEvent& end) const;
+  // Makes the next start of a failed task go on from its checkpoint, if any.
+  [[nodiscard]] Status Revive(std::uint64_t task) const;
+  // Keeps only the data that rollbacks have displaced, and the checkpoints of
+  // failed tasks. Returns whether there are such checkpoints.
+  [[nodiscard]] bool Remove() const;
 
  private:
+  void SetAside(std::uint64_t task) const;
+
   std::string path_;
 };
 
 // Returns no names for a missing directory. NFS asks the server.
 Result<std::vector<std::string>> NamesIn(const std::string& directory);
+
+// Returns the bytes that the files below `directory` take on disk.
+std::uint64_t DiskUsageOf(const std::string& directory);
 
 }  // namespace ssi::tasks
 

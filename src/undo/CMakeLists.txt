@@ -1,5 +1,6 @@
 ssi_library(undo
-  SOURCES log/checksums.cc log/extents.cc log/file_info.cc log/file_io.cc
+  SOURCES log/change_note.cc record/rerun_hazards.cc
+          log/checksums.cc log/extents.cc log/file_info.cc log/file_io.cc
           log/record_file.cc log/repeated_output.cc log/segments.cc
           record/appends.cc record/close_watcher.cc record/content_changes.cc
           record/job_paths.cc record/name_call.cc record/name_changes.cc

@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/files.h"
 #include "base/paths.h"
+#include "batch/ended_run.h"
 #include "batch/failed_lines.h"
 
 namespace ssi::batch {
@@ -47,6 +48,10 @@ Status CheckReplaceable(JournalFile& file) {
   SSI_TRY(Replay(file, history));
   const std::string directory = LiveRunDirectory(history);
   if (directory.empty()) {
+    return {};
+  }
+  if (IsEndedRun(directory)) {
+    RemoveEndedRun(directory);
     return {};
   }
   return Fail(ErrorCode::kDenied,

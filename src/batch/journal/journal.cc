@@ -76,6 +76,13 @@ void Journal::AddResult(const Task& task, Verdict verdict,
   ++results_;
 }
 
+void Journal::AddOutput(int fd) {
+  if (std::ranges::count(outputs_, fd) == 0) {
+    AwaitSync();
+    outputs_.push_back(fd);
+  }
+}
+
 void Journal::RemoveLater(const std::string& path) {
   to_remove_.push_back(path);
   dirty_ = true;

@@ -40,6 +40,8 @@ class Journal {
   void AddEndOfInput();
   void AddRunDirectory(const std::string& path);
   void AddResult(const Task& task, Verdict verdict, const std::string& row);
+  // Adds an fd to those that are synced before the results.
+  void AddOutput(int fd);
   // Removes `path` when the results so far are durable.
   void RemoveLater(const std::string& path);
 

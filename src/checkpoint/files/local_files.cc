@@ -65,26 +65,29 @@ void UpdateLocalFiles(const std::set<std::string>& written, std::int64_t since,
   }
 }
 
-Result<std::vector<std::string>> CheckLocalFiles(const Manifest& manifest,
-                                                 bool same_inodes) {
-  std::vector<std::string> directories;
+std::vector<std::string> MissingLocalFiles(const Manifest& manifest,
+                                           bool same_inodes) {
+  std::vector<std::string> missing;
   for (const JobFile& file : manifest.task().local_files()) {
     const auto now = StatFile(file.path());
-    if (file.inode() == kAnyDirectory) {
-      if (!now) {
-        directories.push_back(file.path());
-      }
-    } else if (!now || (same_inodes && now->inode != file.inode())) {
-      return Fail(ErrorCode::kUnsupported,
-                  "it has written {} on {}, and this node lacks that file; "
-                  "keep such files in $TMPDIR, which is saved",
-                  file.path(), manifest.node());
+    if (file.inode() != kAnyDirectory &&
+        (!now || (same_inodes && now->inode != file.inode()))) {
+      missing.push_back(file.path());
     }
   }
-  for (const std::string& directory : directories) {
-    SSI_TRY(MakeMissingDirectories(directory));
+  return missing;
+}
+
+Result<std::vector<std::string>> RecreateLocalDirectories(
+    const Manifest& manifest) {
+  std::vector<std::string> made;
+  for (const JobFile& file : manifest.task().local_files()) {
+    if (file.inode() == kAnyDirectory && !StatFile(file.path())) {
+      SSI_TRY(MakeMissingDirectories(file.path()));
+      made.push_back(file.path());
+    }
   }
-  return directories;
+  return made;
 }
 
 }  // namespace ssi::checkpoint

@@ -23,10 +23,12 @@ bool IsOnOtherLocalDisk(const std::string& path);
 void UpdateLocalFiles(const std::set<std::string>& written, std::int64_t since,
                       TaskState& task);
 
-// Fails with kUnsupported if a file is missing, or if `same_inodes` and it is
-// another one. Recreates missing directories, and returns them.
-Result<std::vector<std::string>> CheckLocalFiles(const Manifest& manifest,
-                                                 bool same_inodes);
+// With `same_inodes`, another file of the same name counts as missing too.
+std::vector<std::string> MissingLocalFiles(const Manifest& manifest,
+                                           bool same_inodes);
+// Returns those that were missing.
+Result<std::vector<std::string>> RecreateLocalDirectories(
+    const Manifest& manifest);
 
 }  // namespace ssi::checkpoint
 

@@ -110,6 +110,10 @@ void UpdateLockedFiles(TaskState& task) {
 Status CheckLockedFilesUnchanged(const TaskState& task) {
   for (const JobFile& then : task.locked_files()) {
     const JobFile now = CurrentVersionOf(then.path());
+    if (then.size() > 0 && ::access(then.path().c_str(), F_OK) != 0) {
+      return Fail(ErrorCode::kGone, "{}, which the task had locked, is gone",
+                  then.path());
+    }
     if (now.size() != then.size() || now.modified_at() != then.modified_at()) {
       return Fail(ErrorCode::kInvalid,
                   "another program has changed {}, which the task had locked",

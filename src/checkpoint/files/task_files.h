@@ -26,6 +26,7 @@ bool LocksSharedFile(std::span<const HostPid> processes, const TaskState& task);
 Status SaveLockedFiles(std::span<const HostPid> processes, TaskState& task);
 // Accepts their current versions, as after a rollback.
 void UpdateLockedFiles(TaskState& task);
+// Fails with kGone for a file that is missing, which may come back.
 Status CheckLockedFilesUnchanged(const TaskState& task);
 
 }  // namespace ssi::checkpoint

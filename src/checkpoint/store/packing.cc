@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <linux/magic.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
 #include <unistd.h>
@@ -195,6 +196,21 @@ Status Check(const std::string& directory, const StoredFile& file) {
   return hash == file.sha256()
              ? Status()
              : Fail(ErrorCode::kInvalid, "{} is damaged", name);
+}
+
+Result<UniqueFd> UnpackToMemory(const std::string& directory,
+                                const StoredFile& file) {
+  SSI_ASSIGN(UniqueFd from,
+             Open(directory + "/" + NameOf(file), O_RDONLY | O_NOFOLLOW));
+  if (file.packing() != StoredFile::ZSTD) {
+    return from;
+  }
+  UniqueFd out(::memfd_create("ssi-image", MFD_CLOEXEC));
+  if (!out.valid()) {
+    return FailErrno(errno, "memfd_create");
+  }
+  SSI_TRY(Decompress(from.get(), out.get()));
+  return out;
 }
 
 Status Unpack(const std::string& directory, const StoredFile& file,

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "base/result.h"
+#include "base/unique_fd.h"
 #include "checkpoint/manifest.pb.h"
 
 namespace ssi::checkpoint {
@@ -33,6 +34,10 @@ Result<std::string> HashAsStored(int fd, std::uint64_t size,
 
 // Verifies the file's checksum. Fails with kInvalid if it does not match.
 Status Check(const std::string& directory, const StoredFile& file);
+
+// Returns an open file with the original contents of a small file.
+Result<UniqueFd> UnpackToMemory(const std::string& directory,
+                                const StoredFile& file);
 
 // Verifies the file and writes its original contents to the new file `to`.
 Status Unpack(const std::string& directory, const StoredFile& file,

@@ -130,8 +130,11 @@ Status Store::RemoveUnusedPrograms() {
   std::set<std::string> used;
   for (unsigned number : numbers) {
     // Give up on an unreadable manifest: it may need any of the programs.
-    SSI_ASSIGN(Manifest manifest, Read(number));
-    for (const auto& program : manifest.programs()) {
+    const auto manifest = Read(number);
+    if (!manifest) {
+      return {};
+    }
+    for (const auto& program : manifest->programs()) {
       used.insert(program.sha256());
     }
   }

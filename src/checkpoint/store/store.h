@@ -22,6 +22,7 @@ namespace ssi::checkpoint {
 //   kept/        the executables, libraries and inputs of all checkpoints
 //   ssi-kept     links to a replacement for kept/ that several tasks share
 //   ssi-stopped  names the checkpoint after which a task has not run
+//   ssi-changes  whether a task could start again (undo/log/change_note.h)
 //   ssi-undo/    what the job has changed since (undo/log/segments.h)
 //   lock         names the process that runs the job (job_lock.h)
 //   ended        exists once the job has exited with status 0

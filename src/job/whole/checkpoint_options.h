@@ -16,8 +16,13 @@ namespace ssi {
 
 // How a restart treats files that have changed since the checkpoint.
 enum class ChangedFiles : std::uint8_t {
-  kRefuse,        // do not restart
-  kRollBack,      // restore their saved contents
+  kRefuse,  // do not restart
+  // Restore their saved contents, or else refuse. For restarts that no user
+  // watches.
+  kRollBackExactly,
+  // The same, but go on if some changes were not observed, or if the working
+  // directory is gone.
+  kRollBack,
   kAsIs,          // leave them as they are
   kRollBackSome,  // restore those that have a saved copy
 };
@@ -45,6 +50,7 @@ struct CheckpointOptions {
   std::optional<unsigned> replicas;  // copies on other nodes
   // If set, the job restarts from the newest checkpoint.
   std::optional<ChangedFiles> restart;
+  bool any_cpu = false;    // restart although this CPU is a risk
   bool new_input = false;  // stdin continues after the part already read
   std::int64_t job_started_at = 0;  // CLOCK_REALTIME, ns; 0: it starts now
 };

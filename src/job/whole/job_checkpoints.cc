@@ -89,10 +89,16 @@ void JobCheckpoints::WaitForNext() {
   }
 }
 
+// A task is saved at once, since no user will watch its restart. The delay
+// grows, because the cause may recur after each checkpoint.
 void JobCheckpoints::TakeSoon() {
-  if (early_delay_ < Nanos(plan_.about.settings().every())) {
-    early_timer_.Start(std::exchange(early_delay_, early_delay_ * 2),
-                       [this] { busy() ? TakeSoon() : Take(nullptr); });
+  const Nanos every(plan_.about.settings().every());
+  const bool is_task = plan_.task != nullptr;
+  const Nanos delay = is_task ? early_delay_ - kFirstEarlyDelay : early_delay_;
+  if (early_delay_ < every || (is_task && every == Nanos(0)) ||
+      delay == Nanos(0)) {
+    early_delay_ *= 2;
+    early_timer_.Start(delay, [this] { busy() ? TakeSoon() : Take(nullptr); });
   }
 }
 

@@ -154,7 +154,8 @@ class JobCheckpoints {
   std::string failure_;
   std::vector<std::string> left_out_;  // files missing from the newest one
   bool told_clients_ = false;
-  Nanos early_delay_ = std::chrono::seconds(5);
+  static constexpr Nanos kFirstEarlyDelay = std::chrono::seconds(5);
+  Nanos early_delay_ = kFirstEarlyDelay;
   std::shared_ptr<const bool> alive_ = std::make_shared<const bool>();
   Timer early_timer_;
   Timer timer_;

@@ -159,8 +159,7 @@ void JobUndoLog::OnGap(const std::string& reason) {
   if (std::exchange(last_warning_, reason) != reason) {
     spdlog::warn(
         "the undo log is incomplete: {}. The job continues, but cannot be "
-        "rolled back "
-        "until its next checkpoint{}",
+        "rolled back in full until its next checkpoint{}",
         reason, about_.settings().every() == 0 ? " (ssictl checkpoint)" : "");
   }
   loop_.Post(on_gap_);

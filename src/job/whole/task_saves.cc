@@ -34,13 +34,11 @@ constexpr int kMaxAttemptsBetweenLocks = 20;
 
 }  // namespace
 
-// Private files exist nowhere else, so all are saved, whatever their age, and
-// only a limit that the user has set applies.
+// Private files exist nowhere else, so all are saved, whatever their age.
 void TaskSaves::Adapt(JobCheckpoints::Plan& plan) {
   plan.task = this;
   plan.files.directories = {plan.about.temporary_directory()};
   plan.files.job_started_at = 0;
-  plan.files.limit = job_.options.checkpoints.save_limit.value_or(UINT64_MAX);
 }
 
 void TaskSaves::OnRequest(JobCheckpoints& checkpoints,

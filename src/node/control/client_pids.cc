@@ -61,6 +61,8 @@ void TranslatePids(wire::Request& request,
     apply(request.mutable_checkpoint());
   } else if (request.has_signal()) {
     apply(request.mutable_signal());
+  } else if (request.has_inspect()) {
+    apply(request.mutable_inspect());
   } else if (request.has_batch()) {
     apply(request.mutable_batch());
   }

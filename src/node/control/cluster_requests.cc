@@ -162,6 +162,7 @@ bool ClusterRequests::MayComeFromPeers(const wire::Request& request) {
     case wire::Request::kMove:
     case wire::Request::kSteer:
     case wire::Request::kSignal:
+    case wire::Request::kInspect:
     case wire::Request::kCheckpoint:
     case wire::Request::kSwitches:
     case wire::Request::kBring:

@@ -29,7 +29,7 @@ constexpr int kTaskReportTries = 60;
 pid_t SubjectOf(const wire::Request& request) {
   return request.why().pid() + request.where().pid() + request.move().pid() +
          request.steer().pid() + request.checkpoint().pid() +
-         request.signal().pid();
+         request.signal().pid() + request.inspect().pid();
 }
 
 // Unlike a home supervisor, a batch stops at Ctrl-Z.

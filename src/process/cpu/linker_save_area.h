@@ -1,12 +1,12 @@
 // Decides whether a CPU would overflow the stack area in which glibc's dynamic
 // linker saves the vector registers. Used when a guest is admitted and rebuilt,
-// and when a checkpoint is restarted (checkpoint/machine.cc).
+// and when a checkpoint is restarted (restart/cpu_rules.cc).
 //
 // The linker sizes that area once, at program start, from CPUID leaf 0xd. On
 // each lazy symbol binding, _dl_runtime_resolve then runs XSAVE or XSAVEC with
 // a fixed mask, which stores whatever the current CPU has. After a migration or
-// a restart on a CPU with more registers, the excess overwrites the stack. A
-// guest's linker is then patched (linker_save_mask.h); a restart is refused.
+// a restart on a CPU with more registers, the excess overwrites the stack. The
+// linker is then patched (linker_save_mask.h).
 #ifndef SSI_PROCESS_CPU_LINKER_SAVE_AREA_H_
 #define SSI_PROCESS_CPU_LINKER_SAVE_AREA_H_
 

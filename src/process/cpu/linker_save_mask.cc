@@ -7,8 +7,6 @@
 #include <string>
 #include <string_view>
 
-#include "process/memory/memory.h"
-
 namespace ssi {
 namespace {
 
@@ -31,59 +29,69 @@ std::size_t FindMaskUse(std::string_view code) {
   return use;
 }
 
-// Returns the number of masks patched.
-Result<int> NarrowIn(const MemoryFile& memory, const Vma& linker,
-                     ProcessImage& image) {
+}  // namespace
+
+bool IsGlibcLinker(std::string_view path) {
+  return path.contains("/ld-linux") || path.contains("/ld-2.");
+}
+
+Status SaveMasks::Narrow(const MemoryFile& memory, const Vma& linker,
+                         std::uint64_t xcr0) {
   std::string code(linker.size(), '\0');
   SSI_TRY(memory.Read(RemoteAddr{linker.start},
                       std::as_writable_bytes(std::span(code))));
-  int found = 0;
   for (std::size_t at = 0; at < code.size(); ++at) {
     const std::size_t use = FindMaskUse(std::string_view(code).substr(at));
     if (use == std::string_view::npos) {
       continue;
     }
-    ++found;
-    const std::uint64_t site = linker.start + at;
+    const std::uint64_t load = linker.start + at;
     std::uint32_t mask = 0;
     std::memcpy(&mask, &code[at + 1], sizeof mask);
-    mask &= static_cast<std::uint32_t>(image.home_cpu.xcr0);
+    mask &= static_cast<std::uint32_t>(xcr0);
     SSI_TRY(
-        memory.Write(RemoteAddr{site + 1}, std::as_bytes(std::span(&mask, 1))));
-    for (ThreadImage& thread : image.threads) {
-      if (user_regs_struct raw = thread.registers.raw();
-          raw.rip > site && raw.rip <= site + use) {
-        raw.rax = mask;
-        thread.registers = Registers(raw);
-      }
-    }
+        memory.Write(RemoteAddr{load + 1}, std::as_bytes(std::span(&mask, 1))));
+    sites_.push_back({load, load + use, mask});
   }
-  return found;
+  return {};
 }
 
-}  // namespace
+bool SaveMasks::AreAllFound() const {
+  constexpr std::size_t kMinSites = 4;  // save and restore; XSAVE and XSAVEC
+  return sites_.size() >= kMinSites;
+}
+
+bool SaveMasks::Correct(Registers& registers) const {
+  user_regs_struct raw = registers.raw();
+  const auto site = std::ranges::find_if(sites_, [&raw](const Site& one) {
+    return raw.rip > one.load && raw.rip <= one.use;
+  });
+  if (site != sites_.end()) {
+    raw.rax = site->mask;
+    registers = Registers(raw);
+  }
+  return site != sites_.end();
+}
 
 Status NarrowSaveMasks(HostPid pid, ProcessImage& image) {
-  // A signal frame with AVX-512 takes 3.6 KB.
-  constexpr std::uint64_t kMinSignalStack = 8192;
   const bool has_small_stack =
       std::ranges::any_of(image.threads, [](const ThreadImage& thread) {
-        return thread.alternate_stack.size != 0 &&
-               thread.alternate_stack.size < kMinSignalStack;
+        return IsSmallSignalStack(thread.alternate_stack.size);
       });
   SSI_ASSIGN(const auto memory, MemoryFile::Open(pid));
-  int found = 0;
+  SaveMasks masks;
   for (const ImageArea& area : image.areas) {
     const auto file =
         std::ranges::find(image.files, area.file, &MappedFile::id);
     if ((area.vma.prot & PROT_EXEC) != 0 && file != image.files.end() &&
-        (file->path.contains("/ld-linux") || file->path.contains("/ld-2."))) {
-      SSI_ASSIGN(const int sites, NarrowIn(memory, area.vma, image));
-      found += sites;
+        IsGlibcLinker(file->path)) {
+      SSI_TRY(masks.Narrow(memory, area.vma, image.home_cpu.xcr0));
     }
   }
-  constexpr int kMinSites = 4;  // save and restore, with XSAVE and with XSAVEC
-  if (found < kMinSites || has_small_stack) {
+  for (ThreadImage& thread : image.threads) {
+    masks.Correct(thread.registers);
+  }
+  if (!masks.AreAllFound() || has_small_stack) {
     return Fail(ErrorCode::kUnsupported,
                 "this CPU has more registers than the home node's, and saving "
                 "them could overwrite the stack of a program {}; start it on a "

@@ -9,9 +9,9 @@
 #include <string>
 #include <string_view>
 
-#include "relay/file_plan.h"
 #include "relay/outputs/output_journal.h"
-#include "relay/shared_log.h"
+#include "restart/file_plan.h"
+#include "restart/shared_log.h"
 #include "undo/log/repeated_output.h"
 #include "undo/log/sync_budget.h"
 

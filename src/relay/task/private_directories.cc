@@ -21,7 +21,7 @@
 #include "checkpoint/space/graft.h"
 #include "fs/file_stat.h"
 #include "fs/same_file.h"
-#include "relay/job_directory.h"
+#include "restart/job_directory.h"
 
 namespace ssi {
 

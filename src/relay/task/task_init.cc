@@ -27,9 +27,10 @@
 #include "job/processes.h"
 #include "job/startup/exec_error.h"
 #include "job/startup/run_supervisor.h"
-#include "relay/restarted_job.h"
 #include "relay/task/private_directories.h"
 #include "relay/task/task_messages.h"
+#include "restart/restarted_job.h"
+#include "undo/log/change_note.h"
 
 namespace ssi {
 
@@ -85,11 +86,19 @@ Result<pid_t> SpawnTaskCommand(const TaskPlan& plan) {
   return command;
 }
 
+Status CreateTaskStore(const TaskRelay::Spec& spec, Nanos started_at) {
+  const std::string& directory = spec.checkpoints.directory;
+  SSI_TRY(checkpoint::Store::SharePrograms(directory, spec.programs));
+  return undo::ChangeNote{started_at.count()}.Write(directory);
+}
+
 // Watches a task until it ends or needs its first checkpoint.
 class UnsavedTask {
  public:
-  UnsavedTask(const TaskRelay::Spec& spec, pid_t command, Nanos every)
+  UnsavedTask(const TaskRelay::Spec& spec, pid_t command, Nanos started_at,
+              Nanos every)
       : spec_(spec),
+        started_at_(started_at),
         command_(command),
         every_(every),
         next_checkpoint_(every > Nanos(0) ? every : Nanos::max()) {}
@@ -161,8 +170,7 @@ class UnsavedTask {
   }
 
   [[nodiscard]] bool CreateStore(FrontMessage::Kind failure) const {
-    const Status created = checkpoint::Store::SharePrograms(
-        spec_.checkpoints.directory, spec_.programs);
+    const Status created = CreateTaskStore(spec_, started_at_);
     if (!created) {
       SendTaskMessage(kTaskSocketFd, {failure}, created.error().message);
     }
@@ -178,6 +186,7 @@ class UnsavedTask {
   }
 
   const TaskRelay::Spec& spec_;
+  Nanos started_at_;  // CLOCK_REALTIME
   pid_t command_;
   Nanos every_;
   SystemClock clock_;
@@ -217,8 +226,7 @@ Result<JobOptions> SetUpNewTask(TaskPlan& plan) {
     SSI_TRY(MakeMissingDirectories(path));
   }
   if (plan.spec.is_traced_from_start) {
-    SSI_TRY(checkpoint::Store::SharePrograms(plan.spec.checkpoints.directory,
-                                             plan.spec.programs));
+    SSI_TRY(CreateTaskStore(plan.spec, SystemClock().Real()));
   }
   return options;
 }
@@ -283,7 +291,11 @@ Result<JobOptions> SetUpTask(
   options.command = plan.spec.command;
   options.checkpoints = plan.spec.checkpoints;
   options.checkpoints.keep = options.checkpoints.keep.value_or(2);
+  options.checkpoints.restart.reset();  // ResumeTask has done that
   options.saving = SettingsOf(options.checkpoints, std::nullopt);
+  // Only the disk limits a task's private files and its undo log.
+  options.saving.set_save_limit(
+      options.checkpoints.save_limit.value_or(UINT64_MAX));
   TaskOptions& task = options.task.emplace();
   task.state = plan.directories;
   task.node = NodeName();
@@ -316,6 +328,7 @@ int RunNewTask(TaskPlan plan) {
     return kOwnFailure;
   }
   (void)checkpoint::ContinuePidsAfter(plan.first_pid);
+  const Nanos started_at = SystemClock().Real();
   const auto command = SpawnTaskCommand(plan);
   SendTaskMessage(kTaskSocketFd, {kStarted});
   if (!command) {
@@ -328,11 +341,11 @@ int RunNewTask(TaskPlan plan) {
   }
   CloseInheritedFds(options->task->fds, Stderr::kLetGo);
   options->task->awaits_tracer = plan.spec.is_traced_from_start;
-  const auto outcome =
-      plan.spec.is_traced_from_start
-          ? UnsavedTask::Outcome::kRequested
-          : UnsavedTask(plan.spec, *command, Nanos(options->saving.every()))
-                .Watch();
+  const auto outcome = plan.spec.is_traced_from_start
+                           ? UnsavedTask::Outcome::kRequested
+                           : UnsavedTask(plan.spec, *command, started_at,
+                                         Nanos(options->saving.every()))
+                                 .Watch();
   if (outcome == UnsavedTask::Outcome::kOver) {
     return 0;
   }

@@ -150,6 +150,8 @@ class ForkedTask final : public TaskRelay {
     return WithDescendants(std::move(roots));
   }
 
+  [[nodiscard]] bool HasStartedOver() const override { return starts_over_; }
+
   [[nodiscard]] bool IsShielded() const override {
     return shield_ && shield_->IsComplete();
   }
@@ -234,10 +236,8 @@ class ForkedTask final : public TaskRelay {
     } else if (head.kind == Kind::kStopped) {
       SendTaskMessage(socket_.get(), {Kind::kAwake});
     } else if (head.kind == Kind::kExited || head.kind == Kind::kKilled) {
-      Conclude(
-          {End::Kind::kExited,
-           head.kind == Kind::kExited ? W_EXITCODE(head.value, 0) : head.value,
-           ""});
+      OnCommandEnded(head.kind == Kind::kExited ? W_EXITCODE(head.value, 0)
+                                                : head.value);
       grace_.Start(kBackgroundGrace, [this] {
         if (!Processes().empty()) {
           Call(hooks_.on_notice,
@@ -256,10 +256,25 @@ class ForkedTask final : public TaskRelay {
     }
   }
 
+  void OnCommandEnded(int wait_status) {
+    const bool got_sigill =
+        wait_status == SIGILL || wait_status == W_EXITCODE(128 + SIGILL, 0);
+    if (got_sigill && !missing_cpu_features_.empty()) {
+      Conclude({End::Kind::kUnfit, 0,
+                "it got SIGILL, probably because the CPU here lacks " +
+                    missing_cpu_features_});
+    } else {
+      Conclude({End::Kind::kExited, wait_status, ""});
+    }
+  }
+
   void OnStartMessage(const FrontMessage& head, const std::string& text) {
     if (head.kind == Kind::kOffsets) {
       text.copy(reinterpret_cast<char*>(offsets_.data()), sizeof offsets_);
+    } else if (head.kind == Kind::kSettled) {
+      missing_cpu_features_ = text;
     } else if (head.kind == Kind::kRestored) {
+      starts_over_ = head.value == kStartsOver;
       state_ = State::kStarting;
       SendTaskMessage(socket_.get(), {Kind::kGo});
     } else if (head.kind == Kind::kStarted) {
@@ -271,7 +286,8 @@ class ForkedTask final : public TaskRelay {
       SendRequest();
       Call(hooks_.on_started, offsets_);
     } else if (head.kind == Kind::kUnfit) {
-      Conclude({End::Kind::kUnfit, 0, WordedForTask(text)});
+      Conclude({End::Kind::kUnfit, 0, WordedForTask(text),
+                static_cast<RestartVerdict>(head.value)});
     } else if (head.kind == Kind::kNotStarted) {
       Conclude({End::Kind::kError, 0, WordedForTask(text)});
     }
@@ -396,6 +412,8 @@ class ForkedTask final : public TaskRelay {
   pid_t command_ = 0;  // 0: the init's first child
   StreamOffsets offsets_{};
   std::deque<Request> requests_;  // while kRunning, the first has been sent
+  std::string missing_cpu_features_;
+  bool starts_over_ = false;
   bool told_unsavable_ = false;
   UniqueFd socket_;
   std::optional<ReadWatch> watch_;  // of the socket, then of `init_fd_`

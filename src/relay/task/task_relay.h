@@ -17,6 +17,7 @@
 #include "base/loop.h"
 #include "base/result.h"
 #include "job/whole/checkpoint_options.h"
+#include "restart/verdict.h"
 
 namespace ssi {
 
@@ -31,6 +32,13 @@ class TaskRelay {
   // The bytes that the task has read from fd 0 and written to fds 1 and 2.
   using StreamOffsets = std::array<std::uint64_t, 3>;
 
+  // When a task that has checkpoints starts from its beginning.
+  enum class StartOver : std::uint8_t {
+    kIfSafe,  // and it can never resume; see restart/start_over.h
+    kNever,
+    kNow,
+  };
+
   struct Spec {
     std::vector<std::string> command;      // found in the PATH of `environment`
     std::vector<std::string> environment;  // TMPDIR defaults to /tmp
@@ -39,8 +47,9 @@ class TaskRelay {
     // last two may be the same.
     std::array<int, 3> streams{};
     // The directory is this task's alone, and is created at its first save.
-    // The task resumes from there if it can, and otherwise starts afresh.
+    // The task resumes from there if it has a checkpoint.
     CheckpointOptions checkpoints;
+    StartOver start_over = StartOver::kIfSafe;
     std::string programs;  // for the saved programs of all tasks of the batch
     // Stay the real ones, even below the task's private /tmp.
     std::vector<std::string> real_directories;
@@ -65,12 +74,13 @@ class TaskRelay {
     enum class Kind : std::uint8_t {
       kExited,
       kSaved,  // and stopped
-      kUnfit,  // it cannot resume on this node; its image is intact
+      kUnfit,  // it cannot resume here and now; its checkpoints stay
       kError,
     };
     Kind kind = Kind::kExited;
     int wait_status = 0;
     std::string reason;
+    RestartVerdict verdict = RestartVerdict::kTryAnotherNode;  // of kUnfit
   };
 
   struct Hooks {
@@ -108,6 +118,8 @@ class TaskRelay {
 
   // Returns the task's own processes by the node's pids, its command first.
   [[nodiscard]] virtual std::vector<pid_t> Processes() const = 0;
+  // Whether this start has given up its checkpoints.
+  [[nodiscard]] virtual bool HasStartedOver() const = 0;
   // Whether no SIGTERM from its node can have reached it since it became
   // traced.
   [[nodiscard]] virtual bool IsShielded() const = 0;

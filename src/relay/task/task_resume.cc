@@ -7,50 +7,33 @@
 
 #include <algorithm>
 #include <csignal>
-#include <ranges>
 #include <thread>
 
 #include "base/exit_status.h"
 #include "base/paths.h"
 #include "base/unix_socket.h"
-#include "checkpoint/files/client_caches.h"
 #include "checkpoint/files/compare_files.h"
-#include "checkpoint/files/find_files.h"
 #include "checkpoint/files/local_files.h"
 #include "checkpoint/files/open_paths.h"
-#include "checkpoint/files/restore_programs.h"
 #include "checkpoint/files/roll_back.h"
 #include "checkpoint/files/task_files.h"
-#include "checkpoint/machine.h"
 #include "checkpoint/processes/process_tree.h"
-#include "checkpoint/sockets/tcp_restore.h"
 #include "checkpoint/space/job_namespaces.h"
 #include "checkpoint/space/setup_report.h"
 #include "checkpoint/store/directories.h"
 #include "checkpoint/store/layout.h"
 #include "fs/same_file.h"
-#include "relay/file_plan.h"
-#include "relay/restarted_job.h"
+#include "process/cpu/cpu_features.h"
 #include "relay/task/private_directories.h"
 #include "relay/task/task_messages.h"
+#include "restart/plan_restart.h"
+#include "restart/start_over.h"
 #include "undo/log/file_info.h"
 #include "undo/log/segments.h"
 
 namespace ssi {
 
 namespace {
-
-// In this file, kInvalid means that no node can use the checkpoint. Any other
-// error is this node's, and leaves the checkpoint for another.
-template <typename T>
-Result<T> ForGood(Result<T> result) {
-  if (!result && result.error().code != ErrorCode::kRetry) {
-    const int cause = result.error().sys_errno;
-    result.error().code = cause == 0 || cause == ENOENT ? ErrorCode::kInvalid
-                                                        : ErrorCode::kSystem;
-  }
-  return result;
-}
 
 void NotifyTaskUser(const std::string& text) {
   SendTaskMessage(kTaskSocketFd, {FrontMessage::Kind::kLog}, text);
@@ -65,74 +48,28 @@ bool WasSignalledByNode() {
          HasPendingSignal(self, SIGCONT);
 }
 
-// Returns the newest checkpoint that is not damaged.
-Result<RestartedJob> ChooseIntact(const std::string& directory,
-                                  const std::vector<unsigned>& numbers) {
-  for (auto number = numbers.rbegin();; ++number) {
-    auto job = RestartedJob::Choose(directory,
-                                    NamedCheckpoint{*number, numbers.back()});
-    if (job || job.error().code == ErrorCode::kUnsupported) {
-      return job;
-    }
-    job = ForGood(std::move(job));
-    if (job.error().code != ErrorCode::kInvalid || *number == numbers.front()) {
-      return job;
-    }
-    NotifyTaskUser(fmt::format("checkpoint {} is skipped: {}", *number,
-                               job.error().message));
-  }
-}
-
-Status CheckNodeFits(const checkpoint::Manifest& manifest) {
-  checkpoint::Manifest here;
-  DescribeMachine(here);
-  if (const auto why = WhyNotOnThisCpu(manifest, here)) {
-    return Fail(ErrorCode::kUnsupported, "{}", *why);
-  }
-  for (const checkpoint::OpenPath& open : manifest.open_paths()) {
-    const std::string& path = open.path();
-    if (manifest.node() != NodeName() &&
-        !IsPrivatePath(manifest.task(), path) &&
-        !IsInOrBelow(path, manifest.working_directory()) &&
-        ::access(DirectoryOf(path).c_str(), F_OK) != 0 &&
-        !checkpoint::IsOnNetworkFileSystem(checkpoint::ExistingPartOf(path))) {
-      return Fail(ErrorCode::kUnsupported,
-                  "it had {} open on {}, and this node lacks that directory",
-                  path, manifest.node());
-    }
-  }
-  return CheckListeners(manifest);
-}
-
-// Restores a task from one checkpoint.
+// Restores a task whose shared files match its checkpoint.
 class TaskRestorer {
  public:
-  // Call outside the task's namespaces, where its neighbours are visible.
-  TaskRestorer(const TaskPlan& plan, RestartedJob job)
-      : plan_(plan),
-        job_(std::move(job)),
-        state_(job_.manifest().task()),
-        was_stopped_(job_.store().IsStoppedAt(job_.number())) {
-    if (!was_stopped_) {
-      others_.Look(plan.storage);
-    }
-  }
+  TaskRestorer(TaskPlan plan, RestartPlan& restart, checkpoint::TaskState state)
+      : plan_(std::move(plan)),
+        job_(restart.job),
+        missing_cpu_features_(restart.missing_cpu_features),
+        state_(std::move(state)) {}
 
   // Call in the init. Leaves the processes stopped.
   Result<JobOptions> Restore() {
-    SSI_ASSIGN(plan_.directories, PlanToResume(plan_.directories, state_));
     SSI_ASSIGN(JobOptions options, SetUpTask(plan_, job_.Clocks()));
     PrepareForCriu();
     SSI_TRY(RestorePrivateFiles());
-    // A rollback brings back the local files that the task itself has removed.
-    SSI_TRY(was_stopped_ ? Status() : ForGood(RollBackSharedFiles()));
-    SSI_ASSIGN(
-        const auto recreated,
-        CheckLocalFiles(job_.manifest(),
-                        was_stopped_ && job_.manifest().node() != NodeName()));
-    std::ranges::for_each(recreated, NotifyTaskUser, RecreatedNotice);
-    SSI_TRY(was_stopped_ ? ForGood(CheckSharedFiles()) : Status());
-    SSI_ASSIGN(const pid_t command, RestoreProcesses());
+    SSI_TRY(RecreateOpenPaths(job_.manifest()));
+    SSI_ASSIGN(const auto made, RecreateLocalDirectories(job_.manifest()));
+    std::ranges::for_each(made, NotifyTaskUser, RecreatedNotice);
+    const auto restored = job_.Restore(plan_.criu);
+    if (!restored && WasSignalledByNode()) {
+      return Fail(ErrorCode::kRetry, "a signal interrupted its restore");
+    }
+    SSI_ASSIGN(const pid_t command, restored);
     // The last node's SIGTERM may have arrived during the dump.
     if (std::ranges::any_of(
             checkpoint::TreeBelow(HostPid{command}),
@@ -142,6 +79,8 @@ class TaskRestorer {
     // CRIU has waited for any other holder of the locks.
     SSI_TRY(CheckLockedFilesUnchanged(state_));
     SSI_TRY(job_.store().MarkRunning());
+    options.saving.mutable_missing_cpu_features()->Assign(
+        missing_cpu_features_.begin(), missing_cpu_features_.end());
     options.undo_log = job_.UndoLog();
     options.restore = [command] {
       return command;
@@ -172,100 +111,20 @@ class TaskRestorer {
     return {};
   }
 
-  // The task has not run since, so all changes are those of its neighbours.
-  Status CheckSharedFiles() {
-    const checkpoint::Manifest& manifest = job_.manifest();
-    SSI_TRY(CheckLockedFilesUnchanged(state_));
-    auto reasons = ChangedData(job_.store(), manifest);
-    std::ranges::move(UnreachablePaths(manifest, {}),
-                      std::back_inserter(reasons));
-    if (!reasons.empty()) {
-      return Fail(ErrorCode::kInvalid, "{}", ListFiles(std::move(reasons)));
-    }
-    SSI_ASSIGN(const auto made, RecreateOpenPaths(manifest));
-    std::ranges::for_each(made, NotifyTaskUser, RecreatedNotice);
-    // It may still be repeating output after an earlier rollback.
-    SSI_ASSIGN(const undo::Chain chain,
-               undo::Segments(job_.store().directory())
-                   .ChainFrom(manifest.undo_segment()));
-    checkpoint::UndoState repeats;
-    if (chain.segments.empty() ||
-        !repeats.ParseFromString(chain.segments.front().start.state())) {
-      return Fail(ErrorCode::kInvalid, "the undo log is damaged");
-    }
-    job_.set_undo_state(std::move(repeats));
-    return {};
-  }
-
-  Status RollBackSharedFiles() {
-    checkpoint::Manifest shared = job_.manifest();
-    shared.clear_files();
-    shared.clear_others();
-    shared.clear_watched_directories();
-    shared.mutable_settings()->clear_replicas();  // the log is required
-    SSI_ASSIGN(
-        const FilePlan files,
-        PlanFiles(job_.store(), shared, ChangedFiles::kRollBack, others_));
-    std::string notice;
-    SSI_TRY(ApplyFilePlan(
-        files, job_.store(), job_.number(), shared, others_,
-        [&notice](const std::string& line) { notice += line + "\n"; }));
-    if (!notice.empty()) {
-      NotifyTaskUser(notice);
-    }
-    SSI_ASSIGN(auto repeats, files.undo->Finish());
-    job_.set_undo_state(std::move(repeats));
-    UpdateLockedFiles(state_);
-    return {};
-  }
-
-  // CRIU does not tell whether the node is at fault. So a checkpoint gets a
-  // second chance, unless it fails where it was taken.
-  Result<pid_t> RestoreProcesses() {
-    auto command = job_.Restore(plan_.criu);
-    if (command) {
-      return command;
-    }
-    if (WasSignalledByNode()) {
-      return Fail(ErrorCode::kRetry, "a signal interrupted its restore");
-    }
-    const std::string marker = checkpoint::TemporaryPath(
-        job_.store().directory(), job_.number(), "failed");
-    if (job_.manifest().node() != NodeName() &&
-        Open(marker, O_WRONLY | O_CREAT | O_EXCL, 0600)) {
-      return Fail(ErrorCode::kUnsupported, "{}", command.error().message);
-    }
-    return ForGood(std::move(command));
-  }
-
   TaskPlan plan_;
-  RestartedJob job_;
+  RestartedJob& job_;
+  const std::vector<std::string>& missing_cpu_features_;
   checkpoint::TaskState state_;
-  bool was_stopped_;
-  checkpoint::OtherWriters others_;
 };
 
 // Returns the init of the restored task.
-Result<HostPid> ForkRestored(const TaskPlan& plan,
-                             const std::vector<unsigned>& numbers) {
+Result<HostPid> ForkRestorer(TaskRestorer restorer) {
   using enum FrontMessage::Kind;
-  SSI_ASSIGN(RestartedJob job,
-             ChooseIntact(plan.spec.checkpoints.directory, numbers));
-  if (job.manifest().task().stream_offsets_size() !=
-      std::ssize(plan.spec.streams)) {
-    return Fail(ErrorCode::kUnsupported,
-                "{} has the checkpoints of a job, not of a task",
-                job.store().directory());
-  }
-  SSI_TRY(CheckNodeFits(job.manifest()));
-  TaskRestorer restorer(plan, std::move(job));
   SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_SEQPACKET));
   const auto restore = [&] {
     auto options = restorer.Restore();
     if (!options) {
-      SendTaskMessage(sockets.second.get(),
-                      {kFailed, static_cast<int>(options.error().code)},
-                      options.error().message);
+      SendTaskMessage(sockets.second.get(), {kFailed}, options.error().message);
       return kOwnFailure;
     }
     SendTaskMessage(sockets.second.get(), {kRestored});
@@ -278,14 +137,60 @@ Result<HostPid> ForkRestored(const TaskPlan& plan,
     return init;
   }
   checkpoint::Reap(Raw(init));
-  return outcome ? Fail(static_cast<ErrorCode>(outcome->head.value), "{}",
-                        outcome->text)
-                 : Fail(ErrorCode::kGone,
-                        "the process that restored it was killed");
+  return Fail(
+      ErrorCode::kGone, "{}",
+      outcome ? outcome->text : "the process that restored it was killed");
+}
+
+Planned<HostPid> ForkRestored(TaskPlan plan, checkpoint::OtherWriters& others) {
+  const CheckpointOptions& wanted = plan.spec.checkpoints;
+  std::string notices;
+  const RestartRequest request{
+      .subject = RestartRequest::Subject::kTask,
+      .directory = wanted.directory,
+      .changed = wanted.restart.value_or(ChangedFiles::kRollBackExactly),
+      .cpu = wanted.any_cpu ? CpuRule::kAny : CpuRule::kSameLevel,
+      .others = &others,
+      .on_chosen =
+          [&](const RestartedJob& job) {
+            if (!job.store().IsStoppedAt(job.number())) {
+              others.Look(plan.storage);
+            }
+            return RestartRequest::Scratch();
+          },
+      .say =
+          [&notices](const std::string& line) {
+            notices += line + "\n";
+          }};
+  auto restart = PlanRestart(request);
+  auto directories =
+      restart ? PlanToResume(plan.directories, restart->job.manifest().task())
+              : plan.directories;
+  const Status prepared =
+      restart && directories ? PrepareFiles(request, *restart) : Status();
+  if (!notices.empty()) {
+    NotifyTaskUser(notices);
+  }
+  if (!restart) {
+    return std::unexpected(restart.error());
+  }
+  if (!directories) {
+    return RefuseRestart(RestartVerdict::kTryAnotherNode, "{}",
+                         directories.error().message);
+  }
+  SSI_TRY(prepared);
+  plan.directories = *std::move(directories);
+  checkpoint::TaskState state = restart->job.manifest().task();
+  if (restart->files || AcceptsChanges(request.changed)) {
+    UpdateLockedFiles(state);
+  }
+  SendTaskMessage(kTaskSocketFd, {FrontMessage::Kind::kSettled},
+                  FormatFeatureList(restart->missing_cpu_features));
+  return ForkRestorer({std::move(plan), *restart, std::move(state)});
 }
 
 // No checkpoint may outlast the start: nothing records what the task does next.
-Result<HostPid> ForkAfresh(const TaskPlan& plan) {
+Result<HostPid> ForkAfresh(const TaskPlan& plan, bool has_run) {
   SSI_ASSIGN(auto store,
              checkpoint::Store::OpenToWrite(plan.spec.checkpoints.directory));
   SSI_TRY(store.Prune(0));
@@ -295,25 +200,39 @@ Result<HostPid> ForkAfresh(const TaskPlan& plan) {
   for (const std::string& name : names) {
     SSI_TRY(checkpoint::RemoveDirectory(plan.storage + "/" + name));
   }
-  SendTaskMessage(kTaskSocketFd, {FrontMessage::Kind::kRestored});
+  SendTaskMessage(kTaskSocketFd,
+                  {FrontMessage::Kind::kRestored, has_run ? kStartsOver : 0});
   SSI_TRY(ReceiveTaskMessage(kTaskSocketFd));
   return checkpoint::ForkAsInit([&plan] { return RunNewTask(plan); });
 }
 
-Result<HostPid> ForkRestoredOrAfresh(const TaskPlan& plan) {
+Planned<HostPid> ForkRestoredOrAfresh(const TaskPlan& plan) {
+  using enum TaskRelay::StartOver;
   const std::string& directory = plan.spec.checkpoints.directory;
   // Drops an NFS client's cached lookups, as TaskRelay has for `directory`.
   (void)undo::ReadInfo(plan.spec.programs);
   SSI_ASSIGN(const auto numbers, checkpoint::CheckpointsIn(directory));
-  if (!numbers.empty()) {
-    auto init = ForkRestored(plan, numbers);
-    if (init || init.error().code != ErrorCode::kInvalid) {
-      return init;
-    }
-    NotifyTaskUser("the task starts again from the beginning:\n" +
-                   init.error().message);
+  if (numbers.empty() || plan.spec.start_over == kNow) {
+    return ForkAfresh(plan, !numbers.empty());
   }
-  return ForkAfresh(plan);
+  checkpoint::OtherWriters others;
+  auto init = ForkRestored(plan, others);
+  if (init || init.error().verdict != RestartVerdict::kDamaged) {
+    return init;
+  }
+  others.Look(plan.storage);
+  const Status prepared =
+      plan.spec.start_over == kNever
+          ? Fail(ErrorCode::kDenied, "it has done so before, in vain")
+          : PrepareToStartOver(directory, others, NotifyTaskUser);
+  if (!prepared) {
+    return RefuseRestart(RestartVerdict::kDamaged,
+                         "{}\nit does not start again, since {}",
+                         init.error().reason, prepared.error().message);
+  }
+  NotifyTaskUser("the task starts again from the beginning:\n" +
+                 init.error().reason);
+  return ForkAfresh(plan, /*has_run=*/true);
 }
 
 }  // namespace
@@ -323,8 +242,10 @@ int ResumeTask(const TaskPlan& plan) {
   ::prctl(PR_SET_NAME, "ssi-relay");
   const auto init = ForkRestoredOrAfresh(plan);
   if (!init) {
-    SendTaskMessage(kTaskSocketFd, {FrontMessage::Kind::kUnfit},
-                    init.error().message);
+    SendTaskMessage(
+        kTaskSocketFd,
+        {FrontMessage::Kind::kUnfit, std::to_underlying(init.error().verdict)},
+        init.error().reason);
     return kOwnFailure;
   }
   CloseInheritedFds({}, Stderr::kLetGo);

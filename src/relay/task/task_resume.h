@@ -1,7 +1,7 @@
 // The relay process of a direct task that has a checkpoint directory. It
-// chooses a checkpoint, and forks an init that restores the files and
-// processes. If that is impossible for good, it forks another that starts
-// afresh.
+// carries out the plan of PlanRestart, and forks an init that restores the
+// processes. If the task can never resume and may start over, it forks one that
+// does so.
 #ifndef SSI_RELAY_TASK_TASK_RESUME_H_
 #define SSI_RELAY_TASK_TASK_RESUME_H_
 
@@ -9,8 +9,13 @@
 
 namespace ssi {
 
+// The value of kRestored for a task that has given up its checkpoints.
+inline constexpr int kStartsOver = 1;
+
 // Main function of that process, which exits after the init. Either way the
-// task runs only after TaskRelay has answered kRestored with kGo.
+// task runs only after TaskRelay has answered kRestored with kGo. Before a
+// restore it sends kSettled, with the features that this CPU lacks. The value
+// of kUnfit is a RestartVerdict.
 int ResumeTask(const TaskPlan& plan);
 
 }  // namespace ssi

@@ -10,7 +10,7 @@
 #include "base/standard_streams.h"
 #include "batch/script.h"
 #include "fs/file_stat.h"
-#include "relay/restarted_job.h"
+#include "restart/restarted_job.h"
 #include "tasks/named_paths.h"
 
 namespace ssi::tasks {
@@ -18,6 +18,7 @@ namespace ssi::tasks {
 SaveSettings SaveSettingsOf(const CheckpointOptions& options) {
   SaveSettings settings;
   settings.set_every(options.every ? options.every->count() : -1);
+  settings.set_any_cpu(options.any_cpu);
   settings.set_keep(options.keep.value_or(0));
   settings.set_limit(
       options.save_limit ? static_cast<std::int64_t>(*options.save_limit) : -1);
@@ -85,7 +86,10 @@ batch::TaskResult ResultOf(const TaskEvent& end, const std::string& node,
                    : end.kind() == TaskEvent::CANCELLED ? Outcome::kCancelled
                                                         : Outcome::kError;
   result.wait_status = end.wait_status();
-  result.error = result.outcome == Outcome::kError ? end.text() : "";
+  result.error =
+      result.outcome == Outcome::kError || result.outcome == Outcome::kExited
+          ? end.text()
+          : "";
   result.node = node;
   result.started_at = Nanos(end.started_at());
   result.run_time = Nanos(end.run_time());

@@ -7,7 +7,9 @@
 #include <utility>
 
 #include "base/paths.h"
+#include "batch/outcome.h"
 #include "tasks/home/batch_setup.h"
+#include "tasks/home/failed_checkpoints.h"
 #include "tasks/home/job_ids.h"
 #include "tasks/home/line_warnings.h"
 #include "tasks/home/reporter.h"
@@ -50,6 +52,7 @@ class DirectExecutor final : public batch::Executor {
   Result<std::shared_ptr<SharingCheck>> CheckSharing();
 
   void Dispatch();
+  void FillSlots(Worker& worker);
   [[nodiscard]] bool MayStart() const;
   [[nodiscard]] bool HasWaitingWork() const {
     return client_.Startable() + tasks_.waiting().size() > 0;
@@ -65,6 +68,8 @@ class DirectExecutor final : public batch::Executor {
   void OnMessage(const Worker& worker, const ToHome& message);
   DirectTask* RunningOn(const Worker& worker, std::uint64_t id);
   void Abandon(const Worker& worker);
+  void NoteResult(DirectTask& task, const TaskEvent& end,
+                  const batch::TaskResult& result);
   void End(DirectTask& task, const TaskEvent& end);
   void EndHere(DirectTask& task, TaskEvent::Kind kind, int signal,
                const std::string& text = "");
@@ -79,7 +84,9 @@ class DirectExecutor final : public batch::Executor {
   JobIds job_ids_;
   TaskTable tasks_;
   WorkerSet workers_;
-  Triage triage_{tasks_, workers_};
+  NodeHealth health_;
+  Triage triage_{options_, tasks_, workers_, health_};
+  FailedCheckpoints failed_{context_.run};
   Reporter reporter_;
   TaskRequests requests_;
   TaskStreams streams_;
@@ -143,6 +150,7 @@ Status DirectExecutor::Start() {
   SSI_ASSIGN(context_.run, OpenRun(client_, options_, caller_));
   context_.setup = DescribeBatch(options_, caller_, context_.run);
   context_.setup.set_has_input(streams_.has_input());
+  failed_.Load();
   SSI_TRY(workers_.Inherit());
   StartMore();
   return {};
@@ -189,7 +197,30 @@ DirectTask* DirectExecutor::TakeLine() {
   for (const std::string& warning : warnings_.Check(*line)) {
     client_.Say(warning);
   }
-  return &tasks_.Add(*std::move(line));
+  DirectTask& task = tasks_.Add(*std::move(line));
+  task.taken_at = SystemClock().Monotonic();
+  const auto revived =
+      failed_.OnAttempt(task.task.id, options_.from_checkpoint);
+  if (!revived) {
+    EndHere(task, TaskEvent::FAILED, 0, revived.error().message);
+    return nullptr;
+  }
+  task.has_checkpoint = *revived;
+  return &task;
+}
+
+void DirectExecutor::FillSlots(Worker& worker) {
+  while (worker.FreeSlots() > 0 && MayStart() &&
+         !workers_.IsGivenUp(worker.node())) {
+    DirectTask* task = triage_.NextFor(worker.node());
+    task = task != nullptr ? task : TakeLine();
+    if (task == nullptr) {
+      break;
+    }
+    if (triage_.MayStartOn(*task, worker.node())) {
+      StartOn(worker, *task);
+    }
+  }
 }
 
 void DirectExecutor::Dispatch() {
@@ -201,14 +232,7 @@ void DirectExecutor::Dispatch() {
         worker->state() == Worker::State::kUnreachable) {
       Abandon(*worker);
     }
-    while (worker->FreeSlots() > 0 && MayStart()) {
-      DirectTask* task = triage_.NextFor(worker->node());
-      task = task != nullptr ? task : TakeLine();
-      if (task == nullptr) {
-        break;
-      }
-      StartOn(*worker, *task);
-    }
+    FillSlots(*worker);
   }
   for (DirectTask* task :
        std::vector(tasks_.waiting().begin(), tasks_.waiting().end())) {
@@ -233,13 +257,14 @@ void DirectExecutor::StartOn(Worker& worker, DirectTask& task) {
   if (const std::string path =
           UnsharedPathOf(task.task.line, caller_, worker.unshared());
       !path.empty()) {
-    task.unfit[worker.node()] = "it does not share " + path;
+    task.unfit.Exclude(worker.node(), "it does not share " + path);
     return;
   }
   if (task.job_id == 0 && worker.needs_job_ids()) {
     task.job_id = job_ids_.Next();
   }
   StartTask start = task.NextStart();
+  start.set_as_is(options_.as_is && !task.has_run);
   start.set_shares_tmpdir(worker.shares_tmpdir());
   start.set_number(requests_.NumberOf(task));
   if (LiveOutput* output = streams_.OutputOf(task.task.id)) {
@@ -255,6 +280,7 @@ void DirectExecutor::StartOn(Worker& worker, DirectTask& task) {
     return;
   }
   tasks_.OnStarted(task, worker.id(), worker.node());
+  failed_.NoteRunning(tasks_.all().size() - tasks_.waiting().size());
   task.progress.OnStarted(workers_.pools().TermsOf(worker.node()),
                           SystemClock().Monotonic());
   reporter_.Note(task, (task.has_checkpoint ? "resumed on " : "started on ") +
@@ -343,6 +369,9 @@ void DirectExecutor::OnEvent(Worker& worker, const TaskEvent& event) {
   if (task == nullptr || !IsSameStart(task->id, event.id())) {
     return;
   }
+  if (event.has_started_over()) {
+    reporter_.OnStartedOver(*task);
+  }
   task->Account(event);
   triage_.OnEvent(*task, worker, event);
   // What an earlier ssirun has cancelled is not done.
@@ -351,9 +380,8 @@ void DirectExecutor::OnEvent(Worker& worker, const TaskEvent& event) {
       (event.kind() != TaskEvent::CANCELLED || phase_ != Phase::kWorking);
   if (is_result) {
     // The host has done this, unless it died in between.
-    if (event.has_saved_state() && !KeepsCheckpoints(event) &&
-        worker.state() != Worker::State::kReady) {
-      context_.run.RemoveCheckpoints(task->task.id);
+    if (event.has_saved_state() && worker.state() != Worker::State::kReady) {
+      context_.run.Dispose(event);
     }
     End(*task, event);
   } else if (EndsStart(event.kind())) {
@@ -374,6 +402,10 @@ void DirectExecutor::OnEvent(Worker& worker, const TaskEvent& event) {
 }
 
 void DirectExecutor::OnMessage(const Worker& worker, const ToHome& message) {
+  if (message.has_inspected()) {
+    requests_.OnInspected(message.inspected());
+    return;
+  }
   const std::uint64_t id =
       std::max({message.output().task(), message.input_wanted().task(),
                 message.notice().task(), message.usage().task()});
@@ -403,11 +435,33 @@ void DirectExecutor::OnMessage(const Worker& worker, const ToHome& message) {
 
 // ---- ending -----------------------------------------------------------------
 
+void DirectExecutor::NoteResult(DirectTask& task, const TaskEvent& end,
+                                const batch::TaskResult& result) {
+  const std::uint64_t id = task.task.id;
+  if (batch::Succeeded(result)) {
+    for (const std::string& node : health_.OnSucceeded(id, task.node)) {
+      workers_.GiveUp(node, "lines that fail there succeed on other nodes");
+    }
+  } else if (client_.WillRetry(id, result) && end.kind() != TaskEvent::FAILED) {
+    health_.OnFailed(id, task.node);
+  } else {
+    health_.Forget(id);
+  }
+  if (end.has_saved_state() && DisposalAfter(end) == Disposal::kSetAside &&
+      failed_.OnFailed(id, tasks_.all().size() > 1 || HasWaitingWork()) > 0) {
+    reporter_.Warn(task,
+                   "the checkpoints of earlier failed lines are removed, to "
+                   "leave room for the tasks that run");
+  }
+}
+
 void DirectExecutor::End(DirectTask& task, const TaskEvent& end) {
+  batch::TaskResult ended = ResultOf(end, task.node, context_.run);
   tasks_.OnFinishing(task);
-  requests_.OnEnded(task);
+  NoteResult(task, end, ended);
+  requests_.OnEnded(task, ended);
   refresh_->AddLine(task.task.line);
-  streams_.Finish(end, ResultOf(end, task.node, context_.run),
+  streams_.Finish(end, std::move(ended),
                   [this, id = task.task.id](batch::TaskResult result) {
                     tasks_.Remove(id);
                     client_.OnEnded(id, std::move(result));
@@ -481,6 +535,7 @@ void DirectExecutor::Close() {
   refresh_->Run();
   const bool may_be_running = workers_.HasTasks();
   std::ranges::for_each(workers_.all(), &Worker::Release);
+  reporter_.Conclude();
   CloseRun(client_, context_.run, may_be_running);
 }
 

@@ -22,6 +22,9 @@ struct Options {
   std::vector<std::uint64_t> limits;  // the caller's soft limits, by resource
   Nanos timeout{};
   std::vector<std::string> command;  // empty for a task file
+  bool from_checkpoint = false;      // for lines that have failed
+  bool start_over = false;           // for tasks that cannot resume
+  bool as_is = false;
   bool streams_output = false;
   bool verbose = false;
   // Starts nothing, and only collects the tasks of an earlier ssirun.

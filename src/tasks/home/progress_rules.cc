@@ -39,12 +39,14 @@ bool HasAdvanced(const TaskEvent& end) {
 
 void TaskProgress::OnStarted(const NodeTerms& terms, Nanos now) {
   terms_ = terms;
+  is_running_ = false;
   started_at_ = saved_at_ = now;
 }
 
 void TaskProgress::OnEvent(const TaskEvent& event, Nanos now, bool was_alone) {
   if (event.kind() == TaskEvent::RUNNING) {
     restores_ = {};
+    is_running_ = true;
   } else if (event.kind() == TaskEvent::CHECKPOINTED) {
     unsaved_ = {};
     saved_at_ = now;
@@ -52,9 +54,20 @@ void TaskProgress::OnEvent(const TaskEvent& event, Nanos now, bool was_alone) {
     OnSaved(event, now);
   } else if (event.kind() == TaskEvent::INTERRUPTED) {
     OnInterrupted(event, now, was_alone);
+  } else if (event.kind() == TaskEvent::UNFIT && is_running_) {
+    ++unsaved_.losses;  // to an instruction that the CPU lacks
+    unsaved_.penalty += kLossPenalty;
+    unsaved_.last_loss = event.text();
   } else if (event.kind() == TaskEvent::UNFIT && terms_.in_pool) {
     restores_.Add(terms_.joined_at, now, event.text());
   }
+}
+
+// A pool may replace a worker well before its time limit.
+bool TaskProgress::HadItsTime(const TaskEvent& end, Nanos now) const {
+  return end.cause() == TaskEvent::TIME_LIMIT ||
+         (terms_.time_left > Nanos(0) &&
+          now - started_at_ >= terms_.time_left / 3);
 }
 
 void TaskProgress::OnSaved(const TaskEvent& end, Nanos now) {
@@ -64,10 +77,7 @@ void TaskProgress::OnSaved(const TaskEvent& end, Nanos now) {
     return;
   }
   move_time_ = std::max(move_time_, Nanos(end.move_time()));
-  // A pool may replace a worker well before its time limit.
-  const bool had_its_time =
-      terms_.time_left > Nanos(0) && now - started_at_ >= terms_.time_left / 3;
-  if (end.cause() == TaskEvent::TIME_LIMIT || had_its_time) {
+  if (HadItsTime(end, now)) {
     unsaved_.longest_run = 2 * terms_.time_left;
     idle_penalty_ += terms_.is_fresh ? kIdleAllocationPenalty : kBadLuckPenalty;
   } else if (end.cause() == TaskEvent::NOTICE && terms_.in_allocation) {

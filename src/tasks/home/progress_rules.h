@@ -42,6 +42,8 @@ class TaskProgress {
   // For all events of a start. `was_alone`: its host had no other task.
   void OnEvent(const TaskEvent& event, Nanos now, bool was_alone = true);
 
+  // Whether the start that ends with `end` has used up an allocation.
+  [[nodiscard]] bool HadItsTime(const TaskEvent& end, Nanos now) const;
   [[nodiscard]] bool Fits(const NodeTerms& terms) const;
   // Returns why the task must fail, or "". It may outlast `allocations` - 1.
   [[nodiscard]] std::string WhyHopeless(unsigned allocations) const;
@@ -73,7 +75,8 @@ class TaskProgress {
 
   NodeTerms terms_;
   Nanos started_at_{};
-  Nanos saved_at_{};  // or started
+  bool is_running_ = false;  // beyond its restore
+  Nanos saved_at_{};         // or started
   Nanos move_time_{};
   Unsaved unsaved_;
   unsigned idle_penalty_ = 0;  // for saves that have added nothing

@@ -55,7 +55,34 @@ void Reporter::Warn(DirectTask& task, const std::string& text) {
   }
 }
 
+void Reporter::OnStartedOver(DirectTask& task) {
+  started_again_.insert(task.task.id);
+  if (task.must_start_over) {
+    Warn(task, "it starts again from the beginning (--start-over)");
+  }
+}
+
+void Reporter::Conclude() {
+  if (!started_again_.empty() && options_.command.empty()) {
+    client_.Say(fmt::format(
+        "{} started again from the beginning, and may have found the files of "
+        "an earlier start",
+        started_again_.size() == 1
+            ? "1 line was"
+            : fmt::format("{} lines were", started_again_.size())));
+  }
+}
+
 void Reporter::OnRequeued(DirectTask& task, const TaskEvent& end) {
+  if (end.was_idle() && task.progress.HadItsTime(end, clock_.Monotonic())) {
+    Warn(task, fmt::format("it has used next to no CPU time in its allocation "
+                           "on {}; if it is stuck, ssictl logs and ssictl "
+                           "debug show where",
+                           task.node));
+  }
+  if (end.kind() == TaskEvent::INTERRUPTED && !task.has_checkpoint) {
+    started_again_.insert(task.task.id);
+  }
   if (end.kind() == TaskEvent::SAVED) {
     Note(task, fmt::format("saved on {} ({})", task.node, end.text()));
   } else if (end.kind() == TaskEvent::UNFIT) {
@@ -162,8 +189,8 @@ void Reporter::Describe(const TaskTable& tasks,
 std::string Reporter::Shortage(const DirectTask* task) const {
   std::string shortage = workers_.Shortage();
   if (shortage.empty() && task != nullptr &&
-      workers_.AreAllAmong(task->unfit)) {
-    const auto& [node, reason] = *task->unfit.begin();
+      workers_.AreAllAmong(task->unfit.nodes())) {
+    const auto& [node, reason] = *task->unfit.nodes().begin();
     return fmt::format("a node that can resume {} ({}: {})", task->Name(), node,
                        reason);
   }

@@ -28,6 +28,7 @@ class Reporter {
   void Note(DirectTask& task, const std::string& text);
   void Warn(DirectTask& task, const std::string& text);
 
+  void OnStartedOver(DirectTask& task);
   void OnRequeued(DirectTask& task, const TaskEvent& end);
   void OnNotSaved(DirectTask& task, const std::string& reason);
   void OnRefused(const std::string& node, const std::string& reason);
@@ -35,6 +36,9 @@ class Reporter {
                const CallerPaths& caller);
   // Reports unreachable nodes, and a `shortage` that lasts.
   void Look(const std::string& shortage);
+
+  // Call at the end of the batch.
+  void Conclude();
 
   void Describe(const TaskTable& tasks, wire::BatchStatus& status) const;
 
@@ -56,8 +60,9 @@ class Reporter {
   const Triage& triage_;
   SystemClock clock_;
   std::map<std::string, unsigned> repeats_;
-  std::set<std::string> unreachable_;  // hosts
-  std::string shortage_;               // its kind
+  std::set<std::uint64_t> started_again_;  // tasks
+  std::set<std::string> unreachable_;      // hosts
+  std::string shortage_;                   // its kind
   Nanos shortage_since_{};
   Nanos report_after_{};  // from then
 };

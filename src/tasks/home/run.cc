@@ -3,8 +3,12 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <filesystem>
 
+#include "base/files.h"
 #include "base/paths.h"
+#include "base/shell_quote.h"
+#include "batch/ended_run.h"
 #include "fs/same_file.h"
 
 namespace ssi::tasks {
@@ -38,12 +42,20 @@ Result<RunDirectory> OpenRun(batch::Executor::Client& client, Options& options,
                 "them, or remove it to start them again",
                 run.path());
   }
+  ::unlink((run.path() + "/" + batch::kEndedName).c_str());
+  if (options.only_collects) {  // the failed lines start afresh, at home
+    std::error_code unused;
+    std::filesystem::remove_all(run.Failed(), unused);
+  }
   if (!checkpoints.empty() && checkpoints != DirectoryOf(run.path())) {
     client.Say(
         fmt::format("the checkpoints of this batch stay in {}", run.path()));
   }
-  if (saved > 0 || !checkpoints.empty()) {
+  const bool revives =
+      options.from_checkpoint && ::access(run.Failed().c_str(), F_OK) == 0;
+  if (saved > 0 || revives || !checkpoints.empty()) {
     checkpoints = DirectoryOf(run.path());
+    (void)MakeMissingDirectories(run.Saved());
   }
   return run;
 }
@@ -77,14 +89,26 @@ void CloseRun(batch::Executor::Client& client, const RunDirectory& run,
         *saved == 1 ? "1 task is" : fmt::format("{} tasks are", *saved),
         run.path()));
   } else {
-    run.Remove();
+    const bool has_failed = run.Remove();
     if (::access(run.Saved().c_str(), F_OK) == 0) {
       client.Say(
           fmt::format("the files that rollbacks have replaced are in {}; "
                       "remove it if you do not need them",
-                      run.path()));
+                      has_failed ? run.Saved() : run.path()));
     }
-    (void)client.SetRunDirectory("");
+    if (!has_failed) {
+      (void)client.SetRunDirectory("");
+    }
+  }
+  if (const auto failed = NamesIn(run.Failed()); failed && !failed->empty()) {
+    client.Say(fmt::format(
+        "the last checkpoint of {} is kept ({}): --resume starts afresh, "
+        "--from-checkpoint goes on from there, and `ssictl clean {}` frees the "
+        "space",
+        failed->size() == 1 ? "1 failed task"
+                            : fmt::format("{} failed tasks", failed->size()),
+        FormatSize(DiskUsageOf(run.Failed())),
+        ShellQuote(DirectoryOf(run.path()))));
   }
 }
 

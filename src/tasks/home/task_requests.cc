@@ -10,6 +10,7 @@
 #include "job/processes.h"
 #include "job/whole/open_host.h"
 #include "migration/limits.h"
+#include "tasks/ended_output.h"
 
 namespace ssi::tasks {
 
@@ -33,7 +34,8 @@ bool AsksToTerminate(int signal) {
 std::int32_t PidIn(const wire::Request& request) {
   return std::max({request.why().pid(), request.where().pid(),
                    request.move().pid(), request.steer().pid(),
-                   request.checkpoint().pid(), request.signal().pid()});
+                   request.checkpoint().pid(), request.signal().pid(),
+                   request.inspect().pid()});
 }
 
 }  // namespace
@@ -101,7 +103,10 @@ Status TaskRequests::Register(bool can_wait) {
 }
 
 void TaskRequests::OnRegistered(const wire::Registered& registered) {
-  first_number_ = registered.first_task();
+  if (std::exchange(first_number_, registered.first_task()) !=
+      registered.first_task()) {
+    ClearEndedOutput(first_number_);
+  }
   job_.set_first_task(first_number_);
   context_.request.set_home(registered.node());
   // A host may need 4 s to tell that a path is missing on NFS.
@@ -175,6 +180,9 @@ Result<std::optional<wire::Response>> TaskRequests::Handle(
   if (request.has_move()) {
     return Move(*task, request);
   }
+  if (request.has_inspect()) {
+    return inspection_.Ask(*task, request);
+  }
   if (request.has_checkpoint()) {
     TaskCommand command;
     command.set_checkpoint(true);
@@ -223,8 +231,9 @@ std::string TaskRequests::ObstacleFor(const DirectTask& task,
       return worker->cannot_save();
     }
   }
-  const auto unfit = task.unfit.find(node);
-  return unfit != task.unfit.end() ? unfit->second : workers_.Obstacle(node);
+  const auto unfit = task.unfit.nodes().find(node);
+  return unfit != task.unfit.nodes().end() ? unfit->second
+                                           : workers_.Obstacle(node);
 }
 
 std::optional<wire::Response> TaskRequests::Move(DirectTask& task,
@@ -354,7 +363,12 @@ void TaskRequests::OnResumed(DirectTask& task) {
                          std::move(hop));
 }
 
-void TaskRequests::OnEnded(DirectTask& task) {
+void TaskRequests::OnInspected(const Inspection& inspected) {
+  link_->Respond(TaskInspection::ResponseTo(inspected));
+}
+
+void TaskRequests::OnEnded(DirectTask& task, const batch::TaskResult& result) {
+  inspection_.OnEnded(task, NumberOf(task), result);
   if (!task.target.empty()) {
     EndMove(task, wire::MoveResponse::ENDED, "the task has ended");
   }

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "job/job_link.h"
+#include "tasks/home/task_inspection.h"
 #include "tasks/home/task_table.h"
 #include "tasks/home/worker_set.h"
 
@@ -37,7 +38,8 @@ class TaskRequests {
         options_(options),
         tasks_(tasks),
         workers_(workers),
-        hooks_(std::move(hooks)) {}
+        hooks_(std::move(hooks)),
+        inspection_(context.run, workers) {}
 
   // With `can_wait`, a daemon that starts later is good enough.
   Status Register(bool can_wait);
@@ -51,7 +53,8 @@ class TaskRequests {
   void OnStartEnded(DirectTask& task, const TaskEvent& end);
   void OnResumed(DirectTask& task);
   void OnReconnected(DirectTask& task);
-  void OnEnded(DirectTask& task);
+  void OnEnded(DirectTask& task, const batch::TaskResult& result);
+  void OnInspected(const Inspection& inspected);
   // Lets a task go anywhere if its target has become unusable.
   void CheckTarget(DirectTask& task);
 
@@ -87,6 +90,7 @@ class TaskRequests {
   TaskTable& tasks_;
   const WorkerSet& workers_;
   Hooks hooks_;
+  TaskInspection inspection_;
   wire::RegisterJob job_;
   std::unique_ptr<JobLink> link_;
   std::int32_t first_number_ = 0;

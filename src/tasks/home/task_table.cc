@@ -23,17 +23,14 @@ void DirectTask::Account(const TaskEvent& event) {
     has_checkpoint = true;
     started_at = Nanos(event.started_at());
     run_time = Nanos(event.run_time());
-  }
-}
-
-void DirectTask::RetryUnfit(Nanos now) {
-  constexpr Nanos kLongestPause = std::chrono::minutes(30);
-  if (!unfit_since) {
-    unfit_since = now;
-  } else if (now - *unfit_since >= unfit_pause) {
-    unfit.clear();
-    unfit_since.reset();
-    unfit_pause = std::min(2 * unfit_pause, kLongestPause);
+    unfit.OnProgress();
+  } else if (event.kind() == TaskEvent::RUNNING) {
+    has_run = true;
+    must_start_over = false;
+    if (event.has_started_over()) {
+      has_checkpoint = false;
+      ++starts_over;
+    }
   }
 }
 
@@ -44,6 +41,11 @@ StartTask DirectTask::NextStart() const {
   start.set_line_number(task.line_number);
   start.set_started_at(started_at.count());
   start.set_run_time(run_time.count());
+  // Starting again is not progress, and what caused it may recur.
+  constexpr unsigned kMaxStartsOver = 2;
+  start.set_start_over(must_start_over                 ? StartTask::NOW
+                       : starts_over >= kMaxStartsOver ? StartTask::NEVER
+                                                       : StartTask::IF_SAFE);
   return start;
 }
 
@@ -125,12 +127,12 @@ void TaskTable::Requeue(DirectTask& task, const TaskEvent& end) {
   waiting_.push_front(&task);
   if (end.kind() == TaskEvent::UNFIT) {
     task.has_checkpoint = true;
-    task.unfit[task.node] = end.text();
+    task.unfit.Exclude(task.node, end.text());
   } else if (end.kind() == TaskEvent::INTERRUPTED) {
     // A host that lives on but cannot run it must not use up all its tries.
     if (std::exchange(task.lost_on, task.host) == task.host &&
         task.progress.losses() > 2) {
-      task.unfit[task.node] = end.text();
+      task.unfit.Exclude(task.node, end.text());
     }
   }
 }

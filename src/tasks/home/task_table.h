@@ -8,12 +8,12 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "batch/executor.h"
 #include "tasks/home/progress_rules.h"
+#include "tasks/home/resume_tries.h"
 #include "tasks/tasks.pb.h"
 
 namespace ssi::tasks {
@@ -26,7 +26,7 @@ struct DirectTask {
   };
 
   [[nodiscard]] bool CanStartOn(const std::string& name) const {
-    return (target.empty() || target == name) && !unfit.contains(name);
+    return (target.empty() || target == name) && !unfit.nodes().contains(name);
   }
   // "line 3" or "the command".
   [[nodiscard]] std::string Name() const;
@@ -34,9 +34,6 @@ struct DirectTask {
   [[nodiscard]] bool IsSupersededBy(const StartId& other) const;
   // Takes note of progress that a loss can no longer take away.
   void Account(const TaskEvent& event);
-  // Called while no node can resume it. Gives them another try after pauses
-  // that double, since the cause may pass, as with a full disk.
-  void RetryUnfit(Nanos now);
   // Without its number, script and output.
   [[nodiscard]] StartTask NextStart() const;
   // For an end that no host reports.
@@ -58,10 +55,12 @@ struct DirectTask {
   std::string lost_on;    // the host that last interrupted it
   std::string not_saved;  // the last reason reported for this start
   unsigned moves = 0;
-  std::string target;                        // from `ssictl migrate`
-  std::map<std::string, std::string> unfit;  // nodes, with the reasons
-  std::optional<Nanos> unfit_since;
-  Nanos unfit_pause = std::chrono::seconds(10);
+  std::string target;  // from `ssictl migrate`
+  ResumeTries unfit;
+  Nanos taken_at{};      // CLOCK_MONOTONIC
+  bool has_run = false;  // under this ssirun
+  bool must_start_over = false;
+  unsigned starts_over = 0;
 
   TaskUsage usage;
   double earlier_cpu_seconds = 0;

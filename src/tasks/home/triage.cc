@@ -4,10 +4,42 @@
 
 namespace ssi::tasks {
 
+namespace {
+
+std::string WhyNotResumed(const DirectTask& task) {
+  const TaskEvent::Obstacle obstacle = task.unfit.obstacle();
+  return fmt::format(
+      "it cannot resume ({}: {}). Its checkpoints are kept. {}, or with "
+      "--start-over to begin again",
+      task.node, task.unfit.reason(),
+      obstacle == TaskEvent::NODE
+          ? "Repeat the command with --resume when there is a node like the "
+            "one that saved it"
+      : obstacle == TaskEvent::SURROUNDINGS
+          ? "Put that right and repeat the command with --resume, or with "
+            "--as-is to accept the files as they are"
+          : "Repeat the command with --as-is to try them with the files as "
+            "they are");
+}
+
+}  // namespace
+
 bool Triage::HasTime(const DirectTask& task, const std::string& node) const {
   const PoolOutlook& pools = workers_.pools();
   return task.target == node || !pools.ExpectsWorkerSoon() ||
          task.progress.Fits(pools.TermsOf(node));
+}
+
+// A retry does not wait long: the other nodes may be busy for days.
+bool Triage::PrefersOtherNode(const DirectTask& task,
+                              const std::string& node) const {
+  constexpr Nanos kPatience = std::chrono::minutes(1);
+  return health_.HasFailedOn(task.task.id, node) && task.target != node &&
+         clock_.Monotonic() - task.taken_at < kPatience &&
+         workers_.AnyOpenNode([&](const std::string& other) {
+           return task.CanStartOn(other) &&
+                  !health_.HasFailedOn(task.task.id, other);
+         });
 }
 
 // Suspects run apart, so that the next death of a host shows the culprit.
@@ -17,7 +49,7 @@ bool Triage::MayStartOn(const DirectTask& task, const std::string& node) const {
     return other.state == DirectTask::State::kRunning && other.node == node &&
            other.progress.IsSuspect();
   };
-  return HasTime(task, node) &&
+  return HasTime(task, node) && !PrefersOtherNode(task, node) &&
          !(task.progress.IsSuspect() &&
            std::ranges::any_of(tasks_.all(), is_suspect_there));
 }
@@ -38,7 +70,7 @@ bool Triage::NeedsOtherNode(const DirectTask& task) const {
   return workers_.AnyOpenNode([](const std::string& /*node*/) {
     return true;
   }) && !workers_.AnyOpenNode([&](const std::string& node) {
-    return !task.unfit.contains(node) && HasTime(task, node);
+    return !task.unfit.nodes().contains(node) && HasTime(task, node);
   });
 }
 
@@ -54,25 +86,49 @@ void Triage::OnEvent(DirectTask& task, const Worker& worker, TaskEvent event) {
     }
     task.progress.OnEvent(event, worker.loss().at, worker.loss().tasks == 1);
   }
-  if (event.kind() == TaskEvent::FAILED) {
+  if (event.kind() == TaskEvent::UNFIT) {
+    task.unfit.OnRefused(event.obstacle(), event.text());
+  } else if (event.kind() == TaskEvent::FAILED) {
     OnHopeless(task, event.text());
   } else if (event.kind() == TaskEvent::EXITED ||
-             (event.kind() == TaskEvent::SAVED && HasAdvanced(event))) {
+             (event.kind() == TaskEvent::SAVED && HasAdvanced(event) &&
+              task.starts_over == 0)) {
     failures_ = {};
   }
 }
 
-std::string Triage::Review(DirectTask& task) {
-  std::string reason = task.progress.WhyHopeless(allocations_per_task_);
-  if (reason.empty() && task.progress.restores().AreUsedUp() &&
-      !workers_.AnyOpenNode([&](const std::string& node) {
-        return !task.unfit.contains(node);
-      })) {
-    reason = fmt::format(
-        "{} workers in a row could not resume it ({}): change that, or add "
-        "workers like the one that saved it",
-        FailureRounds::kLimit, task.progress.restores().reason());
+bool Triage::CannotResume(const DirectTask& task) const {
+  const ResumeTries& tries = task.unfit;
+  if (tries.reason().empty() || task.must_start_over) {
+    return false;
   }
+  if (tries.obstacle() == TaskEvent::DAMAGE) {
+    return true;
+  }
+  if (task.progress.restores().AreUsedUp() &&
+      !workers_.AnyOpenNode([&](const std::string& node) {
+        return !tries.nodes().contains(node);
+      })) {
+    return true;
+  }
+  const bool awaits_worker =
+      tries.obstacle() == TaskEvent::NODE && workers_.pools().ExpectsWorker();
+  return !awaits_worker && workers_.AreAllAmong(tries.nodes()) &&
+         tries.AreUsedUp(tasks_.all().size() > tasks_.waiting().size());
+}
+
+std::string Triage::Review(DirectTask& task) {
+  if (CannotResume(task) && options_.start_over) {
+    task.must_start_over = true;
+    task.unfit = {};
+  } else if (CannotResume(task)) {
+    std::string reason = WhyNotResumed(task);
+    if (task.unfit.obstacle() == TaskEvent::NODE) {
+      OnHopeless(task, reason);
+    }
+    return reason;
+  }
+  std::string reason = task.progress.WhyHopeless(allocations_per_task_);
   if (reason.empty()) {
     return ReviewUnfit(task);
   }
@@ -86,15 +142,15 @@ std::string Triage::Review(DirectTask& task) {
 }
 
 std::string Triage::ReviewUnfit(DirectTask& task) const {
-  if (!workers_.AreAllAmong(task.unfit)) {
+  if (!workers_.AreAllAmong(task.unfit.nodes())) {
     return "";
   }
   if (task.has_checkpoint) {
-    task.RetryUnfit(clock_.Monotonic());
+    task.unfit.Wait(clock_.Monotonic());
     return "";
   }
   const PoolOutlook& pools = workers_.pools();
-  for (const auto& [node, reason] : task.unfit) {
+  for (const auto& [node, reason] : task.unfit.nodes()) {
     if (!pools.ExpectsWorker() || pools.TermsOf(node).in_pool) {
       return fmt::format("no node can run it ({}: {})", node, reason);
     }

@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "tasks/home/node_health.h"
 #include "tasks/home/task_table.h"
 #include "tasks/home/worker_set.h"
 
@@ -13,9 +14,12 @@ namespace ssi::tasks {
 // Owner: DirectExecutor, which outlives everything that it lends.
 class Triage {
  public:
-  Triage(TaskTable& tasks, const WorkerSet& workers)
-      : tasks_(tasks), workers_(workers) {}
+  Triage(const Options& options, TaskTable& tasks, const WorkerSet& workers,
+         const NodeHealth& health)
+      : options_(options), tasks_(tasks), workers_(workers), health_(health) {}
 
+  [[nodiscard]] bool MayStartOn(const DirectTask& task,
+                                const std::string& node) const;
   // Returns the first waiting task that may start there.
   [[nodiscard]] DirectTask* NextFor(const std::string& node) const;
   [[nodiscard]] std::size_t CountFor(const std::string& node) const;
@@ -37,13 +41,16 @@ class Triage {
  private:
   [[nodiscard]] bool HasTime(const DirectTask& task,
                              const std::string& node) const;
-  [[nodiscard]] bool MayStartOn(const DirectTask& task,
-                                const std::string& node) const;
+  [[nodiscard]] bool PrefersOtherNode(const DirectTask& task,
+                                      const std::string& node) const;
+  [[nodiscard]] bool CannotResume(const DirectTask& task) const;
   std::string ReviewUnfit(DirectTask& task) const;
   void OnHopeless(const DirectTask& task, const std::string& reason);
 
+  const Options& options_;
   TaskTable& tasks_;
   const WorkerSet& workers_;
+  const NodeHealth& health_;
   SystemClock clock_;
   FailureRounds failures_;  // since a task has last finished or advanced
   unsigned allocations_per_task_ = 2;

@@ -75,7 +75,31 @@ void WorkerSet::OnNodes(const Result<wire::NodesResponse>& nodes) {
         std::max<double>(status.load().runnable(), status.load().guests()) /
         std::max(info.cpus_size(), 1);
   }
+  for (auto& [name, node] : nodes_) {
+    if (!node.given_up.empty() && !HasAlternativeTo(name)) {
+      node.given_up.clear();
+    }
+  }
   PreferLasting();
+}
+
+// A queued worker does not count: it may take days to start.
+bool WorkerSet::HasAlternativeTo(const std::string& node) const {
+  return AnyOpenNode([&node](const std::string& name) { return name != node; });
+}
+
+void WorkerSet::GiveUp(const std::string& node, const std::string& reason) {
+  const auto found = nodes_.find(node);
+  if (found != nodes_.end() && found->second.given_up.empty() &&
+      HasAlternativeTo(node)) {
+    found->second.given_up = reason;
+    on_refused_(node, reason);
+  }
+}
+
+bool WorkerSet::IsGivenUp(const std::string& node) const {
+  const auto found = nodes_.find(node);
+  return found != nodes_.end() && !found->second.given_up.empty();
 }
 
 Nanos WorkerSet::TimeLeftOn(const std::string& node) const {
@@ -170,7 +194,9 @@ void WorkerSet::Adjust(std::size_t waiting, const Demand& demand) {
   std::set<std::string_view> asked;
   for (const auto& worker : workers_) {
     const std::size_t tasks =
-        worker->is_inherited() ? 0 : demand(worker->node());
+        worker->is_inherited() || IsGivenUp(worker->node())
+            ? 0
+            : demand(worker->node());
     AdjustOne(*worker, tasks);
     const Worker::State state = worker->state();
     // A node that has rebooted can work while its old lease runs out.
@@ -187,7 +213,7 @@ void WorkerSet::Adjust(std::size_t waiting, const Demand& demand) {
   }
   std::vector<balancer::TaskNode> others;
   for (const auto& [name, node] : nodes_) {
-    if (waiting > 0 && !asked.contains(name) &&
+    if (waiting > 0 && !asked.contains(name) && node.given_up.empty() &&
         clock_.Monotonic() >= node.retry_at && demand(name) > 0) {
       others.push_back({name, node.slots, node.busy});
     }
@@ -286,15 +312,17 @@ bool WorkerSet::MayBeSuspended(const Worker& worker) const {
 std::size_t WorkerSet::Capacity() const {
   std::size_t slots = 0;
   for (const auto& [name, node] : nodes_) {
-    slots += node.failure ? 0 : node.slots;
+    slots += node.failure || !node.given_up.empty() ? 0 : node.slots;
   }
   return slots;
 }
 
 std::string WorkerSet::Obstacle(const std::string& node) const {
   if (const auto found = nodes_.find(node); found != nodes_.end()) {
-    return found->second.failure ? found->second.failure->message
-                                 : found->second.closed;
+    const Node& known = found->second;
+    return known.failure            ? known.failure->message
+           : known.given_up.empty() ? known.closed
+                                    : known.given_up;
   }
   if (options_.near.empty()) {
     return node == context_.request.home()

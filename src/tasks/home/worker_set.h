@@ -41,6 +41,9 @@ class WorkerSet {
   void OnNodes(const Result<wire::NodesResponse>& nodes);
   // `waiting` is the number of all waiting tasks. Not to be called from a hook.
   void Adjust(std::size_t waiting, const Demand& demand);
+  // Starts no more tasks on a node, for as long as there is another one.
+  void GiveUp(const std::string& node, const std::string& reason);
+  [[nodiscard]] bool IsGivenUp(const std::string& node) const;
   // Returns hosts that have ended long ago and are not needed, each once.
   std::vector<std::string> TakeObsolete(const NameTest& is_needed);
 
@@ -82,16 +85,19 @@ class WorkerSet {
     bool in_pool = false;
     std::string closed;            // why it takes no work at present
     std::optional<Error> failure;  // of its last host
+    std::string given_up;          // why
     Nanos retry_at{};
     [[nodiscard]] bool IsRefused() const {
-      return failure && (failure->code == ErrorCode::kDenied ||
-                         (in_pool && (failure->sys_errno == ENOSPC ||
-                                      failure->sys_errno == EDQUOT)));
+      return !given_up.empty() ||
+             (failure && (failure->code == ErrorCode::kDenied ||
+                          (in_pool && (failure->sys_errno == ENOSPC ||
+                                       failure->sys_errno == EDQUOT))));
     }
   };
 
   [[nodiscard]] Nanos TimeLeftOn(const std::string& node) const;
   void PreferLasting();
+  [[nodiscard]] bool HasAlternativeTo(const std::string& node) const;
   void RemoveEnded();
   void AdjustOne(Worker& worker, std::size_t demand);
 

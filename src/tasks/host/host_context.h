@@ -10,6 +10,7 @@
 #include "base/unique_fd.h"
 #include "tasks/host/environment.h"
 #include "tasks/host/guard.h"
+#include "tasks/host/oom_watch.h"
 #include "tasks/host/run_clock.h"
 #include "tasks/job/job_builder.h"
 #include "tasks/run_directory.h"
@@ -31,6 +32,7 @@ struct HostContext {
   std::vector<std::string> real_directories{};  // see TaskRelay::Spec
   bool in_allocation = false;
   RunClock clock{};
+  OomWatch oom{};
   // Whoever signals the host has signalled its tasks too.
   bool got_sigterm = false;
   Nanos short_task_time{};  // see SaveHistory::NextCheckpoint()

@@ -81,6 +81,10 @@ TaskRelay::Spec HostedTask::SpecFor(const std::vector<unsigned>& cpus) const {
   if (context_.can_save) {
     spec.checkpoints = CheckpointOptionsOf(setup.saving());
     spec.checkpoints.directory = context_.run.Checkpoints(start_.id().task());
+    if (start_.as_is()) {
+      spec.checkpoints.restart = ChangedFiles::kRollBackSome;
+    }
+    spec.start_over = static_cast<TaskRelay::StartOver>(start_.start_over());
     spec.programs = context_.run.Programs();
     spec.real_directories = context_.real_directories;
     spec.is_shielded = context_.in_allocation;
@@ -126,7 +130,11 @@ TaskRelay::Hooks HostedTask::RelayHooks() {
     TaskEvent event = Event(TaskEvent::RUNNING);
     event.add_output()->set_end(offsets[STDOUT_FILENO]);
     event.add_output()->set_end(offsets[STDERR_FILENO]);
+    event.set_has_started_over(relay_->HasStartedOver());
     context_.record(event);
+    if (start_.id().start() > 0 && context_.in_allocation) {
+      restore_cpu_seconds_ = Usage().cpu_seconds();
+    }
     OnRunning(offsets);
   };
   hooks.settle_streams = [this] {
@@ -240,7 +248,15 @@ Result<TaskRelay::StreamOffsets> HostedTask::SettleStreams() {
   SSI_ASSIGN(offsets[STDERR_FILENO], outputs_[1].Settle());
   SSI_TRY(context_.sync_log());
   saved_cpu_seconds_ = Usage().cpu_seconds();
+  NoteCpuUse(saved_cpu_seconds_);
   return offsets;
+}
+
+// Starting a program, saving it, or polling in a shell takes some time too.
+void HostedTask::NoteCpuUse(double cpu_seconds) {
+  constexpr double kIdleShare = 0.01;
+  was_idle_ =
+      cpu_seconds - restore_cpu_seconds_ < kIdleShare * InSeconds(Age());
 }
 
 void HostedTask::Checkpoint() {
@@ -321,6 +337,22 @@ std::uint64_t HostedTask::BytesToSave() const {
   return Usage().memory() + (relay_ ? relay_->PrivateFileSize() : 0);
 }
 
+OutputAnswer HostedTask::ReadOutput(const OutputQuery& query) const {
+  OutputAnswer answer;
+  for (int i = 0; i < std::min(query.offsets_size(), 2); ++i) {
+    *answer.add_parts() =
+        outputs_.at(static_cast<std::size_t>(i)).Read(query.offsets(i));
+  }
+  return answer;
+}
+
+std::vector<pid_t> HostedTask::Tree() const {
+  if (child() == 0) {
+    return {};
+  }
+  return relay_ ? relay_->Processes() : WithDescendants({child_});
+}
+
 TaskUsage HostedTask::Usage() const {
   TaskUsage usage;
   usage.set_task(start_.id().task());
@@ -328,8 +360,7 @@ TaskUsage HostedTask::Usage() const {
   if (child() == 0) {
     return usage;
   }
-  const auto processes =
-      relay_ ? relay_->Processes() : WithDescendants({child_});
+  const auto processes = Tree();
   usage.set_pid(processes.empty() ? child_ : processes.front());
   for (const pid_t pid : processes) {
     if (const auto stat = StatFields::Read(HostPid{pid})) {
@@ -340,6 +371,7 @@ TaskUsage HostedTask::Usage() const {
       usage.set_memory(usage.memory() + PrivateMemoryOf(HostPid{pid}));
     }
   }
+  peak_memory_ = std::max(peak_memory_, usage.memory());
   return usage;
 }
 

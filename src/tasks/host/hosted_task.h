@@ -15,6 +15,7 @@
 #include "tasks/host/input_pipe.h"
 #include "tasks/host/output_pipe.h"
 #include "tasks/host/save_history.h"
+#include "tasks/inspect.pb.h"
 
 namespace ssi::tasks {
 
@@ -39,7 +40,8 @@ class HostedTask {
   void Start(const std::vector<unsigned>& cpus);
   void OnCommand(const TaskCommand& command);
   void OnHomeGone();
-  void OnChildExited(int wait_status);
+  // `peak_memory` is that of its largest process.
+  void OnChildExited(int wait_status, std::uint64_t peak_memory);
 
   // `failed` is called if the task runs on.
   void SaveAndStop(const std::string& reason,
@@ -56,6 +58,10 @@ class HostedTask {
   std::array<UniqueFd, 2> ReleasePipes();
 
   [[nodiscard]] TaskUsage Usage() const;
+  // Answers `ssictl logs`.
+  [[nodiscard]] OutputAnswer ReadOutput(const OutputQuery& query) const;
+  // Its own processes, with its command first.
+  [[nodiscard]] std::vector<pid_t> Tree() const;
   // Its memory and private files.
   [[nodiscard]] std::uint64_t BytesToSave() const;
   [[nodiscard]] const StartTask& start() const { return start_; }
@@ -74,6 +80,7 @@ class HostedTask {
   Result<TaskRelay::StreamOffsets> SettleStreams();
   void Checkpoint();
   void CheckpointEarly();
+  void NoteCpuUse(double cpu_seconds);
   [[nodiscard]] Nanos Age() const { return context_.clock.Now() - began_; }
 
   // ---- hosted_task_end.cc ----
@@ -104,12 +111,16 @@ class HostedTask {
   SaveHistory saves_;
   bool awaits_early_checkpoint_ = false;
   double saved_cpu_seconds_ = 0;
+  double restore_cpu_seconds_ = 0;
+  bool was_idle_ = false;  // when it was last saved or interrupted
+  mutable std::uint64_t peak_memory_ = 0;  // as seen by Usage()
   pid_t child_ = 0;
   std::array<OutputPipe, 2> outputs_;
   std::optional<InputPipe> input_;
   std::unique_ptr<TaskRelay> relay_;
   TaskEvent::Kind verdict_ = TaskEvent::EXITED;
   std::string reason_;
+  TaskEvent::Obstacle obstacle_ = TaskEvent::NODE;
   bool signalled_ = false;  // for its verdict; no checkpoint may follow
   int wait_status_ = 0;
   bool is_stopped_ = false;  // by home

@@ -21,6 +21,17 @@ bool WasTerminated(int wait_status) {
   return DiedOf(wait_status, SIGTERM) || DiedOf(wait_status, SIGKILL);
 }
 
+TaskEvent::Obstacle ObstacleOf(RestartVerdict verdict) {
+  switch (verdict) {
+    case RestartVerdict::kNeedsUser:
+      return TaskEvent::SURROUNDINGS;
+    case RestartVerdict::kDamaged:
+      return TaskEvent::DAMAGE;
+    default:
+      return TaskEvent::NODE;
+  }
+}
+
 }  // namespace
 
 std::vector<pid_t> HostedTask::Processes() const {
@@ -120,6 +131,9 @@ void HostedTask::Cancel(int signal) {
 }
 
 void HostedTask::Interrupt(const std::string& reason) {
+  if (state_ == State::kRunning && verdict_ == TaskEvent::EXITED) {
+    NoteCpuUse(Usage().cpu_seconds());
+  }
   SetVerdict(TaskEvent::INTERRUPTED, reason);
   Signal(SIGKILL);
 }
@@ -131,7 +145,8 @@ void HostedTask::InterruptIfSignalled() {
   }
 }
 
-void HostedTask::OnChildExited(int wait_status) {
+void HostedTask::OnChildExited(int wait_status, std::uint64_t peak_memory) {
+  peak_memory_ = std::max(peak_memory_, peak_memory);
   if (relay_) {
     relay_->OnChildExited(wait_status);
   } else {
@@ -144,6 +159,7 @@ void HostedTask::OnRelayEnded(const TaskRelay::End& end) {
   if (end.kind == Kind::kSaved) {
     SetVerdict(TaskEvent::SAVED, reason_);
   } else if (end.kind != Kind::kExited) {
+    obstacle_ = ObstacleOf(end.verdict);
     SetVerdict(
         end.kind == Kind::kUnfit ? TaskEvent::UNFIT : TaskEvent::INTERRUPTED,
         end.reason);
@@ -154,6 +170,12 @@ void HostedTask::OnRelayEnded(const TaskRelay::End& end) {
 void HostedTask::OnExited(int wait_status) {
   state_ = State::kExited;
   wait_status_ = wait_status;
+  if (verdict_ == TaskEvent::EXITED && DiedOf(wait_status, SIGKILL) &&
+      context_.oom.HasRecentKill()) {
+    reason_ = DescribeOomKill(peak_memory_, context_.setup.memory());
+  } else if (verdict_ == TaskEvent::EXITED) {
+    reason_.clear();  // of a save that came too late
+  }
   if (verdict_ == TaskEvent::EXITED && WasTerminated(wait_status)) {
     linger_.Start(kShutdownSkew,
                   [this] { AwaitOtherProcesses(kShutdownSkew); });
@@ -203,7 +225,8 @@ void HostedTask::AwaitNodeSignal() {
 }
 
 void HostedTask::AddOutput(TaskEvent& end) {
-  const bool may_resume = KeepsCheckpoints(end) && MayHaveCheckpoints();
+  const bool may_resume =
+      DisposalAfter(end) == Disposal::kResume && MayHaveCheckpoints();
   if (may_resume && end.kind() == TaskEvent::CANCELLED &&
       !context_.setup.streams_output()) {
     return;  // it is printed in one piece when the task has ended
@@ -240,6 +263,8 @@ void HostedTask::Finish() {
       saves_.OnFailed(Age(), context_.can_save.error().message);
     }
     saves_.Describe(Age(), end);
+    end.set_obstacle(obstacle_);
+    end.set_was_idle(was_idle_);
   }
   end.set_has_saved_state(
       relay_ && (MayHaveCheckpoints() ||

@@ -106,6 +106,15 @@ void OutputPipe::Send() {
   }
 }
 
+OutputAnswer::Part OutputPipe::Read(std::uint64_t offset) const {
+  OutputAnswer::Part part;
+  part.set_offset(std::max(offset, spool_.begin()));
+  if (part.offset() < spool_.size()) {
+    part.set_data(spool_.Read(part.offset(), kOutputWindow).value_or(""));
+  }
+  return part;
+}
+
 std::string OutputPipe::WhyBlockedFor(Nanos time) const {
   return context_.clock.Now() - failing_since_ >= time ? failure_ : "";
 }

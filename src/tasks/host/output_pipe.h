@@ -10,6 +10,7 @@
 
 #include "tasks/host/host_context.h"
 #include "tasks/host/output_spool.h"
+#include "tasks/inspect.pb.h"
 
 namespace ssi::tasks {
 
@@ -33,6 +34,9 @@ class OutputPipe {
   // Hands the output of an attempt over to home. With `keeps_spool` a later
   // attempt can still resume it.
   Result<SpooledOutput> Finish(bool keeps_spool);
+
+  // Returns a bounded part of what it has, from `offset` on.
+  [[nodiscard]] OutputAnswer::Part Read(std::uint64_t offset) const;
 
   // Returns why it has been unable to store output for `time`, or "".
   [[nodiscard]] std::string WhyBlockedFor(Nanos time) const;

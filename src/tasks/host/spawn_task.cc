@@ -67,6 +67,7 @@ std::vector<unsigned> UsableCpus(const std::vector<unsigned>& slot,
 
 CheckpointOptions CheckpointOptionsOf(const SaveSettings& settings) {
   CheckpointOptions options;
+  options.any_cpu = settings.any_cpu();
   if (settings.every() >= 0) {
     options.every = Nanos(settings.every());
   }

@@ -17,6 +17,7 @@
 #include "base/message_socket.h"
 #include "fs/answer_question.h"
 #include "migration/limits.h"
+#include "tasks/host/debug_sessions.h"
 #include "tasks/host/eviction.h"
 #include "tasks/host/held_slots.h"
 #include "tasks/host/home_link.h"
@@ -71,6 +72,7 @@ class TaskHost {
   void OnHomeMessage(const ToHost& message);
   void OnSetup(const BatchSetup& setup);
   Status Prepare(const BatchSetup& setup, Welcome& welcome);
+  void Inspect(Inspection inspection);
   void OnHomeGone();
   void LogAttachment(TaskEvent::Kind kind);
   void Report(const TaskEvent& event);
@@ -96,6 +98,7 @@ class TaskHost {
   std::map<std::uint64_t, KillSwitch> kill_switches_;
   Eviction eviction_;
   LateOutput late_output_;
+  DebugSessions debuggers_;
   Timer connection_limit_;
   Timer list_timer_;
   Timer thaw_timer_;
@@ -116,6 +119,7 @@ TaskHost::TaskHost(Loop& loop, UniqueFd daemon, HostLease& lease)
       log_(loop),
       eviction_(context_, tasks_),
       late_output_(loop, home_),
+      debuggers_(context_),
       connection_limit_(loop),
       list_timer_(loop),
       thaw_timer_(loop),
@@ -183,6 +187,7 @@ void TaskHost::OnDaemonMessage(std::span<const std::byte> data,
 }
 
 void TaskHost::OnLeave(const wire::GuestsLeave& leave) {
+  debuggers_.Terminate();
   if (leave.node_ends()) {
     Evict(leave.reason(),
           leave.deadline() > 0 ? TaskEvent::TIME_LIMIT : TaskEvent::NOTICE,
@@ -195,6 +200,7 @@ void TaskHost::OnLeave(const wire::GuestsLeave& leave) {
 
 void TaskHost::Evict(const std::string& reason, TaskEvent::Cause cause,
                      Nanos time_to_finish) {
+  debuggers_.Terminate();
   if (!eviction_.is_final()) {
     OnSuspension(false);
   }
@@ -214,6 +220,8 @@ void TaskHost::OnSuspension(bool is_suspended) {
 }
 
 void TaskHost::Tick(unsigned count) {
+  tick_.Start(1s, [this, count] { Tick(count + 1); });
+  context_.oom.Sample();
   if (!context_.in_allocation || eviction_.is_final()) {
     return;
   }
@@ -223,7 +231,6 @@ void TaskHost::Tick(unsigned count) {
   if (count % 3 == 0) {
     ListTasksSoon();
   }
-  tick_.Start(1s, [this, count] { Tick(count + 1); });
 }
 
 void TaskHost::SendToDaemon(const wire::GuestMessage& message) {
@@ -275,9 +282,31 @@ void TaskHost::OnHomeMessage(const ToHost& message) {
         home_.Send(answer);
       }
       break;
+    case ToHost::kInspect:
+      Inspect(message.inspect());
+      break;
     case ToHost::WHAT_NOT_SET:
       break;
   }
+}
+
+void TaskHost::Inspect(Inspection inspection) {
+  const auto task = tasks_.find(inspection.task());
+  InspectQuery query;
+  if (task == tasks_.end() || !query.ParseFromString(inspection.message())) {
+    inspection.set_error("the task has just left its node");
+  } else if (query.has_output()) {
+    inspection.set_message(
+        task->second->ReadOutput(query.output()).SerializeAsString());
+  } else if (const auto answer =
+                 debuggers_.Serve(query.debug(), *task->second)) {
+    inspection.set_message(answer->SerializeAsString());
+  } else {
+    inspection.set_error(answer.error().message);
+  }
+  ToHome message;
+  *message.mutable_inspected() = std::move(inspection);
+  home_.Send(message);
 }
 
 void TaskHost::OnSetup(const BatchSetup& setup) {
@@ -398,9 +427,9 @@ void TaskHost::OnOver(TaskEvent end) {
   late_output_.Add(0, std::move(pipes[0]));
   late_output_.Add(1, std::move(pipes[1]));
   log_.Add(end);
-  if (end.has_saved_state() && !KeepsCheckpoints(end)) {
+  if (end.has_saved_state() && DisposalAfter(end) != Disposal::kResume) {
     (void)log_.Sync();
-    context_.run.RemoveCheckpoints(id);
+    context_.run.Dispose(end);
   }
   eviction_.OnOver(id);
   slots_.Free(id);
@@ -423,11 +452,16 @@ void TaskHost::OnSignal(int signal) {
     return;
   }
   int status = 0;
-  for (pid_t pid = 0; (pid = ::waitpid(-1, &status, WNOHANG | __WALL)) > 0;) {
+  rusage used{};
+  for (pid_t pid = 0;
+       (pid = ::wait4(-1, &status, WNOHANG | __WALL, &used)) > 0;) {
     const auto task = std::ranges::find(
         tasks_, pid, [](const auto& entry) { return entry.second->child(); });
     if (task != tasks_.end()) {
-      task->second->OnChildExited(status);
+      task->second->OnChildExited(
+          status, static_cast<std::uint64_t>(used.ru_maxrss) << 10);
+    } else {
+      debuggers_.OnChildExited(pid, status);
     }
   }
 }

@@ -64,6 +64,8 @@ class RecordReader {
   // the position of a record, or 0.
   [[nodiscard]] Status ForEachIntact(std::uint64_t from,
                                      const OnRecord& each) const;
+  // Why it was marked incomplete, or "".
+  [[nodiscard]] const std::string& failure() const { return failure_; }
 
  private:
   RecordReader() = default;

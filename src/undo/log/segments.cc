@@ -12,6 +12,17 @@
 
 namespace ssi::undo {
 
+namespace {
+
+// The errno tells a lost file from a file server in trouble.
+std::unexpected<Error> MissingPart(std::string_view what, const Error& cause) {
+  return std::unexpected(Error{
+      ErrorCode::kGone, fmt::format("{} is missing ({})", what, cause.message),
+      cause.sys_errno});
+}
+
+}  // namespace
+
 std::string ThisHost() {
   utsname names{};
   ::uname(&names);
@@ -26,8 +37,7 @@ Result<Segment> Segments::Read(unsigned number) const {
   Segment segment = At(number);
   const auto info = ReadInfo(segment.log());
   if (!info) {
-    return Fail(ErrorCode::kGone, "a part is missing ({})",
-                info.error().message);
+    return MissingPart("a part", info.error());
   }
   segment.written_at = info->modified_at();
   SSI_ASSIGN(const auto reader, RecordReader::Open(segment.log()));
@@ -46,7 +56,7 @@ Result<unsigned> Segments::Newest() const {
   (void)ReadInfo(root_);
   const auto text = ReadFile(root_ + "/newest");
   if (!text) {
-    return Fail(ErrorCode::kGone, "it is missing ({})", text.error().message);
+    return MissingPart("it", text.error());
   }
   const auto number = ParseNumber<unsigned>(text->substr(0, text->find(' ')));
   if (!number || *text != fmt::format("{0} {0}\n", *number)) {

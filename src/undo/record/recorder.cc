@@ -25,6 +25,7 @@ Recorder::Recorder(Loop& loop, Options options)
     : options_(std::move(options)),
       paths_({options_.store + "/ssi-undo", options_.temporary_directory},
              options_.working_directory, options_.task),
+      note_(options_.store),
       repeats_(options_.state),
       closes_(loop,
               [this] {
@@ -43,7 +44,7 @@ Result<unsigned> Recorder::BeginSegment(std::span<const HostPid> processes,
   start.set_state(repeats_.State().SerializeAsString());
   SSI_ASSIGN(auto created, segments.Create(std::move(start)));
   auto next = std::make_unique<Recording>(
-      SegmentWriter(segments, std::move(created), options_.on_gap),
+      SegmentWriter(segments, std::move(created), options_.on_gap, note_),
       options_.save_limit, paths_, closes_, repeats_);
   closes_.Clear();
   for (const HostPid pid : processes) {
@@ -240,7 +241,7 @@ WatchedFds Recorder::After(HostPid thread, std::optional<std::int64_t> result) {
 
 void Recorder::OnUnobservable(const std::string& reason) {
   if (recording_) {
-    recording_->log.MarkIncomplete(reason);
+    recording_->log.MarkUnobserved(reason);
   }
 }
 

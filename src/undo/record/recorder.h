@@ -79,6 +79,7 @@ class Recorder final : public FileChangeObserver {
 
   Options options_;
   JobPaths paths_;
+  ChangeNoteKeeper note_;
   std::set<std::string> early_writes_;
   PendingRepeats repeats_;
   CloseWatcher closes_;

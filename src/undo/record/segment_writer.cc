@@ -17,6 +17,9 @@ std::uint64_t SegmentWriter::Add(const Record& record) {
   if (!is_complete()) {
     return 0;
   }
+  if (const auto hazard = note_.IsOpen() ? hazards_.Of(record) : std::nullopt) {
+    note_.Raise(hazard->level, segment_.number, hazard->reason);
+  }
   const std::uint64_t position = writer_.Append(record.SerializeAsString());
   if (record.kind() == Record::FOREIGN && bursts_.erase(record.file()) > 0) {
     Require();
@@ -80,12 +83,27 @@ void SegmentWriter::Check(const Status& status) {
   }
 }
 
+void SegmentWriter::MarkUnobserved(const std::string& reason) {
+  if (state_ != State::kWriting) {
+    MarkIncomplete(reason);
+  } else if (unobserved_.insert(reason).second) {
+    Record record = MakeRecord(Record::UNOBSERVED, 0);
+    record.set_data(reason);
+    Add(record);
+    Require();
+    Write();
+    on_gap_(reason);
+  }
+}
+
 void SegmentWriter::MarkIncomplete(const std::string& reason) {
   const State before = std::exchange(state_, State::kIncomplete);
   if (before == State::kIncomplete) {
     return;
   }
   writer_.MarkIncomplete(reason);
+  note_.Raise(ChangeNote::Level::kLasting, segment_.number,
+              "not all of its changes to files are known");
   if (before == State::kUncommitted) {
     segments_.InvalidateNewest();
   }

@@ -5,8 +5,10 @@
 #include <functional>
 #include <set>
 
+#include "undo/log/change_note.h"
 #include "undo/log/segments.h"
 #include "undo/log/sync_budget.h"
+#include "undo/record/rerun_hazards.h"
 
 namespace ssi::undo {
 
@@ -23,11 +25,13 @@ class SegmentWriter {
   static constexpr std::uint64_t kNewEntries = 0;
 
   SegmentWriter(Segments segments, std::pair<Segment, RecordWriter> created,
-                OnGap on_gap)
+                OnGap on_gap, ChangeNoteKeeper& note)
       : segments_(std::move(segments)),
         segment_(std::move(created.first)),
         writer_(std::move(created.second)),
-        on_gap_(std::move(on_gap)) {}
+        on_gap_(std::move(on_gap)),
+        note_(note),
+        hazards_(note.started_at()) {}
 
   // Both return the record's position. Update() overwrites an unsynced record.
   std::uint64_t Add(const Record& record);
@@ -47,6 +51,8 @@ class SegmentWriter {
   // Also ends the bursts.
   void Sync();
 
+  // Recording goes on, for a restart that accepts the gap.
+  void MarkUnobserved(const std::string& reason);
   void MarkIncomplete(const std::string& reason);
   void ReportGap(const std::string& reason) const { on_gap_(reason); }
 
@@ -65,6 +71,9 @@ class SegmentWriter {
   Segment segment_;
   RecordWriter writer_;
   OnGap on_gap_;
+  ChangeNoteKeeper& note_;
+  RerunHazards hazards_;
+  std::set<std::string> unobserved_;
   State state_ = State::kUncommitted;
   bool is_sync_required_ = false;
   SyncBudget for_files_;

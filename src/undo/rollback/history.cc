@@ -269,6 +269,9 @@ Status History::Apply(const Record& record, std::uint64_t position,
     case Record::FOREIGN:
       epochs_.back().bursts.erase(record.file());
       break;
+    case Record::UNOBSERVED:
+      unobserved_.insert(record.data());
+      return {};
     case Record::SUCCEEDED:
       return {};
     default:

@@ -123,6 +123,10 @@ class History {
   [[nodiscard]] const std::deque<Node>& nodes() const { return nodes_; }
   [[nodiscard]] const std::deque<Entry>& entries() const { return entries_; }
   [[nodiscard]] const std::deque<Epoch>& epochs() const { return epochs_; }
+  // The reasons why the job may have made changes that are not recorded.
+  [[nodiscard]] const std::set<std::string>& unobserved() const {
+    return unobserved_;
+  }
 
  private:
   Node& AddNode(Node::Origin origin);
@@ -140,6 +144,7 @@ class History {
   std::deque<Epoch> epochs_;
   std::deque<Node> nodes_;
   std::deque<Entry> entries_;
+  std::set<std::string> unobserved_;
   std::map<std::uint64_t, Node*> files_;  // of the current epoch
   std::map<std::pair<std::uint64_t, std::uint64_t>, Node*> by_inode_;
 };

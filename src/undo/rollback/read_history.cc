@@ -7,25 +7,41 @@ namespace ssi::undo {
 
 namespace {
 
+// Release 0.7 stopped recording at these, and marked the segment incomplete.
+bool IsAboutUnobservedProgram(const std::string& failure) {
+  return failure.ends_with(" uses io_uring") ||
+         failure.ends_with(" is a 32-bit program") ||
+         failure.ends_with(" so its changes cannot be seen");
+}
+
 Result<bool> ForEachRecord(
     const Segment& segment,
     const std::function<Status(Record&, std::uint64_t)>& each) {
   SSI_ASSIGN(const auto reader, RecordReader::Open(segment.log()));
   bool is_start = true;
-  return reader.ForEach(
-      [&](std::uint64_t position, const std::string& data) -> Status {
-        if (std::exchange(is_start, false)) {
-          return {};
-        }
-        Record record;
-        const Status used =
-            record.ParseFromString(data)
-                ? each(record, position)
-                : Fail(ErrorCode::kInvalid, "a record is malformed");
-        return used ? Status()
-                    : Fail(ErrorCode::kInvalid, "{} is damaged at byte {}: {}",
-                           segment.log(), position, used.error().message);
-      });
+  const auto on_record = [&](std::uint64_t position,
+                             const std::string& data) -> Status {
+    if (std::exchange(is_start, false)) {
+      return {};
+    }
+    Record record;
+    const Status used =
+        record.ParseFromString(data)
+            ? each(record, position)
+            : Fail(ErrorCode::kInvalid, "a record is malformed");
+    return used ? Status()
+                : Fail(ErrorCode::kInvalid, "{} is damaged at byte {}: {}",
+                       segment.log(), position, used.error().message);
+  };
+  if (!IsAboutUnobservedProgram(reader.failure())) {
+    return reader.ForEach(on_record);
+  }
+  SSI_TRY(reader.ForEachIntact(0, on_record));
+  Record gap;
+  gap.set_kind(Record::UNOBSERVED);
+  gap.set_data(reader.failure() + ", and nothing was recorded after that");
+  SSI_TRY(each(gap, 0));
+  return true;
 }
 
 // A call's outcome follows its other records, so this takes two passes.

@@ -1,5 +1,5 @@
 // Undoes what a job has done to files since a checkpoint of format 4. Used by
-// the relay (relay/file_plan.h), which then restores the checkpoint's own
+// the relay (restart/file_plan.h), which then restores the checkpoint's own
 // copies.
 #ifndef SSI_UNDO_ROLLBACK_ROLLBACK_H_
 #define SSI_UNDO_ROLLBACK_ROLLBACK_H_

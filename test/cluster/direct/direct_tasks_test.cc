@@ -98,6 +98,27 @@ TEST_CASE("a saved task survives the end of its node") {
   CheckGroup("saving", "^long");
 }
 
+TEST_CASE("a missing input costs a task no checkpoint", "[sample]") {
+  (void)CriuOrSkip();
+  CheckGroup("restarts", "^sample");
+}
+
+TEST_CASE("jobs and tasks go on once their surroundings are put right") {
+  (void)CriuOrSkip();
+  CheckGroup("restarts", "^long");
+}
+
+TEST_CASE("a failed line can be read, halted and continued", "[sample]") {
+  (void)CriuOrSkip();
+  CheckGroup("failures", "^sample");
+}
+
+TEST_CASE("failures and refusals keep a task's work") {
+  (void)CriuOrSkip();
+  SkipTestWithout("strace");
+  CheckGroup("failures", "^long");
+}
+
 TEST_CASE("a task is saved although every process gets SIGTERM", "[sample]") {
   (void)CriuOrSkip();
   CheckGroup("allocations", "^sample");

@@ -294,7 +294,7 @@ def not_dumpable(job):
     job.start(f"{PROGRAM} not_dumpable; {AWAIT_END}")
     job.await_ready()
     job.kill()
-    job.ssirun("--restart", job.saved, "--rollback")
+    job.ssirun("--restart", job.saved)
     assert job.front.wait(processes.TIMEOUT) != 0
     assert text_of("err").count("is not dumpable") == 2  # the warning and the refusal
     assert text_of("log") == "old\nline\n"

@@ -112,30 +112,41 @@ TEST_CASE("the restart's own output file does not count as changed",
   CHECK(ReadAllOf(work + "/output") == "one\ntwo\n");
 }
 
-TEST_CASE("a restart refuses a CPU on which the job is not safe", "[restart]") {
+TEST_CASE("a restart adapts to a CPU with more registers, or refuses it",
+          "[restart]") {
   if (!__builtin_cpu_supports("avx")) {
     SkipTest("this CPU has no extended registers");
   }
+  SkipTestWithout("bash-static");
   const std::string older_cpu = "-xsavec,-extended_registers";
-  SavedJob job("echo >begun; until [ -e $SAVED ]; do sleep 0.05; done; exit 7");
+  const std::string shell = GENERATE("bash", "bash-static");
+  SavedJob job("exec " + shell +
+               " -c 'echo >begun; until [ -e $SAVED ]; do sleep 0.05; done; "
+               "printf -v root %.3f 1.5; exit 7'");
   {
     const Environment cpu("SSI_PROBE", older_cpu);
     REQUIRE(job.SaveAndKill("begun", 0ms) == "saved");
   }
-  auto restart_on = [&job](const std::string& features) {
+  auto restart_on = [&job](const std::string& features, const char* option) {
     const Environment cpu("SSI_PROBE", features);
-    return Restart(job, {"--rollback"});
+    const Output output = Restart(job, {"--rollback", option});
+    return Describe(output.status) + "\n" + output.err;
   };
+  using Catch::Contains;
+  using Catch::StartsWith;
 
-  const Output more = restart_on("");
-  CHECK(Describe(more.status) == "exit 125");
-  CHECK_THAT(more.err, Catch::Contains("the CPU here has more registers"));
-  const Output less = restart_on(older_cpu + ",-sse2");
-  CHECK(Describe(less.status) == "exit 125");
-  CHECK_THAT(less.err, Catch::Contains("the CPU here lacks sse2"));
-  const Output same = restart_on(older_cpu);
-  INFO(same.err);
-  CHECK(Describe(same.status) == "exit 7");
+  CHECK_THAT(restart_on(older_cpu + ",-sse2", "--every=0"),
+             StartsWith("exit 125") && Contains("the CPU here lacks sse2"));
+  CHECK_THAT(restart_on(older_cpu, "--every=0"), StartsWith("exit 7"));
+  if (shell == "bash") {
+    CHECK_THAT(restart_on("", "--every=0"), StartsWith("exit 7"));
+  } else {
+    CHECK_THAT(restart_on("", "--every=0"),
+               StartsWith("exit 125") && Contains("has more registers") &&
+                   Contains("bash-static") && Contains("--any-cpu"));
+    CHECK_THAT(restart_on("", "--any-cpu"),
+               StartsWith("exit 7") && Contains("warning: the CPU here"));
+  }
 }
 
 TEST_CASE("a restart warns of CPU features whose use raises SIGILL",
@@ -169,20 +180,6 @@ TEST_CASE("a restart warns of CPU features whose use raises SIGILL",
   CHECK_THAT(restart_on("-popcnt", "exit 7"),
              StartsWith("exit 7") &&
                  Contains("warning: the CPU here lacks popcnt") && !explained);
-}
-
-TEST_CASE("a later restart remembers the features of the job's first CPU",
-          "[restart]") {
-  checkpoint::Manifest first_cpu;
-  checkpoint::DescribeMachine(first_cpu);
-  const Environment cpu("SSI_PROBE", "-popcnt");
-  checkpoint::Manifest saved;
-  checkpoint::DescribeMachine(saved);
-  saved.mutable_settings()->add_missing_cpu_features("popcnt");
-
-  CHECK(CheckCpuForRestart(saved, saved).value() ==
-        std::vector<std::string>{"popcnt"});
-  CHECK(CheckCpuForRestart(saved, first_cpu).value().empty());
 }
 
 TEST_CASE("raised limits survive a restart under lower hard limits",

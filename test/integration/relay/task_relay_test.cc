@@ -247,30 +247,117 @@ TEST_CASE("many tasks with a common log repeat nothing", "[long]") {
   RunNeighbours(5, 6);
 }
 
-TEST_CASE("a task that cannot be rolled back starts afresh, and says so") {
+// Checkpoint 1 is at the first gate, and the task crashes at the second.
+void CrashAfterCheckpoint(HostedTask& task) {
+  task.RunTo("one");
+  REQUIRE(task.Checkpoint() == "");
+  OpenGate("one");
+  task.AwaitGate("two");
+  task.Crash();
+  OpenGate("two");
+}
+
+// File times lag the clock by a tick, so a task's first files seem older.
+constexpr const char* kTick = "sleep .02; ";
+
+TEST_CASE("a task that can never resume starts again if that is exact") {
   const TaskDirectory directory;
-  HostedTask task(
-      "mkdir /tmp/d; echo 1 >data; gate one; echo 2 >data; gate two");
+  std::ofstream("count") << "0\n";
+  std::string script;
+  std::string damaged = "saved/task/1/criu/inventory.img.zst";
+  SECTION("it has written only files of its own") {
+    script = "echo 0 >own; gate one; echo 1 >own; gate two; cat own";
+    damaged = "saved/task/ssi-undo/newest";
+  }
+  SECTION("its change can be undone") {
+    script = "gate one; echo $(($(<count) + 1)) >count; gate two; cat count";
+  }
+  SECTION("its rows can be taken back") {
+    script = "gate one; echo 1 >>rows; gate two; cat rows";
+  }
+  HostedTask task(kTick + script);
+  CrashAfterCheckpoint(task);
+  std::ofstream(damaged) << "damaged";
+  CHECK(task.Finish() == "exit 0");
+  CHECK(task.started_at == 0U);
+  CHECK(task.out == "one\ntwo\n1\n");
+  CHECK_THAT(task.notices, Contains(kAfresh) && !Contains("--"));
+  CHECK(!fs::exists("saved/task/1"));
+}
+
+TEST_CASE("a task does not start again over its own changes") {
+  const TaskDirectory directory;
+  std::ofstream("data") << "0\n";
+  const std::string change =
+      GENERATE("echo $(($(<data) + 1)) >data", "echo row >>rows");
+  HostedTask task(kTick + change + "; gate one; " + change + "; gate two");
+  CrashAfterCheckpoint(task);
+  std::ofstream("saved/task/1/criu/inventory.img.zst") << "damaged";
+  CHECK_THAT(task.Finish(),
+             Contains("is damaged") && Contains("since it has changed /"));
+  CHECK(task.end->verdict == RestartVerdict::kDamaged);
+  CHECK(fs::exists("saved/task/1/manifest"));
+  task.spec.start_over = TaskRelay::StartOver::kNow;
+  CHECK(task.Finish() == "exit 0");
+  CHECK(task.started_at == 0U);
+}
+
+TEST_CASE("a neighbour's change costs a task no checkpoint") {
+  const TaskDirectory directory;
+  HostedTask task("echo 1 >data; gate one; echo 2 >data; gate two");
+  CrashAfterCheckpoint(task);
+  std::ofstream("data") << "theirs\n";
+  CHECK_THAT(task.Finish(), Contains("another program") && !Contains("--"));
+  CHECK(task.end->verdict == RestartVerdict::kNeedsUser);
+  CHECK(ReadAllOf("data") == "theirs\n");
+  task.spec.checkpoints.restart = ChangedFiles::kRollBackSome;
+  CHECK(task.FinishResumed() == "one\ntwo\n");
+}
+
+TEST_CASE("a task goes on from the checkpoint before a damaged one") {
+  const TaskDirectory directory;
+  HostedTask task("gate one; echo row >>rows; gate two; gate three; cat rows");
+  task.RunTo("one");
+  REQUIRE(task.Checkpoint() == "");
+  OpenGate("one");
+  task.AwaitGate("two");
+  REQUIRE(task.Stop() == "");
+  std::ofstream("saved/task/2/manifest") << "damaged";
+  OpenGate("two");
+  task.RunTo("three");
+  REQUIRE(task.Stop() == "");
+  OpenGate("three");
+  CHECK(task.FinishResumed() == "one\ntwo\nthree\nrow\n");
+  CHECK_THAT(task.notices, Contains("checkpoint 2 is skipped"));
+}
+
+TEST_CASE("a task whose undo log has a gap is saved at once") {
+  const TaskDirectory directory;
+  std::ofstream("large") << std::string(1 << 20, 'x');
+  HostedTask task("gate one; echo small >large; gate two");
+  task.spec.checkpoints.save_limit = 1000;
+  task.RunTo("one");
+  REQUIRE(task.Checkpoint() == "");
+  OpenGate("one");
+  task.Await([&task] { return task.newest == 2; });
+}
+
+TEST_CASE("a task that meets a missing instruction keeps its checkpoint") {
+  if (!__builtin_cpu_supports("adx")) {
+    SkipTest("this CPU has no ADX");
+  }
+  const TaskDirectory directory;
+  HostedTask task("ulimit -c 0; gate one; [ -e fine ] || kill -ILL $$");
   task.RunTo("one");
   REQUIRE(task.Stop() == "");
   OpenGate("one");
-  task.RunTo("two");
-  REQUIRE(task.Checkpoint() == "");
-  task.Crash();
-  std::ofstream("saved/task/2/manifest") << "damaged";
-  SECTION("without its undo log") {
-    fs::remove_all("saved/task/ssi-undo");
+  {
+    const Environment older_cpu("SSI_PROBE", "-adx");
+    CHECK_THAT(task.Finish(), Contains("got SIGILL") && Contains("lacks adx"));
+    CHECK(task.end->kind == HostedTask::Kind::kUnfit);
   }
-  SECTION("after a neighbour's change") {
-    std::ofstream("data") << "theirs\n";
-  }
-  OpenGate("two");
-  CHECK(task.Finish() == "exit 0");
-  CHECK(task.started_at == 0U);
-  CHECK(task.out == "one\ntwo\n");
-  CHECK_THAT(task.notices, Contains("checkpoint 2 is skipped") &&
-                               Contains(kAfresh) && !Contains("--"));
-  CHECK(!fs::exists("saved/task/1"));
+  OpenGate("fine");
+  CHECK(task.FinishResumed() == "one\n");
 }
 
 TEST_CASE("an unfit node leaves a task's checkpoint intact") {

@@ -1,6 +1,5 @@
 ssi_test(relay_unit_test LABEL unit
-  SOURCES unit/relay/job_directory_test.cc unit/relay/stream_log_test.cc
-          unit/relay/outputs_test.cc
+  SOURCES unit/relay/stream_log_test.cc unit/relay/outputs_test.cc
   DEPS ssi::relay ssi_test_support)
 
 ssi_test(task_relay_test LABEL integration HAS_LONG

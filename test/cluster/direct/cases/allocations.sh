@@ -165,6 +165,13 @@ long_lines_that_outlast_allocations() {
   same "$(starts)" 4
 }
 
+long_idle_task_is_reported() {
+  up_home
+  allocate --time-limit 12
+  start --checkpoint saved sleep 600
+  eventually grep 'next to no CPU time' err
+}
+
 long_bad_luck() {
   up_home
   start hold a

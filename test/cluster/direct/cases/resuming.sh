@@ -34,6 +34,41 @@ sample_resume_while_running() {
   left_nothing
 }
 
+# Interrupts a batch whose first two lines have printed, and lets the third go on.
+interrupt_printing() {
+  rm -f go ./*.runs
+  lines "printf 'a\\\\\\0\\n'" 'echo b' 'hold c; echo c'
+  spawn ssirun "$@" -S1 tasks >out 2>err
+  await_starts 1
+  kill -TERM "$JOB"
+  ends 143
+  touch go
+}
+
+sample_emptied_output_is_refilled() {
+  up
+  for mode in --direct --home; do
+    interrupt_printing $mode
+    for _ in 1 2; do
+      exits 0 ssirun $mode --resume -q tasks
+      printf 'a\\\0\nb\nc\n' | cmp - out
+    done
+    ssirun $mode --resume -q tasks >>out 2>err
+    same "$(wc -l <out)" 3
+  done
+}
+
+sample_other_output_gets_the_rest() {
+  up
+  interrupt_printing --direct
+  mv out first
+  exits 0 direct --resume -q tasks
+  same "$(<out)" c
+  interrupt_printing --direct --no-group
+  exits 125 direct --resume --no-group -q tasks
+  has err 'lost the results of lines 1, 2'
+}
+
 long_resume_in_a_new_cluster() {
   kill_batch
   touch go

@@ -72,15 +72,32 @@ def removed_while_running(job):
     job.check_exact()
 
 
+ENTER_RING = python("import ctypes; ctypes.CDLL(None).syscall(426, -1, 1, 0, 0, 0, 0)")
+
+
 @case()
 def io_uring(job):
-    enter = python("import ctypes; ctypes.CDLL(None).syscall(426, -1, 1, 0, 0, 0, 0)")
-    job.start(f"stop 1; {enter}; {SCRIPT}", setup=SETUP)
+    job.start(f"stop 1; {ENTER_RING}; {SCRIPT}", setup=SETUP)
     job.run_to(2)
     job.check_said("undo log is incomplete", "io_uring")
     job.kill()
-    job.check_refused("io_uring")
+    job.check_refused("io_uring", "--rollback", options="")
     check_healed(job)
+
+
+@case()
+def known_changes_around_a_gap(job):
+    job.crash(f"stop 1; echo a >>n; {ENTER_RING}; {SCRIPT}", setup=SETUP)
+    job.check_exact()
+    job.check_said("only the other changes are rolled back")
+
+
+@case()
+def unseen_change_is_named(job):
+    hidden = python("import ctypes; ctypes.CDLL(None).prctl(4, 0); open('key', 'w').write('k')")
+    job.crash(f"stop 1; {hidden}; {SCRIPT}", setup=SETUP)
+    job.check_exact()
+    job.check_said("is not dumpable", "stay as they are", "work/key")
 
 
 @case()

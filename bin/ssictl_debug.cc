@@ -1,0 +1,172 @@
+#include "ssictl_debug.h"
+
+#include <poll.h>
+#include <sys/ioctl.h>
+#include <sys/signalfd.h>
+#include <sys/wait.h>
+#include <termios.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <csignal>
+#include <cstdlib>
+#include <memory>
+#include <optional>
+
+#include "base/clock.h"
+#include "base/unique_fd.h"
+#include "job/debug/run_beside.h"
+#include "job/processes.h"
+#include "ssictl_ask.h"
+#include "tasks/inspect.pb.h"
+
+namespace ssi {
+
+namespace {
+
+// Passes all keys on to the remote terminal, while it exists.
+class RawTerminal {
+ public:
+  RawTerminal() {
+    ::tcgetattr(STDIN_FILENO, &before_);
+    termios raw = before_;
+    ::cfmakeraw(&raw);
+    ::tcsetattr(STDIN_FILENO, TCSADRAIN, &raw);
+  }
+  ~RawTerminal() { ::tcsetattr(STDIN_FILENO, TCSADRAIN, &before_); }
+  RawTerminal(const RawTerminal&) = delete;
+  RawTerminal& operator=(const RawTerminal&) = delete;
+
+ private:
+  termios before_{};
+};
+
+UniqueFd CatchSignalsForDebugger() {
+  sigset_t set;
+  sigemptyset(&set);
+  for (const int signal : {SIGINT, SIGQUIT, SIGTERM, SIGHUP}) {
+    sigaddset(&set, signal);
+  }
+  ::sigprocmask(SIG_BLOCK, &set, nullptr);
+  return UniqueFd(::signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK));
+}
+
+// Waits up to `timeout_ms` for input or a signal, and adds them to `query`.
+void GatherForDebugger(const UniqueFd& signals, int timeout_ms,
+                       tasks::DebugQuery& query) {
+  const bool reads = !query.input_ends() && query.input().empty();
+  std::array ready = {pollfd{signals.get(), POLLIN, 0},
+                      pollfd{reads ? STDIN_FILENO : -1, POLLIN, 0}};
+  ::poll(ready.data(), ready.size(), timeout_ms);
+  signalfd_siginfo info{};
+  query.set_signal(::read(signals.get(), &info, sizeof info) > 0
+                       ? static_cast<int>(info.ssi_signo)
+                       : 0);
+  if (ready[1].revents != 0) {
+    std::array<char, 4096> buffer{};
+    const ssize_t size = ::read(STDIN_FILENO, buffer.data(), buffer.size());
+    query.set_input_ends(size <= 0);
+    query.set_input(buffer.data(),
+                    static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
+  }
+  if (winsize size{}; ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0) {
+    query.set_rows(size.ws_row);
+    query.set_columns(size.ws_col);
+  }
+}
+
+Result<int> DebugTask(const NamedProcess& task,
+                      const std::vector<std::string>& command) {
+  constexpr int kPollMs = 40;
+  tasks::InspectQuery message;
+  tasks::DebugQuery& query = *message.mutable_debug();
+  query.set_session(RandomId());
+  query.mutable_command()->Assign(command.begin(), command.end());
+  std::optional<RawTerminal> terminal;
+  if (std::ranges::all_of(std::array{0, 1, 2}, ::isatty)) {
+    const char* type = std::getenv("TERM");
+    query.set_terminal(type != nullptr && *type != '\0' ? type : "dumb");
+    terminal.emplace();
+  }
+  const UniqueFd signals = CatchSignalsForDebugger();
+  for (int timeout_ms = 0;; query.clear_command()) {
+    GatherForDebugger(signals, timeout_ms, query);
+    tasks::DebugAnswer answer;
+    SSI_TRY(Inspect(task, message, answer));
+    SSI_TRY(WriteAll(STDOUT_FILENO, answer.out().data(), answer.out().size()));
+    SSI_TRY(
+        WriteAll(STDERR_FILENO, answer.error().data(), answer.error().size()));
+    if (answer.has_wait_status()) {
+      return WIFEXITED(answer.wait_status()) ? WEXITSTATUS(answer.wait_status())
+                                             : 1;
+    }
+    query.mutable_input()->erase(0, answer.input_taken());
+    timeout_ms = answer.out().empty() && answer.error().empty() ? kPollMs : 0;
+  }
+}
+
+Result<int> DebugJob(const NamedProcess& process,
+                     const wire::ProcessStatus& status,
+                     const std::vector<std::string>& command) {
+  if (!process.node.empty()) {
+    return Fail(ErrorCode::kInvalid, "run this command on {}, the job's home",
+                process.node);
+  }
+  if (status.where() != status.home()) {
+    return Fail(ErrorCode::kInvalid,
+                "process {0} is on {1}: bring it back with ssictl home {0}",
+                process.pid, status.where());
+  }
+  std::vector<pid_t> processes = {process.pid};
+  if (IsOurs(process.pid)) {
+    processes = WithDescendants(std::move(processes));
+    // The init of the namespaces is known only by its command line.
+    std::erase_if(processes, [](pid_t pid) {
+      return IsOurs(pid) || CommandOf(pid) == "ssi-space";
+    });
+  }
+  const pid_t target = BusiestOf(processes);
+  if (target == 0) {
+    return Fail(ErrorCode::kGone, "{} has no process on this node",
+                process.pid);
+  }
+  return RunBeside(HostPid{target}, command);
+}
+
+int Debug(const NamedProcess& process,
+          const std::vector<std::string>& command) {
+  wire::Request request = RequestAbout(process);
+  request.mutable_why()->set_pid(process.pid);
+  wire::ProcessStatus found;
+  if (const int failed = Ask(request, [&found](const wire::Response& response) {
+        found = response.why().process();
+        return 0;
+      })) {
+    return failed;
+  }
+  const auto status = found.has_direct()
+                          ? DebugTask({found.pid(), process.node}, command)
+                          : DebugJob(process, found, command);
+  return status ? *status : Complain(status.error().message);
+}
+
+}  // namespace
+
+void AddDebug(CLI::App& app, int& status) {
+  auto process = std::make_shared<NamedProcess>();
+  auto command = std::make_shared<std::vector<std::string>>();
+  auto* debug = app.add_subcommand(
+      "debug",
+      "Run strace, gdb or another command beside a job or direct task");
+  AddProcess(*debug, *process)->required();
+  debug
+      ->add_option("CMD", *command,
+                   "After --. strace, ltrace and gdb attach to the busiest "
+                   "process, which others find in $SSI_PID")
+      ->required();
+  debug->callback(
+      [process, command, &status] { status = Debug(*process, *command); });
+}
+
+}  // namespace ssi

@@ -1,0 +1,30 @@
+// Runs a command, such as a debugger, beside a process of a job or task: in its
+// namespaces (setns(2)) and working directory, and with ssi's tracer out of the
+// way. Used by `ssictl debug`, and by the task host on its behalf.
+#ifndef SSI_JOB_DEBUG_RUN_BESIDE_H_
+#define SSI_JOB_DEBUG_RUN_BESIDE_H_
+
+#include <sys/types.h>
+
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/result.h"
+
+namespace ssi {
+
+// Returns the one of `processes` that has used most CPU time, or 0.
+pid_t BusiestOf(const std::vector<pid_t>& processes);
+
+// Adds `-p pid` to a known debugger's command, unless it names a process. Pure.
+std::vector<std::string> WithProcessToAttach(std::vector<std::string> command,
+                                             pid_t pid);
+
+// Waits for the command, and returns its exit status as a shell would. The
+// caller must have one thread, and stays in those namespaces.
+Result<int> RunBeside(HostPid process, std::vector<std::string> command);
+
+}  // namespace ssi
+
+#endif  // SSI_JOB_DEBUG_RUN_BESIDE_H_

@@ -1,0 +1,93 @@
+#include "tasks/home/task_inspection.h"
+
+#include <algorithm>
+
+#include "batch/outcome.h"
+#include "fs/file_stat.h"
+#include "tasks/ended_output.h"
+#include "tasks/inspect.pb.h"
+#include "tasks/named_paths.h"
+#include "undo/log/file_io.h"
+
+namespace ssi::tasks {
+
+namespace {
+
+// A task that waits has only the output that its last checkpoint has stored.
+OutputAnswer ReadSpools(const RunDirectory& run, std::uint64_t task,
+                        const OutputQuery& query) {
+  constexpr std::uint64_t kMaxBytes = std::uint64_t{256} << 10;
+  RefreshPath(run.path());
+  OutputAnswer answer;
+  for (int i = 0; i < std::min(query.offsets_size(), 2); ++i) {
+    const std::string path = run.Spool(task, static_cast<std::size_t>(i));
+    RefreshPath(path);
+    const std::uint64_t size = StatFile(path).value_or(FileStat()).size;
+    OutputAnswer::Part& part = *answer.add_parts();
+    part.set_offset(query.offsets(i));
+    if (part.offset() < size) {
+      part.set_data(undo::ReadPart(
+          path, {part.offset(), std::min(kMaxBytes, size - part.offset())}));
+    }
+  }
+  return answer;
+}
+
+}  // namespace
+
+Result<std::optional<wire::Response>> TaskInspection::Ask(
+    const DirectTask& task, const wire::Request& request) {
+  InspectQuery query;
+  if (!query.ParseFromString(request.inspect().query())) {
+    return Fail(ErrorCode::kProtocol, "malformed request");
+  }
+  if (query.has_output()) {
+    watched_.insert(task.task.id);
+  }
+  Worker* worker = workers_.Find(task.host);
+  if (task.state == DirectTask::State::kRunning && worker != nullptr &&
+      worker->state() == Worker::State::kReady) {
+    ToHost message;
+    message.mutable_inspect()->set_request(request.id());
+    message.mutable_inspect()->set_task(task.task.id);
+    message.mutable_inspect()->set_message(request.inspect().query());
+    worker->Send(message);
+    return std::nullopt;
+  }
+  if (!query.has_output()) {
+    return Fail(ErrorCode::kRetry,
+                "the task does not run on a node that can be reached (see "
+                "ssictl why)");
+  }
+  wire::Response response;
+  response.mutable_inspect()->set_answer(
+      ReadSpools(run_, task.task.id, query.output()).SerializeAsString());
+  return response;
+}
+
+wire::Response TaskInspection::ResponseTo(const Inspection& inspected) {
+  wire::Response response;
+  response.set_id(inspected.request());
+  if (inspected.error().empty()) {
+    response.mutable_inspect()->set_answer(inspected.message());
+  } else {
+    response.set_error(inspected.error());
+    response.set_code(EBUSY);
+  }
+  return response;
+}
+
+// A watcher still needs the last lines.
+void TaskInspection::OnEnded(const DirectTask& task, std::int32_t number,
+                             const batch::TaskResult& result) {
+  constexpr std::size_t kMaxKeptFailures = 100;
+  // The caller of a single command has seen its output.
+  const bool has_failed =
+      !batch::Succeeded(result) && task.task.line_number > 0;
+  if (watched_.erase(task.task.id) > 0 ||
+      (has_failed && kept_failures_++ < kMaxKeptFailures)) {
+    KeepEndedOutput(number, result);
+  }
+}
+
+}  // namespace ssi::tasks
