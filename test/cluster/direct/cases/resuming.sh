@@ -15,7 +15,8 @@ kill_batch() {
 check_rest() {
   touch go
   exits 0 ssirun "$@"
-  same "$(sorted out), $(starts)" "b c d, 4"
+  # With --resume, `out` gets back the result that it has lost.
+  same "$(sorted out), $(starts)" "$([[ $* != *--resume* ]] || echo 'a ')b c d, 4"
   left_nothing
 }
 
@@ -27,7 +28,7 @@ sample_resume_while_running() {
   await_starts 4
   touch go
   ends 0
-  same "$(sorted out), $(starts)" "b c d, 4"
+  same "$(sorted out), $(starts)" "a b c d, 4"
   same "$(cut -f1 log | sorted)" "1 2 3 4 Seq"
   exits 0 direct --resume -q tasks
   same "$(starts)" 4
@@ -99,7 +100,7 @@ long_edited_file() {
   printf 'hold %s; echo %s\n' e e c c a a >tasks
   touch c.go e.go
   exits 0 direct --resume -q tasks
-  same "$(sorted out), $(starts), $(holders)" "c e, 4, "
+  same "$(sorted out), $(starts), $(holders)" "a c e, 4, "
 }
 
 long_killed_again_and_again() {
