@@ -355,32 +355,34 @@ int RunJobs(const CLI::App& app, ssi::BatchFlags& flags) {
 }
 
 ssi::HelpPage Help() {
-  return {.usage =
-              "ssirun [OPTIONS] CMD [ARGUMENTS]\n"
-              "       ssirun [OPTIONS] -q FILE\n"
-              "       ssirun [OPTIONS] --restart DIR",
-          .groups = {{"Common options",
-                      {"--on", "--wide", "--queue", "--direct", "--checkpoint",
-                       "--restart", "--verbose"}},
-                     {"Placement",
-                      {"--best", "--near", "--cpus", "--ntasks", "--mem",
-                       "--worker-job", "--cpu-bound", "--io-bound", "--home",
-                       "--engine"}},
-                     {"Task files",
-                      {"--jobs", "--resume", "--from-checkpoint",
-                       "--start-over", "--retries", "--halt", "--timeout",
-                       "--joblog", "--failed", "--no-group", "--progress"}},
-                     {"Checkpoints",
-                      {"--every", "--keep", "--save", "--save-limit",
-                       "--on-loss", "--replicas", "--rollback", "--as-is",
-                       "--any-cpu", "--new-input"}},
-                     {"File access",
-                      {"--dfsa", "--dfsa-static", "--no-dfsa", "--no-readahead",
-                       "--no-writebehind", "--no-in-place"}},
-                     {"Measuring", {"--stats", "--explain", "--assume"}}},
-          .examples = {"ssirun --wide make", "ssirun -q tasks.txt",
-                       "ssirun --direct --cpus 4 -q tasks.txt",
-                       "ssirun --checkpoint ~/saved ./simulate"}};
+  return {
+      .usage =
+          "ssirun [OPTIONS] CMD [ARGUMENTS]\n"
+          "       ssirun [OPTIONS] -q FILE\n"
+          "       ssirun [OPTIONS] --restart DIR",
+      .groups = {{"Common options",
+                  {"--on", "--wide", "--queue", "--direct", "--checkpoint",
+                   "--restart", "--verbose"}},
+                 {"Placement",
+                  {"--best", "--near", "--cpus", "--ntasks", "--mem", "--gpus",
+                   "--worker-job", "--cpu-bound", "--io-bound", "--home",
+                   "--engine"}},
+                 {"Task files",
+                  {"--jobs", "--resume", "--from-checkpoint", "--start-over",
+                   "--retries", "--halt", "--timeout", "--joblog", "--failed",
+                   "--no-group", "--progress"}},
+                 {"Checkpoints",
+                  {"--every", "--keep", "--save", "--save-limit", "--on-loss",
+                   "--replicas", "--rollback", "--as-is", "--any-cpu",
+                   "--new-input", "--reconnect", "--no-io-uring", "--io-uring",
+                   "--rehearse", "--requeue", "--max-runs"}},
+                 {"File access",
+                  {"--dfsa", "--dfsa-static", "--no-dfsa", "--no-readahead",
+                   "--no-writebehind", "--no-in-place"}},
+                 {"Measuring", {"--stats", "--explain", "--assume"}}},
+      .examples = {"ssirun --wide make", "ssirun -q tasks.txt",
+                   "ssirun --direct --cpus 4 -q tasks.txt",
+                   "ssirun --checkpoint ~/saved ./simulate"}};
 }
 
 }  // namespace
@@ -398,8 +400,9 @@ int main(int argc, char** argv) {
   ssi::HelpFormatter::Install(app, Help());
   CommandLine line;
   AddOptions(app, line);
-  if (auto ends =
-          ssi::ParseArguments(app, {argv + 1, argv + argc}, line.job.command)) {
+  if (auto ends = ssi::ParseArguments(
+          app, ssi::ExpandRehearsal(app, {argv + 1, argv + argc}, line.batch),
+          line.job.command)) {
     return *ends;
   }
   if (auto ends = Settle(app, line)) {

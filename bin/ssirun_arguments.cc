@@ -36,11 +36,10 @@ bool ReadOptionNames(const CLI::App& app, const std::string& word,
 
 }  // namespace
 
-std::optional<int> ParseArguments(CLI::App& app, std::vector<std::string> words,
-                                  std::vector<std::string>& command) {
-  std::vector<std::string> own;
-  std::vector<std::string> rest;
-  std::set<std::string> names;
+SplitWords SplitArguments(const CLI::App& app,
+                          const std::vector<std::string>& words) {
+  SplitWords split;
+  auto& [own, rest, names] = split;
   auto word = words.begin();
   for (; word != words.end() && *word != "--"; ++word) {
     if (word->size() > 1 && word->starts_with('-')) {
@@ -58,6 +57,13 @@ std::optional<int> ParseArguments(CLI::App& app, std::vector<std::string> words,
   rest.insert(rest.end(),
               word != words.end() && *word == "--" ? word + 1 : word,
               words.end());
+  return split;
+}
+
+std::optional<int> ParseArguments(CLI::App& app,
+                                  const std::vector<std::string>& words,
+                                  std::vector<std::string>& command) {
+  auto [own, rest, names] = SplitArguments(app, words);
   // The positional is required, unless CMD is saved or already running.
   if (!rest.empty()) {
     own.push_back(rest.front());
@@ -66,7 +72,7 @@ std::optional<int> ParseArguments(CLI::App& app, std::vector<std::string> words,
   }
   std::ranges::reverse(own);  // CLI11 wants reverse order
   const auto ends = ParseCommandLine(
-      app, [&] { app.parse(own); }, kOwnFailure);
+      app, [&app, &options = own] { app.parse(options); }, kOwnFailure);
   command = std::move(rest);
   return ends;
 }

@@ -19,6 +19,11 @@ struct BatchFlags {
   std::string timeout;
   unsigned cpus = 0;
   unsigned ranks = 0;
+  unsigned gpus = 0;
+  std::string requeue;
+  unsigned max_runs = 0;
+  std::string rehearsal;
+  std::string resume_command;
   bool keeps_worker_job = false;
   bool from_checkpoint = false;
   bool start_over = false;

@@ -49,6 +49,19 @@ void AddCheckpointOptions(CLI::App& app, CheckpointFlags& line) {
                  "Copy each checkpoint to N other nodes")
       ->type_name("N")
       ->check(CLI::Range(0U, 1000U));
+  app.add_flag("--reconnect", line.options.reconnects,
+               "Save the job even if it has outgoing TCP connections; after a "
+               "restart it finds them reset");
+  app.add_flag_callback(
+      "--no-io-uring",
+      [&line] { line.options.io_uring = checkpoint::DENY_TO_ALL; },
+      "Deny io_uring, which cannot be saved, to all programs and not only to "
+      "libuv");
+  app.add_flag_callback(
+         "--io-uring",
+         [&line] { line.options.io_uring = checkpoint::DENY_TO_NONE; },
+         "Allow io_uring to all programs")
+      ->excludes("--no-io-uring");
   auto* engine =
       app.add_option("--engine", line.engine,
                      "home (default): migrate single processes; criu: migrate "
@@ -87,6 +100,10 @@ std::optional<std::string> ResolveCheckpointOptions(CheckpointFlags& line,
     return "--any-cpu is for --restart and --direct";
   }
   if (options.directory.empty() && line.restart.empty()) {
+    if (options.reconnects || options.io_uring) {
+      return "--reconnect, --no-io-uring and --io-uring are for --checkpoint "
+             "and --restart";
+    }
     const bool for_them = !line.every.empty() || !options.save.empty() ||
                           !line.save_limit.empty() || !line.on_loss.empty() ||
                           options.keep || options.replicas;

@@ -5,6 +5,9 @@
 #include <cstdlib>
 
 #include "base/files.h"
+#include "base/shell_quote.h"
+#include "period.h"
+#include "ssirun_arguments.h"
 #include "tasks/home/direct_executor.h"
 #include "tasks/home/prefix.h"
 #include "tasks/home/suggestion.h"
@@ -26,6 +29,30 @@ void AddDirectOptions(CLI::App& app, BatchFlags& flags) {
       ->type_name("N")
       ->check(CLI::Range(1U, 4096U))
       ->needs(direct);
+  app.add_option("--gpus", flags.gpus,
+                 "Give each direct task N of its node's GPUs for itself")
+      ->type_name("N")
+      ->check(CLI::Range(0U, 1024U))
+      ->needs(direct);
+  auto* requeue =
+      app.add_flag("--requeue{TERM}", flags.requeue,
+                   "For programs that save themselves: signal a direct task "
+                   "before its node ends, and run it again. Takes "
+                   "=SIGNAL[@SECONDS] (default TERM@120)")
+          ->needs(direct);
+  app.add_option("--max-runs", flags.max_runs,
+                 "Give up a requeued task after N runs (default 20, or no "
+                 "limit with --timeout)")
+      ->type_name("N")
+      ->check(CLI::PositiveNumber)
+      ->needs(requeue);
+  app.add_flag("--rehearse{30s}", flags.rehearsal,
+               "Find out whether CMD survives checkpoints: run it as a direct "
+               "task, save and resume it twice, and leave it saved. It writes "
+               "its real files. Takes =TIME between the saves (default 30s)")
+      ->check(CheckPeriod)
+      ->excludes("--queue", "--jobs", "--requeue", "--gpus", "--retries",
+                 "--resume");
   app.add_flag("--worker-job", flags.keeps_worker_job,
                "Show direct tasks the Slurm or PBS job of their worker, not "
                "one of their own")
@@ -42,6 +69,30 @@ void AddDirectOptions(CLI::App& app, BatchFlags& flags) {
                             "--stats", "--save", "--replicas"}) {
     direct->excludes(other);
   }
+}
+
+std::vector<std::string> ExpandRehearsal(const CLI::App& app,
+                                         std::vector<std::string> words,
+                                         BatchFlags& flags) {
+  const auto names = SplitArguments(app, words).names;
+  if (!names.contains("--rehearse")) {
+    return words;
+  }
+  if (!names.contains("--checkpoint")) {
+    words.insert(words.begin(), {"--checkpoint", "ssi-saved"});
+  }
+  if (!names.contains("--direct")) {
+    words.insert(words.begin(), "--direct");
+  }
+  const auto option = std::ranges::find_if(words, [](const std::string& word) {
+    return word.starts_with("--rehearse");
+  });
+  flags.resume_command = "ssirun";
+  for (auto word = words.begin(); word != words.end(); ++word) {
+    flags.resume_command +=
+        " " + ShellQuote(word == option ? "--resume" : *word);
+  }
+  return words;
 }
 
 std::optional<std::string> ResolveDirectOptions(BatchFlags& flags,
@@ -73,10 +124,24 @@ std::optional<std::string> ResolveDirectOptions(BatchFlags& flags,
            " is not open on another node; let a shell there open it: ssirun "
            "--direct bash -c '...'";
   }
-  options.cpus =
-      flags.ranks == 0 ? flags.cpus : flags.ranks * std::max(flags.cpus, 1U);
-  options.ranks = flags.ranks;
-  options.cpus_per_rank = flags.cpus;
+  if (!flags.requeue.empty()) {
+    constexpr unsigned kDefaultMaxRuns = 20;
+    const auto requeue = tasks::ParseRequeueOption(flags.requeue);
+    if (!requeue) {
+      return "--requeue: " + requeue.error().message;
+    }
+    options.requeue = *requeue;
+    options.max_runs = flags.max_runs == 0 && batch.timeout == Nanos(0)
+                           ? kDefaultMaxRuns
+                           : flags.max_runs;
+    batch.time_to_save = requeue->notice;
+  }
+  options.request = {flags.ranks, flags.cpus, job.memory, flags.gpus};
+  if (!flags.rehearsal.empty()) {
+    options.rehearsal = std::max<Nanos>(*ParsePeriod(flags.rehearsal),
+                                        std::chrono::milliseconds(100));
+    options.resume_command = flags.resume_command;
+  }
   options.keeps_worker_job = flags.keeps_worker_job;
   // Before the batch raises its own limit on open files.
   for (int resource = 0; resource < RLIMIT_NLIMITS; ++resource) {
@@ -84,7 +149,6 @@ std::optional<std::string> ResolveDirectOptions(BatchFlags& flags,
     ::getrlimit(resource, &limit);
     options.limits.push_back(limit.rlim_cur);
   }
-  options.memory = job.memory;
   options.near = job.on.empty() ? job.near : std::vector{job.on};
   options.checkpoints = job.checkpoints;
   options.from_checkpoint = flags.from_checkpoint;

@@ -15,6 +15,12 @@ namespace ssi {
 // Must follow the options that --direct excludes.
 void AddDirectOptions(CLI::App& app, BatchFlags& flags);
 
+// Adds to ssirun's `words` the options that --rehearse implies, and notes the
+// command that continues the task.
+std::vector<std::string> ExpandRehearsal(const CLI::App& app,
+                                         std::vector<std::string> words,
+                                         BatchFlags& flags);
+
 // Chooses the executors of a batch. Returns an error message, or nullopt.
 std::optional<std::string> ResolveDirectOptions(BatchFlags& flags,
                                                 const JobOptions& job,

@@ -11,47 +11,50 @@ double DominantShare(const Resources& size, const Resources& capacity) {
   auto share = [](std::uint64_t part, std::uint64_t all) {
     return all == 0 ? 0 : static_cast<double>(part) / static_cast<double>(all);
   };
-  return std::max({share(size.cpus, capacity.cpus),
-                   share(size.memory, capacity.memory),
-                   share(size.tasks, capacity.tasks)});
+  return std::max(
+      {share(size.cpus, capacity.cpus), share(size.memory, capacity.memory),
+       share(size.tasks, capacity.tasks), share(size.gpus, capacity.gpus)});
+}
+
+std::vector<unsigned> TakeLowest(std::set<unsigned>& free, unsigned count) {
+  const auto end = std::next(free.begin(), count);
+  std::vector<unsigned> taken(free.begin(), end);
+  free.erase(free.begin(), end);
+  return taken;
 }
 
 }  // namespace
 
-bool Resources::Covers(const Resources& need) const {
-  return cpus >= need.cpus && memory >= need.memory && tasks >= need.tasks;
-}
-
-void Resources::Subtract(const Resources& need) {
-  cpus -= std::min(cpus, need.cpus);
-  memory -= std::min(memory, need.memory);
-  tasks -= std::min(tasks, need.tasks);
-}
-
-SlotLedger::SlotLedger(const std::vector<unsigned>& cpus)
+SlotLedger::SlotLedger(const std::vector<unsigned>& cpus, unsigned gpus)
     : free_cpus_(cpus.begin(), cpus.end()),
-      cpu_count_(static_cast<unsigned>(free_cpus_.size())) {}
+      cpu_count_(static_cast<unsigned>(free_cpus_.size())),
+      gpu_count_(gpus) {
+  for (unsigned gpu = 0; gpu < gpus; ++gpu) {
+    free_gpus_.insert(gpu);
+  }
+}
 
 void SlotLedger::SetCapacity(Resources capacity) {
   capacity_ = capacity;
   capacity_.cpus = std::min(capacity.cpus, cpu_count_);
+  capacity_.gpus = std::min(capacity.gpus, gpu_count_);
 }
 
 SlotLedger::Accounts::iterator SlotLedger::Find(const std::string& batch) {
   return std::ranges::find(accounts_, batch, &Account::batch);
 }
 
-void SlotLedger::Add(const std::string& batch, unsigned cpus,
-                     std::uint64_t memory) {
+void SlotLedger::Add(const std::string& batch, const Resources& size) {
   Account& account = accounts_.emplace_back();
   account.batch = batch;
-  account.size = {cpus, memory, 1};
+  account.size = size;
+  account.size.tasks = 1;
 }
 
 void SlotLedger::Remove(const std::string& batch) {
   if (const auto account = Find(batch); account != accounts_.end()) {
     for (const auto& [first, slot] : account->held) {
-      free_cpus_.insert(slot.begin(), slot.end());
+      Release(slot);
     }
     accounts_.erase(account);
   }
@@ -70,8 +73,7 @@ void SlotLedger::Return(const std::string& batch, unsigned first_cpu) {
   if (account == accounts_.end() || !account->held.contains(first_cpu)) {
     return;
   }
-  const Slot& slot = account->held[first_cpu];
-  free_cpus_.insert(slot.begin(), slot.end());
+  Release(account->held[first_cpu]);
   account->held.erase(first_cpu);
   if (account->held.empty()) {
     accounts_.splice(accounts_.end(), accounts_, account);
@@ -94,7 +96,7 @@ unsigned SlotLedger::Renew(const std::string& job, const Lease& lease,
   auto account = Find(job);
   if (account == accounts_.end() || account->size.cpus != lease.cpus) {
     Remove(job);
-    Add(job, lease.cpus, lease.memory);
+    Add(job, {lease.cpus, lease.memory});
     account = Find(job);
   }
   account->size.memory = lease.memory;
@@ -109,7 +111,7 @@ unsigned SlotLedger::Renew(const std::string& job, const Lease& lease,
 
 Resources SlotLedger::Account::Held() const {
   const auto slots = static_cast<unsigned>(held.size());
-  return {slots * size.cpus, slots * size.memory, slots};
+  return {slots * size.cpus, slots * size.memory, slots, slots * size.gpus};
 }
 
 Resources SlotLedger::Reserved() const {
@@ -119,6 +121,7 @@ Resources SlotLedger::Reserved() const {
     sum.cpus += held.cpus;
     sum.memory += held.memory;
     sum.tasks += held.tasks;
+    sum.gpus += held.gpus;
   }
   return sum;
 }
@@ -155,13 +158,17 @@ std::vector<SlotLedger::Account*> SlotLedger::Admissible(Resources room) {
 }
 
 void SlotLedger::GiveSlot(Account& account) {
-  const auto end = std::next(free_cpus_.begin(), account.size.cpus);
-  const Slot slot(free_cpus_.begin(), end);
+  const Slot slot{TakeLowest(free_cpus_, account.size.cpus),
+                  TakeLowest(free_gpus_, account.size.gpus)};
   if (!account.used) {
     account.unreported.push_back(slot);
   }
-  account.held[slot.front()] = slot;
-  free_cpus_.erase(free_cpus_.begin(), end);
+  account.held[slot.cpus.front()] = slot;
+}
+
+void SlotLedger::Release(const Slot& slot) {
+  free_cpus_.insert(slot.cpus.begin(), slot.cpus.end());
+  free_gpus_.insert(slot.gpus.begin(), slot.gpus.end());
 }
 
 void SlotLedger::CoverUse(Nanos now) {
@@ -204,10 +211,15 @@ void SlotLedger::ComputeQuotas() {
 }
 
 void SlotLedger::DrainFor(const Account& head, Nanos now) {
-  const bool lacks_only_memory = Unreserved().Covers({head.size.cpus, 0, 1});
+  Resources lacking = head.size;
+  lacking.Subtract(Unreserved());
   for (Account& account : accounts_) {
+    const bool is_in_the_way =
+        lacking.cpus > 0 || lacking.tasks > 0 ||
+        (lacking.memory > 0 && account.size.memory > 0) ||
+        (lacking.gpus > 0 && account.size.gpus > 0);
     if (!account.held.empty() && now - account.turn_began >= kTurn &&
-        (account.size.memory > 0 || !lacks_only_memory)) {
+        is_in_the_way) {
       account.quota = 0;
     }
   }

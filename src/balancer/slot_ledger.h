@@ -1,6 +1,6 @@
-// Divides a node's CPUs and memory among batches of direct tasks and jobs that
-// place their programs. Pure; the daemon's TaskAdmission and GuestSlots report
-// the demand and pass on the grants.
+// Divides a node's CPUs, memory and GPUs among batches of direct tasks and jobs
+// that place their programs. Pure; the daemon's TaskAdmission and GuestSlots
+// report the demand and pass on the grants.
 #ifndef SSI_BALANCER_SLOT_LEDGER_H_
 #define SSI_BALANCER_SLOT_LEDGER_H_
 
@@ -12,18 +12,10 @@
 #include <string>
 #include <vector>
 
+#include "balancer/resources.h"
 #include "base/clock.h"
 
 namespace ssi::balancer {
-
-struct Resources {
-  unsigned cpus = 0;
-  std::uint64_t memory = 0;
-  unsigned tasks = 0;
-
-  [[nodiscard]] bool Covers(const Resources& need) const;
-  void Subtract(const Resources& need);  // stops at zero
-};
 
 // A slot is the room for one task. It is never revoked: a batch that holds more
 // than its quota returns slots as its tasks end.
@@ -38,7 +30,10 @@ struct Resources {
 // Invariants: slots do not overlap, and no grant exceeds the capacity.
 class SlotLedger {
  public:
-  using Slot = std::vector<unsigned>;  // CPU numbers
+  struct Slot {
+    std::vector<unsigned> cpus;
+    std::vector<unsigned> gpus;  // from 0
+  };
   struct Grant {
     std::string batch;
     std::vector<Slot> more;
@@ -46,12 +41,12 @@ class SlotLedger {
   };
   static constexpr Nanos kTurn = std::chrono::seconds(2);
 
-  explicit SlotLedger(const std::vector<unsigned>& cpus);
+  explicit SlotLedger(const std::vector<unsigned>& cpus, unsigned gpus = 0);
 
   // The initial capacity is zero, as for a closed node.
   void SetCapacity(Resources capacity);
-  // `cpus`, at least 1, and `memory` are the size of each of the batch's slots.
-  void Add(const std::string& batch, unsigned cpus, std::uint64_t memory);
+  // `size` is that of each of the batch's slots, and has at least one CPU.
+  void Add(const std::string& batch, const Resources& size);
   void Remove(const std::string& batch);
   // `slots` includes those that it holds.
   void Want(const std::string& batch, unsigned slots);
@@ -103,12 +98,15 @@ class SlotLedger {
   std::vector<Account*> Admissible(Resources room);
   [[nodiscard]] bool IsWaiting(const Account& account) const;
   void GiveSlot(Account& account);
+  void Release(const Slot& slot);
   void CoverUse(Nanos now);
   void ComputeQuotas();
   void DrainFor(const Account& head, Nanos now);
 
   std::set<unsigned> free_cpus_;
   unsigned cpu_count_;
+  std::set<unsigned> free_gpus_;
+  unsigned gpu_count_;
   Resources capacity_;
   Accounts accounts_;  // in queue order
   std::string head_;   // the first waiting batch

@@ -5,12 +5,13 @@
 
 namespace ssi::balancer {
 
-std::size_t SlotsFor(std::size_t cpus, std::uint64_t memory, unsigned task_cpus,
-                     std::uint64_t task_memory) {
-  const std::size_t by_cpus = cpus / std::max(task_cpus, 1U);
-  return task_memory == 0
-             ? by_cpus
-             : std::min<std::size_t>(by_cpus, memory / task_memory);
+std::size_t SlotsFor(const Resources& node, const Resources& task) {
+  const auto fitting = [](std::size_t all, std::size_t each) {
+    return each == 0 ? SIZE_MAX : all / each;
+  };
+  return std::min({fitting(node.cpus, std::max(task.cpus, 1U)),
+                   fitting(node.memory, task.memory),
+                   fitting(node.gpus, task.gpus)});
 }
 
 std::vector<std::string> ChooseTaskNodes(std::vector<TaskNode> nodes,

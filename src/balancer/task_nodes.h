@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "balancer/resources.h"
+
 namespace ssi::balancer {
 
 struct TaskNode {
@@ -15,9 +17,8 @@ struct TaskNode {
   double busy = 0;        // the part of its CPUs, as last heard
 };
 
-// Returns how many tasks fit on an idle node. `task_memory` may be 0.
-std::size_t SlotsFor(std::size_t cpus, std::uint64_t memory, unsigned task_cpus,
-                     std::uint64_t task_memory);
+// Returns how many such tasks fit on an idle node.
+std::size_t SlotsFor(const Resources& node, const Resources& task);
 
 // Returns just enough nodes for `tasks`, since each costs a connection. Idle
 // nodes are likelier to come first, but not certain: many commands that start

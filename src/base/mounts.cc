@@ -39,7 +39,9 @@ Mounts ParseMounts(std::string_view mountinfo) {
     MountedFileSystem mounted;
     std::istringstream first(line);
     std::string skipped;
-    first >> skipped >> skipped >> mounted.device >> skipped >> mounted.point;
+    first >> skipped >> skipped >> mounted.device >> mounted.root >>
+        mounted.point;
+    mounted.root = Unescape(mounted.root);
     mounted.point = Unescape(mounted.point);
     rest >> mounted.type >> mounted.source >> mounted.options;
     if (number) {

@@ -17,6 +17,7 @@ struct MountedFileSystem {
   std::string point{};    // where it is mounted: "/home"
   std::string device{};   // "0:53"
   std::string options{};  // of the file system: "rw,vers=4.2"
+  std::string root{};     // the directory of the file system that it shows
 };
 // By mount id, which statx(2) reports too.
 using Mounts = std::map<std::uint64_t, MountedFileSystem>;

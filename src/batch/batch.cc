@@ -52,7 +52,10 @@ class Batch final : public Executor::Client {
   void Say(const std::string& text) override {
     progress_.line().Say("ssirun: " + text);
   }
-  void OnFailure(const Error& error) override;
+  void OnFailure(const Error& error) override {
+    Conclude(kOwnFailure, error.message);
+  }
+  void Conclude(int status, const std::string& text) override;
   void OnIdle() override { AdvanceSoon(); }
   [[nodiscard]] const std::string& run_directory() const override {
     return ledger_.run_directory();
@@ -103,7 +106,8 @@ class Batch final : public Executor::Client {
   bool advance_pending_ = false;
   int stopped_by_ = 0;                  // the signal that aborted the batch
   std::size_t failures_to_record_ = 0;  // their output is being printed
-  std::string failure_;                 // error of the batch itself
+  std::string failure_;                 // why the batch itself has stopped
+  int own_status_ = kOwnFailure;        // if it has
   std::optional<int> command_status_;   // of a single command
   Executor* active_ = nullptr;          // the one that has started last
   NodeObserver observer_ = [](const auto& /*nodes*/) {
@@ -371,8 +375,9 @@ void Batch::NoteFailure(const std::string& text) {
   }
 }
 
-void Batch::OnFailure(const Error& error) {
-  NoteFailure(error.message);
+void Batch::Conclude(int status, const std::string& text) {
+  own_status_ = failure_.empty() ? status : kOwnFailure;
+  NoteFailure(text);
   Abort(SIGTERM);
 }
 
@@ -393,7 +398,8 @@ void Batch::Stop(int signal) {
     source_->Stop();
   }
   if (!single() || !failure_.empty()) {
-    kill_timer_.Start(kKillTimeout, [this] { Cancel(SIGKILL); });
+    kill_timer_.Start(kKillTimeout + options_.time_to_save,
+                      [this] { Cancel(SIGKILL); });
   }
   queue_.Complete();
   ledger_.GiveUp();
@@ -418,7 +424,7 @@ int Batch::Finish() {
   progress_.ShowSummary();
   if (!failure_.empty()) {
     Say(failure_);
-    return W_EXITCODE(kOwnFailure, 0);
+    return W_EXITCODE(own_status_, 0);
   }
   const auto failed =
       static_cast<int>(std::min(queue_.counts().failed, kMaxFailureCount + 1));

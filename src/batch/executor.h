@@ -80,6 +80,8 @@ class Executor {
     virtual void Say(const std::string& text) = 0;
     // Cancels the batch, which exits with status 125.
     virtual void OnFailure(const Error& error) = 0;
+    // Cancels the batch, which says `text` last and exits with `status`.
+    virtual void Conclude(int status, const std::string& text) = 0;
     // Idle() may have become true.
     virtual void OnIdle() = 0;
 

@@ -102,6 +102,9 @@ CallTracer::Verdict CallTracer::Examine(HostPid thread, std::uint64_t nr,
   if (const auto change = DecodeFileChange(thread, nr, args)) {
     return observer_->Before(*change);
   }
+  if (nr == SYS_connect || nr == SYS_bind) {
+    return observer_->BeforeSocketCall(thread, nr, args);
+  }
   if (nr == SYS_ptrace && args[0] != PTRACE_TRACEME) {
     return OnAttachRequest(HostPid{static_cast<pid_t>(args[1])});
   }

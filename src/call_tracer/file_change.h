@@ -97,6 +97,11 @@ class FileChangeObserver {
   // the fds to watch from now on.
   virtual WatchedFds After(HostPid thread,
                            std::optional<std::int64_t> result) = 0;
+  // For connect(2), and for a bind(2) that creates no file.
+  virtual Verdict BeforeSocketCall(HostPid /*thread*/, std::uint64_t /*nr*/,
+                                   const CallArgs& /*args*/) {
+    return {};
+  }
   // The job may change files unseen from now on.
   virtual void OnUnobservable(const std::string& reason) = 0;
 };

@@ -3,6 +3,7 @@
 #include <linux/audit.h>
 #include <linux/fs.h>
 #include <linux/seccomp.h>
+#include <netinet/in.h>
 #include <sched.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -130,6 +131,10 @@ constexpr TrappedCall kCalls[] = {
     {SYS_fremovexattr, kSetXattr, kFd},
     {kRemovexattrat, kSetXattr, FollowedAt(2)},
     {SYS_io_uring_enter},
+    // The address at which CRIU's parasite connects has none of these sizes.
+    {SYS_connect, {}, {}, {Is(2, sizeof(sockaddr_in))}},
+    {SYS_connect, {}, {}, {Is(2, sizeof(sockaddr_in6))}},
+    {SYS_connect, {}, {}, {Is(2, sizeof(sockaddr_storage))}},
     // An ignored signal ends these in a traced thread, and the kernel does not
     // tell how much time was left.
     {SYS_epoll_wait, {}, {}, {IsNot(3, 0)}},

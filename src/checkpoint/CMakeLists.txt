@@ -56,6 +56,8 @@ ssi_library(checkpoint COLD
     criu/expired_timers.cc
     objects/event_fds.cc
     objects/job_fds.cc
+    objects/inotify.cc
+    objects/shared_segments.cc
     objects/kernel_objects.cc
     objects/pipes.cc
     objects/relinked_files.cc
@@ -83,6 +85,8 @@ ssi_library(checkpoint COLD
     files/sparse_files.cc
     processes/cpu_use.cc
     space/graft.cc
+    space/containers.cc
+    space/io_uring_filter.cc
           space/nscd.cc
     memory/snapshot_pages.cc
     files/suspended_leases.cc
@@ -126,6 +130,8 @@ ssi_library(checkpoint COLD
     sockets/tcp_senders.cc
     sockets/tcp_restore.cc
     sockets/tcp_ports.cc
+    sockets/tcp_listeners.cc
+    sockets/former_addresses.cc
     sockets/tcp_save.cc
     sockets/tcp_socket.cc
     streams/terminal.cc

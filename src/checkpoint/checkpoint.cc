@@ -29,6 +29,7 @@
 #include "checkpoint/memory/queued_files.h"
 #include "checkpoint/objects/kernel_objects.h"
 #include "checkpoint/objects/pipes.h"
+#include "checkpoint/objects/shared_segments.h"
 #include "checkpoint/objects/system_v.h"
 #include "checkpoint/objects/timer_fds.h"
 #include "checkpoint/obstacles.h"
@@ -39,6 +40,7 @@
 #include "checkpoint/processes/stop_notices.h"
 #include "checkpoint/processes/timed_waits.h"
 #include "checkpoint/sockets/tcp_save.h"
+#include "checkpoint/space/containers.h"
 #include "checkpoint/streams/pty_buffers.h"
 #include "process/procfs/private_memory.h"
 #include "process/procfs/threads.h"
@@ -116,14 +118,12 @@ std::vector<std::string> ExternalKeys(const Manifest& manifest) {
 }
 
 // CRIU must be the tracer, and cannot save seccomp filters. It need not know of
-// the undo log's, which a restored job gets anew.
+// ssi's own, which a restored job gets anew.
 Status RunCriu(const std::vector<ProcessFacts>& job, PreparedDump& dump) {
   SharedTracer* tracer = SharedTracer::Current();
-  if (tracer == nullptr) {
-    return dump.Dump();
-  }
   for (const ProcessFacts& process : job) {
-    if (tracer->HasOwnFilter(process.pid)) {
+    if (tracer != nullptr ? tracer->HasOwnFilter(process.pid)
+                          : HasAddedFilter(process.pid)) {
       return Fail(
           ErrorCode::kUnsupported,
           "process {} ({}) has a seccomp filter, which criu cannot save",
@@ -131,6 +131,9 @@ Status RunCriu(const std::vector<ProcessFacts>& job, PreparedDump& dump) {
     }
   }
   dump.HideFilters();
+  if (tracer == nullptr) {
+    return dump.Dump();
+  }
   return DumpParked(*tracer, PidsOf(job), dump.images(),
                     [&dump] { return dump.Dump(); });
 }
@@ -199,16 +202,11 @@ Result<std::optional<SnapshotPages>> SaveMemory(
   return dumped;
 }
 
-Result<std::optional<SnapshotPages>> SaveStoppedJob(
+Result<std::optional<SnapshotPages>> SaveProcesses(
     Store& store, BegunCheckpoint& begun, const std::vector<HostPid>& tree,
     const FilesToSave& files, Manifest& about) {
   auto& [draft, dump, sender, check] = begun;
-  SSI_TRY(check ? check(about) : Status());
   const SystemClock clock;
-  ReplaceStopNotices(tree);
-  SaveOrphans(tree, about);
-  SSI_TRY(SaveKernelObjects(tree, about));
-  SSI_TRY(dump->JobIsStopped(ExternalKeys(about)));
   // `job` omits zombies, which have a pid and nothing else.
   SSI_ASSIGN(auto job, ReadStoppedJob(tree));
   const std::vector<HostPid> processes = PidsOf(job);
@@ -243,6 +241,23 @@ Result<std::optional<SnapshotPages>> SaveStoppedJob(
   }
   SSI_TRY(SaveConnections(processes, dump->images(), about));
   return SaveMemory(job, *dump, sender, about);
+}
+
+Result<std::optional<SnapshotPages>> SaveStoppedJob(
+    Store& store, BegunCheckpoint& begun, const std::vector<HostPid>& tree,
+    const FilesToSave& files, Manifest& about) {
+  SSI_TRY(begun.check ? begun.check(about) : Status());
+  ReplaceStopNotices(tree);
+  SaveOrphans(tree, about);
+  SSI_TRY(SaveContainers(tree, about));
+  SSI_TRY(SaveKernelObjects(tree, about));
+  SSI_TRY(begun.dump->JobIsStopped(ExternalKeys(about)));
+  HeldSegments segments;
+  const Status detached = segments.Detach(tree, begun.dump->images(), about);
+  auto pages = detached ? SaveProcesses(store, begun, tree, files, about)
+                        : std::unexpected(detached.error());
+  SSI_TRY(AttachSegments(about));
+  return pages;
 }
 
 // Ensures that the job's writes reach the disk before the checkpoint does.
@@ -293,14 +308,17 @@ Status Write(Store& store, TakenCheckpoint taken) {
 
 }  // namespace
 
-Status CheckForObstacles(HostPid root) {
+Status CheckForObstacles(HostPid root, const Settings& settings) {
+  SSI_TRY(AwaitStartingContainers(root));
   std::vector<HostPid> processes = TreeBelow(root);
-  SSI_ASSIGN(auto obstacles, FindObstacles(processes, ::getpid()));
+  SSI_ASSIGN(auto obstacles,
+             FindObstacles(processes, ::getpid(), settings.reconnects()));
   // Retry: an fd passed between processes may briefly belong to neither.
   constexpr int kLooks = 3;
   for (int i = 1; i < kLooks && !obstacles.empty(); ++i) {
     processes = TreeBelow(root);
-    SSI_ASSIGN(obstacles, FindObstacles(processes, ::getpid()));
+    SSI_ASSIGN(obstacles,
+               FindObstacles(processes, ::getpid(), settings.reconnects()));
   }
   if (!obstacles.empty()) {
     return Fail(ErrorCode::kUnsupported, "{}", fmt::join(obstacles, "\n"));
@@ -309,7 +327,7 @@ Status CheckForObstacles(HostPid root) {
 }
 
 Status PrepareCheckpoint(Store& store, HostPid root, Manifest& about) {
-  SSI_TRY(CheckForObstacles(root));
+  SSI_TRY(CheckForObstacles(root, about.settings()));
   SSI_ASSIGN(auto job, ReadJobFacts(TreeBelow(root)));
   SSI_TRY(KeepProgramsOf(job, store, about));
   return store.programs().Settle();

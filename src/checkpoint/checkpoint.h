@@ -35,7 +35,7 @@
 namespace ssi::checkpoint {
 
 // Fails with kUnsupported if the job cannot be saved, one obstacle per line.
-Status CheckForObstacles(HostPid root);
+Status CheckForObstacles(HostPid root, const Settings& settings);
 // Begins with that check.
 Status PrepareCheckpoint(Store& store, HostPid root, Manifest& about);
 

@@ -1,5 +1,6 @@
 #include "checkpoint/manifest.h"
 
+#include <algorithm>
 #include <array>
 
 #include "base/files.h"
@@ -22,6 +23,14 @@ std::string_view TakeWord(std::string_view& line) {
 
 // Returns the oldest format whose releases restore this checkpoint correctly.
 unsigned FormatOf(const Manifest& manifest) {
+  if (!manifest.segments().empty() || !manifest.containers().empty() ||
+      !manifest.objects().watches().empty() ||
+      !manifest.objects().unix_queues().empty() ||
+      std::ranges::any_of(manifest.listeners(), [](const auto& listener) {
+        return !listener.former_addresses().empty();
+      })) {
+    return 5;
+  }
   if (manifest.undo_segment() != 0) {
     return 4;
   }

@@ -20,8 +20,10 @@ namespace ssi::checkpoint {
 // Incremented when an older release would restore a checkpoint incorrectly. A
 // checkpoint that needs no newer feature is written in the older format. All
 // formats up to this one can be read. 2: connections between processes of the
-// job. 3: inputs and sparse files. 4: the undo log.
-constexpr unsigned kManifestFormat = 4;
+// job. 3: inputs and sparse files. 4: the undo log. 5: System V segments,
+// inotify watches, containers, listeners that have moved, and the senders of
+// Unix datagrams.
+constexpr unsigned kManifestFormat = 5;
 
 std::string WriteManifest(const Manifest& manifest);
 

@@ -21,12 +21,10 @@ struct Uses {
 // Anonymous-inode files that CRIU cannot dump.
 constexpr std::array kUnsavedFiles = {
     Uses{"anon_inode:[io_uring]", "uses io_uring",
-         "; turn it off with UV_USE_IO_URING=0 (Julia), or see "
-         "docs/checkpoint-limits.md#io_uring (Node.js)"},
+         "; if it can do without, start it with --no-io-uring"},
     Uses{"anon_inode:[perf_event]", "uses performance counters (perf)"},
     Uses{"anon_inode:[userfaultfd]", "handles page faults (userfaultfd)"},
     Uses{"anon_inode:[fanotify]", "watches files (fanotify)"},
-    Uses{"anon_inode:inotify", "watches files (inotify)"},
     Uses{"anon_inode:bpf", "uses BPF"},
     Uses{"anon_inode:kvm", "runs a virtual machine"},
     Uses{"anon_inode:[landlock", "has a ruleset open (landlock)"},
@@ -43,8 +41,9 @@ bool IsKnownDevice(dev_t device) {
 
 class Search {
  public:
-  Search(const std::vector<ProcessFacts>& job, const Connections& connections)
-      : connections_(connections) {
+  Search(const std::vector<ProcessFacts>& job, const Connections& connections,
+         bool reconnects = false)
+      : connections_(connections), reconnects_(reconnects) {
     for (const auto& process : job) {
       for (const auto& file : process.files) {
         if (S_ISSOCK(file.mode)) {
@@ -90,9 +89,8 @@ class Search {
       std::uint64_t inode) const {
     if (auto tcp = other_ends_.find(inode);
         tcp != other_ends_.end() &&
-        tcp->second.kind == TcpPeer::Kind::kOutside) {
-      return fmt::format("has a connection to {}, which cannot be preserved",
-                         InWords(tcp->second.own.peer));
+        tcp->second.kind == TcpPeer::Kind::kOutside && !reconnects_) {
+      return DescribeOutgoingConnection(InWords(tcp->second.own.peer));
     }
     if (connections_.multipath.contains(inode)) {
       return "uses MPTCP, which cannot be saved (GODEBUG=multipathtcp=0 "
@@ -106,6 +104,7 @@ class Search {
   }
 
   const Connections& connections_;
+  bool reconnects_;
   std::set<std::uint64_t> sockets_;
   std::map<std::uint64_t, TcpPeer> other_ends_;
 };
@@ -121,9 +120,6 @@ Result<Connections> ReadStableConnections(std::span<const HostPid> processes,
 }
 
 std::optional<std::string> MappingObstacle(const Vma& area) {
-  if (area.name.starts_with("/SYSV")) {
-    return "uses System V shared memory, which is not saved yet";
-  }
   if (area.Has(kVmaHugeTlb)) {
     return "uses reserved huge pages, which are not saved yet";
   }
@@ -142,11 +138,18 @@ std::optional<std::string> MappingObstacle(const Vma& area) {
 
 }  // namespace
 
+std::string DescribeOutgoingConnection(const std::string& peer) {
+  return fmt::format(
+      "has a connection to {}, which cannot be preserved; if it connects again "
+      "by itself, start it with --reconnect",
+      peer);
+}
+
 std::vector<std::string> ObstaclesIn(const std::vector<ProcessFacts>& job,
                                      const Connections& connections,
-                                     pid_t own_tracer) {
+                                     pid_t own_tracer, bool reconnects) {
   std::vector<std::string> found;
-  Search search(job, connections);
+  Search search(job, connections, reconnects);
   for (const auto& process : job) {
     auto add = [&process, &found](std::string_view words) {
       std::string line = fmt::format("process {} ({}) {}", Raw(process.pid),
@@ -183,10 +186,10 @@ std::vector<std::string> ObstaclesIn(const std::vector<ProcessFacts>& job,
 }
 
 Result<std::vector<std::string>> FindObstacles(
-    std::span<const HostPid> processes, pid_t own_tracer) {
+    std::span<const HostPid> processes, pid_t own_tracer, bool reconnects) {
   std::vector<ProcessFacts> job;
   SSI_ASSIGN(Connections connections, ReadStableConnections(processes, job));
-  return ObstaclesIn(job, connections, own_tracer);
+  return ObstaclesIn(job, connections, own_tracer, reconnects);
 }
 
 Result<std::vector<std::string>> FindClients(

@@ -21,11 +21,13 @@ namespace ssi::checkpoint {
 // `own_tracer` is not an obstacle. Pure.
 std::vector<std::string> ObstaclesIn(const std::vector<ProcessFacts>& job,
                                      const Connections& connections,
-                                     pid_t own_tracer);
+                                     pid_t own_tracer, bool reconnects = false);
 
 // Like ObstaclesIn, but gathers the facts from /proc while the job runs.
 Result<std::vector<std::string>> FindObstacles(
-    std::span<const HostPid> processes, pid_t own_tracer);
+    std::span<const HostPid> processes, pid_t own_tracer, bool reconnects);
+
+std::string DescribeOutgoingConnection(const std::string& peer);
 
 // Describes the external clients that are connected to the job. They do not
 // prevent a checkpoint, but their connections do not survive a restart.

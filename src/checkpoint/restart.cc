@@ -19,9 +19,11 @@
 #include "checkpoint/memory/conversions.h"
 #include "checkpoint/objects/kernel_objects.h"
 #include "checkpoint/objects/pipes.h"
+#include "checkpoint/objects/shared_segments.h"
 #include "checkpoint/processes/cpu_use.h"
 #include "checkpoint/processes/resource_limits.h"
 #include "checkpoint/processes/timed_waits.h"
+#include "checkpoint/sockets/tcp_listeners.h"
 #include "checkpoint/sockets/tcp_restore.h"
 #include "checkpoint/store/directories.h"
 #include "checkpoint/store/layout.h"
@@ -127,17 +129,24 @@ Result<HostPid> RestoreJob(Store& store, unsigned number,
   if (zombie) {
     taken.push_back(Raw(*zombie));
   }
+  Manifest with_new_addresses = manifest;
+  ReservedPorts ports;
+  SSI_TRY(ports.Reserve(with_new_addresses, images.directory()));
+  HeldSegments segments;
+  SSI_TRY(segments.Recreate(manifest, images.directory()));
   SSI_ASSIGN(const auto high_exits, FindHighExitStatuses(images.directory()));
   SSI_ASSIGN(auto criu,
              PreparedRestore::Begin(place, streams, taken, high_exits));
   auto root = criu->Restore(images.directory());
+  ports.Release();
   RemoveGhostDirectories(ghosts);
   if (!root) {
     return Fail(root.error().code, "{}{}", root.error().message,
                 KeepLog(images.directory(), store));
   }
   SSI_TRY(zombie ? ReapParentOfOrphans(*root, *zombie) : Status());
-  SSI_TRY(RestoreConnections(manifest, images.directory()));
+  SSI_TRY(AttachSegments(manifest));
+  SSI_TRY(RestoreConnections(with_new_addresses, images.directory()));
   RestoreCpuAffinity(manifest);
   RestoreCpuUse(manifest);
   SSI_TRY(RestoreKernelObjects(*root, manifest.objects()));

@@ -12,6 +12,8 @@
 #include <array>
 #include <cerrno>
 
+#include "base/container_paths.h"
+
 namespace ssi {
 
 namespace {
@@ -71,7 +73,8 @@ bool IsElf(const UniqueFd& file) {
 std::string TargetOf(const std::string& link) {
   std::array<char, PATH_MAX> target{};
   const ssize_t size = ::readlink(link.c_str(), target.data(), target.size());
-  return {target.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0))};
+  return OutsideOfContainer(
+      {target.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0))});
 }
 
 Result<FileStat> StatFile(int fd) {

@@ -6,6 +6,8 @@ ssi_library(relay COLD
           outputs/output_claim.cc outputs/output_files.cc
           outputs/output_journal.cc outputs/output_tail.cc
           outputs/own_messages.cc
+          containers/container_client.cc containers/container_holder.cc
+          containers/container_server.cc
           task/private_directories.cc task/task_init.cc task/task_messages.cc
           task/task_relay.cc task/task_resume.cc
   DEPS ssi::base ssi::checkpoint ssi::job ssi::migration ssi::process

@@ -23,6 +23,7 @@
 #include "checkpoint/criu/find_criu.h"
 #include "checkpoint/criu/kerndat_cache.h"
 #include "checkpoint/files/client_caches.h"
+#include "checkpoint/space/io_uring_filter.h"
 #include "checkpoint/store/layout.h"
 #include "checkpoint/store/scratch_directory.h"
 #include "fs/file_stat.h"
@@ -280,6 +281,10 @@ Result<Generations::Generation> Generations::StartLocal() {
   }
   SSI_TRY(Fork(generation, [&](UniqueFd socket) {
     ::setenv("TMPDIR", temporary_->path().c_str(), 1);
+    if (!options.checkpoints.directory.empty()) {
+      // If this fails, a checkpoint names any ring.
+      (void)checkpoint::DenyIoUring(options.saving.io_uring());
+    }
     return RunHomeSupervisor(std::move(options), std::move(socket), mask_);
   }));
   if (restarted_) {

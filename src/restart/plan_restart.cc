@@ -6,7 +6,7 @@
 #include "checkpoint/machine.h"
 #include "checkpoint/processes/resource_limits.h"
 #include "checkpoint/processes/save_masks.h"
-#include "checkpoint/sockets/tcp_restore.h"
+#include "checkpoint/sockets/tcp_listeners.h"
 #include "process/cpu/cpu_features.h"
 #include "restart/task_plan.h"
 

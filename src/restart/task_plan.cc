@@ -10,6 +10,7 @@
 #include "checkpoint/files/open_paths.h"
 #include "checkpoint/files/restore_programs.h"
 #include "checkpoint/files/task_files.h"
+#include "checkpoint/space/containers.h"
 #include "fs/same_file.h"
 #include "undo/log/segments.h"
 
@@ -75,6 +76,20 @@ Planned<void> PlanRollbackOfTask(const RestartRequest& request,
 
 }  // namespace
 
+Planned<void> CheckContainerImages(const RestartPlan& plan) {
+  const checkpoint::Manifest& manifest = plan.job.manifest();
+  for (const checkpoint::Container& container : manifest.containers()) {
+    const bool is_restored =
+        IsPrivatePath(manifest.task(), container.image()) ||
+        (plan.files && plan.files->undo->Restores(container.image()));
+    if (const Status same = CheckImageOf(container); !same && !is_restored) {
+      return RefuseRestart(RestartVerdict::kNeedsUser, "{}",
+                           same.error().message);
+    }
+  }
+  return {};
+}
+
 checkpoint::Manifest SharedPartOf(checkpoint::Manifest manifest) {
   const auto drop_private = [&task = manifest.task()](auto& entries) {
     const auto is_private = [&task](const auto& entry) {
@@ -105,6 +120,8 @@ Planned<void> PlanTaskFiles(const RestartRequest& request, RestartPlan& plan) {
   const bool was_stopped = job.store().IsStoppedAt(job.number());
   auto planned = was_stopped ? PlanStoppedTask(request.changed, plan)
                              : PlanRollbackOfTask(request, plan);
+  SSI_TRY(AcceptsChanges(request.changed) ? Planned<void>()
+                                          : CheckContainerImages(plan));
   // A rollback brings back the local files that the task itself has removed.
   for (const std::string& path :
        MissingLocalFiles(job.manifest(),

@@ -19,12 +19,14 @@ ssi_library(tasks COLD
           job/task_environment.cc job/script_request.cc job/variables.cc
           ended_output.cc home/failed_checkpoints.cc home/node_health.cc
           home/resume_tries.cc home/task_inspection.cc host/debug_sessions.cc
-          host/oom_watch.cc
+          host/oom_watch.cc home/requeue_option.cc host/hosted_task_requeue.cc
+          host/notice.cc host/reap_children.cc job/signal_names.cc
+          home/rehearsal.cc home/requeued_runs.cc
   DEPS ssi::balancer ssi::batch ssi::relay ssi::task_messages ssi::workers)
 
 ssi_library(task_commands COLD
   SOURCES commands/cancel.cc commands/commands.cc commands/job_queries.cc
           commands/mpi_launcher.cc commands/options.cc commands/own_job.cc
           commands/rank_streams.cc commands/ranks.cc commands/srun.cc
-          commands/step.cc commands/step_cpus.cc
+          commands/step.cc commands/step_cpus.cc commands/apptainer.cc
   DEPS ssi::tasks)

@@ -15,6 +15,10 @@ namespace ssi::tasks {
 // A ToHost or a ToHome.
 inline constexpr proto::FrameType kTaskFrame{96};
 
+// Grows when BatchSetup gets a field that a host must not ignore.
+// 1: `gpus` and `requeue`.
+inline constexpr std::uint32_t kSetupRevision = 1;
+
 inline Status SendTaskMessage(proto::Channel& channel,
                               const google::protobuf::MessageLite& message) {
   SSI_ASSIGN(const auto bytes, proto::EncodeMessage(message));

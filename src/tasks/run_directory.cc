@@ -15,6 +15,8 @@
 #include "checkpoint/files/client_caches.h"
 #include "checkpoint/store/layout.h"
 #include "checkpoint/store/store.h"
+#include "fs/file_stat.h"
+#include "fs/same_file.h"
 #include "tasks/messages.h"
 #include "tasks/named_paths.h"
 #include "undo/log/segments.h"
@@ -65,6 +67,12 @@ Result<std::vector<std::string>> NamesIn(const std::string& directory) {
     return FailErrno(error.value(), "read {}", directory);
   }
   return names;
+}
+
+std::uint64_t CurrentSizeOf(const std::string& path) {
+  RefreshPath(DirectoryOf(path));
+  const auto file = Open(path, O_RDONLY);
+  return file ? StatFile(file->get()).value_or(FileStat()).size : 0;
 }
 
 std::uint64_t DiskUsageOf(const std::string& directory) {
@@ -183,6 +191,10 @@ void RunDirectory::SetAside(std::uint64_t task) const {
                         KeptSpool(Failed(task), stream).c_str());
     }
   }
+}
+
+void RunDirectory::RemoveSaved() const {
+  RemoveAllBut(Saved(), IsDisplacedData);
 }
 
 void RunDirectory::Dispose(const TaskEvent& end) const {

@@ -11,6 +11,7 @@
 //   programs/            the programs that they need
 //   output-TASK.FD       the output of a task that can be saved
 //   output-TASK.FD.TRY   the output of one attempt, for home to print
+//   runs-TASK            see home/requeued_runs.h
 //   line-TASK            a line that is too long for an argument
 //   nodes-N              PBS_NODEFILE for a task with N slots
 #ifndef SSI_TASKS_RUN_DIRECTORY_H_
@@ -62,6 +63,8 @@ class RunDirectory {
       const std::string& id) const;
   [[nodiscard]] Result<std::size_t> CountSaved() const;
 
+  // Removes the checkpoints of all tasks that could resume.
+  void RemoveSaved() const;
   // Does with a task's checkpoints what follows from its `end`.
   void Dispose(const TaskEvent& end) const;
   // Makes the next start of a failed task go on from its checkpoint, if any.
@@ -79,6 +82,8 @@ class RunDirectory {
 // Returns no names for a missing directory. NFS asks the server.
 Result<std::vector<std::string>> NamesIn(const std::string& directory);
 
+// Returns 0 for a missing file. NFS asks the server.
+std::uint64_t CurrentSizeOf(const std::string& path);
 // Returns the bytes that the files below `directory` take on disk.
 std::uint64_t DiskUsageOf(const std::string& directory);
 

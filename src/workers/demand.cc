@@ -21,7 +21,8 @@ std::uint64_t SlotsIn(const Capacity& capacity, const Need& need) {
   }
   return std::min<std::uint64_t>(
       {need.count, capacity.cpus / CpusOfSlot(capacity, need),
-       need.memory == 0 ? need.count : capacity.memory / need.memory});
+       need.memory == 0 ? need.count : capacity.memory / need.memory,
+       need.gpus == 0 ? need.count : capacity.gpus / need.gpus});
 }
 
 bool Place(Need& need, Capacity& capacity) {
@@ -29,6 +30,7 @@ bool Place(Need& need, Capacity& capacity) {
   need.count -= slots;
   capacity.cpus -= static_cast<unsigned>(slots) * CpusOfSlot(capacity, need);
   capacity.memory -= slots * need.memory;
+  capacity.gpus -= static_cast<unsigned>(slots) * need.gpus;
   return slots > 0;
 }
 

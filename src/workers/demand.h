@@ -22,6 +22,7 @@ struct Need {
   unsigned cpus = 1;
   std::uint64_t memory = 0;
   std::set<std::string> refused{};  // nodes that are of no use to it
+  unsigned gpus = 0;
 };
 using Needs = std::vector<Need>;
 
@@ -30,6 +31,7 @@ struct Capacity {
   unsigned cpus = 0;
   std::uint64_t memory = 0;
   bool takes_tasks = true;
+  unsigned gpus = 0;
 };
 
 struct Demand {

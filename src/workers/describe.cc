@@ -75,6 +75,9 @@ wire::WorkerPool Describe(const Pool& pool) {
   shown.set_used_cpu_hours(record.used_cpu_seconds() / kSecondsPerHour);
   shown.set_cpus(record.cpus());
   shown.set_memory(record.memory());
+  if (record.has_gpus()) {
+    shown.set_gpus(record.gpus());
+  }
   shown.set_directory(ValidUtf8(WorkerDirectory(record)));
   *shown.mutable_ended() = record.ended();
   return shown;

@@ -21,6 +21,7 @@ struct WorkerNode {
   unsigned busy_cpus = 0;
   double leaves_at = 0;  // 0 if it knows no limit
   bool is_open = true;   // it takes more work
+  unsigned gpus = 0;
 };
 
 struct Job {

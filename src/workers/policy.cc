@@ -40,7 +40,9 @@ bool IsExpiring(const Pool& pool, const Job& job) {
 
 // A worker that takes no more work still accounts for the work that it holds.
 Capacity CapacityOf(const Job& job) {
-  Capacity capacity{job.record.node(), 0, job.record.memory()};
+  Capacity capacity{.node = job.record.node(),
+                    .memory = job.record.memory(),
+                    .gpus = job.record.gpus()};
   if (job.state == JobState::kRejoining ||
       (job.state == JobState::kRunning && job.node.is_open)) {
     capacity.cpus = job.record.cpus();
@@ -54,10 +56,11 @@ Capacity CapacityOf(const Job& job) {
 
 // Until a worker has shown its size, one is assumed to suffice.
 Capacity CapacityOfNext(const Pool& pool) {
-  return pool.record().cpus() == 0
-             ? Capacity{"", std::numeric_limits<unsigned>::max(),
-                        std::numeric_limits<std::uint64_t>::max()}
-             : Capacity{"", pool.record().cpus(), pool.record().memory()};
+  constexpr unsigned kAny = std::numeric_limits<unsigned>::max();
+  const PoolRecord& record = pool.record();
+  return {.cpus = record.cpus() == 0 ? kAny : record.cpus(),
+          .memory = record.cpus() == 0 ? UINT64_MAX : record.memory(),
+          .gpus = record.has_gpus() ? record.gpus() : kAny};
 }
 
 bool RefusesPool(const Need& need, const Pool& pool) {
@@ -266,6 +269,10 @@ std::string WhyNotNeeded(const Pool& pool, const Demand& demand,
     }
   }
   for (const Need& need : unmet) {
+    if (need.count > 0 && need.gpus > CapacityOfNext(pool).gpus) {
+      return fmt::format("tasks with --gpus {} fit no worker, which has {}",
+                         need.gpus, pool.record().gpus());
+    }
     if (need.count > 0 && SlotsIn(CapacityOfNext(pool), need) == 0) {
       return fmt::format(
           "work that needs {} CPUs{} fits no worker ({} CPUs, {})", need.cpus,
@@ -374,8 +381,8 @@ void PlanSubmissions(const Pool& pool, const Demand& demand, Needs& unmet,
 
 std::vector<Plan> Decide(const std::vector<const Pool*>& pools, Demand demand) {
   std::ranges::sort(demand.needs, std::greater(), [](const Need& need) {
-    return std::tuple(need.kind == Need::Kind::kPinnedTask, need.cpus,
-                      need.memory);
+    return std::tuple(need.kind == Need::Kind::kPinnedTask, need.gpus,
+                      need.cpus, need.memory);
   });
   Needs unmet = UnmetNeeds(pools, demand);
   std::vector<Plan> plans(pools.size());

@@ -124,6 +124,9 @@ void Pool::Configure(Settings settings) {
     record_.clear_cpus();  // they can change a worker's size
     record_.clear_memory();
   }
+  if (record_.gpus() == 0) {
+    record_.clear_gpus();  // the workers of older releases report none
+  }
   *record_.mutable_settings() = std::move(settings);
   SetState(PoolRecord::ACTIVE,
            fmt::format("added with --max {}", record_.settings().max()));
@@ -218,11 +221,13 @@ void Pool::OnJoined(Job& job, const WorkerNode& node) {
   job.record.set_joined_at(now_);
   job.record.set_cpus(node.cpus);
   job.record.set_memory(node.memory);
+  job.record.set_gpus(node.gpus);
   if (job.ends_at == 0 && settings().time_limit() > 0) {
     job.ends_at = now_ + settings().time_limit();
   }
   record_.set_cpus(std::max(record_.cpus(), node.cpus));
   record_.set_memory(std::max(record_.memory(), node.memory));
+  record_.set_gpus(std::max(record_.gpus(), node.gpus));
   record_.add_queue_waits(waited);
   KeepNewest(record_.mutable_queue_waits(), kQueueWaits);
   record_.clear_failed_starts();

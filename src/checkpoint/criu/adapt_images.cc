@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "base/container_paths.h"
 #include "base/files.h"
 #include "checkpoint/criu/edit_image.h"
 #include "checkpoint/criu_images.pb.h"
@@ -42,10 +43,10 @@ Status EditThreads(const std::string& images, Edit edit) {
 
 void AdaptFile(criu::NamedFile& file, const Manifest& manifest,
                const std::map<std::string, std::string>& substitutes) {
-  if (const auto found = substitutes.find(file.path());
+  if (const auto found = substitutes.find(OutsideOfContainer(file.path()));
       found != substitutes.end()) {
     file.set_path(found->second);
-  } else if (file.path().starts_with("/sys/fs/cgroup/") &&
+  } else if (OutsideOfContainer(file.path()).starts_with("/sys/fs/cgroup/") &&
              ::access(file.path().c_str(), F_OK) != 0) {
     // Go keeps its CPU quota file open, and each batch job has its own cgroup.
     file.set_path(S_ISDIR(file.mode()) ? "/sys/fs/cgroup" : "/dev/null");

@@ -15,8 +15,6 @@ namespace {
 
 constexpr const char* kDumpLog = "dump.log";
 constexpr const char* kRestoreLog = "restore.log";
-// Size limit for deleted open files, which CRIU copies into the images.
-constexpr unsigned kGhostLimit = 1U << 30;
 constexpr int kWarnings = 2;  // CRIU log level
 constexpr int kNoNetworkLock = 3;
 
@@ -86,7 +84,6 @@ criu::Request MakeRequest(criu::Kind kind, const std::string& images,
   options.set_cgroups(0);
   options.set_network_lock(kNoNetworkLock);
   options.set_outside_datagrams(true);
-  options.set_ghost_limit(kGhostLimit);
   // ssi saves TCP connections itself (tcp_save.h).
   options.set_tcp_close(true);
   options.set_skip_in_flight(true);

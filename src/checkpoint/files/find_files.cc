@@ -9,6 +9,7 @@
 
 #include <filesystem>
 
+#include "base/container_paths.h"
 #include "checkpoint/files/silly_name.h"
 #include "checkpoint/files/sparse_files.h"
 #include "process/memory/vmas.h"
@@ -67,7 +68,8 @@ std::optional<FoundFile> StatRegularFile(const std::string& path) {
 
 std::int64_t BirthTime(const std::string& path) {
   struct statx info {};
-  return ::statx(AT_FDCWD, path.c_str(), 0, STATX_BTIME, &info) == 0 &&
+  return !MayBeInImage(path) &&
+                 ::statx(AT_FDCWD, path.c_str(), 0, STATX_BTIME, &info) == 0 &&
                  (info.stx_mask & STATX_BTIME) != 0
              ? InNanoseconds(
                    timespec{info.stx_btime.tv_sec, info.stx_btime.tv_nsec})

@@ -96,7 +96,8 @@ Result<std::map<std::string, std::string>> RestorePrograms(
       continue;
     }
     const std::string kept = store.programs().PathOf(file);
-    if (file.use() == KeptProgram::MAPPED &&
+    // A container would not see the mount.
+    if (file.use() == KeptProgram::MAPPED && manifest.containers().empty() &&
         ::access(file.path().c_str(), F_OK) == 0) {
       SSI_TRY(place.Show(kept, file.path()));
     } else {

@@ -75,6 +75,16 @@ std::uint64_t EndOf(const SharedMappingGroup& areas) {
   return end;
 }
 
+// CRIU deadlocks if two processes have two pieces of shared memory in opposite
+// order. Those that were inherited through fork(2) have the same addresses.
+bool MayBeCrossed(const SharedMappingGroup& areas) {
+  const ProcessMapping& first = areas.front();
+  return std::ranges::any_of(areas, [&first](const ProcessMapping& one) {
+    return one.pid != first.pid && one.area.start - one.area.offset !=
+                                       first.area.start - first.area.offset;
+  });
+}
+
 Repair MakeRepair(HostPid pid, const Vma& area, const Descriptor& descriptor) {
   Repair repair;
   repair.set_pid(Raw(pid));
@@ -166,7 +176,8 @@ ConversionPlan PlanConversions(const std::vector<ProcessFacts>& job) {
     // A file that is to be remapped must stay open until then.
     const bool is_put_aside =
         !file.shared.empty() &&
-        (EndOf(file.shared) >= kLarge || (!is_open && !file.own.empty()));
+        (EndOf(file.shared) >= kLarge || MayBeCrossed(file.shared) ||
+         (!is_open && !file.own.empty()));
     Descriptor descriptor = is_open ? open->second : Descriptor{};
     if (is_put_aside && !is_open) {
       const HostPid first = file.shared.front().pid;

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "checkpoint/objects/event_fds.h"
+#include "checkpoint/objects/inotify.h"
 #include "checkpoint/objects/job_fds.h"
 #include "checkpoint/objects/pipes.h"
 #include "checkpoint/objects/relinked_files.h"
@@ -137,6 +138,7 @@ Status SaveKernelObjects(std::span<const HostPid> tree, Manifest& manifest) {
   SSI_TRY(SavePipes(fds, objects));
   SSI_TRY(SaveEventFds(fds, objects));
   SSI_TRY(SaveTimerFds(fds, objects));
+  SSI_TRY(SaveInotifyWatches(fds, objects));
   SaveUnnamedFiles(fds, objects);
   SaveTemporaryXattrs(fds, manifest.temporary_directory(), objects);
   return ReopenRelinkedFiles(fds, manifest);
@@ -164,6 +166,7 @@ Status RestoreKernelObjects(HostPid root, const KernelObjects& objects) {
   SSI_TRY(RestoreEventFds(fds, objects));
   SSI_TRY(RestoreUnnamedFiles(fds, objects));
   SSI_TRY(RestoreTemporaryXattrs(objects));
+  SSI_TRY(RestoreInotifyWatches(objects));
   return RestoreTimerFds(objects);
 }
 

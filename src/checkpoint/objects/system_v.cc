@@ -15,6 +15,7 @@
 #include "base/files.h"
 #include "checkpoint/objects/job_fds.h"
 #include "checkpoint/space/fork_into.h"
+#include "process/memory/vmas.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/thread_call.h"
 #include "process/procfs/threads.h"
@@ -65,8 +66,9 @@ struct IpcKind {
 constexpr std::array kIpcKinds = {
     IpcKind{"msg", "msqid", "message queue", 'q', UserOfQueue},
     IpcKind{"sem", "semid", "semaphore set", 's', UserOfSemaphores},
-    IpcKind{"shm", "shmid", "shared memory segment", 'm', UserOfSegment},
 };
+constexpr IpcKind kSegments{"shm", "shmid", "shared memory segment", 'm',
+                            UserOfSegment};
 
 // A kernel without System V IPC has no such table.
 std::vector<IpcRow> ReadIpcTable(const IpcKind& kind) {
@@ -144,6 +146,25 @@ std::vector<std::string> ListSystemVObjects() {
     }
   }
   return entries;
+}
+
+std::set<int> SegmentsOfJob(std::span<const HostPid> processes) {
+  std::set<int> ids;
+  std::vector<IpcRow> rows = ReadIpcTable(kSegments);
+  for (IpcRow& row : rows) {
+    if (kSegments.user_of(row) == IpcUser::kJob) {
+      ids.insert(static_cast<int>(row[kSegments.id_column]));
+    }
+  }
+  for (const HostPid pid :
+       processes.first(ids.size() < rows.size() ? processes.size() : 0)) {
+    for (const Vma& area : ReadVmaRanges(pid).value_or(std::vector<Vma>())) {
+      if (area.name.starts_with("/SYSV")) {
+        ids.insert(static_cast<int>(area.inode));
+      }
+    }
+  }
+  return ids;
 }
 
 Status CheckUsesNoSystemV(std::span<const HostPid> processes) {

@@ -5,6 +5,7 @@
 #ifndef SSI_CHECKPOINT_OBJECTS_SYSTEM_V_H_
 #define SSI_CHECKPOINT_OBJECTS_SYSTEM_V_H_
 
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -18,9 +19,14 @@ namespace ssi::checkpoint {
 // new job. An object that nobody has used yet is the job's unless listed there.
 std::vector<std::string> ListSystemVObjects();
 
-// Call inside the job's namespaces. May wait a few seconds for the first use of
-// a new object.
+// Call these inside the job's namespaces.
+
+// Refuses message queues and semaphores. May wait a few seconds for the first
+// use of a new one.
 Status CheckUsesNoSystemV(std::span<const HostPid> processes);
+// Returns the shared memory that it has created, has used last, or has
+// attached.
+std::set<int> SegmentsOfJob(std::span<const HostPid> processes);
 
 }  // namespace ssi::checkpoint
 

@@ -2,6 +2,7 @@
 
 #include <dirent.h>
 #include <sys/sysmacros.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <memory>
@@ -9,6 +10,7 @@
 
 #include "process/procfs/proc_files.h"
 #include "process/procfs/status_text.h"
+#include "process/procfs/threads.h"
 #include "process/tracing/shared_tracer.h"
 
 namespace ssi::checkpoint {
@@ -29,8 +31,7 @@ Result<ProcessFacts> ReadFacts(HostPid pid) {
   facts.program = StatusField(status, "Name");
   // A shared tracer has filters of its own, and is asked once the job is
   // stopped.
-  facts.filters_calls = !SharedTracer::Exists() &&
-                        StatusNumber(status, "Seccomp").value_or(0) != 0;
+  facts.filters_calls = !SharedTracer::Exists() && HasAddedFilter(pid);
   facts.tracer =
       static_cast<pid_t>(StatusNumber(status, "TracerPid").value_or(0));
   facts.user_namespace = ProcLink(pid, "ns/user");
@@ -45,6 +46,18 @@ Result<ProcessFacts> ReadFacts(HostPid pid) {
 }
 
 }  // namespace
+
+bool HasAddedFilter(HostPid pid) {
+  const auto seccomp_of = [](HostPid thread) {
+    const std::string status = ReadStatus(thread);
+    return std::pair(StatusNumber(status, "Seccomp"),
+                     StatusNumber(status, "Seccomp_filters"));
+  };
+  const auto inherited = seccomp_of(HostPid{::getpid()});
+  return std::ranges::any_of(
+      ThreadsOf(pid).value_or(std::vector<HostPid>()),
+      [&](HostPid thread) { return seccomp_of(thread) > inherited; });
+}
 
 bool IsKernelMemory(const Vma& area) {
   return area.name.starts_with("/memfd:") ||

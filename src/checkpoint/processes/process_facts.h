@@ -51,6 +51,10 @@ bool IsAioRing(const Vma& area);
 // the file.
 std::optional<std::string> OtherLinkOf(const Vma& area);
 
+// Whether any of its threads has a seccomp mode or filter that this process
+// lacks.
+bool HasAddedFilter(HostPid pid);
+
 Result<std::vector<OpenFile>> ReadOpenFiles(HostPid pid);
 
 // Fails with kGone if the process has exited or is exiting.

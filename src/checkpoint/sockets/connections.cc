@@ -41,18 +41,10 @@ TcpAddress ParseAddress(const std::string& text) {
   return address;
 }
 
-bool IsAny(const TcpAddress& address) {
-  std::span<const std::uint8_t> ours = address.host;
-  if (address.IsIpv4()) {
-    ours = ours.subspan(kIpv4MappedPrefix.size());
-  }
-  return std::ranges::all_of(ours, [](auto byte) { return byte == 0; });
-}
-
 // A listener on :: may accept IPv4 connections too.
 bool ListensAt(const TcpLine& listener, const TcpAddress& address) {
   return listener.state == TCP_LISTEN && listener.own.port == address.port &&
-         (IsAny(listener.own) || listener.own.host == address.host);
+         (listener.own.IsAny() || listener.own.host == address.host);
 }
 
 // Checks the socket's protocol name, since no table lists MPTCP sockets.
@@ -127,6 +119,22 @@ class Table {
 bool TcpAddress::IsIpv4() const {
   return std::equal(kIpv4MappedPrefix.begin(), kIpv4MappedPrefix.end(),
                     host.begin());
+}
+
+bool TcpAddress::IsAny() const {
+  return std::ranges::all_of(
+      std::span(host).subspan(IsIpv4() ? kIpv4MappedPrefix.size() : 0),
+      [](auto byte) { return byte == 0; });
+}
+
+TcpAddress TcpAddress::OnLoopback() const {
+  TcpAddress loopback{.port = port};
+  if (IsIpv4()) {
+    loopback.host = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 127, 0, 0, 1};
+  } else {
+    loopback.host.back() = 1;
+  }
+  return loopback;
 }
 
 std::string InWords(const TcpAddress& address) {

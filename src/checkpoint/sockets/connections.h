@@ -27,7 +27,10 @@ struct TcpAddress {
   std::array<std::uint8_t, 16> host{};
   std::uint16_t port = 0;
 
-  [[nodiscard]] bool IsIpv4() const;  // IPv4
+  [[nodiscard]] bool IsIpv4() const;
+  [[nodiscard]] bool IsAny() const;  // the wildcard address
+  // With the same family and port.
+  [[nodiscard]] TcpAddress OnLoopback() const;
   auto operator<=>(const TcpAddress&) const = default;
 };
 

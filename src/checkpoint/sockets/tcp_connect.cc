@@ -33,17 +33,6 @@ bool AwaitConnected(const TcpSocket& socket) {
   return true;
 }
 
-TcpAddress LoopbackOf(const TcpAddress& address) {
-  TcpAddress loopback;
-  loopback.port = address.port;
-  if (address.IsIpv4()) {
-    loopback.host = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 127, 0, 0, 1};
-  } else {
-    loopback.host.back() = 1;
-  }
-  return loopback;
-}
-
 // The socket options for the minimum accepted TTL and for the outgoing TTL.
 struct TtlOptions {
   SocketOption least;
@@ -78,7 +67,7 @@ Status BindAgain(const TcpSocket& socket, const TcpAddress& address,
   socket.Disconnect();
   socket.Set(kReuseAddress, 1);
   Status bound;
-  for (TcpAddress at : {address, LoopbackOf(address)}) {
+  for (TcpAddress at : {address, address.OnLoopback()}) {
     if (keeps_port) {
       bound = socket.Bind(at);
     }

@@ -16,6 +16,7 @@
 
 #include "base/files.h"
 #include "checkpoint/sockets/connections.h"
+#include "checkpoint/sockets/former_addresses.h"
 #include "checkpoint/sockets/tcp_bytes.h"
 #include "checkpoint/sockets/tcp_connect.h"
 #include "checkpoint/sockets/tcp_save.h"
@@ -25,34 +26,7 @@ namespace ssi::checkpoint {
 
 namespace {
 
-using namespace std::chrono_literals;
-
-// How long a closed connection occupies its port (TIME_WAIT).
-constexpr auto kTimeWaitTimeout = 65s;
-constexpr auto kBetweenListens = 200ms;
 constexpr std::size_t kMaxTcpBytes = std::size_t{4} << 30;
-
-// 0, or the errno of listening there.
-int TryToListen(const TcpAddress& address) {
-  auto socket = TcpSocket::Make(address.IsIpv4());
-  if (!socket) {
-    return 0;  // the restore will report it
-  }
-  socket->Set(kReuseAddress, 1);
-  socket->Set(kReusePort, 1);
-  const Status bound = socket->Bind(address);
-  if (!bound) {
-    return bound.error().sys_errno;
-  }
-  return ::listen(socket->fd(), 1) == 0 ? 0 : errno;
-}
-
-bool IsUsed(const TcpAddress& address) {
-  const auto lines = ReadTcp(HostPid{::getpid()});
-  return std::ranges::any_of(lines, [&address](const TcpLine& line) {
-    return line.own.port == address.port && line.inode != 0;
-  });
-}
 
 // Frees the port of an end that was closed before the checkpoint could set
 // SO_REUSEADDR on it. A port that any program has open is left alone.
@@ -133,7 +107,7 @@ class TcpRestorer {
   Status TakeListeners(const Manifest& manifest);
   Status Take(const TcpConnection& connection);
   [[nodiscard]] Status Bind(const RestoredPair& pair) const;
-  Status Offer(const TcpConnection& connection);
+  Status Offer(TcpConnection connection);
   std::string_view TakeBytes(std::uint64_t size);
   // Whether another socket on this machine has this address pair.
   [[nodiscard]] bool IsThere(const TcpAddress& own,
@@ -259,7 +233,10 @@ Status TcpRestorer::Bind(const RestoredPair& pair) const {
 
 // If another program listens on the port too, either one may get the
 // connection.
-Status TcpRestorer::Offer(const TcpConnection& connection) {
+Status TcpRestorer::Offer(TcpConnection connection) {
+  const TcpAddress former = AddressOf(connection.other());
+  SetAddress(FormerAddresses::OfJob().Redirect(former).value_or(former),
+             *connection.mutable_other());
   const std::uint32_t port = connection.other().port();
   const unsigned before = WaitingAt(port);
   SSI_TRY(ConnectToListener(
@@ -273,32 +250,8 @@ Status TcpRestorer::Offer(const TcpConnection& connection) {
 
 }  // namespace
 
-Status CheckListeners(const Manifest& manifest) {
-  const auto end = std::chrono::steady_clock::now() + kTimeWaitTimeout;
-  for (const auto& listener : manifest.listeners()) {
-    const TcpAddress address = AddressOf(listener);
-    int error = 0;
-    while ((error = TryToListen(address)) == EADDRINUSE && !IsUsed(address) &&
-           std::chrono::steady_clock::now() < end) {
-      std::this_thread::sleep_for(kBetweenListens);
-    }
-    if (error == EADDRINUSE) {
-      return Fail(
-          ErrorCode::kDenied,
-          "port {}, where process {} ({}) listens, is in use on this machine",
-          address.port, listener.pid(), listener.program());
-    }
-    if (error == EADDRNOTAVAIL) {
-      return Fail(ErrorCode::kDenied,
-                  "process {} ({}) listens on {}, which is not an address of "
-                  "this machine",
-                  listener.pid(), listener.program(), InWords(address));
-    }
-  }
-  return {};
-}
-
 Status RestoreConnections(const Manifest& manifest, const std::string& images) {
+  SSI_TRY(FormerAddresses::OfJob().Load(manifest));
   if (manifest.connections().empty() && manifest.listeners().empty()) {
     return {};
   }

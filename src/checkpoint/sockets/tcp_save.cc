@@ -13,8 +13,10 @@
 #include <set>
 #include <vector>
 
+#include "checkpoint/obstacles.h"
 #include "checkpoint/processes/process_facts.h"
 #include "checkpoint/sockets/connections.h"
+#include "checkpoint/sockets/former_addresses.h"
 #include "checkpoint/sockets/tcp_bytes.h"
 #include "checkpoint/sockets/tcp_connect.h"
 #include "checkpoint/sockets/tcp_delivery.h"
@@ -113,6 +115,7 @@ class Save {
   const HeldSockets& sockets_;
   Manifest& manifest_;
   std::string bytes_;
+  std::set<std::uint16_t> served_ports_;  // with clients from outside
 };
 
 // Listeners come first: with SO_REUSEADDR they tolerate the other sockets.
@@ -144,8 +147,11 @@ Status Save::All(HostPid root) {
     }
     if (queue.of_job > 0) {
       SSI_TRY(NotAccepted(sockets_.at(inode)));
+    } else {
+      served_ports_.insert(sockets_.at(inode).socket.BoundAddress().port);
     }
   }
+  FormerAddresses::OfJob().Save(served_ports_, manifest_);
   return {};
 }
 
@@ -163,16 +169,19 @@ Status Save::Connected(std::uint64_t inode, const HeldSocket& held,
                                  : Status();  // once
     case TcpPeer::Kind::kNotAccepted:
       return {};  // saved with its listener
-    case TcpPeer::Kind::kGone:
     case TcpPeer::Kind::kClient:
+      served_ports_.insert(other.own.own.port);
+      return Left(held, &other);
+    case TcpPeer::Kind::kGone:
       return Left(held, &other);
     case TcpPeer::Kind::kOutside:
       break;
   }
-  return Fail(
-      ErrorCode::kRetry,
-      "process {} ({}) has a connection to {}, which cannot be preserved",
-      Raw(held.pid), NameOf(held.pid), InWords(other.own.peer));
+  return manifest_.settings().reconnects()
+             ? Left(held, &other)
+             : Fail(ErrorCode::kRetry, "process {} ({}) {}", Raw(held.pid),
+                    NameOf(held.pid),
+                    DescribeOutgoingConnection(InWords(other.own.peer)));
 }
 
 void Save::Listener(const HeldSocket& held) {
@@ -180,6 +189,7 @@ void Save::Listener(const HeldSocket& held) {
   TcpListener& listener = *manifest_.add_listeners();
   listener.set_pid(Raw(held.pid));
   listener.set_fd(held.fd);
+  listener.set_inode(held.socket.Inode());
   SetAddress(held.socket.BoundAddress(), listener);
   listener.set_program(NameOf(held.pid));
   listener.set_reuses_port(held.socket.Get(kReusePort) != 0);
@@ -226,7 +236,10 @@ Status Save::Left(const HeldSocket& held, const TcpPeer* other) {
   if (other != nullptr && other->kind == TcpPeer::Kind::kGone) {
     SSI_TRY(AwaitPeerClose(held.socket));
   }
-  const bool reset = (held.socket.Events() & POLLERR) != 0;
+  // An end of file would pass for the end of the server's answer.
+  const bool is_cut =
+      other != nullptr && other->kind == TcpPeer::Kind::kOutside;
+  const bool reset = is_cut || (held.socket.Events() & POLLERR) != 0;
   SSI_ASSIGN(std::string unread, held.socket.Peek());
   TcpAddress peer = other == nullptr ? held.socket.LastPeer() : other->own.peer;
   if (peer.port == 0 && unread.empty() && !reset) {
@@ -235,8 +248,8 @@ Status Save::Left(const HeldSocket& held, const TcpPeer* other) {
   TcpConnection& saved = *manifest_.add_connections();
   saved.set_kind(reset ? TcpConnection::RESET : TcpConnection::ENDED);
   Add(unread, Describe(held, *saved.mutable_one()));
-  if (peer.port == 0) {  // unknown: any port
-    peer.host = held.socket.BoundAddress().host;
+  if (peer.port == 0 || is_cut) {  // any port
+    peer = {held.socket.BoundAddress().host, 0};
   }
   SetAddress(peer, *saved.mutable_other());
   return {};
@@ -298,6 +311,7 @@ Status SaveConnections(std::span<const HostPid> processes,
                        const std::string& images, Manifest& manifest) {
   SSI_ASSIGN(auto sockets, TcpSocketsOf(processes));
   if (sockets.empty()) {
+    FormerAddresses::OfJob().Save({}, manifest);
     return {};
   }
   SSI_TRY(CheckBacklogsAreOfJob(sockets));

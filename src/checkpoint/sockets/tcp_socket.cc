@@ -78,6 +78,14 @@ tcp_info InfoOf(int fd) {
 
 }  // namespace
 
+TcpAddress AddressIn(const sockaddr& address) {
+  KernelAddress copy;
+  std::memcpy(&copy.storage, &address,
+              address.sa_family == AF_INET ? sizeof(sockaddr_in)
+                                           : sizeof(sockaddr_in6));
+  return FromKernel(copy);
+}
+
 Result<TcpSocket> TcpSocket::Take(HostPid process, int fd) {
   SSI_ASSIGN(UniqueFd pid_fd, PidFdOpen(Raw(process)));
   SSI_ASSIGN(UniqueFd taken, PidFdGetFd(pid_fd.get(), fd));

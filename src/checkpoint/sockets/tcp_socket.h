@@ -18,6 +18,9 @@
 
 namespace ssi::checkpoint {
 
+// The family must be AF_INET or AF_INET6.
+TcpAddress AddressIn(const sockaddr& address);
+
 struct SocketOption {
   int level = 0;
   int name = 0;

@@ -1,6 +1,7 @@
 #include "checkpoint/sockets/unix_sockets.h"
 
 #include <poll.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 
@@ -60,7 +61,7 @@ class UnixSocketSaver {
  public:
   UnixSocketSaver(const UnixTable& table, const JobFds& sockets,
                   KernelObjects& objects)
-      : table_(table), objects_(objects) {
+      : table_(table), sockets_(sockets), objects_(objects) {
     for (const JobFd& fd : sockets) {
       job_.insert(fd.file.inode);
     }
@@ -80,7 +81,7 @@ class UnixSocketSaver {
     }
     SSI_ASSIGN(const UniqueFd socket, DuplicateJobFd(fd.Location()));
     SSI_TRY(CheckClients(fd));
-    SSI_TRY(CheckInput(fd, socket));
+    SSI_TRY(SaveInput(fd, socket));
     return SavePeer(fd, socket);
   }
 
@@ -100,8 +101,7 @@ class UnixSocketSaver {
     return {};
   }
 
-  [[nodiscard]] Status CheckInput(const JobFd& fd,
-                                  const UniqueFd& socket) const {
+  Status SaveInput(const JobFd& fd, const UniqueFd& socket) {
     const UnixSocketInfo& info = table_.at(fd.file.inode);
     auto refuse = [&fd](const char* what) {
       return RefuseProcess(
@@ -135,15 +135,39 @@ class UnixSocketSaver {
         datagrams.size() > MaxQueuedDatagrams()) {
       return refuse("a long queue of datagrams");
     }
+    bool keeps_senders = true;
     for (const Datagram& datagram : datagrams) {
       if (datagram.data().empty()) {  // CRIU takes it for the end of the queue
         return refuse("an empty datagram");
       }
-      if (info.type == SOCK_DGRAM && !KeepsSender(fd, datagram.sender())) {
-        return refuse("datagrams with their senders' addresses");
-      }
+      keeps_senders &= KeepsSender(fd, datagram.sender());
     }
-    return {};
+    return info.type != SOCK_DGRAM || keeps_senders ||
+                   SaveSenders(fd, datagrams)
+               ? Status()
+               : refuse("datagrams with their senders' addresses");
+  }
+
+  // For sockets of the job with abstract names, by which UCX wakes up MPI
+  // ranks.
+  bool SaveSenders(const JobFd& receiver,
+                   const std::vector<Datagram>& datagrams) {
+    UnixQueue& queue = *objects_.add_unix_queues();
+    *queue.mutable_location() = receiver.Location();
+    for (const Datagram& datagram : datagrams) {
+      const std::string name = datagram.sender().substr(
+          std::min(datagram.sender().size(), kSunPathOffset));
+      const auto sender = std::ranges::find_if(sockets_, [&](const JobFd& fd) {
+        const auto info = table_.find(fd.file.inode);
+        return info != table_.end() && info->second.type == SOCK_DGRAM &&
+               info->second.name == name;
+      });
+      if (!name.starts_with('\0') || sender == sockets_.end()) {
+        return false;
+      }
+      *queue.add_senders() = sender->Location();
+    }
+    return table_.at(receiver.file.inode).name.starts_with('\0');
   }
 
   // CRIU resends a whole queue from any one socket that is connected to the
@@ -203,6 +227,7 @@ class UnixSocketSaver {
   }
 
   const UnixTable& table_;
+  const JobFds& sockets_;
   KernelObjects& objects_;
   std::set<std::uint64_t> job_;
 };
@@ -225,6 +250,27 @@ Status ReconnectDatagramSocket(const UniqueFd& socket,
       ::getsockname(peer.get(), generic, &size) != 0 ||
       ::connect(socket.get(), generic, size) != 0) {
     return FailErrno(errno, "reconnect a Unix socket");
+  }
+  return {};
+}
+
+// Takes each datagram from the head of the queue, and has its sender append it.
+Status ResendFromSenders(const UnixQueue& queue) {
+  SSI_ASSIGN(const UniqueFd receiver, DuplicateJobFd(queue.location()));
+  sockaddr_un address{};
+  auto* generic = reinterpret_cast<sockaddr*>(&address);
+  socklen_t size = sizeof address;
+  ::getsockname(receiver.get(), generic, &size);
+  for (const FdLocation& location : queue.senders()) {
+    SSI_ASSIGN(const UniqueFd sender, DuplicateJobFd(location));
+    int length = 0;
+    ::ioctl(receiver.get(), FIONREAD, &length);
+    std::string data(static_cast<std::size_t>(length), '\0');
+    if (::recv(receiver.get(), data.data(), data.size(), MSG_DONTWAIT) < 0 ||
+        ::sendto(sender.get(), data.data(), data.size(), MSG_DONTWAIT, generic,
+                 size) < 0) {
+      return FailErrno(errno, "restore the datagrams of a Unix socket");
+    }
   }
   return {};
 }
@@ -258,6 +304,9 @@ Status SaveUnixSockets(const JobFds& sockets, KernelObjects& objects) {
 }
 
 Status RestoreUnixSockets(const JobFds& fds, const KernelObjects& objects) {
+  for (const UnixQueue& queue : objects.unix_queues()) {
+    SSI_TRY(ResendFromSenders(queue));
+  }
   for (const DetachedSocket& saved : objects.detached_sockets()) {
     SSI_ASSIGN(const UniqueFd socket, DuplicateJobFd(saved.location()));
     if (saved.kind() == DetachedSocket::DATAGRAM) {

@@ -125,12 +125,6 @@ pid_t PidLimit() {
       .value_or(kUsualLimit);
 }
 
-pid_t ChoosePid(const std::vector<pid_t>& taken) {
-  std::vector<pid_t> all = PidsInUse();
-  all.insert(all.end(), taken.begin(), taken.end());
-  return PidInLargestGap(std::move(all), PidLimit());
-}
-
 // Overrides the namespace's ns_last_pid and restores it on destruction.
 class ScopedLastPid {
  public:
@@ -274,6 +268,12 @@ pid_t ForkWith(std::uint64_t flags, pid_t pid) {
   args.set_tid = pid > 0 ? reinterpret_cast<std::uint64_t>(&pid) : 0;
   args.set_tid_size = pid > 0 ? 1 : 0;
   return static_cast<pid_t>(::syscall(SYS_clone3, &args, sizeof args));
+}
+
+pid_t ChoosePid(const std::vector<pid_t>& taken) {
+  std::vector<pid_t> all = PidsInUse();
+  all.insert(all.end(), taken.begin(), taken.end());
+  return PidInLargestGap(std::move(all), PidLimit());
 }
 
 pid_t RandomFirstPid() {

@@ -51,6 +51,9 @@ pid_t RandomFirstPid();
 // after `last`.
 Status ContinuePidsAfter(pid_t last);
 
+// Returns a pid that is far from those in use and from `taken`.
+pid_t ChoosePid(const std::vector<pid_t>& taken);
+
 // Returns the middle of the largest gap in `taken`. `limit` is pid_max.
 pid_t PidInLargestGap(std::vector<pid_t> taken, pid_t limit);
 

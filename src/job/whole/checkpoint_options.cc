@@ -26,6 +26,8 @@ checkpoint::Settings SettingsOf(
     settings.mutable_save()->Assign(options.save.begin(), options.save.end());
   }
   settings.set_replicas(options.replicas.value_or(settings.replicas()));
+  settings.set_reconnects(options.reconnects || settings.reconnects());
+  settings.set_io_uring(options.io_uring.value_or(settings.io_uring()));
   if (options.on_loss) {
     settings.set_goes_back(*options.on_loss == OnLoss::kRestart);
   }

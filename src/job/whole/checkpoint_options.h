@@ -48,6 +48,8 @@ struct CheckpointOptions {
   std::optional<std::uint64_t> save_limit;
   std::optional<OnLoss> on_loss;
   std::optional<unsigned> replicas;  // copies on other nodes
+  bool reconnects = false;
+  std::optional<checkpoint::IoUringRule> io_uring;
   // If set, the job restarts from the newest checkpoint.
   std::optional<ChangedFiles> restart;
   bool any_cpu = false;    // restart although this CPU is a risk

@@ -8,6 +8,8 @@
 
 #include <fmt/ranges.h>
 
+#include "checkpoint/checkpoint.h"
+#include "checkpoint/objects/system_v.h"
 #include "checkpoint/obstacles.h"
 #include "checkpoint/processes/process_facts.h"
 #include "checkpoint/processes/process_tree.h"
@@ -55,6 +57,21 @@ Status CheckNoneIsConnected(HostPid root) {
                                 "it has connections from outside, which cannot "
                                 "be preserved: {}",
                                 fmt::join(clients, ", "));
+}
+
+Status CheckLeavesNothingBehind(HostPid root, bool reconnects) {
+  if (const auto ids = checkpoint::SegmentsOfJob(LivingOf(root));
+      !ids.empty()) {
+    return Fail(ErrorCode::kUnsupported,
+                "it uses the System V shared memory segment {}, which belongs "
+                "to this machine",
+                *ids.begin());
+  }
+  if (reconnects && !checkpoint::CheckForObstacles(root, {})) {
+    return Fail(ErrorCode::kRetry,
+                "it has outgoing connections, which a migration would break");
+  }
+  return {};
 }
 
 bool WritesNamedFile(HostPid pid) {

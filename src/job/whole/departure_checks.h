@@ -17,6 +17,9 @@ std::vector<HostPid> LivingOf(HostPid root);
 std::uint64_t MemoryBelow(HostPid root);
 Status CheckNoneIsPaused(HostPid root);
 Status CheckNoneIsConnected(HostPid root);
+// Refuses what only a restart may give up: the machine's System V segments, and
+// the outgoing connections of a job that `reconnects`.
+Status CheckLeavesNothingBehind(HostPid root, bool reconnects);
 bool WritesNamedFile(HostPid pid);
 
 // For each living process, the pending signals of the kinds that users send. If

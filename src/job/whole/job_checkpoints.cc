@@ -139,8 +139,8 @@ void JobCheckpoints::Attempt() {
         const UniqueFd turn = plan_.task != nullptr
                                   ? TaskSaves::AwaitTurn(plan_.about)
                                   : UniqueFd();
-        checkpoint::Manifest unused;
-        SSI_TRY(checkpoint::PrepareCheckpoint(store_, plan_.root, unused));
+        checkpoint::Manifest about = plan_.about;
+        SSI_TRY(checkpoint::PrepareCheckpoint(store_, plan_.root, about));
         WarnAboutClients();
         ScanDirectories();
         return {};

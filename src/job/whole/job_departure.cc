@@ -186,6 +186,7 @@ void JobDeparture::Ask() {
        to = to_](proto::BulkStream& stream) mutable -> Status {
         SSI_TRY(checkpoint::PrepareCheckpoint(image->store, root, about));
         SSI_TRY(CheckNoneIsConnected(root));
+        SSI_TRY(CheckLeavesNothingBehind(root, about.settings().reconnects()));
         SSI_TRY(checkpoint::CheckNoneHasLease(LivingOf(root)));
         checkpoint::DescribeMachine(about);
         wire::JobOffer offer;

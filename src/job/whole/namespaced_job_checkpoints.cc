@@ -7,6 +7,7 @@
 
 #include "base/files.h"
 #include "checkpoint/criu/find_criu.h"
+#include "checkpoint/sockets/former_addresses.h"
 #include "job/whole/namespaced_job.h"
 
 namespace ssi {
@@ -70,6 +71,10 @@ void NamespacedJob::BeginUndoLog() {
   if (const auto& restored = job_.options.undo_log) {
     undo_log_->ContinueAfterRestore(restored->state, restored->manifest,
                                     restored->directory);
+    for (const std::string& change :
+         checkpoint::FormerAddresses::OfJob().changes()) {
+      spdlog::info("{}", change);
+    }
   } else if (shielded && job_.options.shield == Shield::kAlways) {
     shielded = undo_log_->Trace();
   } else if (job_.options.task && job_.options.task->awaits_tracer) {

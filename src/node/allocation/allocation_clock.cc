@@ -29,10 +29,10 @@ Nanos TimeToSend(std::uint64_t memory) {
   return InNanos(std::min(static_cast<double>(memory) / kBytesPerSecond, 1e6));
 }
 
-Nanos TimeToEvacuate(Nanos length, std::uint64_t memory) {
-  return std::min(
-      std::min(kEvacuationMargin, length / 4) + 2 * TimeToSend(memory),
-      length / 2);
+Nanos TimeToEvacuate(Nanos length, std::uint64_t memory, Nanos notice) {
+  const Nanos to_save =
+      std::min(kEvacuationMargin, length / 4) + 2 * TimeToSend(memory);
+  return std::min(std::max(to_save, notice), length / 2);
 }
 
 AllocationClock::AllocationClock(Nanos now, std::optional<Nanos> end,
@@ -146,7 +146,8 @@ std::optional<Nanos> AllocationClock::UntilLeave() const {
   return UntilEnd().transform([this](Nanos left) {
     return phase_ == Phase::kLeaving
                ? Nanos(0)
-               : left - std::min(left, TimeToEvacuate(*end_ - start_, memory_));
+               : left - std::min(left, TimeToEvacuate(*end_ - start_, memory_,
+                                                      notice_));
   });
 }
 

@@ -16,7 +16,8 @@ Nanos TimeToSend(std::uint64_t memory);
 
 // Returns how long before the end of an allocation of this `length` a node must
 // begin to leave. At least half of the allocation remains for computing.
-Nanos TimeToEvacuate(Nanos length, std::uint64_t memory);
+// `notice` is the time that tasks need in order to save themselves.
+Nanos TimeToEvacuate(Nanos length, std::uint64_t memory, Nanos notice = {});
 
 // Batch systems do not count a suspension against the time limit. A freeze
 // shows here as a gap between two calls of Advance(), followed by SIGCONT.
@@ -33,6 +34,7 @@ class AllocationClock {
   // Call several times a second, and before reporting an event.
   void Advance(Nanos now);
   void SetMemory(std::uint64_t memory) { memory_ = memory; }
+  void SetNotice(Nanos notice) { notice_ = notice; }
   void OnSuspend() { suspended_at_ = uptime_; }
   // Returns whether this SIGCONT ends a suspension.
   bool OnContinue();
@@ -64,6 +66,7 @@ class AllocationClock {
   Nanos start_;  // moves with each suspension, like the end
   std::optional<Nanos> end_;
   std::uint64_t memory_ = 0;
+  Nanos notice_{};
   Phase phase_ = Phase::kOpen;
 
   Nanos uptime_{};

@@ -65,6 +65,7 @@ void AllocationWatch::Tick() {
   }
   if (++ticks_ % kTicksPerMeasurement == 0 && time_.UntilEnd()) {
     time_.SetMemory(work_.MeasureMemory());
+    time_.SetNotice(work_.LongestNotice());
   }
   QueryIfDue();
   if (time_.phase() != AllocationClock::Phase::kLeaving &&

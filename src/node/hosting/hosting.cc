@@ -11,6 +11,7 @@
 #include "balancer/policy.h"
 #include "balancer/switches.h"
 #include "base/cpus.h"
+#include "base/gpus.h"
 #include "job/processes.h"
 #include "memory/retained_pages.h"
 #include "node/hosting/cgroup_limits.h"
@@ -182,7 +183,7 @@ balancer::Resources Hosting::LargestSlot() const {
   return {task_cpus_,
           WithinLimit(WithinLimit(memory_total_, options_.guest_memory),
                       options_.memory),
-          1};
+          1, CountGpus()};
 }
 
 balancer::Resources Hosting::SlotCapacity() const {
@@ -191,7 +192,8 @@ balancer::Resources Hosting::SlotCapacity() const {
       WithinLimit(task_cpus_, owner_room_),
       WithinLimit(memory_total_, options_.guest_memory),
       WithinLimit(std::numeric_limits<unsigned>::max(),
-                  slots_.empty() ? options_.max_guests : guest_limit_)};
+                  slots_.empty() ? options_.max_guests : guest_limit_),
+      CountGpus()};
   capacity.Subtract({0, others.memory, others.guests});
   if (slots_.empty()) {
     return capacity;  // balancers move other work out of the way of tasks

@@ -42,6 +42,7 @@ class NodeWork {
 
   // Returns the bytes that an evacuation would send or save.
   std::uint64_t MeasureMemory();
+  [[nodiscard]] Nanos LongestNotice() const { return tasks_.LongestNotice(); }
   // Returns whether anything runs, or a task has run since the last call.
   bool WasBusy();
 

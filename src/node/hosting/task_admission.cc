@@ -64,6 +64,10 @@ std::string TaskAdmission::WhyRefused(
     return fmt::format("a task needs {} CPUs, and it has {}", request.cpus(),
                        largest.cpus);
   }
+  if (request.gpus() > largest.gpus) {
+    return fmt::format("a task needs {} GPU{}, and it has {}", request.gpus(),
+                       request.gpus() == 1 ? "" : "s", largest.gpus);
+  }
   if (request.memory() > largest.memory) {
     return fmt::format("a task needs {} of memory, and it offers {}",
                        FormatSize(request.memory()),
@@ -123,7 +127,8 @@ void TaskAdmission::Enqueue(const wire::TaskHostRequest& request,
                             const Respond& respond) {
   const std::string& host = request.host();
   if (!entries_.contains(host)) {
-    ledger_.Add(host, std::max(1U, request.cpus()), request.memory());
+    ledger_.Add(host, {std::max(1U, request.cpus()), request.memory(), 1,
+                       request.gpus()});
   }
   Entry& entry = entries_[host];
   StopWaiting(entry, NoRoom(entry.request));
@@ -188,7 +193,9 @@ void TaskAdmission::Distribute() {
     Entry& entry = entries_.at(grant.batch);
     entry.grant.set_quota(grant.quota);
     for (const auto& slot : grant.more) {
-      entry.grant.add_more()->mutable_cpus()->Add(slot.begin(), slot.end());
+      wire::Slot& added = *entry.grant.add_more();
+      added.mutable_cpus()->Add(slot.cpus.begin(), slot.cpus.end());
+      added.mutable_gpus()->Add(slot.gpus.begin(), slot.gpus.end());
     }
     if (entry.has_process()) {
       hooks_.grant(entry.session.session(), std::exchange(entry.grant, {}));

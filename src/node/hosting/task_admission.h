@@ -49,8 +49,8 @@ class TaskAdmission {
   static constexpr Nanos kConnectLimit = std::chrono::seconds(15);
 
   TaskAdmission(const Clock& clock, const std::vector<unsigned>& cpus,
-                Hooks hooks)
-      : clock_(clock), hooks_(std::move(hooks)), ledger_(cpus) {}
+                unsigned gpus, Hooks hooks)
+      : clock_(clock), hooks_(std::move(hooks)), ledger_(cpus, gpus) {}
 
   // Call periodically: this also enforces the time limits.
   void SetLimits(TaskLimits limits);

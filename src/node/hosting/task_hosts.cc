@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/cpus.h"
+#include "base/gpus.h"
 #include "node/membership/reachable_address.h"
 #include "process/procfs/stat_fields.h"
 
@@ -20,7 +21,7 @@ TaskHosts::TaskHosts(Loop& loop, const Clock& clock,
       processes_(loop, "task-host", std::bind_front(&TaskHosts::OnExited, this),
                  std::bind_front(&TaskHosts::OnMessage, this)),
       admission_(clock, options.cpus.empty() ? AllowedCpus() : options.cpus,
-                 AdmissionHooks()) {}
+                 CountGpus(), AdmissionHooks()) {}
 
 TaskAdmission::Hooks TaskHosts::AdmissionHooks() {
   TaskAdmission::Hooks hooks;
@@ -51,7 +52,9 @@ Result<wire::SessionOpened> TaskHosts::Start(
   setup.set_equal_shares(options_.owner == OwnerRule::kShare);
   setup.mutable_cpus()->Add(options_.cpus.begin(), options_.cpus.end());
   SSI_ASSIGN(auto opened, processes_.Open(setup));
-  hosts_[opened.session()] = {request.host(), request.home()};
+  hosts_[opened.session()] = {
+      request.host(), request.home(),
+      InNanos(std::clamp(request.notice_seconds(), 0.0, 1e6))};
   opened.set_job(request.host());
   opened.set_address(local_address_);  // a relaying daemon replaces it
   return opened;
@@ -111,6 +114,14 @@ void TaskHosts::List(wire::ProcessesResponse& list) const {
   for (const auto& [session, host] : hosts_) {
     list.mutable_processes()->MergeFrom(host.tasks.processes());
   }
+}
+
+Nanos TaskHosts::LongestNotice() const {
+  Nanos longest{};
+  for (const auto& [session, host] : hosts_) {
+    longest = std::max(longest, host.notice);
+  }
+  return longest;
 }
 
 std::uint64_t TaskHosts::memory() const {

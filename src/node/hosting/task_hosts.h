@@ -49,6 +49,8 @@ class TaskHosts {
   [[nodiscard]] std::uint64_t grants() const { return grants_; }
   // Total memory of all tasks, as last reported.
   [[nodiscard]] std::uint64_t memory() const;
+  // That any task needs in order to save itself.
+  [[nodiscard]] Nanos LongestNotice() const;
   // Returns the task to which a process of this node belongs, or nullopt if it
   // is not below a host. The number is 0 if the host has not reported the task.
   [[nodiscard]] std::optional<wire::ProcessStatus> TaskOf(pid_t pid) const;
@@ -57,6 +59,7 @@ class TaskHosts {
   struct Host {
     std::string id;
     std::string home;
+    Nanos notice{};
     wire::ProcessesResponse tasks{};
     bool owes_list = false;
   };

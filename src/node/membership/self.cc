@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/cpus.h"
 #include "base/files.h"
+#include "base/gpus.h"
 #include "base/version.h"
 #include "node/hosting/cgroup_limits.h"
 #include "process/cpu/cpu_features.h"
@@ -58,6 +59,7 @@ wire::NodeInfo DescribeSelf(const DaemonOptions& options,
   const std::string& pool = options.allocation.pool;
   info.set_pool_tag(pool.substr(pool.rfind('/') + 1));
   info.set_memory_total(MemoryTotal(options));
+  info.set_gpus(CountGpus());
   auto features = CpuFeatureSet::Of(CpuHere());
   features.shows_home = CpuidTrap::Works();
   info.set_cpu_features(features.ToText());

@@ -29,13 +29,14 @@ void AddDirectBatch(const wire::BatchStatus& batch,
                                 direct.refused().end());
   const auto add = [&](Kind kind, std::uint64_t count) {
     if (count > 0) {
-      demand.needs.push_back(
-          {kind, count, std::max(1U, direct.cpus()), direct.memory(), refused});
+      demand.needs.push_back({kind, count, std::max(1U, direct.cpus()),
+                              direct.memory(), refused, direct.gpus()});
     }
   };
   const std::uint64_t unfit = std::min(direct.unfit(), direct.ready());
-  add(direct.checkpoints().empty() ? Kind::kPinnedTask : Kind::kTask,
-      batch.running());
+  const bool can_move =
+      direct.requeue() || (!direct.checkpoints().empty() && direct.gpus() == 0);
+  add(can_move ? Kind::kTask : Kind::kPinnedTask, batch.running());
   add(Kind::kTask, direct.ready() - unfit);
   for (const auto& node : nodes.nodes()) {
     if (node.state() == "up" &&
@@ -72,7 +73,7 @@ workers::Capacity CapacityOfOther(const wire::NodeStatus& node) {
     cpus = std::min(cpus, node.load().guests());
   }
   return {node.info().name(), cpus, node.info().memory_total(),
-          (switches & balancer::kTakesTasks) != 0};
+          (switches & balancer::kTakesTasks) != 0, node.info().gpus()};
 }
 
 // Nodes gossip how many guests they have, but not their sizes.
@@ -184,7 +185,8 @@ std::map<std::string, workers::WorkerNode> WorkersOf(
             std::min<double>(cpus, std::ceil(guests * guest_size))),
         .leaves_at = load.time_left() > 0 ? now + load.time_left() : 0,
         .is_open =
-            (load.switches() & (balancer::kNoGuests | balancer::kFull)) == 0};
+            (load.switches() & (balancer::kNoGuests | balancer::kFull)) == 0,
+        .gpus = node.info().gpus()};
   }
   return found;
 }

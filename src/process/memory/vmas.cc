@@ -8,6 +8,7 @@
 #include <array>
 #include <cerrno>
 
+#include "base/container_paths.h"
 #include "base/disabled_features.h"
 #include "base/files.h"
 #include "process/kernel.h"
@@ -110,7 +111,7 @@ std::optional<Vma> ParseHeader(std::string_view line) {
                                        (rights[1] == 'w' ? PROT_WRITE : 0) |
                                        (rights[2] == 'x' ? PROT_EXEC : 0));
   line.remove_prefix(std::min(line.find_first_not_of(' '), line.size()));
-  vma.name = line;
+  vma.name = OutsideOfContainer(std::string(line));
   vma.kind = KindOf(vma, rights[3] == 's');
   return vma;
 }

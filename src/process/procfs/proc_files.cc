@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <memory>
 
+#include "base/container_paths.h"
 #include "base/fd_reserve.h"
 #include "base/files.h"
 
@@ -21,7 +22,8 @@ std::string ReadLinkAt(int directory, const std::string& link) {
   std::array<char, PATH_MAX> target{};
   const ssize_t size =
       ::readlinkat(directory, link.c_str(), target.data(), target.size());
-  return {target.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0))};
+  return OutsideOfContainer(
+      {target.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0))});
 }
 
 }  // namespace

@@ -22,11 +22,13 @@
 #include "checkpoint/checkpoint.h"
 #include "checkpoint/criu/kerndat_cache.h"
 #include "checkpoint/files/task_files.h"
+#include "checkpoint/space/io_uring_filter.h"
 #include "checkpoint/space/job_namespaces.h"
 #include "checkpoint/store/store.h"
 #include "job/processes.h"
 #include "job/startup/exec_error.h"
 #include "job/startup/run_supervisor.h"
+#include "relay/containers/container_server.h"
 #include "relay/task/private_directories.h"
 #include "relay/task/task_messages.h"
 #include "restart/restarted_job.h"
@@ -178,7 +180,8 @@ class UnsavedTask {
   }
 
   void LookForObstacles() const {
-    if (const Status savable = checkpoint::CheckForObstacles(HostPid{command_});
+    if (const Status savable = checkpoint::CheckForObstacles(
+            HostPid{command_}, SettingsOf(spec_.checkpoints, std::nullopt));
         !savable && savable.error().code == ErrorCode::kUnsupported) {
       SendTaskMessage(kTaskSocketFd, {FrontMessage::Kind::kUnsavable},
                       savable.error().message);
@@ -225,6 +228,7 @@ Result<JobOptions> SetUpNewTask(TaskPlan& plan) {
   for (const std::string& path : plan.spec.new_directories) {
     SSI_TRY(MakeMissingDirectories(path));
   }
+  SSI_TRY(plan.ServesContainers() ? StartContainerServer() : Status());
   if (plan.spec.is_traced_from_start) {
     SSI_TRY(CreateTaskStore(plan.spec, SystemClock().Real()));
   }
@@ -232,6 +236,11 @@ Result<JobOptions> SetUpNewTask(TaskPlan& plan) {
 }
 
 }  // namespace
+
+bool TaskPlan::ServesContainers() const {
+  return spec.serves_containers &&
+         std::ranges::count(directories.real_directories(), kNodeRuntime) > 0;
+}
 
 void ExecuteTask(char* const* arguments) {
   sigset_t none;
@@ -293,6 +302,8 @@ Result<JobOptions> SetUpTask(
   options.checkpoints.keep = options.checkpoints.keep.value_or(2);
   options.checkpoints.restart.reset();  // ResumeTask has done that
   options.saving = SettingsOf(options.checkpoints, std::nullopt);
+  // If this fails, a checkpoint names any ring.
+  (void)checkpoint::DenyIoUring(options.saving.io_uring());
   // Only the disk limits a task's private files and its undo log.
   options.saving.set_save_limit(
       options.checkpoints.save_limit.value_or(UINT64_MAX));

@@ -26,6 +26,9 @@ struct TaskPlan {
   checkpoint::TaskState directories;
   pid_t first_pid = 0;
   std::shared_ptr<SignalShield> shield;
+
+  // That needs a private /var/tmp.
+  [[nodiscard]] bool ServesContainers() const;
 };
 
 // Call first in a child of the task host. Installs the task's streams and

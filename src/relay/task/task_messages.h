@@ -11,6 +11,8 @@
 
 namespace ssi {
 
+inline constexpr int kOnlyIfVerbose = 1;  // the value of a kLog
+
 struct TaskMessage {
   FrontMessage head;
   std::string text;

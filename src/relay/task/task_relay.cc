@@ -17,6 +17,7 @@
 #include "call_tracer/id_proxy.h"
 #include "checkpoint/criu/find_criu.h"
 #include "checkpoint/processes/process_tree.h"
+#include "checkpoint/space/io_uring_filter.h"
 #include "checkpoint/space/job_namespaces.h"
 #include "checkpoint/space/setup_report.h"
 #include "fs/same_file.h"
@@ -80,6 +81,7 @@ class ForkedTask final : public TaskRelay {
 
   Status Fork(const TaskPlan& plan) {
     own_paths_ = plan.spec.own_paths;
+    has_container_server_ = plan.ServesContainers();
     shield_ = plan.spec.is_shielded ? plan.shield : nullptr;
     SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_SEQPACKET));
     SSI_TRY(SetNonBlocking(sockets.first.get(), true));
@@ -232,13 +234,19 @@ class ForkedTask final : public TaskRelay {
 
   void OnMessage(const FrontMessage& head, const std::string& text) {
     if (head.kind == Kind::kLog) {
-      Call(hooks_.on_notice, WordedForTask(text));
+      Call(head.value == kOnlyIfVerbose ? hooks_.on_detail : hooks_.on_notice,
+           WordedForTask(text));
+    } else if (head.kind == Kind::kNotStarted) {
+      Conclude({End::Kind::kError, 0, WordedForTask(text)});
+      KillProcesses();
     } else if (head.kind == Kind::kStopped) {
       SendTaskMessage(socket_.get(), {Kind::kAwake});
     } else if (head.kind == Kind::kExited || head.kind == Kind::kKilled) {
       OnCommandEnded(head.kind == Kind::kExited ? W_EXITCODE(head.value, 0)
                                                 : head.value);
-      grace_.Start(kBackgroundGrace, [this] {
+      const bool is_only_server_left =
+          has_container_server_ && Processes().empty();
+      grace_.Start(is_only_server_left ? Nanos(0) : kBackgroundGrace, [this] {
         if (!Processes().empty()) {
           Call(hooks_.on_notice,
                std::string("its background processes were killed: under "
@@ -288,8 +296,6 @@ class ForkedTask final : public TaskRelay {
     } else if (head.kind == Kind::kUnfit) {
       Conclude({End::Kind::kUnfit, 0, WordedForTask(text),
                 static_cast<RestartVerdict>(head.value)});
-    } else if (head.kind == Kind::kNotStarted) {
-      Conclude({End::Kind::kError, 0, WordedForTask(text)});
     }
   }
 
@@ -414,6 +420,7 @@ class ForkedTask final : public TaskRelay {
   std::deque<Request> requests_;  // while kRunning, the first has been sent
   std::string missing_cpu_features_;
   bool starts_over_ = false;
+  bool has_container_server_ = false;
   bool told_unsavable_ = false;
   UniqueFd socket_;
   std::optional<ReadWatch> watch_;  // of the socket, then of `init_fd_`
@@ -434,6 +441,7 @@ Status TaskRelay::CheckSupport() {
   }
   SSI_TRY(CriuForTasks());
   SSI_TRY(MakePrivateStorage(""));
+  checkpoint::PrepareToDenyIoUring();
   SSI_ASSIGN(
       const HostPid init, checkpoint::ForkAsInit([] {
         return checkpoint::SetUpAsInit(checkpoint::ClockTimes::Now()) ? 0 : 1;

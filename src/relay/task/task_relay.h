@@ -63,6 +63,7 @@ class TaskRelay {
     std::vector<std::string> own_paths;
     // Files of the node, each with the one that is mounted over it.
     std::map<std::string, std::string> replaced_files;
+    bool serves_containers = false;  // see relay/containers
     // Or else only from its first checkpoint on; see call_tracer/real_ids.h.
     bool is_traced_from_start = false;
     // From its first checkpoint on; see call_tracer/signal_shield.h.
@@ -94,6 +95,7 @@ class TaskRelay {
     std::function<void(unsigned number)> on_checkpoint;
     // For the user: that it cannot be saved, or why it starts afresh.
     std::function<void(const std::string&)> on_notice;
+    std::function<void(const std::string&)> on_detail;  // for -v
     // Once and last, when no process of the task is left.
     std::function<void(const End&)> on_ended;
   };

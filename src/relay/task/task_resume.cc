@@ -18,12 +18,14 @@
 #include "checkpoint/files/roll_back.h"
 #include "checkpoint/files/task_files.h"
 #include "checkpoint/processes/process_tree.h"
+#include "checkpoint/sockets/former_addresses.h"
 #include "checkpoint/space/job_namespaces.h"
 #include "checkpoint/space/setup_report.h"
 #include "checkpoint/store/directories.h"
 #include "checkpoint/store/layout.h"
 #include "fs/same_file.h"
 #include "process/cpu/cpu_features.h"
+#include "relay/containers/container_server.h"
 #include "relay/task/private_directories.h"
 #include "relay/task/task_messages.h"
 #include "restart/plan_restart.h"
@@ -65,6 +67,8 @@ class TaskRestorer {
     SSI_TRY(RecreateOpenPaths(job_.manifest()));
     SSI_ASSIGN(const auto made, RecreateLocalDirectories(job_.manifest()));
     std::ranges::for_each(made, NotifyTaskUser, RecreatedNotice);
+    SSI_ASSIGN(const auto containers,
+               RebuildContainers(job_.manifest(), plan_.ServesContainers()));
     const auto restored = job_.Restore(plan_.criu);
     if (!restored && WasSignalledByNode()) {
       return Fail(ErrorCode::kRetry, "a signal interrupted its restore");
@@ -79,6 +83,11 @@ class TaskRestorer {
     // CRIU has waited for any other holder of the locks.
     SSI_TRY(CheckLockedFilesUnchanged(state_));
     SSI_TRY(job_.store().MarkRunning());
+    for (const std::string& change :
+         checkpoint::FormerAddresses::OfJob().changes()) {
+      SendTaskMessage(kTaskSocketFd, {FrontMessage::Kind::kLog, kOnlyIfVerbose},
+                      change);
+    }
     options.saving.mutable_missing_cpu_features()->Assign(
         missing_cpu_features_.begin(), missing_cpu_features_.end());
     options.undo_log = job_.UndoLog();

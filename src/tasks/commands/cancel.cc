@@ -11,6 +11,7 @@
 #include "base/files.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
+#include "tasks/job/signal_names.h"
 #include "workers/command.h"
 
 namespace ssi::tasks {
@@ -46,25 +47,6 @@ std::vector<TaskProcess> ProcessesOfTask(const OwnJob& job) {
   }
   std::ranges::stable_partition(found, &TaskProcess::is_first);
   return found;
-}
-
-Result<int> SignalNamed(std::string name) {
-  const std::map<std::string, int> signals = {
-      {"HUP", SIGHUP},   {"INT", SIGINT},   {"QUIT", SIGQUIT},
-      {"ABRT", SIGABRT}, {"KILL", SIGKILL}, {"ALRM", SIGALRM},
-      {"TERM", SIGTERM}, {"USR1", SIGUSR1}, {"USR2", SIGUSR2},
-      {"URG", SIGURG},   {"CONT", SIGCONT}, {"STOP", SIGSTOP},
-      {"TSTP", SIGTSTP}, {"XCPU", SIGXCPU}};
-  std::ranges::transform(name, name.begin(),
-                         [](unsigned char c) { return std::toupper(c); });
-  name.erase(0, name.starts_with("SIG") ? 3 : 0);
-  const int number = signals.contains(name)
-                         ? signals.at(name)
-                         : ParseNumber<int>(name).value_or(0);
-  if (number <= 0 || number >= NSIG) {
-    return Fail(ErrorCode::kInvalid, "Unknown job signal: {}", name);
-  }
-  return number;
 }
 
 // In a child, because a shell runs its trap only after this command.

@@ -4,9 +4,11 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <csignal>
 #include <fstream>
 
 #include "base/clock.h"
+#include "tasks/commands/apptainer.h"
 #include "tasks/commands/cancel.h"
 #include "tasks/commands/job_queries.h"
 #include "tasks/commands/srun.h"
@@ -42,13 +44,39 @@ Words AskAboutWorker(const OwnJob& job, const std::string& name,
   return arguments;
 }
 
+// Waits to be killed, as Slurm would do next.
+Result<int> RequeueTask(const OwnJob& job) {
+  const auto host = static_cast<pid_t>(job.Number(kRequeueVariable));
+  if (host == 0) {
+    return Fail(ErrorCode::kUnsupported,
+                "job {} is a task of ssi, which can be requeued only under "
+                "`ssirun --requeue`",
+                job.id());
+  }
+  if (::sigqueue(host, RequeueSignal(),
+                 {.sival_int = static_cast<int>(job.Number("SSI_TASK"))}) !=
+      0) {
+    return FailErrno(errno, "requeue job {}", job.id());
+  }
+  for (;;) {
+    ::pause();
+  }
+}
+
 Result<int> DispatchCommand(const std::string& name, const Words& arguments) {
   const OwnJob job{OwnEnvironment()};
+  if (std::ranges::count(kContainerCommands, name) > 0) {
+    return RunApptainer(name, arguments, job.environment);
+  }
   if (name == "srun") {
     return RunSrun(job, arguments);
   }
   if (name == "scancel" || name == "qdel") {
     return RunCancel(job, name, arguments);
+  }
+  if (name == "scontrol" && std::ranges::count(arguments, "requeue") > 0 &&
+      job.IsNamedBy(arguments.back().substr(arguments.back().find('=') + 1))) {
+    return RequeueTask(job);
   }
   if (name == "scontrol" || name == "squeue") {
     const SystemClock clock;
@@ -72,7 +100,8 @@ std::optional<int> RunTaskCommand(std::vector<std::string> argv) {
   const std::string name =
       argv.empty() ? "" : argv[0].substr(argv[0].rfind('/') + 1);
   if (std::ranges::count(kSlurmCommands, name) +
-          std::ranges::count(kPbsCommands, name) ==
+          std::ranges::count(kPbsCommands, name) +
+          std::ranges::count(kContainerCommands, name) ==
       0) {
     return std::nullopt;
   }

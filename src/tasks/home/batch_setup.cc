@@ -11,6 +11,7 @@
 #include "batch/script.h"
 #include "fs/file_stat.h"
 #include "restart/restarted_job.h"
+#include "tasks/messages.h"
 #include "tasks/named_paths.h"
 
 namespace ssi::tasks {
@@ -19,6 +20,9 @@ SaveSettings SaveSettingsOf(const CheckpointOptions& options) {
   SaveSettings settings;
   settings.set_every(options.every ? options.every->count() : -1);
   settings.set_any_cpu(options.any_cpu);
+  settings.set_reconnects(options.reconnects);
+  settings.set_io_uring(static_cast<std::uint32_t>(
+      options.io_uring.value_or(checkpoint::DENY_TO_LIBUV)));
   settings.set_keep(options.keep.value_or(0));
   settings.set_limit(
       options.save_limit ? static_cast<std::int64_t>(*options.save_limit) : -1);
@@ -37,8 +41,13 @@ BatchSetup DescribeBatch(const Options& options, const CallerPaths& caller,
   ::umask(setup.umask());
   setup.set_shell(batch::ShellForLines());
   setup.mutable_command()->Add(options.command.begin(), options.command.end());
-  setup.set_cpus(options.cpus);
-  setup.set_memory(options.memory);
+  options.request.Describe(setup);
+  if (!options.request.is_pinned()) {
+    setup.clear_cpus();
+  }
+  if (options.requeue || options.request.gpus > 0) {
+    setup.set_needed_revision(1);
+  }
   setup.set_timeout(options.timeout.count());
   setup.set_streams_output(options.streams_output);
   const auto out = StatFile(STDOUT_FILENO);
@@ -46,14 +55,18 @@ BatchSetup DescribeBatch(const Options& options, const CallerPaths& caller,
   setup.set_merges_output(
       options.streams_output && WasStreamOpen(STDOUT_FILENO) && out && error &&
       out->file_system == error->file_system && out->inode == error->inode);
-  if (!options.checkpoints.directory.empty()) {
+  if (options.requeue) {
+    setup.mutable_requeue()->set_signal(options.requeue->signal);
+    setup.mutable_requeue()->set_notice(options.requeue->notice.count());
+    setup.mutable_requeue()->set_to_shell(options.requeue->to_shell);
+  } else if (!options.checkpoints.directory.empty()) {
     *setup.mutable_saving() = SaveSettingsOf(options.checkpoints);
   }
   setup.set_batch(::getpid());
   JobSettings& job = *setup.mutable_job();
   job.set_is_wanted(!options.keeps_worker_job);
-  job.set_ranks(options.ranks);
-  job.set_cpus_per_rank(options.cpus_per_rank);
+  job.set_ranks(options.request.ranks);
+  job.set_cpus_per_rank(options.request.cpus_per_rank);
   job.set_submit_host(NodeName());
   setup.mutable_limits()->Add(options.limits.begin(), options.limits.end());
   return setup;

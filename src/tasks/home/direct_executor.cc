@@ -12,7 +12,9 @@
 #include "tasks/home/failed_checkpoints.h"
 #include "tasks/home/job_ids.h"
 #include "tasks/home/line_warnings.h"
+#include "tasks/home/rehearsal.h"
 #include "tasks/home/reporter.h"
+#include "tasks/home/requeued_runs.h"
 #include "tasks/home/run.h"
 #include "tasks/home/task_requests.h"
 #include "tasks/home/task_streams.h"
@@ -70,7 +72,7 @@ class DirectExecutor final : public batch::Executor {
   void Abandon(const Worker& worker);
   void NoteResult(DirectTask& task, const TaskEvent& end,
                   const batch::TaskResult& result);
-  void End(DirectTask& task, const TaskEvent& end);
+  void End(DirectTask& task, TaskEvent end);
   void EndHere(DirectTask& task, TaskEvent::Kind kind, int signal,
                const std::string& text = "");
 
@@ -87,11 +89,13 @@ class DirectExecutor final : public batch::Executor {
   NodeHealth health_;
   Triage triage_{options_, tasks_, workers_, health_};
   FailedCheckpoints failed_{context_.run};
+  RequeuedRuns requeued_{context_.run};
   Reporter reporter_;
   TaskRequests requests_;
   TaskStreams streams_;
   LineWarnings warnings_;
   std::optional<PathRefresh> refresh_;
+  std::optional<Rehearsal> rehearsal_;
   std::weak_ptr<SharingCheck> check_;
   Later later_;
   bool is_awaited_ = false;  // Idle() has last returned false
@@ -126,10 +130,13 @@ DirectExecutor::DirectExecutor(Loop& loop, Client& client, Options options)
                 [this] {
                   client_.OnIdle();
                 }}),
-      warnings_(caller_, !options_.checkpoints.directory.empty()),
+      warnings_(caller_,
+                !options_.checkpoints.directory.empty() && !options_.requeue),
       later_(loop) {
-  context_.request.set_cpus(std::max(options_.cpus, 1U));
-  context_.request.set_memory(options_.memory);
+  options_.request.Describe(context_.request);
+  if (options_.requeue) {
+    context_.request.set_notice_seconds(InSeconds(options_.requeue->notice));
+  }
   context_.check_sharing = [this] {
     return CheckSharing();
   };
@@ -150,6 +157,14 @@ Status DirectExecutor::Start() {
   SSI_ASSIGN(context_.run, OpenRun(client_, options_, caller_));
   context_.setup = DescribeBatch(options_, caller_, context_.run);
   context_.setup.set_has_input(streams_.has_input());
+  if (options_.rehearsal > Nanos(0)) {
+    rehearsal_.emplace(context_.loop, client_, options_, [this] {
+      TaskCommand command;
+      command.set_save_and_stop("--rehearse");
+      return !tasks_.all().empty() &&
+             Command(workers_, tasks_.all().begin()->second, command);
+    });
+  }
   failed_.Load();
   SSI_TRY(workers_.Inherit());
   StartMore();
@@ -180,7 +195,8 @@ void DirectExecutor::StartMore() {
 
 bool DirectExecutor::MayStart() const {
   return phase_ == Phase::kWorking && !options_.only_collects &&
-         workers_.AreTasksKnown() && !triage_.HasStrayTasks();
+         workers_.AreTasksKnown() && !triage_.HasStrayTasks() &&
+         !(rehearsal_ && rehearsal_->is_over());
 }
 
 std::size_t DirectExecutor::Startable() const {
@@ -199,6 +215,9 @@ DirectTask* DirectExecutor::TakeLine() {
   }
   DirectTask& task = tasks_.Add(*std::move(line));
   task.taken_at = SystemClock().Monotonic();
+  if (options_.requeue) {
+    requeued_.OnAttempt(task);
+  }
   const auto revived =
       failed_.OnAttempt(task.task.id, options_.from_checkpoint);
   if (!revived) {
@@ -285,6 +304,9 @@ void DirectExecutor::StartOn(Worker& worker, DirectTask& task) {
                           SystemClock().Monotonic());
   reporter_.Note(task, (task.has_checkpoint ? "resumed on " : "started on ") +
                            worker.node());
+  if (rehearsal_) {
+    rehearsal_->OnStarted(worker.node(), worker.cannot_save());
+  }
 }
 
 // Decides whether a task goes on waiting.
@@ -353,6 +375,7 @@ void DirectExecutor::OnInherited(const Worker& worker,
   if (task != nullptr && task->IsSupersededBy(id)) {
     task->id = id;
     task->job_id = started.job_id();
+    task->runs = task->inherited_runs = started.earlier_runs();
     task->started_at = Nanos(started.started_at());
     task->run_time = Nanos(started.run_time());
     tasks_.OnStarted(*task, worker.id(), worker.node());
@@ -374,6 +397,9 @@ void DirectExecutor::OnEvent(Worker& worker, const TaskEvent& event) {
   }
   task->Account(event);
   triage_.OnEvent(*task, worker, event);
+  if (rehearsal_) {
+    rehearsal_->OnEvent(event, context_.run);
+  }
   // What an earlier ssirun has cancelled is not done.
   const bool is_result =
       EndsAttempt(event.kind()) &&
@@ -396,7 +422,7 @@ void DirectExecutor::OnEvent(Worker& worker, const TaskEvent& event) {
   } else if (event.kind() == TaskEvent::RUNNING) {
     requests_.OnResumed(*task);
     if (LiveOutput* output = streams_.OutputOf(task->task.id)) {
-      output->OnRunning(event);
+      output->OnRunning(event, /*repeats=*/!options_.requeue);
     }
   }
 }
@@ -427,9 +453,14 @@ void DirectExecutor::OnMessage(const Worker& worker, const ToHome& message) {
     task->usage = message.usage();
   } else if (notice.kind() == TaskNotice::WARNING) {
     reporter_.Warn(*task, notice.text());
+  } else if (notice.kind() == TaskNotice::DETAIL) {
+    reporter_.Note(*task, notice.text());
   } else if (!requests_.OnNotice(*task, notice) &&
              notice.kind() == TaskNotice::NOT_SAVED) {
     reporter_.OnNotSaved(*task, notice.text());
+    if (rehearsal_) {
+      rehearsal_->OnNotSaved(notice.text());
+    }
   }
 }
 
@@ -455,7 +486,10 @@ void DirectExecutor::NoteResult(DirectTask& task, const TaskEvent& end,
   }
 }
 
-void DirectExecutor::End(DirectTask& task, const TaskEvent& end) {
+void DirectExecutor::End(DirectTask& task, TaskEvent end) {
+  if (options_.requeue) {
+    requeued_.OnEnded(task, end);
+  }
   batch::TaskResult ended = ResultOf(end, task.node, context_.run);
   tasks_.OnFinishing(task);
   NoteResult(task, end, ended);
@@ -474,7 +508,7 @@ void DirectExecutor::EndHere(DirectTask& task, TaskEvent::Kind kind, int signal,
   TaskEvent end = task.EndEvent(kind, SystemClock().Real());
   end.set_text(text);
   end.set_wait_status(signal);
-  End(task, end);
+  End(task, std::move(end));
 }
 
 void DirectExecutor::Cancel(int signal) {
@@ -536,7 +570,7 @@ void DirectExecutor::Close() {
   const bool may_be_running = workers_.HasTasks();
   std::ranges::for_each(workers_.all(), &Worker::Release);
   reporter_.Conclude();
-  CloseRun(client_, context_.run, may_be_running);
+  CloseRun(client_, context_.run, may_be_running, requeued_.cancelled());
 }
 
 }  // namespace

@@ -55,9 +55,13 @@ void LiveOutput::CompareWithFile() {
   filter.ResumeAt(0);
 }
 
-void LiveOutput::OnRunning(const TaskEvent& running) {
+void LiveOutput::OnRunning(const TaskEvent& running, bool repeats) {
   for (int i = 0; i < std::min(running.output_size(), 2); ++i) {
-    filters_.at(static_cast<std::size_t>(i)).ResumeAt(running.output(i).end());
+    RepeatFilter& filter = filters_.at(static_cast<std::size_t>(i));
+    filter.ResumeAt(running.output(i).end());
+    if (!repeats) {
+      (void)filter.End();  // what a lost node had not stored stays printed
+    }
   }
   if (starts_ > 0 && running.output_size() > 0 && running.output(0).end() > 0) {
     CompareWithFile();

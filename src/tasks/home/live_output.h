@@ -37,7 +37,8 @@ class LiveOutput {
   void AppendsTo(std::uint64_t size) { earlier_size_ = size; }
 
   void Restart();
-  void OnRunning(const TaskEvent& running);
+  // Unless it `repeats` its work, all that the task prints from here on is new.
+  void OnRunning(const TaskEvent& running, bool repeats);
   void OnData(const StreamData& data);
   // Sets StartTask.received.
   void Describe(StartTask& start) const;

@@ -8,15 +8,16 @@
 
 #include "base/clock.h"
 #include "job/whole/checkpoint_options.h"
+#include "tasks/home/requeue_option.h"
+#include "tasks/request.h"
 
 namespace ssi::tasks {
 
 struct Options {
-  unsigned cpus = 0;   // for each task; 0: one, without pinning
-  unsigned ranks = 0;  // --ntasks, and then --cpus; 0 if not given
-  unsigned cpus_per_rank = 0;
+  TaskRequest request;
   bool keeps_worker_job = false;
-  std::uint64_t memory = 0;
+  std::optional<RequeueOption> requeue;
+  unsigned max_runs = 0;          // of an attempt; 0: no limit
   std::vector<std::string> near;  // empty: all nodes but home
   CheckpointOptions checkpoints;
   std::vector<std::uint64_t> limits;  // the caller's soft limits, by resource
@@ -25,6 +26,8 @@ struct Options {
   bool from_checkpoint = false;      // for lines that have failed
   bool start_over = false;           // for tasks that cannot resume
   bool as_is = false;
+  Nanos rehearsal{};           // between the saves of --rehearse; 0: none
+  std::string resume_command;  // for its report
   bool streams_output = false;
   bool verbose = false;
   // Starts nothing, and only collects the tasks of an earlier ssirun.

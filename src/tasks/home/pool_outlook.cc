@@ -15,6 +15,31 @@ namespace {
 constexpr int kFreshDivisor = 10;
 constexpr Nanos kShortestFreshTime = std::chrono::seconds(10);
 
+// Returns "" if the request fits, or the workers' size is not known yet.
+std::string WhyTooSmall(const wire::WorkerPool& pool,
+                        const TaskRequest& request) {
+  const auto lacks = [&pool](const std::string& need, const auto& size,
+                             const char* option) {
+    return fmt::format(
+        "a task needs {}, and the workers of pool {} have {}: lower {}, or add "
+        "larger ones with ssictl workers add",
+        need, pool.name(), size, option);
+  };
+  if (pool.has_gpus() && pool.gpus() < request.gpus) {
+    return lacks(
+        fmt::format("{} GPU{}", request.gpus, request.gpus == 1 ? "" : "s"),
+        pool.gpus(), "--gpus");
+  }
+  if (pool.cpus() != 0 && pool.cpus() < request.cpus()) {
+    return lacks(fmt::format("{} CPUs", request.cpus()), pool.cpus(), "--cpus");
+  }
+  if (pool.memory() != 0 && pool.memory() < request.memory) {
+    return lacks(FormatSize(request.memory), FormatSize(pool.memory()),
+                 "--mem");
+  }
+  return "";
+}
+
 std::string StateOfPool(const wire::WorkerPool& pool) {
   if (pool.state() == "paused") {
     return fmt::format("pool {} is paused: {}{}", pool.name(), pool.reason(),
@@ -117,9 +142,7 @@ NodeTerms PoolOutlook::TermsOf(const std::string& node) const {
 }
 
 bool PoolOutlook::Fits(const wire::WorkerPool& pool) const {
-  return pool.cpus() == 0 ||
-         (pool.cpus() >= options_.cpus &&
-          (pool.memory() == 0 || pool.memory() >= options_.memory));
+  return WhyTooSmall(pool, options_.request).empty();
 }
 
 bool PoolOutlook::ExpectsWorkerSoon() const {
@@ -135,16 +158,7 @@ std::string PoolOutlook::WhyUseless() const {
   }
   if (std::ranges::none_of(pools_,
                            [this](const auto& pool) { return Fits(pool); })) {
-    const wire::WorkerPool& pool = pools_.front();
-    const bool lacks_cpus = pool.cpus() < options_.cpus;
-    return fmt::format(
-        "a task needs {}, and the workers of pool {} have {}: lower {}, or add "
-        "larger ones with ssictl workers add",
-        lacks_cpus ? fmt::format("{} CPUs", options_.cpus)
-                   : FormatSize(options_.memory),
-        pool.name(),
-        lacks_cpus ? std::to_string(pool.cpus()) : FormatSize(pool.memory()),
-        lacks_cpus ? "--cpus" : "--mem");
+    return WhyTooSmall(pools_.front(), options_.request);
   }
   return refusals_.AreUsedUp()
              ? fmt::format(

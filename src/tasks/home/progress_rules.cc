@@ -51,7 +51,7 @@ void TaskProgress::OnEvent(const TaskEvent& event, Nanos now, bool was_alone) {
     unsaved_ = {};
     saved_at_ = now;
   } else if (event.kind() == TaskEvent::SAVED) {
-    OnSaved(event, now);
+    event.is_requeued() ? OnRequeued(event) : OnSaved(event, now);
   } else if (event.kind() == TaskEvent::INTERRUPTED) {
     OnInterrupted(event, now, was_alone);
   } else if (event.kind() == TaskEvent::UNFIT && is_running_) {
@@ -82,6 +82,17 @@ void TaskProgress::OnSaved(const TaskEvent& end, Nanos now) {
     idle_penalty_ += terms_.is_fresh ? kIdleAllocationPenalty : kBadLuckPenalty;
   } else if (end.cause() == TaskEvent::NOTICE && terms_.in_allocation) {
     idle_penalty_ += kBadLuckPenalty;
+  }
+}
+
+void TaskProgress::OnRequeued(const TaskEvent& end) {
+  unsaved_ = {};
+  const bool began_late = end.cause() == TaskEvent::TIME_LIMIT &&
+                          terms_.in_pool && !terms_.is_fresh;
+  if (!end.changed_no_file()) {
+    runs_in_vain_ = 0;
+  } else if (!began_late) {
+    ++runs_in_vain_;
   }
 }
 
@@ -123,6 +134,10 @@ bool TaskProgress::Fits(const NodeTerms& terms) const {
 }
 
 std::string TaskProgress::WhyHopeless(unsigned allocations) const {
+  if (runs_in_vain_ >= 2) {
+    return "two runs in a row have changed no file, so it does not save "
+           "itself: check the signal and the time in --requeue=SIGNAL@SECONDS";
+  }
   if (unsaved_.outlasted >= allocations) {
     return fmt::format(
         "it outlasts a whole allocation ({}) and cannot be saved ({}): change "

@@ -71,6 +71,7 @@ class TaskProgress {
   };
 
   void OnSaved(const TaskEvent& end, Nanos now);
+  void OnRequeued(const TaskEvent& end);
   void OnInterrupted(const TaskEvent& end, Nanos now, bool was_alone);
 
   NodeTerms terms_;
@@ -80,6 +81,7 @@ class TaskProgress {
   Nanos move_time_{};
   Unsaved unsaved_;
   unsigned idle_penalty_ = 0;  // for saves that have added nothing
+  unsigned runs_in_vain_ = 0;  // in a row, under --requeue
   FailureRounds restores_;
 };
 

@@ -53,6 +53,20 @@ void Reporter::Warn(DirectTask& task, const std::string& text) {
         "{}: {}{}", task.Name(), text,
         count == kMaxRepeats ? " (only -v reports this again)" : ""));
   }
+  if (text.starts_with("the task cannot be saved") ||
+      text.starts_with("not saved on")) {
+    SuggestRequeue();
+  }
+}
+
+void Reporter::SuggestRequeue() {
+  const std::string advice =
+      "if the program writes checkpoints of its own, as most do that use a "
+      "GPU, run it with --requeue: it then gets a signal in time, and its "
+      "files are never rolled back";
+  if (++repeats_[advice] == 1) {
+    client_.Say(advice);
+  }
 }
 
 void Reporter::OnStartedOver(DirectTask& task) {
@@ -80,11 +94,14 @@ void Reporter::OnRequeued(DirectTask& task, const TaskEvent& end) {
                            "debug show where",
                            task.node));
   }
-  if (end.kind() == TaskEvent::INTERRUPTED && !task.has_checkpoint) {
+  if (end.kind() == TaskEvent::INTERRUPTED && !task.has_checkpoint &&
+      !options_.requeue) {
     started_again_.insert(task.task.id);
   }
   if (end.kind() == TaskEvent::SAVED) {
-    Note(task, fmt::format("saved on {} ({})", task.node, end.text()));
+    Note(task,
+         fmt::format("{} on {} ({})", end.is_requeued() ? "requeued" : "saved",
+                     task.node, end.text()));
   } else if (end.kind() == TaskEvent::UNFIT) {
     Warn(task, fmt::format("cannot resume on {}: {}", task.node, end.text()));
   } else if (end.kind() == TaskEvent::INTERRUPTED) {
@@ -115,6 +132,7 @@ void Reporter::OnReady(const Worker& worker, const Welcome& welcome,
     client_.Say(fmt::format(
         "tasks cannot be saved on {}, and start again if it ends: {}",
         worker.node(), welcome.cannot_save()));
+    SuggestRequeue();
   }
   for (const std::string& directory : worker.unshared()) {
     const std::string risk =
@@ -180,8 +198,8 @@ void Reporter::Describe(const TaskTable& tasks,
   direct.set_saved(static_cast<std::uint64_t>(
       std::ranges::count(waiting, true, &DirectTask::has_checkpoint)));
   direct.set_waits_for(direct.ready() == 0 ? "" : WaitsFor(tasks.First()));
-  direct.set_cpus(std::max(options_.cpus, 1U));
-  direct.set_memory(options_.memory);
+  options_.request.Describe(direct);
+  direct.set_requeue(options_.requeue.has_value());
   direct.set_checkpoints(options_.checkpoints.directory);
   direct.mutable_near()->Add(options_.near.begin(), options_.near.end());
 }
@@ -207,11 +225,15 @@ std::string Reporter::WaitsFor(const DirectTask* task) const {
   if (std::string shortage = Shortage(task); !shortage.empty()) {
     return shortage;
   }
+  const TaskRequest& request = options_.request;
   return fmt::format(
-      "{}{}{}{}",
-      options_.cpus > 1 ? fmt::format("{} free CPUs", options_.cpus)
-                        : "a free CPU",
-      options_.memory > 0 ? " and " + FormatSize(options_.memory) : "",
+      "{}{}{}{}{}",
+      request.cpus() > 1 ? fmt::format("{} free CPUs", request.cpus())
+                         : "a free CPU",
+      request.gpus > 1    ? fmt::format(" and {} GPUs", request.gpus)
+      : request.gpus == 1 ? " and a GPU"
+                          : "",
+      request.memory > 0 ? " and " + FormatSize(request.memory) : "",
       task != nullptr && !task->target.empty() ? " on " + task->target : "",
       workers_.pools().ExpectsWorker() ? "; " + workers_.pools().Describe()
                                        : "");

@@ -48,6 +48,7 @@ class Reporter {
   [[nodiscard]] std::string WaitsFor(const DirectTask* task) const;
 
  private:
+  void SuggestRequeue();
   // Returns what `text` has in common with the same news of another worker.
   [[nodiscard]] std::string KindOf(std::string text,
                                    const std::string& node) const;

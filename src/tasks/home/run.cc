@@ -42,6 +42,16 @@ Result<RunDirectory> OpenRun(batch::Executor::Client& client, Options& options,
                 "them, or remove it to start them again",
                 run.path());
   }
+  if (saved > 0 && (options.requeue || options.request.gpus > 0)) {
+    if (!options.start_over) {
+      return Fail(ErrorCode::kInvalid,
+                  "{} has saved tasks of this batch, which cannot go on with "
+                  "--requeue or --gpus: omit that, or add --start-over to run "
+                  "them again over their files",
+                  run.path());
+    }
+    run.RemoveSaved();
+  }
   ::unlink((run.path() + "/" + batch::kEndedName).c_str());
   if (options.only_collects) {  // the failed lines start afresh, at home
     std::error_code unused;
@@ -75,12 +85,17 @@ void PruneRun(batch::Executor::Client& client, const RunDirectory& run,
 }
 
 void CloseRun(batch::Executor::Client& client, const RunDirectory& run,
-              bool may_be_running) {
+              bool may_be_running, std::size_t requeued) {
   const auto saved = run.CountSaved();
   if (may_be_running) {
     client.Say(
         "tasks on unreachable nodes may run for up to a minute more; --resume "
         "waits for their end");
+  } else if (requeued > 0) {
+    client.Say(fmt::format(
+        "{} requeued, with the output so far in {}: add --resume to go on",
+        requeued == 1 ? "1 task is" : fmt::format("{} tasks are", requeued),
+        run.path()));
   } else if (!saved) {
     client.Say(saved.error().message);
   } else if (*saved > 0) {

@@ -18,7 +18,7 @@ namespace {
 
 constexpr Nanos kUsageDelay = std::chrono::milliseconds(50);
 constexpr const char* kNoCheckpoints =
-    "a direct task can be saved and moved only under --checkpoint";
+    "a direct task can be saved and moved only under --checkpoint or --requeue";
 
 wire::Response FailureResponse(const std::string& text, int code) {
   wire::Response response;
@@ -248,7 +248,7 @@ std::optional<wire::Response> TaskRequests::Move(DirectTask& task,
     response.mutable_move()->set_node(node);
     return response;
   }
-  if (!context_.setup.has_saving()) {
+  if (!context_.setup.has_saving() && !options_.requeue) {
     return MigrationRefusal(node, kNoCheckpoints, EOPNOTSUPP);
   }
   if (const std::string obstacle = ObstacleFor(task, node); !obstacle.empty()) {
@@ -410,8 +410,7 @@ wire::ProcessStatus TaskRequests::Describe(const DirectTask& task) const {
   wire::DirectTask& direct = *process.mutable_direct();
   direct.set_batch(::getpid());
   direct.set_line(task.task.line_number);
-  direct.set_cpus(context_.request.cpus());
-  direct.set_memory(options_.memory);
+  options_.request.Describe(direct);
   return process;
 }
 
@@ -439,7 +438,7 @@ wire::ProcessesResponse TaskRequests::List(std::uint64_t most_bytes) const {
 }
 
 std::string TaskRequests::WhyImmovable(const DirectTask& task) const {
-  if (!context_.setup.has_saving()) {
+  if (!context_.setup.has_saving() && !options_.requeue) {
     return kNoCheckpoints;
   }
   const Worker* worker = workers_.Find(task.host);

@@ -20,12 +20,13 @@ bool DirectTask::IsSupersededBy(const StartId& other) const {
 void DirectTask::Account(const TaskEvent& event) {
   if (event.kind() == TaskEvent::CHECKPOINTED ||
       event.kind() == TaskEvent::SAVED) {
-    has_checkpoint = true;
+    has_checkpoint = !event.is_requeued();
     started_at = Nanos(event.started_at());
     run_time = Nanos(event.run_time());
     unfit.OnProgress();
   } else if (event.kind() == TaskEvent::RUNNING) {
     has_run = true;
+    runs = event.earlier_runs() + 1;
     must_start_over = false;
     if (event.has_started_over()) {
       has_checkpoint = false;
@@ -38,6 +39,7 @@ StartTask DirectTask::NextStart() const {
   StartTask start;
   *start.mutable_id() = id;
   start.set_job_id(job_id);
+  start.set_earlier_runs(runs);
   start.set_line_number(task.line_number);
   start.set_started_at(started_at.count());
   start.set_run_time(run_time.count());

@@ -55,6 +55,9 @@ struct DirectTask {
   std::string lost_on;    // the host that last interrupted it
   std::string not_saved;  // the last reason reported for this start
   unsigned moves = 0;
+  unsigned runs = 0;  // starts that have become RUNNING
+  unsigned inherited_runs =
+      0;               // those of earlier attempts or an earlier ssirun
   std::string target;  // from `ssictl migrate`
   ResumeTries unfit;
   Nanos taken_at{};      // CLOCK_MONOTONIC

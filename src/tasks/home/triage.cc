@@ -128,6 +128,13 @@ std::string Triage::Review(DirectTask& task) {
     }
     return reason;
   }
+  if (options_.max_runs != 0 &&
+      task.runs >= task.inherited_runs + options_.max_runs) {
+    return fmt::format(
+        "it has not finished in {} runs: --resume goes on, and --max-runs or "
+        "--timeout allows more",
+        options_.max_runs);
+  }
   std::string reason = task.progress.WhyHopeless(allocations_per_task_);
   if (reason.empty()) {
     return ReviewUnfit(task);

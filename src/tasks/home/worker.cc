@@ -159,6 +159,12 @@ Status Worker::OnWelcome(const Welcome& welcome) {
   if (!welcome.error().empty()) {
     return Fail(ErrorCode::kDenied, "{}", welcome.error());
   }
+  if (!is_inherited() &&
+      welcome.revision() < context_.setup.needed_revision()) {
+    return Fail(ErrorCode::kDenied,
+                "its ssid is too old for --gpus and --requeue: repeat `ssictl "
+                "up` or `ssictl workers add`");
+  }
   needs_job_ids_ = welcome.needs_job_ids();
   lease_time_ = migration::BoundedGrace(Nanos(welcome.lease_time()));
   if (state_ == State::kUnreachable) {

@@ -51,8 +51,10 @@ void WorkerSet::OnNodes(const Result<wire::NodesResponse>& nodes) {
     }
     node.incarnation = info.incarnation();
     node.slots =
-        balancer::SlotsFor(static_cast<std::size_t>(info.cpus_size()),
-                           info.memory_total(), options_.cpus, options_.memory);
+        balancer::SlotsFor({.cpus = static_cast<unsigned>(info.cpus_size()),
+                            .memory = info.memory_total(),
+                            .gpus = info.gpus()},
+                           options_.request.size());
     // A login node runs its own tasks if the user names it.
     const std::uint32_t waived =
         &status == &nodes->nodes(0) ? std::uint32_t{balancer::kLoginNode} : 0U;

@@ -40,8 +40,10 @@ void Eviction::Save(const std::string& reason) {
                 });
   std::vector<TaskUsage> candidates;
   for (const auto& [id, task] : tasks_) {
-    if (context_.can_save && !saving_.contains(id) &&
-        !failed_at_.contains(id)) {
+    if (context_.setup.has_requeue()) {
+      task->GiveNotice(reason);
+    } else if (context_.can_save && !saving_.contains(id) &&
+               !failed_at_.contains(id)) {
       candidates.push_back(task->Usage());
     }
   }

@@ -10,13 +10,13 @@ void HeldSlots::OnGrant(const wire::SlotGrant& grant) {
   quota_ = grant.quota();
 }
 
-std::optional<std::vector<unsigned>> HeldSlots::Take(std::uint64_t task) {
+std::optional<wire::Slot> HeldSlots::Take(std::uint64_t task) {
   if (free_.empty() || used_.contains(task)) {
     return std::nullopt;
   }
   const wire::Slot& slot = used_[task] = std::move(free_.back());
   free_.pop_back();
-  return std::vector<unsigned>(slot.cpus().begin(), slot.cpus().end());
+  return slot;
 }
 
 void HeldSlots::Free(std::uint64_t task) {

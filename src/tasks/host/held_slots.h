@@ -18,8 +18,8 @@ class HeldSlots {
   void OnGrant(const wire::SlotGrant& grant);
   void SetWanted(std::uint32_t wanted) { wanted_ = wanted; }
 
-  // Returns the CPUs of a slot for `task`, if one is free.
-  std::optional<std::vector<unsigned>> Take(std::uint64_t task);
+  // Returns a slot for `task`, if one is free.
+  std::optional<wire::Slot> Take(std::uint64_t task);
   void Free(std::uint64_t task);
 
   // Gives up the surplus. Returns what the daemon must be told, if anything.

@@ -59,7 +59,12 @@ Status HostContext::Adopt(const BatchSetup& given) {
   }
   can_save =
       Fail(ErrorCode::kUnsupported, "it was started without --checkpoint");
-  if (setup.has_saving()) {
+  if (setup.has_requeue()) {
+    can_save = Fail(ErrorCode::kUnsupported, "it saves itself (--requeue)");
+  } else if (setup.has_saving() && setup.gpus() > 0) {
+    // Even before it opens them: its variables would name another task's.
+    can_save = Fail(ErrorCode::kUnsupported, "they have GPUs");
+  } else if (setup.has_saving()) {
     real_directories = RealDirectories(*this);
     can_save = TaskRelay::CheckSupport();
   }

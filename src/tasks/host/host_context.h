@@ -47,6 +47,11 @@ struct HostContext {
   // Enters the working directory, and sets what follows from the setup.
   Status Adopt(const BatchSetup& given);
 
+  // Whether a task's next start adds to the output of this one.
+  [[nodiscard]] bool ContinuesOutput() const {
+    return can_save || setup.has_requeue();
+  }
+
   // Includes a signal that the event loop has yet to read.
   [[nodiscard]] bool WasSignalled() const {
     sigset_t pending;

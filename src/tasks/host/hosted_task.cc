@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "base/cpus.h"
+#include "checkpoint/space/containers.h"
 #include "job/processes.h"
 #include "process/procfs/private_memory.h"
 #include "process/procfs/stat_fields.h"
@@ -34,6 +36,7 @@ TaskEvent HostedTask::Event(TaskEvent::Kind kind) const {
   event.set_started_at(start_.started_at());
   event.set_run_time(start_.run_time() + Age().count());
   event.set_job_id(start_.job_id());
+  event.set_earlier_runs(start_.earlier_runs());
   event.set_cpu_seconds(saved_cpu_seconds_);
   return event;
 }
@@ -46,7 +49,7 @@ bool HostedTask::MayHaveCheckpoints() const {
 
 // ---- starting ---------------------------------------------------------------
 
-void HostedTask::Start(const std::vector<unsigned>& cpus) {
+void HostedTask::Start(const wire::Slot& slot) {
   context_.record(Event(TaskEvent::STARTED));
   if (context_.setup.has_saving() && !context_.can_save) {
     RefreshPath(context_.run.Saved());
@@ -56,7 +59,7 @@ void HostedTask::Start(const std::vector<unsigned>& cpus) {
       return;
     }
   }
-  if (const Status launched = Launch(cpus); !launched) {
+  if (const Status launched = Launch(slot); !launched) {
     SetVerdict(TaskEvent::INTERRUPTED, launched.error().message);
     state_ = State::kExited;
     linger_.Start(std::chrono::seconds(1),
@@ -70,14 +73,18 @@ std::string HostedTask::Marker() const {
   return fmt::format("SSI_TASK={}", start_.id().task());
 }
 
-TaskRelay::Spec HostedTask::SpecFor(const std::vector<unsigned>& cpus) const {
+TaskRelay::Spec HostedTask::SpecFor(const wire::Slot& slot) const {
   const BatchSetup& setup = context_.setup;
   TaskRelay::Spec spec;
   spec.command.assign(setup.command().begin(), setup.command().end());
   if (spec.command.empty()) {
     spec.command = {setup.shell(), "-c", start_.script()};
   }
-  spec.cpus = cpus;
+  // Pinning is on request only: other users' nodes may be on the same CPUs.
+  if (setup.cpus() != 0) {
+    spec.cpus =
+        UsableCpus({slot.cpus().begin(), slot.cpus().end()}, AllowedCpus());
+  }
   if (context_.can_save) {
     spec.checkpoints = CheckpointOptionsOf(setup.saving());
     spec.checkpoints.directory = context_.run.Checkpoints(start_.id().task());
@@ -93,9 +100,10 @@ TaskRelay::Spec HostedTask::SpecFor(const std::vector<unsigned>& cpus) const {
   return spec;
 }
 
-Status HostedTask::Launch(const std::vector<unsigned>& cpus) {
-  TaskRelay::Spec spec = SpecFor(cpus);
-  SSI_ASSIGN(const auto warnings, context_.jobs->Build(start_, spec));
+Status HostedTask::Launch(const wire::Slot& slot) {
+  TaskRelay::Spec spec = SpecFor(slot);
+  const std::vector<unsigned> gpus(slot.gpus().begin(), slot.gpus().end());
+  SSI_ASSIGN(const auto warnings, context_.jobs->Build(start_, gpus, spec));
   spec.environment.push_back(Marker());
   for (const std::string& warning : warnings) {
     if (start_.run_time() == 0) {
@@ -119,7 +127,8 @@ Status HostedTask::Launch(const std::vector<unsigned>& cpus) {
     child_ = relay_->child();
   } else {
     SSI_ASSIGN(child_, SpawnTask(spec));
-    OnRunning({});
+    OnRunning(context_.setup.has_requeue() ? BeginRun()
+                                           : TaskRelay::StreamOffsets());
   }
   return {};
 }
@@ -127,11 +136,6 @@ Status HostedTask::Launch(const std::vector<unsigned>& cpus) {
 TaskRelay::Hooks HostedTask::RelayHooks() {
   TaskRelay::Hooks hooks;
   hooks.on_started = [this](const TaskRelay::StreamOffsets& offsets) {
-    TaskEvent event = Event(TaskEvent::RUNNING);
-    event.add_output()->set_end(offsets[STDOUT_FILENO]);
-    event.add_output()->set_end(offsets[STDERR_FILENO]);
-    event.set_has_started_over(relay_->HasStartedOver());
-    context_.record(event);
     if (start_.id().start() > 0 && context_.in_allocation) {
       restore_cpu_seconds_ = Usage().cpu_seconds();
     }
@@ -152,6 +156,9 @@ TaskRelay::Hooks HostedTask::RelayHooks() {
   hooks.on_notice = [this](const std::string& text) {
     context_.Notify(TaskNotice::WARNING, start_.id().task(), text);
   };
+  hooks.on_detail = [this](const std::string& text) {
+    context_.Notify(TaskNotice::DETAIL, start_.id().task(), text);
+  };
   hooks.on_ended = [this](const TaskRelay::End& end) {
     OnRelayEnded(end);
   };
@@ -159,6 +166,13 @@ TaskRelay::Hooks HostedTask::RelayHooks() {
 }
 
 void HostedTask::OnRunning(const TaskRelay::StreamOffsets& offsets) {
+  if (context_.ContinuesOutput()) {
+    TaskEvent event = Event(TaskEvent::RUNNING);
+    event.add_output()->set_end(offsets[STDOUT_FILENO]);
+    event.add_output()->set_end(offsets[STDERR_FILENO]);
+    event.set_has_started_over(relay_ && relay_->HasStartedOver());
+    context_.record(event);
+  }
   state_ = State::kRunning;
   saves_.OnRunning(Age(), relay_ && relay_->IsShielded());
   for (std::size_t i = 0; i < outputs_.size(); ++i) {
@@ -308,7 +322,8 @@ void HostedTask::CheckpointEarly() {
   awaits_early_checkpoint_ = true;
   relay_->Checkpoint([this](const Result<unsigned>& number) {
     awaits_early_checkpoint_ = false;
-    if (!number && saves_.OnFailed(Age(), number.error().message)) {
+    if (!number && number.error().message != checkpoint::kContainerStarts &&
+        saves_.OnFailed(Age(), number.error().message)) {
       context_.Notify(
           TaskNotice::WARNING, start_.id().task(),
           "the task cannot be saved at present: " + number.error().message);
@@ -323,7 +338,9 @@ void HostedTask::SaveAndStop(const std::string& reason,
     context_.Notify(TaskNotice::NOT_SAVED, start_.id().task(), error.message);
     failed();
   };
-  if (!context_.can_save) {
+  if (context_.setup.has_requeue()) {
+    GiveNotice(reason);
+  } else if (!context_.can_save) {
     report(context_.can_save.error());
   } else if (verdict_ != TaskEvent::EXITED) {
     failed();

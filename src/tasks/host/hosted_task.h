@@ -10,10 +10,12 @@
 #include <string>
 #include <vector>
 
+#include "proto/control.pb.h"
 #include "relay/task/task_relay.h"
 #include "tasks/host/host_context.h"
 #include "tasks/host/input_pipe.h"
 #include "tasks/host/output_pipe.h"
+#include "tasks/host/reap_children.h"
 #include "tasks/host/save_history.h"
 #include "tasks/inspect.pb.h"
 
@@ -36,8 +38,7 @@ class HostedTask {
   HostedTask(HostContext& context, StartTask start,
              std::function<void(const TaskEvent&)> on_over);
 
-  // `cpus` is its affinity, unless empty.
-  void Start(const std::vector<unsigned>& cpus);
+  void Start(const wire::Slot& slot);
   void OnCommand(const TaskCommand& command);
   void OnHomeGone();
   // `peak_memory` is that of its largest process.
@@ -51,6 +52,13 @@ class HostedTask {
   // Does so if the task may have seen its node's SIGTERM. Neither its state nor
   // its exit status is to be trusted then.
   void InterruptIfSignalled();
+  // Under --requeue: signals the task, which then runs again whatever its
+  // status.
+  void GiveNotice(const std::string& reason);
+  // Under --requeue: the task has saved itself.
+  void Requeue();
+  // For each process that may have been one of this task's.
+  void CountWrites(const ReapedChild& process);
   // Call every second in an allocation.
   void Tick();
 
@@ -65,15 +73,15 @@ class HostedTask {
   // Its memory and private files.
   [[nodiscard]] std::uint64_t BytesToSave() const;
   [[nodiscard]] const StartTask& start() const { return start_; }
+  [[nodiscard]] pid_t session() const { return child_; }
   // The child of this process that stands for the task; 0 once it is reaped.
   [[nodiscard]] pid_t child() const {
     return state_ < State::kExited ? child_ : 0;
   }
 
  private:
-  Status Launch(const std::vector<unsigned>& cpus);
-  [[nodiscard]] TaskRelay::Spec SpecFor(
-      const std::vector<unsigned>& cpus) const;
+  Status Launch(const wire::Slot& slot);
+  [[nodiscard]] TaskRelay::Spec SpecFor(const wire::Slot& slot) const;
   TaskRelay::Hooks RelayHooks();
   void OnRunning(const TaskRelay::StreamOffsets& offsets);
   void FollowOutput();
@@ -82,6 +90,14 @@ class HostedTask {
   void CheckpointEarly();
   void NoteCpuUse(double cpu_seconds);
   [[nodiscard]] Nanos Age() const { return context_.clock.Now() - began_; }
+
+  // ---- hosted_task_requeue.cc ----
+  TaskRelay::StreamOffsets BeginRun();
+  void StoreOutputPeriodically();
+  Status StoreOutput();
+  void SignalPrograms();
+  void AwaitPrograms(std::vector<pid_t> programs);
+  void DescribeRun(TaskEvent& end) const;
 
   // ---- hosted_task_end.cc ----
   void AwaitTimeout();
@@ -126,6 +142,13 @@ class HostedTask {
   bool is_stopped_ = false;  // by home
   Timer limit_;              // the timeout, then the wait for SIGKILL
   Timer linger_;
+
+  // Under --requeue.
+  Nanos run_began_at_{};  // CLOCK_REALTIME
+  // The bytes that it has written to any file, and its earlier output.
+  std::optional<std::uint64_t> written_;
+  Timer notice_{context_.loop};  // runs while its programs save
+  Timer store_{context_.loop};
 };
 
 }  // namespace ssi::tasks

@@ -16,6 +16,8 @@ using namespace std::chrono_literals;
 constexpr Nanos kTimeToTerminate = 5s;
 // For processes that outlive the command and hold its output, as with >(gzip).
 constexpr Nanos kMaxLinger = 2s;
+// Under --requeue it means "run me again", as is usual with HTCondor.
+constexpr int kRequeueStatus = 85;
 
 bool WasTerminated(int wait_status) {
   return DiedOf(wait_status, SIGTERM) || DiedOf(wait_status, SIGKILL);
@@ -99,6 +101,10 @@ void HostedTask::AwaitTimeout() {
     limit_.Start(std::max<Nanos>(left, 10ms), [this] { AwaitTimeout(); });
   } else if (state_ < State::kExited) {
     SetVerdict(TaskEvent::TIMED_OUT, "");
+    if (context_.setup.has_requeue()) {
+      SignalPrograms();
+      return;
+    }
     Signal(SIGTERM);
     KillAfter(kTimeToTerminate);
   }
@@ -118,11 +124,13 @@ void HostedTask::SetVerdict(TaskEvent::Kind kind, const std::string& text) {
 // SIGTERM and SIGHUP may mean that the login node is shutting down, so the task
 // is saved for --resume first.
 void HostedTask::Cancel(int signal) {
-  const bool saves = relay_ && state_ == State::kRunning &&
+  const bool saves = state_ == State::kRunning &&
                      verdict_ == TaskEvent::EXITED &&
                      (signal == SIGTERM || signal == SIGHUP);
   SetVerdict(TaskEvent::CANCELLED, "");
-  if (saves) {
+  if (saves && context_.setup.has_requeue()) {
+    SignalPrograms();
+  } else if (saves && relay_) {
     relay_->Checkpoint(
         [this, signal](const auto& /*number*/) { Signal(signal); });
   } else {
@@ -139,8 +147,10 @@ void HostedTask::Interrupt(const std::string& reason) {
 }
 
 void HostedTask::InterruptIfSignalled() {
-  if (context_.WasSignalled() &&
-      (!relay_ || !relay_->IsShielded() || WasTerminated(wait_status_))) {
+  if (context_.WasSignalled() && context_.setup.has_requeue()) {
+    GiveNotice(kNodeShutsDown);
+  } else if (context_.WasSignalled() && (!relay_ || !relay_->IsShielded() ||
+                                         WasTerminated(wait_status_))) {
     Interrupt(kNodeShutsDown);
   }
 }
@@ -170,6 +180,11 @@ void HostedTask::OnRelayEnded(const TaskRelay::End& end) {
 void HostedTask::OnExited(int wait_status) {
   state_ = State::kExited;
   wait_status_ = wait_status;
+  if (context_.setup.has_requeue() && verdict_ == TaskEvent::EXITED &&
+      wait_status == W_EXITCODE(kRequeueStatus, 0)) {
+    SetVerdict(TaskEvent::SAVED, fmt::format("status {}", kRequeueStatus));
+    KillAfter(kMaxLinger);
+  }
   if (verdict_ == TaskEvent::EXITED && DiedOf(wait_status, SIGKILL) &&
       context_.oom.HasRecentKill()) {
     reason_ = DescribeOomKill(peak_memory_, context_.setup.memory());
@@ -189,7 +204,7 @@ void HostedTask::AwaitOtherProcesses(Nanos waited) {
       verdict_ == TaskEvent::EXITED
           ? !relay_ && waited < kMaxLinger &&
                 std::ranges::any_of(outputs_, &OutputPipe::HasWriters)
-          : !Processes().empty();
+          : !Processes().empty() || (written_ && ::kill(-child_, 0) == 0);
   if (!waits) {
     if (!relay_ && !context_.setup.command().empty() &&
         std::ranges::any_of(outputs_, &OutputPipe::HasWriters)) {
@@ -201,7 +216,8 @@ void HostedTask::AwaitOtherProcesses(Nanos waited) {
     return;
   }
   // A shell's background jobs ignore SIGINT.
-  if (verdict_ != TaskEvent::EXITED && waited > 6 * kTimeToTerminate) {
+  if (verdict_ != TaskEvent::EXITED && waited > 6 * kTimeToTerminate &&
+      !notice_.running()) {
     Signal(SIGKILL);
   }
   const Nanos pause = std::clamp<Nanos>(waited / 2, 1ms, 200ms);
@@ -226,7 +242,9 @@ void HostedTask::AwaitNodeSignal() {
 
 void HostedTask::AddOutput(TaskEvent& end) {
   const bool may_resume =
-      DisposalAfter(end) == Disposal::kResume && MayHaveCheckpoints();
+      context_.setup.has_requeue()
+          ? end.kind() == TaskEvent::CANCELLED
+          : DisposalAfter(end) == Disposal::kResume && MayHaveCheckpoints();
   if (may_resume && end.kind() == TaskEvent::CANCELLED &&
       !context_.setup.streams_output()) {
     return;  // it is printed in one piece when the task has ended
@@ -250,14 +268,25 @@ void HostedTask::Finish() {
   state_ = State::kOver;
   InterruptIfSignalled();
   limit_.Stop();
+  notice_.Stop();
+  store_.Stop();
   context_.jobs->CleanUp(start_);
   context_.lease.AwaitValid();
+  if (context_.setup.has_requeue() && child_ != 0 &&
+      (!EndsAttempt(verdict_) || verdict_ == TaskEvent::CANCELLED)) {
+    if (const Status stored = StoreOutput(); !stored) {
+      verdict_ = TaskEvent::FAILED;
+      reason_ = "its output cannot be stored: " + stored.error().message;
+    }
+  }
   TaskEvent end = Event(verdict_);
   end.set_text(reason_);
   end.set_wait_status(wait_status_);
   end.set_input(input_ ? input_->Suspend() : 0);
   if (EndsAttempt(verdict_)) {
     AddOutput(end);
+  } else if (context_.setup.has_requeue() && verdict_ == TaskEvent::SAVED) {
+    DescribeRun(end);
   } else {
     if (!context_.can_save) {
       saves_.OnFailed(Age(), context_.can_save.error().message);
@@ -267,10 +296,10 @@ void HostedTask::Finish() {
     end.set_was_idle(was_idle_);
   }
   end.set_has_saved_state(
-      relay_ && (MayHaveCheckpoints() ||
-                 std::ranges::any_of(end.output(), [](const auto& output) {
-                   return output.end() > 0;
-                 })));
+      context_.ContinuesOutput() &&
+      (MayHaveCheckpoints() ||
+       std::ranges::any_of(
+           end.output(), [](const auto& output) { return output.end() > 0; })));
   on_over_(end);
 }
 

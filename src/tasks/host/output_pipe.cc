@@ -28,8 +28,8 @@ OutputPipe::OutputPipe(HostContext& context, const StartId& id,
     : context_(context),
       id_(id),
       stream_(stream),
-      spool_(context.can_save ? context.run.Spool(id.task(), stream)
-                              : context.run.Output(id, stream)) {}
+      spool_(context.ContinuesOutput() ? context.run.Spool(id.task(), stream)
+                                       : context.run.Output(id, stream)) {}
 
 Result<UniqueFd> OutputPipe::Open() {
   SSI_ASSIGN(Pipe pipe, MakePipe());
@@ -59,7 +59,7 @@ void OutputPipe::OnPrinted(std::uint64_t offset) {
     return;
   }
   window_->printed = std::clamp(offset, window_->printed, window_->sent);
-  if (!context_.can_save &&
+  if (!context_.ContinuesOutput() &&
       (context_.setup.command().empty() || spool_.size() > kMaxKeptOutput)) {
     spool_.Discard(window_->printed);
   }
@@ -170,7 +170,7 @@ Result<SpooledOutput> OutputPipe::Finish(bool keeps_spool) {
   }
   SSI_TRY(spool_.Sync());
   SpooledOutput output = spool_.Describe();
-  if (!context_.can_save || output.end() == 0) {
+  if (!context_.ContinuesOutput() || output.end() == 0) {
     return output;
   }
   // The spool keeps its name until the end of the attempt is in the log.

@@ -41,6 +41,7 @@ class OutputPipe {
   // Returns why it has been unable to store output for `time`, or "".
   [[nodiscard]] std::string WhyBlockedFor(Nanos time) const;
   [[nodiscard]] bool HasWriters() const;
+  [[nodiscard]] std::uint64_t size() const { return spool_.size(); }
   // Stops reading, and returns the pipe.
   UniqueFd Release();
 

@@ -68,6 +68,8 @@ std::vector<unsigned> UsableCpus(const std::vector<unsigned>& slot,
 CheckpointOptions CheckpointOptionsOf(const SaveSettings& settings) {
   CheckpointOptions options;
   options.any_cpu = settings.any_cpu();
+  options.reconnects = settings.reconnects();
+  options.io_uring = static_cast<checkpoint::IoUringRule>(settings.io_uring());
   if (settings.every() >= 0) {
     options.every = Nanos(settings.every());
   }

@@ -24,8 +24,10 @@
 #include "tasks/host/host_log.h"
 #include "tasks/host/kill_switch.h"
 #include "tasks/host/late_output.h"
+#include "tasks/host/reap_children.h"
 #include "tasks/host/spawn_task.h"
 #include "tasks/host/task_list.h"
+#include "tasks/job/variables.h"
 #include "tasks/lease.h"
 #include "tasks/messages.h"
 #include "tasks/named_paths.h"
@@ -79,7 +81,13 @@ class TaskHost {
 
   void Start(const StartTask& start);
   void OnOver(TaskEvent end);
-  void OnSignal(int signal);
+  void OnSignal(const signalfd_siginfo& info);
+  void Reap();
+  [[nodiscard]] Nanos TimeLeftAfterNotice(Nanos deadline) const {
+    return deadline <= 0s && context_.setup.has_requeue()
+               ? Nanos(context_.setup.requeue().notice())
+               : TimeToFinish(deadline);
+  }
   void UpdateSlots();
   void ExitIfDone();
   [[nodiscard]] Nanos LeaseTime() const {
@@ -146,12 +154,12 @@ TaskHost::TaskHost(Loop& loop, UniqueFd daemon, HostLease& lease)
 }
 
 Status TaskHost::Run() {
-  SSI_ASSIGN(
-      const auto signals,
-      SignalSource::Make(context_.loop, {SIGCHLD, SIGTERM, kGuardKilledSignal},
-                         [this](const signalfd_siginfo& info) {
-                           OnSignal(static_cast<int>(info.ssi_signo));
-                         }));
+  (void)BlockSignals({RequeueSignal()});
+  SSI_ASSIGN(const auto signals,
+             SignalSource::Make(
+                 context_.loop,
+                 {SIGCHLD, SIGTERM, kGuardKilledSignal, RequeueSignal()},
+                 std::bind_front(&TaskHost::OnSignal, this)));
   connection_limit_.Start(kFirstConnectionLimit, [this] { ExitIfDone(); });
   context_.loop.run();
   late_output_.Detach();
@@ -191,7 +199,7 @@ void TaskHost::OnLeave(const wire::GuestsLeave& leave) {
   if (leave.node_ends()) {
     Evict(leave.reason(),
           leave.deadline() > 0 ? TaskEvent::TIME_LIMIT : TaskEvent::NOTICE,
-          TimeToFinish(InNanos(leave.deadline())));
+          TimeLeftAfterNotice(InNanos(leave.deadline())));
   } else {
     eviction_.Save(leave.reason());
   }
@@ -321,6 +329,7 @@ void TaskHost::OnSetup(const BatchSetup& setup) {
   }
   welcome.set_error(status ? "" : status.error().message);
   welcome.set_lease_time(LeaseTime().count());
+  welcome.set_revision(kSetupRevision);
   welcome.set_needs_job_ids(context_.jobs && context_.jobs->gives_own_jobs());
   for (const auto& [id, task] : tasks_) {
     *welcome.add_running() = task->start().id();
@@ -393,8 +402,8 @@ void TaskHost::Report(const TaskEvent& event) {
 
 void TaskHost::Start(const StartTask& start) {
   context_.lease.AwaitValid();
-  const auto cpus = slots_.Take(start.id().task());
-  if (!cpus) {
+  const auto slot = slots_.Take(start.id().task());
+  if (!slot) {
     TaskEvent declined;
     declined.set_kind(TaskEvent::DECLINED);
     *declined.mutable_id() = start.id();
@@ -407,9 +416,7 @@ void TaskHost::Start(const StartTask& start) {
   const auto task = std::make_shared<HostedTask>(
       context_, start, std::bind_front(&TaskHost::OnOver, this));
   tasks_[start.id().task()] = task;
-  // Pinning is on request only: other users' nodes may be on the same CPUs.
-  task->Start(context_.setup.cpus() == 0 ? std::vector<unsigned>()
-                                         : UsableCpus(*cpus, AllowedCpus()));
+  task->Start(*slot);
   if (!context_.can_save && task->child() != 0) {
     kill_switches_.try_emplace(start.id().task(), task->child(),
                                context_.lease.guard_pipe());
@@ -439,8 +446,16 @@ void TaskHost::OnOver(TaskEvent end) {
   ExitIfDone();
 }
 
-void TaskHost::OnSignal(int signal) {
-  if (signal != SIGCHLD) {
+void TaskHost::OnSignal(const signalfd_siginfo& info) {
+  const auto signal = static_cast<int>(info.ssi_signo);
+  if (signal == SIGCHLD) {
+    Reap();
+  } else if (signal == RequeueSignal()) {
+    if (const auto task = tasks_.find(static_cast<unsigned>(info.ssi_int));
+        task != tasks_.end()) {
+      task->second->Requeue();
+    }
+  } else {
     context_.got_sigterm = true;
     for (const auto& [id, task] : tasks_) {
       signal == SIGTERM ? task->InterruptIfSignalled()
@@ -448,20 +463,31 @@ void TaskHost::OnSignal(int signal) {
     }
     Evict(kNodeShutsDown,
           signal == SIGTERM ? TaskEvent::NOTICE : TaskEvent::OTHER,
-          TimeToFinish(0s));
-    return;
+          TimeLeftAfterNotice(0s));
   }
-  int status = 0;
-  rusage used{};
-  for (pid_t pid = 0;
-       (pid = ::wait4(-1, &status, WNOHANG | __WALL, &used)) > 0;) {
+}
+
+void TaskHost::Reap() {
+  const auto children = ReapChildren(context_.setup.has_requeue());
+  for (const ReapedChild& child : children) {
+    const auto is_owner = [&child](const auto& entry) {
+      return entry.second->session() == child.session;
+    };
+    const bool has_owner = std::ranges::any_of(tasks_, is_owner);
+    for (const auto& entry : tasks_) {
+      if (!has_owner || is_owner(entry)) {
+        entry.second->CountWrites(child);
+      }
+    }
+  }
+  for (const ReapedChild& child : children) {
     const auto task = std::ranges::find(
-        tasks_, pid, [](const auto& entry) { return entry.second->child(); });
+        tasks_, child.pid,
+        [](const auto& entry) { return entry.second->child(); });
     if (task != tasks_.end()) {
-      task->second->OnChildExited(
-          status, static_cast<std::uint64_t>(used.ru_maxrss) << 10);
+      task->second->OnChildExited(child.wait_status, child.peak_memory);
     } else {
-      debuggers_.OnChildExited(pid, status);
+      debuggers_.OnChildExited(child.pid, child.wait_status);
     }
   }
 }

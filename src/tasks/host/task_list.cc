@@ -31,6 +31,7 @@ wire::GuestMessage TaskListOf(const HostedTasks& tasks,
     direct.set_line(task->start().line_number());
     direct.set_cpus(std::max(context.setup.cpus(), 1U));
     direct.set_memory(context.setup.memory());
+    direct.set_gpus(context.setup.gpus());
   }
   return message;
 }

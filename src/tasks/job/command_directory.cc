@@ -18,6 +18,7 @@ namespace {
 
 // Unlike a mounted ssid, an interpreter still finds the libraries beside it.
 constexpr const char* kSrunScript = "/.srun";
+constexpr const char* kContainerCommandDirectory = "/containers";
 
 }  // namespace
 
@@ -62,6 +63,55 @@ Status InstallCommands(const std::string& runtime, const Environment& node) {
   }
   std::filesystem::remove_all(draft, unused);
   return {};
+}
+
+Status InterceptContainers(const std::string& runtime, bool may_reset_path,
+                           Environment& environment) {
+  const std::string program = ProgramDirectory() + "/ssid";
+  const std::string path = ValueIn(environment, "PATH");
+  // Each has its own directory, so that PATH gains no command.
+  for (const std::string name : kContainerCommands) {
+    const std::string directory =
+        fmt::format("{}/{}", kContainerCommandDirectory, name);
+    const std::string link = runtime + directory + "/" + name;
+    SSI_TRY(MakeMissingDirectories(runtime + directory));
+    if (const std::string old = TargetOf(link);
+        !old.empty() && old != program) {
+      ::unlink(link.c_str());
+    }
+    if (::symlink(program.c_str(), link.c_str()) != 0 && errno != EEXIST) {
+      return FailErrno(errno, "create {}", link);
+    }
+    if (std::ranges::any_of(
+            workers::SplitAt(path, ':'), [&name](const std::string& one) {
+              return ::access((one + "/" + name).c_str(), X_OK) == 0;
+            })) {
+      SetVariable(
+          environment, "PATH",
+          kNodeRuntime + directory + ":" + ValueIn(environment, "PATH"));
+    }
+    if (may_reset_path &&
+        ValueIn(environment, FunctionVariable(name)).empty()) {
+      SetVariable(environment, FunctionVariable(name),
+                  fmt::format("() {{ PATH={}{}:$PATH command {} \"$@\"\n}}",
+                              kNodeRuntime, directory, name));
+    }
+  }
+  return {};
+}
+
+Environment WithRealContainers(Environment environment) {
+  const auto is_ours = [](const std::string& text) {
+    return text.contains(
+        fmt::format("{}{}", kNodeRuntime, kContainerCommandDirectory));
+  };
+  auto directories = workers::SplitAt(ValueIn(environment, "PATH"), ':');
+  std::erase_if(directories, is_ours);
+  SetVariable(environment, "PATH", fmt::to_string(fmt::join(directories, ":")));
+  std::erase_if(environment, [&](const std::string& variable) {
+    return variable.starts_with("BASH_FUNC_") && is_ours(variable);
+  });
+  return environment;
 }
 
 std::map<std::string, std::string> SrunReplacements(

@@ -20,6 +20,13 @@ inline constexpr const char* kInterpreterOption = "--ssi-interpreter";
 // Several task hosts may do this at once.
 Status InstallCommands(const std::string& runtime, const Environment& node);
 
+// Makes the container commands of a task with checkpoints lead to ssid.
+// `may_reset_path`: its script may load a module for them.
+Status InterceptContainers(const std::string& runtime, bool may_reset_path,
+                           Environment& environment);
+// Undoes that.
+Environment WithRealContainers(Environment environment);
+
 // For TaskRelay::Spec: each real srun in the search path, and its replacement.
 std::map<std::string, std::string> SrunReplacements(
     const std::string& runtime, const std::string& search_path);

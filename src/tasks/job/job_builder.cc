@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "base/files.h"
+#include "base/gpus.h"
 #include "base/paths.h"
 #include "fs/same_file.h"
 #include "proto/task_numbers.h"
@@ -29,7 +30,11 @@ JobBuilder::JobBuilder(const BatchSetup& setup, bool is_movable)
   common_.request = {
       settings.ranks(),
       settings.ranks() == 0 ? setup.cpus() : settings.cpus_per_rank(),
-      setup.memory()};
+      setup.memory(), setup.gpus()};
+  common_.has_amd_gpus = setup.gpus() > 0 && HasAmdGpus();
+  if (setup.has_requeue()) {
+    common_.restarts = 0;
+  }
   common_.is_movable = is_movable;
   const std::string slurm_id = ValueIn(node_, "SLURM_JOB_ID");
   const std::string id =
@@ -72,8 +77,9 @@ Status JobBuilder::Install() {
   return {};
 }
 
-Result<std::vector<std::string>> JobBuilder::Build(const StartTask& start,
-                                                   TaskRelay::Spec& spec) {
+Result<std::vector<std::string>> JobBuilder::Build(
+    const StartTask& start, const std::vector<unsigned>& gpus,
+    TaskRelay::Spec& spec) {
   // A task that was saved on a worker may resume on any node.
   if (gives_own_jobs() || (start.job_id() != 0 && common_.is_movable)) {
     SSI_TRY(replaced_files_ ? Status() : Install());
@@ -81,6 +87,10 @@ Result<std::vector<std::string>> JobBuilder::Build(const StartTask& start,
     spec.real_directories.push_back(ProgramDirectory());
   }
   TaskJob job = common_;
+  job.gpus = gpus;
+  if (job.restarts) {
+    job.restarts = start.earlier_runs();
+  }
   shares_tmpdir_ = job.shares_tmpdir =
       shares_tmpdir_.value_or(start.shares_tmpdir());
   if (job.shares_tmpdir) {
@@ -101,9 +111,21 @@ Result<std::vector<std::string>> JobBuilder::Build(const StartTask& start,
   }
   spec.environment = TaskEnvironment(caller_, node_, job);
   SetVariable(spec.environment, "SSI_CONTROL", ControlSocketPath());
+  if (gives_own_jobs() && job.restarts) {
+    SetVariable(spec.environment, kRequeueVariable, std::to_string(::getpid()));
+  }
   if (gives_own_jobs() && job.is_movable) {
     spec.own_paths = LocalPathsWithId(
         ExpandWords(job.script.words, spec.environment), job.id);
+  }
+  spec.serves_containers =
+      job.is_movable &&
+      std::ranges::any_of(kContainerCommands,
+                          std::bind_front(&JobScript::Mentions, &job.script));
+  if (spec.serves_containers) {
+    SSI_TRY(InterceptContainers(runtime_, job.script.may_reset_path,
+                                spec.environment));
+    spec.real_directories.push_back(ProgramDirectory());
   }
   spec.is_traced_from_start =
       job.is_movable && early_tracing_.IsNeeded(job.script, spec.environment,

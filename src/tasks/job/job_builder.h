@@ -27,6 +27,7 @@ class JobBuilder {
   // Fills in the environment and the directories. Returns warnings for the
   // user.
   Result<std::vector<std::string>> Build(const StartTask& start,
+                                         const std::vector<unsigned>& gpus,
                                          TaskRelay::Spec& spec);
   // Call when the start has ended.
   void CleanUp(const StartTask& start) const;

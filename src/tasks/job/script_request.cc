@@ -53,7 +53,8 @@ TaskRequest RequestAsScripted(const TaskJob& job) {
     return job.request;
   }
   return {static_cast<unsigned>(ranks),
-          cpus == 1 ? 0 : static_cast<unsigned>(cpus), job.request.memory};
+          cpus == 1 ? 0 : static_cast<unsigned>(cpus), job.request.memory,
+          job.request.gpus};
 }
 
 std::string UnmetOptions(const TaskJob& job, std::uint64_t memory,
@@ -94,6 +95,8 @@ std::string UnmetOptions(const TaskJob& job, std::uint64_t memory,
        ValueIn(environment, "CUDA_VISIBLE_DEVICES"))
           .empty()) {
     advice.emplace_back("its worker has no GPU");
+  } else if (AsksForGpus(script) && job.request.gpus == 0) {
+    advice.emplace_back("without --gpus, tasks share their node's GPUs");
   }
   if (script.options.contains("array") &&
       !script.Mentions("SLURM_ARRAY_TASK_ID=") &&

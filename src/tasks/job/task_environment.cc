@@ -3,6 +3,7 @@
 #include <iterator>
 
 #include "base/files.h"
+#include "base/gpus.h"
 #include "base/shell_quote.h"
 #include "tasks/job/variables.h"
 #include "workers/batch_system.h"
@@ -28,6 +29,7 @@ constexpr std::array kNodeVariables = {"SLURM_",
                                        "ZE_AFFINITY_MASK=",
                                        "SSI_RUNTIME_DIR=",
                                        "SSI_CONTROL=",
+                                       "SSI_RESTART_COUNT=",
                                        "SSI_TASK="};
 
 constexpr std::array kArrayVariables = {"SLURM_ARRAY_", "PBS_ARRAY"};
@@ -105,6 +107,10 @@ class EnvironmentBuilder {
                     [](const auto& one) { return one.starts_with("TMPDIR="); });
     }
     SizePools();
+    SelectGpus();
+    if (job_.restarts) {
+      Set({"SSI_RESTART_COUNT"}, *job_.restarts);
+    }
     if (job_.view == TaskJob::View::kOwnJob) {
       DescribeOwnJob();
     }
@@ -192,6 +198,50 @@ class EnvironmentBuilder {
     Set({"SSI_CPUS"}, cpus_);
   }
 
+  // Returns the task's entries of a list. A missing list counts from 0.
+  [[nodiscard]] std::string OwnGpus(const std::string& list) const {
+    const auto entries = ParseGpuList(list);
+    std::vector<std::string> own;
+    for (const unsigned gpu : job_.gpus) {
+      own.push_back(gpu < entries.size() ? entries[gpu] : std::to_string(gpu));
+    }
+    return fmt::to_string(fmt::join(own, ","));
+  }
+
+  void SelectGpus() {
+    if (job_.gpus.empty()) {
+      return;
+    }
+    const auto is_set = [this](const char* name) {
+      return !ValueIn(result_, name).empty();
+    };
+    // AMD's runtime applies the other lists to what this one leaves.
+    const char* const outer = "ROCR_VISIBLE_DEVICES";
+    std::string renumbered = "0";
+    for (std::size_t i = 1; i < job_.gpus.size(); ++i) {
+      renumbered += fmt::format(",{}", i);
+    }
+    for (const char* name : kGpuVariables) {
+      if (is_set(name)) {
+        const bool is_inner = job_.has_amd_gpus && is_set(outer) &&
+                              std::string_view(name) != outer;
+        Set({name}, is_inner ? renumbered : OwnGpus(ValueIn(result_, name)));
+      }
+    }
+    if (std::ranges::none_of(kGpuVariables, is_set)) {
+      Set({kGpuVariables[0]}, OwnGpus(""));
+    }
+    if (is_set("SLURM_JOB_GPUS")) {
+      Set({"SLURM_JOB_GPUS"}, OwnGpus(ValueIn(result_, "SLURM_JOB_GPUS")));
+    }
+    for (const char* name :
+         {"SLURM_GPUS", "SLURM_GPUS_ON_NODE", "SLURM_GPUS_PER_NODE"}) {
+      if (is_set(name)) {
+        Set({name}, job_.gpus.size());
+      }
+    }
+  }
+
   void DescribeOwnJob() {
     ValueIn(node_, "SLURM_JOB_ID").empty() ? DescribePbsJob()
                                            : DescribeSlurmJob();
@@ -235,6 +285,9 @@ class EnvironmentBuilder {
     };
     Set({"SLURM_JOB_ID", "SLURM_JOBID"}, job_.id);
     Set({"SLURM_JOB_NAME"}, JobName());
+    if (job_.restarts > 0U) {
+      Set({"SLURM_RESTART_COUNT"}, *job_.restarts);
+    }
     Set({"SLURM_SUBMIT_DIR"}, job_.submit_directory);
     Set({"SLURM_SUBMIT_HOST"}, job_.submit_host);
     Set({"SLURM_JOB_NODELIST", "SLURM_NODELIST"}, "localhost");

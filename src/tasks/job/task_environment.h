@@ -7,24 +7,13 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "tasks/job/job_script.h"
+#include "tasks/request.h"
 
 namespace ssi::tasks {
-
-// As given by the user; 0 if not.
-struct TaskRequest {
-  unsigned ranks = 0;
-  unsigned cpus_per_rank = 0;
-  std::uint64_t memory = 0;
-
-  [[nodiscard]] unsigned cpus() const {
-    return std::max(ranks, 1U) * std::max(cpus_per_rank, 1U);
-  }
-  // The ranks that mpirun may start.
-  [[nodiscard]] unsigned slots() const { return ranks == 0 ? cpus() : ranks; }
-};
 
 struct TaskJob {
   enum class View : std::uint8_t {
@@ -36,6 +25,9 @@ struct TaskJob {
   TaskRequest request;
   bool is_movable = false;     // it runs under a relay, with a private /tmp
   bool shares_tmpdir = false;  // the node sees the caller's
+  std::vector<unsigned> gpus;  // indexes into the node's list; empty: all
+  bool has_amd_gpus = false;
+  std::optional<unsigned> restarts;  // set under --requeue
 
   // For kOwnJob.
   std::string id;

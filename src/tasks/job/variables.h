@@ -4,6 +4,7 @@
 #define SSI_TASKS_JOB_VARIABLES_H_
 
 #include <array>
+#include <csignal>
 #include <string>
 
 #include "tasks/host/environment.h"
@@ -22,12 +23,19 @@ inline constexpr const char* kStartVariable = "SSI_JOB_START";
 inline constexpr const char* kTimeoutVariable = "SSI_JOB_TIMEOUT";  // seconds
 // The script's path, which scripts get from `scontrol show job`.
 inline constexpr const char* kScriptVariable = "SSI_JOB_SCRIPT";
+// Under --requeue, the pid of the task host. `scontrol requeue` queues
+// RequeueSignal() for it, with the task's id.
+inline constexpr const char* kRequeueVariable = "SSI_JOB_REQUEUE";
+inline int RequeueSignal() {
+  return SIGRTMIN;
+}
 // The fingerprints of the variables that ssi has set.
 inline constexpr const char* kDefaultsVariable = "SSI_JOB_DEFAULTS";
 
 inline constexpr std::array kSlurmCommands = {
     "srun", "scontrol", "squeue", "scancel", "sbatch", "sacct", "sstat"};
 inline constexpr std::array kPbsCommands = {"qdel", "qstat", "qsub"};
+inline constexpr std::array kContainerCommands = {"apptainer", "singularity"};
 // In their directory: the current worker's job id and node name.
 inline constexpr const char* kWorkerFile = ".worker";
 

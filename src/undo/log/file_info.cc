@@ -7,6 +7,7 @@
 #include <xxhash.h>
 
 #include "base/clock.h"
+#include "base/container_paths.h"
 #include "fs/file_stat.h"
 #include "undo/log/file_io.h"
 
@@ -24,7 +25,8 @@ Result<FileInfo> StatWith(const std::string& path, int flags) {
   struct statx stat {};
   if (::statx(AT_FDCWD, path.c_str(),
               flags | (IsLinkInProc(path) ? 0 : AT_SYMLINK_NOFOLLOW),
-              STATX_BASIC_STATS | STATX_BTIME, &stat) != 0) {
+              STATX_BASIC_STATS | (MayBeInImage(path) ? 0 : STATX_BTIME),
+              &stat) != 0) {
     return FailErrno(errno, "stat {}", path);
   }
   const auto in_nanos = [](const statx_timestamp& time) {

@@ -8,9 +8,11 @@
 
 #include <climits>
 
+#include "base/container_paths.h"
 #include "base/paths.h"
 #include "checkpoint/files/silly_name.h"
 #include "checkpoint/files/task_files.h"
+#include "checkpoint/space/containers.h"
 #include "fs/file_stat.h"
 #include "fs/same_file.h"
 #include "process/procfs/proc_files.h"
@@ -39,14 +41,35 @@ std::string TakeComponent(std::string& path) {
   return component;
 }
 
-std::string TargetFor(HostPid thread, const std::string& link) {
-  return link == "/proc/self" || link == "/proc/thread-self"
-             ? ProcPath(thread, "")
-             : TargetOf(link);
+// Unlike TargetOf(), it keeps a path within its container.
+std::string ReadLink(const std::string& link) {
+  std::error_code none;
+  return std::filesystem::read_symlink(link, none);
 }
 
-// A container has other paths. Those that it shares with us are recorded, and
-// its private file systems end with it.
+// `root` is that of a container, or empty.
+std::string TopOf(const std::string& root) {
+  return root.empty() ? "/" : root;
+}
+
+std::string ParentWithin(const std::string& root, const std::string& path) {
+  return path == root ? path : DirectoryOf(path);
+}
+
+// An absolute target is for this process, whose root may not be the thread's.
+std::string TargetFor(HostPid thread, const std::string& root,
+                      const std::string& link) {
+  if (link == "/proc/self" || link == "/proc/thread-self") {
+    return ProcPath(thread, "");
+  }
+  const std::string target =
+      link.starts_with("/proc/") ? ReadLink(link) : TargetOf(link);
+  return target.starts_with('/') && !link.starts_with("/proc/") ? root + target
+                                                                : target;
+}
+
+// A container that the job itself has made has other paths. Those that it
+// shares with us are recorded, and its private file systems end with it.
 Result<Place> CheckInContainer(HostPid thread, const FileName& name,
                                Place place) {
   std::filesystem::path lookup = StartOfLookup(thread, name) + "/" + name.path;
@@ -121,8 +144,11 @@ Result<Place> JobPaths::Resolve(HostPid thread, const FileName& name) const {
   if (name.path.empty()) {
     return OfFd(thread, name.fd);
   }
-  SSI_ASSIGN(Place place, Walk(thread, name));
-  if (place.is_covered && place.access == place.path &&
+  const std::string container = task_.private_directories().empty()
+                                    ? ""
+                                    : checkpoint::ContainerOf(thread);
+  SSI_ASSIGN(Place place, Walk(thread, name, container));
+  if (container.empty() && place.is_covered && place.access == place.path &&
       RootAt(ProcPath(thread, "root")) != root_) {
     return CheckInContainer(thread, name, std::move(place));
   }
@@ -130,9 +156,10 @@ Result<Place> JobPaths::Resolve(HostPid thread, const FileName& name) const {
 }
 
 // The kernel cannot do this for us: /dev/stdout and /proc/self would be ours.
-Result<Place> JobPaths::Walk(HostPid thread, const FileName& name) const {
+Result<Place> JobPaths::Walk(HostPid thread, const FileName& name,
+                             const std::string& root) const {
   const std::string start = StartOfLookup(thread, name);
-  std::string path = name.path.starts_with('/') ? "/" : TargetOf(start);
+  std::string path = name.path.starts_with('/') ? TopOf(root) : ReadLink(start);
   if (path.empty() && !StatFile(start)) {
     return Place();  // a bad fd
   }
@@ -140,18 +167,19 @@ Result<Place> JobPaths::Walk(HostPid thread, const FileName& name) const {
   for (std::string rest = name.path; !rest.empty() && !path.empty();) {
     const std::string component = TakeComponent(rest);
     if (component.empty() || component == "." || component == "..") {
-      path = component == ".." ? DirectoryOf(path) : path;
+      path = component == ".." ? ParentWithin(root, path) : path;
       continue;
     }
     const std::string next = std::filesystem::path(path) / component;
+    const std::string outside = OutsideOfContainer(next);
     const std::string target =
-        rest.empty() && !name.follows ? "" : TargetFor(thread, next);
+        rest.empty() && !name.follows ? "" : TargetFor(thread, root, outside);
     if (target.empty()) {
       path = next;
     } else if (links_left-- == 0) {
       return Place();
-    } else if (rest.empty() && next.starts_with("/proc/")) {
-      return OfProcLink(next);
+    } else if (rest.empty() && outside.starts_with("/proc/")) {
+      return OfProcLink(outside);
     } else {
       path = target.starts_with('/') ? "/" : path;
       rest = target + "/" + rest;
@@ -161,7 +189,7 @@ Result<Place> JobPaths::Walk(HostPid thread, const FileName& name) const {
     return Fail(ErrorCode::kUnsupported,
                 "the job changes a file whose path is too long");
   }
-  return At(path);
+  return At(OutsideOfContainer(std::move(path)));
 }
 
 }  // namespace ssi::undo

@@ -34,7 +34,8 @@ class JobPaths {
   [[nodiscard]] Place At(const std::string& path) const;
 
  private:
-  [[nodiscard]] Result<Place> Walk(HostPid thread, const FileName& name) const;
+  [[nodiscard]] Result<Place> Walk(HostPid thread, const FileName& name,
+                                   const std::string& root) const;
   [[nodiscard]] Place OfProcLink(const std::string& link) const;
 
   std::vector<std::string> excluded_;

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "call_tracer/signal_shield.h"
+#include "checkpoint/sockets/former_addresses.h"
 #include "fs/same_file.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
@@ -237,6 +238,13 @@ WatchedFds Recorder::After(HostPid thread, std::optional<std::int64_t> result) {
   const WatchedFds watched = call ? call.mapped()(result) : WatchedFds();
   Write();
   return watched;
+}
+
+Recorder::Verdict Recorder::BeforeSocketCall(HostPid thread, std::uint64_t nr,
+                                             const CallArgs& args) {
+  const auto result =
+      checkpoint::FormerAddresses::OfJob().BeforeCall(thread, nr, args);
+  return result ? Verdict{Verdict::Action::kSkip, *result} : Verdict();
 }
 
 void Recorder::OnUnobservable(const std::string& reason) {

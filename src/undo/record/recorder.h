@@ -62,6 +62,8 @@ class Recorder final : public FileChangeObserver {
 
   Verdict Before(const FileChange& change) override;
   WatchedFds After(HostPid thread, std::optional<std::int64_t> result) override;
+  Verdict BeforeSocketCall(HostPid thread, std::uint64_t nr,
+                           const CallArgs& args) override;
   void OnUnobservable(const std::string& reason) override;
 
  private:

@@ -129,6 +129,31 @@ TEST_CASE("tasks outlive their allocations, or stop using them") {
   CheckGroup("allocations", "^long");
 }
 
+TEST_CASE("tasks save themselves, and have GPUs of their own", "[sample]") {
+  CheckGroup("requeue", "^sample");
+}
+
+TEST_CASE("a requeued task outlives crashes and allocations") {
+  (void)CriuOrSkip();
+  CheckGroup("requeue", "^long");
+}
+
+TEST_CASE("listeners, segments and watches move with a task", "[sample]") {
+  (void)CriuOrSkip();
+  CheckGroup("obstacles", "^sample");
+}
+
+TEST_CASE("jobs and tasks overcome the same obstacles") {
+  (void)CriuOrSkip();
+  CheckGroup("obstacles", "^long");
+}
+
+TEST_CASE("a task is saved with its containers") {
+  (void)CriuOrSkip();
+  SkipTestWithout("apptainer");
+  CheckGroup("containers", "^long");
+}
+
 TEST_CASE("ssictl, ssimon and the page know direct tasks", "[sample]") {
   CheckGroup("watching", "^sample");
 }

@@ -192,8 +192,9 @@ def epoll_wait_during_a_refusal():
     print(libc.epoll_wait(epoll.fileno(), ctypes.create_string_buffer(12), 1, 60000))
 
 
-@row(refused="watches files (inotify)")
+@row(refused="unread inotify events")
 def inotify():
     fd = libc.inotify_init()
+    libc.inotify_rm_watch(fd, libc.inotify_add_watch(fd, b"/", 0x100))
     pause()
     print(events_of(fd))

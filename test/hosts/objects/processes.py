@@ -178,11 +178,11 @@ def system_v_semaphore():
     print(libc.semctl(semaphores, 1, GETVAL), libc.semctl(semaphores, 0, IPC_RMID))
 
 
-@row(refused="uses the System V shared memory")
+@row(stays="uses the System V shared memory")
 def system_v_segment_detached():
-    segment = libc.shmget(IPC_PRIVATE, 4096, 0o600)
+    segment = libc.shmget(os.getpid(), 4096, 0o1600)
     pause()
-    print(libc.shmctl(segment, IPC_RMID, None))
+    print(libc.shmget(os.getpid(), 0, 0) == segment, libc.shmctl(segment, IPC_RMID, None))
 
 
 def slow_neighbour():

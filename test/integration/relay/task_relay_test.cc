@@ -409,7 +409,7 @@ TEST_CASE("a task's lock is not lost unnoticed") {
 
 TEST_CASE("a task that cannot be saved says so early, and once", "[long]") {
   const TaskDirectory directory;
-  HostedTask task("ipcmk -M 4096; gate one");
+  HostedTask task("ipcmk -S 1; gate one");
   task.spec.checkpoints.every = 5s;
   task.Start();
   task.Await([&task] { return task.notices.contains("cannot be saved"); });

@@ -17,12 +17,12 @@ struct SlotNode {
     std::vector<SlotLedger::Slot> slots{};
   };
 
-  explicit SlotNode(Resources limits = {8, 100, 1000}) : capacity(limits) {
+  explicit SlotNode(Resources limits = {8, 100, 1000, 3}) : capacity(limits) {
     ledger.SetCapacity(capacity);
   }
   void Add(const std::string& name, unsigned wanted, unsigned cpus = 1,
-           std::uint64_t memory = 0) {
-    ledger.Add(name, cpus, memory);
+           std::uint64_t memory = 0, unsigned gpus = 0) {
+    ledger.Add(name, {cpus, memory, 1, gpus});
     ledger.Want(name, wanted);
     batches[name] = {memory};
     Step();
@@ -35,7 +35,7 @@ struct SlotNode {
   void EndTasks(const std::string& name, int count) {
     Batch& batch = batches.at(name);
     for (; count > 0 && batch.slots.size() > batch.quota; --count) {
-      ledger.Return(name, batch.slots.back().front());
+      ledger.Return(name, batch.slots.back().cpus.front());
       batch.slots.pop_back();
       Step();
     }
@@ -49,16 +49,20 @@ struct SlotNode {
                          grant.more.end());
     }
     std::set<unsigned> cpus;
+    std::set<unsigned> gpus;
     Resources used;
     for (const auto& [name, batch] : batches) {
       for (const auto& slot : batch.slots) {
-        cpus.insert(slot.begin(), slot.end());
-        used.cpus += static_cast<unsigned>(slot.size());
+        cpus.insert(slot.cpus.begin(), slot.cpus.end());
+        gpus.insert(slot.gpus.begin(), slot.gpus.end());
+        used.cpus += static_cast<unsigned>(slot.cpus.size());
+        used.gpus += static_cast<unsigned>(slot.gpus.size());
         used.memory += batch.memory;
         ++used.tasks;
       }
     }
     REQUIRE(cpus.size() == used.cpus);
+    REQUIRE(gpus.size() == used.gpus);
     REQUIRE(capacity.Covers(used));
   }
   std::size_t Held(const std::string& name) {
@@ -66,10 +70,22 @@ struct SlotNode {
   }
 
   Resources capacity;
-  SlotLedger ledger{{1, 2, 3, 4, 5, 6, 7, 8}};
+  SlotLedger ledger{{1, 2, 3, 4, 5, 6, 7, 8}, 3};
   std::map<std::string, Batch> batches;
   Nanos now{};
 };
+
+TEST_CASE("a batch that waits for GPUs drains only those that have some") {
+  SlotNode node;
+  node.Add("plain", 2);
+  node.Add("single", 100, 1, 0, 1);
+  node.Add("all", 1, 1, 0, 3);
+  CHECK(node.Held("single") == 3);
+  node.Step(SlotLedger::kTurn);
+  CHECK(node.batches["plain"].quota == 2);
+  node.EndTasks("single", 3);
+  CHECK(node.Held("all") == 1);
+}
 
 TEST_CASE("the scarcest resource limits the slots") {
   SlotNode node(GENERATE(Resources{7, 100, 9}, Resources{8, 39, 9},
@@ -86,7 +102,7 @@ TEST_CASE("batches get equal shares, and what the others leave") {
   node.EndTasks("a", 8);
   CHECK(node.Held("a") == 4);
   CHECK(node.Held("b") == 2);
-  node.ledger.Return("b", node.batches["a"].slots[0][0]);  // not its own
+  node.ledger.Return("b", node.batches["a"].slots[0].cpus[0]);  // not its own
   node.Remove("b");
   CHECK(node.Held("a") == 8);
 }

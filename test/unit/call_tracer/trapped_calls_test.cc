@@ -95,7 +95,7 @@ constexpr std::string_view kHarmless =
     "tee vmsplice epoll_ctl timerfd_settime timerfd_gettime "
     "inotify_add_watch inotify_rm_watch fanotify_mark mq_open mq_unlink "
     "mq_timedsend mq_timedreceive mq_notify mq_getsetattr pidfd_send_signal "
-    "process_madvise process_mrelease connect accept accept4 listen shutdown "
+    "process_madvise process_mrelease accept accept4 listen shutdown "
     "sendto sendmsg sendmmsg recvfrom recvmsg recvmmsg getsockname getpeername "
     "setsockopt getsockopt "
     // These need privileges that a job in a user namespace lacks.

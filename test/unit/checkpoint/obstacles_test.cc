@@ -67,13 +67,10 @@ TEST_CASE("an obstacle is reported with its process") {
     return Only(ObstaclesIn({facts}, {}, kUs));
   };
   CHECK(told(WithFile("anon_inode:[io_uring]", 0600)) ==
-        "process 17 (psql) uses io_uring, which criu cannot save; turn it off "
-        "with UV_USE_IO_URING=0 (Julia), or see "
-        "docs/checkpoint-limits.md#io_uring (Node.js)");
+        "process 17 (psql) uses io_uring, which criu cannot save; if it can do "
+        "without, start it with --no-io-uring");
   CHECK_THAT(told(WithFile("/dev/nvidia0", S_IFCHR, 5, ::makedev(195, 0))),
              Contains("the device /dev/nvidia0"));
-  CHECK_THAT(told(WithArea("/SYSV00000000 (deleted)", Vma::Kind::kShared)),
-             Contains("System V shared memory"));
   CHECK_THAT(told(WithArea("/dev/nvidia0", Vma::Kind::kShared, kVmaDevice)),
              Contains("device memory"));
   ProcessFacts facts = Process("chrome");
@@ -97,7 +94,10 @@ TEST_CASE("a connection to outside the job is an obstacle") {
   CHECK(
       Only(ObstaclesIn({WithFile("socket:[5]", S_IFSOCK)}, connections, kUs)) ==
       "process 17 (psql) has a connection to 10.0.0.5:5432, which cannot be "
-      "preserved");
+      "preserved; if it connects again by itself, start it with --reconnect");
+  CHECK(ObstaclesIn({WithFile("socket:[5]", S_IFSOCK)}, connections, kUs,
+                    /*reconnects=*/true)
+            .empty());
   CHECK(ObstaclesIn({WithFile("socket:[6]", S_IFSOCK, 6)}, connections, kUs)
             .empty());  // it listens
 }

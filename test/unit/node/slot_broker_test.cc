@@ -137,7 +137,7 @@ TEST_CASE_METHOD(LeasingCluster,
     CHECK(Ask("k", 9) == "c2 ");
   }
   SECTION("for direct tasks") {
-    c.ledger.Add("batch", 1, 0);
+    c.ledger.Add("batch", {1});
     c.ledger.Want("batch", 9);
     CHECK(Ask("j", 9, 3) == "c2 ");
     c.ledger.Distribute(clock.now);

@@ -58,7 +58,7 @@ struct Worker {
   std::string log;
   test::FakeClock clock;
   TaskLimits limits{"", "", {2, 100, 1}, {2, 100, 9}};
-  TaskAdmission admission{clock, {0, 1}, MakeHooks()};
+  TaskAdmission admission{clock, {0, 1}, 0, MakeHooks()};
 };
 
 TEST_CASE("a task host starts once, and only with a slot") {

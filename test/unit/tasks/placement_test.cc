@@ -22,8 +22,9 @@ TEST_CASE("a batch asks no more nodes than it needs, and idle ones first") {
   CHECK(balancer::ChooseTaskNodes(nodes, 8, 1) ==
         std::vector<std::string>{"idle"});
   CHECK(balancer::ChooseTaskNodes(nodes, 9, 1).size() == 2);
-  CHECK(balancer::SlotsFor(32, 100, 4, 0) == 8);
-  CHECK(balancer::SlotsFor(32, 100, 4, 30) == 3);
+  CHECK(balancer::SlotsFor({32, 100}, {4}) == 8);
+  CHECK(balancer::SlotsFor({32, 100}, {4, 30}) == 3);
+  CHECK(balancer::SlotsFor({32, 100, 0, 5}, {4, 0, 1, 2}) == 2);
 }
 
 TEST_CASE("a saved task goes first, but not to a node that cannot resume it") {
@@ -48,7 +49,7 @@ TEST_CASE("a host keeps a slot between tasks, unless it is over its quota") {
   slots.OnGrant(grant);
   slots.SetWanted(2);
   CHECK(slots.Trim().value().wanted() == 2);
-  CHECK(slots.Take(1) == std::vector{3U});
+  CHECK(slots.Take(1).value().cpus(0) == 3);
   CHECK_FALSE(slots.Take(2));
   slots.Free(1);
   CHECK_FALSE(slots.Trim());

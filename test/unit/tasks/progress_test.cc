@@ -160,7 +160,7 @@ TEST_CASE_METHOD(WatchedPool, "a worker is fresh only at first") {
 }
 
 TEST_CASE_METHOD(WatchedPool, "a pool of small workers is useless") {
-  options.cpus = 8;
+  options.request.cpus_per_rank = 8;
   CHECK(outlook.ExpectsWorker());
   pool.set_cpus(4);
   outlook.OnNodes(nodes, 1s);

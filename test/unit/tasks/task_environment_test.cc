@@ -50,6 +50,20 @@ struct EnvironmentRow {
 };
 
 const std::vector<EnvironmentRow> kEnvironmentRows = {
+    {"SLURM_JOB_ID=8 CUDA_VISIBLE_DEVICES=a,b,c SLURM_GPUS_ON_NODE=3 "
+     "SLURM_JOB_GPUS=4,5,6",
+     [](TaskJob& job) {
+       job.gpus = {0, 2};
+       job.restarts = 1;
+     },
+     "CUDA_VISIBLE_DEVICES=a,c ROCR_VISIBLE_DEVICES= SLURM_GPUS_ON_NODE=2 "
+     "SLURM_JOB_GPUS=4,6 SSI_RESTART_COUNT=1 SLURM_RESTART_COUNT=1"},
+    {"SLURM_JOB_ID=8 CUDA_VISIBLE_DEVICES=2,3 ROCR_VISIBLE_DEVICES=2,3",
+     [](TaskJob& job) {
+       job.gpus = {1};
+       job.has_amd_gpus = true;
+     },
+     "CUDA_VISIBLE_DEVICES=0 ROCR_VISIBLE_DEVICES=3 SSI_RESTART_COUNT="},
     {kSlurmWorker, [](TaskJob&) {},
      "SLURM_JOB_ID=2000000001 SLURM_JOBID=2000000001 SLURM_JOB_NAME=wrap "
      "SLURM_SUBMIT_DIR=/work SLURM_SUBMIT_HOST=login SLURM_NODELIST=localhost "

@@ -30,7 +30,8 @@ save_twice() {
     in_job ssirun --direct --near n2 --checkpoint ../saved -q tasks
   fi
   await_gate a
-  eventually ssictl checkpoint "$JOB"
+  # With a client from outside, the listener must keep its port.
+  eventually ssictl checkpoint "$JOB" 9<>"/dev/tcp/127.0.0.1/$(<"$HOME/.cache/a.reached")"
   open_gate a
   await_gate b
   if [[ $MODE == stopped ]]; then
