@@ -39,6 +39,19 @@ foreach(name IN ITEMS long-job many-lines guest full-quota commands)
   endforeach()
 endforeach()
 
+# Real programs that CRIU cannot save alone, or that save themselves.
+function(savable_test name)
+  add_test(NAME savable.${name} COMMAND ${CMAKE_CURRENT_LIST_DIR}/direct/run-case ${ARGN})
+  set_tests_properties(savable.${name} PROPERTIES
+    LABELS long TIMEOUT 900 SKIP_RETURN_CODE 77 RUN_SERIAL TRUE
+    ENVIRONMENT SSI_BUILD=${PROJECT_BINARY_DIR})
+endfunction()
+foreach(name IN ITEMS julia node torchrun requests mpich openmpi pool_in_image gromacs_in_image)
+  savable_test(${name} ../savable/story ${name})
+endforeach()
+savable_test(requeue ../slurm/requeue linuxproc)
+savable_test(gpus ../slurm/gpus linuxproc)
+
 # Each job script runs under a real sbatch, and as a task that is moved twice.
 file(GLOB job_scripts CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/direct/job-scripts/*.sh)
 foreach(script IN LISTS job_scripts)
