@@ -180,6 +180,7 @@ add_subdirectory(src/web)
 add_subdirectory(src/workers)
 add_subdirectory(src/node)
 add_subdirectory(src/up)
+add_subdirectory(src/site)
 add_subdirectory(src/mfs)
 add_subdirectory(src/libssi)
 add_subdirectory(bin programs)   # bin/ in the build tree holds the executables

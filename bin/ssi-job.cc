@@ -34,6 +34,7 @@
 #include "job/startup/run_supervisor.h"
 #include "job/stats.h"
 #include "libssi/ssi.h"
+#include "old_kernel.h"
 #include "relay/run_relay.h"
 #include "ssirun_arguments.h"
 #include "ssirun_attempts.h"
@@ -400,13 +401,23 @@ int main(int argc, char** argv) {
   ssi::HelpFormatter::Install(app, Help());
   CommandLine line;
   AddOptions(app, line);
+  const auto words = ssi::ExpandCheckpoint(app, {argv + 1, argv + argc});
+  if (!words) {
+    return Complain(words.error().message);
+  }
   if (auto ends = ssi::ParseArguments(
-          app, ssi::ExpandRehearsal(app, {argv + 1, argv + argc}, line.batch),
+          app, ssi::ExpandRehearsal(app, *words, line.batch),
           line.job.command)) {
     return *ends;
   }
   if (auto ends = Settle(app, line)) {
     return *ends;
+  }
+  if (!line.batch.options.direct && !line.home && ssi::RunsOnlyDirectTasks()) {
+    return Complain(
+        "processes cannot migrate on this kernel, which lacks pidfds and "
+        "seccomp notifications: add --direct, which works with -q and "
+        "--checkpoint too");
   }
   ssi::WarnOfCommandLine(app, line.job.command);
   if (line.adopt > 0) {

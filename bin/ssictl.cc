@@ -190,8 +190,9 @@ int PrintStatus() {
     const auto criu = ssi::checkpoint::FindCriu();
     facts.why_no_criu = criu ? "" : criu.error().message;
   }
-  return std::max(PrintText(ssi::StatusSummary(facts)),
-                  facts.nodes.nodes().empty() ? 1 : 0);
+  return std::max(
+      PrintText(ssi::StatusSummary(facts) + ssi::PoolsOfOtherHosts()),
+      facts.nodes.nodes().empty() ? 1 : 0);
 }
 
 void AddProcessList(CLI::App& app, int& status) {

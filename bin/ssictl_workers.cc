@@ -10,6 +10,7 @@
 
 #include "base/paths.h"
 #include "base/shell_quote.h"
+#include "base/state_dirs.h"
 #include "checkpoint/criu/find_criu.h"
 #include "command_line.h"
 #include "node/control/control_client.h"
@@ -18,6 +19,10 @@
 #include "period.h"
 #include "proto/find_daemon.h"
 #include "proto/pool_text.h"
+#include "site/check_job.h"
+#include "site/findings.h"
+#include "site/node_probes.h"
+#include "site/scratch_advice.h"
 #include "ssictl_ask.h"
 #include "up/daemon_options.h"
 #include "up/pool_setup.h"
@@ -44,6 +49,8 @@ struct WorkersLine {
   std::string system;
   std::string directory;
   std::string ssid;
+  std::string checkpoints;  // for check
+  std::string question;     // for probe
   std::vector<std::string> job_options;
 };
 
@@ -55,18 +62,7 @@ Result<WorkersResponse> AskPools(const WorkersRequest& wanted) {
   return response.workers();
 }
 
-std::string RunsElsewhere(const workers::PoolRecord& pool) {
-  return fmt::format("pool {} belongs to {}: log in there to use or remove it",
-                     pool.settings().name(), pool.host());
-}
-
-Result<workers::Settings> SettingsOfPool(const WorkersLine& line,
-                                         const workers::StoredPools& stored,
-                                         std::vector<std::string>& notes) {
-  if (!stored.errors.empty()) {
-    return Fail(ErrorCode::kInvalid,
-                "nothing was added, because that file may hold the same pool");
-  }
+Result<workers::Settings> GivenSettings(const WorkersLine& line) {
   workers::Settings settings;
   settings.set_name(line.name);
   settings.set_system(line.system);
@@ -80,20 +76,10 @@ Result<workers::Settings> SettingsOfPool(const WorkersLine& line,
     settings.add_ssid_options(word);
   }
   SSI_TRY(up::FillPoolDefaults(settings));
-  std::set<std::string> hosts;
-  for (const auto& pool : stored.pools) {
-    if (NamesPool(settings, pool.settings())) {
-      hosts.insert(pool.host());
-    }
-  }
-  if (hosts.contains(HostName())) {
-    notes.emplace_back("the pool exists already, so no second one is added");
-  } else if (!hosts.empty()) {
-    return Fail(ErrorCode::kInvalid,
-                "this pool exists on {}; for a second one here, choose a new "
-                "--name",
-                *hosts.begin());
-  }
+  return settings;
+}
+
+Status Prepare(workers::Settings& settings, std::vector<std::string>& notes) {
   const auto criu = checkpoint::FindCriu();
   SSI_ASSIGN(const auto warning,
              up::PreparePool(settings, criu ? criu->path : ""));
@@ -103,6 +89,52 @@ Result<workers::Settings> SettingsOfPool(const WorkersLine& line,
   if (!criu) {
     notes.push_back("tasks may not be saved: " + criu.error().message);
   }
+  return {};
+}
+
+// Without --dir, an existing pool stays where it is.
+void KeepDirectory(const workers::Settings& existing, workers::Settings& added,
+                   std::vector<std::string>& notes) {
+  if (existing.directory() != added.directory()) {
+    notes.push_back(fmt::format(
+        "pool {} stays in {}; to move it, remove it and add it again",
+        existing.name(), existing.directory()));
+    added.set_directory(existing.directory());
+  }
+}
+
+Result<workers::Settings> SettingsOfPool(const WorkersLine& line,
+                                         const workers::StoredPools& stored,
+                                         std::vector<std::string>& notes) {
+  if (!stored.errors.empty()) {
+    return Fail(ErrorCode::kInvalid,
+                "nothing was added, because that file may hold the same pool");
+  }
+  SSI_ASSIGN(auto settings, GivenSettings(line));
+  std::set<std::string> hosts;
+  for (const auto& pool : stored.pools) {
+    if (NamesPool(settings, pool.settings())) {
+      hosts.insert(pool.host());
+      if (line.directory.empty() && pool.host() == HostName()) {
+        KeepDirectory(pool.settings(), settings, notes);
+      }
+    }
+  }
+  if (hosts.contains(HostName())) {
+    notes.emplace_back("the pool exists already, so no second one is added");
+  } else if (!hosts.empty()) {
+    return Fail(ErrorCode::kInvalid,
+                "this pool exists on {}; for a second one here, choose a new "
+                "--name",
+                *hosts.begin());
+  } else if (ChosenStateDir().empty() && line.directory.empty() &&
+             !site::FindUserScratch().empty()) {
+    notes.push_back(
+        "home directories are small, and on some compute nodes read-only; to "
+        "keep new pools and checkpoints on scratch: " +
+        site::StateDirCommand());
+  }
+  SSI_TRY(Prepare(settings, notes));
   return settings;
 }
 
@@ -146,19 +178,30 @@ Status AwaitRemoval(const wire::WorkerPool& removed) {
   }
 }
 
+// Takes over the pools whose owner is gone, and starts ssid if any are this
+// host's.
+Status ResumePools(workers::StoredPools& stored, up::Report& report,
+                   std::vector<std::string>& notes) {
+  for (auto& pool : stored.pools) {
+    const Status is_ours =
+        pool.host() == HostName()
+            ? Status()
+            : up::TakePoolOver(stored.directories[pool.tag()], pool, report);
+    if (is_ours) {
+      SSI_TRY(up::EnsurePoolHome({}, report));
+    } else {
+      notes.push_back(is_ours.error().message);
+    }
+  }
+  return {};
+}
+
 Result<WorkersResponse> RunWorkersCommand(const WorkersLine& line,
                                           std::vector<std::string>& notes) {
   up::Report report(false, STDERR_FILENO);
-  SSI_ASSIGN(const auto directory, workers::PoolsDirectory());
-  const auto stored = workers::LoadPools(directory);
+  auto stored = workers::LoadPools(AllStateDirs());
   notes = stored.errors;
-  for (const auto& pool : stored.pools) {
-    if (pool.host() == HostName()) {
-      SSI_TRY(up::EnsurePoolHome({}, report));
-    } else {
-      notes.push_back(RunsElsewhere(pool));
-    }
-  }
+  SSI_TRY(ResumePools(stored, report, notes));
   WorkersRequest request;
   request.set_action(line.action);
   request.set_name(line.name);
@@ -232,11 +275,76 @@ int RunWorkers(const WorkersLine& line) {
   return text.empty() ? PrintLine(kNoPool) : PrintText("ssictl", text) ? 0 : 1;
 }
 
+Result<site::Findings> CheckSite(const WorkersLine& line) {
+  up::Report report(false, STDERR_FILENO);
+  std::vector<std::string> notes;
+  SSI_ASSIGN(auto settings, GivenSettings(line));
+  SSI_TRY(Prepare(settings, notes));
+  for (const auto& note : notes) {
+    report.Line(note);
+  }
+  SSI_ASSIGN(const auto checkpoints, line.checkpoints.empty()
+                                         ? DefaultCheckpoints()
+                                         : line.checkpoints);
+  return site::RunCheckJob(settings, checkpoints, report);
+}
+
+int RunSiteCheck(const WorkersLine& line) {
+  const auto findings = CheckSite(line);
+  if (!findings) {
+    return Complain(findings.error().message);
+  }
+  return PrintText("ssictl",
+                   line.json ? AsJson(*findings) : FormatFindings(*findings)) &&
+                 !HasFailed(*findings)
+             ? 0
+             : 1;
+}
+
+int RunNodeProbes(const WorkersLine& line) {
+  const Status probed = site::ProbeNode(line.question);
+  return probed ? 0 : Complain(probed.error().message);
+}
+
 std::string CheckPoolName(const std::string& name) {
   constexpr std::size_t kLongest = 40;
   return ShellQuote(name) == name && name[0] != '-' && name.size() <= kLongest
              ? ""
              : "a pool's name is a word of up to 40 letters, digits and dashes";
+}
+
+void AddJobOptions(CLI::App& command, WorkersLine& line) {
+  command
+      .add_option("--dir", line.directory,
+                  "Directory that the compute nodes share (default: workers in "
+                  "$SSI_STATE_DIR or ~/.local/state/ssi)")
+      ->type_name("DIR");
+  command
+      .add_option("--system", line.system,
+                  "slurm or pbs (default: the one in PATH)")
+      ->type_name("NAME")
+      ->check(CLI::IsMember({"slurm", "pbs"}));
+  command
+      .add_option("JOB-OPTION", line.job_options,
+                  "For sbatch or qsub, after --")
+      ->type_name("");
+}
+
+void AddCheckCommand(CLI::App& group, WorkersLine& line) {
+  auto* check = group.add_subcommand(
+      "check", "Submit one short job, and report what works on its node");
+  check->add_flag("--json", line.json, "Print JSON");
+  check
+      ->add_option("--checkpoint", line.checkpoints,
+                   "Directory for checkpoints (default: that of ssirun)")
+      ->type_name("DIR");
+  AddJobOptions(*check, line);
+  check->footer("Example: ssictl workers check -- -p short -t 4:00:00 -c 32");
+  // What that job runs.
+  group.add_subcommand("probe")
+      ->group("")
+      ->add_option("FILE", line.question)
+      ->required();
 }
 
 void AddPoolOptions(CLI::App& add, WorkersLine& line) {
@@ -252,24 +360,30 @@ void AddPoolOptions(CLI::App& add, WorkersLine& line) {
       ->type_name("TIME")
       ->check(CheckPeriod)
       ->capture_default_str();
-  add.add_option("--dir", line.directory,
-                 "Directory that the compute nodes share (default "
-                 "~/.local/state/ssi/workers)")
-      ->type_name("DIR");
-  add.add_option("--system", line.system,
-                 "slurm or pbs (default: the one in PATH)")
-      ->type_name("NAME")
-      ->check(CLI::IsMember({"slurm", "pbs"}));
+  AddJobOptions(add, line);
   add.add_option("--ssid", line.ssid,
                  "More options for the workers' ssid, like \"dfsa=/scratch\"")
       ->type_name("OPTIONS");
-  add.add_option("JOB-OPTION", line.job_options, "For sbatch or qsub, after --")
-      ->type_name("");
   add.footer(
-      "Example: ssictl workers add --max 8 -- -p short -t 4:00:00 -c 32");
+      "Example: ssictl workers add --max 8 -- -t 4:00:00 -c 32 --mem-per-cpu "
+      "2G");
 }
 
 }  // namespace
+
+std::string PoolsOfOtherHosts() {
+  std::string text;
+  const auto stored = workers::LoadPools(AllStateDirs());
+  for (const auto& pool : stored.pools) {
+    if (pool.host() != HostName()) {
+      text += fmt::format(
+          "pool {} belongs to {}; `ssictl workers` takes it over if its ssid "
+          "is gone\n",
+          pool.settings().name(), pool.host());
+    }
+  }
+  return text;
+}
 
 void AddWorkers(CLI::App& app, int& status) {
   auto line = std::make_shared<WorkersLine>();
@@ -279,7 +393,11 @@ void AddWorkers(CLI::App& app, int& status) {
       "list.");
   group->require_subcommand(0, 1);
   group->add_flag("--json", line->json, "Print JSON");
-  group->callback([line, &status] { status = RunWorkers(*line); });
+  group->callback([group, line, &status] {
+    status = group->got_subcommand("check")   ? RunSiteCheck(*line)
+             : group->got_subcommand("probe") ? RunNodeProbes(*line)
+                                              : RunWorkers(*line);
+  });
   const auto command = [&](const char* name, WorkersRequest::Action action,
                            const char* help) {
     auto* added = group->add_subcommand(name, help);
@@ -295,6 +413,7 @@ void AddWorkers(CLI::App& app, int& status) {
   AddPoolOptions(*command("add", WorkersRequest::ADD,
                           "Add a pool of workers, or update it"),
                  *line);
+  AddCheckCommand(*group, *line);
   command("list", WorkersRequest::LIST, "Show the pools and their jobs");
   command("pause", WorkersRequest::PAUSE,
           "Cancel queued jobs and submit no more. Running workers stay.");

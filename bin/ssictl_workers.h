@@ -3,11 +3,16 @@
 #ifndef SSI_BIN_SSICTL_WORKERS_H_
 #define SSI_BIN_SSICTL_WORKERS_H_
 
+#include <string>
+
 #include <CLI/CLI.hpp>
 
 namespace ssi {
 
 void AddWorkers(CLI::App& app, int& status);
+
+// Returns a line for each, for `ssictl status`.
+std::string PoolsOfOtherHosts();
 
 }  // namespace ssi
 

@@ -86,7 +86,7 @@ int main(int argc, char** argv) {
   }
   const std::string path = PathOfSsiJob();
   char** command = CommandAlone(argv + 1);
-  if (command == nullptr || IgnoresChildren()) {
+  if (command == nullptr || IgnoresChildren() || ssi::RunsOnlyDirectTasks()) {
     return ExecSsiJob(path, argv);
   }
   if (ssi::IsInJob()) {

@@ -16,9 +16,11 @@ std::string Absolute(const std::string& path) {
 }  // namespace
 
 void AddCheckpointOptions(CLI::App& app, CheckpointFlags& line) {
-  auto* checkpoint = app.add_option("--checkpoint", line.options.directory,
-                                    "Save checkpoints of the job in DIR")
-                         ->type_name("DIR");
+  auto* checkpoint =
+      app.add_option("--checkpoint", line.options.directory,
+                     "Save checkpoints of the job in DIR. With --direct, DIR "
+                     "may be left out for $SSI_STATE_DIR/saved")
+          ->type_name("DIR");
   app.add_option("--every", line.every,
                  "Checkpoint interval, like 30m or 2h (default 10m); 0: only "
                  "on `ssictl checkpoint`")

@@ -6,6 +6,7 @@
 
 #include "base/files.h"
 #include "base/shell_quote.h"
+#include "base/state_dirs.h"
 #include "period.h"
 #include "ssirun_arguments.h"
 #include "tasks/home/direct_executor.h"
@@ -71,6 +72,26 @@ void AddDirectOptions(CLI::App& app, BatchFlags& flags) {
   }
 }
 
+Result<std::vector<std::string>> ExpandCheckpoint(
+    const CLI::App& app, std::vector<std::string> words) {
+  const auto option = std::ranges::find(words, "--checkpoint");
+  if (option == words.end() ||
+      (option + 1 != words.end() && !option[1].starts_with('-'))) {
+    return words;
+  }
+  const auto index = static_cast<std::size_t>(option - words.begin());
+  auto expanded = words;
+  expanded[index] += "=";
+  const auto [own, rest, names] = SplitArguments(app, expanded);
+  if (std::ranges::count(own, expanded[index]) == 0 ||
+      !(names.contains("--direct") || names.contains("--rehearse"))) {
+    return words;
+  }
+  SSI_ASSIGN(const std::string directory, DefaultCheckpoints());
+  expanded[index] += directory;
+  return expanded;
+}
+
 std::vector<std::string> ExpandRehearsal(const CLI::App& app,
                                          std::vector<std::string> words,
                                          BatchFlags& flags) {
@@ -79,7 +100,11 @@ std::vector<std::string> ExpandRehearsal(const CLI::App& app,
     return words;
   }
   if (!names.contains("--checkpoint")) {
-    words.insert(words.begin(), {"--checkpoint", "ssi-saved"});
+    words.insert(
+        words.begin(),
+        {"--checkpoint", ChosenStateDir().empty()
+                             ? "ssi-saved"
+                             : DefaultCheckpoints().value_or("ssi-saved")});
   }
   if (!names.contains("--direct")) {
     words.insert(words.begin(), "--direct");

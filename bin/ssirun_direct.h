@@ -15,6 +15,10 @@ namespace ssi {
 // Must follow the options that --direct excludes.
 void AddDirectOptions(CLI::App& app, BatchFlags& flags);
 
+// For direct tasks, gives a --checkpoint without DIR the default directory.
+Result<std::vector<std::string>> ExpandCheckpoint(
+    const CLI::App& app, std::vector<std::string> words);
+
 // Adds to ssirun's `words` the options that --rehearse implies, and notes the
 // command that continues the task.
 std::vector<std::string> ExpandRehearsal(const CLI::App& app,

@@ -5,6 +5,7 @@
 #ifndef SSI_BALANCER_MEMBERSHIP_H_
 #define SSI_BALANCER_MEMBERSHIP_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -117,6 +118,10 @@ class Membership {
   // Returns when Tick() is next due. Any other call may change this.
   [[nodiscard]] Nanos Next() const;
   void Tick(Moment now, Actions& actions);
+  // Pings the next member no earlier than `time`. The others ping it as well.
+  void DelayNextProbe(Nanos time) {
+    next_period_ = std::max(next_period_, time);
+  }
   void Receive(const Datagram& datagram, Moment now, Actions& actions);
 
   // Full state exchange. A node joins by doing this with any member.

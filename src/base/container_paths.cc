@@ -70,9 +70,8 @@ std::map<std::string, std::string> ReadContainerBinds(const std::string& root) {
     // A later mount may hide it.
     struct statx seen {};
     if (ContainerRootOf(mount.point) == root &&
-        ::statx(AT_FDCWD, mount.point.c_str(),
-                AT_NO_AUTOMOUNT | AT_STATX_DONT_SYNC, STATX_MNT_ID,
-                &seen) == 0 &&
+        StatWithMount(AT_FDCWD, mount.point.c_str(),
+                      AT_NO_AUTOMOUNT | AT_STATX_DONT_SYNC, 0, seen) &&
         seen.stx_mnt_id == id) {
       binds[mount.point] = SourceOfBind(mount, mounts);
     }

@@ -48,6 +48,11 @@ constexpr auto kFileSystemTypes = [] {
       {"nfs4", 0x6969, Sharing::kCached, kNfs},
       {"beegfs", 0x19830326, Sharing::kCached,
        Type::kBuffersWrites | Type::kAppendsRace},
+      // Their coherence depends on mount options, so the weaker kind is
+      // assumed.
+      {"wekafs", 0x18031977, Sharing::kCached, Type::kAppendsRace},
+      {"panfs", 0xaad7aaea, Sharing::kCached, Type::kAppendsRace},
+      {"dvs", 0x3e3f, Sharing::kCached, Type::kAppendsRace},
       {"cifs", 0xff534d42, Sharing::kCached},
       {"smb3", 0xfe534d42, Sharing::kCached},
       {"9p", 0x01021997, Sharing::kCached},

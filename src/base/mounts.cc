@@ -1,10 +1,14 @@
 #include "base/mounts.h"
 
+#include <fcntl.h>
+
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 #include <sstream>
 
 #include "base/files.h"
+#include "base/unique_fd.h"
 
 namespace ssi {
 
@@ -55,6 +59,33 @@ Mounts ParseMounts(std::string_view mountinfo) {
 Result<Mounts> ReadMounts() {
   SSI_ASSIGN(std::string text, ReadFile("/proc/self/mountinfo"));
   return ParseMounts(text);
+}
+
+bool StatWithMount(int directory, const char* path, int flags, unsigned mask,
+                   struct statx& info) {
+  if (::statx(directory, path, flags, mask | STATX_MNT_ID, &info) != 0) {
+    return false;
+  }
+  if ((info.stx_mask & STATX_MNT_ID) != 0) {
+    return true;
+  }
+  UniqueFd opened;
+  if (*path != '\0') {
+    const int follows = (flags & AT_SYMLINK_NOFOLLOW) != 0 ? O_NOFOLLOW : 0;
+    opened.Reset(::openat(directory, path, O_PATH | O_CLOEXEC | follows));
+    if (!opened.valid()) {
+      return false;
+    }
+  }
+  constexpr std::string_view kField = "mnt_id:";
+  const std::string text =
+      ReadFile(fmt::format("/proc/self/fdinfo/{}",
+                           opened.valid() ? opened.get() : directory))
+          .value_or("");
+  if (const auto at = text.find(kField); at != std::string::npos) {
+    info.stx_mnt_id = std::strtoull(&text[at + kField.size()], nullptr, 10);
+  }
+  return true;
 }
 
 bool NamesServer(std::string_view source) {

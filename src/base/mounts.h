@@ -2,6 +2,8 @@
 #ifndef SSI_BASE_MOUNTS_H_
 #define SSI_BASE_MOUNTS_H_
 
+#include <sys/stat.h>
+
 #include <cstdint>
 #include <map>
 #include <string>
@@ -25,6 +27,11 @@ using Mounts = std::map<std::uint64_t, MountedFileSystem>;
 Mounts ParseMounts(std::string_view mountinfo);
 // Never blocks on a file server.
 Result<Mounts> ReadMounts();
+
+// statx(2) with STATX_MNT_ID, which RHEL 8 has only in /proc. Sets errno if it
+// fails.
+bool StatWithMount(int directory, const char* path, int flags, unsigned mask,
+                   struct statx& info);
 
 // Whether `source` names a server that is the same for every node, so that
 // equal sources mean the same file system.

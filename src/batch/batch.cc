@@ -10,6 +10,7 @@
 #include "base/exit_status.h"
 #include "base/fd_reserve.h"
 #include "base/loop.h"
+#include "base/routine_timer.h"
 #include "batch/ledger.h"
 #include "batch/line_source.h"
 #include "batch/local_executor.h"
@@ -100,7 +101,7 @@ class Batch final : public Executor::Client {
   std::unique_ptr<LineSource> source_;
   std::vector<std::string> obsolete_;  // until all results are printed
   Later later_;
-  Timer tick_;
+  RoutineTimer tick_;
   Timer retry_timer_;
   Timer kill_timer_;
   bool advance_pending_ = false;
@@ -153,6 +154,8 @@ OutputCollector::Hooks Batch::OutputHooks() {
 
 UserSignals::Hooks Batch::SignalHooks() {
   return {[this](int signal) {
+            ledger_.ExitIfReplaced();
+            Rouse(loop_);
             // First, because listing a long queue takes time.
             Cancel(stopped_by_ == 0 ? signal : SIGKILL);
             Stop(signal);
@@ -176,8 +179,13 @@ int Batch::RunToEnd() {
     Say(opened.error().message);
     return W_EXITCODE(kOwnFailure, 0);
   }
+  // A plain batch must watch the load of the cluster.
+  AllowRest(loop_, [this] { return options_.direct && output_.empty(); });
   Tick();
-  loop_.run();
+  // It may have been frozen at any point.
+  while (loop_.run_one() > 0) {
+    ledger_.ExitIfReplaced();
+  }
   return Finish();
 }
 
@@ -191,6 +199,7 @@ Status Batch::Open() {
   SSI_TRY(ledger_.OpenForLines(source_->is_file()));
   source_->Begin({[this](const std::string& line) {
                     ledger_.AddLine(line);
+                    Rouse(loop_);
                     AdvanceSoon();
                   },
                   [this] {
@@ -224,6 +233,7 @@ void Batch::ChooseExecutor() {
 
 void Batch::Tick() {
   tick_.Start(kTick, [this] { Tick(); });
+  ledger_.ExitIfReplaced();
   if (output_.empty()) {
     for (const std::string& path : std::exchange(obsolete_, {})) {
       ledger_.RemoveLater(path);
@@ -290,6 +300,7 @@ std::size_t Batch::Startable() const {
 }
 
 std::optional<Task> Batch::Take() {
+  ledger_.ExitIfReplaced();
   ledger_.Flush();
   return Startable() > 0 ? queue_.Start(options_.limit(), SystemClock().Boot())
                          : std::nullopt;
@@ -331,6 +342,7 @@ std::string Batch::MessageFor(const Task& task,
 }
 
 void Batch::OnEnded(std::uint64_t id, TaskResult result) {
+  ledger_.ExitIfReplaced();
   auto task = queue_.End(id, SystemClock().Boot());
   if (!task) {
     return;

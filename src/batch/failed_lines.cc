@@ -14,6 +14,11 @@ namespace ssi::batch {
 
 namespace {
 
+bool NamesDescriptor(const std::string& path) {
+  return path.starts_with("/dev/std") || path.starts_with("/dev/fd/") ||
+         path.starts_with("/proc/");
+}
+
 bool AreSame(const struct stat& one, const struct stat& other) {
   return one.st_dev == other.st_dev && one.st_ino == other.st_ino;
 }
@@ -86,8 +91,13 @@ void FailedLines::Close() {
 }
 
 bool FailedLines::is_file() const {
-  return regular_ && !path_.starts_with("/dev/std") &&
-         !path_.starts_with("/dev/fd/") && !path_.starts_with("/proc/");
+  return regular_ && !NamesDescriptor(path_);
+}
+
+bool FailedLines::MayBeFile(const std::string& path) {
+  struct stat info {};
+  return !NamesDescriptor(path) &&
+         (::stat(path.c_str(), &info) != 0 || S_ISREG(info.st_mode));
 }
 
 Status FailedLines::Clear() {

@@ -48,6 +48,8 @@ class FailedLines {
   [[nodiscard]] bool lacks_lock() const { return lacks_lock_; }
   // True for a regular file under a name of its own, unlike /dev/stderr.
   [[nodiscard]] bool is_file() const;
+  // Whether is_file() may hold once `path` has been opened.
+  static bool MayBeFile(const std::string& path);
 
  private:
   Status OpenExclusive();

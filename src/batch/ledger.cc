@@ -1,6 +1,7 @@
 #include "batch/ledger.h"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <span>
@@ -36,6 +37,12 @@ Status Ledger::PrepareTaskFile() {
   if (file == "-") {
     return {};
   }
+  if (::access(JournalPathFor(file).c_str(), F_OK) == 0 &&
+      !LeaseJournalOf(file, /*continues=*/true, leases_)) {
+    warn_(file +
+          " may not list all unfinished lines: its batch is still running");
+    return {};
+  }
   SSI_ASSIGN(found_, FindSourceJournal(file, warn_));
   if (!found_.file || found_.history.source().listed_all) {
     return {};
@@ -64,6 +71,10 @@ Status Ledger::OpenForLines(bool from_regular_file) {
     list = options_.file + ".failed";
   }
   if (!list.empty()) {
+    // First, because closing an empty list removes it.
+    SSI_TRY(FailedLines::MayBeFile(list)
+                ? LeaseJournalOf(list, options_.resume, leases_)
+                : Status());
     SSI_ASSIGN(list_, OpenForUser(list, options_.file));
   }
   for (const std::string& other : {options_.file, list}) {
@@ -125,7 +136,8 @@ void Ledger::ReportLostOutput() {
 
 Status Ledger::OpenForCommand() {
   std::string line = LineOfCommand(options_.command);
-  SSI_ASSIGN(found_, JournalForCommand(line, options_.resume));
+  SSI_ASSIGN(found_, JournalForCommand(line, options_.resume, leases_));
+  unleased_journal_ = found_.file ? found_.file->path() : "";
   SSI_TRY(Begin());
   AddTask(std::move(line));
   EndInput();
@@ -361,6 +373,9 @@ bool Ledger::Sync() {
 void Ledger::Tick() {
   if (IsWorthSyncing()) {
     journal_->SyncInBackground();
+    if (!unleased_journal_.empty()) {
+      (void)leases_.Acquire(std::exchange(unleased_journal_, {}));
+    }
   }
 }
 

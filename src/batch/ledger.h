@@ -36,7 +36,9 @@ class Ledger {
   void EndInput();
   // Call before a line starts.
   void Flush() { journal_->Flush(); }
-  // Call twice a second.
+  // Exits if another ssirun has taken the batch over. Call before acting on it.
+  void ExitIfReplaced() { leases_.ExitIfLost(); }
+  // Call twice a second while results come in.
   void Tick();
 
   [[nodiscard]] bool IsFromEarlierRun(std::uint64_t id) const {
@@ -93,7 +95,9 @@ class Ledger {
   Warn warn_;
   Warn fail_;
   Nanos began_ = SystemClock().Boot();
-  FoundJournal found_;  // until the end of the input
+  JournalLeases leases_{options_.direct, warn_};  // outlive the files
+  std::string unleased_journal_;  // of a command that has just begun
+  FoundJournal found_;            // until the end of the input
   FailedLines list_;
   Listing listing_;
   JobLog log_;

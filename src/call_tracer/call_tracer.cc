@@ -85,13 +85,15 @@ Status CallTracer::Attach(HostPid process, WatchedFds watched) {
   Thread* thread = Find(tid);
   if (thread == nullptr ||
       (thread->watched.Has(watched) &&
-       FilterCountOf(tid) > FilterCountOf(HostPid{::getpid()}))) {
+       (thread->was_given_filter ||
+        FilterCountOf(tid) > FilterCountOf(HostPid{::getpid()})))) {
     return {};
   }
   SSI_TRY(LeaveListening(*thread));
   watched.Add(thread->watched);
   Status injected = InjectTraceFilter(thread->tracee, watched);
   thread->watched = injected ? watched : thread->watched;
+  thread->was_given_filter |= injected.has_value();
   if (injected && ReadsRealIds(tid)) {
     injected = InjectIdFilter(thread->tracee);
   }

@@ -129,6 +129,7 @@ class CallTracer final : public SharedTracer {
     WatchedFds watched;         // at least these
     std::uint64_t added_sleeps = 0;
     bool has_own_filter = false;
+    bool was_given_filter = false;  // by Attach(); RHEL 8 counts no filters
   };
 
   CallTracer(Loop& loop, FileChangeObserver* observer);

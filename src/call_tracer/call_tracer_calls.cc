@@ -46,7 +46,7 @@ void CallTracer::OnCall(Thread& thread) {
   }
   thread.watched.Add({static_cast<std::uint16_t>(call->seccomp.ret_data)});
   if (nr == SYS_ptrace && args[0] == PTRACE_TRACEME && !thread.loan &&
-      !thread.has_own_filter) {
+      !thread.has_own_filter && HasSeccompNotifications()) {
     if (PostponeCall(tracee)) {
       HandOver(thread);
     }
@@ -139,7 +139,8 @@ CallTracer::Verdict CallTracer::OnNotifiedCall(const Notification& call) {
 // A thread that stays lent, as a stand-in does, cannot be attached to.
 CallTracer::Verdict CallTracer::OnAttachRequest(HostPid target) {
   Thread* thread = Find(target);
-  if (thread == nullptr || thread->has_own_filter) {
+  if (thread == nullptr || thread->has_own_filter ||
+      !HasSeccompNotifications()) {
     return {};
   }
   const Nanos now = SystemClock().Monotonic();

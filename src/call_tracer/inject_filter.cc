@@ -4,92 +4,16 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
-
-#include <functional>
+#include <unistd.h>
 
 #include "call_tracer/real_ids.h"
 #include "call_tracer/trapped_calls.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
-#include "process/tracing/abort_rseq.h"
-#include "process/tracing/injector.h"
-#include "process/tracing/signal_requeue.h"
 
 namespace ssi {
 
 namespace {
-
-// What the thread has been stepped past.
-struct PassedStops {
-  bool sigstop = false;
-  bool group_stop = false;
-};
-
-Result<std::int64_t> StepToCallExit(const Tracee& thread, PassedStops& passed) {
-  for (;;) {
-    SSI_TRY(thread.StepToSyscall());
-    SSI_ASSIGN(const Stop stop, thread.Peek());
-    if (stop.Dead() || stop.kind == Stop::Kind::kExiting) {
-      return Fail(ErrorCode::kGone, "process {} has ended", Raw(thread.pid()));
-    }
-    if (stop.kind == Stop::Kind::kSignal && stop.value != SIGSTOP) {
-      return Fail(ErrorCode::kSystem, "signal {} during an injected call",
-                  stop.value);
-    }
-    passed.sigstop |= stop.kind == Stop::Kind::kSignal;
-    passed.group_stop |= stop.kind == Stop::Kind::kGroupStop;
-    SSI_ASSIGN(const auto call, thread.GetCallInfo());
-    if (call.op == PTRACE_SYSCALL_INFO_EXIT) {
-      return call.exit.rval;
-    }
-  }
-}
-
-// Avoids reading the memory map if the thread is at a `syscall` or just past
-// one.
-Result<RemoteAddr> SyscallNear(HostPid thread, RemoteAddr ip) {
-  constexpr std::uint16_t kSyscall = 0x050f;
-  for (const RemoteAddr at : {RemoteAddr{Raw(ip) - sizeof kSyscall}, ip}) {
-    if (ReadObject<std::uint16_t>(thread, at).value_or(0) == kSyscall) {
-      return at;
-    }
-  }
-  return FindSyscallInstruction(thread);
-}
-
-using InjectedCall =
-    std::function<Result<std::uint64_t>(std::uint64_t nr, const CallArgs&)>;
-
-Status InjectCalls(const Tracee& thread,
-                   const std::function<Status(const InjectedCall&)>& calls) {
-  SSI_ASSIGN(Registers saved, thread.GetRegisters());
-  SSI_ASSIGN(const RemoteAddr instruction,
-             SyscallNear(thread.pid(), saved.ip()));
-  if (!saved.InCall()) {
-    (void)AbortRseq(thread, thread.GetRseq().value_or(RseqConfiguration{}),
-                    saved);
-  }
-  SSI_ASSIGN(const std::uint64_t mask, thread.GetSignalMask());
-  SSI_TRY(thread.SetSignalMask(UINT64_MAX));
-  PassedStops passed;
-  Status status = calls([&](std::uint64_t nr,
-                            const CallArgs& args) -> Result<std::uint64_t> {
-    SSI_TRY(thread.SetRegisters(saved.ForCall(instruction, nr, args)));
-    SSI_ASSIGN(const std::int64_t result, StepToCallExit(thread, passed));
-    if (result < 0) {
-      return FailErrno(static_cast<int>(-result),
-                       "system call {} in process {}", nr, Raw(thread.pid()));
-    }
-    return static_cast<std::uint64_t>(result);
-  });
-  SSI_TRY(thread.SetRegisters(saved));
-  SSI_TRY(thread.SetSignalMask(mask));
-  SSI_TRY(passed.group_stop ? thread.Interrupt() : Status());
-  if (passed.sigstop) {
-    StopAgain(thread.pid());
-  }
-  return status;
-}
 
 // Returns the result of seccomp(2). Without SPEC_ALLOW, kernels before 5.16
 // would slow the process down with a mitigation.
@@ -132,15 +56,6 @@ std::vector<sock_filter> IdFilterFor(const Tracee& thread,
 
 }  // namespace
 
-Status PostponeCall(const Tracee& thread) {
-  SSI_ASSIGN(Registers registers, thread.GetRegisters());
-  registers.RewindCall(registers.call_number());
-  SSI_TRY(thread.SetRegisters(registers));
-  PassedStops unused;  // no signal is delivered within a call
-  SSI_TRY(StepToCallExit(thread, unused));
-  return {};
-}
-
 Status InjectTraceFilter(const Tracee& thread, WatchedFds watched) {
   return InjectCalls(thread, [&](const InjectedCall& call) -> Status {
     SSI_ASSIGN(const std::uint64_t other,
@@ -163,9 +78,13 @@ Status InjectIdFilter(const Tracee& thread) {
 }
 
 Status InjectIdFilterAtExec(const Tracee& thread) {
-  PassedStops unused;  // no signal is delivered within a call
-  SSI_TRY(StepToCallExit(thread, unused));
+  SSI_TRY(FinishCurrentCall(thread));
   return InjectIdFilter(thread);
+}
+
+bool HasSeccompNotifications() {
+  const std::uint32_t action = SECCOMP_RET_USER_NOTIF;
+  return ::syscall(SYS_seccomp, SECCOMP_GET_ACTION_AVAIL, 0, &action) == 0;
 }
 
 Result<UniqueFd> InjectNotifyFilter(const Tracee& thread) {

@@ -1,20 +1,16 @@
 // Installs the filter of trapped_calls.h in a thread that is in a ptrace stop.
-//
-// Unlike Injector, these functions leave the thread in a syscall-exit-stop that
-// wait(2) has yet to report, so that whoever expected such a stop still gets
-// it. A thread that was in another stop must be interrupted or detached: only
-// then does it restart an interrupted call, or rejoin its group-stop.
+// See InjectCalls for the stop in which it is left.
 #ifndef SSI_CALL_TRACER_INJECT_FILTER_H_
 #define SSI_CALL_TRACER_INJECT_FILTER_H_
 
 #include "base/unique_fd.h"
 #include "call_tracer/file_change.h"
-#include "process/tracing/tracee.h"
+#include "process/tracing/stepped_calls.h"
 
 namespace ssi {
 
-// In a seccomp stop: leaves the call so that the thread will make it again.
-Status PostponeCall(const Tracee& thread);
+// InjectNotifyFilter needs them. RHEL 8 has none.
+bool HasSeccompNotifications();
 
 // These must not be called in a seccomp or syscall-entry stop. The first
 // applies to the whole process. The second applies to this thread, takes

@@ -13,6 +13,7 @@
 #include <cerrno>
 
 #include "base/container_paths.h"
+#include "base/mounts.h"
 
 namespace ssi {
 
@@ -24,8 +25,7 @@ std::int64_t InNanoseconds(const statx_timestamp& time) {
 
 Result<FileStat> Look(int directory, const char* path, int flags) {
   struct statx info {};
-  if (::statx(directory, path, flags, STATX_BASIC_STATS | STATX_MNT_ID,
-              &info) != 0) {
+  if (!StatWithMount(directory, path, flags, STATX_BASIC_STATS, info)) {
     return FailErrno(errno, "{}", path);
   }
   FileStat look;

@@ -17,6 +17,7 @@
 #include <span>
 
 #include "base/clock.h"
+#include "base/mounts.h"
 #include "base/unix_socket.h"
 
 namespace ssi {
@@ -69,10 +70,11 @@ class Guard {
             made.inode, made.mount, made.file_system};
   }
 
-  // `socket` connects to the requesting process, and `asker` is its pidfd.
+  // `socket` connects to the requesting process, and `asker` is its pidfd, if
+  // there is one.
   [[noreturn]] void Run(int socket, int asker) {
     ::prctl(PR_SET_NAME, "ssi-marks");
-    KeepOnly(socket, asker);
+    KeepOnly(socket, asker < 0 ? socket : asker);
     for (std::size_t i = 0; i < paths_.size(); ++i) {
       made_[i] = MakeOne(paths_[i]);
       (void)::send(socket, &made_[i], sizeof made_[i], MSG_NOSIGNAL);
@@ -129,7 +131,7 @@ class Guard {
       const bool written =
           ::write(fd, contents_.data(), contents_.size()) ==
               static_cast<ssize_t>(contents_.size()) &&
-          ::statx(fd, "", AT_EMPTY_PATH, STATX_INO | STATX_MNT_ID, &info) == 0;
+          StatWithMount(fd, "", AT_EMPTY_PATH, STATX_INO, info);
       // NFS flushes the data to the server on close at the latest.
       if (::close(fd) == 0 && written) {
         return {static_cast<std::int32_t>(i), info.stx_ino, info.stx_mnt_id,
@@ -192,7 +194,7 @@ Result<MarkerFiles> MarkerFiles::Make(const Places& places,
   SSI_ASSIGN(std::string contents, RandomText(32));
   Guard guard(places, std::string(kMarkerPrefix) + name, std::move(contents));
   SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_SEQPACKET));
-  SSI_ASSIGN(UniqueFd asker, PidFdOpen(::getpid()));
+  SSI_ASSIGN(const auto asker, ProcessHandle::Open(::getpid()));
   const auto end = std::chrono::steady_clock::now() + limit;
   sigset_t all;
   sigset_t old;
@@ -201,7 +203,7 @@ Result<MarkerFiles> MarkerFiles::Make(const Places& places,
   const pid_t pid = ::fork();
   const int failed = errno;
   if (pid == 0) {
-    guard.Run(sockets.second.get(), asker.get());
+    guard.Run(sockets.second.get(), asker.pollable_fd());
   }
   ::pthread_sigmask(SIG_SETMASK, &old, nullptr);
   if (pid < 0) {
@@ -209,7 +211,7 @@ Result<MarkerFiles> MarkerFiles::Make(const Places& places,
   }
   marks.socket_ = std::move(sockets.first);
   sockets.second.Reset();
-  SSI_ASSIGN(marks.guard_, PidFdOpen(pid));
+  SSI_ASSIGN(marks.guard_, ProcessHandle::Open(pid));
   for (std::size_t i = 0; i < places.size(); ++i) {
     Made made;
     if (!AwaitUntil(marks.socket_.get(), end)) {
@@ -232,12 +234,8 @@ MarkerFiles::~MarkerFiles() {
     return;
   }
   ::shutdown(socket_.get(), SHUT_WR);
-  // Code that waits for any child may already have reaped the guard.
-  if (AwaitUntil(guard_.get(),
-                 std::chrono::steady_clock::now() + kRemoveLimit)) {
-    siginfo_t ended{};
-    (void)::waitid(P_PIDFD, static_cast<id_t>(guard_.get()), &ended,
-                   WEXITED | WNOHANG);
+  if (guard_.AwaitExit(kRemoveLimit)) {
+    guard_.Reap();
   }
 }
 

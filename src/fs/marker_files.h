@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/process_handle.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
 
@@ -59,7 +60,7 @@ class MarkerFiles {
 
  private:
   std::vector<std::optional<Mark>> marks_;
-  UniqueFd guard_;   // pidfd of the guard process
+  ProcessHandle guard_;
   UniqueFd socket_;  // EOF makes the guard clean up
 };
 

@@ -106,6 +106,21 @@ std::string CommandOf(pid_t pid) {
   return OneLine(*std::move(text));
 }
 
+// Without pidfds there are only direct tasks, whose first process is a child.
+void NodePids::LearnChildren() {
+  const std::string children = ReadBelow(proc_, "thread-self/children");
+  for (std::size_t at = 0, end = 0;
+       (end = children.find(' ', at)) != std::string::npos; at = end + 1) {
+    const std::string child = children.substr(at, end - at);
+    const std::string status = ReadBelow(proc_, child + "/status");
+    const auto pids = StatusField(status, "NSpid");
+    if (const auto inner =
+            ParseNumber<pid_t>(pids.substr(pids.rfind('\t') + 1))) {
+      known_[*inner] = ParseNumber<pid_t>(child).value_or(0);
+    }
+  }
+}
+
 // The fdinfo of a pidfd shows the pid in the namespace of the /proc mount
 // through which it is read.
 pid_t NodePids::ToNode(pid_t pid) {
@@ -117,6 +132,8 @@ pid_t NodePids::ToNode(pid_t pid) {
     if (auto number = StatusNumber(info, "Pid"); number.value_or(0) > 0) {
       known_[pid] = static_cast<pid_t>(*number);
     }
+  } else if (process.error().sys_errno == ENOSYS) {
+    LearnChildren();
   }
   auto known = known_.find(pid);
   return known != known_.end() ? known->second : 0;

@@ -67,6 +67,8 @@ class NodePids {
   pid_t FromNode(pid_t node_pid);
 
  private:
+  void LearnChildren();
+
   int proc_;
   std::map<pid_t, pid_t> known_;
 };

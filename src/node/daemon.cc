@@ -9,6 +9,7 @@
 
 #include "balancer/switches.h"
 #include "base/paths.h"
+#include "base/routine_timer.h"
 #include "fs/shared_directories.h"
 #include "node/membership/self.h"
 #include "node/pools/pools.h"
@@ -55,12 +56,14 @@ Status Daemon::Start() {
   };
   peer_hooks.on_request = [this](const wire::Request& request,
                                  const Respond& respond) {
+    Rouse(loop_);
     OnPeerRequest(request, respond);
   };
   peer_hooks.down = [this](const std::string& node) {
     guests_->OnNodeDown(node);
   };
   peer_hooks.events = [this](const wire::EventsResponse& news) {
+    Rouse(loop_);
     control_->NotifySubscribers(news);
   };
   peers_ = std::make_unique<Peers>(loop_, clock_, key_, self_,
@@ -68,9 +71,15 @@ Status Daemon::Start() {
   ControlServer::Hooks control_hooks;
   control_hooks.on_request = [this](const wire::Request& request,
                                     Respond respond) {
+    // A batch sends these two all the time.
+    if (!request.has_nodes() &&
+        (!request.has_batch() || batches_.IsNews(request.batch()))) {
+      Rouse(loop_);
+    }
     OnRequest(request, std::move(respond));
   };
   control_hooks.on_register = [this](const wire::RegisterJob& job) {
+    Rouse(loop_);
     return OnRegister(job);
   };
   control_hooks.on_job_ended = [this](const std::string& job) {
@@ -97,6 +106,7 @@ Status Daemon::Start() {
   StartSlotBroker();
   SSI_TRY(allocation_->Start());
   StartPreemptionHandler();
+  AllowRest(loop_, std::bind_front(&Daemon::MayRest, this));
   SSI_TRY(StartWeb());  // last: it queries the nodes at once
   spdlog::info("node {} listens on {}, control socket {}", options_.name,
                listener_->address(), ControlSocketPath());
@@ -215,6 +225,13 @@ std::vector<pid_t> Daemon::JobHeads() const {
     heads.push_back(head);
   }
   return heads;
+}
+
+// Then nobody decides anything by this node's load.
+bool Daemon::MayRest() const {
+  return IsLoginNode() && !HasJobs() &&
+         (steering_->switches() & balancer::kAdopt) == 0 &&
+         guests_->guests() == 0 && task_hosts_->IsVacated();
 }
 
 bool Daemon::IsLoginNode() const {

@@ -95,6 +95,7 @@ class Daemon {
   [[nodiscard]] bool HasJobs() const;
   [[nodiscard]] std::vector<pid_t> JobHeads() const;
   [[nodiscard]] bool IsLoginNode() const;
+  [[nodiscard]] bool MayRest() const;
   Status StartDiscovery();
   Status StartWeb();
   void StartHosts();

@@ -24,5 +24,6 @@ ssi_library(process
           cpu/vector_registers.cc
           tracing/signal_requeue.cc tracing/stop_storm.cc tracing/tracee.cc
           tracing/shared_tracer.cc memory/shared_vmas.cc relay_queries.cc
+          descriptors/copy_fd.cc tracing/stepped_calls.cc
           tracing/child_events.cc tracing/trap_action.cc tracing/wait_status.cc
   DEPS ssi::base)

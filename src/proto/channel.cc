@@ -43,6 +43,10 @@ void Channel::SendEncoded(std::span<const std::byte> frames,
   core_->SendEncoded(frames, count);
 }
 
+void Channel::RelaxHeartbeat(Nanos peer_silence) {
+  core_->RelaxHeartbeat(peer_silence);
+}
+
 void Channel::SendHeartbeat() {
   core_->SendHeartbeat();
 }

@@ -103,6 +103,8 @@ class Channel {
   // Sends `count` consecutive frames that the caller has already encoded.
   void SendEncoded(std::span<const std::byte> frames, std::uint64_t count);
   void SendHeartbeat();
+  // Sends heartbeats only as often as a peer with this limit needs them.
+  void RelaxHeartbeat(Nanos peer_silence);
   // Sets the sequence number that later heartbeats acknowledge.
   void SetAcknowledged(std::uint64_t number);
 

@@ -5,6 +5,7 @@
 #include <cerrno>
 
 #include "base/check.h"
+#include "base/routine_timer.h"
 #include "proto/socket.h"
 
 namespace ssi::proto {
@@ -297,8 +298,14 @@ void Channel::Core::OnBroken() {
   Fail(*broken_);
 }
 
+void Channel::Core::RelaxHeartbeat(Nanos peer_silence) {
+  is_on_beat_ = peer_silence >= 3 * kRestInterval;
+}
+
 void Channel::Core::StartTick() {
-  Nanos heartbeat_at = last_sent_ + limits_.heartbeat;
+  const Nanos heartbeat_at = is_on_beat_
+                                 ? clock_.Boot() + UntilNextBeat(kRestInterval)
+                                 : last_sent_ + limits_.heartbeat;
   Nanos silent_at = last_received_ + limits_.silence;
   timer_.Start(
       std::max(std::min(heartbeat_at, silent_at) - clock_.Boot(), kMinTick),

@@ -27,6 +27,7 @@ class Channel::Core final : public std::enable_shared_from_this<Core> {
             std::initializer_list<std::span<const std::byte>> parts);
   void SendEncoded(std::span<const std::byte> frames, std::uint64_t count);
   void SendHeartbeat();
+  void RelaxHeartbeat(Nanos peer_silence);
   void SetAcknowledged(std::uint64_t number) { acknowledged_ = number; }
   void Close();
   void Abandon();
@@ -80,6 +81,7 @@ class Channel::Core final : public std::enable_shared_from_this<Core> {
   Loop& loop_;
   Callbacks callbacks_;
   Limits limits_;
+  bool is_on_beat_ = false;  // heartbeats wait for UntilNextBeat()
   SystemClock clock_;
   State state_ = State::kHandshake;
   QueuedWire wire_;

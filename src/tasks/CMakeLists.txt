@@ -21,7 +21,7 @@ ssi_library(tasks COLD
           home/resume_tries.cc home/task_inspection.cc host/debug_sessions.cc
           host/oom_watch.cc home/requeue_option.cc host/hosted_task_requeue.cc
           host/notice.cc host/reap_children.cc job/signal_names.cc
-          home/rehearsal.cc home/requeued_runs.cc
+          home/rehearsal.cc home/requeued_runs.cc home/space_forecast.cc
   DEPS ssi::balancer ssi::batch ssi::relay ssi::task_messages ssi::workers)
 
 ssi_library(task_commands COLD

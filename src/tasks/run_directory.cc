@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "base/paths.h"
+#include "base/state_dirs.h"
 #include "batch/ended_run.h"
 #include "checkpoint/files/client_caches.h"
 #include "checkpoint/store/layout.h"
@@ -88,6 +89,15 @@ std::uint64_t DiskUsageOf(const std::string& directory) {
   return bytes;
 }
 
+std::uint64_t RunDirectory::ImageSize(std::uint64_t task) const {
+  RefreshPath(Checkpoints(task));
+  const auto numbers = checkpoint::CheckpointsIn(Checkpoints(task));
+  return !numbers || numbers->empty()
+             ? 0
+             : DiskUsageOf(
+                   fmt::format("{}/{}", Checkpoints(task), numbers->back()));
+}
+
 Result<RunDirectory> RunDirectory::Choose(
     const std::string& checkpoints, const std::string& working_directory) {
   const std::string name = fmt::format("ssi-tasks-{:016x}", RandomId());
@@ -98,6 +108,10 @@ Result<RunDirectory> RunDirectory::Choose(
       chosen != nullptr && *chosen != '\0') {
     return RunDirectory(std::filesystem::path(working_directory) / chosen /
                         name);
+  }
+  if (!ChosenStateDir().empty()) {
+    SSI_ASSIGN(const std::string chosen, UseStateDir());
+    return RunDirectory(chosen + "/" + name);
   }
   const auto state = StateDir();
   const bool is_usable = state && MakeMissingDirectories(*state);
@@ -112,7 +126,7 @@ Result<RunDirectory> RunDirectory::Choose(
   }
   return Fail(ErrorCode::kDenied,
               "direct tasks need a shared directory for their state, and {} is "
-              "not writable: name one in SSI_TASK_STATE",
+              "not writable: name one in SSI_STATE_DIR",
               working_directory);
 }
 

@@ -31,8 +31,9 @@ class RunDirectory {
   RunDirectory() = default;
   explicit RunDirectory(std::string path) : path_(std::move(path)) {}
 
-  // Picks a new path: in `checkpoints` if that is set, else in the user's state
-  // directory if that is on a file server, else in the working directory.
+  // Picks a new path: in `checkpoints` if that is set, else in SSI_STATE_DIR,
+  // else in the user's state directory if that is on a file server, else in the
+  // working directory.
   static Result<RunDirectory> Choose(const std::string& checkpoints,
                                      const std::string& working_directory);
 
@@ -62,6 +63,8 @@ class RunDirectory {
   [[nodiscard]] std::vector<std::string> PathsOfHost(
       const std::string& id) const;
   [[nodiscard]] Result<std::size_t> CountSaved() const;
+  // Returns the bytes of a task's newest checkpoint, or 0.
+  [[nodiscard]] std::uint64_t ImageSize(std::uint64_t task) const;
 
   // Removes the checkpoints of all tasks that could resume.
   void RemoveSaved() const;

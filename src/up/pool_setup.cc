@@ -5,14 +5,19 @@
 #include <filesystem>
 
 #include "base/files.h"
+#include "base/owner_lease.h"
 #include "base/paths.h"
 #include "base/program_output.h"
+#include "base/state_dirs.h"
+#include "base/text_format.h"
 #include "base/version.h"
+#include "node/membership/self.h"
 #include "up/cluster_up.h"
 #include "up/daemon_options.h"
 #include "up/programs.h"
 #include "up/start_ssid.h"
 #include "workers/batch_system.h"
+#include "workers/pool_file.h"
 
 namespace ssi::up {
 
@@ -114,7 +119,7 @@ Status FillPoolDefaults(workers::Settings& settings) {
                DetectBatchSystem({environment, "/", workers::kCommandTimeout}));
   }
   if (settings.directory().empty()) {
-    SSI_ASSIGN(const std::string state, StateDir());
+    SSI_ASSIGN(const std::string state, UseStateDir());
     settings.set_directory(state + "/workers");
   }
   settings.set_directory(AbsolutePath(settings.directory()));
@@ -132,6 +137,42 @@ Result<std::string> PreparePool(workers::Settings& settings,
       settings, criu,
       {workers::PoolEnvironment(environ), "/", std::chrono::minutes(10)}));
   return checked.warning;
+}
+
+Status TakePoolOver(const std::string& directory, workers::PoolRecord& pool,
+                    Report& report) {
+  const std::string name = pool.settings().name();
+  const std::string host = pool.host();
+  const auto belongs = fmt::format("pool {} belongs to {}", name, host);
+  // A task's node is about to end, and an older owner cannot be seen.
+  if (!pool.has_lease() || std::getenv("SSI_TASK") != nullptr) {
+    return Fail(ErrorCode::kDenied, "{}: log in there to use or remove it",
+                belongs);
+  }
+  const auto lease = OwnerLease::Acquire(
+      workers::PoolLeasePath(directory, pool.tag()),
+      {[&](const std::string& owner) {
+        report.Line(fmt::format(
+            "{} has run pool {}; waiting up to {} to see whether it still does",
+            owner, name, FormatDuration(OwnerLease::kTime)));
+        return true;
+      }});
+  if (!lease && lease.error().code == ErrorCode::kRetry) {
+    return Fail(ErrorCode::kDenied,
+                "{}, and its ssid runs ({}): log in there to use it, or run "
+                "`ssictl leave` there to move it",
+                belongs, lease.error().message);
+  }
+  if (!lease) {
+    return std::unexpected(lease.error().WithContext(belongs));
+  }
+  SSI_ASSIGN(auto taken,
+             workers::ReadPool(workers::PoolPath(directory, pool.tag())));
+  taken.set_host(HostName());
+  SSI_TRY(workers::WritePool(directory, taken));
+  pool = std::move(taken);
+  report.Line(fmt::format("taking pool {} over from {}", name, host));
+  return {};
 }
 
 Status EnsurePoolHome(const workers::Settings& settings, Report& report) {

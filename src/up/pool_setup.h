@@ -19,6 +19,11 @@ Status FillPoolDefaults(workers::Settings& settings);
 Result<std::string> PreparePool(workers::Settings& settings,
                                 const std::string& criu);
 
+// Makes a pool of another host this one's if its owner is gone, and otherwise
+// fails with the owner's name. May wait for the pool's lease to expire.
+Status TakePoolOver(const std::string& directory, workers::PoolRecord& pool,
+                    Report& report);
+
 // Starts ssid unless it runs, such that `ssictl down` stops it. It gets those
 // of the workers' options that concern the whole cluster.
 Status EnsurePoolHome(const workers::Settings& settings, Report& report);

@@ -11,6 +11,7 @@
 #include <optional>
 
 #include "base/asio.h"
+#include "base/process_handle.h"
 #include "base/spawn.h"
 #include "base/unique_fd.h"
 
@@ -40,17 +41,16 @@ struct SshSession::State : std::enable_shared_from_this<SshSession::State> {
       : loop(in_loop), hooks(std::move(its_hooks)) {}
 
   void Watch() {
-    auto watch = [this](std::optional<ReadWatch>& at, const UniqueFd& fd,
-                        void (State::*function)()) {
-      at.emplace(loop, fd.get(), [weak = weak_from_this(), function] {
+    const auto weakly = [this](void (State::*function)()) {
+      return [weak = weak_from_this(), function] {
         if (auto strong = weak.lock()) {
           (strong.get()->*function)();
         }
-      });
+      };
     };
-    watch(out_watch, out, &State::ReadOutput);
-    watch(err_watch, err, &State::ReadErrors);
-    watch(end_watch, process, &State::OnEnd);
+    out_watch.emplace(loop, out.get(), weakly(&State::ReadOutput));
+    err_watch.emplace(loop, err.get(), weakly(&State::ReadErrors));
+    end_watch.emplace(loop, process, weakly(&State::OnEnd));
   }
 
   // Reads the available output. Stops watching at end of file.
@@ -146,7 +146,7 @@ struct SshSession::State : std::enable_shared_from_this<SshSession::State> {
   UniqueFd out{};
   UniqueFd err{};
   pid_t pid = -1;
-  UniqueFd process{};
+  ProcessHandle process{};
   bool over = false;  // the SshSession was destroyed
   std::string output{};
   std::string errors{};
@@ -156,7 +156,7 @@ struct SshSession::State : std::enable_shared_from_this<SshSession::State> {
   std::optional<asio::posix::stream_descriptor> room{};
   std::optional<ReadWatch> out_watch{};
   std::optional<ReadWatch> err_watch{};
-  std::optional<ReadWatch> end_watch{};
+  std::optional<ExitWatch> end_watch{};
 };
 
 Result<std::unique_ptr<SshSession>> SshSession::Start(
@@ -177,7 +177,7 @@ Result<std::unique_ptr<SshSession>> SshSession::Start(
       state->pid,
       Spawn(words, {.streams = {in.out.get(), out.in.get(), err.in.get()},
                     .environment = ArgumentsOf(environment).data()}));
-  SSI_ASSIGN(state->process, PidFdOpen(state->pid));
+  SSI_ASSIGN(state->process, ProcessHandle::Open(state->pid));
   state->Watch();
   return std::unique_ptr<SshSession>(new SshSession(std::move(state)));
 }

@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <poll.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -82,7 +81,7 @@ Result<std::optional<RunningSsid>> FindSsid() {
     return std::nullopt;
   }
   SSI_ASSIGN(auto peer, CredentialsOf(socket->get()));
-  SSI_ASSIGN(UniqueFd process, PidFdOpen(peer.pid));
+  SSI_ASSIGN(auto process, ProcessHandle::Open(peer.pid));
   return RunningSsid{peer.pid, std::move(process)};
 }
 
@@ -156,8 +155,7 @@ Error ExecSsid(const proto::Key& key, const std::vector<std::string>& options,
 }
 
 bool AwaitExit(const RunningSsid& ssid) {
-  pollfd ended{ssid.process.get(), POLLIN, 0};
-  return ::poll(&ended, 1, kExitLimitMs) == 1;
+  return ssid.process.AwaitExit(std::chrono::milliseconds(kExitLimitMs));
 }
 
 Status EndSsid(const RunningSsid& ssid, double limit_seconds) {
@@ -169,11 +167,7 @@ Status EndSsid(const RunningSsid& ssid, double limit_seconds) {
   if (left && AwaitExit(ssid)) {
     return {};
   }
-  if (::syscall(SYS_pidfd_send_signal, ssid.process.get(), SIGKILL, nullptr,
-                0) != 0 &&
-      errno != ESRCH) {
-    return FailErrno(errno, "kill process {}", ssid.pid);
-  }
+  SSI_TRY(ssid.process.Kill());
   if (!AwaitExit(ssid)) {
     return Fail(ErrorCode::kSystem, "process {} did not exit after SIGKILL",
                 ssid.pid);

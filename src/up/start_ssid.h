@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "base/process_handle.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
 #include "proto/control.pb.h"
@@ -23,7 +24,7 @@ inline constexpr const char* kOptionsAreValid = "the options are valid";
 
 struct RunningSsid {
   pid_t pid = -1;
-  UniqueFd process{};  // pidfd
+  ProcessHandle process{};
 };
 // Returns nullopt if no ssid is running.
 Result<std::optional<RunningSsid>> FindSsid();

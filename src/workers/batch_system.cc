@@ -30,6 +30,7 @@ constexpr std::array kKeptVariables = {"PATH",
                                        "PBS_CONF_FILE",
                                        "PBS_EXEC",
                                        "SSI_LOG",
+                                       "SSI_STATE_DIR",
                                        "SSI_PROBE"};
 
 // Other failures, such as a socket timeout, can follow a submission that the

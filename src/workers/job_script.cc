@@ -30,9 +30,9 @@ exec srun --nodes=1 --ntasks=1 --overlap --cpu-bind=none --mem=0 --mpi=none \
   --export=ALL ${gpus:+"--gpus-per-task=$gpus"} "$@"
 )sh";
 
-}  // namespace
-
-std::string JobScript(const Settings& settings, const std::string& directory) {
+// The shell words `command` may use $ssid.
+std::string ScriptAround(const std::string& command, const Settings& settings,
+                         const std::string& directory) {
   const bool is_pbs = settings.system() == "pbs";
   std::string script = "#!/bin/sh\n";
   if (is_pbs) {
@@ -60,15 +60,32 @@ std::string JobScript(const Settings& settings, const std::string& directory) {
                     ShellQuote(settings.criu().installed()),
                     ShellQuote(settings.criu().copy()));
   }
-  script += fmt::format("set -- \"$ssid\" --foreground --worker {} --idle {}",
-                        ShellQuote(directory), settings.idle_seconds());
+  return fmt::format("{}set -- {}{}", script, command,
+                     is_pbs ? "\nexec \"$@\"\n" : kSlurmLaunch);
+}
+
+}  // namespace
+
+std::string JobScript(const Settings& settings, const std::string& directory) {
+  std::string command =
+      fmt::format("\"$ssid\" --foreground --worker {} --idle {}",
+                  ShellQuote(directory), settings.idle_seconds());
   if (settings.time_limit() > 0) {
-    script += fmt::format(" --time-limit {}", settings.time_limit());
+    command += fmt::format(" --time-limit {}", settings.time_limit());
   }
   for (const auto& word : settings.ssid_options()) {
-    script += " " + ShellQuote(word);
+    command += " " + ShellQuote(word);
   }
-  return script + (is_pbs ? "\nexec \"$@\"\n" : kSlurmLaunch);
+  return ScriptAround(command, settings, directory);
+}
+
+std::string SsictlScript(const Settings& settings, const std::string& directory,
+                         const std::vector<std::string>& arguments) {
+  std::string command = "\"${ssid%/*}/ssictl\"";
+  for (const auto& word : arguments) {
+    command += " " + ShellQuote(word);
+  }
+  return ScriptAround(command, settings, directory);
 }
 
 }  // namespace ssi::workers

@@ -4,6 +4,7 @@
 #define SSI_WORKERS_JOB_SCRIPT_H_
 
 #include <string>
+#include <vector>
 
 #include "workers/pool.pb.h"
 
@@ -11,6 +12,9 @@ namespace ssi::workers {
 
 // `directory` is the worker directory.
 std::string JobScript(const Settings& settings, const std::string& directory);
+// Returns a script that runs ssictl with `arguments` where a worker would run.
+std::string SsictlScript(const Settings& settings, const std::string& directory,
+                         const std::vector<std::string>& arguments);
 
 }  // namespace ssi::workers
 

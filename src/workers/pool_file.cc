@@ -1,5 +1,8 @@
 #include "workers/pool_file.h"
 
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <filesystem>
 
@@ -55,31 +58,56 @@ Result<PoolRecord> ParsePool(std::string_view text) {
   return record;
 }
 
-Result<std::string> PoolsDirectory() {
-  SSI_ASSIGN(const std::string state, StateDir());
-  return state + "/pools";
+Result<PoolRecord> ReadPool(const std::string& path) {
+  SSI_ASSIGN(const std::string text, ReadFile(path));
+  return ParsePool(text);
+}
+
+Status WritePool(const std::string& directory, const PoolRecord& record) {
+  SSI_TRY(MakeMissingDirectories(directory));
+  return WriteFileAtomically(PoolPath(directory, record.tag()),
+                             FormatPool(record), 0600);
+}
+
+std::string PoolLeasePath(const std::string& directory,
+                          const std::string& tag) {
+  return fmt::format("{}/{}.owner", directory, tag);
 }
 
 std::string PoolPath(const std::string& directory, const std::string& tag) {
   return fmt::format("{}/{}.pool", directory, tag);
 }
 
-StoredPools LoadPools(const std::string& directory) {
-  StoredPools stored;
+static void AddPoolsIn(const std::string& directory, StoredPools& stored) {
+  std::error_code unused;
+  const std::string own =
+      std::filesystem::weakly_canonical(StateDir().value_or("/none"), unused);
   std::error_code failed;
   for (std::filesystem::directory_iterator at(directory, failed), end;
        !failed && at != end; at.increment(failed)) {
-    if (at->path().extension() != ".pool") {
+    // A pool supplies commands, and others may write to a scratch directory.
+    struct stat info {};
+    if (at->path().extension() != ".pool" ||
+        (::stat(at->path().c_str(), &info) == 0 && info.st_uid != ::geteuid() &&
+         !directory.starts_with(own))) {
       continue;
     }
-    const auto text = ReadFile(at->path());
-    auto record = text ? ParsePool(*text) : std::unexpected(text.error());
-    if (record && at->path().stem() == record->tag()) {  // not a user's copy
+    auto record = ReadPool(at->path());
+    // Not a user's copy.
+    if (record && at->path().stem() == record->tag() &&
+        stored.directories.emplace(record->tag(), directory).second) {
       stored.pools.push_back(*std::move(record));
     } else if (!record && record.error().sys_errno != ENOENT) {
       stored.errors.push_back(
           record.error().WithContext(at->path().native()).message);
     }
+  }
+}
+
+StoredPools LoadPools(const std::vector<std::string>& state_dirs) {
+  StoredPools stored;
+  for (const std::string& state : state_dirs) {
+    AddPoolsIn(PoolsDirectory(state), stored);
   }
   std::ranges::sort(stored.pools, {}, &PoolRecord::added_at);
   return stored;

@@ -7,8 +7,6 @@
 
 #include <spdlog/spdlog.h>
 
-#include "base/files.h"
-#include "base/paths.h"
 #include "workers/pool_file.h"
 #include "workers/query_schedule.h"
 
@@ -60,8 +58,28 @@ bool PoolRunner::IsSettled() const {
   });
 }
 
+bool PoolRunner::KeepLease() {
+  const auto& lease = context_.lease;
+  if (lease && tenure_ == Tenure::kHeld && lease->IsDue()) {
+    tenure_ = Tenure::kRenewing;
+    threads_.Run<Status>([lease] { return lease->Confirm(); },
+                         [this](const Status& held) {
+                           tenure_ = held ? Tenure::kHeld : Tenure::kLost;
+                           if (!held) {
+                             spdlog::warn("{} pool {}", held.error().message,
+                                          pool_.settings().name());
+                             context_.on_progress();
+                           }
+                         });
+  }
+  return !lease || lease->IsFresh();
+}
+
 void PoolRunner::Execute(Plan plan) {
   pool_.Adopt(std::move(plan));
+  if (!KeepLease()) {
+    return;
+  }
   for (const Order& order : pool_.plan().drain) {
     context_.drain(pool_.BeginDrain(order), order.successor);
   }
@@ -208,11 +226,10 @@ void PoolRunner::Write() {
   is_saving_ = true;
   saved_revision_ = pool_.revision();
   threads_.Run<Status>(
-      [directory = context_.pools_directory,
+      [directory = context_.pools_directory, lease = context_.lease,
        record = pool_.Snapshot()]() -> Status {
-        SSI_TRY(MakeMissingDirectories(directory));
-        return WriteFileAtomically(PoolPath(directory, record.tag()),
-                                   FormatPool(record), 0600);
+        SSI_TRY(lease ? lease->Confirm() : Status());
+        return WritePool(directory, record);
       },
       [this, waiting = std::exchange(awaiting_save_, {})](const Status& saved) {
         is_saving_ = false;

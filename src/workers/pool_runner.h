@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "base/owner_lease.h"
 #include "base/worker_threads.h"
 #include "workers/pool.h"
 #include "workers/worker_directory.h"
@@ -18,7 +19,7 @@ namespace ssi::workers {
 // Owner:      the daemon's Pools.
 // Threads:    event loop thread only.
 // Invariants: one command and one save run at a time. A submission is on disk
-//             before its command starts.
+//             before its command starts. Without its lease it does nothing.
 class PoolRunner {
  public:
   struct Context {
@@ -32,6 +33,7 @@ class PoolRunner {
     // `asked_at` is on CLOCK_BOOTTIME.
     std::function<void(const std::string& node, bool suspended, Nanos asked_at)>
         on_report;
+    std::shared_ptr<OwnerLease> lease{};  // null if none could be written
   };
   using OnDone = std::function<void(const Status&)>;
 
@@ -51,6 +53,8 @@ class PoolRunner {
   }
   // Whether the daemon can exit without cutting an order short.
   [[nodiscard]] bool IsSettled() const;
+  // Whether another daemon has taken the pool over.
+  [[nodiscard]] bool IsLost() const { return tenure_ == Tenure::kLost; }
   // Whether a removal is complete.
   [[nodiscard]] bool IsDeleted() const {
     return activity_ == Activity::kDeleted;
@@ -58,11 +62,14 @@ class PoolRunner {
 
  private:
   enum class Activity : std::uint8_t { kNone, kCommand, kDeleting, kDeleted };
+  enum class Tenure : std::uint8_t { kHeld, kRenewing, kLost };
 
   template <typename T>
   void Start(std::function<T()> work, std::function<void(const T&)> then);
   [[nodiscard]] std::shared_ptr<const BatchSystem> System() const;
   [[nodiscard]] std::function<Status()> Preparation() const;
+  // Returns whether the pool is certain to be this daemon's.
+  bool KeepLease();
   void StartNextCommand();
   void Prepare();
   void Submit();
@@ -76,6 +83,7 @@ class PoolRunner {
   Context context_;
   Pool pool_;
   Activity activity_ = Activity::kNone;
+  Tenure tenure_ = Tenure::kHeld;
   std::string prepared_directory_;
   bool has_just_queried_ = false;
   bool is_saving_ = false;

@@ -175,10 +175,37 @@ class Slurm final : public BatchSystem {
           "would never start (PartitionTimeLimit)",
           least, limit, name);
     }
-    if (!problem.empty() && !LiftsTimeLimit(options["qos"])) {
+    if (!problem.empty() &&
+        !std::ranges::any_of(QosOfJob(options),
+                             std::bind_front(&Slurm::LiftsTimeLimit, this))) {
       return Fail(ErrorCode::kInvalid, "{}", problem);
     }
     return CheckedOptions{FiniteSeconds(wanted)};
+  }
+
+  // Without --qos, a job gets the default of the user's association, or its
+  // only QOS, or "normal". Without --account, any association may apply.
+  [[nodiscard]] std::vector<std::string> QosOfJob(SlurmOptions& options) const {
+    if (!options["qos"].empty()) {
+      return SplitAt(options["qos"], ',');
+    }
+    const std::string user =
+        QuoteOutput(RunCommand({"id", "-un"}, context_).out);
+    const auto shown =
+        RunCommand({"sacctmgr", "-nP", "show", "assoc", "user=" + user,
+                    "format=account,defaultqos,qos"},
+                   context_);
+    std::vector<std::string> names;
+    for (const auto& line : SplitAt(shown.out, '\n')) {
+      const auto fields = SplitAt(line + "|", '|');
+      if (fields.size() == 3 &&
+          (options["account"].empty() || options["account"] == fields[0])) {
+        names.push_back(!fields[1].empty()        ? fields[1]
+                        : fields[2].contains(',') ? "normal"
+                                                  : fields[2]);
+      }
+    }
+    return names;
   }
 
   [[nodiscard]] bool LiftsTimeLimit(const std::string& qos) const {

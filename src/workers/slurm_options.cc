@@ -29,6 +29,7 @@ constexpr auto kSbatchOptions = std::to_array<SbatchOption>({
     {"time-min", 0, "", nullptr},
     {"partition", 'p', "SBATCH_PARTITION", nullptr},
     {"qos", 'q', "SBATCH_QOS", nullptr},
+    {"account", 'A', "SBATCH_ACCOUNT", nullptr},
     {"nodes", 'N', "", nullptr},
     {"clusters", 'M', "SLURM_CLUSTERS", nullptr},
     {"clusters", 'M', "SBATCH_CLUSTERS", nullptr},

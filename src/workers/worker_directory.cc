@@ -47,9 +47,9 @@ std::string QuoteLog(const std::string& directory, const std::string& job) {
   const auto text = ReadFile(path);
   return ValidUtf8(
       text ? fmt::format("{} ends with \"{}\"", path, QuoteOutput(*text))
-           : fmt::format("it left no log in {}; if the compute nodes do not "
-                         "share that directory, repeat `ssictl workers add` "
-                         "with --dir",
+           : fmt::format("it left no log in {}; if the compute nodes cannot "
+                         "write there, repeat `ssictl workers add` with --dir "
+                         "(see `ssictl workers check`)",
                          directory));
 }
 

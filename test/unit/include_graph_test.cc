@@ -62,12 +62,13 @@ const Edges kAllowed = {
       "workers"}},
     {"wide", {"base", "proto", "balancer", "batch", "tasks"}},
     {"up", {"base", "process", "balancer", "proto", "node", "workers"}},
+    {"site", {"base", "fs", "proto", "node", "tasks", "up", "workers"}},
     {"mfs", {"base", "proto", "node"}},
     {"bin", {"base",      "process", "proto",      "fs",       "supervisor",
              "migration", "job",     "remote",     "balancer", "batch",
              "compat",    "monitor", "checkpoint", "web",      "node",
              "relay",     "up",      "mfs",        "libssi",   "stand_in",
-             "tasks",     "workers", "wide"}},
+             "tasks",     "workers", "wide",       "site"}},
 };
 
 // The directory named in `#include "directory/file.h"`, or "".

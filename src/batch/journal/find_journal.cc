@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/files.h"
 #include "base/paths.h"
+#include "base/state_dirs.h"
 #include "batch/ended_run.h"
 #include "batch/failed_lines.h"
 
@@ -76,28 +77,55 @@ Status ReplaceJournal(const std::string& path, FoundJournal& found) {
   return {};
 }
 
-Result<FoundJournal> AbandonedJournal(const std::string& directory,
-                                      const std::string& prefix) {
-  FoundJournal best;
-  std::error_code error;
-  for (stdfs::directory_iterator entry(directory, error), end; entry != end;
-       entry.increment(error)) {
-    if (!entry->path().filename().string().starts_with(prefix)) {
-      continue;
-    }
-    auto file = JournalFile::Open(entry->path());
-    if (!file ||
-        (::flock((*file)->fd(), LOCK_EX | LOCK_NB) != 0 &&
-         errno == EWOULDBLOCK) ||
-        ::access(entry->path().c_str(), F_OK) != 0) {
-      continue;
-    }
-    History history;
-    SSI_TRY(Replay(**file, history));
-    if (history.lines() > 0 && LiveRunDirectory(best.history).empty()) {
-      best = {*std::move(file), std::move(history)};
+std::vector<std::string> JournalsOfCommand(const std::string& prefix) {
+  std::vector<std::string> paths;
+  for (const std::string& state : AllStateDirs()) {
+    std::error_code error;
+    for (stdfs::directory_iterator entry(state + "/commands", error), end;
+         entry != end; entry.increment(error)) {
+      if (entry->path().filename().string().starts_with(prefix) &&
+          entry->path().extension() == ".journal") {
+        paths.push_back(entry->path());
+      }
     }
   }
+  return paths;
+}
+
+// Returns no file if the journal is in use, or has just been removed.
+Result<FoundJournal> ReadIfAbandoned(const std::string& path) {
+  FoundJournal found;
+  auto file = JournalFile::Open(path);
+  if (file &&
+      (::flock((*file)->fd(), LOCK_EX | LOCK_NB) == 0 ||
+       errno != EWOULDBLOCK) &&
+      ::access(path.c_str(), F_OK) == 0) {
+    found.file = *std::move(file);
+    SSI_TRY(Replay(*found.file, found.history));
+  }
+  return found;
+}
+
+// On this host, equal commands may run side by side. One on another host is
+// more likely to have been overlooked.
+Result<FoundJournal> AbandonedJournal(const std::string& prefix,
+                                      JournalLeases& leases) {
+  FoundJournal best;
+  Status elsewhere;
+  for (const std::string& path : JournalsOfCommand(prefix)) {
+    if (const Status leased = leases.Acquire(path); !leased) {
+      elsewhere = leased.error().code == ErrorCode::kRetry ? elsewhere : leased;
+      continue;
+    }
+    SSI_ASSIGN(FoundJournal found, ReadIfAbandoned(path));
+    if (found.history.lines() > 0 && LiveRunDirectory(best.history).empty()) {
+      leases.Release(best.file ? best.file->path() : "");
+      best = std::move(found);
+    } else {
+      leases.Release(path);
+    }
+  }
+  SSI_TRY(best.file ? Status() : elsewhere);
   return best;
 }
 
@@ -136,6 +164,14 @@ Status Replay(JournalFile& file, History& history) {
 std::string LiveRunDirectory(const History& history) {
   const std::string& path = history.run_directory();
   return ::access(path.c_str(), F_OK) != 0 && errno == ENOENT ? "" : path;
+}
+
+Status LeaseJournalOf(const std::string& list, bool continues,
+                      JournalLeases& leases) {
+  std::error_code error;
+  const stdfs::path path = stdfs::absolute(JournalPathFor(list), error);
+  SSI_TRY(leases.Acquire(Resolved(path.parent_path()) / path.filename(), list));
+  return continues ? leases.Acquire(Resolved(path), list) : Status();
 }
 
 Result<FoundJournal> FindSourceJournal(const std::string& task_file,
@@ -194,9 +230,10 @@ Result<FoundJournal> JournalForList(const std::string& list, bool resume,
   return source;
 }
 
-Result<FoundJournal> JournalForCommand(const std::string& line, bool resume) {
+Result<FoundJournal> JournalForCommand(const std::string& line, bool resume,
+                                       JournalLeases& leases) {
   FoundJournal found;
-  const auto state = StateDir();
+  const auto state = UseStateDir();
   if (!state) {
     return found;
   }
@@ -206,7 +243,7 @@ Result<FoundJournal> JournalForCommand(const std::string& line, bool resume) {
       "{:016x}-",
       HashOfText(stdfs::current_path(error).string() + '\0' + line));
   if (resume) {
-    SSI_ASSIGN(found, AbandonedJournal(directory, prefix));
+    SSI_ASSIGN(found, AbandonedJournal(prefix, leases));
   }
   if (!found.file) {
     const std::string path =

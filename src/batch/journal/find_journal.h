@@ -10,6 +10,7 @@
 #include "base/result.h"
 #include "batch/journal/history.h"
 #include "batch/journal/journal_file.h"
+#include "batch/journal/journal_leases.h"
 
 namespace ssi::batch {
 
@@ -30,14 +31,20 @@ Status Replay(JournalFile& file, History& history);
 // Returns the recorded run directory, or "" if it is gone.
 std::string LiveRunDirectory(const History& history);
 
+// Acquires the lease of the journal of `list`. If that is a link and the run
+// `continues` it, also the lease of its target.
+Status LeaseJournalOf(const std::string& list, bool continues,
+                      JournalLeases& leases);
 // Returns the journal of the run that wrote `task_file` as its failed lines.
 Result<FoundJournal> FindSourceJournal(const std::string& task_file,
                                        const Warn& warn);
 // Returns the journal for a run that has locked the regular file `list`.
 Result<FoundJournal> JournalForList(const std::string& list, bool resume,
                                     FoundJournal source, const Warn& warn);
-// Returns a journal in the state directory, if one can be made.
-Result<FoundJournal> JournalForCommand(const std::string& line, bool resume);
+// Returns a journal in the state directory, if one can be made. A new one has
+// no lease yet.
+Result<FoundJournal> JournalForCommand(const std::string& line, bool resume,
+                                       JournalLeases& leases);
 
 }  // namespace ssi::batch
 

@@ -11,7 +11,9 @@
 #include <set>
 
 #include "base/file_system_types.h"
+#include "base/mounts.h"
 #include "base/unique_fd.h"
+#include "checkpoint/processes/held_process.h"
 #include "checkpoint/processes/process_facts.h"
 #include "checkpoint/store/directories.h"
 #include "process/procfs/fd_info.h"
@@ -33,13 +35,13 @@ Sharing SharingOf(const std::string& path) {
 // cached lookups in it. Returns zeros on failure.
 struct statx FetchAttributes(const std::string& path, int flags = 0) {
   struct statx info {};
-  ::statx(AT_FDCWD, path.c_str(), flags | AT_STATX_FORCE_SYNC | AT_NO_AUTOMOUNT,
-          STATX_BASIC_STATS | STATX_MNT_ID, &info);
+  StatWithMount(AT_FDCWD, path.c_str(),
+                flags | AT_STATX_FORCE_SYNC | AT_NO_AUTOMOUNT,
+                STATX_BASIC_STATS, info);
   return info;
 }
 
 Status FlushProcessFiles(HostPid pid, std::set<std::string>& paths) {
-  SSI_ASSIGN(const UniqueFd process, PidFdOpen(Raw(pid)));
   SSI_ASSIGN(const auto files, ReadOpenFiles(pid));
   for (const OpenFile& file : files) {
     if (!file.name.starts_with('/') ||
@@ -49,7 +51,7 @@ Status FlushProcessFiles(HostPid pid, std::set<std::string>& paths) {
     paths.insert(file.name);
     if (S_ISREG(file.mode) && FdInfo::Read(pid, file.fd).IsWritable()) {
       // Unlike fsync(2), this leaves an error for the job to see as well.
-      SSI_ASSIGN(const UniqueFd copy, PidFdGetFd(process.get(), file.fd));
+      SSI_ASSIGN(const UniqueFd copy, CopyFdOfStopped(pid, file.fd));
       if (auto flushed = FlushFile(copy.get()); !flushed) {
         return std::unexpected(flushed.error().WithContext(file.name));
       }

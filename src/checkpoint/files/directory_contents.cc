@@ -14,6 +14,7 @@
 
 #include <climits>
 
+#include "base/mounts.h"
 #include "base/unique_fd.h"
 #include "checkpoint/files/silly_name.h"
 #include "checkpoint/files/sparse_files.h"
@@ -35,8 +36,8 @@ std::int64_t InNanoseconds(const statx_timestamp& time) {
 std::optional<struct statx> StatEntry(int directory, const char* name,
                                       int flags = AT_SYMLINK_NOFOLLOW) {
   struct statx info {};
-  if (::statx(directory, name, flags | AT_NO_AUTOMOUNT,
-              STATX_BASIC_STATS | STATX_MNT_ID, &info) != 0) {
+  if (!StatWithMount(directory, name, flags | AT_NO_AUTOMOUNT,
+                     STATX_BASIC_STATS, info)) {
     return std::nullopt;
   }
   return info;

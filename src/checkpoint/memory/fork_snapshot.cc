@@ -1,6 +1,5 @@
 #include "checkpoint/memory/fork_snapshot.h"
 
-#include <poll.h>
 #include <sched.h>
 #include <signal.h>
 #include <sys/mman.h>
@@ -82,14 +81,6 @@ Result<HostPid> Fork(HostPid process, HeldProcess& held, RemoteAddr code) {
   return HostPid{report.pid};
 }
 
-bool HasEnded(const UniqueFd& process, int limit) {
-  pollfd end{process.get(), POLLIN, 0};
-  int found = 0;
-  while ((found = ::poll(&end, 1, limit)) < 0 && errno == EINTR) {
-  }
-  return found == 1;
-}
-
 }  // namespace
 
 Result<ForkSnapshot> ForkSnapshot::Of(HostPid process) {
@@ -103,9 +94,9 @@ Result<ForkSnapshot> ForkSnapshot::Of(HostPid process) {
   if (!pid) {
     return std::unexpected(pid.error());
   }
-  SSI_ASSIGN(UniqueFd pidfd, PidFdOpen(Raw(*pid)));
+  SSI_ASSIGN(auto handle, ProcessHandle::Open(Raw(*pid)));
   SSI_ASSIGN(MemoryFile memory, MemoryFile::Open(*pid));
-  ForkSnapshot snapshot(*pid, std::move(pidfd), std::move(memory));
+  ForkSnapshot snapshot(*pid, std::move(handle), std::move(memory));
   SSI_TRY(unmapped);
   SSI_TRY(WriteProcFile(ProcPath(*pid, "oom_score_adj"), "1000"));
   // A process of the job may itself be a subreaper.
@@ -117,14 +108,12 @@ Result<ForkSnapshot> ForkSnapshot::Of(HostPid process) {
 }
 
 ForkSnapshot::~ForkSnapshot() {
-  if (process_.valid()) {
-    (void)::syscall(SYS_pidfd_send_signal, process_.get(), SIGKILL, nullptr, 0);
-    HasEnded(process_, -1);
-  }
+  (void)process_.Kill();
+  (void)process_.AwaitExit();
 }
 
 Status ForkSnapshot::CheckAlive() const {
-  return HasEnded(process_, 0)
+  return process_.HasExited()
              ? Fail(ErrorCode::kRetry,
                     "memory is short: a process snapshot was killed while the "
                     "checkpoint was being written")

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/process_handle.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
 #include "process/memory/memory.h"
@@ -47,14 +48,14 @@ class ForkSnapshot {
   Status Read(std::uint64_t address, std::span<std::byte> out) const;
 
  private:
-  ForkSnapshot(HostPid pid, UniqueFd process, MemoryFile memory)
+  ForkSnapshot(HostPid pid, ProcessHandle process, MemoryFile memory)
       : pid_(pid), process_(std::move(process)), memory_(std::move(memory)) {}
 
   // Fails if the snapshot has died, which invalidates the data just read.
   [[nodiscard]] Status CheckAlive() const;
 
   HostPid pid_;
-  UniqueFd process_;  // a pidfd
+  ProcessHandle process_;
   MemoryFile memory_;
 };
 

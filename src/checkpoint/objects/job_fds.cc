@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "checkpoint/processes/held_process.h"
 #include "process/descriptors/file_descriptions.h"
 #include "process/procfs/threads.h"
 
@@ -54,8 +55,7 @@ JobFds DistinctFds(const JobFds& fds, bool (*is_selected)(const OpenFile&)) {
 }
 
 Result<UniqueFd> DuplicateJobFd(const FdLocation& location) {
-  SSI_ASSIGN(const UniqueFd process, PidFdOpen(location.pid()));
-  return PidFdGetFd(process.get(), location.fd());
+  return CopyFdOfStopped(HostPid{location.pid()}, location.fd());
 }
 
 bool HasPollEvent(const UniqueFd& fd, short event) {

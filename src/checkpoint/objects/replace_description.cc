@@ -13,6 +13,7 @@
 
 #include "base/unix_socket.h"
 #include "checkpoint/processes/held_process.h"
+#include "process/descriptors/copy_fd.h"
 #include "process/descriptors/fd_message.h"
 #include "process/memory/memory.h"
 #include "process/procfs/fd_info.h"
@@ -60,8 +61,9 @@ using SocketPairFds = std::array<int, 2>;
 Result<int> PassThrough(HeldProcess& process, HostPid pid,
                         const SocketPairFds& pair, RemoteAddr scratch,
                         int file) {
-  SSI_ASSIGN(const UniqueFd pid_fd, PidFdOpen(Raw(pid)));
-  SSI_ASSIGN(const UniqueFd sender, PidFdGetFd(pid_fd.get(), pair[0]));
+  SSI_ASSIGN(
+      const UniqueFd sender,
+      CopyFd(pid, pair[0], std::bind_front(&HeldProcess::Inject, &process)));
   const std::byte byte{};
   SSI_TRY(SendWithFds(sender.get(), std::span(&byte, 1), std::span(&file, 1)));
   SSI_TRY(WriteObject(pid, scratch, FdMessage::At(scratch, -1)));

@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "checkpoint/processes/stopped_job.h"
+#include "process/descriptors/copy_fd.h"
 #include "process/kernel.h"
 #include "process/memory/memory.h"
 #include "process/memory/vmas.h"
@@ -159,6 +160,19 @@ Result<std::uint64_t> HeldProcess::MustCallAt(RemoteAddr instruction,
   auto result = calls.MustCall(what, nr, args);
   SSI_TRY(calls.End());
   return result;
+}
+
+Status HeldProcess::Inject(const CallSequence& calls) {
+  return calls([this](std::uint64_t nr, const CallArgs& args) {
+    return injector_.MustCall("an injected call", nr, args);
+  });
+}
+
+Result<UniqueFd> CopyFdOfStopped(HostPid process, int fd) {
+  return CopyFd(process, fd, [process](const CallSequence& calls) -> Status {
+    SSI_ASSIGN(const auto held, HeldProcess::Hold(process));
+    return held->Inject(calls);
+  });
 }
 
 Result<int> HeldProcess::Open(const std::string& path, int flags) {

@@ -12,7 +12,9 @@
 
 #include "base/ids.h"
 #include "base/result.h"
+#include "base/unique_fd.h"
 #include "process/tracing/injector.h"
+#include "process/tracing/stepped_calls.h"
 #include "process/tracing/tracee.h"
 
 namespace ssi::checkpoint {
@@ -65,6 +67,7 @@ class HeldProcess {
 
   // For system calls that have no wrapper here.
   [[nodiscard]] Injector& calls() { return injector_; }
+  Status Inject(const CallSequence& calls);
   // Injects a call through the `syscall` instruction at `instruction`. A child
   // that the call creates continues after that instruction.
   Result<std::uint64_t> MustCallAt(RemoteAddr instruction, const char* what,
@@ -81,6 +84,9 @@ class HeldProcess {
   std::optional<Registers> after_;  // replace the saved registers
   bool resumes_ = false;
 };
+
+// Duplicates an fd of a process that is stopped, and not held.
+Result<UniqueFd> CopyFdOfStopped(HostPid process, int fd);
 
 // Waits for a thread that should be stopped or stopping. Interrupts it if it is
 // not, because somebody has continued it.

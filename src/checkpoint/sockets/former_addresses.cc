@@ -206,8 +206,7 @@ std::optional<std::int64_t> FormerAddresses::BeforeCall(
       !IsInternetAddress(generic) || !MayBeFormer(AddressIn(*generic))) {
     return std::nullopt;
   }
-  const auto socket =
-      TcpSocket::Take(ProcessOf(thread), static_cast<int>(args[0]));
+  const auto socket = TcpSocket::OfCaller(thread, static_cast<int>(args[0]));
   if (!socket || !socket->IsTcp()) {
     return std::nullopt;
   }

@@ -54,7 +54,9 @@ std::uint64_t CountQueuedFds(const UniqueFd& socket) {
 
 Result<QueuedFds> PeekQueuedFds(const UniqueFd& socket) {
   QueuedFds queued;
-  if (CountQueuedFds(socket) == 0) {
+  // RHEL 8 does not count them.
+  if (GetSocketOption(socket, SO_DOMAIN) != AF_UNIX ||
+      StatusNumber(FdInfo::ReadOwn(socket.get()).text, "scm_fds") == 0U) {
     return queued;
   }
   const int own_offset = GetSocketOption(socket, SO_PEEK_OFF);

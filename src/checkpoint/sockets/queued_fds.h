@@ -16,7 +16,7 @@ struct QueuedFds {
   bool follow_plain_data = false;    // a message without fds precedes some
 };
 
-// Returns 0 for any other kind of file.
+// Returns 0 for any other kind of file, and before Linux 5.6.
 std::uint64_t CountQueuedFds(const UniqueFd& socket);
 
 Result<QueuedFds> PeekQueuedFds(const UniqueFd& socket);

@@ -15,6 +15,8 @@
 #include <cstring>
 
 #include "base/disabled_features.h"
+#include "checkpoint/processes/held_process.h"
+#include "process/descriptors/copy_fd.h"
 
 namespace ssi::checkpoint {
 
@@ -87,8 +89,12 @@ TcpAddress AddressIn(const sockaddr& address) {
 }
 
 Result<TcpSocket> TcpSocket::Take(HostPid process, int fd) {
-  SSI_ASSIGN(UniqueFd pid_fd, PidFdOpen(Raw(process)));
-  SSI_ASSIGN(UniqueFd taken, PidFdGetFd(pid_fd.get(), fd));
+  SSI_ASSIGN(UniqueFd taken, CopyFdOfStopped(process, fd));
+  return TcpSocket(std::move(taken));
+}
+
+Result<TcpSocket> TcpSocket::OfCaller(HostPid thread, int fd) {
+  SSI_ASSIGN(UniqueFd taken, CopyFdOfCaller(thread, fd));
   return TcpSocket(std::move(taken));
 }
 

@@ -37,6 +37,8 @@ class TcpSocket {
  public:
   explicit TcpSocket(UniqueFd fd) : fd_(std::move(fd)) {}
   static Result<TcpSocket> Take(HostPid process, int fd);
+  // Likewise, from a thread whose call has been trapped.
+  static Result<TcpSocket> OfCaller(HostPid thread, int fd);
   static Result<TcpSocket> Make(bool is_ipv4);  // IPv4
 
   [[nodiscard]] int fd() const { return fd_.get(); }

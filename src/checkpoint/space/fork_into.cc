@@ -31,8 +31,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr const char* kLastPidPath = "/proc/sys/kernel/ns_last_pid";
-
 // ---- reports from the new process -------------------------------------------
 
 enum class Entry : int {
@@ -147,6 +145,21 @@ class ScopedLastPid {
  private:
   std::string before_;
 };
+
+// For a kernel without clone3(2). A `pid` can be chosen only from within its
+// namespace, and a process that forks at that moment may take it.
+pid_t ForkWithOldClone(const clone_args& args, pid_t pid) {
+  const std::string before = pid > 0 ? ReadFile(kLastPidPath).value_or("") : "";
+  if (pid > 0 && !ContinuePidsAfter(pid - 1)) {
+    return -1;
+  }
+  const auto child = static_cast<pid_t>(::syscall(
+      SYS_clone, args.flags | args.exit_signal, 0, nullptr, args.child_tid, 0));
+  if (child == 0 && pid > 0) {
+    (void)WriteProcFile(kLastPidPath, before);
+  }
+  return child;
+}
 
 // ---- capabilities -----------------------------------------------------------
 
@@ -267,7 +280,9 @@ pid_t ForkWith(std::uint64_t flags, pid_t pid) {
   args.child_tid = library_tid;
   args.set_tid = pid > 0 ? reinterpret_cast<std::uint64_t>(&pid) : 0;
   args.set_tid_size = pid > 0 ? 1 : 0;
-  return static_cast<pid_t>(::syscall(SYS_clone3, &args, sizeof args));
+  const auto child =
+      static_cast<pid_t>(::syscall(SYS_clone3, &args, sizeof args));
+  return child < 0 && errno == ENOSYS ? ForkWithOldClone(args, pid) : child;
 }
 
 pid_t ChoosePid(const std::vector<pid_t>& taken) {

@@ -15,6 +15,8 @@
 
 namespace ssi::checkpoint {
 
+inline constexpr const char* kLastPidPath = "/proc/sys/kernel/ns_last_pid";
+
 inline constexpr HostPid kInit{1};  // as seen inside the namespace
 
 // How pids are allocated for the new process and its children.

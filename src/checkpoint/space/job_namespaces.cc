@@ -78,9 +78,19 @@ void MountTerminals(const std::string& given) {
   }
 }
 
+// On RHEL 8, ns_last_pid is not writable in a /proc that an ordinary user has
+// mounted. The outer one is, and it acts on the writer's own pid namespace.
 bool MountProc() {
-  return ::mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC,
-                 nullptr) == 0;
+  const auto outer = Open(kLastPidPath, O_PATH);
+  if (::mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC,
+              nullptr) != 0) {
+    return false;
+  }
+  if (outer && !Open(kLastPidPath, O_WRONLY)) {
+    (void)::mount(FdPath(HostPid{::getpid()}, outer->get()).c_str(),
+                  kLastPidPath, nullptr, MS_BIND, nullptr);
+  }
+  return true;
 }
 
 [[noreturn]] void BecomeInit(const Plan& plan) {
@@ -141,14 +151,12 @@ Status SetClocks(const ClockTimes& wanted) {
       GiveUp(pipe, SetupStep::kClocks, set.error().sys_errno);
     }
   }
-  clone_args args{};
-  args.flags = CLONE_PARENT;
-  long init = ::syscall(SYS_clone3, &args, sizeof args);
+  const pid_t init = ForkWith(CLONE_PARENT);
   if (init == 0) {
     BecomeInit(plan);
   }
-  (void)Tell(pipe, Report<SetupStep>{SetupStep::kInit, init < 0 ? errno : 0,
-                                     static_cast<pid_t>(init)});
+  (void)Tell(pipe,
+             Report<SetupStep>{SetupStep::kInit, init < 0 ? errno : 0, init});
   ::_exit(0);
 }
 
@@ -220,14 +228,6 @@ Result<HostPid> AwaitInit(pid_t maker, Pipe reports, Pipe mapped) {
               "the process creating the job's namespaces was killed");
 }
 
-void Await(const UniqueFd& process) {
-  siginfo_t unused{};
-  while (::waitid(P_PIDFD, static_cast<id_t>(process.get()), &unused,
-                  WEXITED) != 0 &&
-         errno == EINTR) {
-  }
-}
-
 }  // namespace
 
 Result<JobNamespaces> JobNamespaces::Make(std::optional<ClockTimes> clocks,
@@ -257,31 +257,30 @@ Result<JobNamespaces> JobNamespaces::Make(std::optional<ClockTimes> clocks,
   }
   SSI_ASSIGN(HostPid init,
              AwaitInit(maker, std::move(plan.reports), std::move(plan.mapped)));
-  SSI_ASSIGN(UniqueFd init_fd, PidFdOpen(Raw(init)));
-  return JobNamespaces(init, std::move(init_fd));
+  SSI_ASSIGN(auto process, ProcessHandle::Open(Raw(init)));
+  return JobNamespaces(init, std::move(process));
 }
 
 Result<HostPid> JobNamespaces::Fork(Numbers numbers,
                                     const std::function<int()>& main,
                                     const std::vector<pid_t>& taken) {
   SSI_ASSIGN(HostPid pid, ForkInto(init_, numbers, main, taken));
-  SSI_ASSIGN(UniqueFd pid_fd, PidFdOpen(Raw(pid)));
-  children_.push_back(std::move(pid_fd));
+  SSI_ASSIGN(auto process, ProcessHandle::Open(Raw(pid)));
+  children_.push_back(std::move(process));
   return pid;
 }
 
 // init finishes exiting only after all processes inside have been reaped.
 void JobNamespaces::End() {
-  if (!init_fd_.valid()) {
+  if (!init_process_.valid()) {
     return;
   }
   ::kill(Raw(init_), SIGKILL);
   for (const auto& child : children_) {
-    Await(child);
+    child.Reap();
   }
   children_.clear();
-  Await(init_fd_);
-  init_fd_.Reset();
+  std::exchange(init_process_, {}).Reap();
 }
 
 Result<HostPid> ForkAsInit(const std::function<int()>& main) {

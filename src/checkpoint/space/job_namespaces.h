@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/process_handle.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
 #include "checkpoint/space/fork_into.h"
@@ -53,12 +54,12 @@ class JobNamespaces {
   void End();
 
  private:
-  JobNamespaces(HostPid init, UniqueFd init_fd)
-      : init_(init), init_fd_(std::move(init_fd)) {}
+  JobNamespaces(HostPid init, ProcessHandle process)
+      : init_(init), init_process_(std::move(process)) {}
 
   HostPid init_;
-  UniqueFd init_fd_;                // a pidfd; invalid after End()
-  std::vector<UniqueFd> children_;  // pidfds from Fork()
+  ProcessHandle init_process_;           // invalid after End()
+  std::vector<ProcessHandle> children_;  // from Fork()
 };
 
 // A cheaper way, with one process instead of four: runs `main` in a child that

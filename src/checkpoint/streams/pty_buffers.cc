@@ -34,8 +34,7 @@ struct Master {
   UniqueFd fd;  // shares its status flags with the job's fd
 
   static Result<Master> Of(HostPid pid, int target_fd) {
-    SSI_ASSIGN(UniqueFd process, PidFdOpen(Raw(pid)));
-    SSI_ASSIGN(UniqueFd fd, PidFdGetFd(process.get(), target_fd));
+    SSI_ASSIGN(UniqueFd fd, CopyFdOfStopped(pid, target_fd));
     return Master{std::move(fd)};
   }
   [[nodiscard]] int Index() const {

@@ -19,6 +19,7 @@
 #include "base/spawn.h"
 #include "base/unique_fd.h"
 #include "call_tracer/call_tracer.h"
+#include "call_tracer/inject_filter.h"
 #include "job/processes.h"
 #include "job/startup/exec_error.h"
 #include "process/procfs/proc_files.h"
@@ -53,6 +54,11 @@ Status AwaitUntraced(HostPid process) {
     const pid_t supervisor = FindTracingSupervisor(process);
     if (supervisor == 0) {
       return {};
+    }
+    if (!HasSeccompNotifications()) {
+      return Fail(ErrorCode::kUnsupported,
+                  "ssi traces this task, and on a kernel without seccomp "
+                  "notifications it cannot make way for a debugger");
     }
     ::sigqueue(supervisor, SIGCHLD, {.sival_int = CallTracer::kDebuggerWaits});
     std::this_thread::sleep_for(std::chrono::milliseconds(50));

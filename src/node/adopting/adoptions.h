@@ -17,6 +17,7 @@
 #include "balancer/cpu_credit.h"
 #include "base/clock.h"
 #include "base/loop.h"
+#include "base/routine_timer.h"
 #include "job/processes.h"
 #include "node/adopting/active_processes.h"
 #include "node/adopting/adoption_history.h"
@@ -110,7 +111,7 @@ class Adoptions {
   balancer::CpuCredit cpu_credit_;
   std::map<pid_t, Nanos> skipped_until_;  // skipped until this time
   bool expects_ = false;
-  Timer timer_;
+  RoutineTimer timer_;
 };
 
 }  // namespace ssi

@@ -18,11 +18,13 @@ void HomeFinder::Tick(Nanos now) {
   if (IsHomeUp()) {
     untried_.clear();
     failures_.clear();
-  } else if (!untried_.empty()) {
+  }
+  const std::chrono::seconds pause(IsHomeUp() ? 15 : 2);
+  if (!untried_.empty()) {
     Try(untried_.front());
     untried_.pop_front();
-  } else if (now >= next_read_) {
-    next_read_ = Nanos::max();
+  } else if (now - pause >= read_at_) {
+    read_at_ = Nanos::max();
     reader_.Run<Result<std::string>>(
         [path = path_] {
           // Opening the directory makes NFS notice that the file was replaced.
@@ -34,7 +36,7 @@ void HomeFinder::Tick(Nanos now) {
 }
 
 void HomeFinder::OnFile(const Result<std::string>& text) {
-  next_read_ = now_ + std::chrono::seconds(2);
+  read_at_ = now_;
   if (!text) {
     OnFailure(path_, text.error().message);
     return;

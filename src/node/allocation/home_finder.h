@@ -15,7 +15,8 @@
 namespace ssi {
 
 // The file has home's name, and then one HOST:PORT on each line. It is read
-// again whenever home is down, since a restart changes the port.
+// often while home is down, since a restart changes the port. It is also read
+// at intervals while home is up, since another node may take the pool over.
 //
 // Owner:   AllocationWatch.
 // Threads: event loop thread only; the file is read on another.
@@ -40,7 +41,7 @@ class HomeFinder {
   std::string path_;
   std::string home_;
   Nanos now_{};
-  Nanos next_read_{};
+  Nanos read_at_ = -std::chrono::hours(1);  // Nanos::max() during a read
   std::deque<std::string> untried_;
   std::set<std::string> trying_;
   std::map<std::string, std::string> failures_;  // by address, or path_

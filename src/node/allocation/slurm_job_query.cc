@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <signal.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -80,7 +79,7 @@ Status SlurmJobQuery::SpawnSqueue(const std::string& job) {
              Spawn({"squeue", "-h", "-t", "all", "-j", job, "-o", "%e %T %A"},
                    {.streams = {null.get(), output_.get(), output_.get()},
                     .environment = ArgumentsOf(environment).data()}));
-  SSI_ASSIGN(process_, PidFdOpen(pid));
+  SSI_ASSIGN(process_, ProcessHandle::Open(pid));
   return {};
 }
 
@@ -91,7 +90,7 @@ void SlurmJobQuery::Start(const std::string& job, OnStatus on_status) {
     Finish(std::unexpected(spawned.error()));
     return;
   }
-  exit_.emplace(loop_, process_.get(), [this, job] {
+  exit_.emplace(loop_, process_, [this, job] {
     std::string text(std::size_t{1} << 20, '\0');
     const ssize_t size = ::pread(output_.get(), text.data(), text.size(), 0);
     text.resize(static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
@@ -105,10 +104,7 @@ void SlurmJobQuery::Start(const std::string& job, OnStatus on_status) {
 void SlurmJobQuery::Cancel() {
   limit_.Stop();
   exit_.reset();
-  if (process_.valid()) {
-    ::syscall(SYS_pidfd_send_signal, process_.get(), SIGKILL, nullptr, 0);
-  }
-  process_.Reset();
+  (void)std::exchange(process_, {}).Kill();
   output_.Reset();
 }
 

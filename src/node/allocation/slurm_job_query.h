@@ -10,6 +10,7 @@
 #include <string>
 
 #include "base/loop.h"
+#include "base/process_handle.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
 
@@ -48,8 +49,8 @@ class SlurmJobQuery {
   Loop& loop_;
   OnStatus on_status_;
   UniqueFd output_;
-  UniqueFd process_;
-  std::optional<ReadWatch> exit_;
+  ProcessHandle process_;
+  std::optional<ExitWatch> exit_;
   Timer limit_;
 };
 

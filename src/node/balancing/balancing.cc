@@ -45,7 +45,8 @@ bool AwaitsPlacement(const wire::ProcessStatus& process) {
 }  // namespace
 
 Balancing::Balancing(Loop& loop, const Clock& clock, Hooks hooks)
-    : clock_(clock),
+    : loop_(loop),
+      clock_(clock),
       hooks_(std::move(hooks)),
       tick_(loop),
       meter_(clock, hooks_.shared),
@@ -85,7 +86,8 @@ void Balancing::Tick() {
     return;
   }
   bool decides = hooks_.has_jobs();
-  if (moving_.empty()) {  // a transfer would delay the pings
+  // A transfer would delay the pings. At rest they would keep connections open.
+  if (moving_.empty() && !IsResting(loop_)) {
     link_meter_.Look(decides);
   }
   if (!decides) {

@@ -16,6 +16,7 @@
 #include "balancer/policy.h"
 #include "base/clock.h"
 #include "base/loop.h"
+#include "base/routine_timer.h"
 #include "node/balancing/decision_log.h"
 #include "node/balancing/overload_detector.h"
 #include "node/balancing/process_meter.h"
@@ -134,9 +135,10 @@ class Balancing {
       const wire::ProcessStatus& process) const;
   std::size_t Random(std::size_t below);
 
+  Loop& loop_;
   const Clock& clock_;
   Hooks hooks_;
-  Timer tick_;
+  RoutineTimer tick_;
   std::string home_;
   Listing listing_ = Listing::kNone;
   Nanos rested_at_{};  // earliest next tick within the CPU budget

@@ -83,7 +83,9 @@ std::string CheckSummary(const std::vector<CheckResult>& results) {
     case Usability::kGuestsOnly:
       return text + "This machine takes guests, but cannot be a home node.";
     case Usability::kNone:
-      return text + "Nothing can migrate from or to this machine.";
+      return text +
+             "Nothing can migrate from or to this machine. `ssirun --direct` "
+             "needs none of that, and saves its tasks if criu is ok.";
   }
   return text;
 }

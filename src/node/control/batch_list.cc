@@ -1,23 +1,12 @@
 #include "node/control/batch_list.h"
 
-#include <poll.h>
-
 #include "base/files.h"
 
 namespace ssi {
 
-namespace {
-
-bool HasEnded(const UniqueFd& process) {
-  pollfd end{process.get(), POLLIN, 0};
-  return ::poll(&end, 1, 0) != 0;
-}
-
-}  // namespace
-
 void BatchList::DropEnded() {
   std::erase_if(batches_, [](const auto& entry) {
-    return HasEnded(entry.second.process);
+    return entry.second.process.HasExited();
   });
   running_ = batches_.size();
 }
@@ -28,8 +17,8 @@ Status BatchList::Hear(wire::BatchStatus status) {
     DropEnded();
   }
   Batch& batch = batches_[status.pid()];
-  if (!batch.process.valid() || HasEnded(batch.process)) {
-    auto process = PidFdOpen(status.pid());
+  if (batch.process.HasExited()) {
+    auto process = ProcessHandle::Open(status.pid());
     if (!process) {
       batches_.erase(status.pid());
       return std::unexpected(process.error());
@@ -39,6 +28,13 @@ Status BatchList::Hear(wire::BatchStatus status) {
   status.set_home(node_);
   batch.status = std::move(status);
   return {};
+}
+
+bool BatchList::IsNews(const wire::BatchStatus& status) const {
+  const auto known = batches_.find(status.pid());
+  return known == batches_.end() ||
+         known->second.status.running() != status.running() ||
+         known->second.status.startable() != status.startable();
 }
 
 void BatchList::AddTo(wire::JobsResponse& jobs) {

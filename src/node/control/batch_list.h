@@ -7,8 +7,8 @@
 #include <map>
 #include <string>
 
+#include "base/process_handle.h"
 #include "base/result.h"
-#include "base/unique_fd.h"
 #include "proto/control.pb.h"
 
 namespace ssi {
@@ -18,12 +18,14 @@ class BatchList {
   explicit BatchList(std::string node) : node_(std::move(node)) {}
 
   Status Hear(wire::BatchStatus status);
+  // Whether a batch's counts differ from those that it has last sent.
+  [[nodiscard]] bool IsNews(const wire::BatchStatus& status) const;
   // Adds the batches that are still running.
   void AddTo(wire::JobsResponse& jobs);
 
  private:
   struct Batch {
-    UniqueFd process;
+    ProcessHandle process;
     wire::BatchStatus status;
   };
 

@@ -13,6 +13,7 @@
 
 #include "base/loop.h"
 #include "base/result.h"
+#include "base/routine_timer.h"
 #include "base/unique_fd.h"
 #include "proto/listen.h"
 
@@ -60,7 +61,7 @@ class ControlSockets {
   Loop& loop_;
   OnConnection on_connection_;
   std::vector<Place> places_;
-  Timer poll_timer_;
+  RoutineTimer poll_timer_;
 };
 
 }  // namespace ssi

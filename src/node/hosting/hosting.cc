@@ -101,13 +101,17 @@ unsigned Hosting::GuestCount() const {
 }
 
 void Hosting::Later() {
-  timer_.Start(kLoadSampleInterval, [this] {
-    bool owner = options_.owner != OwnerRule::kShare && GuestCount() > 0;
-    meter_.Look(clock_.Boot(), owner || !slots_.empty() || hooks_.wanted(),
-                hooks_.heads());
-    Look();
-    Later();
-  });
+  constexpr Nanos kRestingSampleInterval = std::chrono::seconds(30);
+  timer_.Start(
+      kLoadSampleInterval,
+      [this] {
+        bool owner = options_.owner != OwnerRule::kShare && GuestCount() > 0;
+        meter_.Look(clock_.Boot(), owner || !slots_.empty() || hooks_.wanted(),
+                    hooks_.heads());
+        Look();
+        Later();
+      },
+      kRestingSampleInterval);
 }
 
 void Hosting::ReadMemory() {

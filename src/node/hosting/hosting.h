@@ -13,6 +13,7 @@
 #include "balancer/owner_priority.h"
 #include "base/clock.h"
 #include "base/loop.h"
+#include "base/routine_timer.h"
 #include "node/hosting/guest_hosts.h"
 #include "node/hosting/guest_slots.h"
 #include "node/hosting/load_meter.h"
@@ -84,7 +85,7 @@ class Hosting {
   TaskHosts& tasks_;
   Hooks hooks_;
   GuestSlots slots_;
-  Timer timer_;
+  RoutineTimer timer_;
   LoadMeter meter_;
   balancer::OwnerPriority owner_;
   double speed_ = 1;

@@ -44,6 +44,11 @@ void LinkMeter::Look(bool needed) {
   }
   if (asked_.contains(next)) {
     knew_all_ = now;
+    // A worker rarely has jobs of its own, and its pings would keep home from
+    // resting.
+    if (!needed && !hooks_.nodes().nodes(0).info().pool_tag().empty()) {
+      return;
+    }
   }
   asked_[next] = now;
   Ask(next, false);

@@ -16,6 +16,7 @@
 #include "base/clock.h"
 #include "base/loop.h"
 #include "base/result.h"
+#include "base/routine_timer.h"
 #include "node/log_deduplicator.h"
 #include "node/membership/event_log.h"
 #include "node/membership/gossip_routes.h"
@@ -162,7 +163,7 @@ class Peers {
   Nanos exchanged_{};      // last sync with an unknown sender
   LogDeduplicator repeats_;
   Timer timer_;
-  Timer tick_;
+  RoutineTimer tick_;
 };
 
 }  // namespace ssi

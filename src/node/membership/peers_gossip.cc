@@ -50,6 +50,9 @@ void Peers::SetTimer() {
   timer_.Start(std::max(Nanos(0), next - clock_.Boot()), [this] {
     Actions actions;
     membership_.Tick(Now(), actions);
+    if (IsResting(loop_)) {
+      membership_.DelayNextProbe(clock_.Boot() + UntilNextBeat(kRestInterval));
+    }
     ApplyActions(std::move(actions));
   });
 }
@@ -73,7 +76,11 @@ void Peers::ApplyActions(Actions actions) {
     self_.set_incarnation(membership_.self().incarnation);
     routes_.SetSenderIdentity(id_, self_.incarnation());
   }
-  if (!actions.send.empty()) {
+  const auto needs_fresh_load = [this](const Actions::Send& send) {
+    return send.datagram.kind != balancer::Datagram::Kind::kAck ||
+           !IsResting(loop_);
+  };
+  if (std::ranges::any_of(actions.send, needs_fresh_load)) {
     board_.SetOwn(ToLoad(hooks_.load(), self_), clock_.Boot());
   }
   for (auto& send : actions.send) {

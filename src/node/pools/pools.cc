@@ -9,8 +9,8 @@
 
 #include <spdlog/spdlog.h>
 
-#include "base/flock_support.h"
 #include "base/paths.h"
+#include "base/state_dirs.h"
 #include "base/version.h"
 #include "node/control/job_router.h"
 #include "node/membership/self.h"
@@ -44,6 +44,18 @@ std::pair<PoolRecord::State, std::string> RequestedState(
       return {request.force() ? PoolRecord::CANCELLING : PoolRecord::REMOVING,
               "removed by the user"};
   }
+}
+
+// Returns null if the disk is full: the pool's jobs must still be looked after.
+Result<std::shared_ptr<OwnerLease>> LeasePool(const std::string& directory,
+                                              const std::string& tag) {
+  (void)MakeMissingDirectories(directory);
+  auto lease = OwnerLease::Acquire(workers::PoolLeasePath(directory, tag), {});
+  if (!lease && lease.error().code == ErrorCode::kRetry) {
+    return Fail(ErrorCode::kRetry, "another ssid runs your pools: {}",
+                lease.error().message);
+  }
+  return std::move(lease).value_or(nullptr);
 }
 
 bool OnlyReads(const wire::WorkersRequest& request) {
@@ -90,6 +102,7 @@ Pools::Pools(Loop& loop, const Clock& clock, wire::NodeInfo self,
       hooks_(std::move(hooks)),
       survey_(clock, batches, hooks_.work),
       tick_(loop),
+      retry_(loop),
       stop_limit_(loop) {}
 
 void Pools::Start() {
@@ -101,21 +114,18 @@ void Pools::Start() {
   if (const Status loaded = Load(Intent::kResume);
       !loaded && loaded.error().code == ErrorCode::kRetry &&
       clock_.Real() - Nanos(self_.incarnation()) < std::chrono::minutes(5)) {
-    tick_.Start(kPoolLockRetry, [this] { Start(); });
+    retry_.Start(kPoolLockRetry, [this] { Start(); });
   }
 }
 
 Status Pools::Load(Intent intent) {
-  if (lock_.valid()) {
-    return {};
-  }
-  SSI_ASSIGN(directory_, workers::PoolsDirectory());
-  const auto read = [this] {
-    auto pools = workers::LoadPools(directory_).pools;
-    std::erase_if(pools, [](const auto& p) { return p.host() != HostName(); });
-    return pools;
-  };
-  const auto stored = read();
+  auto [stored, errors, directories] = workers::LoadPools(AllStateDirs());
+  std::erase_if(stored, [this](const PoolRecord& pool) {
+    return pool.host() != HostName() ||
+           std::ranges::any_of(runners_, [&pool](const auto& runner) {
+             return runner->pool().record().tag() == pool.tag();
+           });
+  });
   if (stored.empty() && intent == Intent::kResume) {
     return {};
   }
@@ -126,28 +136,50 @@ Status Pools::Load(Intent intent) {
                 "workers cannot reach this ssid, so it does not run your "
                 "pools; stop a trial cluster with `ssictl local down`");
   }
-  SSI_TRY(MakeMissingDirectories(directory_));
-  const auto path = fmt::format("{}/{}.lock", directory_, HostName());
-  SSI_ASSIGN(UniqueFd lock, Open(path, O_RDWR | O_CREAT, 0600));
-  if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0 &&
-      !(IsFlockUnsupported(errno) && were_added_here)) {
+  SSI_TRY(lock_.valid() ? Status() : LockHost());
+  tick_.Start({}, [this] { Tick(); });
+  for (const PoolRecord& record : stored) {
+    SSI_TRY(Resume(directories[record.tag()], record.tag()));
+  }
+  return {};
+}
+
+Status Pools::LockHost() {
+  const auto directory = workers::PoolsDirectory(StateDir().value_or(""));
+  const auto path = fmt::format("{}/{}.lock", directory, HostName());
+  (void)MakeMissingDirectories(directory);
+  // The home directory may be read-only on a compute node.
+  auto lock = Open(path, O_RDWR | O_CREAT, 0600).value_or(UniqueFd());
+  if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
     return Fail(ErrorCode::kRetry,
                 "another ssid on this machine runs your pools (it locks {}); "
                 "check SSI_RUNTIME_DIR",
                 path);
   }
   lock_ = std::move(lock);
-  for (auto& record : read()) {  // again, now that nobody else writes them
-    spdlog::info("resuming pool {}", record.settings().name());
-    Run(std::move(record)).Current().Log("ssid has restarted");
-  }
-  tick_.Start({}, [this] { Tick(); });
   return {};
 }
 
-workers::PoolRunner& Pools::Run(PoolRecord record) {
+Status Pools::Resume(const std::string& directory, const std::string& tag) {
+  SSI_ASSIGN(auto lease, LeasePool(directory, tag));
+  // Again, now that nobody else writes it.
+  if (auto record = workers::ReadPool(workers::PoolPath(directory, tag));
+      record && record->host() == HostName()) {
+    spdlog::info("resuming pool {}", record->settings().name());
+    Run(directory, std::move(lease), *std::move(record))
+        .Current()
+        .Log("ssid has restarted");
+  }
+  return {};
+}
+
+workers::PoolRunner& Pools::Run(const std::string& directory,
+                                std::shared_ptr<OwnerLease> lease,
+                                PoolRecord record) {
+  record.set_has_lease(lease != nullptr);
   workers::PoolRunner::Context context;
-  context.pools_directory = directory_;
+  context.pools_directory = directory;
+  context.lease = std::move(lease);
   context.invitation = {proto::KeyLine(key_), HomeFile(self_)};
   context.on_progress = [this] {
     tick_.Start({}, [this] { Tick(); });
@@ -162,6 +194,8 @@ workers::PoolRunner& Pools::Run(PoolRecord record) {
 
 void Pools::Tick() {
   std::erase_if(runners_, std::mem_fn(&workers::PoolRunner::IsDeleted));
+  has_lost_pool_ |=
+      std::erase_if(runners_, std::mem_fn(&workers::PoolRunner::IsLost)) > 0;
   if (runners_.empty()) {
     lock_.Reset();
   } else {
@@ -336,7 +370,14 @@ Result<Pools::Runners> Pools::Add(const std::string& settings_bytes) {
   record.set_host(HostName());
   record.set_node(self_.name());
   record.set_added_at(InSeconds(clock_.Real()));
-  workers::PoolRunner& runner = Run(std::move(record));
+  SSI_ASSIGN(const std::string state,
+             UseStateDir(workers::ValueIn(
+                 {settings.environment().begin(), settings.environment().end()},
+                 kStateDirVariable)));
+  const std::string directory = workers::PoolsDirectory(state);
+  SSI_ASSIGN(auto lease, LeasePool(directory, record.tag()));
+  workers::PoolRunner& runner =
+      Run(directory, std::move(lease), std::move(record));
   runner.Current().Configure(settings);
   return Runners{&runner};
 }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/loop.h"
+#include "base/routine_timer.h"
 #include "node/pools/work_survey.h"
 #include "proto/key.h"
 #include "workers/pool_runner.h"
@@ -17,7 +18,8 @@ namespace ssi {
 
 // Owner:      the daemon.
 // Threads:    event loop thread only.
-// Invariants: one daemon on a host runs its pools, under a file lock.
+// Invariants: it runs a pool that names this host, under the pool's lease. A
+//             file lock keeps out older releases on this host.
 class Pools {
  public:
   using Respond = std::function<void(wire::Response)>;
@@ -36,7 +38,11 @@ class Pools {
   void Start();
   void OnRequest(const wire::WorkersRequest& request, const Respond& respond);
   void AddTo(wire::NodesResponse& nodes) const;
-  [[nodiscard]] bool empty() const { return runners_.empty(); }
+  // A pool that another host has taken over still shows this to be a login
+  // node.
+  [[nodiscard]] bool empty() const {
+    return runners_.empty() && !has_lost_pool_;
+  }
   // Submits no more jobs, and cancels the queued ones.
   void Stop();
   // Calls `then` when Stop() has done so, or after some seconds.
@@ -47,7 +53,11 @@ class Pools {
   enum class Intent : std::uint8_t { kResume, kAdd };
 
   Status Load(Intent intent);
-  workers::PoolRunner& Run(workers::PoolRecord record);
+  Status LockHost();
+  Status Resume(const std::string& directory, const std::string& tag);
+  workers::PoolRunner& Run(const std::string& directory,
+                           std::shared_ptr<OwnerLease> lease,
+                           workers::PoolRecord record);
   Result<Runners> Select(const std::string& name) const;
   Result<Runners> Add(const std::string& settings_bytes);
   Result<Runners> Apply(const wire::WorkersRequest& request);
@@ -63,12 +73,13 @@ class Pools {
   const proto::Key& key_;
   Hooks hooks_;
   WorkSurvey survey_;
-  std::string directory_;
   UniqueFd lock_;
   std::vector<std::unique_ptr<workers::PoolRunner>> runners_;
   bool is_stopping_ = false;
+  bool has_lost_pool_ = false;
   std::function<void()> on_stopped_;
-  Timer tick_;
+  RoutineTimer tick_;
+  Timer retry_;
   Timer stop_limit_;
 };
 

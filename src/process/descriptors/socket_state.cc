@@ -1,14 +1,17 @@
 #include "process/descriptors/socket_state.h"
 
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
+#include <sys/xattr.h>
 
 #include <algorithm>
 #include <array>
 
 #include "base/unique_fd.h"
 #include "process/descriptors/file_kind.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/threads.h"
 
 namespace ssi {
@@ -51,6 +54,23 @@ std::optional<T> OptionValue(HostPid thread, int fd, int option) {
   return value;
 }
 
+// For a kernel without pidfd_getfd(2).
+bool IsStreamSocketInProc(HostPid thread, int fd) {
+  const std::string path = FdPath(thread, fd);
+  std::array<char, 32> protocol{};
+  struct stat info {};
+  if (::stat(path.c_str(), &info) != 0 || !S_ISSOCK(info.st_mode)) {
+    return false;
+  }
+  ::getxattr(path.c_str(), "system.sockprotoname", protocol.data(),
+             protocol.size() - 1);
+  // A connected stream socket has type 1 and state 3 (proc_net(5)).
+  const std::string row = fmt::format(" 0001 03 {:5}", info.st_ino);
+  const std::string table = ReadProc(thread, "net/unix").value_or("");
+  return std::string_view(protocol.data()).starts_with("TCP") ||
+         table.contains(row + " ") || table.contains(row + "\n");
+}
+
 }  // namespace
 
 std::optional<Nanos> SocketTimeout(HostPid thread, std::uint64_t nr, int fd) {
@@ -62,7 +82,8 @@ std::optional<Nanos> SocketTimeout(HostPid thread, std::uint64_t nr, int fd) {
 }
 
 bool IsStreamSocket(HostPid thread, int fd) {
-  return OptionValue<int>(thread, fd, SO_TYPE) == SOCK_STREAM;
+  const auto type = OptionValue<int>(thread, fd, SO_TYPE);
+  return type ? *type == SOCK_STREAM : IsStreamSocketInProc(thread, fd);
 }
 
 bool KeepsMessageBoundaries(HostPid thread, int fd) {

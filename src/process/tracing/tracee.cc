@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 #include <time.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 
@@ -346,11 +347,39 @@ Result<std::uint64_t> Tracee::GetEventMessage() const {
   return message;
 }
 
+// The exit of a call that fails with ENOSYS looks like an entry.
+static Result<__ptrace_syscall_info> CallInfoFromRegisters(
+    const Tracee& thread) {
+  constexpr int kSyscallStop = SIGTRAP | 0x80;
+  constexpr int kSeccompStop = SIGTRAP | PTRACE_EVENT_SECCOMP << 8;
+  SSI_ASSIGN(const siginfo_t stop, thread.GetSignalInfo());
+  SSI_ASSIGN(const Registers registers, thread.GetRegisters());
+  __ptrace_syscall_info info{};
+  if (stop.si_code == kSeccompStop) {
+    SSI_ASSIGN(const std::uint64_t data, thread.GetEventMessage());
+    info.op = PTRACE_SYSCALL_INFO_SECCOMP;
+    info.seccomp = {
+        registers.call_number(), {}, static_cast<std::uint32_t>(data)};
+    std::ranges::copy(registers.args(), info.seccomp.args);
+  } else if (stop.si_code == kSyscallStop && registers.result() == -ENOSYS) {
+    info.op = PTRACE_SYSCALL_INFO_ENTRY;
+    info.entry.nr = registers.call_number();
+    std::ranges::copy(registers.args(), info.entry.args);
+  } else if (stop.si_code == kSyscallStop) {
+    info.op = PTRACE_SYSCALL_INFO_EXIT;
+    info.exit.rval = registers.result();
+    info.exit.is_error = registers.result() < 0 ? 1 : 0;
+  }
+  return info;
+}
+
 Result<__ptrace_syscall_info> Tracee::GetCallInfo() const {
   __ptrace_syscall_info info{};
   if (Ptrace(PTRACE_GET_SYSCALL_INFO, pid_, sizeof info, PointerValue(&info)) <
       0) {
-    return FailErrno(errno, "ptrace GET_SYSCALL_INFO of {}", Raw(pid_));
+    return errno == EIO
+               ? CallInfoFromRegisters(*this)  // before Linux 5.3
+               : FailErrno(errno, "ptrace GET_SYSCALL_INFO of {}", Raw(pid_));
   }
   return info;
 }

@@ -69,7 +69,7 @@ class Tracee {
   // cannot report it.
   Result<bool> HasUserDispatch() const;
   Result<std::uint64_t> GetEventMessage() const;
-  // At a syscall or seccomp stop: which call, or its result (Linux 5.3).
+  // At a syscall or seccomp stop: which call, or its result.
   Result<__ptrace_syscall_info> GetCallInfo() const;
 
  private:

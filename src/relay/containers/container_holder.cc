@@ -19,6 +19,7 @@
 #include "base/container_paths.h"
 #include "base/files.h"
 #include "base/paths.h"
+#include "base/process_handle.h"
 #include "base/spawn.h"
 #include "base/unix_socket.h"
 #include "checkpoint/space/containers.h"
@@ -99,12 +100,13 @@ class ContainerHolder {
   void AwaitLastUser(int client) const {
     constexpr int kLookEveryMs = 1000;
     std::vector<pollfd> waits = {{client, POLLIN, 0}};
-    for (const UniqueFd& server : fuse_servers_) {
-      waits.push_back({server.get(), POLLIN, 0});
+    for (const ProcessHandle& server : fuse_servers_) {
+      waits.push_back({server.pollable_fd(), POLLIN, 0});
     }
     // One look can miss a process that forks and exits.
     for (int unused = 0; unused < 2;) {
-      if (::poll(waits.data(), waits.size(), kLookEveryMs) <= 0) {
+      if (::poll(waits.data(), waits.size(), kLookEveryMs) <= 0 &&
+          std::ranges::none_of(fuse_servers_, &ProcessHandle::HasExited)) {
         const bool is_used =
             waits[0].fd >= 0 || std::ranges::count(AllProcesses(), root(),
                                                    checkpoint::ContainerOf) > 0;
@@ -184,7 +186,9 @@ class ContainerHolder {
     for (const pid_t pid : WithDescendants(ChildrenOf(::getpid()))) {
       if (ReadThreadName(HostPid{pid}).value_or("").contains("fuse")) {
         BlockSigterm(HostPid{pid});
-        fuse_servers_.push_back(PidFdOpen(pid).value_or(UniqueFd()));
+        if (auto server = ProcessHandle::Open(pid)) {
+          fuse_servers_.push_back(*std::move(server));
+        }
       }
     }
   }
@@ -242,8 +246,8 @@ class ContainerHolder {
   checkpoint::Container container_;
   UniqueFd shell_input_;  // the container ends when this is closed
   UniqueFd log_;
-  std::string printed_;                 // by the image's environment scripts
-  std::vector<UniqueFd> fuse_servers_;  // pidfds
+  std::string printed_;  // by the image's environment scripts
+  std::vector<ProcessHandle> fuse_servers_;
 };
 
 }  // namespace

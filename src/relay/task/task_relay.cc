@@ -1,7 +1,6 @@
 #include "relay/task/task_relay.h"
 
 #include <fcntl.h>
-#include <poll.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -13,6 +12,7 @@
 #include <filesystem>
 
 #include "base/disabled_features.h"
+#include "base/process_handle.h"
 #include "base/unix_socket.h"
 #include "call_tracer/id_proxy.h"
 #include "checkpoint/criu/find_criu.h"
@@ -71,9 +71,7 @@ class ForkedTask final : public TaskRelay {
   ~ForkedTask() override {
     if (child_ > 0 && state_ != State::kEnded) {
       KillProcesses();
-      constexpr int kExitLimitMs = 5000;
-      pollfd exited{init_fd_.get(), POLLIN, 0};
-      ::poll(&exited, 1, init_fd_.valid() ? kExitLimitMs : 0);
+      (void)init_process_.AwaitExit(std::chrono::seconds(5));
     }
   }
   ForkedTask(const ForkedTask&) = delete;
@@ -185,8 +183,9 @@ class ForkedTask final : public TaskRelay {
       if (!Receive()) {
         return;
       }
-      if (init_fd_.valid() && init_ != child_) {
-        watch_.emplace(loop_, init_fd_.get(), [this] { Finish(); });
+      if (init_process_.valid() && init_ != child_) {
+        watch_.reset();
+        init_exit_.emplace(loop_, init_process_, [this] { Finish(); });
       } else {
         Finish();
       }
@@ -364,14 +363,14 @@ class ForkedTask final : public TaskRelay {
   }
 
   void OpenInit() {
-    if (child_status_ || init_fd_.valid()) {
+    if (child_status_ || init_process_.valid()) {
       return;
     }
     if (init_ != child_) {
       const std::vector<pid_t> children = ChildrenOf(child_);
       init_ = children.empty() ? -1 : children.front();
     }
-    init_fd_ = PidFdOpen(init_).value_or(UniqueFd());
+    init_process_ = ProcessHandle::Open(init_).value_or(ProcessHandle());
   }
 
   // The init dies with its parent, and the task with the init.
@@ -395,6 +394,7 @@ class ForkedTask final : public TaskRelay {
     Conclude(
         {End::Kind::kError, *child_status_, "the task's supervisor has died"});
     state_ = State::kEnded;
+    init_exit_.reset();
     watch_.reset();
     socket_.Reset();
     grace_.Stop();
@@ -414,7 +414,8 @@ class ForkedTask final : public TaskRelay {
   pid_t child_ = -1;
   std::optional<int> child_status_;
   pid_t init_ = -1;
-  UniqueFd init_fd_;   // a pidfd, once needed
+  ProcessHandle init_process_;  // once needed
+  std::optional<ExitWatch> init_exit_;
   pid_t command_ = 0;  // 0: the init's first child
   StreamOffsets offsets_{};
   std::deque<Request> requests_;  // while kRunning, the first has been sent
@@ -423,7 +424,7 @@ class ForkedTask final : public TaskRelay {
   bool has_container_server_ = false;
   bool told_unsavable_ = false;
   UniqueFd socket_;
-  std::optional<ReadWatch> watch_;  // of the socket, then of `init_fd_`
+  std::optional<ReadWatch> watch_;
   UniqueFd id_proxy_;
   std::optional<ReadWatch> id_watch_;
   std::shared_ptr<SignalShield> shield_;

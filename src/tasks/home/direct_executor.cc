@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/paths.h"
+#include "base/routine_timer.h"
 #include "batch/outcome.h"
 #include "tasks/home/batch_setup.h"
 #include "tasks/home/failed_checkpoints.h"
@@ -16,6 +17,7 @@
 #include "tasks/home/reporter.h"
 #include "tasks/home/requeued_runs.h"
 #include "tasks/home/run.h"
+#include "tasks/home/space_forecast.h"
 #include "tasks/home/task_requests.h"
 #include "tasks/home/task_streams.h"
 #include "tasks/messages.h"
@@ -66,6 +68,7 @@ class DirectExecutor final : public batch::Executor {
 
   void OnReady(Worker& worker, const Welcome& welcome);
   void OnEvent(Worker& worker, const TaskEvent& event);
+  void ForecastSpace(const TaskEvent& event);
   void OnInherited(const Worker& worker, const TaskEvent& started);
   void OnMessage(const Worker& worker, const ToHome& message);
   DirectTask* RunningOn(const Worker& worker, std::uint64_t id);
@@ -90,6 +93,7 @@ class DirectExecutor final : public batch::Executor {
   Triage triage_{options_, tasks_, workers_, health_};
   FailedCheckpoints failed_{context_.run};
   RequeuedRuns requeued_{context_.run};
+  SpaceForecast space_{context_.run, options_};
   Reporter reporter_;
   TaskRequests requests_;
   TaskStreams streams_;
@@ -146,6 +150,7 @@ DirectExecutor::DirectExecutor(Loop& loop, Client& client, Options options)
   context_.may_be_suspended =
       std::bind_front(&WorkerSet::MayBeSuspended, &workers_);
   context_.on_change = [this] {
+    Rouse(context_.loop);
     StartMore();
   };
 }
@@ -382,7 +387,24 @@ void DirectExecutor::OnInherited(const Worker& worker,
   }
 }
 
+void DirectExecutor::ForecastSpace(const TaskEvent& event) {
+  if (rehearsal_ || (event.kind() != TaskEvent::CHECKPOINTED &&
+                     event.kind() != TaskEvent::SAVED)) {
+    return;
+  }
+  const std::size_t begun = tasks_.all().size();
+  const std::size_t at_once =
+      std::clamp(workers_.FullCapacity(), begun, begun + client_.Startable());
+  if (const auto news = space_.OnImage(event.id().task(), at_once);
+      !news.empty()) {
+    client_.Say(news);
+  }
+}
+
 void DirectExecutor::OnEvent(Worker& worker, const TaskEvent& event) {
+  if (event.kind() != TaskEvent::CHECKPOINTED) {
+    Rouse(context_.loop);
+  }
   StartMore();
   if (event.kind() == TaskEvent::STARTED) {
     OnInherited(worker, event);
@@ -396,6 +418,7 @@ void DirectExecutor::OnEvent(Worker& worker, const TaskEvent& event) {
     reporter_.OnStartedOver(*task);
   }
   task->Account(event);
+  ForecastSpace(event);
   triage_.OnEvent(*task, worker, event);
   if (rehearsal_) {
     rehearsal_->OnEvent(event, context_.run);

@@ -2,10 +2,8 @@
 
 #include "base/files.h"
 #include "base/text_format.h"
-#include "checkpoint/store/layout.h"
 #include "checkpoint/store/store.h"
 #include "tasks/messages.h"
-#include "tasks/named_paths.h"
 
 namespace ssi::tasks {
 
@@ -65,7 +63,7 @@ void Rehearsal::OnEvent(const TaskEvent& event, const RunDirectory& run) {
                           SecondsInState()));
     SaveAfter(options_.rehearsal);
   } else if (event.kind() == TaskEvent::SAVED && state_ == State::kSaving) {
-    OnSaved(run.Checkpoints(event.id().task()), run);
+    OnSaved(event.id().task(), run);
   } else if (event.kind() == TaskEvent::UNFIT) {
     Conclude(1, fmt::format("the task cannot resume on {}: {}", node_,
                             event.text()));
@@ -79,16 +77,9 @@ void Rehearsal::OnEvent(const TaskEvent& event, const RunDirectory& run) {
   }
 }
 
-void Rehearsal::OnSaved(const std::string& checkpoints,
-                        const RunDirectory& run) {
+void Rehearsal::OnSaved(std::uint64_t task, const RunDirectory& run) {
   const double seconds = SecondsInState();
-  RefreshPath(checkpoints);
-  const auto numbers =
-      checkpoint::CheckpointsIn(checkpoints).value_or(std::vector<unsigned>());
-  const std::uint64_t size =
-      numbers.empty()
-          ? 0
-          : DiskUsageOf(fmt::format("{}/{}", checkpoints, numbers.back()));
+  const std::uint64_t size = run.ImageSize(task);
   client_.Say(
       fmt::format("rehearsal: save {} of {} took {:.1f} s; its image has {}",
                   ++saves_, kRehearsedSaves, seconds, FormatSize(size)));

@@ -39,7 +39,7 @@ class Rehearsal {
 
   void Enter(State state);
   void SaveAfter(Nanos delay);
-  void OnSaved(const std::string& checkpoints, const RunDirectory& run);
+  void OnSaved(std::uint64_t task, const RunDirectory& run);
   void Conclude(int status, const std::string& text);
   [[nodiscard]] double SecondsInState() const;
 

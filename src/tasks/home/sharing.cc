@@ -117,7 +117,7 @@ Result<SharingCheck::Verdict> SharingCheck::Judge(
           path,
           path == required_.front()
               ? "work in a shared directory, or leave out --direct"
-              : "name a shared directory with --checkpoint or SSI_TASK_STATE");
+              : "name a shared directory with --checkpoint or SSI_STATE_DIR");
     }
   }
   Verdict verdict{{}, !tmpdir_.empty()};

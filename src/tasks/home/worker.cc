@@ -144,6 +144,7 @@ void Worker::SendSetup() {
     setup = context_.setup;
     setup.set_file_question(check_->Question());
   }
+  setup.set_silence(context_.silence.count());
   if (const Status sent = SendTaskMessage(*channel_, message); !sent) {
     OnFailure(
         {ErrorCode::kDenied, "the command and its environment are too large"});
@@ -167,6 +168,7 @@ Status Worker::OnWelcome(const Welcome& welcome) {
   }
   needs_job_ids_ = welcome.needs_job_ids();
   lease_time_ = migration::BoundedGrace(Nanos(welcome.lease_time()));
+  channel_->RelaxHeartbeat(migration::IdleTimeoutFor(lease_time_));
   if (state_ == State::kUnreachable) {
     SSI_TRY(ReadLog());
     origin_ = is_inherited() ? Origin::kRead : origin_;

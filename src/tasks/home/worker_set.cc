@@ -7,6 +7,7 @@
 
 #include "balancer/switches.h"
 #include "balancer/task_nodes.h"
+#include "batch/future_workers.h"
 
 namespace ssi::tasks {
 
@@ -83,6 +84,13 @@ void WorkerSet::OnNodes(const Result<wire::NodesResponse>& nodes) {
     }
   }
   PreferLasting();
+  const auto names = Names();
+  future_slots_ = options_.near.empty()
+                      ? batch::FutureSlotsOf(
+                            *nodes, std::max(options_.request.size().cpus, 1U),
+                            {names.begin(), names.end()})
+                            .count
+                      : 0;
 }
 
 // A queued worker does not count: it may take days to start.

@@ -71,6 +71,10 @@ class WorkerSet {
   [[nodiscard]] bool MayBeSuspended(const Worker& worker) const;
   [[nodiscard]] const PoolOutlook& pools() const { return pools_; }
   [[nodiscard]] std::size_t Capacity() const;
+  // Includes the workers that the pools may still get.
+  [[nodiscard]] std::size_t FullCapacity() const {
+    return Capacity() + future_slots_;
+  }
   // Returns why no task can go to `node` at present, or "".
   [[nodiscard]] std::string Obstacle(const std::string& node) const;
   [[nodiscard]] std::vector<std::string> Names() const;
@@ -108,6 +112,7 @@ class WorkerSet {
   SystemClock clock_;
   std::map<std::string, Node> nodes_;  // allowed and up
   std::string daemon_error_;
+  std::size_t future_slots_ = 0;
   std::vector<std::shared_ptr<Worker>> workers_;
   std::deque<std::pair<std::string, Nanos>> ended_;  // hosts, oldest first
   bool has_had_worker_ = false;

@@ -36,6 +36,9 @@ void HomeLink::Accept(const wire::GuestConnection& connection, UniqueFd socket,
     ToHost message;
     if (header.type == kTaskFrame && proto::DecodeMessage(payload, message) &&
         (is_attached() || message.has_setup())) {
+      if (message.has_setup()) {
+        channel_->RelaxHeartbeat(Nanos(message.setup().silence()));
+      }
       hooks_.on_message(message);
     }
   };

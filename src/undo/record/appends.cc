@@ -7,6 +7,7 @@
 #include "checkpoint/files/client_caches.h"
 #include "checkpoint/store/directories.h"
 #include "fs/file_stat.h"
+#include "process/descriptors/copy_fd.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/threads.h"
 #include "undo/log/file_info.h"
@@ -169,8 +170,7 @@ Result<std::uint64_t> AppendForJob(SegmentWriter& log,
 
 // Leaves the job's fd as if the skipped write had put its data before `end`.
 Status CompleteSkippedAppend(const FileChange& write, std::uint64_t end) {
-  SSI_ASSIGN(const UniqueFd process, PidFdOpen(Raw(ProcessOf(write.thread))));
-  SSI_ASSIGN(const UniqueFd file, PidFdGetFd(process.get(), write.file.fd));
+  SSI_ASSIGN(const UniqueFd file, CopyFdOfCaller(write.thread, write.file.fd));
   // The relay may have written it through another NFS client.
   if (StatFile(file.get()).value_or(FileStat()).size < end) {
     checkpoint::RevalidateFile(file.get());

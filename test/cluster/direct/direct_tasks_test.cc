@@ -10,7 +10,9 @@
 namespace ssi::test {
 namespace {
 
-void CheckGroup(const std::string& group, const std::string& pattern) {
+// `site` is a kind of test/support/like-site.
+void CheckGroup(const std::string& group, const std::string& pattern,
+                const char* site = nullptr) {
   Spawn spawn;
   spawn.command = {"sh",
                    "-c",
@@ -19,6 +21,11 @@ void CheckGroup(const std::string& group, const std::string& pattern) {
                    std::string(SSI_SOURCE_DIR) + "/test/cluster/direct/run",
                    group,
                    pattern};
+  if (site != nullptr) {
+    spawn.command.insert(
+        spawn.command.begin(),
+        {std::string(SSI_SOURCE_DIR) + "/test/support/like-site", site});
+  }
   const std::string end = Describe(Child(spawn).Wait(std::chrono::minutes(9)));
   if (end == "exit 77") {
     SkipTest("needs user namespaces");
@@ -146,6 +153,27 @@ TEST_CASE("listeners, segments and watches move with a task", "[sample]") {
 TEST_CASE("jobs and tasks overcome the same obstacles") {
   (void)CriuOrSkip();
   CheckGroup("obstacles", "^long");
+}
+
+TEST_CASE("tasks are saved without the calls that RHEL 8 lacks", "[sample]") {
+  (void)CriuOrSkip();
+  CheckGroup("obstacles", "^sample_task", "rhel8");
+  CheckGroup("requeue", "^sample_only", "rhel8");
+}
+
+TEST_CASE("direct tasks work without the calls that RHEL 8 lacks") {
+  (void)CriuOrSkip();
+  CheckGroup(GENERATE("saving", "requeue", "commands"), "", "rhel8");
+}
+
+TEST_CASE("direct tasks suit the directories and kernels of sites",
+          "[sample]") {
+  (void)CriuOrSkip();
+  CheckGroup("sites", "^sample");
+}
+
+TEST_CASE("another login node takes over from a frozen ssirun") {
+  CheckGroup("sites", "^long");
 }
 
 TEST_CASE("a task is saved with its containers") {

@@ -75,18 +75,17 @@ TEST_CASE("a blank in ssid's file belongs to the value, except in a list",
   CHECK_THAT(run.err, Contains(log + ":"));
 }
 
-// UNAME26 (personality(2)) makes the kernel call itself 2.6.
 TEST_CASE("on a kernel that is too old each program says so in one line",
           "[sample][errors]") {
   const std::string program = GENERATE("ssid", "ssirun", "ssictl", "ssimon");
   Spawn spawn;
-  spawn.command = {"setarch", "--uname-2.6",
-                   std::string(SSI_BIN_DIR) + "/" + program, "nodes"};
+  spawn.command = {std::string(SSI_SOURCE_DIR) + "/test/support/like-site",
+                   "rhel7", std::string(SSI_BIN_DIR) + "/" + program, "nodes"};
   const auto run = RunToEnd(spawn);
   CHECK(Describe(run.status) == (program == "ssirun" ? "exit 125" : "exit 1"));
-  CHECK_THAT(run.err, Catch::Matchers::Matches(
-                          program +
-                          ": Linux 2\\.6\\S* is too old: ssi needs 5.14 .*\n"));
+  CHECK_THAT(run.err,
+             Catch::Matchers::Matches(
+                 program + ": this kernel is too old.*: ssi needs RHEL 8.*\n"));
   spawn.command.back() = "--version";
   CHECK_THAT(
       RunToEnd(spawn).out,

@@ -33,6 +33,25 @@ TEST_CASE("tasks run on a worker, and removal waits for them", "[sample]") {
   CHECK(RunCase("tasks", GENERATE("slurm", "pbs")) == "exit 0");
 }
 
+TEST_CASE("new pools go to the state directory, and old ones stay",
+          "[sample]") {
+  CHECK(RunCase("state") == "exit 0");
+}
+
+TEST_CASE("a short job checks the site", "[sample]") {
+  (void)CriuOrSkip();
+  CHECK(RunCase("check", "slurm") == "exit 0");
+}
+
+TEST_CASE("a short job checks a site with PBS") {
+  (void)CriuOrSkip();
+  CHECK(RunCase("check", "pbs") == "exit 0");
+}
+
+TEST_CASE("home rests while long tasks run on eight workers", "[.][alone]") {
+  CHECK(RunCase("rest") == "exit 0");
+}
+
 TEST_CASE("a computing process gets a worker") {
   CHECK(RunCase("process") == "exit 0");
 }

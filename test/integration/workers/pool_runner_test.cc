@@ -77,7 +77,7 @@ struct FakeSite {
                                        }});
   }
   void Restart(Nanos timeout = kCommandTimeout) {
-    record = LoadPools(home.path() + "/pools").pools.at(0);
+    record = LoadPools({home.path()}).pools.at(0);
     Start(timeout);
   }
 

@@ -4,6 +4,7 @@
 #include "job/debug/run_beside.h"
 #include "tasks/home/failed_checkpoints.h"
 #include "tasks/home/node_health.h"
+#include "tasks/home/space_forecast.h"
 #include "tasks/home/task_table.h"
 
 namespace ssi::tasks {
@@ -81,6 +82,19 @@ TEST_CASE("a debugger gets a process unless it names one") {
         Words{"/bin/strace", "-p", "7", "-f"});
   CHECK(WithProcessToAttach({"gdb", "-p", "9"}, 7) == Words{"gdb", "-p", "9"});
   CHECK(WithProcessToAttach({"ps"}, 7) == Words{"ps"});
+}
+
+TEST_CASE("checkpoints that may not fit are warned of") {
+  constexpr std::uint64_t kGib = 1U << 30;
+  SpaceFacts facts{"/saved", kGib, 3, 256, 768 * kGib};
+  CHECK_THAT(DescribeSpace(facts),
+             Catch::StartsWith("checkpoints will need about 768.0 GiB"));
+  facts.is_in_home = true;
+  CHECK_THAT(DescribeSpace(facts),
+             Catch::Matches("warning: .* quota of your home .*"));
+  facts.available = 20 * kGib;
+  CHECK_THAT(DescribeSpace(facts),
+             Catch::Matches("warning: .* only 20.0 GiB.*"));
 }
 
 }  // namespace
