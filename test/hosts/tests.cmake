@@ -39,6 +39,14 @@ foreach(name IN ITEMS long-job many-lines guest full-quota commands)
   endforeach()
 endforeach()
 
+foreach(name IN ITEMS read_only_home tmp_in_memory no_user_namespaces firewall two_login_nodes)
+  add_test(NAME sites.${name}
+    COMMAND ${CMAKE_CURRENT_LIST_DIR}/direct/run-case ../slurm/sites linuxproc ${name})
+  set_tests_properties(sites.${name} PROPERTIES
+    LABELS long TIMEOUT 900 SKIP_RETURN_CODE 77
+    ENVIRONMENT SSI_BUILD=${PROJECT_BINARY_DIR})
+endforeach()
+
 # Real programs that CRIU cannot save alone, or that save themselves.
 function(savable_test name)
   add_test(NAME savable.${name} COMMAND ${CMAKE_CURRENT_LIST_DIR}/direct/run-case ${ARGN})
