@@ -15,5 +15,5 @@ ssi_library(fs
     shared_directories.cc
     with_timeout.cc
     xattrs.cc
-  DEPS ssi::base ssi::fs_messages OpenSSL::Crypto PkgConfig::libxxhash
+  DEPS ssi::base ssi::process ssi::fs_messages OpenSSL::Crypto PkgConfig::libxxhash
        Threads::Threads)

@@ -13,9 +13,9 @@
 #include <string_view>
 #include <vector>
 
-#include "base/process_handle.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
+#include "process/procfs/process_handle.h"
 
 namespace ssi {
 

@@ -26,4 +26,5 @@ ssi_library(process
           tracing/shared_tracer.cc memory/shared_vmas.cc relay_queries.cc
           descriptors/copy_fd.cc tracing/stepped_calls.cc
           tracing/child_events.cc tracing/trap_action.cc tracing/wait_status.cc
+          procfs/process_handle.cc owner_lease.cc
   DEPS ssi::base)

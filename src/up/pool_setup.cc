@@ -5,13 +5,13 @@
 #include <filesystem>
 
 #include "base/files.h"
-#include "base/owner_lease.h"
 #include "base/paths.h"
 #include "base/program_output.h"
 #include "base/state_dirs.h"
 #include "base/text_format.h"
 #include "base/version.h"
 #include "node/membership/self.h"
+#include "process/owner_lease.h"
 #include "up/cluster_up.h"
 #include "up/daemon_options.h"
 #include "up/programs.h"

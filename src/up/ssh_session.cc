@@ -11,9 +11,9 @@
 #include <optional>
 
 #include "base/asio.h"
-#include "base/process_handle.h"
 #include "base/spawn.h"
 #include "base/unique_fd.h"
+#include "process/procfs/process_handle.h"
 
 namespace ssi::up {
 

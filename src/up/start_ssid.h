@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "base/process_handle.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
+#include "process/procfs/process_handle.h"
 #include "proto/control.pb.h"
 #include "proto/key.h"
 #include "up/file_lock.h"

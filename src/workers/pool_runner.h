@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "base/owner_lease.h"
 #include "base/worker_threads.h"
+#include "process/owner_lease.h"
 #include "workers/pool.h"
 #include "workers/worker_directory.h"
 

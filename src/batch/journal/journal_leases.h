@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "base/owner_lease.h"
+#include "process/owner_lease.h"
 
 namespace ssi::batch {
 

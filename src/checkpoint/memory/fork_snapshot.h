@@ -9,11 +9,11 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "base/process_handle.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
 #include "process/memory/memory.h"
 #include "process/memory/vmas.h"
+#include "process/procfs/process_handle.h"
 
 namespace ssi::checkpoint {
 

@@ -9,13 +9,13 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "base/process_handle.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
 #include "checkpoint/space/fork_into.h"
 #include "checkpoint/space/graft.h"
 #include "checkpoint/space/time_namespace.h"
 #include "checkpoint/streams/terminal.h"
+#include "process/procfs/process_handle.h"
 
 namespace ssi::checkpoint {
 

@@ -10,9 +10,9 @@
 #include <string>
 
 #include "base/loop.h"
-#include "base/process_handle.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
+#include "process/procfs/process_handle.h"
 
 namespace ssi {
 

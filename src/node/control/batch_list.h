@@ -7,8 +7,8 @@
 #include <map>
 #include <string>
 
-#include "base/process_handle.h"
 #include "base/result.h"
+#include "process/procfs/process_handle.h"
 #include "proto/control.pb.h"
 
 namespace ssi {

@@ -12,7 +12,6 @@
 #include <filesystem>
 
 #include "base/disabled_features.h"
-#include "base/process_handle.h"
 #include "base/unix_socket.h"
 #include "call_tracer/id_proxy.h"
 #include "checkpoint/criu/find_criu.h"
@@ -22,6 +21,7 @@
 #include "checkpoint/space/setup_report.h"
 #include "fs/same_file.h"
 #include "job/processes.h"
+#include "process/procfs/process_handle.h"
 #include "process/procfs/threads.h"
 #include "relay/task/private_directories.h"
 #include "relay/task/task_init.h"

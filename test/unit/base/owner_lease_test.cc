@@ -1,4 +1,4 @@
-#include "base/owner_lease.h"
+#include "process/owner_lease.h"
 
 #include <filesystem>
 #include <fstream>

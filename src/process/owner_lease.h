@@ -12,8 +12,8 @@
 // A lease is broken at once if its process on this host is dead. One of another
 // host must stay unchanged for the lease time, as the claimant's clock measures
 // it.
-#ifndef SSI_BASE_OWNER_LEASE_H_
-#define SSI_BASE_OWNER_LEASE_H_
+#ifndef SSI_PROCESS_OWNER_LEASE_H_
+#define SSI_PROCESS_OWNER_LEASE_H_
 
 #include <atomic>
 #include <cstdint>
@@ -75,4 +75,4 @@ class OwnerLease {
 
 }  // namespace ssi
 
-#endif  // SSI_BASE_OWNER_LEASE_H_
+#endif  // SSI_PROCESS_OWNER_LEASE_H_

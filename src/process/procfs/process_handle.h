@@ -1,8 +1,8 @@
 // Refers to a process in a way that survives the reuse of its pid: by a pidfd,
 // or, on a kernel without pidfd_open(2) such as RHEL 8's, by its directory in
 // /proc. That cannot be polled, so a wait then looks at intervals.
-#ifndef SSI_BASE_PROCESS_HANDLE_H_
-#define SSI_BASE_PROCESS_HANDLE_H_
+#ifndef SSI_PROCESS_PROCFS_PROCESS_HANDLE_H_
+#define SSI_PROCESS_PROCFS_PROCESS_HANDLE_H_
 
 #include <sys/types.h>
 
@@ -60,4 +60,4 @@ class ExitWatch {
 
 }  // namespace ssi
 
-#endif  // SSI_BASE_PROCESS_HANDLE_H_
+#endif  // SSI_PROCESS_PROCFS_PROCESS_HANDLE_H_

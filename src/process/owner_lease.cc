@@ -1,4 +1,4 @@
-#include "base/owner_lease.h"
+#include "process/owner_lease.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/files.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi {
 
@@ -29,7 +30,8 @@ std::string StartOfProcess(const std::string& pid) {
   constexpr std::size_t kStartField = 19;  // counted from the state
   constexpr std::size_t kBootIdDigits = 8;
   const std::string stat =
-      ReadFile(fmt::format("/proc/{}/stat", pid)).value_or("");
+      ReadProc(HostPid{ParseNumber<pid_t>(pid).value_or(0)}, "stat")
+          .value_or("");
   std::istringstream text(stat.substr(stat.rfind(')') + 1));
   const std::vector<std::string> fields{
       std::istream_iterator<std::string>(text), {}};
@@ -46,7 +48,8 @@ struct LeaseOwner {
   static LeaseOwner Self() {
     utsname names{};
     ::uname(&names);
-    return {names.nodename, std::to_string(::getpid()), StartOfProcess("self")};
+    const std::string pid = std::to_string(::getpid());
+    return {names.nodename, pid, StartOfProcess(pid)};
   }
   static LeaseOwner Parse(const std::string& file_name) {
     LeaseOwner owner;
