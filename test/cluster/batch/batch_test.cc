@@ -263,7 +263,8 @@ TEST_CASE("the same file is not run twice at once", "[sample]") {
   REQUIRE(Eventually([&] { return !alone.Contents("out").empty(); }, 20s));
   auto second = alone.Run({"--home", "-q", "jobs"});
   CHECK(Describe(second.status) == "exit 125");
-  CHECK(second.err.find("jobs.failed: are these lines already running?") !=
+  CHECK(second.err.find(
+            "jobs.failed: these lines are already running under process ") !=
         std::string::npos);
   std::ofstream(alone.directory.path() + "/go") << "";
   CHECK(Describe(first.Wait(20s)) == "exit 1");
