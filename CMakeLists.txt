@@ -171,6 +171,7 @@ add_subdirectory(src/job)
 add_subdirectory(src/restart)
 add_subdirectory(src/relay)
 add_subdirectory(src/balancer)
+add_subdirectory(src/accounting)
 add_subdirectory(src/batch)
 add_subdirectory(src/tasks)
 add_subdirectory(src/wide)
@@ -181,6 +182,7 @@ add_subdirectory(src/workers)
 add_subdirectory(src/node)
 add_subdirectory(src/up)
 add_subdirectory(src/site)
+add_subdirectory(src/queue)
 add_subdirectory(src/mfs)
 add_subdirectory(src/libssi)
 add_subdirectory(bin programs)   # bin/ in the build tree holds the executables
@@ -197,13 +199,13 @@ endif()
 add_custom_target(first DEPENDS ssid ssirun ssi-job ssictl)
 add_custom_target(installed DEPENDS first ssimon ssi-compat ssi_static ssi_shared)
 
-install(FILES man/ssid.1 man/ssirun.1 man/ssictl.1 man/ssimon.1
+install(FILES man/ssid.1 man/ssirun.1 man/ssictl.1 man/ssimon.1 man/ssibatch.1
         DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
 install(FILES man/ssi.3 DESTINATION ${CMAKE_INSTALL_MANDIR}/man3)
 install(FILES share/ssid.service DESTINATION lib/systemd/user)
 install(FILES share/grafana-ssi.json DESTINATION ${CMAKE_INSTALL_DATADIR}/ssi)
 # bash looks up completions by command name.
-foreach(program ssid ssirun ssictl ssimon)
+foreach(program ssid ssirun ssictl ssimon ssibatch)
   install(FILES share/completion.bash RENAME ${program}
           DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
 endforeach()
@@ -224,6 +226,11 @@ install(DIRECTORY ${PROJECT_BINARY_DIR}/notices DESTINATION ${CMAKE_INSTALL_DOCD
 # For machines where AppArmor restricts unprivileged user namespaces.
 install(FILES share/apparmor/ssi
         DESTINATION ${CMAKE_INSTALL_DATADIR}/ssi/apparmor)
+
+# ssictl knows by its name that it is to submit a job.
+file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
+file(CREATE_LINK ssictl ${PROJECT_BINARY_DIR}/bin/ssibatch SYMBOLIC)
+install(FILES ${PROJECT_BINARY_DIR}/bin/ssibatch DESTINATION ${CMAKE_INSTALL_BINDIR})
 
 # The MOSIX command names go into an opt-in directory, because other packages
 # use the same names.

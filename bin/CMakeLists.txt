@@ -72,7 +72,8 @@ ssi_program(ssictl
           ssictl_mount.cc ssictl_steering.cc ssictl_up.cc ssictl_web.cc
           ssictl_cpus.cc ssictl_get_criu.cc ssictl_get_criu_blob.S
           ssictl_workers.cc ssictl_clean.cc ssictl_debug.cc ssictl_logs.cc
-  DEPS ssi::tasks ssi::batch ssi::node ssi::mfs ssi::up ssi::site)
+          ssictl_tasks.cc ssibatch.cc
+  DEPS ssi::tasks ssi::batch ssi::node ssi::mfs ssi::up ssi::site ssi::queue)
 set(scripts ${PROJECT_SOURCE_DIR}/scripts)
 set_source_files_properties(ssictl_get_criu_blob.S PROPERTIES
   COMPILE_DEFINITIONS

@@ -26,6 +26,9 @@
 #include "old_kernel.h"
 #include "proto/find_daemon.h"
 #include "proto/key.h"
+#include "queue/overview.h"
+#include "queue/store.h"
+#include "ssibatch.h"
 #include "ssictl_ask.h"
 #include "ssictl_clean.h"
 #include "ssictl_cpus.h"
@@ -37,6 +40,7 @@
 #include "ssictl_logs.h"
 #include "ssictl_mount.h"
 #include "ssictl_steering.h"
+#include "ssictl_tasks.h"
 #include "ssictl_up.h"
 #include "ssictl_web.h"
 #include "ssictl_workers.h"
@@ -175,6 +179,8 @@ void AddNodes(CLI::App& app, int& status) {
 int PrintStatus() {
   ssi::StatusFacts facts;
   facts.release = SSI_VERSION;
+  const std::string work = ssi::queue::WorkStatus();
+  facts.has_queue = !ssi::queue::Store::All().empty();
   Request request;
   request.mutable_nodes();
   if (ssi::proto::ConnectToDaemon(ssi::ControlSocketPaths())) {
@@ -191,7 +197,7 @@ int PrintStatus() {
     facts.why_no_criu = criu ? "" : criu.error().message;
   }
   return std::max(
-      PrintText(ssi::StatusSummary(facts) + ssi::PoolsOfOtherHosts()),
+      PrintText(work + ssi::StatusSummary(facts) + ssi::PoolsOfOtherHosts()),
       facts.nodes.nodes().empty() ? 1 : 0);
 }
 
@@ -233,32 +239,43 @@ bool IsOwnPid(const ssi::NamedProcess& process) {
          !ssi::IsOurs(process.pid);
 }
 
+ssi::Result<std::string> ExplainProcess(const ssi::NamedProcess& process,
+                                        bool json, bool verbose) {
+  Request request = ssi::RequestAbout(process);
+  request.mutable_why()->set_pid(process.pid);
+  const auto response = ssi::AskDaemon(ssi::ControlSocketPaths(), request,
+                                       std::chrono::seconds(10));
+  if (!response) {
+    const auto recorded = ssi::ExplainRecordedTask(ssi::NameOf(process), json);
+    return recorded ? recorded : std::unexpected(response.error());
+  }
+  const auto& why = response->why();
+  const auto shown = why.process().pid();
+  const std::string alias =
+      shown == process.pid || why.process().has_direct()
+          ? ""
+          : fmt::format("({} is the {} of process {})\n", process.pid,
+                        IsOwnPid(process) ? "job's own pid" : "ssirun", shown);
+  return json ? ssi::AsJson(why)
+              : ssi::WhyText(why) + alias +
+                    (verbose ? ssi::BalancerText(why) : "");
+}
+
 void AddWhy(CLI::App& app, int& status) {
   auto json = std::make_shared<bool>(false);
   auto* why = app.add_subcommand(
       "why", "Explain where a process runs, and whether it can migrate");
   auto process = std::make_shared<ssi::NamedProcess>();
-  ssi::AddProcess(*why, *process)->required();
+  auto job = std::make_shared<std::string>();
+  ssi::AddProcessOrJob(*why, *process, *job)->required();
   why->add_flag("--json", *json, "Print JSON");
   auto verbose = std::make_shared<bool>(false);
   why->add_flag("-v,--verbose", *verbose,
                 "Add the balancer's estimates, recent decisions and costs");
-  why->callback([json, verbose, process, &status] {
-    Request request = ssi::RequestAbout(*process);
-    request.mutable_why()->set_pid(process->pid);
-    status = Ask(request, [&](const Response& response) {
-      const auto shown = response.why().process().pid();
-      const std::string alias =
-          shown == process->pid || response.why().process().has_direct()
-              ? ""
-              : fmt::format("({} is the {} of process {})\n", process->pid,
-                            IsOwnPid(*process) ? "job's own pid" : "ssirun",
-                            shown);
-      return PrintText(
-          *json ? ssi::AsJson(response.why())
-                : ssi::WhyText(response.why()) + alias +
-                      (*verbose ? ssi::BalancerText(response.why()) : ""));
-    });
+  why->callback([json, verbose, process, job, &status] {
+    const auto text = job->empty() ? ExplainProcess(*process, *json, *verbose)
+                                   : ssi::ExplainRecordedTask(*job, *json);
+    status = text ? PrintText(*text) : Complain(text.error());
   });
 }
 
@@ -356,6 +373,7 @@ ssi::HelpPage Help() {
       .usage = "",
       .groups =
           {{"Common commands", {"up", "down", "ps", "migrate", "why"}},
+           {"Batches and submitted jobs", {"tasks", "cancel", "wait", "retry"}},
            {"Set up a cluster",
             {"workers", "check", "local", "init", "join", "leave"}},
            {"Control processes",
@@ -387,6 +405,9 @@ int main(int argc, char** argv) {
       ssi::RejectOldKernel("ssictl", argc, argv)) {
     return 1;
   }
+  if (std::string_view(program_invocation_short_name) == "ssibatch") {
+    return ssi::RunSsibatch({argv + 1, argv + argc});
+  }
   CLI::App app("Start, inspect and control an ssi cluster.", "ssictl");
   ssi::HelpFormatter::Install(app, Help());
   app.require_subcommand(1);
@@ -413,6 +434,7 @@ int main(int argc, char** argv) {
   ssi::AddSteering(app, status);
   ssi::AddKill(app, status);
   ssi::AddLogs(app, status);
+  ssi::AddTasks(app, status);
   ssi::AddDebug(app, status);
   ssi::AddClean(app, status);
   ssi::AddEndsSoon(app, status);

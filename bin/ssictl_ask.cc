@@ -8,6 +8,7 @@
 #include "base/paths.h"
 #include "command_line.h"
 #include "node/control/control_client.h"
+#include "queue/overview.h"
 
 namespace ssi {
 
@@ -84,6 +85,21 @@ CLI::Option* AddProcess(CLI::App& command, NamedProcess& process) {
           "PID",
           [&process](const std::string& text) { process = ReadProcess(text); },
           kProcessHelp)
+      ->type_name("");
+}
+
+CLI::Option* AddProcessOrJob(CLI::App& command, NamedProcess& process,
+                             std::string& job) {
+  const auto read = [&process, &job](const std::string& text) {
+    if (queue::IsJobId(text)) {
+      job = text;
+    } else {
+      process = ReadProcess(text);
+    }
+  };
+  return command
+      .add_option_function<std::string>(
+          "PID", read, fmt::format("{}; or an id from ssibatch", kProcessHelp))
       ->type_name("");
 }
 

@@ -44,6 +44,9 @@ Status Inspect(const NamedProcess& task,
 // Adds a PID argument. It also accepts PID@NODE, and "self" for ssictl's
 // parent.
 CLI::Option* AddProcess(CLI::App& command, NamedProcess& process);
+// Like AddProcess, but the id of a submitted job goes into `job`.
+CLI::Option* AddProcessOrJob(CLI::App& command, NamedProcess& process,
+                             std::string& job);
 // Like AddProcess, for a list of processes.
 CLI::Option* AddProcesses(CLI::App& command,
                           std::vector<NamedProcess>& processes);

@@ -10,6 +10,7 @@
 
 #include "base/files.h"
 #include "base/unique_fd.h"
+#include "queue/job_logs.h"
 #include "ssictl_ask.h"
 #include "tasks/ended_output.h"
 
@@ -88,12 +89,13 @@ void AddLogs(CLI::App& app, int& status) {
   auto task = std::make_shared<NamedProcess>();
   auto follows = std::make_shared<bool>(false);
   auto* logs = app.add_subcommand(
-      "logs",
-      "Print the output of a direct task that runs, waits or has failed");
+      "logs", "Print the output of a submitted job or a direct task");
   logs->add_flag("-f,--follow", *follows, "Keep printing until the task ends");
-  AddProcess(*logs, *task)->required();
-  logs->callback([task, follows, &status] {
-    const Status printed = PrintLogs(*task, *follows);
+  auto job = std::make_shared<std::string>();
+  AddProcessOrJob(*logs, *task, *job)->required();
+  logs->callback([task, job, follows, &status] {
+    const Status printed = job->empty() ? PrintLogs(*task, *follows)
+                                        : queue::PrintJobLogs(*job, *follows);
     status = printed ? 0 : Complain(printed.error().message);
   });
 }

@@ -23,7 +23,6 @@ struct BatchFlags {
   std::string requeue;
   unsigned max_runs = 0;
   std::string rehearsal;
-  std::string resume_command;
   bool keeps_worker_job = false;
   bool from_checkpoint = false;
   bool start_over = false;

@@ -7,6 +7,7 @@
 #include "base/files.h"
 #include "base/shell_quote.h"
 #include "base/state_dirs.h"
+#include "batch/script.h"
 #include "period.h"
 #include "ssirun_arguments.h"
 #include "tasks/home/direct_executor.h"
@@ -97,6 +98,9 @@ std::vector<std::string> ExpandRehearsal(const CLI::App& app,
                                          BatchFlags& flags) {
   const auto names = SplitArguments(app, words).names;
   if (!names.contains("--rehearse")) {
+    flags.options.resume_command = fmt::format(
+        "ssirun {}{}", names.contains("--resume") ? "" : "--resume ",
+        batch::LineOfCommand(words));
     return words;
   }
   if (!names.contains("--checkpoint")) {
@@ -112,9 +116,9 @@ std::vector<std::string> ExpandRehearsal(const CLI::App& app,
   const auto option = std::ranges::find_if(words, [](const std::string& word) {
     return word.starts_with("--rehearse");
   });
-  flags.resume_command = "ssirun";
+  flags.options.resume_command = "ssirun";
   for (auto word = words.begin(); word != words.end(); ++word) {
-    flags.resume_command +=
+    flags.options.resume_command +=
         " " + ShellQuote(word == option ? "--resume" : *word);
   }
   return words;
@@ -165,7 +169,7 @@ std::optional<std::string> ResolveDirectOptions(BatchFlags& flags,
   if (!flags.rehearsal.empty()) {
     options.rehearsal = std::max<Nanos>(*ParsePeriod(flags.rehearsal),
                                         std::chrono::milliseconds(100));
-    options.resume_command = flags.resume_command;
+    options.resume_command = batch.resume_command;
   }
   options.keeps_worker_job = flags.keeps_worker_job;
   // Before the batch raises its own limit on open files.

@@ -1,4 +1,4 @@
-# Bash completion for ssid, ssirun, ssictl and ssimon. Options and subcommands
+# Bash completion for ssid, ssirun, ssibatch, ssictl and ssimon. Options and subcommands
 # are parsed from --help, so they match the installed release.
 
 # Prints the options of the command "$@".
@@ -81,6 +81,8 @@ _ssictl() {
       2,migrate | 2,home | 2,lock | 2,unlock | 2,where | 2,why | 2,kill | \
         2,checkpoint)
         choice=$(_ssi_processes) ;;
+      *,cancel | *,wait | *,retry | 2,logs | 2,tasks)
+        choice=$(ssictl tasks --limit 200 2>/dev/null | awk '$1 ~ /^[0-9]/ {print $1}') ;;
       3,migrate) choice=$(_ssi_nodes) ;;
     esac
   fi
@@ -97,6 +99,15 @@ _ssi_plain() {
   fi
 }
 
+_ssibatch() {
+  if [[ ${COMP_WORDS[COMP_CWORD]} == -* ]]; then
+    _ssi_plain ssibatch
+  else
+    _ssi_value '' "${COMP_WORDS[COMP_CWORD]}"
+  fi
+}
+
+complete -o filenames -F _ssibatch ssibatch
 complete -o filenames -F _ssirun ssirun
 complete -F _ssictl ssictl
 complete -o filenames -F _ssi_plain ssid ssimon

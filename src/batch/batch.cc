@@ -17,6 +17,7 @@
 #include "batch/outcome.h"
 #include "batch/output_collector.h"
 #include "batch/progress.h"
+#include "batch/recorder.h"
 #include "batch/script.h"
 #include "batch/user_signals.h"
 
@@ -78,6 +79,7 @@ class Batch final : public Executor::Client {
   UserSignals::Hooks SignalHooks();
   Status Open();
   void ChooseExecutor();
+  std::optional<Task> Recorded(std::optional<Task> task);
   void Tick();
   void PollNodes();
   void AdvanceSoon();
@@ -96,6 +98,7 @@ class Batch final : public Executor::Client {
   Queue queue_;
   Ledger ledger_;
   Progress progress_;
+  Recorder recorder_{options_, queue_};
   OutputCollector output_;
   UserSignals signals_;
   std::unique_ptr<LineSource> source_;
@@ -240,6 +243,9 @@ void Batch::Tick() {
     }
   }
   ledger_.Tick();
+  if (active_ != nullptr) {
+    recorder_.Write(ledger_.counts(), *active_, /*is_final=*/false);
+  }
   output_.TryAgain();
   PollNodes();
   AdvanceSoon();
@@ -302,13 +308,21 @@ std::size_t Batch::Startable() const {
 std::optional<Task> Batch::Take() {
   ledger_.ExitIfReplaced();
   ledger_.Flush();
-  return Startable() > 0 ? queue_.Start(options_.limit(), SystemClock().Boot())
-                         : std::nullopt;
+  return Recorded(Startable() > 0
+                      ? queue_.Start(options_.limit(), SystemClock().Boot())
+                      : std::nullopt);
+}
+
+std::optional<Task> Batch::Recorded(std::optional<Task> task) {
+  if (task) {
+    recorder_.OnTaken(*task);
+  }
+  return task;
 }
 
 std::optional<Task> Batch::Reclaim(std::uint64_t id, std::uint32_t attempt) {
   return ledger_.IsFromEarlierRun(id)
-             ? queue_.Reclaim(id, attempt, SystemClock().Boot())
+             ? Recorded(queue_.Reclaim(id, attempt, SystemClock().Boot()))
              : std::nullopt;
 }
 
@@ -316,6 +330,7 @@ std::optional<Task> Batch::Reclaim(std::uint64_t id, std::uint32_t attempt) {
 // spin.
 void Batch::PutBack(std::uint64_t id) {
   queue_.PutBack(id);
+  recorder_.OnPutBack(id);
   if (queue_.given_up() || recovering()) {
     AdvanceSoon();
   }
@@ -347,6 +362,7 @@ void Batch::OnEnded(std::uint64_t id, TaskResult result) {
   if (!task) {
     return;
   }
+  recorder_.OnEnded(id, result, ledger_.WillRetry(id, result), *active_);
   const std::string message = MessageFor(*task, result);
   const Output::Job job = output_.Collect(id, result.output);
   const std::size_t failures =
@@ -425,6 +441,9 @@ void Batch::Cancel(int signal) {
 }
 
 int Batch::Finish() {
+  if (active_ != nullptr) {
+    recorder_.Write(ledger_.counts(), *active_, /*is_final=*/true);
+  }
   if (ledger_.Finish() && active_ != nullptr) {
     active_->Close();
     if (recovery_ && !recovering()) {

@@ -36,6 +36,7 @@ struct Options {
   std::size_t halt = 0;  // start no more lines after so many failures
   Nanos timeout{};       // for each attempt; 0: none. The executor enforces it.
   std::string joblog;
+  std::string resume_command;  // for `ssictl status`
   Nanos time_to_save{};  // that a cancelled line gets on top of the usual time
   // A single command in place of `file`. Run() then needs `executor`.
   std::vector<std::string> command;

@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 
+#include "accounting/accounting.pb.h"
 #include "base/clock.h"
 #include "base/loop.h"
 #include "base/result.h"
@@ -111,6 +112,11 @@ class Executor {
   [[nodiscard]] virtual std::size_t Capacity() const = 0;
   // Completes the batch's progress report, and may correct `running`.
   virtual void Describe(wire::BatchStatus& status) const = 0;
+  // Adds what it knows of the task `record.key()`. It knows all from Take()
+  // until OnEnded() returns.
+  virtual void DescribeTask(accounting::Task& /*record*/) {}
+  // Sends a signal to one task, if it can be reached.
+  virtual void SignalTask(std::uint64_t /*id*/, int /*signal*/) {}
   // Returns whether nothing is left to wait for.
   [[nodiscard]] virtual bool Idle() = 0;
   // Called after the loop has stopped, if all results are durable in the

@@ -48,7 +48,8 @@ std::uint64_t FutureWorkers(const wire::WorkerPool& pool,
   const auto present = std::ranges::count_if(
       pool.workers(),
       [&](const auto& worker) { return counted.contains(worker.node()); });
-  return pool.state() == "active" && present < pool.max()
+  return pool.state() == "active" && !pool.is_automatic() &&
+                 present < pool.max()
              ? static_cast<std::uint64_t>(pool.max() - present)
              : 0;
 }

@@ -5,6 +5,7 @@
 #include <sys/wait.h>
 
 #include "base/exit_status.h"
+#include "base/utf8.h"
 #include "batch/user_signals.h"
 
 namespace ssi::batch {
@@ -28,6 +29,21 @@ std::string OutcomeText(const TaskResult& result) {
                            result.outcome == kCancelled
                                ? " when asked to terminate"
                                : "");
+}
+
+void DescribeResult(const TaskResult& result, accounting::Task& record) {
+  constexpr int kBySignal = 128;
+  const int status = WaitStatusOfCommand(result);
+  record.set_exit_status(WIFSIGNALED(status) ? kBySignal + WTERMSIG(status)
+                                             : WEXITSTATUS(status));
+  record.set_run_seconds(InSeconds(result.run_time));
+  if (result.outcome == TaskResult::Outcome::kCancelled) {
+    record.set_state(record.checkpointed_at() > 0 ? "saved" : "stopped");
+    record.set_cause("its batch was stopped");
+  } else {
+    record.set_state(Succeeded(result) ? "done" : "failed");
+    record.set_cause(Succeeded(result) ? "" : ValidUtf8(OutcomeText(result)));
+  }
 }
 
 std::string RetryText(unsigned retry, unsigned retries) {

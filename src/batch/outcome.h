@@ -12,6 +12,8 @@ namespace ssi::batch {
 bool Succeeded(const TaskResult& result);
 // "exit 1", "signal 9", "exit 0 when asked to terminate", "timed out".
 std::string OutcomeText(const TaskResult& result);
+// Sets the state, the cause and the other fields that follow from the result.
+void DescribeResult(const TaskResult& result, accounting::Task& record);
 // "retry 1 of 3 follows".
 std::string RetryText(unsigned retry, unsigned retries);
 // Returns the wait status that ssirun passes on for a single command.

@@ -229,13 +229,13 @@ std::vector<pid_t> Daemon::JobHeads() const {
 
 // Then nobody decides anything by this node's load.
 bool Daemon::MayRest() const {
-  return IsLoginNode() && !HasJobs() &&
+  return (IsLoginNode() || !pools_->empty()) && !HasJobs() &&
          (steering_->switches() & balancer::kAdopt) == 0 &&
          guests_->guests() == 0 && task_hosts_->IsVacated();
 }
 
 bool Daemon::IsLoginNode() const {
-  return options_.login_node.value_or(!pools_->empty());
+  return options_.login_node.value_or(pools_->MakeLoginNode());
 }
 
 void Daemon::StartHosting() {
@@ -377,7 +377,7 @@ void Daemon::StartSteering() {
       peers_->AnnounceDown();
       spdlog::info("left the cluster");
       // Stop only after the messages just queued.
-      loop_.Post([this] { loop_.stop(); });
+      allocation_->StopQueue([this] { loop_.Post([this] { loop_.stop(); }); });
     });
   };
   steering_ = std::make_unique<Steering>(

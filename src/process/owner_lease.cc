@@ -156,6 +156,24 @@ Result<std::unique_ptr<OwnerLease>> OwnerLease::Acquire(const std::string& path,
   }
 }
 
+std::string OwnerLease::Peek(const std::string& path) {
+  const LeaseOwner owner =
+      LeaseOwner::Parse(ReadLeaseFileName(path).value_or(""));
+  struct stat info {};
+  const bool lives =
+      owner.host == LeaseOwner::Self().host
+          ? StartOfProcess(owner.pid) == owner.start
+          : !owner.host.empty() && ::stat(path.c_str(), &info) == 0 &&
+                SystemClock().Real() - InNanos(info.st_mtim) < kTime / 2;
+  return lives ? owner.Describe() : "";
+}
+
+void OwnerLease::BreakIfExpired(const std::string& path) {
+  (void)BreakIfAbandoned(path, {[](const std::string& /*owner*/) {
+                           return true;
+                         }});
+}
+
 Status OwnerLease::Install() {
   const Nanos began = SystemClock().Boot();
   const std::string draft = fmt::format("{}-{:x}", path_, RandomId());

@@ -43,6 +43,11 @@ class OwnerLease {
   // If the owner lives, fails with kRetry and its description as the message.
   static Result<std::unique_ptr<OwnerLease>> Acquire(const std::string& path,
                                                      const Claim& claim);
+  // Returns the owner, or "" if it seems to be gone. A guess that needs no
+  // wait.
+  static std::string Peek(const std::string& path);
+  // Does the waiting of a later Acquire().
+  static void BreakIfExpired(const std::string& path);
   ~OwnerLease();
   OwnerLease(const OwnerLease&) = delete;
   OwnerLease& operator=(const OwnerLease&) = delete;

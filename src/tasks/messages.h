@@ -16,8 +16,8 @@ namespace ssi::tasks {
 inline constexpr proto::FrameType kTaskFrame{96};
 
 // Grows when BatchSetup gets a field that a host must not ignore.
-// 1: `gpus` and `requeue`.
-inline constexpr std::uint32_t kSetupRevision = 1;
+// 1: `gpus` and `requeue`. 2: submitted jobs.
+inline constexpr std::uint32_t kSetupRevision = 2;
 
 inline Status SendTaskMessage(proto::Channel& channel,
                               const google::protobuf::MessageLite& message) {

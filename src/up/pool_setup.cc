@@ -169,6 +169,7 @@ Status TakePoolOver(const std::string& directory, workers::PoolRecord& pool,
   SSI_ASSIGN(auto taken,
              workers::ReadPool(workers::PoolPath(directory, pool.tag())));
   taken.set_host(HostName());
+  taken.clear_queried_at();  // its jobs may have ended with their home
   SSI_TRY(workers::WritePool(directory, taken));
   pool = std::move(taken);
   report.Line(fmt::format("taking pool {} over from {}", name, host));

@@ -299,6 +299,7 @@ Status UnpackPrograms(const std::string& from, const std::string& to) {
   // The running executable cannot be modified, so replace it with a new file.
   SSI_TRY(WriteProgram(first,
                        std::string_view(parcel).substr(0, trailer.first_size)));
+  (void)!::symlink("ssictl", (from + "/ssibatch").c_str());
   RemoveOldDrafts(fs::path(to).parent_path());
   if (::rename(from.c_str(), to.c_str()) != 0 && errno != EEXIST &&
       errno != ENOTEMPTY) {

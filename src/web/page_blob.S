@@ -28,5 +28,6 @@ ssi_page_files:
         page_file "model.js"
         page_file "news.js"
         page_file "table.js"
+        page_file "tasks.js"
 ssi_page_files_end:
         .section .note.GNU-stack,"",@progbits

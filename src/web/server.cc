@@ -8,6 +8,7 @@
 #include "web/assets.h"
 #include "web/metrics.h"
 #include "web/origin.h"
+#include "web/task_routes.h"
 
 namespace ssi::web {
 
@@ -196,6 +197,9 @@ void Server::HandleData(const HttpRequest& request,
     respond(Json(past_.Tell()));
   } else if (request.path == "/api/request" && request.method == "POST") {
     Act(request, respond);
+  } else if (IsTaskRoute(request)) {
+    threads_.Run<HttpAnswer>([request] { return AnswerTaskRoute(request); },
+                             respond);
   } else {
     respond(HttpError(404, "not found: " + request.path));
   }

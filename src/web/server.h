@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/loop.h"
 #include "base/result.h"
+#include "base/worker_threads.h"
 #include "proto/listen.h"
 #include "web/access.h"
 #include "web/connections.h"
@@ -61,6 +62,7 @@ class Server {
   Nanos picture_time_{};
   std::vector<HttpRespond> waiting_;  // requests waiting for the next snapshot
   Connections connections_;
+  WorkerThreads threads_{loop_};
   std::map<std::uint16_t, std::unique_ptr<proto::Listener>> listeners_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -47,6 +47,7 @@ struct ListedJob {
 struct CheckedOptions {
   unsigned time_limit = 0;  // seconds; 0 if not known
   std::string warning{};
+  unsigned max_time = 0;  // of the partition; seconds; 0 if not known
 };
 
 // Threads: any. The methods block, and change no member.

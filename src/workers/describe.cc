@@ -34,6 +34,8 @@ wire::WorkerJob DescribeJob(const Job& job, double now) {
   worker.set_job(job.record.id());
   worker.set_state(PublicState(job.state));
   worker.set_reason(job.reason);
+  worker.set_stands_by(job.state == Job::State::kQueued &&
+                       !job.record.after().empty());
   worker.set_node(job.record.node());
   worker.set_cpus(job.record.cpus());
   worker.set_memory(job.record.memory());
@@ -53,6 +55,8 @@ wire::WorkerPool Describe(const Pool& pool) {
   const PoolRecord& record = pool.record();
   wire::WorkerPool shown;
   shown.set_name(pool.settings().name());
+  shown.set_tag(record.tag());
+  shown.set_is_automatic(pool.settings().is_automatic());
   shown.set_system(pool.settings().system());
   for (const auto& option : pool.settings().options()) {
     shown.add_options(ValidUtf8(option));

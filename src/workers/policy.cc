@@ -7,6 +7,7 @@
 
 #include "base/files.h"
 #include "base/text_format.h"
+#include "workers/standby.h"
 
 namespace ssi::workers {
 
@@ -39,10 +40,12 @@ bool IsExpiring(const Pool& pool, const Job& job) {
 }
 
 // A worker that takes no more work still accounts for the work that it holds.
-Capacity CapacityOf(const Job& job) {
+Capacity CapacityOf(const Pool& pool, const Job& job) {
   Capacity capacity{.node = job.record.node(),
                     .memory = job.record.memory(),
-                    .gpus = job.record.gpus()};
+                    .gpus = job.record.gpus(),
+                    .pool = pool.record().tag(),
+                    .is_reserved = pool.settings().is_automatic()};
   if (job.state == JobState::kRejoining ||
       (job.state == JobState::kRunning && job.node.is_open)) {
     capacity.cpus = job.record.cpus();
@@ -60,7 +63,9 @@ Capacity CapacityOfNext(const Pool& pool) {
   const PoolRecord& record = pool.record();
   return {.cpus = record.cpus() == 0 ? kAny : record.cpus(),
           .memory = record.cpus() == 0 ? UINT64_MAX : record.memory(),
-          .gpus = record.has_gpus() ? record.gpus() : kAny};
+          .gpus = record.has_gpus() ? record.gpus() : kAny,
+          .pool = record.tag(),
+          .is_reserved = pool.settings().is_automatic()};
 }
 
 bool RefusesPool(const Need& need, const Pool& pool) {
@@ -95,7 +100,7 @@ Needs UnmetNeeds(const PoolList& pools, const Demand& demand) {
   Needs needs = demand.needs;
   std::vector<Capacity> lasting = demand.other_nodes;
   ForEachJob(pools, [&](const Pool& pool, const Job& job) {
-    Capacity capacity = CapacityOf(job);
+    Capacity capacity = CapacityOf(pool, job);
     if (!IsExpiring(pool, job)) {
       lasting.push_back(capacity);
       return;
@@ -124,6 +129,21 @@ void OrderCancel(const Pool& pool, const Job& job, const std::string& reason,
   }
 }
 
+// The queue's demand is unknown while its process restarts or is gone.
+bool IsSurplus(const Pool& pool, const Job& job, Needs& needs,
+               const Plan& plan) {
+  if (pool.serves_queue() && (IsStandby(pool, job) || !plan.has_demand)) {
+    return false;
+  }
+  return IsStandby(pool, job) || !PlaceOnNext(pool, needs);
+}
+
+bool IsFor(const Pool& pool, const Need& need) {
+  return need.count > 0 &&
+         (need.pool.empty() ? !pool.settings().is_automatic()
+                            : need.pool == pool.record().tag());
+}
+
 // Assigns needs to the jobs that have yet to join, and cancels the others.
 void PlanAwaited(const Pool& pool, Needs& needs, Plan& plan) {
   auto count = std::ranges::count_if(pool.jobs(), [](const Job& job) {
@@ -140,9 +160,10 @@ void PlanAwaited(const Pool& pool, Needs& needs, Plan& plan) {
     } else if (job.state == JobState::kStarting &&
                pool.now() - job.since >= kJoinLimit) {
       OrderCancel(pool, job, "its ssid has not joined", plan);
-    } else if (!PlaceOnNext(pool, needs)) {
+    } else if (IsSurplus(pool, job, needs, plan)) {
       plan.surplus.insert(job.record.serial());
-      if (pool.now() - job.needed_at >= pool.settings().idle_seconds()) {
+      if (pool.now() - job.needed_at >= pool.settings().idle_seconds() ||
+          !job.record.after().empty()) {
         OrderCancel(pool, job, "no work waits for it", plan);
       }
     }
@@ -157,7 +178,7 @@ void PlanIdle(const Pool& pool, const Needs& needs, Plan& plan) {
     }
     // Work that fits gets some more time to arrive.
     if (Needs trial = needs;
-        PlaceAll(trial, CapacityOf(job)) &&
+        PlaceAll(trial, CapacityOf(pool, job)) &&
         idle < pool.settings().idle_seconds() + kDrainRetry) {
       continue;
     }
@@ -165,7 +186,7 @@ void PlanIdle(const Pool& pool, const Needs& needs, Plan& plan) {
       plan.drain.push_back(
           {job.record.serial(),
            "it was idle for " + FormatDuration(InNanos(idle))});
-    } else if (TotalCpus(needs) > 0 &&
+    } else if (plan.has_demand &&
                (job.worked_at == 0 ||
                 pool.jobs().size() >= pool.settings().max())) {
       plan.drain.push_back(
@@ -190,7 +211,7 @@ void PlanRemoval(const Pool& pool, Plan& plan) {
 
 // Returns a worker that would idle unless it took over from `old`, or null.
 const Job* FindSuccessor(const PoolList& pools, const Demand& demand,
-                         const Job& old) {
+                         const Pool& old_pool, const Job& old) {
   Needs needs = demand.needs;
   for (const Capacity& capacity : demand.other_nodes) {
     PlaceAll(needs, capacity);
@@ -207,10 +228,11 @@ const Job* FindSuccessor(const PoolList& pools, const Demand& demand,
     if (&job == &old) {
       return;
     }
-    const Capacity capacity = CapacityOf(job);
+    const Capacity capacity = CapacityOf(pool, job);
     PlaceAll(needs, capacity);
     const auto suits = [&](const Need& need) {
-      return SlotsIn(capacity, need) > 0 || SlotsIn(CapacityOf(old), need) == 0;
+      return SlotsIn(capacity, need) > 0 ||
+             SlotsIn(CapacityOf(old_pool, old), need) == 0;
     };
     if (job.state == JobState::kRunning && !IsExpiring(pool, job) &&
         pool.now() - job.since >= kSettleTime &&
@@ -242,7 +264,7 @@ void PlanHandovers(const PoolList& pools, const Demand& demand,
         plans[i].drain.push_back({job.record.serial(), job.reason});
       }
       const Job* next = IsExpiring(pool, job) && !pool.IsBeingRemoved()
-                            ? FindSuccessor(pools, demand, job)
+                            ? FindSuccessor(pools, demand, pool, job)
                             : nullptr;
       if (next != nullptr) {
         plans[i].drain.push_back(
@@ -261,7 +283,8 @@ void PlanHandovers(const PoolList& pools, const Demand& demand,
 std::string WhyNotNeeded(const Pool& pool, const Demand& demand,
                          const Needs& unmet, const Plan& plan) {
   for (const Job& job : pool.jobs()) {
-    if (job.IsAwaited() && !plan.surplus.contains(job.record.serial())) {
+    if (job.IsAwaited() && !IsStandby(pool, job) &&
+        !plan.surplus.contains(job.record.serial())) {
       return job.record.id().empty()
                  ? "waiting for the answer to a submission"
                  : fmt::format("waiting for job {} to start{}", job.record.id(),
@@ -269,20 +292,21 @@ std::string WhyNotNeeded(const Pool& pool, const Demand& demand,
     }
   }
   for (const Need& need : unmet) {
-    if (need.count > 0 && need.gpus > CapacityOfNext(pool).gpus) {
+    if (!IsFor(pool, need)) {
+      continue;
+    }
+    if (need.gpus > CapacityOfNext(pool).gpus) {
       return fmt::format("tasks with --gpus {} fit no worker, which has {}",
                          need.gpus, pool.record().gpus());
     }
-    if (need.count > 0 && SlotsIn(CapacityOfNext(pool), need) == 0) {
+    if (SlotsIn(CapacityOfNext(pool), need) == 0) {
       return fmt::format(
           "work that needs {} CPUs{} fits no worker ({} CPUs, {})", need.cpus,
           need.memory == 0 ? "" : " and " + FormatSize(need.memory),
           pool.record().cpus(), FormatSize(pool.record().memory()));
     }
-    if (need.count > 0) {
-      return "the waiting tasks could not use the last workers (see ssirun's "
-             "messages); `ssictl workers resume` tries again";
-    }
+    return "the waiting tasks could not use the last workers (see ssirun's "
+           "messages); `ssictl workers resume` tries again";
   }
   if (!demand.excluded.empty()) {
     return demand.excluded;
@@ -295,7 +319,8 @@ std::string WhyNotNeeded(const Pool& pool, const Demand& demand,
 std::string WhyNotAllowed(const Pool& pool, const Demand& demand,
                           std::size_t planned) {
   const PoolRecord& record = pool.record();
-  const std::size_t count = pool.jobs().size() + planned;
+  const std::size_t count =
+      pool.jobs().size() + planned + (LacksStandby(pool) ? 1 : 0);
   const unsigned max = pool.settings().max();
   if (count >= max) {
     return fmt::format("--max {} is reached{}", max,
@@ -387,7 +412,8 @@ std::vector<Plan> Decide(const std::vector<const Pool*>& pools, Demand demand) {
   Needs unmet = UnmetNeeds(pools, demand);
   std::vector<Plan> plans(pools.size());
   for (std::size_t i = 0; i < pools.size(); ++i) {
-    plans[i].has_demand = TotalCpus(demand.needs) > 0;
+    plans[i].has_demand = std::ranges::any_of(
+        demand.needs, std::bind_front(IsFor, std::cref(*pools[i])));
     if (pools[i]->IsBeingRemoved()) {
       PlanRemoval(*pools[i], plans[i]);
     } else {
@@ -397,6 +423,7 @@ std::vector<Plan> Decide(const std::vector<const Pool*>& pools, Demand demand) {
   }
   for (std::size_t i = 0; i < pools.size(); ++i) {
     PlanSubmissions(*pools[i], demand, unmet, plans[i]);
+    PlanStandby(*pools[i], plans[i]);
   }
   PlanHandovers(pools, demand, plans);
   return plans;
@@ -404,6 +431,9 @@ std::vector<Plan> Decide(const std::vector<const Pool*>& pools, Demand demand) {
 
 Plan DecideAtShutdown(const Pool& pool) {
   Plan plan{.reason = "ssid is stopping", .is_urgent = true};
+  if (pool.serves_queue() && pool.record().state() == PoolRecord::ACTIVE) {
+    return plan;  // a worker will take over
+  }
   for (const Job& job : pool.jobs()) {
     if (job.IsAwaited()) {
       OrderCancel(pool, job, plan.reason, plan);

@@ -228,7 +228,9 @@ void Pool::OnJoined(Job& job, const WorkerNode& node) {
   record_.set_cpus(std::max(record_.cpus(), node.cpus));
   record_.set_memory(std::max(record_.memory(), node.memory));
   record_.set_gpus(std::max(record_.gpus(), node.gpus));
-  record_.add_queue_waits(waited);
+  if (job.record.after().empty()) {
+    record_.add_queue_waits(waited);
+  }
   KeepNewest(record_.mutable_queue_waits(), kQueueWaits);
   record_.clear_failed_starts();
   Enter(job, kRunning, "");
@@ -301,6 +303,7 @@ std::string Pool::BeginSubmit() {
   JobRecord job;
   job.set_serial(record_.last_serial());
   job.set_submitted_at(now_);
+  job.set_after(plan_.after);
   AddJob(job, kSubmitting).reason = plan_.reason;
   ++revision_;
   return NameOf(job.serial());
@@ -486,7 +489,7 @@ void Pool::OnOver(const Job& job, const ListedJob& listed,
                            "job {}: {}",
                            kMaxFailedStarts, id, quote));
     }
-  } else if (plan_.has_demand) {
+  } else if (plan_.has_demand && job.record.after().empty()) {
     BackOff(fmt::format("job {} got no work", id));
   }
 }

@@ -161,9 +161,15 @@ void PoolRunner::Prepare() {
 
 void PoolRunner::Submit() {
   activity_ = Activity::kCommand;
-  Save([this, name = pool_.BeginSubmit()](const Status& saved) {
+  Settings settings = pool_.settings();
+  if (!pool_.plan().after.empty()) {
+    settings.add_options("--dependency=afterany:" + pool_.plan().after);
+  }
+  const auto system = MakeBatchSystem(settings, WorkerDirectory(pool_.record()),
+                                      context_.timeout);
+  Save([this, system, name = pool_.BeginSubmit()](const Status& saved) {
     Start<Result<std::string>>(
-        [saved, name, prepare = Preparation(), system = System()] {
+        [saved, name, prepare = Preparation(), system] {
           const Status ready = saved ? prepare() : saved;
           return ready ? system->Submit(name)
                        : Fail(ErrorCode::kDenied, "{}", ready.error().message);

@@ -167,8 +167,10 @@ class Slurm final : public BatchSystem {
       }
       if (RequestedTime(least).value_or(0) <= *most) {
         const auto usual = ParseSlurmTime(WordAfter(shown.out, "DefaultTime="));
-        return CheckedOptions{FiniteSeconds(
-            std::min(*most, wanted.value_or(usual.value_or(*most))))};
+        return CheckedOptions{
+            FiniteSeconds(
+                std::min(*most, wanted.value_or(usual.value_or(*most)))),
+            "", FiniteSeconds(most)};
       }
       problem = fmt::format(
           "the time limit {} exceeds MaxTime={} of partition {}, so the job "

@@ -37,7 +37,7 @@ void RemoveWorkerDirectory(const std::string& directory) {
   std::error_code ignored;
   for (const auto& path :
        {directory + "/key", directory + "/home", ScriptPath(directory),
-        directory + "/logs", directory}) {
+        QueueMarkerPath(directory), directory + "/logs", directory}) {
     std::filesystem::remove(path, ignored);
   }
 }

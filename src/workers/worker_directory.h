@@ -24,6 +24,10 @@ inline std::string WorkerDirectory(const PoolRecord& pool) {
 inline std::string ScriptPath(const std::string& directory) {
   return directory + "/job.sh";
 }
+// The queue of ssibatch writes its own path there while it uses the pool.
+inline std::string QueueMarkerPath(const std::string& directory) {
+  return directory + "/queue";
+}
 inline std::string LogPath(const std::string& directory,
                            const std::string& job) {
   return directory + "/logs/" + job + ".log";

@@ -1,4 +1,4 @@
-// The leases under which a batch uses its journals (base/owner_lease.h).
+// The leases under which a batch uses its journals (process/owner_lease.h).
 #ifndef SSI_BATCH_JOURNAL_JOURNAL_LEASES_H_
 #define SSI_BATCH_JOURNAL_JOURNAL_LEASES_H_
 

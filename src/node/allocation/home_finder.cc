@@ -1,6 +1,7 @@
 #include "node/allocation/home_finder.h"
 
 #include <fcntl.h>
+#include <unistd.h>
 
 #include <ranges>
 #include <sstream>
@@ -10,6 +11,7 @@
 #include <spdlog/spdlog.h>
 
 #include "base/files.h"
+#include "workers/worker_directory.h"
 
 namespace ssi {
 
@@ -26,9 +28,12 @@ void HomeFinder::Tick(Nanos now) {
   } else if (now - pause >= read_at_) {
     read_at_ = Nanos::max();
     reader_.Run<Result<std::string>>(
-        [path = path_] {
+        [path = path_, has_queue = has_queue_] {
           // Opening the directory makes NFS notice that the file was replaced.
-          (void)Open(path.substr(0, path.rfind('/')), O_RDONLY | O_DIRECTORY);
+          const std::string directory = path.substr(0, path.rfind('/'));
+          (void)Open(directory, O_RDONLY | O_DIRECTORY);
+          *has_queue =
+              ::access(workers::QueueMarkerPath(directory).c_str(), F_OK) == 0;
           return ReadFile(path, std::size_t{1} << 16);
         },
         std::bind_front(&HomeFinder::OnFile, this));

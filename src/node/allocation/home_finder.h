@@ -3,8 +3,10 @@
 #ifndef SSI_NODE_ALLOCATION_HOME_FINDER_H_
 #define SSI_NODE_ALLOCATION_HOME_FINDER_H_
 
+#include <atomic>
 #include <deque>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 
@@ -29,6 +31,8 @@ class HomeFinder {
   // earlier ones are preferred, and one that drops packets delays no other.
   void Tick(Nanos now);
   [[nodiscard]] bool IsHomeUp() const { return peers_.IsUp(home_); }
+  // Whether the queue of ssibatch uses the pool.
+  [[nodiscard]] bool has_queue() const { return *has_queue_; }
   // Returns why home has not been reached.
   [[nodiscard]] std::string Trouble() const;
 
@@ -45,6 +49,8 @@ class HomeFinder {
   std::deque<std::string> untried_;
   std::set<std::string> trying_;
   std::map<std::string, std::string> failures_;  // by address, or path_
+  std::shared_ptr<std::atomic<bool>> has_queue_ =
+      std::make_shared<std::atomic<bool>>();
   WorkerThreads reader_;
 };
 

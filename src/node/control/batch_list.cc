@@ -1,5 +1,7 @@
 #include "node/control/batch_list.h"
 
+#include <algorithm>
+
 #include "base/files.h"
 
 namespace ssi {
@@ -37,10 +39,21 @@ bool BatchList::IsNews(const wire::BatchStatus& status) const {
          known->second.status.startable() != status.startable();
 }
 
+bool BatchList::HasQueue() const {
+  return std::ranges::any_of(batches_, [](const auto& entry) {
+    return entry.second.status.is_queue();
+  });
+}
+
 void BatchList::AddTo(wire::JobsResponse& jobs) {
   DropEnded();
   for (const auto& [pid, batch] : batches_) {
-    *jobs.add_batches() = batch.status;
+    if (!batch.status.is_queue()) {
+      *jobs.add_batches() = batch.status;
+    }
+    for (const wire::BatchStatus& part : batch.status.parts()) {
+      (*jobs.add_batches() = part).set_home(node_);
+    }
   }
 }
 

@@ -57,13 +57,35 @@ std::vector<std::string> Problems(const StatusFacts& facts) {
   return problems;
 }
 
+const char* NextStep(const StatusFacts& facts, int nodes_up, bool has_work) {
+  const auto& pools = facts.nodes.pools();
+  if (!std::ranges::all_of(pools, &wire::WorkerPool::is_automatic)) {
+    return "`ssirun --direct CMD` runs on a worker; `ssictl workers log` has "
+           "the decisions.";
+  }
+  if (facts.has_queue && (nodes_up < 2 || !pools.empty())) {
+    return "`ssictl tasks` lists the jobs of ssibatch, and `ssictl why ID` "
+           "explains one.";
+  }
+  if (facts.nodes.nodes().empty()) {
+    return "`ssictl up HOST...` starts a cluster, and `ssictl local up` a "
+           "trial one.";
+  }
+  if (nodes_up < 2) {
+    return "`ssictl up HOST...` adds nodes.";
+  }
+  return has_work ? "`ssictl ps` shows where each process runs, and `ssictl "
+                    "why PID` why."
+                  : "`ssirun CMD` starts a job, and `ssirun -q FILE` one for "
+                    "each line.";
+}
+
 }  // namespace
 
 std::string StatusSummary(const StatusFacts& facts) {
   if (facts.nodes.nodes().empty()) {
-    return "No ssid runs on this machine.\n\n"
-           "Next: `ssictl up HOST...` starts a cluster, and `ssictl local up` "
-           "a trial one.\n";
+    return fmt::format("No ssid runs on this machine.\n\nNext: {}\n",
+                       NextStep(facts, 0, false));
   }
   int up = 0;
   int cpus = 0;
@@ -108,16 +130,8 @@ std::string StatusSummary(const StatusFacts& facts) {
   for (const std::string& problem : Problems(facts)) {
     text += "problem:    " + problem + "\n";
   }
-  return text + "\nNext: " +
-         (!facts.nodes.pools().empty()
-              ? "`ssirun --direct CMD` runs on a worker; `ssictl workers log` "
-                "has the decisions.\n"
-          : up < 2 ? "`ssictl up HOST...` adds nodes.\n"
-          : jobs == 0 && direct.batches == 0
-              ? "`ssirun CMD` starts a job, and `ssirun -q FILE` one "
-                "for each line.\n"
-              : "`ssictl ps` shows where each process runs, and "
-                "`ssictl why PID` why.\n");
+  return fmt::format("{}\nNext: {}\n", text,
+                     NextStep(facts, up, jobs > 0 || direct.batches > 0));
 }
 
 }  // namespace ssi

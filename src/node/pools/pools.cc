@@ -220,6 +220,12 @@ std::vector<workers::Plan> Pools::MakePlans() {
   for (const auto& runner : runners_) {
     workers::Pool& pool = runner->Current();
     pool.Observe(WorkersOf(pool.record().tag(), work, nodes, pool.now()));
+    if (work.has_queue) {
+      pool.set_serves_queue(
+          std::ranges::any_of(work.batches, [&pool](const auto& batch) {
+            return batch.direct().pool() == pool.record().tag();
+          }));
+    }
     if (!is_stopping_) {  // a shutdown of the machine ends the work too
       pool.SetWork(resumables);
     }
@@ -246,6 +252,9 @@ void Pools::Stop() {
     runner->Current().SetWork(survey_.Resumables(survey_.Look()));
   }
   is_stopping_ = true;
+  for (auto& [path, queue] : queues_) {
+    queue.Stop([] {});
+  }
   tick_.Start({}, [this] { Tick(); });
 }
 
@@ -263,6 +272,14 @@ void Pools::FinishStop() {
 
 // ---- requests ---------------------------------------------------------------
 
+// Other programs would wait in vain for the workers of an automatic pool.
+bool Pools::MakeLoginNode() const {
+  return has_lost_pool_ ||
+         std::ranges::any_of(runners_, [](const auto& runner) {
+           return !runner->pool().settings().is_automatic();
+         });
+}
+
 void Pools::AddTo(wire::NodesResponse& nodes) const {
   for (const auto& runner : runners_) {
     *nodes.add_pools() = workers::Describe(runner->pool());
@@ -271,6 +288,12 @@ void Pools::AddTo(wire::NodesResponse& nodes) const {
 
 void Pools::OnRequest(const wire::WorkersRequest& request,
                       const Respond& respond) {
+  if (request.action() == wire::WorkersRequest::SERVE_QUEUE && !is_stopping_) {
+    const std::string& path = request.settings();
+    queues_.try_emplace(path, loop_, std::vector{path}).first->second.Start();
+    respond(Answer("", false));
+    return;
+  }
   const auto changed = Apply(request);
   if (!changed) {
     respond(ErrorResponse(changed.error().message));
@@ -284,12 +307,16 @@ void Pools::OnRequest(const wire::WorkersRequest& request,
   const std::string name =
       changed->size() == 1 ? changed->front()->pool().settings().name() : "";
   const auto unsaved = std::make_shared<std::size_t>(changed->size());
+  // One pool may be gone before another has been saved.
+  const auto removed = request.action() == wire::WorkersRequest::REMOVE
+                           ? std::optional(Answer(name, false))
+                           : std::nullopt;
   for (auto* runner : *changed) {
-    runner->Save([this, unsaved, name, respond](const Status& saved) {
+    runner->Save([this, unsaved, name, removed, respond](const Status& saved) {
       if (*unsaved > 0 && (!saved || --*unsaved == 0)) {
         *unsaved = 0;
         respond(saved
-                    ? Answer(name, false)
+                    ? removed.value_or(Answer(name, false))
                     : ErrorResponse("the change lasts only until ssid exits: " +
                                     saved.error().message));
       }

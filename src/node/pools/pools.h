@@ -4,12 +4,14 @@
 #define SSI_NODE_POOLS_POOLS_H_
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "base/loop.h"
 #include "base/routine_timer.h"
+#include "node/pools/queue_keeper.h"
 #include "node/pools/work_survey.h"
 #include "proto/key.h"
 #include "workers/pool_runner.h"
@@ -40,9 +42,8 @@ class Pools {
   void AddTo(wire::NodesResponse& nodes) const;
   // A pool that another host has taken over still shows this to be a login
   // node.
-  [[nodiscard]] bool empty() const {
-    return runners_.empty() && !has_lost_pool_;
-  }
+  [[nodiscard]] bool MakeLoginNode() const;
+  [[nodiscard]] bool empty() const { return runners_.empty(); }
   // Submits no more jobs, and cancels the queued ones.
   void Stop();
   // Calls `then` when Stop() has done so, or after some seconds.
@@ -75,6 +76,7 @@ class Pools {
   WorkSurvey survey_;
   UniqueFd lock_;
   std::vector<std::unique_ptr<workers::PoolRunner>> runners_;
+  std::map<std::string, QueueKeeper> queues_;  // by path
   bool is_stopping_ = false;
   bool has_lost_pool_ = false;
   std::function<void()> on_stopped_;

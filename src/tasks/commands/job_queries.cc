@@ -94,7 +94,9 @@ std::vector<JobField> FieldsOf(const OwnJob& job, QueryTime now,
           {'N', "nodelist", "NODELIST", "localhost"},
           {'R', "reasonlist", "NODELIST(REASON)", "localhost"},
           {'B', "batchhost", "EXEC_HOST", "localhost"},
-          {'o', "command", "COMMAND", variable(kScriptVariable)},
+          {'o', "command", "COMMAND",
+           variable(job.Get(kOriginalVariable).empty() ? kScriptVariable
+                                                       : kOriginalVariable)},
           {'Z', "workdir", "WORK_DIR", variable("SLURM_SUBMIT_DIR")}};
 }
 

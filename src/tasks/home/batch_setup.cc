@@ -29,6 +29,27 @@ SaveSettings SaveSettingsOf(const CheckpointOptions& options) {
   return settings;
 }
 
+static RequeueSettings SignalSettingsOf(const RequeueOption& option) {
+  RequeueSettings settings;
+  settings.set_signal(option.signal);
+  settings.set_notice(option.notice.count());
+  settings.set_to_shell(option.to_shell);
+  return settings;
+}
+
+static void DescribeSubmission(const Submission& submission,
+                               BatchSetup& setup) {
+  setup.mutable_environment()->Assign(submission.environment.begin(),
+                                      submission.environment.end());
+  setup.set_umask(submission.umask);
+  setup.set_shell("/bin/bash");  // it passes on the functions of `module`
+  setup.set_needed_revision(2);
+  setup.mutable_job()->set_is_submitted(true);
+  if (submission.warning) {
+    *setup.mutable_warning() = SignalSettingsOf(*submission.warning);
+  }
+}
+
 BatchSetup DescribeBatch(const Options& options, const CallerPaths& caller,
                          const RunDirectory& run) {
   BatchSetup setup;
@@ -56,9 +77,7 @@ BatchSetup DescribeBatch(const Options& options, const CallerPaths& caller,
       options.streams_output && WasStreamOpen(STDOUT_FILENO) && out && error &&
       out->file_system == error->file_system && out->inode == error->inode);
   if (options.requeue) {
-    setup.mutable_requeue()->set_signal(options.requeue->signal);
-    setup.mutable_requeue()->set_notice(options.requeue->notice.count());
-    setup.mutable_requeue()->set_to_shell(options.requeue->to_shell);
+    *setup.mutable_requeue() = SignalSettingsOf(*options.requeue);
   } else if (!options.checkpoints.directory.empty()) {
     *setup.mutable_saving() = SaveSettingsOf(options.checkpoints);
   }
@@ -69,6 +88,9 @@ BatchSetup DescribeBatch(const Options& options, const CallerPaths& caller,
   job.set_cpus_per_rank(options.request.cpus_per_rank);
   job.set_submit_host(NodeName());
   setup.mutable_limits()->Add(options.limits.begin(), options.limits.end());
+  if (options.submission) {
+    DescribeSubmission(*options.submission, setup);
+  }
   return setup;
 }
 

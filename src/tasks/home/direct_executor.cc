@@ -43,6 +43,14 @@ class DirectExecutor final : public batch::Executor {
     return workers_.Capacity();
   }
   void Describe(wire::BatchStatus& status) const override;
+  void DescribeTask(accounting::Task& record) override {
+    requests_.DescribeTask(record);
+  }
+  void SignalTask(std::uint64_t id, int signal) override {
+    if (DirectTask* task = tasks_.Find(id)) {
+      (void)requests_.Signal(*task, signal);
+    }
+  }
   [[nodiscard]] bool Idle() override;
   void Close() override;
 
@@ -156,7 +164,10 @@ DirectExecutor::DirectExecutor(Loop& loop, Client& client, Options options)
 }
 
 Status DirectExecutor::Start() {
-  SSI_ASSIGN(caller_, CallerPaths::Read());
+  const auto& submission = options_.submission;
+  SSI_ASSIGN(caller_, submission ? CallerPaths::Of(submission->directory,
+                                                   submission->environment)
+                                 : CallerPaths::Read());
   refresh_.emplace(caller_.working_directory, caller_.home);
   SSI_TRY(requests_.Register(HasEarlierRun(client_)));
   SSI_ASSIGN(context_.run, OpenRun(client_, options_, caller_));
@@ -284,10 +295,13 @@ void DirectExecutor::StartOn(Worker& worker, DirectTask& task) {
     task.unfit.Exclude(worker.node(), "it does not share " + path);
     return;
   }
-  if (task.job_id == 0 && worker.needs_job_ids()) {
+  if (task.job_id == 0 && worker.needs_job_ids() && !options_.submission) {
     task.job_id = job_ids_.Next();
   }
   StartTask start = task.NextStart();
+  if (options_.submission) {
+    options_.submission->identify(start);
+  }
   start.set_as_is(options_.as_is && !task.has_run);
   start.set_shares_tmpdir(worker.shares_tmpdir());
   start.set_number(requests_.NumberOf(task));
@@ -304,6 +318,8 @@ void DirectExecutor::StartOn(Worker& worker, DirectTask& task) {
     return;
   }
   tasks_.OnStarted(task, worker.id(), worker.node());
+  const Nanos now = SystemClock().Real();
+  task.Record(task.EndEvent(TaskEvent::STARTED, now), worker.node(), now);
   failed_.NoteRunning(tasks_.all().size() - tasks_.waiting().size());
   task.progress.OnStarted(workers_.pools().TermsOf(worker.node()),
                           SystemClock().Monotonic());
@@ -381,6 +397,9 @@ void DirectExecutor::OnInherited(const Worker& worker,
     task->id = id;
     task->job_id = started.job_id();
     task->runs = task->inherited_runs = started.earlier_runs();
+    if (options_.runs_once) {  // the log of its last save may be gone
+      task->has_checkpoint = context_.run.ImageSize(id.task()) > 0;
+    }
     task->started_at = Nanos(started.started_at());
     task->run_time = Nanos(started.run_time());
     tasks_.OnStarted(*task, worker.id(), worker.node());
@@ -408,10 +427,14 @@ void DirectExecutor::OnEvent(Worker& worker, const TaskEvent& event) {
   StartMore();
   if (event.kind() == TaskEvent::STARTED) {
     OnInherited(worker, event);
-    return;
+  }
+  if (DirectTask* known = tasks_.Find(event.id().task());
+      known != nullptr && known->id.attempt() == event.id().attempt()) {
+    known->Record(event, worker.node(), SystemClock().Real());
   }
   DirectTask* task = RunningOn(worker, event.id().task());
-  if (task == nullptr || !IsSameStart(task->id, event.id())) {
+  if (event.kind() == TaskEvent::STARTED || task == nullptr ||
+      !IsSameStart(task->id, event.id())) {
     return;
   }
   if (event.has_started_over()) {
@@ -520,8 +543,8 @@ void DirectExecutor::End(DirectTask& task, TaskEvent end) {
   refresh_->AddLine(task.task.line);
   streams_.Finish(end, std::move(ended),
                   [this, id = task.task.id](batch::TaskResult result) {
-                    tasks_.Remove(id);
                     client_.OnEnded(id, std::move(result));
+                    tasks_.Remove(id);
                     StartMore();
                   });
 }

@@ -43,6 +43,15 @@ Result<std::uint32_t> ReserveJobIndexes(std::uint32_t count) {
 
 }  // namespace
 
+std::uint32_t JobIds::Reserve(std::uint32_t count) {
+  for (;;) {
+    if (const auto first = ReserveJobIndexes(count).value_or(RandomJobIndex());
+        first + count <= kCount) {
+      return kFirst + first;
+    }
+  }
+}
+
 std::uint32_t JobIds::Next() {
   constexpr std::uint32_t kLargestBlock = 4096;
   if (next_ == end_) {

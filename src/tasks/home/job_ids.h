@@ -15,6 +15,8 @@ class JobIds {
 
   // Without a usable counter the ids are random, and almost certainly distinct.
   std::uint32_t Next();
+  // Returns the first of `count` consecutive ids.
+  static std::uint32_t Reserve(std::uint32_t count);
 
  private:
   std::uint32_t next_ = 0;

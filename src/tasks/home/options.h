@@ -3,6 +3,8 @@
 #define SSI_TASKS_HOME_OPTIONS_H_
 
 #include <cstdint>
+#include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -10,11 +12,24 @@
 #include "job/whole/checkpoint_options.h"
 #include "tasks/home/requeue_option.h"
 #include "tasks/request.h"
+#include "tasks/tasks.pb.h"
 
 namespace ssi::tasks {
 
+// A job of ssibatch. Its caller is not the process that runs its tasks.
+struct Submission {
+  std::string directory;
+  std::vector<std::string> environment;
+  unsigned umask = 0;
+  std::function<std::string()> pool;  // the tag of the only one that it may use
+  Nanos uninterrupted{};  // the time that a task needs of one worker
+  std::optional<RequeueOption> warning;      // before the timeout
+  std::function<void(StartTask&)> identify;  // sets its job id and variables
+};
+
 struct Options {
   TaskRequest request;
+  std::optional<Submission> submission;
   bool keeps_worker_job = false;
   std::optional<RequeueOption> requeue;
   unsigned max_runs = 0;          // of an attempt; 0: no limit
@@ -25,6 +40,7 @@ struct Options {
   std::vector<std::string> command;  // empty for a task file
   bool from_checkpoint = false;      // for lines that have failed
   bool start_over = false;           // for tasks that cannot resume
+  bool runs_once = false;            // it fails rather than start again
   bool as_is = false;
   Nanos rehearsal{};           // between the saves of --rehearse; 0: none
   std::string resume_command;  // for its report

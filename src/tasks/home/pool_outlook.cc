@@ -59,20 +59,30 @@ std::string StateOfPool(const wire::WorkerPool& pool) {
   return fmt::format("pool {}: {}", pool.name(), pool.reason());
 }
 
+std::set<std::string> SuspendedWorkersOf(const wire::WorkerPool& pool) {
+  std::set<std::string> nodes;
+  for (const wire::WorkerJob& job : pool.workers()) {
+    if (job.state() == "suspended" && !job.node().empty()) {
+      nodes.insert(job.node());
+    }
+  }
+  return nodes;
+}
+
 }  // namespace
 
 void PoolOutlook::OnNodes(const wire::NodesResponse& nodes, Nanos now) {
   pools_.clear();
   suspended_.clear();
   for (const wire::WorkerPool& pool : nodes.pools()) {
-    if (pool.state() != "removing" && options_.near.empty()) {
+    if (pool.is_automatic()) {
+      automatic_.insert(pool.tag());
+    }
+    if (pool.state() != "removing" && options_.near.empty() &&
+        MayUse(pool.tag())) {
       pools_.push_back(pool);
     }
-    for (const wire::WorkerJob& job : pool.workers()) {
-      if (job.state() == "suspended" && !job.node().empty()) {
-        suspended_.insert(job.node());
-      }
-    }
+    suspended_.merge(SuspendedWorkersOf(pool));
   }
   const auto known = std::exchange(nodes_, {});
   for (const wire::NodeStatus& status : nodes.nodes()) {

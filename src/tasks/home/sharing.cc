@@ -57,14 +57,20 @@ bool MayShareTmpdir(const Environment& environment, const CallerPaths& caller) {
 }  // namespace
 
 Result<CallerPaths> CallerPaths::Read() {
-  CallerPaths caller;
   std::error_code error;
-  caller.working_directory = std::filesystem::current_path(error);
+  const std::string directory = std::filesystem::current_path(error);
   if (error) {
     return FailErrno(error.value(), "find the working directory");
   }
+  return Of(directory, OwnEnvironment());
+}
+
+CallerPaths CallerPaths::Of(const std::string& directory,
+                            const Environment& variables) {
+  CallerPaths caller;
+  caller.working_directory = directory;
   caller.home = HomeDir().value_or("");
-  const Environment environment = WithoutJobVariables(OwnEnvironment());
+  const Environment environment = WithoutJobVariables(variables);
   if (MayShareTmpdir(environment, caller)) {
     caller.tmpdir = ValueIn(environment, "TMPDIR");
   }

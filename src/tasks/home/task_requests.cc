@@ -10,6 +10,7 @@
 #include "job/processes.h"
 #include "job/whole/open_host.h"
 #include "migration/limits.h"
+#include "proto/task_numbers.h"
 #include "tasks/ended_output.h"
 
 namespace ssi::tasks {
@@ -380,6 +381,34 @@ void TaskRequests::OnEnded(DirectTask& task, const batch::TaskResult& result) {
 }
 
 // ---- descriptions -----------------------------------------------------------
+
+void TaskRequests::DescribeTask(accounting::Task& record) const {
+  const DirectTask* task = tasks_.Find(record.key());
+  record.set_number(task != nullptr
+                        ? NumberOf(*task)
+                        : first_number_ +
+                              static_cast<std::int32_t>(
+                                  record.line() % proto::kTaskNumbersPerBatch));
+  if (record.id().empty()) {
+    record.set_id(std::to_string(record.number()));
+  }
+  if (task == nullptr) {
+    return;
+  }
+  record.MergeFrom(task->record);
+  const bool waits = task->state == DirectTask::State::kWaiting;
+  record.set_state(!waits ? "running"
+                   : record.checkpointed_at() > 0 || task->has_checkpoint
+                       ? "saved"
+                       : "waiting");
+  record.set_node(waits ? "" : task->node);
+  record.set_starts(task->id.attempt() + task->id.start() +
+                    (waits || task->node.empty() ? 0 : 1));
+  record.set_cpu_seconds(
+      std::max(record.cpu_seconds(),
+               task->earlier_cpu_seconds + task->usage.cpu_seconds()));
+  record.set_peak_memory(std::max(record.peak_memory(), task->usage.memory()));
+}
 
 wire::ProcessStatus TaskRequests::Describe(const DirectTask& task) const {
   wire::ProcessStatus process;

@@ -57,6 +57,9 @@ class TaskRequests {
   void OnInspected(const Inspection& inspected);
   // Lets a task go anywhere if its target has become unusable.
   void CheckTarget(DirectTask& task);
+  Status Signal(DirectTask& task, int signal);
+  // See batch::Executor.
+  void DescribeTask(accounting::Task& record) const;
 
  private:
   struct Departure {
@@ -73,7 +76,6 @@ class TaskRequests {
   Result<DirectTask*> TaskOf(std::int32_t pid);
   std::optional<wire::Response> Move(DirectTask& task,
                                      const wire::Request& request);
-  Status Signal(DirectTask& task, int signal);
   void EndMove(DirectTask& task, wire::MoveResponse::Outcome outcome,
                const std::string& reason);
   bool AnswerAll(Waiting& waiting, const DirectTask& task,

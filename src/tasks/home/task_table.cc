@@ -3,9 +3,24 @@
 #include <algorithm>
 #include <utility>
 
+#include "accounting/writer.h"
 #include "proto/task_numbers.h"
+#include "tasks/messages.h"
 
 namespace ssi::tasks {
+
+static const char* EventName(TaskEvent::Kind kind) {
+  switch (kind) {
+    case TaskEvent::STARTED:
+      return "started";
+    case TaskEvent::CHECKPOINTED:
+      return "checkpoint";
+    case TaskEvent::SAVED:
+      return "saved";
+    default:
+      return EndsAttempt(kind) ? "ended" : "interrupted";
+  }
+}
 
 std::string DirectTask::Name() const {
   return task.line_number == 0 ? "the command"
@@ -35,8 +50,31 @@ void DirectTask::Account(const TaskEvent& event) {
   }
 }
 
+void DirectTask::Record(const TaskEvent& event, const std::string& on_node,
+                        Nanos now) {
+  const double time = InSeconds(event.time() == 0 ? now : Nanos(event.time()));
+  const TaskEvent::Kind kind = event.kind();
+  record.set_cpu_seconds(
+      std::max(record.cpu_seconds(), event.total_cpu_seconds()));
+  record.set_peak_memory(std::max(record.peak_memory(), event.peak_memory()));
+  if (kind == TaskEvent::CHECKPOINTED || kind == TaskEvent::SAVED) {
+    record.set_checkpointed_at(std::max(record.checkpointed_at(), time));
+  }
+  if (IsSameStart(id, event.id()) &&
+      (kind == TaskEvent::STARTED || !EndsStart(kind) ||
+       kind == TaskEvent::SAVED)) {
+    record.set_run_seconds(InSeconds(Nanos(event.run_time())));
+    record.set_as_of(time);
+  }
+  if (kind != TaskEvent::RUNNING) {
+    accounting::AddEvent(record, EventName(kind), on_node, time);
+  }
+}
+
 StartTask DirectTask::NextStart() const {
   StartTask start;
+  start.set_cpu_seconds(record.cpu_seconds());
+  start.set_peak_memory(record.peak_memory());
   *start.mutable_id() = id;
   start.set_job_id(job_id);
   start.set_earlier_runs(runs);

@@ -34,6 +34,8 @@ struct DirectTask {
   [[nodiscard]] bool IsSupersededBy(const StartId& other) const;
   // Takes note of progress that a loss can no longer take away.
   void Account(const TaskEvent& event);
+  // Adds an event to `record`. Those from logs may come in any order.
+  void Record(const TaskEvent& event, const std::string& on_node, Nanos now);
   // Without its number, script and output.
   [[nodiscard]] StartTask NextStart() const;
   // For an end that no host reports.
@@ -67,6 +69,7 @@ struct DirectTask {
 
   TaskUsage usage;
   double earlier_cpu_seconds = 0;
+  accounting::Task record;  // what the hosts' events have told
   std::deque<wire::HistoryEntry> history;
 };
 

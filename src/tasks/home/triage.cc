@@ -42,6 +42,10 @@ bool Triage::PrefersOtherNode(const DirectTask& task,
          });
 }
 
+bool Triage::MustNotRunAgain(const DirectTask& task) const {
+  return options_.runs_once && task.runs > 0 && !task.has_checkpoint;
+}
+
 // Suspects run apart, so that the next death of a host shows the culprit.
 bool Triage::MayStartOn(const DirectTask& task, const std::string& node) const {
   const auto is_suspect_there = [&node](const auto& entry) {
@@ -50,6 +54,7 @@ bool Triage::MayStartOn(const DirectTask& task, const std::string& node) const {
            other.progress.IsSuspect();
   };
   return HasTime(task, node) && !PrefersOtherNode(task, node) &&
+         !MustNotRunAgain(task) &&
          !(task.progress.IsSuspect() &&
            std::ranges::any_of(tasks_.all(), is_suspect_there));
 }
@@ -118,6 +123,11 @@ bool Triage::CannotResume(const DirectTask& task) const {
 }
 
 std::string Triage::Review(DirectTask& task) {
+  if (MustNotRunAgain(task)) {
+    return fmt::format(
+        "it was interrupted on {} without a checkpoint, and has --no-requeue",
+        task.node);
+  }
   if (CannotResume(task) && options_.start_over) {
     task.must_start_over = true;
     task.unfit = {};

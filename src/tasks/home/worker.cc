@@ -163,7 +163,8 @@ Status Worker::OnWelcome(const Welcome& welcome) {
   if (!is_inherited() &&
       welcome.revision() < context_.setup.needed_revision()) {
     return Fail(ErrorCode::kDenied,
-                "its ssid is too old for --gpus and --requeue: repeat `ssictl "
+                "its ssid is too old for --gpus, --requeue and ssibatch: "
+                "repeat `ssictl "
                 "up` or `ssictl workers add`");
   }
   needs_job_ids_ = welcome.needs_job_ids();

@@ -43,7 +43,8 @@ void WorkerSet::OnNodes(const Result<wire::NodesResponse>& nodes) {
         options_.near.empty()
             ? &status != &nodes->nodes(0)
             : std::ranges::count(options_.near, info.name()) > 0;
-    if (!is_allowed || status.state() != "up") {
+    if (!is_allowed || status.state() != "up" ||
+        !pools_.MayUse(info.pool_tag())) {
       continue;
     }
     Node& node = nodes_[info.name()];
@@ -109,7 +110,9 @@ void WorkerSet::GiveUp(const std::string& node, const std::string& reason) {
 
 bool WorkerSet::IsGivenUp(const std::string& node) const {
   const auto found = nodes_.find(node);
-  return found != nodes_.end() && !found->second.given_up.empty();
+  return (found != nodes_.end() && !found->second.given_up.empty()) ||
+         (options_.submission &&
+          TimeLeftOn(node) < options_.submission->uninterrupted);
 }
 
 Nanos WorkerSet::TimeLeftOn(const std::string& node) const {
@@ -223,7 +226,7 @@ void WorkerSet::Adjust(std::size_t waiting, const Demand& demand) {
   }
   std::vector<balancer::TaskNode> others;
   for (const auto& [name, node] : nodes_) {
-    if (waiting > 0 && !asked.contains(name) && node.given_up.empty() &&
+    if (waiting > 0 && !asked.contains(name) && !IsGivenUp(name) &&
         clock_.Monotonic() >= node.retry_at && demand(name) > 0) {
       others.push_back({name, node.slots, node.busy});
     }

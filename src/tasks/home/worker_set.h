@@ -43,6 +43,7 @@ class WorkerSet {
   void Adjust(std::size_t waiting, const Demand& demand);
   // Starts no more tasks on a node, for as long as there is another one.
   void GiveUp(const std::string& node, const std::string& reason);
+  // Also if it ends too soon for a task that cannot be saved.
   [[nodiscard]] bool IsGivenUp(const std::string& node) const;
   // Returns hosts that have ended long ago and are not needed, each once.
   std::vector<std::string> TakeObsolete(const NameTest& is_needed);

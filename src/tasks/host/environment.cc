@@ -14,6 +14,18 @@ bool IsVariable(const std::string& variable, std::string_view name) {
 
 }  // namespace
 
+void OverrideVariables(Environment& environment, const Environment& changes) {
+  for (const std::string& change : changes) {
+    std::erase_if(environment, [name = NameOfVariable(change) +
+                                       "="](const std::string& one) {
+      return one.starts_with(name);
+    });
+    if (change.contains('=')) {
+      environment.push_back(change);
+    }
+  }
+}
+
 void RemoveJobServer(Environment& environment) {
   for (const char* name : {"MAKEFLAGS", "MFLAGS"}) {
     std::string flags = ValueIn(environment, name);

@@ -31,6 +31,9 @@ std::string ValueIn(const Environment& environment, std::string_view name);
 void SetVariable(Environment& environment, std::string_view name,
                  const std::string& value);
 
+// NAME=VALUE in `changes` sets a variable, and NAME removes it.
+void OverrideVariables(Environment& environment, const Environment& changes);
+
 // Removes the job server of an enclosing make, and its -j.
 void RemoveJobServer(Environment& environment);
 

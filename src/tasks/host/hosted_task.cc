@@ -38,6 +38,10 @@ TaskEvent HostedTask::Event(TaskEvent::Kind kind) const {
   event.set_job_id(start_.job_id());
   event.set_earlier_runs(start_.earlier_runs());
   event.set_cpu_seconds(saved_cpu_seconds_);
+  event.set_total_cpu_seconds(
+      start_.cpu_seconds() + std::max(saved_cpu_seconds_, reaped_cpu_seconds_));
+  event.set_peak_memory(std::max(start_.peak_memory(), peak_memory_));
+  event.set_time(SystemClock().Real().count());
   return event;
 }
 
@@ -65,6 +69,9 @@ void HostedTask::Start(const wire::Slot& slot) {
     linger_.Start(std::chrono::seconds(1),
                   [this] { Finish(); });  // the shortage may pass
   } else if (context_.setup.timeout() > 0) {
+    awaits_warning_ = context_.setup.has_warning() &&
+                      context_.setup.timeout() - start_.run_time() >
+                          context_.setup.warning().notice();
     AwaitTimeout();
   }
 }

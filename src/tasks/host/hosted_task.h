@@ -42,7 +42,7 @@ class HostedTask {
   void OnCommand(const TaskCommand& command);
   void OnHomeGone();
   // `peak_memory` is that of its largest process.
-  void OnChildExited(int wait_status, std::uint64_t peak_memory);
+  void OnChildExited(const ReapedChild& child);
 
   // `failed` is called if the task runs on.
   void SaveAndStop(const std::string& reason,
@@ -101,6 +101,7 @@ class HostedTask {
 
   // ---- hosted_task_end.cc ----
   void AwaitTimeout();
+  void WarnOfTimeout();
   void Cancel(int signal);
   // The first verdict replaces EXITED.
   void SetVerdict(TaskEvent::Kind kind, const std::string& text);
@@ -127,6 +128,8 @@ class HostedTask {
   SaveHistory saves_;
   bool awaits_early_checkpoint_ = false;
   double saved_cpu_seconds_ = 0;
+  double reaped_cpu_seconds_ = 0;
+  bool awaits_warning_ = false;
   double restore_cpu_seconds_ = 0;
   bool was_idle_ = false;  // when it was last saved or interrupted
   mutable std::uint64_t peak_memory_ = 0;  // as seen by Usage()

@@ -4,6 +4,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/files.h"
 #include "process/procfs/status_text.h"
 
@@ -27,6 +28,8 @@ std::vector<ReapedChild> ReapChildren(bool counts_writes) {
     rusage used{};
     ::wait4(child.pid, &child.wait_status, __WALL, &used);
     child.peak_memory = static_cast<std::uint64_t>(used.ru_maxrss) << 10;
+    child.cpu_seconds =
+        InSeconds(InNanos(used.ru_utime) + InNanos(used.ru_stime));
     if (const auto after = written(); before && after) {
       child.written = *after - *before;
     }

@@ -16,6 +16,7 @@ struct ReapedChild {
   pid_t session = 0;
   int wait_status = 0;
   std::uint64_t peak_memory = 0;
+  double cpu_seconds = 0;
   std::optional<std::uint64_t> written;  // bytes, to any kind of file
 };
 

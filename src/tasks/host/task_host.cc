@@ -485,7 +485,7 @@ void TaskHost::Reap() {
         tasks_, child.pid,
         [](const auto& entry) { return entry.second->child(); });
     if (task != tasks_.end()) {
-      task->second->OnChildExited(child.wait_status, child.peak_memory);
+      task->second->OnChildExited(child);
     } else {
       debuggers_.OnChildExited(child.pid, child.wait_status);
     }

@@ -36,6 +36,7 @@ JobBuilder::JobBuilder(const BatchSetup& setup, bool is_movable)
     common_.restarts = 0;
   }
   common_.is_movable = is_movable;
+  is_submitted_ = settings.is_submitted();
   const std::string slurm_id = ValueIn(node_, "SLURM_JOB_ID");
   const std::string id =
       slurm_id.empty() ? ValueIn(node_, "PBS_JOBID") : slurm_id;
@@ -97,6 +98,9 @@ Result<std::vector<std::string>> JobBuilder::Build(
     spec.real_directories.push_back(ValueIn(caller_, "TMPDIR"));
   }
   job.script = ReadJobScript(start.script(), caller_);
+  if (is_submitted_) {
+    job.script.options.clear();
+  }
   std::vector<std::string> warnings;
   if (gives_own_jobs()) {
     job.id = std::to_string(start.job_id());
@@ -110,6 +114,8 @@ Result<std::vector<std::string>> JobBuilder::Build(
     }
   }
   spec.environment = TaskEnvironment(caller_, node_, job);
+  OverrideVariables(spec.environment,
+                    {start.variables().begin(), start.variables().end()});
   SetVariable(spec.environment, "SSI_CONTROL", ControlSocketPath());
   if (gives_own_jobs() && job.restarts) {
     SetVariable(spec.environment, kRequeueVariable, std::to_string(::getpid()));

@@ -45,6 +45,7 @@ class JobBuilder {
   Environment node_ = OwnEnvironment();
   std::string runtime_;
   TaskJob common_;
+  bool is_submitted_ = false;
   WorkerJob worker_;
   SiteScratch scratch_;
   EarlyTracing early_tracing_;

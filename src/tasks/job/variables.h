@@ -23,6 +23,8 @@ inline constexpr const char* kStartVariable = "SSI_JOB_START";
 inline constexpr const char* kTimeoutVariable = "SSI_JOB_TIMEOUT";  // seconds
 // The script's path, which scripts get from `scontrol show job`.
 inline constexpr const char* kScriptVariable = "SSI_JOB_SCRIPT";
+// Replaces that path under ssibatch, which runs a copy.
+inline constexpr const char* kOriginalVariable = "SSI_JOB_ORIGINAL";
 // Under --requeue, the pid of the task host. `scontrol requeue` queues
 // RequeueSignal() for it, with the task's id.
 inline constexpr const char* kRequeueVariable = "SSI_JOB_REQUEUE";

@@ -16,7 +16,8 @@ async function ask(path, secret, body) {
     body,
     signal: AbortSignal.timeout(kPatience),
   });
-  const answer = await response.json();
+  const isText = response.headers.get("Content-Type")?.startsWith("text/");
+  const answer = isText ? { text: await response.text() } : await response.json();
   if (response.status === 401) {
     throw new Refused(answer.error);
   }
@@ -68,9 +69,13 @@ export class Api {
 
   // Sends a Request of control.proto. Returns its Response, or {} if it is
   // still in progress.
-  async request(what) {
+  request(what) {
+    return this.post("api/request", JSON.stringify(what));
+  }
+
+  async post(path, body) {
     try {
-      return await ask("api/request", this.session, JSON.stringify(what));
+      return await ask(path, this.session, body);
     } catch (error) {
       return { error: error instanceof Refused ? error.message : "ssid does not answer." };
     }

@@ -10,6 +10,7 @@ import {
 } from "./model.js";
 import { showBatches, showJobs, showMoves, showWorkers } from "./news.js";
 import { Table } from "./table.js";
+import { Tasks } from "./tasks.js";
 
 const byId = (id) => document.getElementById(id);
 
@@ -136,6 +137,7 @@ async function start() {
     showTrouble(error.message);
     return;
   }
+  new Tasks(api);
   await api.follow(onPicture, onTrouble);
 }
 

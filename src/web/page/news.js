@@ -66,7 +66,7 @@ function fillBatch(item, batch) {
   bar.max = Math.max(1, lines);
   bar.value = done + failed;
   setText(about, [
-    `${done + failed} of ${lines}${batch.all_known ? "" : " or more"} done on ${batch.home}`,
+    `${done} of ${lines}${batch.all_known ? "" : " or more"} done on ${batch.home}`,
     `${Number(batch.running ?? 0)} running`,
     failed > 0 ? `${failed} failed` : "",
     tellDirectBatch(batch),
@@ -76,6 +76,7 @@ function fillBatch(item, batch) {
 
 export function showBatches(batches) {
   byId("batches-part").hidden = batches.length === 0;
+  byId("jobs-part").hidden = !byId("no-jobs").hidden && (batches.length > 0 || !byId("work").hidden);
   keep(byId("batches"), batches, (batch) => `${batch.home}/${batch.pid}`,
     (batch) => make("li", {}, make("b"),
       make("progress", { "aria-label": `Progress of ${batch.name}` }), make("p")),

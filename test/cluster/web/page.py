@@ -124,6 +124,35 @@ def check_steering(browser: Browser) -> None:
     assert browser.errors() == []
 
 
+def check_tasks(browser: Browser) -> None:
+    def await_text(selector: str, text: str) -> None:
+        eventually(lambda: text in browser.text(selector))
+
+    (FOLDER / "lines").write_text(f"true\nfalse\nexit 3\necho '{HOSTILE}' $((6 * 7)); exec sleep 70\n")
+    with subprocess.Popen([PROGRAMS / "ssirun", "--direct", "-q", "lines"]) as batch:
+        try:
+            browser.open(ssictl("web").strip())
+            await_text("#task-counts", "1 done · 2 failed · 1 running")
+            assert "No jobs" not in browser.text()
+            browser.click("#find-task")
+            browser.press(*"img")
+            await_text("#task-counts", "1 shown")
+            browser.click("#tasks button")
+            await_text("#task-log", f"{HOSTILE} 42")
+            await_text("#task-runs", "running")
+            assert browser.run("return document.images.length") == 0
+            browser.run("window.confirm = () => true")
+            browser.click("#task-cancel")
+            assert batch.wait(20) != 0
+            browser.wait_for("return document.querySelector('#task-cancel').hidden")
+        finally:
+            batch.terminate()
+    browser.click("#task-close")
+    browser.resize(320, 800)
+    assert browser.run("return document.documentElement.scrollWidth") <= 320
+    assert browser.errors() == []
+
+
 # A page of another site, which even knows the secret of the session.
 FOREIGN = """
 const [url, secret, done] = arguments;
@@ -187,7 +216,8 @@ def check_guards(browser: Browser) -> None:
 
 def main() -> None:
     with Browser(FOLDER) as browser:
-        {"steering": check_steering, "guards": check_guards}[sys.argv[1]](browser)
+        {"steering": check_steering, "guards": check_guards,
+         "tasks": check_tasks}[sys.argv[1]](browser)
 
 
 if __name__ == "__main__":

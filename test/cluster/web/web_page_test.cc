@@ -14,8 +14,11 @@ namespace {
 void CheckInBrowser(const std::string& what) {
   SkipTestWithout("chromedriver");
   SkipTestWithout("mawk");
-  const Cluster cluster;
   const TemporaryDirectory directory;
+  const Cluster cluster(
+      2, what == "tasks"
+             ? std::vector<std::string>{"--shared", directory.path()}
+             : std::vector<std::string>());
   Spawn spawn;
   // -B: it writes nothing beside its sources.
   spawn.command = {"python3", "-B",
@@ -34,6 +37,10 @@ TEST_CASE("the page migrates processes by keyboard and by mouse", "[sample]") {
 
 TEST_CASE("the page requires its link and fits every screen size", "[sample]") {
   CheckInBrowser("guards");
+}
+
+TEST_CASE("the page filters tasks, shows a log and cancels", "[sample]") {
+  CheckInBrowser("tasks");
 }
 
 // One that nobody has just now.

@@ -38,6 +38,18 @@ TEST_CASE("new pools go to the state directory, and old ones stay",
   CHECK(RunCase("state") == "exit 0");
 }
 
+TEST_CASE("status counts a batch's lines, also after it has stopped",
+          "[sample]") {
+  (void)CriuOrSkip();
+  CHECK(RunCase("progress") == "exit 0");
+}
+
+TEST_CASE("submitted jobs depend on each other, are retried and cancelled",
+          "[sample]") {
+  (void)CriuOrSkip();
+  CHECK(RunCase("submitted") == "exit 0");
+}
+
 TEST_CASE("a short job checks the site", "[sample]") {
   (void)CriuOrSkip();
   CHECK(RunCase("check", "slurm") == "exit 0");

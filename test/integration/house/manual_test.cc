@@ -75,7 +75,8 @@ std::map<std::string, std::string> SubcommandsOfPage(const std::string& page) {
 
 TEST_CASE("help fits a terminal, has an example and no parser notation",
           "[house]") {
-  const std::string program = GENERATE("ssid", "ssirun", "ssictl", "ssimon");
+  const std::string program =
+      GENERATE("ssid", "ssirun", "ssictl", "ssimon", "ssibatch");
   const std::string help = HelpOf(program, "");
   CHECK_THAT(help, Catch::Contains("\n  $ " + program));
   CHECK(Matches(help, R"((.{81}|Excludes:|Needs:|\{false\}|UINT|TEXT))") ==
@@ -85,7 +86,7 @@ TEST_CASE("help fits a terminal, has an example and no parser notation",
 }
 
 TEST_CASE("options of the programs are those of their man pages", "[house]") {
-  for (const char* program : {"ssid", "ssirun", "ssimon"}) {
+  for (const char* program : {"ssid", "ssirun", "ssimon", "ssibatch"}) {
     INFO(program);
     auto options = OptionsOfHelp(HelpOf(program, ""));
     CHECK(options.size() > 4);
@@ -123,7 +124,7 @@ TEST_CASE("subcommands of ssictl and their options are those of its man page",
 TEST_CASE("the man pages have no mistakes that groff finds", "[house]") {
   SkipTestWithout("groff");
   for (const char* page :
-       {"ssid.1", "ssirun.1", "ssictl.1", "ssimon.1", "ssi.3"}) {
+       {"ssid.1", "ssirun.1", "ssictl.1", "ssimon.1", "ssibatch.1", "ssi.3"}) {
     Spawn groff;
     groff.command = {"groff",  "-man",
                      "-Tutf8", "-ww",

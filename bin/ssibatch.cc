@@ -1,0 +1,74 @@
+#include "ssibatch.h"
+
+#include <iostream>
+
+#include "command_line.h"
+#include "queue/submit.h"
+
+namespace ssi {
+
+namespace {
+
+constexpr const char* kSsibatchHelp =
+    R"(Submit a job script that may run for longer than one Slurm allocation.
+
+Usage: ssibatch [OPTIONS] SCRIPT [ARGUMENTS]
+
+Options are read as sbatch reads them, also from #SBATCH lines. Common ones:
+  -t, --time TIME           Total run time; may exceed the partition's limit
+  -p, --partition NAME      Partition of the workers
+  -c, --cpus-per-task N     CPUs for each rank
+  -n, --ntasks N            Ranks, all on one node
+      --mem SIZE            Memory, like 4G
+  -J, --job-name NAME       Name (default: the script's)
+  -o, --output FILE         Log (default slurm-%j.out)
+  -e, --error FILE          Separate log for standard error
+  -a, --array LIST          Indexes, like 1-100%10
+  -d, --dependency LIST     Like afterok:ID, with ids from ssibatch
+      --nice[=N]            Let your other jobs go first
+      --no-requeue          Fail rather than start again without a checkpoint
+      --requeue             Start again even if a checkpoint cannot be resumed
+      --wrap COMMAND        Run a command instead of a script
+      --parsable            Print only the job's id
+  -W, --wait                Wait for the job, and exit with its status
+      --test-only           Show the job and its pool, and submit nothing
+
+Options of ssi (on #SSI lines also without "ssi-"):
+      --ssi-max N           Slurm jobs of a new pool (default 8)
+      --ssi-every TIME      Interval of checkpoints, written like --time
+      --ssi-requeue[=SIGNAL[@SECONDS]]
+                            For a program that saves itself
+      --ssi-reconnect       Save the job despite outgoing connections
+      --ssi-no-io-uring     Deny io_uring, which cannot be saved
+      --ssi-hand-over       Leave no process on the login node
+  -h, --help                Print this help
+  -V, --version             Print the version
+
+Examples:
+  $ ssibatch --time 30-0 job.sh
+  $ ssictl tasks
+)";
+
+Result<int> SubmitOrExplain(const std::vector<std::string>& arguments) {
+  SSI_ASSIGN(const auto options, queue::ReadCommandLine(arguments));
+  if (options.Has("help") || options.Has("usage") || options.Has("version")) {
+    return PrintText("ssibatch", options.Has("version")
+                                     ? VersionLine("ssibatch") + "\n"
+                                     : kSsibatchHelp)
+               ? 0
+               : 1;
+  }
+  return queue::Submit(options);
+}
+
+}  // namespace
+
+int RunSsibatch(const std::vector<std::string>& arguments) {
+  const auto status = SubmitOrExplain(arguments);
+  if (!status) {
+    std::cerr << "ssibatch: " << status.error().message << '\n';
+  }
+  return status.value_or(1);
+}
+
+}  // namespace ssi

@@ -1,0 +1,5 @@
+ssi_messages(accounting_messages accounting.proto)
+
+ssi_library(accounting COLD
+  SOURCES reader.cc report.cc writer.cc
+  DEPS ssi::base ssi::accounting_messages)
