@@ -9,7 +9,7 @@ PROGRAMS = {"setting": ("mawk",), "files": ("tar",), "balance": ("make", "g++"),
             "undo": ("make", "g++", "ar", "tar")}
 BUILT = ("bench/forks", "bench/calls", "bench/floors",
          "bench/resident", "bench/rewrite", "bench/spin", "bench/transfer")
-BUILT_FOR = {"tasks": (), "scale": ("bench/task",)}  # instead of BUILT
+BUILT_FOR = {"tasks": (), "submissions": (), "scale": ("bench/task",)}  # instead of BUILT
 
 
 def python_with_numpy() -> str | None:
