@@ -120,7 +120,21 @@ bool ReportLeftoverProcesses() {
   return true;
 }
 
+// Every batch leaves these on purpose, for `ssictl status`. Their parents go
+// only if they are empty.
+void RemoveBatchRecords(const fs::path& home) {
+  std::error_code error;
+  fs::path path = home / ".local/state/ssi/batches";
+  if (fs::remove_all(path, error) == 0) {
+    return;
+  }
+  do {
+    path = path.parent_path();
+  } while (path != home && fs::remove(path, error));
+}
+
 bool ReportLeftoverFiles(const fs::path& directory) {
+  RemoveBatchRecords(directory);
   bool found = false;
   for (const auto& entry : fs::directory_iterator(directory)) {
     std::cerr << "FAILED: the case left a file: " << entry.path() << "\n";
