@@ -9,7 +9,7 @@ ssi_library(node COLD
           balancing/successors.cc
           hosting/preemption_handler.cc membership/event_log.cc
           membership/gossip_routes.cc membership/gossip_wire.cc
-          hosting/cgroup_limits.cc hosting/guest_hosts.cc check/obstacles.cc
+          hosting/guest_hosts.cc check/obstacles.cc
           balancing/home_counters.cc balancing/home_affinity.cc
           hosting/hosting.cc hosting/hours.cc balancing/job_hints.cc
           hosting/job_hosts.cc control/job_router.cc balancing/slot_broker.cc

@@ -8,7 +8,7 @@ ssi_library(process
           descriptors/pidfd_target.cc descriptors/socket_state.cc
           memory/large_areas.cc memory/memory.cc memory/memory_runs.cc
           memory/page_scan.cc memory/untracked_writes.cc memory/vmas.cc
-          procfs/auxiliary_vector.cc procfs/fd_info.cc
+          procfs/auxiliary_vector.cc procfs/cgroup_limits.cc procfs/fd_info.cc
           procfs/file_credentials.cc procfs/memory_text.cc procfs/own_file.cc
           procfs/peak_rss.cc procfs/private_memory.cc procfs/proc_files.cc
           procfs/program.cc

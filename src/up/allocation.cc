@@ -11,7 +11,7 @@
 
 #include "base/cpus.h"
 #include "base/files.h"
-#include "node/hosting/cgroup_limits.h"
+#include "process/procfs/cgroup_limits.h"
 #include "up/host_list.h"
 
 namespace ssi::up {

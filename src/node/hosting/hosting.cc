@@ -14,9 +14,9 @@
 #include "base/gpus.h"
 #include "job/processes.h"
 #include "memory/retained_pages.h"
-#include "node/hosting/cgroup_limits.h"
 #include "node/hosting/speed.h"
 #include "node/membership/self.h"
+#include "process/procfs/cgroup_limits.h"
 #include "process/procfs/private_memory.h"
 #include "process/procfs/proc_files.h"
 

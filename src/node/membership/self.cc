@@ -12,9 +12,9 @@
 #include "base/files.h"
 #include "base/gpus.h"
 #include "base/version.h"
-#include "node/hosting/cgroup_limits.h"
 #include "process/cpu/cpu_features.h"
 #include "process/cpu/cpuid_trap.h"
+#include "process/procfs/cgroup_limits.h"
 #include "proto/version.h"
 #include "remote/sandbox/sandbox_kind.h"
 

@@ -11,10 +11,10 @@
 #include "job/processes.h"
 #include "node/balancing/home_affinity.h"
 #include "node/balancing/process_meter.h"
-#include "node/hosting/cgroup_limits.h"
 #include "node/hosting/hours.h"
 #include "node/hosting/load_meter.h"
 #include "node/hosting/speed.h"
+#include "process/procfs/cgroup_limits.h"
 #include "support/child.h"
 #include "support/fake_clock.h"
 

@@ -1,4 +1,4 @@
-#include "node/hosting/cgroup_limits.h"
+#include "process/procfs/cgroup_limits.h"
 
 #include <algorithm>
 #include <functional>

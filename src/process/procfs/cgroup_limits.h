@@ -1,8 +1,8 @@
 // Reads the CPU and memory limits of this process's cgroups (v1 and v2), and
 // pressure stall information (PSI). The daemon and `ssictl up` use them to
-// determine a node's capacity.
-#ifndef SSI_NODE_HOSTING_CGROUP_LIMITS_H_
-#define SSI_NODE_HOSTING_CGROUP_LIMITS_H_
+// determine a node's capacity, and checkpoints to find room for a snapshot.
+#ifndef SSI_PROCESS_PROCFS_CGROUP_LIMITS_H_
+#define SSI_PROCESS_PROCFS_CGROUP_LIMITS_H_
 
 #include <cstdint>
 #include <optional>
@@ -32,4 +32,4 @@ double ParsePressure(const std::string& text);
 
 }  // namespace ssi
 
-#endif  // SSI_NODE_HOSTING_CGROUP_LIMITS_H_
+#endif  // SSI_PROCESS_PROCFS_CGROUP_LIMITS_H_
