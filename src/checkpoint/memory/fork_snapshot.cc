@@ -144,14 +144,13 @@ bool ForkSnapshot::HasContents(std::uint64_t address) const {
   return contents && !contents->empty();
 }
 
-// Reads directly as far as the memory is readable, which is much faster than
-// /proc/PID/mem.
+// Not process_vm_readv(2): it pins the pages, and since Linux 5.19 that copies
+// each one that is still shared with the job.
 Status ForkSnapshot::Read(std::uint64_t address,
                           std::span<std::byte> out) const {
-  const std::size_t read = ReadMemoryPrefix(pid_, RemoteAddr{address}, out);
-  auto rest = memory_.Read(RemoteAddr{address + read}, out.subspan(read));
+  auto read = memory_.Read(RemoteAddr{address}, out);
   SSI_TRY(CheckAlive());
-  return rest;
+  return read;
 }
 
 }  // namespace ssi::checkpoint

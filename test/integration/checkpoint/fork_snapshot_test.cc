@@ -12,6 +12,7 @@
 
 #include "checkpoint/processes/stopped_job.h"
 #include "integration/checkpoint/snapshot_subject.h"
+#include "process/procfs/status_text.h"
 #include "support/child.h"
 
 namespace ssi::checkpoint {
@@ -50,6 +51,22 @@ TEST_CASE("a fork snapshot preserves memory without the process noticing") {
                      ? "right"
                      : "it has other contents";
         }) == "right");
+}
+
+TEST_CASE("reading a fork snapshot copies none of its pages") {
+  CHECK(InSpace([]() -> std::string {
+          const SnapshotSubject process(kSize);
+          const auto snapshot = KeepStill(process);
+          std::vector<std::byte> kept(kSize);
+          if (!snapshot || !snapshot->Read(process.address(), kept)) {
+            return "it cannot be read";
+          }
+          const auto own =
+              StatusNumber(test::ReadAllOf(fmt::format("/proc/{}/smaps_rollup",
+                                                       Snapshots().at(0))),
+                           "Private_Dirty");
+          return own.value() << 10 < kSize / 2 ? "shared" : "copied";
+        }) == "shared");
 }
 
 TEST_CASE("a killed fork snapshot is reported and none is left behind") {
