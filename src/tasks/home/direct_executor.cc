@@ -121,13 +121,15 @@ DirectExecutor::DirectExecutor(Loop& loop, Client& client, Options options)
       workers_(context_, options_,
                std::bind_front(&Reporter::OnRefused, &reporter_)),
       reporter_(client, options_, workers_, triage_),
-      requests_(context_, options_, tasks_, workers_,
-                {[this](DirectTask& task, int signal) {
-                   EndHere(task, TaskEvent::EXITED, signal);
-                 },
-                 [this](const DirectTask& task) {
-                   return reporter_.WaitsFor(&task);
-                 }}),
+      requests_(
+          context_, options_, tasks_, workers_,
+          {[this](DirectTask& task, int signal) {
+             EndHere(task, TaskEvent::EXITED, signal);
+           },
+           [this](const DirectTask& task) { return reporter_.WaitsFor(&task); },
+           [this](const wire::NodesResponse& nodes) {
+             workers_.OnNodes(nodes);
+           }}),
       streams_(loop, options_, context_.setup,
                {[this](std::uint64_t id, TaskCommand command) {
                   if (const DirectTask* task = tasks_.Find(id)) {

@@ -132,6 +132,21 @@ void TaskRequests::OnRequest(const wire::Request& request) {
       link_->Respond(*response);
     }
   };
+  // The target may have joined since the batch last looked.
+  if (request.has_move() && !workers_.IsUp(request.move().node())) {
+    wire::Request question;
+    question.mutable_nodes();
+    link_->Ask(std::move(question),
+               [this, answer](const Result<wire::Response>& known) {
+                 if (known && known->has_nodes()) {
+                   hooks_.on_nodes(known->nodes());
+                 }
+                 if (known) {  // or else ssid is gone, and so is the request
+                   answer();
+                 }
+               });
+    return;
+  }
   if (!request.has_processes() && !request.has_why()) {
     answer();
     return;

@@ -30,6 +30,7 @@ class TaskRequests {
     // Ends a task that waits, as if it had died of the signal.
     std::function<void(DirectTask&, int signal)> kill_waiting;
     std::function<std::string(const DirectTask&)> waits_for;
+    std::function<void(const wire::NodesResponse&)> on_nodes;
   };
 
   TaskRequests(Worker::Context& context, const Options& options,
