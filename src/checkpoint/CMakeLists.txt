@@ -7,7 +7,8 @@ set_target_properties(job_init PROPERTIES
 
 # A module that criu loads. Embedded below as data, not linked into ssi.
 add_library(hidden_areas MODULE criu/hidden_areas_module.cc
-  criu/hidden_traps_module.cc criu/unmapped_owners_module.cc)
+  criu/hidden_traps_module.cc criu/served_pages_module.cc
+  criu/unmapped_owners_module.cc)
 target_link_libraries(hidden_areas PRIVATE ssi_flags)
 target_compile_options(hidden_areas PRIVATE
   -fno-exceptions -fno-rtti -fvisibility=hidden)
@@ -22,7 +23,6 @@ ssi_library(checkpoint COLD
   SOURCES
     processes/proc_overlay.cc
     checkpoint.cc
-    store/compressor.cc
     sockets/connections.cc
     memory/conversion_plan.cc
     memory/conversions.cc memory/outside_sharers.cc memory/queued_files.cc
@@ -40,6 +40,7 @@ ssi_library(checkpoint COLD
     files/directory_prescan.cc
     criu/find_criu.cc
     criu/ghost_files.cc
+    criu/ghost_pages.cc
     files/find_files.cc
     files/directory_contents.cc
     store/directories.cc
@@ -89,6 +90,16 @@ ssi_library(checkpoint COLD
     space/io_uring_filter.cc
           space/nscd.cc
     memory/snapshot_pages.cc
+    memory/memory_refill.cc
+    memory/refill_plan.cc
+    memory/saved_processes.cc
+    memory/snapshot_room.cc
+    pages/compaction.cc
+    pages/pack_file.cc
+    pages/page_index.cc
+    pages/page_reader.cc
+    pages/page_runs.cc
+    pages/page_writer.cc
     files/suspended_leases.cc
     machine.cc
     manifest.cc
@@ -139,7 +150,7 @@ ssi_library(checkpoint COLD
     self_test.cc
     processes/parked_threads.cc
   DEPS ssi::base ssi::checkpoint_messages ssi::fs ssi::process ssi::waits
-       ssi::memory PkgConfig::libzstd)
+       ssi::memory PkgConfig::libxxhash PkgConfig::libzstd)
 set_source_files_properties(space/job_init_blob.S PROPERTIES
   COMPILE_DEFINITIONS "SSI_JOB_INIT=\"${CMAKE_CURRENT_BINARY_DIR}/job_init\""
   OBJECT_DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/job_init)

@@ -15,6 +15,7 @@
 #include <fmt/ranges.h>
 #include <spdlog/spdlog.h>
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "base/unique_fd.h"
 #include "checkpoint/criu/expired_timers.h"
@@ -296,14 +297,25 @@ Status SyncFileSystemsOf(const TakenCheckpoint& taken) {
 }
 
 // Writes the pages first: the fork snapshots use extra memory until then.
-Status Write(Store& store, TakenCheckpoint taken) {
-  if (taken.pages) {
-    SSI_TRY(taken.pages->Write());
-  }
+Status Write(Store& store, TakenCheckpoint taken, PageCost* cost) {
+  SSI_TRY(WriteSnapshots(taken));
+  SSI_TRY(taken.draft.MoveImagesToPages());
   BackUpAndHash(store.programs(), taken.manifest);
   SSI_TRY(store.programs().Settle());
   SSI_TRY(SyncFileSystemsOf(taken));
-  return taken.draft.Finish(std::move(taken.manifest));
+  SSI_TRY(taken.draft.Finish(std::move(taken.manifest)));
+  store.BuildOn(taken.draft.target());
+  if (cost != nullptr) {
+    *cost = taken.draft.pages().cost();
+  }
+  return {};
+}
+
+Status ExplainFullDisk(const Status& written) {
+  return !written && written.error().sys_errno == ENOSPC
+             ? Fail(ErrorCode::kSystem, "the checkpoint disk is full ({})",
+                    written.error().message)
+             : written;
 }
 
 }  // namespace
@@ -375,20 +387,19 @@ Result<TakenCheckpoint> TakeCheckpoint(Store& store, BegunCheckpoint begun,
                          *std::move(pages)};
 }
 
-Status FinishCheckpoint(Store& store, TakenCheckpoint taken, unsigned keep) {
-  auto written = Write(store, std::move(taken));
-  if (!written && written.error().sys_errno == ENOSPC) {
-    return Fail(ErrorCode::kSystem, "the checkpoint disk is full ({})",
-                written.error().message);
-  }
-  SSI_TRY(written);
+Status WriteSnapshots(TakenCheckpoint& taken) {
+  auto pages = std::exchange(taken.pages, std::nullopt);
+  return pages ? ExplainFullDisk(pages->Write(taken.draft.pages())) : Status();
+}
+
+Status FinishCheckpoint(Store& store, TakenCheckpoint taken, unsigned keep,
+                        PageCost* cost) {
+  SSI_TRY(ExplainFullDisk(Write(store, std::move(taken), cost)));
   return store.Prune(keep);
 }
 
 Status FinishImage(Store& store, TakenCheckpoint taken) {
-  if (taken.pages) {
-    SSI_TRY(taken.pages->Write());
-  }
+  SSI_CHECK(!taken.pages);
   SSI_TRY(store.programs().Settle());
   return taken.draft.Finish(std::move(taken.manifest));
 }

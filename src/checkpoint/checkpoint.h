@@ -74,12 +74,17 @@ Result<TakenCheckpoint> TakeCheckpoint(Store& store, CriuLauncher& place,
                                        const StoppedStreams& streams,
                                        Manifest about);
 
+// Writes the memory, which frees the fork snapshots. FinishCheckpoint does so
+// otherwise.
+Status WriteSnapshots(TakenCheckpoint& taken);
 // Blocks on disk I/O; may run on any thread. Keeps the newest `keep`
-// checkpoints.
-Status FinishCheckpoint(Store& store, TakenCheckpoint taken, unsigned keep);
+// checkpoints. Sets `cost`, unless that is null.
+Status FinishCheckpoint(Store& store, TakenCheckpoint taken, unsigned keep,
+                        PageCost* cost = nullptr);
 
 // Like FinishCheckpoint, for an image that is read immediately while the job
-// stays stopped. Does not wait for the job's files to reach the disk.
+// stays stopped, and whose memory a sender has taken. Has no packs, which older
+// nodes cannot read, and does not wait for the job's files to reach the disk.
 Status FinishImage(Store& store, TakenCheckpoint taken);
 
 }  // namespace ssi::checkpoint

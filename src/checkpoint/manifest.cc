@@ -24,6 +24,8 @@ std::string_view TakeWord(std::string_view& line) {
 // Returns the oldest format whose releases restore this checkpoint correctly.
 unsigned FormatOf(const Manifest& manifest) {
   if (!manifest.segments().empty() || !manifest.containers().empty() ||
+      std::ranges::count(manifest.stored(), StoredFile::PAGED,
+                         &StoredFile::packing) > 0 ||
       !manifest.objects().watches().empty() ||
       !manifest.objects().unix_queues().empty() ||
       std::ranges::any_of(manifest.listeners(), [](const auto& listener) {
@@ -73,6 +75,14 @@ Result<Manifest> ReadManifest(std::string_view bytes) {
     return Fail(ErrorCode::kInvalid, "the manifest is damaged");
   }
   return manifest;
+}
+
+Result<Manifest> ReadManifestIn(const std::string& checkpoint) {
+  const std::string path = checkpoint + "/" + kManifestName;
+  SSI_ASSIGN(const std::string bytes, ReadFile(path, INT32_MAX));
+  auto manifest = ReadManifest(bytes);
+  return manifest ? manifest
+                  : std::unexpected(manifest.error().WithContext(path));
 }
 
 }  // namespace ssi::checkpoint

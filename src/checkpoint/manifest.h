@@ -21,15 +21,19 @@ namespace ssi::checkpoint {
 // checkpoint that needs no newer feature is written in the older format. All
 // formats up to this one can be read. 2: connections between processes of the
 // job. 3: inputs and sparse files. 4: the undo log. 5: System V segments,
-// inotify watches, containers, listeners that have moved, and the senders of
-// Unix datagrams.
+// inotify watches, containers, listeners that have moved, the senders of Unix
+// datagrams, and packs of pages.
 constexpr unsigned kManifestFormat = 5;
+
+inline constexpr const char* kManifestName = "manifest";
 
 std::string WriteManifest(const Manifest& manifest);
 
 // Fails with kInvalid if the data is corrupt or not a manifest, and with
 // kUnsupported, naming the release that wrote it, if the format is newer.
 Result<Manifest> ReadManifest(std::string_view bytes);
+// Reads that of a checkpoint's directory.
+Result<Manifest> ReadManifestIn(const std::string& checkpoint);
 
 }  // namespace ssi::checkpoint
 

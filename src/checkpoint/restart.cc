@@ -17,6 +17,7 @@
 #include "checkpoint/files/suspended_leases.h"
 #include "checkpoint/machine.h"
 #include "checkpoint/memory/conversions.h"
+#include "checkpoint/memory/memory_refill.h"
 #include "checkpoint/objects/kernel_objects.h"
 #include "checkpoint/objects/pipes.h"
 #include "checkpoint/objects/shared_segments.h"
@@ -35,6 +36,7 @@ namespace ssi::checkpoint {
 namespace {
 
 // A temporary directory with the decompressed images, for CRIU to read.
+// MemoryRefill adds the paged ones.
 class UnpackedImages {
  public:
   static Result<UnpackedImages> Make(const Store& store, unsigned number,
@@ -50,7 +52,8 @@ class UnpackedImages {
     }
     const std::string start = fmt::format("{}/", kImagesName);
     for (const auto& file : manifest.stored()) {
-      if (file.path().starts_with(start)) {
+      if (file.path().starts_with(start) &&
+          file.packing() != StoredFile::PAGED) {
         SSI_TRY(
             Unpack(store.PathOf(number), file,
                    images.directory_ + "/" + file.path().substr(start.size())));
@@ -119,6 +122,9 @@ Result<HostPid> RestoreJob(Store& store, unsigned number,
   SSI_TRY(CheckNamedPipesAreUnused(manifest.objects()));
   SSI_ASSIGN(const auto substitutes, RestorePrograms(store, manifest, place));
   SSI_ASSIGN(auto images, UnpackedImages::Make(store, number, manifest));
+  SSI_ASSIGN(auto pages, PageReader::Open(store.PathOf(number), manifest));
+  MemoryRefill memory(std::move(pages));
+  SSI_TRY(memory.Prepare(images.directory()));
   SSI_ASSIGN(const GhostDirectories ghosts,
              PlaceGhosts(images.directory(), OwnerOfGhosts(store, manifest)));
   SSI_TRY(AdaptImages(images.directory(), manifest, substitutes));
@@ -135,8 +141,8 @@ Result<HostPid> RestoreJob(Store& store, unsigned number,
   HeldSegments segments;
   SSI_TRY(segments.Recreate(manifest, images.directory()));
   SSI_ASSIGN(const auto high_exits, FindHighExitStatuses(images.directory()));
-  SSI_ASSIGN(auto criu,
-             PreparedRestore::Begin(place, streams, taken, high_exits));
+  SSI_ASSIGN(auto criu, PreparedRestore::Begin(place, streams, taken,
+                                               high_exits, &memory));
   auto root = criu->Restore(images.directory());
   ports.Release();
   RemoveGhostDirectories(ghosts);

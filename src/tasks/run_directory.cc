@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <set>
 #include <thread>
 
 #include "base/clock.h"
@@ -79,10 +80,13 @@ std::uint64_t CurrentSizeOf(const std::string& path) {
 std::uint64_t DiskUsageOf(const std::string& directory) {
   constexpr std::uint64_t kBlockSize = 512;
   std::uint64_t bytes = 0;
+  std::set<ino_t> linked;  // checkpoints share their packs
   std::error_code error;
   for (std::filesystem::recursive_directory_iterator at(directory, error), end;
        !error && at != end; at.increment(error)) {
-    if (struct stat info{}; ::lstat(at->path().c_str(), &info) == 0) {
+    if (struct stat info{};
+        ::lstat(at->path().c_str(), &info) == 0 &&
+        (info.st_nlink == 1 || linked.insert(info.st_ino).second)) {
       bytes += static_cast<std::uint64_t>(info.st_blocks) * kBlockSize;
     }
   }

@@ -1,5 +1,6 @@
 #include "checkpoint/criu/criu_client.h"
 
+#include <poll.h>
 #include <sys/socket.h>
 
 #include <array>
@@ -48,10 +49,10 @@ Result<criu::Answer> Receive(int socket) {
 }
 
 // Acknowledges a notification; CRIU waits for this before it continues.
-Status AckNotification(int socket) {
+Status AckNotification(int socket, bool success = true) {
   criu::Request note;
   note.set_kind(criu::NOTIFY);
-  note.set_notify_success(true);
+  note.set_notify_success(success);
   return Send(socket, note);
 }
 
@@ -68,6 +69,31 @@ Result<criu::Answer> Await(int socket) {
 Result<criu::Answer> Ask(int socket, const criu::Request& request) {
   SSI_TRY(Send(socket, request));
   return Await(socket);
+}
+
+// After an error in `helped`, it still waits for CRIU to give up.
+Result<criu::Answer> AwaitWithHelper(int socket, RestoreHelper& helper,
+                                     Status& helped) {
+  for (;;) {
+    std::array ready = {pollfd{socket, POLLIN, 0},
+                        pollfd{helper.ServerFd(), POLLIN, 0}};
+    ::poll(ready.data(), ready.size(), -1);
+    if (ready[1].revents != 0) {
+      const Status served = helper.Serve();
+      helped = helped ? served : helped;
+    }
+    if (ready[0].revents == 0) {
+      continue;
+    }
+    SSI_ASSIGN(auto answer, Receive(socket));
+    if (answer.kind() != criu::NOTIFY) {
+      return answer;
+    }
+    if (helped && answer.notification().stage() == "post-restore") {
+      helped = helper.OnMapped();
+    }
+    SSI_TRY(AckNotification(socket, helped.has_value()));
+  }
 }
 
 criu::Request MakeRequest(criu::Kind kind, const std::string& images,
@@ -144,15 +170,22 @@ Status CriuClient::Dump() {
   return CheckCriuReply(Await(socket_.get()), images_ + "/" + kDumpLog);
 }
 
-Result<HostPid> CriuClient::Restore(
-    const std::string& images, const std::vector<InheritedStream>& streams) {
+Result<HostPid> CriuClient::Restore(const std::string& images,
+                                    const std::vector<InheritedStream>& streams,
+                                    RestoreHelper* helper) {
   criu::Request request = MakeRequest(criu::RESTORE, images, kRestoreLog);
   for (const auto& stream : streams) {
     criu::InheritedFd& inherited = *request.mutable_options()->add_inherited();
     inherited.set_key(stream.key);
     inherited.set_fd(stream.fd);
   }
-  auto answer = Ask(socket_.get(), request);
+  request.mutable_options()->set_notify(helper != nullptr);
+  SSI_TRY(Send(socket_.get(), request));
+  Status helped;
+  auto answer = helper != nullptr
+                    ? AwaitWithHelper(socket_.get(), *helper, helped)
+                    : Await(socket_.get());
+  SSI_TRY(helped);
   SSI_TRY(CheckCriuReply(answer, images + "/" + kRestoreLog));
   return HostPid{answer->restored().pid()};
 }

@@ -21,6 +21,20 @@ struct InheritedStream {
   int fd = -1;
 };
 
+// Supplies the memory that the images of a restore lack. An error fails it.
+class RestoreHelper {
+ public:
+  virtual ~RestoreHelper() = default;
+  // The socket of page_request.h; "" and -1 if there is none.
+  [[nodiscard]] virtual std::string ServerName() const = 0;
+  [[nodiscard]] virtual int ServerFd() const = 0;
+  // Called whenever that is readable.
+  virtual Status Serve() = 0;
+  // All processes have their mappings, and still wait in CRIU's code, where no
+  // signal can make them run.
+  virtual Status OnMapped() = 0;
+};
+
 // Sends a single request to a `criu swrk` process, which exits afterwards. Does
 // not start that process: CRIU runs in the job's namespaces, in its own
 // session.
@@ -51,9 +65,10 @@ class CriuClient {
   // Writes the images. The processes must be stopped and remain so.
   Status Dump();
   // Restores the tree in its dumped state, i.e. stopped. Its root becomes a
-  // child of the init of CRIU's pid namespace.
+  // child of the init of CRIU's pid namespace. `helper` may be null.
   Result<HostPid> Restore(const std::string& images,
-                          const std::vector<InheritedStream>& streams);
+                          const std::vector<InheritedStream>& streams,
+                          RestoreHelper* helper);
   // 40201 is 4.2.1.
   Result<unsigned> Version();
 

@@ -1,11 +1,15 @@
 #include "checkpoint/criu/pagemap.h"
 
+#include <fcntl.h>
+
 #include <cstdint>
 #include <optional>
 
 #include "base/files.h"
+#include "base/unique_fd.h"
 #include "checkpoint/criu/image_file.h"
 #include "checkpoint/criu_images.pb.h"
+#include "checkpoint/store/directories.h"
 #include "process/kernel.h"
 
 namespace ssi::checkpoint {
@@ -67,8 +71,19 @@ std::string FormatPagemap(const Pagemap& map) {
 }
 
 Result<Pagemap> ReadPagemap(const std::string& path) {
-  SSI_ASSIGN(std::string image, ReadFile(path));
+  SSI_ASSIGN(std::string image, ReadFile(path, INT32_MAX));
   return ParsePagemap(image);
+}
+
+Status WritePagemap(const std::string& path, const Pagemap& map) {
+  SSI_ASSIGN(const UniqueFd file, Open(path, O_WRONLY | O_TRUNC));
+  const std::string image = FormatPagemap(map);
+  SSI_TRY(WriteAll(file.get(), image.data(), image.size()));
+  return FlushFile(file.get());
+}
+
+std::string NameOfPagesImage(std::uint64_t number) {
+  return fmt::format("pages-{}.img", number);
 }
 
 }  // namespace ssi::checkpoint

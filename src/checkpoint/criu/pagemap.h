@@ -1,5 +1,6 @@
 // Parses and writes CRIU's pagemap-PID.img, which lists the dumped pages of a
-// process. SnapshotPages uses it to add the pages that were hidden from CRIU.
+// process. SnapshotPages adds the pages that were hidden from CRIU, and
+// MemoryRefill removes those that it installs itself.
 #ifndef SSI_CHECKPOINT_CRIU_PAGEMAP_H_
 #define SSI_CHECKPOINT_CRIU_PAGEMAP_H_
 
@@ -22,6 +23,9 @@ Result<Pagemap> ParsePagemap(std::string_view image);
 Result<Pagemap> ReadPagemap(const std::string& path);
 // Serializes `map` in CRIU's format.
 std::string FormatPagemap(const Pagemap& map);
+// Overwrites an existing file.
+Status WritePagemap(const std::string& path, const Pagemap& map);
+std::string NameOfPagesImage(std::uint64_t number);
 
 }  // namespace ssi::checkpoint
 

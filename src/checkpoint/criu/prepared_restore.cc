@@ -12,6 +12,7 @@
 #include "checkpoint/criu/adapt_images.h"
 #include "checkpoint/criu/hidden_areas.h"
 #include "checkpoint/criu/kerndat_cache.h"
+#include "checkpoint/criu/page_request.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/stopped_job.h"
 #include "process/signals/signal_queues.h"
@@ -53,16 +54,19 @@ Status SetMaskOfStopped(HostPid thread, std::uint64_t mask) {
 
 Result<std::unique_ptr<PreparedRestore>> PreparedRestore::Begin(
     CriuLauncher& place, std::vector<InheritedStream> streams,
-    const std::vector<pid_t>& taken, const std::vector<pid_t>& high_exits) {
+    const std::vector<pid_t>& taken, const std::vector<pid_t>& high_exits,
+    RestoreHelper* helper) {
   std::vector<int> inherited;
   std::ranges::transform(streams, std::back_inserter(inherited),
                          &InheritedStream::fd);
   std::unique_ptr<PreparedRestore> restore(
-      new PreparedRestore(place, std::move(streams)));
+      new PreparedRestore(place, std::move(streams), helper));
   const KerndatCache answers;
   SSI_ASSIGN(const HiddenAreas library, HiddenAreas::Make());
   const ScopedEnvVar zombies(kHighExitsVariable,
                              fmt::format(",{},", fmt::join(high_exits, ",")));
+  const ScopedEnvVar server(kPageServerVariable,
+                            helper != nullptr ? helper->ServerName() : "");
   const ScopedEnvVar preload("LD_PRELOAD", library.module());
   inherited.push_back(library.descriptors()[0]);
   SSI_ASSIGN(UniqueFd socket, place.StartCriu(inherited, taken, std::nullopt));
@@ -81,7 +85,7 @@ Result<HostPid> PreparedRestore::Restore(const std::string& images) {
   // (InstallPages). CRIU sends SIGTSTP instead to a suspended process.
   SSI_ASSIGN(const SignalMasks masks,
              BlockSignalsInImages(images, ~SignalBit(SIGTSTP)));
-  auto root = criu_->Restore(images, streams_);
+  auto root = criu_->Restore(images, streams_, helper_);
   criu_.reset();
   place_.WaitForCriu();
   if (!root) {

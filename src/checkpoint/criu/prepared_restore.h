@@ -25,11 +25,12 @@ class PreparedRestore {
  public:
   // `taken` lists the job's pids and tids. They must come from the stopped job,
   // since a running one allocates more. `high_exits` is the result of
-  // FindHighExitStatuses.
+  // FindHighExitStatuses. `helper` is borrowed.
   static Result<std::unique_ptr<PreparedRestore>> Begin(
       CriuLauncher& place, std::vector<InheritedStream> streams,
       const std::vector<pid_t>& taken,
-      const std::vector<pid_t>& high_exits = {});
+      const std::vector<pid_t>& high_exits = {},
+      RestoreHelper* helper = nullptr);
   ~PreparedRestore();
   PreparedRestore(const PreparedRestore&) = delete;
   PreparedRestore& operator=(const PreparedRestore&) = delete;
@@ -42,11 +43,13 @@ class PreparedRestore {
   Result<HostPid> Restore(const std::string& images);
 
  private:
-  PreparedRestore(CriuLauncher& place, std::vector<InheritedStream> streams)
-      : place_(place), streams_(std::move(streams)) {}
+  PreparedRestore(CriuLauncher& place, std::vector<InheritedStream> streams,
+                  RestoreHelper* helper)
+      : place_(place), streams_(std::move(streams)), helper_(helper) {}
 
   CriuLauncher& place_;
   std::vector<InheritedStream> streams_;
+  RestoreHelper* helper_;
   std::optional<CriuClient> criu_;
 };
 

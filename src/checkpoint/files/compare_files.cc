@@ -25,7 +25,8 @@ namespace {
 bool IsAsSaved(const Manifest& manifest, const JobFile& file) {
   const StoredFile* stored = FindStored(manifest, file.stored());
   auto fd = Open(file.path(), O_RDONLY | O_NONBLOCK);
-  if (stored == nullptr || stored->packing() == StoredFile::ZSTD || !fd) {
+  if (stored == nullptr || stored->packing() == StoredFile::ZSTD ||
+      stored->packing() == StoredFile::PAGED || !fd) {
     return false;
   }
   auto hash = HashAsStored(fd->get(), file.size(), stored->packing());

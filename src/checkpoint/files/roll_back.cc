@@ -15,6 +15,7 @@
 #include "checkpoint/files/other_entries.h"
 #include "checkpoint/files/renamed_files.h"
 #include "checkpoint/files/rollback_backup.h"
+#include "checkpoint/pages/page_reader.h"
 #include "checkpoint/store/packing.h"
 #include "fs/file_stat.h"
 #include "fs/same_file.h"
@@ -144,6 +145,10 @@ class FileRollback {
         ::link(twin->second.c_str(), path) == 0) {
       return {};
     }
+    if (const StoredFile* stored = FindStored(manifest_, difference.stored);
+        stored != nullptr && stored->packing() == StoredFile::PAGED) {
+      return ExtractPrivateFile(difference);
+    }
     SSI_ASSIGN(const std::string copy, CopyOf(difference));
     if (StatRegularFile(difference.path)) {
       return CopyOver(copy, difference.path);
@@ -152,6 +157,13 @@ class FileRollback {
         copy, difference.path, CopyMethod::kCopied,
         difference.is_disposable ? Durability::kFlushed : Durability::kSynced));
     return {};
+  }
+
+  Status ExtractPrivateFile(const Difference& difference) {
+    if (!pages_) {
+      SSI_ASSIGN(pages_, PageReader::Open(checkpoint_, manifest_));
+    }
+    return pages_->Extract(difference.stored, difference.path);
   }
 
   [[nodiscard]] Result<std::string> CopyOf(const Difference& difference) const {
@@ -171,6 +183,7 @@ class FileRollback {
   const Manifest& manifest_;
   RollbackBackup aside_;
   std::map<Identity, std::string> intact_;
+  std::optional<PageReader> pages_;
 };
 
 // Makes write-protected directories writable, and returns their former modes.

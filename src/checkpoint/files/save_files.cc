@@ -91,21 +91,28 @@ CopyMethod CopyMethodFor(const FoundFile& file) {
 // already be of maximum length.
 class Saver {
  public:
-  Saver(std::string directory, Manifest& manifest)
-      : directory_(std::move(directory)), manifest_(manifest) {}
+  Saver(std::string directory, PageWriter& pages, Manifest& manifest)
+      : directory_(std::move(directory)), pages_(pages), manifest_(manifest) {}
 
   Status Save(const FoundFile& file, CopyMethod at_most) {
-    std::string name = std::to_string(count_);
-    SSI_TRY(CopyFile(file.path, directory_ + "/" + name, at_most));
+    const std::string name = std::to_string(count_);
+    std::string stored = fmt::format("{}/{}", kFilesName, name);
+    // The undo log and the relay need plain copies of a job's files.
+    if (manifest_.has_task() && at_most == CopyMethod::kCopied) {
+      SSI_TRY(pages_.AddFile(stored, file.path, Pace::kHurried));
+    } else {
+      SSI_TRY(CopyFile(file.path, directory_ + "/" + name, at_most));
+    }
     ++count_;
     JobFile& noted = Note(file, manifest_);
     noted.set_copy(JobFile::SAVED);
-    noted.set_stored(fmt::format("{}/{}", kFilesName, name));
+    noted.set_stored(std::move(stored));
     return {};
   }
 
  private:
   std::string directory_;
+  PageWriter& pages_;
   Manifest& manifest_;
   std::size_t count_ = 0;
 };
@@ -126,12 +133,17 @@ Status SaveFiles(const FilesToSave& what, std::span<const HostPid> processes,
   }
   manifest.set_knows_others(true);
   SSI_ASSIGN(auto directory, draft.Subdirectory(kFilesName));
-  Saver saver(directory, manifest);
+  Saver saver(directory, draft.pages(), manifest);
   std::vector<FoundFile> to_copy;
   for (const auto& [path, file] : contents.files) {
+    const CopyMethod method = CopyMethodFor(file);
     if (!MayHaveChanged(file, what.job_started_at)) {
       Note(file, manifest);
-    } else if (!saver.Save(file, CopyMethodFor(file))) {
+    } else if (method == CopyMethod::kCopied && manifest.has_task()) {
+      SSI_TRY(saver.Save(file, method));
+    } else if ((manifest.has_task() && !to_copy.empty()) ||
+               !saver.Save(file, method)) {
+      // A task's files are on one file system, so one reflink tells for all.
       to_copy.push_back(file);
     }
   }

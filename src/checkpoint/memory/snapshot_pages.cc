@@ -9,17 +9,18 @@
 
 #include "base/unique_fd.h"
 #include "checkpoint/criu/pagemap.h"
-#include "checkpoint/store/compressor.h"
+#include "checkpoint/store/draft.h"
 #include "checkpoint/store/packing.h"
 #include "process/memory/large_areas.h"
 #include "process/memory/memory_runs.h"
 #include "process/memory/page_scan.h"
+#include "process/procfs/private_memory.h"
 
 namespace ssi::checkpoint {
 
 namespace {
 
-constexpr std::uint64_t kSnapshotReadSize = std::uint64_t{1} << 20;
+constexpr std::uint64_t kSnapshotReadSize = std::uint64_t{256} << 10;
 
 // Returns the large mappings whose contents the snapshot has: a fork may omit
 // or wipe a mapping.
@@ -60,7 +61,7 @@ std::vector<Part> InOrder(const std::vector<MemoryRun>& written,
 }
 
 Status Pack(const std::vector<Part>& parts, int written,
-            const ForkSnapshot& snapshot, Compressor& packed) {
+            const ForkSnapshot& snapshot, PageWriter& writer) {
   std::vector<std::byte> buffer(kSnapshotReadSize);
   for (const auto& [run, kept] : parts) {
     for (std::uint64_t at = 0; at < run.size; at += kSnapshotReadSize) {
@@ -68,10 +69,10 @@ Status Pack(const std::vector<Part>& parts, int written,
           std::span(buffer).first(std::min(kSnapshotReadSize, run.size - at));
       SSI_TRY(kept ? snapshot.Read(run.address + at, data)
                    : ReadAll(written, data.data(), data.size()));
-      SSI_TRY(packed.Add(data));
+      SSI_TRY(writer.Add(data));
     }
   }
-  return packed.Finish();
+  return {};
 }
 
 }  // namespace
@@ -92,38 +93,46 @@ Result<SnapshotPages> SnapshotPages::Begin(const std::vector<HostPid>& job,
 }
 
 // Largest first: copy-on-write uses extra memory until a snapshot is written.
-Status SnapshotPages::Write() {
+Status SnapshotPages::Write(PageWriter& writer) {
   processes_.sort([](const auto& a, const auto& b) {
     return SizeOf(RunsOf(a.kept)) > SizeOf(RunsOf(b.kept));
   });
   while (!processes_.empty()) {
-    SSI_TRY(WriteOf(processes_.front()));
+    SSI_TRY(WriteOf(processes_.front(), writer));
     processes_.pop_front();
   }
   return {};
 }
 
-Status SnapshotPages::WriteOf(const Process& process) const {
+std::uint64_t SnapshotPages::MostCopied() const {
+  std::uint64_t bytes = 0;
+  for (const Process& process : processes_) {
+    bytes += PrivateMemoryOf(process.pid);
+  }
+  return bytes;
+}
+
+Status SnapshotPages::WriteOf(const Process& process,
+                              PageWriter& writer) const {
   const std::string map_path =
       fmt::format("{}/pagemap-{}.img", images_, Raw(process.pid));
   SSI_ASSIGN(Pagemap map, ReadPagemap(map_path));
   SSI_ASSIGN(auto contents, process.snapshot.ContentsOf(process.kept));
   // CRIU has already written any pages that could not be hidden.
   const auto parts = InOrder(map.runs, SubtractRuns(contents, map.runs));
-  const std::string pages = fmt::format("{}/pages-{}.img", images_, map.number);
+  const std::string name = NameOfPagesImage(map.number);
+  const std::string pages = images_ + "/" + name;
+  SSI_TRY(CheckWrittenByCriu(pages));
   SSI_ASSIGN(UniqueFd written, Open(pages, O_RDONLY));
-  SSI_ASSIGN(UniqueFd file, Open(fmt::format("{}{}", pages, kCompressedSuffix),
-                                 O_WRONLY | O_CREAT | O_EXCL, 0600));
-  map.runs.clear();
-  std::ranges::transform(parts, std::back_inserter(map.runs), &Part::run);
-  Compressor packed(file.get(), SizeOf(map.runs));
-  SSI_TRY(Pack(parts, written.get(), process.snapshot, packed));
+  SSI_TRY(writer.BeginFile(fmt::format("{}/{}", kImagesName, name)));
+  SSI_TRY(Pack(parts, written.get(), process.snapshot, writer));
+  written.Reset();
   if (::unlink(pages.c_str()) != 0) {
     return FailErrno(errno, "remove {}", pages);
   }
-  SSI_ASSIGN(UniqueFd new_map, Open(map_path, O_WRONLY | O_TRUNC));
-  const std::string text = FormatPagemap(map);
-  return WriteAll(new_map.get(), text.data(), text.size());
+  map.runs.clear();
+  std::ranges::transform(parts, std::back_inserter(map.runs), &Part::run);
+  return WritePagemap(map_path, map);
 }
 
 }  // namespace ssi::checkpoint

@@ -1,7 +1,6 @@
 // Adds the pages of a job's large mappings to CRIU's images after the job has
 // resumed, which shortens the downtime. The pages are hidden from CRIU and read
-// from fork snapshots; the result is an ordinary image. Used by TakeCheckpoint
-// and FinishCheckpoint.
+// from fork snapshots. Used by TakeCheckpoint and FinishCheckpoint.
 #ifndef SSI_CHECKPOINT_MEMORY_SNAPSHOT_PAGES_H_
 #define SSI_CHECKPOINT_MEMORY_SNAPSHOT_PAGES_H_
 
@@ -13,6 +12,7 @@
 #include "base/result.h"
 #include "checkpoint/criu/prepared_dump.h"
 #include "checkpoint/memory/fork_snapshot.h"
+#include "checkpoint/pages/page_writer.h"
 #include "process/memory/vmas.h"
 
 namespace ssi::checkpoint {
@@ -29,8 +29,10 @@ class SnapshotPages {
   // itself.
   static Result<SnapshotPages> Begin(const std::vector<HostPid>& job,
                                      PreparedDump& dump);
-  // Writes all pages, compressed (packing.h), and kills the snapshots.
-  Status Write();
+  // Replaces each process's pages image, and kills the snapshots.
+  Status Write(PageWriter& writer);
+  // The most memory that copy-on-write can take while the job runs on.
+  [[nodiscard]] std::uint64_t MostCopied() const;
 
  private:
   struct Process {
@@ -40,7 +42,8 @@ class SnapshotPages {
   };
 
   explicit SnapshotPages(std::string images) : images_(std::move(images)) {}
-  [[nodiscard]] Status WriteOf(const Process& process) const;
+  [[nodiscard]] Status WriteOf(const Process& process,
+                               PageWriter& writer) const;
 
   std::string images_;
   std::list<Process> processes_;

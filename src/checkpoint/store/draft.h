@@ -4,10 +4,12 @@
 #ifndef SSI_CHECKPOINT_STORE_DRAFT_H_
 #define SSI_CHECKPOINT_STORE_DRAFT_H_
 
+#include <memory>
 #include <string>
 
 #include "base/result.h"
-#include "checkpoint/manifest.pb.h"
+#include "checkpoint/manifest.h"
+#include "checkpoint/pages/page_writer.h"
 
 namespace ssi::checkpoint {
 
@@ -19,8 +21,10 @@ namespace ssi::checkpoint {
 // Errors:     user-readable: a full disk or an unwritable directory.
 class Draft {
  public:
-  // `directory` is the temporary path and `target` the final one.
-  static Result<Draft> Begin(std::string directory, std::string target);
+  // `directory` is the temporary path and `target` the final one. The draft
+  // shares pages with the checkpoint `previous`, unless that is empty.
+  static Result<Draft> Begin(std::string directory, std::string target,
+                             const std::string& previous);
   ~Draft();
   Draft(Draft&& other) noexcept;
   Draft& operator=(Draft&&) = delete;
@@ -31,19 +35,26 @@ class Draft {
   // Returns the path of a subdirectory, creating it if needed.
   [[nodiscard]] Result<std::string> Subdirectory(const std::string& name) const;
 
+  [[nodiscard]] const std::string& target() const { return target_; }
+  [[nodiscard]] PageWriter& pages() const { return *pages_; }
+  // Replaces the images that hold memory or the contents of files by pages.
+  [[nodiscard]] Status MoveImagesToPages() const;
+
   // Packs all files, lists them in the manifest, and commits the checkpoint.
   Status Finish(Manifest manifest);
 
  private:
-  Draft(std::string directory, std::string target)
-      : directory_(std::move(directory)), target_(std::move(target)) {}
+  Draft(std::string directory, std::string target, const std::string& previous)
+      : directory_(std::move(directory)),
+        target_(std::move(target)),
+        pages_(std::make_unique<PageWriter>(directory_, previous)) {}
 
   std::string directory_;  // empty: finished, or moved from
   std::string target_;
+  std::unique_ptr<PageWriter> pages_;
 };
 
-// The entries of a checkpoint directory.
-inline constexpr const char* kManifestName = "manifest";
+// The entries of a checkpoint directory, with kManifestName and kPagesName.
 inline constexpr const char* kImagesName = "criu";
 inline constexpr const char* kFilesName = "files";
 inline constexpr const char* kTemporaryName = "tmp";

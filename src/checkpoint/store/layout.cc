@@ -23,8 +23,8 @@ constexpr const char* kNestedStore = "/.ssi-checkpoints";
 constexpr const char* kFinishedMarker = "/ended";
 constexpr std::string_view kTemporaryTag = "ssi-";
 // The manifest is last, so that an interrupted removal is resumed.
-constexpr std::array<std::string_view, 3> kCheckpointEntries = {
-    kImagesName, kFilesName, kManifestName};
+constexpr std::array<std::string_view, 4> kCheckpointEntries = {
+    kImagesName, kFilesName, kPagesName, kManifestName};
 
 bool EntryExists(const std::string& path) {
   struct stat info {};

@@ -8,7 +8,6 @@
 #include <unistd.h>
 #include <zstd.h>
 
-#include <array>
 #include <cerrno>
 #include <memory>
 #include <span>
@@ -17,15 +16,14 @@
 #include "base/unique_fd.h"
 #include "checkpoint/files/copy_file.h"
 #include "checkpoint/files/sparse_files.h"
-#include "checkpoint/store/compressor.h"
 #include "checkpoint/store/directories.h"
-#include "checkpoint/store/draft.h"
 #include "fs/file_hash.h"
 
 namespace ssi::checkpoint {
 
 namespace {
 
+using Compressor = std::unique_ptr<ZSTD_CCtx, decltype(&ZSTD_freeCCtx)>;
 using Decompressor = std::unique_ptr<ZSTD_DCtx, decltype(&ZSTD_freeDCtx)>;
 
 // At most as much as `buffer` holds; 0 at the end of the file.
@@ -42,14 +40,29 @@ Result<std::size_t> ReadSome(int fd, std::span<char> buffer) {
 }
 
 Status Compress(int from, int to, std::uint64_t size) {
-  Compressor compressor(to, size);
+  const Compressor context(ZSTD_createCCtx(), &ZSTD_freeCCtx);
+  // The fastest level: checkpoints are written often and rarely read.
+  ZSTD_CCtx_setParameter(context.get(), ZSTD_c_compressionLevel, 1);
+  ZSTD_CCtx_setPledgedSrcSize(context.get(), size);
   std::vector<char> in(ZSTD_CStreamInSize());
+  std::vector<char> out(ZSTD_CStreamOutSize());
+  ZSTD_inBuffer input{in.data(), 0, 0};
   for (;;) {
-    SSI_ASSIGN(std::size_t read, ReadSome(from, in));
-    if (read == 0) {
-      return compressor.Finish();
+    if (input.pos == input.size) {
+      SSI_ASSIGN(input.size, ReadSome(from, in));
+      input.pos = 0;
     }
-    SSI_TRY(compressor.Add(std::as_bytes(std::span(in).first(read))));
+    ZSTD_outBuffer output{out.data(), out.size(), 0};
+    const std::size_t left =
+        ZSTD_compressStream2(context.get(), &output, &input,
+                             input.size == 0 ? ZSTD_e_end : ZSTD_e_continue);
+    if (ZSTD_isError(left) != 0) {
+      return Fail(ErrorCode::kSystem, "compress: {}", ZSTD_getErrorName(left));
+    }
+    SSI_TRY(WriteAll(to, out.data(), output.pos));
+    if (input.size == 0 && left == 0) {
+      return {};
+    }
   }
 }
 
@@ -100,30 +113,6 @@ Result<std::string> PackTo(int from, std::uint64_t size,
   return HashOfAll(to.get());
 }
 
-// ZSTD_FRAMEHEADERSIZE_MAX, which zstd.h defines only for static linking. The
-// header holds the uncompressed size.
-constexpr std::size_t kMaxZstdHeaderSize = 18;
-
-// The suffix is reliable: only CRIU and ssi name the files in that directory.
-bool IsPackedImage(const std::string& path) {
-  return path.starts_with(fmt::format("{}/", kImagesName)) &&
-         path.ends_with(kCompressedSuffix);
-}
-
-Result<StoredFile> TakePacked(const std::string& directory,
-                              const std::string& path) {
-  StoredFile file;
-  file.set_path(path.substr(0, path.size() - kCompressedSuffix.size()));
-  file.set_packing(StoredFile::ZSTD);
-  SSI_ASSIGN(UniqueFd fd, Open(directory + "/" + path, O_RDONLY | O_NOFOLLOW));
-  std::array<char, kMaxZstdHeaderSize> head{};
-  SSI_ASSIGN(std::size_t read, ReadSome(fd.get(), head));
-  file.set_size(ZSTD_getFrameContentSize(head.data(), read));
-  SSI_TRY(Sync(fd.get()));
-  SSI_ASSIGN(*file.mutable_sha256(), HashOfAll(fd.get()));
-  return file;
-}
-
 }  // namespace
 
 const StoredFile* FindStored(const Manifest& manifest, std::string_view path) {
@@ -136,16 +125,19 @@ const StoredFile* FindStored(const Manifest& manifest, std::string_view path) {
 }
 
 std::string NameOf(const StoredFile& file) {
-  return file.packing() == StoredFile::ZSTD
-             ? fmt::format("{}{}", file.path(), kCompressedSuffix)
-             : file.path();
+  return file.path() + (file.packing() == StoredFile::ZSTD ? ".zst" : "");
+}
+
+Status CheckWrittenByCriu(const std::string& path) {
+  struct statfs system {};
+  return ::statfs(path.c_str(), &system) == 0 &&
+                 system.f_type == NFS_SUPER_MAGIC
+             ? SyncPath(path)
+             : Status();
 }
 
 Result<StoredFile> Pack(const std::string& directory, const std::string& path,
                         StoredFile::Packing packing) {
-  if (IsPackedImage(path)) {
-    return TakePacked(directory, path);
-  }
   StoredFile file;
   file.set_path(path);
   file.set_packing(packing);
@@ -164,11 +156,7 @@ Result<StoredFile> Pack(const std::string& directory, const std::string& path,
     SSI_ASSIGN(*file.mutable_sha256(), HashOfAll(from.get(), file.packing()));
     return file;
   }
-  // CRIU ignores the errors that a file server reports at close(2).
-  if (struct statfs system{};
-      ::fstatfs(from.get(), &system) == 0 && system.f_type == NFS_SUPER_MAGIC) {
-    SSI_TRY(Sync(from.get()));
-  }
+  SSI_TRY(CheckWrittenByCriu(whole));
   auto hash = PackTo(from.get(), identity.size, directory + "/" + NameOf(file));
   if (!hash) {
     return std::unexpected(hash.error().WithContext(path));

@@ -19,12 +19,12 @@ const StoredFile* FindStored(const Manifest& manifest, std::string_view path);
 // Returns the on-disk path of `file`, relative to its checkpoint.
 std::string NameOf(const StoredFile& file);
 
-// The suffix of compressed files.
-inline constexpr std::string_view kCompressedSuffix = ".zst";
+// Returns the errors that a file server has reported at close(2), where CRIU
+// ignores them.
+Status CheckWrittenByCriu(const std::string& path);
 
 // Replaces `path` under `directory` with its stored form and syncs it. Reads
-// the whole file, so avoid calling it while a job is stopped. An image that was
-// written compressed already has the suffix and is left as it is.
+// the whole file, so avoid calling it while a job is stopped.
 Result<StoredFile> Pack(const std::string& directory, const std::string& path,
                         StoredFile::Packing packing);
 
@@ -32,7 +32,8 @@ Result<StoredFile> Pack(const std::string& directory, const std::string& path,
 Result<std::string> HashAsStored(int fd, std::uint64_t size,
                                  StoredFile::Packing packing);
 
-// Verifies the file's checksum. Fails with kInvalid if it does not match.
+// Verifies the checksum of a file that is not PAGED. Fails with kInvalid if it
+// does not match.
 Status Check(const std::string& directory, const StoredFile& file);
 
 // Returns an open file with the original contents of a small file.

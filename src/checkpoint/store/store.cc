@@ -3,12 +3,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <limits>
 #include <set>
 
 #include "base/files.h"
 #include "base/paths.h"
 #include "checkpoint/manifest.h"
+#include "checkpoint/pages/page_reader.h"
 #include "checkpoint/store/directories.h"
 #include "checkpoint/store/layout.h"
 #include "checkpoint/store/packing.h"
@@ -94,23 +94,15 @@ Result<Draft> Store::Begin() const {
   }
   return Draft::Begin(
       TemporaryPath(directory_, number, std::to_string(::getpid())),
-      PathOf(number));
+      PathOf(number), previous_);
 }
 
 Result<Manifest> Store::Read(unsigned number) const {
-  std::string path = PathOf(number) + "/" + kManifestName;
-  SSI_ASSIGN(std::string bytes,
-             ReadFile(path, std::numeric_limits<std::int32_t>::max()));
-  auto manifest = ReadManifest(bytes);
-  return manifest ? manifest
-                  : std::unexpected(manifest.error().WithContext(path));
+  return ReadManifestIn(PathOf(number));
 }
 
 Status Store::CheckFiles(unsigned number, const Manifest& manifest) const {
-  for (const auto& file : manifest.stored()) {
-    SSI_TRY(Check(PathOf(number), file));
-  }
-  return {};
+  return CheckCheckpoint(PathOf(number), manifest);
 }
 
 Status Store::Prune(unsigned keep) {
@@ -139,6 +131,17 @@ Status Store::RemoveUnusedPrograms() {
     }
   }
   return programs_.RemoveOthers(used);
+}
+
+Status CheckCheckpoint(const std::string& checkpoint,
+                       const Manifest& manifest) {
+  for (const auto& file : manifest.stored()) {
+    if (file.packing() != StoredFile::PAGED) {
+      SSI_TRY(Check(checkpoint, file));
+    }
+  }
+  SSI_ASSIGN(const auto pages, PageReader::Open(checkpoint, manifest));
+  return pages.Check();
 }
 
 }  // namespace ssi::checkpoint

@@ -50,6 +50,9 @@ class Store {
   [[nodiscard]] Result<std::vector<unsigned>> Numbers() const;
   [[nodiscard]] std::string PathOf(unsigned number) const;
 
+  // The next checkpoint shares pages with the one in `checkpoint`, which the
+  // job has just written or been restored from. Any other may be damaged.
+  void BuildOn(std::string checkpoint) { previous_ = std::move(checkpoint); }
   // Starts the next checkpoint and removes the leftovers of killed writers. The
   // lock must be held.
   [[nodiscard]] Result<Draft> Begin() const;
@@ -75,8 +78,12 @@ class Store {
   Status RemoveUnusedPrograms();
 
   std::string directory_;
+  std::string previous_;
   KeptPrograms programs_;
 };
+
+// Verifies the checksums of all files of the checkpoint in this directory.
+Status CheckCheckpoint(const std::string& checkpoint, const Manifest& manifest);
 
 }  // namespace ssi::checkpoint
 

@@ -16,7 +16,6 @@
 #include "checkpoint/store/directories.h"
 #include "checkpoint/store/hex.h"
 #include "checkpoint/store/layout.h"
-#include "checkpoint/store/packing.h"
 #include "checkpoint/store/store.h"
 #include "fs/file_hash.h"
 #include "job/processes.h"
@@ -114,12 +113,8 @@ Status TakeProgram(Store& store, const checkpoint::KeptProgram& program,
 Status VerifyAndCommit(const std::string& job, unsigned number, unsigned keep) {
   SSI_ASSIGN(auto store, Store::OpenToWrite(job));
   const std::string coming = IncomingPath(job, number);
-  SSI_ASSIGN(std::string bytes,
-             ReadFile(coming + "/" + checkpoint::kManifestName));
-  SSI_ASSIGN(Manifest manifest, checkpoint::ReadManifest(bytes));
-  for (const auto& file : manifest.stored()) {
-    SSI_TRY(checkpoint::Check(coming, file));
-  }
+  SSI_ASSIGN(const Manifest manifest, checkpoint::ReadManifestIn(coming));
+  SSI_TRY(checkpoint::CheckCheckpoint(coming, manifest));
   const std::string programs = IncomingProgramsPath(job, number);
   for (const auto& program : manifest.programs()) {
     SSI_TRY(TakeProgram(store, program, programs));

@@ -4,6 +4,7 @@ ssi_test(checkpoint_store_test LABEL unit
           unit/checkpoint/format_test.cc
           unit/checkpoint/job_files_test.cc
           unit/checkpoint/manifest_test.cc
+          unit/checkpoint/pages_test.cc
           unit/checkpoint/roll_back_test.cc
           unit/checkpoint/store_test.cc
   DEPS ssi::checkpoint ssi_test_support)
@@ -14,5 +15,6 @@ ssi_test(checkpoint_decisions_test LABEL unit
           unit/checkpoint/large_areas_test.cc
           unit/checkpoint/needed_files_test.cc
           unit/checkpoint/pagemap_test.cc
+          unit/checkpoint/refill_plan_test.cc
           unit/checkpoint/timed_waits_test.cc
   DEPS ssi::checkpoint ssi_test_support)
