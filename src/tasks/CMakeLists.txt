@@ -13,7 +13,7 @@ ssi_library(tasks COLD
           named_paths.cc run_directory.cc
           home/pool_outlook.cc home/progress_rules.cc home/suggestion.cc
           home/triage.cc host/host_context.cc host/hosted_task_end.cc
-          host/save_history.cc host/task_list.cc
+          host/save_forecast.cc host/save_history.cc host/task_list.cc
           home/job_ids.cc job/command_directory.cc job/early_tracing.cc
           job/job_builder.cc job/job_script.cc job/site_scratch.cc
           job/task_environment.cc job/script_request.cc job/variables.cc

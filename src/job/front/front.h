@@ -88,11 +88,14 @@ struct FrontMessage {
 
     // Between a direct task and its TaskRelay. The first two request a
     // checkpoint, one at a time. The reply is kTaken with its number, or
-    // kNotTaken with a reason. A stopped task is dead by then.
+    // kNotTaken with a reason. A stopped task is dead by then. With a value of
+    // 1, kTake waits for the task's turn, unless kHurry follows.
     kTake = 30,
     kTakeAndStop = 31,
     kTaken = 32,
     kNotTaken = 33,
+    kHurry = 39,
+    kSaveCost = 40,  // before kSaved, with a checkpoint::SaveCost
     // Replies to kSettle, with the task's StreamOffsets or a reason. The task
     // sends kOffsets itself before kRestored.
     kOffsets = 34,

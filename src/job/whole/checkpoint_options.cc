@@ -1,5 +1,7 @@
 #include "job/whole/checkpoint_options.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "base/shell_quote.h"
@@ -20,6 +22,8 @@ checkpoint::Settings SettingsOf(
   if (options.every) {
     settings.set_every(options.every->count());
   }
+  settings.set_longest_interval(
+      options.every ? 0 : options.longest_interval.count());
   settings.set_keep(options.keep.value_or(settings.keep()));
   settings.set_save_limit(options.save_limit.value_or(settings.save_limit()));
   if (!options.save.empty()) {
@@ -32,6 +36,13 @@ checkpoint::Settings SettingsOf(
     settings.set_goes_back(*options.on_loss == OnLoss::kRestart);
   }
   return settings;
+}
+
+Nanos IntervalAfter(const checkpoint::Settings& settings, Nanos duration) {
+  constexpr int kTimePerSave = 50;  // saving takes 2 % of the time
+  return std::max(
+      Nanos(settings.every()),
+      std::min(kTimePerSave * duration, Nanos(settings.longest_interval())));
 }
 
 std::string RestartHint(const std::string& directory, unsigned last) {

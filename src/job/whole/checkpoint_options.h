@@ -43,6 +43,7 @@ enum class OnLoss : std::uint8_t {
 struct CheckpointOptions {
   std::string directory;       // absolute; empty: no checkpoints
   std::optional<Nanos> every;  // zero: only when asked
+  Nanos longest_interval{};    // without `every`; see IntervalAfter()
   std::optional<unsigned> keep;
   std::vector<std::string> save;  // directories besides the cwd
   std::optional<std::uint64_t> save_limit;
@@ -62,6 +63,10 @@ struct CheckpointOptions {
 checkpoint::Settings SettingsOf(
     const CheckpointOptions& options,
     const std::optional<checkpoint::Settings>& before);
+
+// Returns the time until the next periodic checkpoint, if the last one has
+// taken `duration`.
+Nanos IntervalAfter(const checkpoint::Settings& settings, Nanos duration);
 
 // Returns a message suffix that explains how to restart from checkpoint `last`
 // in `directory`; empty if `last` is 0.

@@ -9,12 +9,15 @@
 #include <fmt/ranges.h>
 #include <spdlog/spdlog.h>
 
+#include "base/text_format.h"
 #include "checkpoint/files/directory_prescan.h"
 #include "checkpoint/files/working_directory.h"
+#include "checkpoint/memory/snapshot_room.h"
 #include "checkpoint/obstacles.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/timed_waits.h"
 #include "fs/same_file.h"
+#include "job/whole/checkpoint_options.h"
 #include "job/whole/task_saves.h"
 #include "undo/log/segments.h"
 
@@ -72,8 +75,11 @@ JobCheckpoints::JobCheckpoints(Loop& loop, const Clock& clock, Plan plan,
       quiescer_(halt),
       made_(std::move(made)),
       place_(plan_.criu),
+      interval_(plan_.about.settings().every()),
+      announced_interval_(interval_),
       early_timer_(loop),
       timer_(loop) {
+  store_.BuildOn(plan_.restored_from);
   // A checkpoint from an earlier generation of the job.
   if (newest_.number = Last(); newest_.number > 0) {
     auto manifest = store_.Read(newest_.number);
@@ -84,8 +90,20 @@ JobCheckpoints::JobCheckpoints(Loop& loop, const Clock& clock, Plan plan,
 }
 
 void JobCheckpoints::WaitForNext() {
-  if (const Nanos every(plan_.about.settings().every()); every > Nanos(0)) {
-    timer_.Start(every, [this] { Take(nullptr); });
+  if (interval_ > Nanos(0)) {
+    timer_.Start(interval_, [this] { Take(nullptr); });
+  }
+}
+
+void JobCheckpoints::AdaptInterval() {
+  interval_ = IntervalAfter(plan_.about.settings(), newest_.cost.duration);
+  if (interval_ > announced_interval_ * 5 / 4) {
+    announced_interval_ = interval_;
+    spdlog::warn(
+        "saving it takes {}, so it is now saved every {}; --every sets a fixed "
+        "interval",
+        FormatDuration(newest_.cost.duration),
+        FormatDuration(std::chrono::round<std::chrono::minutes>(interval_)));
   }
 }
 
@@ -121,8 +139,15 @@ void JobCheckpoints::Take(OnTaken taken, Ending ending) {
 
 void JobCheckpoints::Thaw() {
   ending_ = Ending::kResume;
-  if (std::exchange(keeps_frozen_, false) && quiescer_.Holds()) {
-    quiescer_.End();
+  if (freeze_ == Freeze::kUntilKilled) {
+    ResumeJob();
+  }
+}
+
+void JobCheckpoints::ResumeJob() {
+  if (std::exchange(freeze_, Freeze::kOver) != Freeze::kOver &&
+      quiescer_.Holds()) {
+    taken_.cost.pause = quiescer_.End();
   }
 }
 
@@ -133,11 +158,16 @@ Status JobCheckpoints::CheckNotDying() const {
 }
 
 void JobCheckpoints::Attempt() {
+  constexpr std::chrono::milliseconds kTurnPause{200};
+  if (plan_.task != nullptr && !plan_.task->MayBegin(plan_.about)) {
+    timer_.Start(kTurnPause, [this] { Attempt(); });
+    return;
+  }
   taken_ = {};
   Work(
       [this]() -> Status {
-        const UniqueFd turn = plan_.task != nullptr
-                                  ? TaskSaves::AwaitTurn(plan_.about)
+        const UniqueFd lock = plan_.task != nullptr
+                                  ? TaskSaves::LockPrograms(plan_.about)
                                   : UniqueFd();
         checkpoint::Manifest about = plan_.about;
         SSI_TRY(checkpoint::PrepareCheckpoint(store_, plan_.root, about));
@@ -235,15 +265,29 @@ Result<checkpoint::TakenCheckpoint> JobCheckpoints::Dump(
   return taken;
 }
 
+JobCheckpoints::Freeze JobCheckpoints::FreezeAfter(
+    const checkpoint::TakenCheckpoint& taken) const {
+  if (ending_ == Ending::kStop) {
+    return Freeze::kUntilKilled;
+  }
+  return !taken.pages ||
+                 checkpoint::HasRoomForSnapshot(
+                     taken.pages->MostCopied(),
+                     plan_.task != nullptr ? plan_.task->snapshots() : 1)
+             ? Freeze::kOver
+             : Freeze::kUntilWritten;
+}
+
 void JobCheckpoints::Copy(const Result<checkpoint::StoppedStreams>& streams) {
   if (!streams) {
     End(std::unexpected(streams.error()));
     return;
   }
+  dumped_at_ = clock_.Monotonic();
   auto taken = Dump(*streams);
-  keeps_frozen_ = ending_ == Ending::kStop;
-  if (ending_ == Ending::kResume) {
-    taken_.stood_still = quiescer_.End();
+  freeze_ = taken ? FreezeAfter(*taken) : Freeze::kOver;
+  if (freeze_ == Freeze::kOver) {
+    taken_.cost.pause = quiescer_.End();
   }
   if (const Status logged =
           taken ? plan_.undo_log->Commit() : std::unexpected(taken.error());
@@ -254,11 +298,23 @@ void JobCheckpoints::Copy(const Result<checkpoint::StoppedStreams>& streams) {
   taken_.taken_at =
       Nanos(static_cast<std::int64_t>(taken->manifest.taken_at()));
   copied_.emplace(*std::move(taken));
-  ChangedByOtherClients(*plan_.home).empty() ? Write() : SyncNodes();
+  if (freeze_ != Freeze::kUntilWritten) {
+    SyncNodes();
+    return;
+  }
+  Work([this] { return checkpoint::WriteSnapshots(*copied_); },
+       [this] {
+         ResumeJob();
+         SyncNodes();
+       });
 }
 
 // The checkpoint must survive the loss of a node, with its page cache.
 void JobCheckpoints::SyncNodes() {
+  if (ChangedByOtherClients(*plan_.home).empty()) {
+    Write();
+    return;
+  }
   plan_.home->remote_jobs->SyncFiles(
       [this, alive = std::weak_ptr(alive_)](const Status& synced) {
         if (alive.expired()) {
@@ -267,7 +323,6 @@ void JobCheckpoints::SyncNodes() {
         if (synced) {
           Write();
         } else {
-          copied_.reset();
           End(synced);
         }
       });
@@ -279,15 +334,17 @@ void JobCheckpoints::Write() {
   }
   WarnAboutUnsavedFiles(copied_->manifest);
   // A requested checkpoint may have a deadline, such as an allocation's end.
-  const bool is_periodic = asked_.size() == 1 && !asked_.front();
+  // Other tasks wait for a task's turn.
+  const bool can_be_slow =
+      asked_.size() == 1 && !asked_.front() && plan_.task == nullptr;
   Work(
-      [this, is_periodic]() -> Status {
-        if (is_periodic) {
+      [this, can_be_slow]() -> Status {
+        if (can_be_slow) {
           LowerThreadPriority();
         }
         SSI_TRY(checkpoint::FinishCheckpoint(
             store_, *std::exchange(copied_, std::nullopt),
-            plan_.about.settings().keep()));
+            plan_.about.settings().keep(), &taken_.cost.pages));
         return undo::Segments(plan_.directory).Prune();
       },
       [this] { End({}); });
@@ -340,9 +397,13 @@ void JobCheckpoints::ReportFailure(const Error& error, unsigned last) {
 
 void JobCheckpoints::End(const Status& status) {
   begun_.reset();
+  copied_.reset();
   files_.prescan.reset();
-  if (!status && ending_ == Ending::kStop && quiescer_.Holds()) {
-    quiescer_.End();
+  if (!status) {
+    ResumeJob();
+  }
+  if (plan_.task != nullptr) {
+    plan_.task->EndTurn();
   }
   if (plan_.task != nullptr && plan_.task->ShouldRetry(status)) {
     timer_.Start(TaskSaves::kRetryPause, [this] { Attempt(); });
@@ -352,11 +413,13 @@ void JobCheckpoints::End(const Status& status) {
   Result<Taken> result = taken_;
   if (status) {
     result->number = last;
+    result->cost.duration = clock_.Monotonic() - dumped_at_;
     newest_ = *result;
+    AdaptInterval();
     failure_.clear();
     made_();
     spdlog::info("checkpoint {} in {}: the job was paused for {:.2f} s", last,
-                 plan_.directory, InSeconds(taken_.stood_still));
+                 plan_.directory, InSeconds(taken_.cost.pause));
   } else {
     result = std::unexpected(status.error());
     ReportFailure(status.error(), last);

@@ -33,12 +33,12 @@ class TaskSaves;
 // 2. Remote processes return home, and criu is started in the job's namespaces
 //    (ForkInto), with pids far from the job's.
 // 3. All processes are stopped (JobQuiescer). The relay reports when their
-// output has
-//    reached the user, and which input they have not read.
+//    output has reached the user, and which input they have not read.
 // 4. Memory and files are copied into a draft (checkpoint/checkpoint.cc),
 //    and a new segment of the undo log begins.
 // 5. The job resumes and its processes migrate back, while the draft is packed,
-//    synced and renamed.
+//    synced and renamed. If memory is short, the job resumes only once its
+//    pages are written.
 //
 // Large mappings are hidden from criu (checkpoint/criu/hidden_areas.h) and
 // written from fork snapshots, which share their pages with the job
@@ -55,7 +55,8 @@ class TaskSaves;
 class JobCheckpoints {
  public:
   struct Plan {
-    std::string directory;  // locked by the relay
+    std::string directory;      // locked by the relay
+    std::string restored_from;  // a checkpoint's directory, or ""
     checkpoint::FilesToSave files;
     std::string criu;            // path of the executable
     HostPid root{};              // CMD
@@ -69,7 +70,7 @@ class JobCheckpoints {
   struct Taken {
     unsigned number = 0;
     Nanos taken_at{};  // CLOCK_REALTIME
-    Nanos stood_still{};
+    checkpoint::SaveCost cost;
   };
   enum class Ending : std::uint8_t {
     kResume,
@@ -90,7 +91,7 @@ class JobCheckpoints {
   JobCheckpoints& operator=(JobCheckpoints&&) = delete;
 
   // If a checkpoint is already in progress, `taken` gets its result.
-  // It is null for a periodic one, which is written at a lower priority.
+  // It is null for a periodic one, which a job writes at a lower priority.
   void Take(OnTaken taken, Ending ending = Ending::kResume);
   // Revokes Ending::kStop, during or after that checkpoint.
   void Thaw();
@@ -106,18 +107,22 @@ class JobCheckpoints {
   // Returns the number of the last complete checkpoint, including those of
   // earlier generations of the job; 0 if there is none.
   [[nodiscard]] unsigned Last() const;
-  // The last checkpoint; its number is 0 if there is none. The downtime is
+  // The last checkpoint; its number is 0 if there is none. The cost is
   // known only if this process took it.
   [[nodiscard]] const Taken& newest() const { return newest_; }
   // The error of the last attempt; empty if it succeeded.
   [[nodiscard]] const std::string& failure() const { return failure_; }
 
  private:
+  // For how long the job stays frozen after its dump.
+  enum class Freeze : std::uint8_t { kOver, kUntilWritten, kUntilKilled };
+
   JobCheckpoints(Loop& loop, const Clock& clock, Plan plan,
                  checkpoint::Store store, JobQuiescer& halt,
                  std::function<void()> made);
 
   void WaitForNext();
+  void AdaptInterval();
   void Attempt();
   void Work(std::function<Status()> work, std::function<void()> then);
   void ScanDirectories();
@@ -127,6 +132,9 @@ class JobCheckpoints {
   void Copy(const Result<checkpoint::StoppedStreams>& streams);
   Result<checkpoint::TakenCheckpoint> Dump(
       const checkpoint::StoppedStreams& streams);
+  [[nodiscard]] Freeze FreezeAfter(
+      const checkpoint::TakenCheckpoint& taken) const;
+  void ResumeJob();
   void SyncNodes();
   void Write();
   void ReportFailure(const Error& error, unsigned last);
@@ -148,7 +156,10 @@ class JobCheckpoints {
   std::optional<checkpoint::TakenCheckpoint> copied_;
   Ending ending_ = Ending::kResume;
   bool is_requested_ = false;  // the current checkpoint, by the user
-  bool keeps_frozen_ = false;  // under Ending::kStop
+  Freeze freeze_ = Freeze::kOver;
+  Nanos dumped_at_{};
+  Nanos interval_;
+  Nanos announced_interval_;
   Taken taken_;
   Taken newest_;
   std::string failure_;

@@ -148,6 +148,9 @@ Status NamespacedJob::BeginCheckpoints(const std::string& criu,
   const checkpoint::Settings& settings = job_.options.saving;
   JobCheckpoints::Plan plan;
   plan.directory = wanted.directory;
+  if (const auto& restored = job_.options.undo_log) {
+    plan.restored_from = restored->directory;
+  }
   plan.criu = criu;
   plan.root = HostPid{job_.main};
   plan.about = about;
@@ -167,14 +170,19 @@ Status NamespacedJob::BeginCheckpoints(const std::string& criu,
     task_ = std::make_unique<TaskSaves>(job_, *undo_log_);
     task_->Adapt(plan);
   }
+  const auto on_made = [this] {
+    const JobCheckpoints::Taken& made = checkpoints_->newest();
+    if (task_) {
+      job_.front->SendText(
+          FrontMessage::Kind::kSaveCost,
+          {reinterpret_cast<const char*>(&made.cost), sizeof made.cost});
+    }
+    job_.front->Tell(FrontMessage::Kind::kSaved, static_cast<int>(made.number));
+    ReplicateCheckpoint();
+  };
   SSI_ASSIGN(checkpoints_,
-             JobCheckpoints::Begin(
-                 job_.loop, job_.clock, std::move(plan), *quiescer_, [this] {
-                   job_.front->Tell(
-                       FrontMessage::Kind::kSaved,
-                       static_cast<int>(checkpoints_->newest().number));
-                   ReplicateCheckpoint();
-                 }));
+             JobCheckpoints::Begin(job_.loop, job_.clock, std::move(plan),
+                                   *quiescer_, on_made));
   if (LastCheckpoint() > 0) {
     undo_log_->OnEarlierCheckpoint();
   }
@@ -294,10 +302,8 @@ void NamespacedJob::OnTaskMessage(const FrontMessage& message,
                                    : Fail(ErrorCode::kInvalid, "{}", text));
     }
   } else if (checkpoints_) {
-    task_->OnRequest(*checkpoints_, message.kind == kTakeAndStop
-                                        ? JobCheckpoints::Ending::kStop
-                                        : JobCheckpoints::Ending::kResume);
-  } else if (!job_.main_status) {
+    task_->OnRequest(*checkpoints_, message);
+  } else if (!job_.main_status && message.kind != kHurry) {
     job_.front->SendText(kNotTaken,
                          "its checkpoint directory cannot be opened");
   }
@@ -319,7 +325,7 @@ void NamespacedJob::OnCheckpointRequest(const wire::Request& request) {
           auto& made = *response.mutable_checkpoint();
           made.set_folder(checkpoints_->directory());
           made.set_number(taken->number);
-          made.set_stood_still(InSeconds(taken->stood_still));
+          made.set_stood_still(InSeconds(taken->cost.pause));
         } else {
           response.set_error("no checkpoint: " + taken.error().message);
           response.set_code(EBUSY);

@@ -22,6 +22,8 @@
 #include "checkpoint/processes/stopped_job.h"
 #include "checkpoint/space/fork_into.h"
 #include "fs/same_file.h"
+#include "job/whole/save_turn.h"
+#include "process/procfs/private_memory.h"
 #include "process/procfs/threads.h"
 #include "process/tracing/shared_tracer.h"
 
@@ -42,7 +44,14 @@ void TaskSaves::Adapt(JobCheckpoints::Plan& plan) {
 }
 
 void TaskSaves::OnRequest(JobCheckpoints& checkpoints,
-                          JobCheckpoints::Ending ending) {
+                          const FrontMessage& request) {
+  is_urgent_ = is_urgent_ || request.value == 0;
+  if (request.kind == FrontMessage::Kind::kHurry) {
+    return;
+  }
+  const auto ending = request.kind == FrontMessage::Kind::kTakeAndStop
+                          ? JobCheckpoints::Ending::kStop
+                          : JobCheckpoints::Ending::kResume;
   // A checkpoint in progress may predate the request, and lets the task run on.
   const bool must_wait = checkpoints.busy();
   const auto on_taken =
@@ -50,8 +59,9 @@ void TaskSaves::OnRequest(JobCheckpoints& checkpoints,
         if (job_.main_status) {
           return;
         }
+        is_urgent_ = is_urgent_ && must_wait;
         if (must_wait) {
-          OnRequest(checkpoints, ending);
+          OnRequest(checkpoints, request);
         } else if (!taken) {
           job_.front->SendText(FrontMessage::Kind::kNotTaken,
                                taken.error().message);
@@ -83,7 +93,30 @@ void TaskSaves::Stop(const checkpoint::Store& store, unsigned number) {
   ::_exit(0);
 }
 
-UniqueFd TaskSaves::AwaitTurn(const checkpoint::Manifest& about) {
+bool TaskSaves::MayBegin(const checkpoint::Manifest& about) {
+  constexpr std::uint64_t kSmallTask = std::uint64_t{64} << 20;
+  // The holders may be frozen, as in a suspended allocation.
+  constexpr Nanos kLongestWait = std::chrono::minutes(10);
+  constexpr unsigned kCountless = 1U << 16;
+  std::uint64_t memory = 0;
+  for (const HostPid pid : checkpoint::TreeBelow(HostPid{job_.main})) {
+    memory += PrivateMemoryOf(pid);
+  }
+  if (memory >= kSmallTask) {
+    turn_ = TakeSaveTurn(about.temporary_directory() + "/..");
+  }
+  const bool has_turn = memory < kSmallTask || turn_.valid();
+  const Nanos now = job_.clock.Monotonic();
+  waits_since_ = waits_since_.value_or(now);
+  if (!has_turn && !is_urgent_ && now - *waits_since_ < kLongestWait) {
+    return false;
+  }
+  waits_since_.reset();
+  snapshots_ = has_turn ? kSaveTurns : kCountless;
+  return true;
+}
+
+UniqueFd TaskSaves::LockPrograms(const checkpoint::Manifest& about) {
   constexpr int kMaxPauses = 200;
   UniqueFd parent =
       Open(about.temporary_directory() + "/..", O_RDONLY | O_DIRECTORY)

@@ -14,7 +14,7 @@
 namespace ssi {
 
 // Owner:   NamespacedJob, in the init of the task's namespaces.
-// Threads: event loop thread only, except for AwaitTurn().
+// Threads: event loop thread only, except for LockPrograms().
 class TaskSaves {
  public:
   static constexpr std::chrono::milliseconds kRetryPause{50};
@@ -23,18 +23,23 @@ class TaskSaves {
       : job_(job), undo_log_(undo_log), state_(job.options.task->state) {}
 
   void Adapt(JobCheckpoints::Plan& plan);
-  void OnRequest(JobCheckpoints& checkpoints, JobCheckpoints::Ending ending);
+  void OnRequest(JobCheckpoints& checkpoints, const FrontMessage& request);
 
   // ---- the steps of an attempt, in order ----
 
-  // The tasks of a node take turns to save their programs, or each would copy
-  // the same ones. Returns a lock on a local directory.
-  static UniqueFd AwaitTurn(const checkpoint::Manifest& about);
+  // Returns false if a large task should wait for its turn (save_turn.h).
+  bool MayBegin(const checkpoint::Manifest& about);
+  // The tasks of a node save their programs one by one, or each would copy the
+  // same ones. Returns a lock on a local directory.
+  static UniqueFd LockPrograms(const checkpoint::Manifest& about);
   // Waits briefly for the running task to release its locks.
   void AwaitUnlocked();
   Result<checkpoint::StoppedStreams> OnOffsets(std::string_view bytes);
   Status OnFrozen(checkpoint::Manifest& manifest);
   Status OnDumped(checkpoint::TakenCheckpoint& taken) const;
+  // How many large tasks may have snapshots at the same time as this one.
+  [[nodiscard]] unsigned snapshots() const { return snapshots_; }
+  void EndTurn() { turn_.Reset(); }
   // Many obstacles pass at once, and a leaving node gets no second chance.
   bool ShouldRetry(const Status& outcome);
   void OnPeriodicFailure(const Error& error) const;
@@ -50,6 +55,10 @@ class TaskSaves {
   std::vector<HostPid> frozen_;
   bool was_unlocked_ = false;  // just before this attempt
   int failures_ = 0;           // of this checkpoint
+  bool is_urgent_ = false;     // a request may not wait
+  std::optional<Nanos> waits_since_;
+  UniqueFd turn_;
+  unsigned snapshots_ = 1;
 };
 
 }  // namespace ssi

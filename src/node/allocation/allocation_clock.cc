@@ -29,9 +29,10 @@ Nanos TimeToSend(std::uint64_t memory) {
   return InNanos(std::min(static_cast<double>(memory) / kBytesPerSecond, 1e6));
 }
 
-Nanos TimeToEvacuate(Nanos length, std::uint64_t memory, Nanos notice) {
-  const Nanos to_save =
-      std::min(kEvacuationMargin, length / 4) + 2 * TimeToSend(memory);
+Nanos TimeToEvacuate(Nanos length, std::uint64_t memory, Nanos notice,
+                     Nanos save_time) {
+  const Nanos to_save = std::min(kEvacuationMargin, length / 4) +
+                        2 * (TimeToSend(memory) + save_time);
   return std::min(std::max(to_save, notice), length / 2);
 }
 
@@ -146,8 +147,8 @@ std::optional<Nanos> AllocationClock::UntilLeave() const {
   return UntilEnd().transform([this](Nanos left) {
     return phase_ == Phase::kLeaving
                ? Nanos(0)
-               : left - std::min(left, TimeToEvacuate(*end_ - start_, memory_,
-                                                      notice_));
+               : left - std::min(left, TimeToEvacuate(length(), memory_,
+                                                      notice_, save_time_));
   });
 }
 

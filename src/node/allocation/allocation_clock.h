@@ -16,8 +16,10 @@ Nanos TimeToSend(std::uint64_t memory);
 
 // Returns how long before the end of an allocation of this `length` a node must
 // begin to leave. At least half of the allocation remains for computing.
-// `notice` is the time that tasks need in order to save themselves.
-Nanos TimeToEvacuate(Nanos length, std::uint64_t memory, Nanos notice = {});
+// `notice` is the time that tasks need in order to save themselves, and
+// `save_time` the time that ssi expects to need for the other tasks.
+Nanos TimeToEvacuate(Nanos length, std::uint64_t memory, Nanos notice = {},
+                     Nanos save_time = {});
 
 // Batch systems do not count a suspension against the time limit. A freeze
 // shows here as a gap between two calls of Advance(), followed by SIGCONT.
@@ -35,6 +37,7 @@ class AllocationClock {
   void Advance(Nanos now);
   void SetMemory(std::uint64_t memory) { memory_ = memory; }
   void SetNotice(Nanos notice) { notice_ = notice; }
+  void SetSaveTime(Nanos time) { save_time_ = time; }
   void OnSuspend() { suspended_at_ = uptime_; }
   // Returns whether this SIGCONT ends a suspension.
   bool OnContinue();
@@ -55,6 +58,8 @@ class AllocationClock {
   [[nodiscard]] bool IsFreezeOverdue() const;
   // The time for which this node has run, without freezes.
   [[nodiscard]] Nanos uptime() const { return uptime_; }
+  // Zero without a limit.
+  [[nodiscard]] Nanos length() const { return end_.value_or(start_) - start_; }
   // These are not negative, and nullopt without a limit.
   [[nodiscard]] std::optional<Nanos> UntilLeave() const;
   [[nodiscard]] std::optional<Nanos> UntilEnd() const;
@@ -67,6 +72,7 @@ class AllocationClock {
   std::optional<Nanos> end_;
   std::uint64_t memory_ = 0;
   Nanos notice_{};
+  Nanos save_time_{};
   Phase phase_ = Phase::kOpen;
 
   Nanos uptime_{};

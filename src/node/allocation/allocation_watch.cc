@@ -68,7 +68,9 @@ void AllocationWatch::Tick() {
   if (++ticks_ % kTicksPerMeasurement == 0 && time_.UntilEnd()) {
     time_.SetMemory(work_.MeasureMemory());
     time_.SetNotice(work_.LongestNotice());
+    time_.SetSaveTime(work_.TimeToSaveTasks());
   }
+  work_.SetAllocationLength(time_.length());
   QueryIfDue();
   if (time_.phase() != AllocationClock::Phase::kLeaving &&
       time_.UpdatePhase() == AllocationClock::Phase::kLeaving) {

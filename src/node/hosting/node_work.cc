@@ -80,8 +80,8 @@ std::uint64_t NodeWork::MeasureMemory() {
       }
     });
   }
-  return guests_.memory() + tasks_.memory() + memory_away_ +
-         MemoryOfTrees(jobs_.hosts().Pids()) + MemoryOfTrees(supervisors);
+  return guests_.memory() + memory_away_ + MemoryOfTrees(jobs_.hosts().Pids()) +
+         MemoryOfTrees(supervisors);
 }
 
 bool NodeWork::WasBusy() {

@@ -40,8 +40,12 @@ class NodeWork {
   // Checkpoints this node's jobs, and some of its tasks. They keep running.
   void Checkpoint(const HomeFilter& tasks_from);
 
-  // Returns the bytes that an evacuation would send or save.
+  // Returns the bytes that an evacuation would send or save, apart from tasks.
   std::uint64_t MeasureMemory();
+  [[nodiscard]] Nanos TimeToSaveTasks() const { return tasks_.TimeToSave(); }
+  void SetAllocationLength(Nanos length) {
+    tasks_.set_allocation_length(length);
+  }
   [[nodiscard]] Nanos LongestNotice() const { return tasks_.LongestNotice(); }
   // Returns whether anything runs, or a task has run since the last call.
   bool WasBusy();

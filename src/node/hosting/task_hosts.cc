@@ -45,6 +45,7 @@ Result<wire::SessionOpened> TaskHosts::Start(
   wire::GuestSetup setup;
   setup.set_node(options_.name);
   setup.set_batch_job(options_.allocation.job);
+  setup.set_allocation_seconds(InSeconds(allocation_length_));
   setup.set_job(request.host());
   setup.set_home(request.home());
   setup.set_grace_seconds(InSeconds(options_.grace));
@@ -77,6 +78,8 @@ void TaskHosts::OnMessage(const std::string& session,
   Host& host = hosts_.at(session);
   if (message.has_use()) {
     admission_.OnUse(host.id, message.use());
+  } else if (message.has_save_seconds()) {
+    host.time_to_save = InNanos(message.save_seconds());
   } else if (message.has_processes()) {
     host.owes_list = false;
     host.tasks = message.processes();
@@ -122,6 +125,14 @@ Nanos TaskHosts::LongestNotice() const {
     longest = std::max(longest, host.notice);
   }
   return longest;
+}
+
+Nanos TaskHosts::TimeToSave() const {
+  Nanos sum{};
+  for (const auto& [session, host] : hosts_) {
+    sum += host.time_to_save;
+  }
+  return sum;
 }
 
 std::uint64_t TaskHosts::memory() const {

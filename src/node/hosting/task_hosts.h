@@ -49,6 +49,10 @@ class TaskHosts {
   [[nodiscard]] std::uint64_t grants() const { return grants_; }
   // Total memory of all tasks, as last reported.
   [[nodiscard]] std::uint64_t memory() const;
+  // To save them one after another, likewise.
+  [[nodiscard]] Nanos TimeToSave() const;
+  // For the hosts that start from now on.
+  void set_allocation_length(Nanos length) { allocation_length_ = length; }
   // That any task needs in order to save itself.
   [[nodiscard]] Nanos LongestNotice() const;
   // Returns the task to which a process of this node belongs, or nullopt if it
@@ -61,6 +65,7 @@ class TaskHosts {
     std::string home;
     Nanos notice{};
     wire::ProcessesResponse tasks{};
+    Nanos time_to_save{};
     bool owes_list = false;
   };
 
@@ -74,6 +79,7 @@ class TaskHosts {
   std::string local_address_;
   std::map<std::string, Host> hosts_;  // by session
   std::uint64_t grants_ = 0;
+  Nanos allocation_length_{};
   SessionHosts processes_;
   TaskAdmission admission_;
 };

@@ -116,8 +116,9 @@ class ForkedTask final : public TaskRelay {
     return {};
   }
 
-  void Checkpoint(std::function<void(const Result<unsigned>&)> done) override {
-    Enqueue({Kind::kTake, std::move(done)});
+  void Checkpoint(std::function<void(const Result<unsigned>&)> done,
+                  When when) override {
+    Enqueue({Kind::kTake, std::move(done), when});
   }
 
   void SaveAndStop(std::function<void(const Error&)> failed) override {
@@ -148,6 +149,10 @@ class ForkedTask final : public TaskRelay {
     std::ranges::stable_partition(
         roots, [this](pid_t pid) { return pid == command_; });
     return WithDescendants(std::move(roots));
+  }
+
+  [[nodiscard]] const checkpoint::SaveCost& cost() const override {
+    return cost_;
   }
 
   [[nodiscard]] bool HasStartedOver() const override { return starts_over_; }
@@ -206,6 +211,7 @@ class ForkedTask final : public TaskRelay {
   struct Request {
     Kind kind;
     std::function<void(const Result<unsigned>&)> done;
+    When when = When::kNow;
   };
 
   // Calls a copy, since a hook may destroy this object.
@@ -304,6 +310,8 @@ class ForkedTask final : public TaskRelay {
       settle_timer_.Start(kShutdownSkew, [this, head] { Settle(head.value); });
     } else if (head.kind == Kind::kSettle) {
       Settle(head.value);
+    } else if (head.kind == Kind::kSaveCost) {
+      text.copy(reinterpret_cast<char*>(&cost_), sizeof cost_);
     } else if (head.kind == Kind::kSaved) {
       Call(hooks_.on_checkpoint, static_cast<unsigned>(head.value));
     } else if (head.kind == Kind::kTaken) {
@@ -339,12 +347,17 @@ class ForkedTask final : public TaskRelay {
     requests_.push_back(std::move(request));
     if (requests_.size() == 1) {
       SendRequest();
+    } else if (std::exchange(requests_.front().when, When::kNow) ==
+               When::kInTurn) {
+      SendTaskMessage(socket_.get(), {Kind::kHurry});
     }
   }
 
   void SendRequest() {
     if (state_ == State::kRunning && !requests_.empty()) {
-      SendTaskMessage(socket_.get(), {requests_.front().kind});
+      const Request& request = requests_.front();
+      SendTaskMessage(socket_.get(),
+                      {request.kind, request.when == When::kInTurn ? 1 : 0});
     }
   }
 
@@ -418,6 +431,7 @@ class ForkedTask final : public TaskRelay {
   std::optional<ExitWatch> init_exit_;
   pid_t command_ = 0;  // 0: the init's first child
   StreamOffsets offsets_{};
+  checkpoint::SaveCost cost_;
   std::deque<Request> requests_;  // while kRunning, the first has been sent
   std::string missing_cpu_features_;
   bool starts_over_ = false;

@@ -16,6 +16,7 @@
 
 #include "base/loop.h"
 #include "base/result.h"
+#include "checkpoint/save_cost.h"
 #include "job/whole/checkpoint_options.h"
 #include "restart/verdict.h"
 
@@ -109,17 +110,23 @@ class TaskRelay {
 
   virtual ~TaskRelay() = default;
 
+  enum class When : std::uint8_t { kNow, kInTurn };  // see save_turn.h
+
   // The task runs on. `done` gets the checkpoint's number, unless on_ended
   // comes first.
-  virtual void Checkpoint(
-      std::function<void(const Result<unsigned>&)> done) = 0;
+  virtual void Checkpoint(std::function<void(const Result<unsigned>&)> done,
+                          When when) = 0;
+  void Checkpoint(std::function<void(const Result<unsigned>&)> done) {
+    Checkpoint(std::move(done), When::kNow);
+  }
   // Either on_ended follows, or `failed` does and the task runs on. A task that
-  // is
-  // still being restored ends as kSaved at once, without on_started.
+  // is still being restored ends as kSaved at once, without on_started.
   virtual void SaveAndStop(std::function<void(const Error&)> failed) = 0;
 
   // Returns the task's own processes by the node's pids, its command first.
   [[nodiscard]] virtual std::vector<pid_t> Processes() const = 0;
+  // Of the latest checkpoint.
+  [[nodiscard]] virtual const checkpoint::SaveCost& cost() const = 0;
   // Whether this start has given up its checkpoints.
   [[nodiscard]] virtual bool HasStartedOver() const = 0;
   // Whether no SIGTERM from its node can have reached it since it became

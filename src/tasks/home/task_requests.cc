@@ -327,6 +327,8 @@ bool TaskRequests::OnNotice(DirectTask& task, const TaskNotice& notice) {
     response.mutable_checkpoint()->set_folder(
         context_.run.Checkpoints(task.task.id));
     response.mutable_checkpoint()->set_number(notice.number());
+    response.mutable_checkpoint()->set_stood_still(
+        InSeconds(Nanos(notice.pause())));
     return AnswerAll(checkpoints_, task, std::move(response));
   }
   const bool was_moving = !task.target.empty();

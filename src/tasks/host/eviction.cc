@@ -11,15 +11,24 @@ constexpr Nanos kPauseAfterFailedSave = std::chrono::seconds(30);
 
 }  // namespace
 
-std::deque<std::uint64_t> SaveOrder(std::vector<TaskUsage> tasks) {
-  std::ranges::stable_sort(tasks, std::greater(), [](const TaskUsage& task) {
-    return task.cpu_seconds() / static_cast<double>(task.memory() + 1);
+std::deque<SaveCandidate> SaveOrder(std::deque<SaveCandidate> tasks,
+                                    Nanos time_left) {
+  constexpr Nanos kFixedCost = std::chrono::milliseconds(100);
+  std::ranges::stable_sort(tasks, std::greater(), [=](const auto& task) {
+    return std::pair(
+        task.save_time <= time_left,
+        task.unsaved_cpu_seconds / InSeconds(task.save_time + kFixedCost));
   });
-  std::deque<std::uint64_t> order;
-  for (const TaskUsage& task : tasks) {
-    order.push_back(task.task());
+  return tasks;
+}
+
+bool MayBeginSave(const std::map<std::uint64_t, Nanos>& running,
+                  Nanos save_time, Nanos time_left) {
+  for (const auto& [task, time] : running) {
+    save_time += time;
   }
-  return order;
+  return running.empty() ||
+         (running.size() < kSavesAtOnce && save_time <= time_left / 3);
 }
 
 Nanos TimeToFinish(Nanos deadline) {
@@ -38,16 +47,17 @@ void Eviction::Save(const std::string& reason) {
                 [now = SystemClock().Monotonic()](const auto& failed) {
                   return now - failed.second > kPauseAfterFailedSave;
                 });
-  std::vector<TaskUsage> candidates;
+  std::deque<SaveCandidate> candidates;
   for (const auto& [id, task] : tasks_) {
     if (context_.setup.has_requeue()) {
       task->GiveNotice(reason);
     } else if (context_.can_save && !saving_.contains(id) &&
                !failed_at_.contains(id)) {
-      candidates.push_back(task->Usage());
+      candidates.push_back({id, task->UnsavedCpuSeconds(),
+                            task->TimeToSave(task->BytesToSave())});
     }
   }
-  queue_ = SaveOrder(std::move(candidates));
+  queue_ = SaveOrder(std::move(candidates), TimeLeft());
   Proceed();
 }
 
@@ -81,18 +91,29 @@ void Eviction::SaveAllAfter(Nanos pause) {
 }
 
 void Eviction::OnOver(std::uint64_t task) {
-  std::erase(queue_, task);
+  std::erase_if(queue_, [task](const auto& one) { return one.task == task; });
   failed_at_.erase(task);
   if (saving_.erase(task) > 0) {
     later_.Call([this] { Proceed(); });
   }
 }
 
+Nanos Eviction::TimeLeft() const {
+  constexpr Nanos kUsualNotice = std::chrono::seconds(30);  // Slurm's KillWait
+  if (!is_final() || !context_.in_allocation) {
+    return Nanos::max();
+  }
+  return cause_ == TaskEvent::TIME_LIMIT
+             ? std::max(ends_at_ - SystemClock().Monotonic(), kUsualNotice)
+             : kUsualNotice;
+}
+
 void Eviction::Proceed() {
-  while (!queue_.empty() && saving_.size() < kSavesAtOnce) {
-    const std::uint64_t id = queue_.front();
+  while (!queue_.empty() &&
+         MayBeginSave(saving_, queue_.front().save_time, TimeLeft())) {
+    const std::uint64_t id = queue_.front().task;
+    saving_[id] = queue_.front().save_time;
     queue_.pop_front();
-    saving_.insert(id);
     tasks_.at(id)->SaveAndStop(reason_, [this, id] {
       OnOver(id);
       failed_at_[id] = SystemClock().Monotonic();
@@ -100,7 +121,7 @@ void Eviction::Proceed() {
   }
   for (const auto& [id, task] : tasks_) {
     if (phase_ == Phase::kOverdue && !saving_.contains(id) &&
-        std::ranges::count(queue_, id) == 0) {
+        std::ranges::count(queue_, id, &SaveCandidate::task) == 0) {
       task->Interrupt(reason_);
     }
   }

@@ -6,9 +6,7 @@
 #include <deque>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
-#include <vector>
 
 #include "tasks/host/hosted_task.h"
 
@@ -16,9 +14,22 @@ namespace ssi::tasks {
 
 using HostedTasks = std::map<std::uint64_t, std::shared_ptr<HostedTask>>;
 
-// Orders tasks by CPU time for each byte, highest first: a notice may be too
-// short to save them all. Pure.
-std::deque<std::uint64_t> SaveOrder(std::vector<TaskUsage> tasks);
+struct SaveCandidate {
+  std::uint64_t task = 0;
+  double unsaved_cpu_seconds = 0;
+  Nanos save_time{};  // expected
+};
+
+// A notice may be too short to save all tasks. Orders them by the work that
+// each second of saving preserves; those that exceed `time_left` come last.
+// Pure.
+std::deque<SaveCandidate> SaveOrder(std::deque<SaveCandidate> tasks,
+                                    Nanos time_left);
+
+// Saves share the file server, so too many at once may all end too late.
+// `running` has the expected times of those under way, by task. Pure.
+bool MayBeginSave(const std::map<std::uint64_t, Nanos>& running,
+                  Nanos save_time, Nanos time_left);
 
 // Returns for how long tasks that cannot be saved may run on a node that will
 // be killed after `deadline`, which is zero if unknown. Pure.
@@ -50,13 +61,14 @@ class Eviction {
 
   void SaveAllAfter(Nanos pause);
   void Proceed();
+  [[nodiscard]] Nanos TimeLeft() const;
 
   HostContext& context_;
   const HostedTasks& tasks_;
   Phase phase_ = Phase::kNodeStays;
   std::string reason_;
-  std::deque<std::uint64_t> queue_;
-  std::set<std::uint64_t> saving_;
+  std::deque<SaveCandidate> queue_;
+  std::map<std::uint64_t, Nanos> saving_;
   std::map<std::uint64_t, Nanos> failed_at_;
   TaskEvent::Cause cause_ = TaskEvent::OTHER;
   Nanos ends_at_ = Nanos::max();

@@ -12,6 +12,7 @@
 #include "tasks/host/guard.h"
 #include "tasks/host/oom_watch.h"
 #include "tasks/host/run_clock.h"
+#include "tasks/host/save_forecast.h"
 #include "tasks/job/job_builder.h"
 #include "tasks/run_directory.h"
 #include "tasks/tasks.pb.h"
@@ -31,6 +32,8 @@ struct HostContext {
   Status can_save{};
   std::vector<std::string> real_directories{};  // see TaskRelay::Spec
   bool in_allocation = false;
+  Nanos allocation_length{};  // zero if unknown
+  SaveRates save_rates{};
   RunClock clock{};
   OomWatch oom{};
   // Whoever signals the host has signalled its tasks too.
@@ -60,13 +63,15 @@ struct HostContext {
   }
 
   void Notify(TaskNotice::Kind kind, std::uint64_t task,
-              const std::string& text, unsigned number = 0) const {
+              const std::string& text, unsigned number = 0,
+              Nanos pause = {}) const {
     ToHome message;
     TaskNotice& notice = *message.mutable_notice();
     notice.set_kind(kind);
     notice.set_task(task);
     notice.set_text(text);
     notice.set_number(number);
+    notice.set_pause(pause.count());
     send(message);
   }
 };

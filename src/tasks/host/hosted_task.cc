@@ -95,6 +95,8 @@ TaskRelay::Spec HostedTask::SpecFor(const wire::Slot& slot) const {
   if (context_.can_save) {
     spec.checkpoints = CheckpointOptionsOf(setup.saving());
     spec.checkpoints.directory = context_.run.Checkpoints(start_.id().task());
+    spec.checkpoints.longest_interval =
+        LongestInterval(context_.allocation_length);
     if (start_.as_is()) {
       spec.checkpoints.restart = ChangedFiles::kRollBackSome;
     }
@@ -158,6 +160,8 @@ TaskRelay::Hooks HostedTask::RelayHooks() {
   };
   hooks.on_checkpoint = [this](unsigned /*number*/) {
     saves_.OnSaved(Age());
+    changes_.OnSaved(saves_.saved_until(), relay_->cost().pages);
+    context_.save_rates.Learn(relay_->cost());
     context_.record(Event(TaskEvent::CHECKPOINTED));
   };
   hooks.on_notice = [this](const std::string& text) {
@@ -284,7 +288,8 @@ void HostedTask::Checkpoint() {
   const auto answer = [this](const Result<unsigned>& number) {
     context_.Notify(number ? TaskNotice::CHECKPOINT : TaskNotice::NOT_SAVED,
                     start_.id().task(), number ? "" : number.error().message,
-                    number.value_or(0));
+                    number.value_or(0),
+                    number ? relay_->cost().pause : Nanos(0));
   };
   if (!context_.can_save) {
     answer(std::unexpected(context_.can_save.error()));
@@ -327,7 +332,7 @@ void HostedTask::CheckpointEarly() {
     return;
   }
   awaits_early_checkpoint_ = true;
-  relay_->Checkpoint([this](const Result<unsigned>& number) {
+  const auto on_done = [this](const Result<unsigned>& number) {
     awaits_early_checkpoint_ = false;
     if (!number && number.error().message != checkpoint::kContainerStarts &&
         saves_.OnFailed(Age(), number.error().message)) {
@@ -335,7 +340,8 @@ void HostedTask::CheckpointEarly() {
           TaskNotice::WARNING, start_.id().task(),
           "the task cannot be saved at present: " + number.error().message);
     }
-  });
+  };
+  relay_->Checkpoint(on_done, TaskRelay::When::kInTurn);
 }
 
 void HostedTask::SaveAndStop(const std::string& reason,
@@ -359,6 +365,10 @@ void HostedTask::SaveAndStop(const std::string& reason,
 
 std::uint64_t HostedTask::BytesToSave() const {
   return Usage().memory() + (relay_ ? relay_->PrivateFileSize() : 0);
+}
+
+Nanos HostedTask::TimeToSave(std::uint64_t bytes) const {
+  return context_.save_rates.TimeFor(bytes, changes_.NewBytes(Age(), bytes));
 }
 
 OutputAnswer HostedTask::ReadOutput(const OutputQuery& query) const {

@@ -72,6 +72,12 @@ class HostedTask {
   [[nodiscard]] std::vector<pid_t> Tree() const;
   // Its memory and private files.
   [[nodiscard]] std::uint64_t BytesToSave() const;
+  // How long a checkpoint of that many bytes would take now.
+  [[nodiscard]] Nanos TimeToSave(std::uint64_t bytes) const;
+  // The CPU time that it has used since its last checkpoint.
+  [[nodiscard]] double UnsavedCpuSeconds() const {
+    return Usage().cpu_seconds() - saved_cpu_seconds_;
+  }
   [[nodiscard]] const StartTask& start() const { return start_; }
   [[nodiscard]] pid_t session() const { return child_; }
   // The child of this process that stands for the task; 0 once it is reaped.
@@ -126,6 +132,7 @@ class HostedTask {
   State state_ = State::kStarting;
   Nanos began_ = context_.clock.Now();
   SaveHistory saves_;
+  ChangeForecast changes_;
   bool awaits_early_checkpoint_ = false;
   double saved_cpu_seconds_ = 0;
   double reaped_cpu_seconds_ = 0;

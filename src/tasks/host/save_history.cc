@@ -5,6 +5,11 @@
 
 namespace ssi::tasks {
 
+Nanos LongestInterval(Nanos allocation) {
+  constexpr Nanos kLimit = std::chrono::hours(1);
+  return allocation > Nanos(0) ? std::min(kLimit, allocation / 4) : kLimit;
+}
+
 void SaveHistory::OnRunning(Nanos now, bool is_restored) {
   running_at_ = saved_until_ = now;
   if (is_restored) {

@@ -13,6 +13,10 @@
 
 namespace ssi::tasks {
 
+// Returns how far the interval of checkpoints may grow in an allocation of this
+// length, which is zero if unknown.
+Nanos LongestInterval(Nanos allocation);
+
 class SaveHistory {
  public:
   // The first checkpoint is never put off for longer.
@@ -31,6 +35,7 @@ class SaveHistory {
   [[nodiscard]] std::optional<Nanos> NextCheckpoint(
       Nanos every, std::uint64_t memory, Nanos short_task_time) const;
   void Describe(Nanos now, TaskEvent& end) const;
+  [[nodiscard]] Nanos saved_until() const { return saved_until_; }
 
  private:
   Nanos running_at_{};

@@ -177,6 +177,7 @@ void TaskHost::OnDaemonMessage(std::span<const std::byte> data,
   if (message.has_setup()) {
     node_ = message.setup();
     context_.in_allocation = !node_.batch_job().empty();
+    context_.allocation_length = InNanos(node_.allocation_seconds());
     Tick(1);
   } else if (message.has_session()) {
     home_.SetKey(message.session().key());
@@ -248,7 +249,18 @@ void TaskHost::SendToDaemon(const wire::GuestMessage& message) {
 }
 
 void TaskHost::ListTasks() {
-  SendToDaemon(TaskListOf(tasks_, context_, node_));
+  const wire::GuestMessage list = TaskListOf(tasks_, context_, node_);
+  SendToDaemon(list);
+  if (context_.in_allocation) {
+    Nanos time{};
+    auto listed = list.processes().processes().begin();
+    for (const auto& [id, task] : tasks_) {
+      time += task->TimeToSave(listed++->memory());
+    }
+    wire::GuestMessage message;
+    message.set_save_seconds(InSeconds(time));
+    SendToDaemon(message);
+  }
 }
 
 void TaskHost::ListTasksSoon() {

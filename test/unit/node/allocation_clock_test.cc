@@ -42,6 +42,7 @@ TEST_CASE("an evacuation leaves at least half of the allocation") {
   CHECK(TimeToEvacuate(1min, 200'000'000) == 19s);
   CHECK(TimeToEvacuate(4h, 10'000'000'000) == 260s);
   CHECK(TimeToEvacuate(4h, UINT64_MAX) == 2h);
+  CHECK(TimeToEvacuate(4h, 0, {}, 100s) == 260s);
 }
 
 TEST_CASE("a node closes and then leaves, after two queries") {

@@ -3,7 +3,6 @@
 
 #include "balancer/task_nodes.h"
 #include "tasks/home/task_table.h"
-#include "tasks/host/eviction.h"
 #include "tasks/host/held_slots.h"
 
 namespace ssi::tasks {
@@ -58,17 +57,6 @@ TEST_CASE("a host keeps a slot between tasks, unless it is over its quota") {
   CHECK_FALSE(slots.Trim());
   slots.Free(2);
   CHECK(slots.Trim().value().returned_size() == 1);
-}
-
-TEST_CASE("the most CPU time for each byte is saved first") {
-  std::vector<TaskUsage> tasks;
-  for (const auto& [seconds, memory] :
-       {std::pair{100.0, 1000U}, {50.0, 10U}, {1.0, 100U}}) {
-    tasks.emplace_back().set_cpu_seconds(seconds);
-    tasks.back().set_memory(memory);
-    tasks.back().set_task(tasks.size());
-  }
-  CHECK(SaveOrder(tasks) == std::deque<std::uint64_t>{2, 1, 3});
 }
 
 }  // namespace
