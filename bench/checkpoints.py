@@ -6,13 +6,15 @@ import tempfile
 import time
 
 import resident
+import storage
 from harness import Bench, Cluster, Row
 
 MEGABYTES = 1024
 
 
 def measure_checkpoint(bench: Bench, cluster: Cluster) -> None:
-    saved = ["--checkpoint", cluster.directory / "saved", "--every", 0]
+    # Without --io-uring the job has a seccomp filter, which a plain criu cannot save.
+    saved = ["--checkpoint", cluster.directory / "saved", "--every", 0, "--io-uring"]
     with resident.running(cluster, saved, MEGABYTES) as job:
         def by_hand() -> float:
             with tempfile.TemporaryDirectory(dir=cluster.directory) as images:
@@ -74,3 +76,4 @@ def measure(bench: Bench) -> None:
         else:
             bench.skip("downtimes", "root, to run CRIU by hand")
         measure_run_time(bench, cluster)
+    storage.measure(bench)
