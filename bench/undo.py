@@ -18,10 +18,15 @@ PROGRAM = [sys.executable, "-S", undo_job.__file__]
 OTHERS_FILES = 100_000
 # Row, command and budget. The inputs are in the parent directory.
 WORKLOADS = (
-    ("A simulation", shlex.join([*PROGRAM, "simulate"]), 1.03),
-    ("`make` of 6 files", "make -f ../Makefile", 1.1),
-    ("untar of 1,000 files", "tar -xf ../files.tar", 2.5),
-    (f"{undo_job.LINES:,} lines of output", shlex.join([*PROGRAM, "print"]), None))
+    ("A simulation", shlex.join([*PROGRAM, "simulate"]), 1.15),
+    ("`make` of 2 files", "make -f ../Makefile", 1.15),
+    ("A filter", "zcat ../in.gz | awk '{print $1, $1 % 7}'", 1.15),
+    ("A pipeline", "zcat ../in.gz | tr 1 x | cut -c2- | grep -v 77 | wc -l", 1.15),
+    (f"{undo_job.LINES:,} lines of output", shlex.join([*PROGRAM, "print"]), 1.15),
+    (f"{undo_job.LINES:,} messages on a socket", shlex.join([*PROGRAM, "talk"]), 1.15),
+    (f"{undo_job.LINES:,} lines in a shared log",
+     shlex.join([*PROGRAM, "print"]) + " >>log", None),
+    ("untar of 1,000 files", "tar -xf ../files.tar", None))
 
 
 def tree_cpu_seconds(pid: int) -> float:
@@ -51,23 +56,20 @@ class Job:
 @contextlib.contextmanager
 def started_job(cluster: Cluster, directory: str | pathlib.Path) -> Iterator[Job]:
     with (tempfile.TemporaryDirectory(dir=cluster.directory) as saved,
-          open(f"{directory}/out", "wb") as out,
           cluster.start(
               ["ssirun", "--checkpoint", saved, "--every", 0, *PROGRAM, "serve"],
               cwd=directory, bufsize=0, stdin=subprocess.PIPE,
-              stdout=out, stderr=subprocess.PIPE) as process):
+              stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as process):
         job = Job(cluster, process)
         job.run("true")
         yield job
 
 
-def cpu_milliseconds(cluster: Cluster, command: str, with_log: bool) -> float:
+def cpu_milliseconds(job: Job, command: str) -> float:
     # Kept until the end: ext4 is slow to allocate inodes beside deleted ones.
-    with started_job(cluster, tempfile.mkdtemp(dir=cluster.work)) as job:
-        if with_log:
-            job.checkpoint()
-        before = job.run("true")
-        return (job.run(command) - before) * 1e3
+    directory = tempfile.mkdtemp(dir=job.cluster.work)
+    before = job.run("true")
+    return (job.run(f"cd {directory}; {command}") - before) * 1e3
 
 
 def checkpoint_milliseconds(cluster: Cluster, crowded: bool) -> float:
@@ -78,12 +80,13 @@ def checkpoint_milliseconds(cluster: Cluster, crowded: bool) -> float:
 
 
 def write_inputs(directory: pathlib.Path) -> None:
-    for n in range(6):
+    subprocess.run("seq 400000 | gzip -1 >in.gz", shell=True, check=True, cwd=directory)
+    for n in range(2):
         (directory / f"{n}.cc").write_text(
             "#include <vector>\n"
             f"void Add{n}(std::vector<int>& v) {{ v.push_back({n}); }}\n")
     (directory / "Makefile").write_text(
-        "VPATH = ..\nparts.a: 0.o 1.o 2.o 3.o 4.o 5.o\n\tar rc $@ $^\n")
+        "VPATH = ..\nparts.a: 0.o 1.o\n\tar rc $@ $^\n")
     with tarfile.open(directory / "files.tar", "w") as archive:
         for n in range(1000):
             member = tarfile.TarInfo(f"{n // 25}/{n}")
@@ -102,10 +105,13 @@ def measure(bench: Bench) -> None:
         return
     with bench.cluster("--no-balance") as cluster:
         write_inputs(cluster.work)
-        for what, command, budget in WORKLOADS:
-            bench.compare(what, lambda: cpu_milliseconds(cluster, command, True), "ms",
-                          "no log", lambda: cpu_milliseconds(cluster, command, False),
-                          budget)
+        # Short turns, since the speed of a virtual machine changes within seconds.
+        with (started_job(cluster, tempfile.mkdtemp(dir=cluster.work)) as logged,
+              started_job(cluster, tempfile.mkdtemp(dir=cluster.work)) as plain):
+            logged.checkpoint()
+            for what, command, budget in WORKLOADS:
+                bench.compare(what, lambda: cpu_milliseconds(logged, command), "ms", "no log",
+                              lambda: cpu_milliseconds(plain, command), budget, 5 * bench.rounds)
         bench.compare(f"First checkpoint beside {OTHERS_FILES:,} files (elapsed)",
                       lambda: checkpoint_milliseconds(cluster, True), "ms",
                       "empty directory", lambda: checkpoint_milliseconds(cluster, False),

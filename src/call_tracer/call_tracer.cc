@@ -351,6 +351,8 @@ void CallTracer::OnChild(Thread& parent, const Stop& stop) {
   if (stop.kind == Stop::Kind::kClone && !IsProcess(tid)) {
     child.watched.Add(parent.watched);
   }
+  // A trap tells only which writes its filter watches.
+  child.watched.Add({0, parent.watched.rewinds, parent.watched.receives});
   if (!child.loan && IsForBorrower(parent, stop)) {
     child.loan = Loan{ProcessOf(tid), parent.loan->options};
   }

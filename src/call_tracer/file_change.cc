@@ -7,12 +7,14 @@
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <sys/un.h>
+#include <sys/xattr.h>
 
 #include <cstring>
 
 #include <climits>
 
 #include "call_tracer/trapped_calls.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi {
 
@@ -115,6 +117,14 @@ bool IsUnlock(HostPid thread, std::uint64_t nr, const CallArgs& args) {
                    F_UNLCK;
 }
 
+bool MayReceiveFds(HostPid thread, std::uint64_t nr, const CallArgs& args) {
+  const bool has_room =
+      nr == SYS_recvmmsg || ReadObject<msghdr>(thread, RemoteAddr{args[1]})
+                                    .value_or(msghdr())
+                                    .msg_controllen > 0;
+  return has_room && IsUnixSocket(thread, static_cast<int>(args[0]));
+}
+
 // Returns false if the call changes nothing after all.
 bool DecodeDetails(std::uint64_t nr, const CallArgs& args, FileChange& change) {
   using enum FileChange::Kind;
@@ -130,6 +140,12 @@ bool DecodeDetails(std::uint64_t nr, const CallArgs& args, FileChange& change) {
       change.fds = nr == SYS_mmap ? std::vector{change.file.fd}
                                   : FdsWrittenByAio(change.thread, args);
       return true;
+    case kSeek:
+      change.flags = nr == SYS_lseek ? args[2] & UINT32_MAX : SEEK_CUR;
+      change.distance = nr == SYS_lseek ? static_cast<off_t>(args[1]) : 0;
+      return true;
+    case kReceive:
+      return MayReceiveFds(change.thread, nr, args);
     case kCreate:
       if (nr == SYS_bind) {
         change.file.path = PathOfBind(change.thread, args);
@@ -147,6 +163,13 @@ bool DecodeDetails(std::uint64_t nr, const CallArgs& args, FileChange& change) {
 }
 
 }  // namespace
+
+bool IsUnixSocket(HostPid thread, int fd) {
+  std::array<char, 32> name{};
+  ::getxattr(FdPath(thread, fd).c_str(), "system.sockprotoname", name.data(),
+             name.size() - 1);
+  return std::string_view(name.data()).starts_with("UNIX");
+}
 
 std::optional<FileChange> DecodeFileChange(HostPid thread, std::uint64_t nr,
                                            const CallArgs& args) {

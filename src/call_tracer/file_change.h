@@ -17,21 +17,34 @@
 
 namespace ssi {
 
-// The fds on which a process's writes are trapped. The last bit stands for all
-// higher fds too, so that the set fits into SECCOMP_RET_DATA.
+// The calls of a process that are trapped only on demand. In a set of fds the
+// last bit stands for all higher fds too, so that it fits into
+// SECCOMP_RET_DATA.
 struct WatchedFds {
   static constexpr int kLastBit = 15;
   static constexpr WatchedFds All() { return {UINT16_MAX}; }
-  static constexpr WatchedFds Of(int fd) {
+  static constexpr WatchedFds Writes(int fd) {
     return {
         static_cast<std::uint16_t>(fd < 0 ? 0 : 1U << std::min(fd, kLastBit))};
   }
-  [[nodiscard]] bool Has(WatchedFds others) const {
-    return (others.bits & ~bits) == 0;
-  }
-  void Add(WatchedFds others) { bits |= others.bits; }
+  static constexpr WatchedFds Rewinds(int fd) { return {0, Writes(fd).writes}; }
 
-  std::uint16_t bits = 0;
+  // A process whose writes are all trapped needs nothing else.
+  [[nodiscard]] bool Has(WatchedFds others) const {
+    return writes == UINT16_MAX ||
+           ((others.writes & ~writes) == 0 &&
+            (others.rewinds & ~rewinds) == 0 && (receives || !others.receives));
+  }
+  void Add(WatchedFds others) {
+    writes |= others.writes;
+    rewinds |= others.rewinds;
+    receives |= others.receives;
+  }
+
+  std::uint16_t writes = 0;
+  // Only the calls that can go back in the file, and those that copy the fd.
+  std::uint16_t rewinds = 0;
+  bool receives = false;  // the calls by which fds arrive through a socket
 };
 
 // A file as the *at calls name it. An empty path means `fd` itself.
@@ -51,8 +64,10 @@ struct FileChange {
     kWrite,
     kOverwrite,  // discards or allocates a range, possibly up to the end
     kMap,        // later writes to `fds` will not be trapped
+    kSeek,       // or the end of O_APPEND; later writes may go elsewhere
     kDuplicate,
     kUnixSocket,  // through which fds may arrive
+    kReceive,     // with room for fds, on a Unix socket
     kLock,
     kUnlock,
     kSetMode,
@@ -66,9 +81,10 @@ struct FileChange {
   HostPid thread{};
   FileName file;  // the new name in a link or rename
   FileName source;
-  std::uint64_t flags = 0;              // of the open, rename or write
+  std::uint64_t flags = 0;              // of the open, rename, write or seek
   std::optional<std::uint64_t> offset;  // nullopt: the file offset
   std::uint64_t length = 0;
+  std::int64_t distance = 0;    // of a seek
   std::vector<MemoryRun> data;  // of a write, unless it comes from an fd
   std::vector<int> fds;
 };
@@ -76,6 +92,8 @@ struct FileChange {
 // Returns nullopt for other calls, and if an argument is unreadable.
 std::optional<FileChange> DecodeFileChange(HostPid thread, std::uint64_t nr,
                                            const CallArgs& args);
+
+bool IsUnixSocket(HostPid thread, int fd);
 
 class FileChangeObserver {
  public:

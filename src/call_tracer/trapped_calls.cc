@@ -13,6 +13,8 @@
 
 #include <cstddef>
 
+#include "process/tracing/parasite_address.h"
+
 namespace ssi {
 
 namespace trapped {
@@ -25,8 +27,14 @@ constexpr ArgumentTest Is(std::uint32_t arg, std::uint32_t value,
                           std::uint32_t mask = UINT32_MAX) {
   return {Test::kEquals, arg, value, mask};
 }
+constexpr ArgumentTest Written(std::uint32_t arg) {
+  return {Test::kWrittenFd, arg};
+}
+constexpr ArgumentTest Rewound(std::uint32_t arg) {
+  return {Test::kRewoundFd, arg};
+}
 constexpr ArgumentTest Watched(std::uint32_t arg) {
-  return {Test::kWatchedFd, arg};
+  return {Test::kEitherFd, arg};
 }
 constexpr ArgumentTest MayWrite(std::uint32_t arg) {
   return {Test::kAnyBit, arg, O_ACCMODE | O_CREAT | O_TRUNC};
@@ -52,12 +60,12 @@ constexpr std::uint32_t kRemovexattrat = 466;
 // Adjacent rows with equal tests share their code. Writes come first, since
 // they run the filter most often.
 constexpr TrappedCall kCalls[] = {
-    {SYS_write, kWrite, kFd, {Watched(0)}},
-    {SYS_writev, kWrite, kFd, {Watched(0)}},
+    {SYS_write, kWrite, kFd, {Written(0)}},
+    {SYS_writev, kWrite, kFd, {Written(0)}},
+    {SYS_sendfile, kWrite, kFd, {Written(0)}},
     {SYS_pwrite64, kWrite, kFd, {Watched(0)}},
     {SYS_pwritev, kWrite, kFd, {Watched(0)}},
     {SYS_pwritev2, kWrite, kFd, {Watched(0)}},
-    {SYS_sendfile, kWrite, kFd, {Watched(0)}},
     {SYS_ftruncate, kOverwrite, kFd, {Watched(0)}},
     {SYS_fallocate, kOverwrite, kFd, {Watched(0)}},
     {SYS_dup, kDuplicate, kFd, {Watched(0)}},
@@ -69,7 +77,12 @@ constexpr TrappedCall kCalls[] = {
      kMap,
      {4},
      {Is(2, PROT_WRITE, PROT_WRITE | PROT_EXEC),
-      Is(3, MAP_SHARED, MAP_SHARED | MAP_ANONYMOUS), Watched(4)}},
+      Is(3, MAP_SHARED, MAP_SHARED | MAP_ANONYMOUS), Written(4)}},
+    {SYS_lseek, kSeek, kFd, {IsNot(2, SEEK_CUR), Rewound(0)}},
+    {SYS_lseek, kSeek, kFd, {ArgumentTest{Test::kNegative, 1}, Rewound(0)}},
+    {SYS_fcntl, kSeek, kFd, {Is(1, F_SETFL), Is(2, 0, O_APPEND), Rewound(0)}},
+    {SYS_recvmsg, kReceive, kFd, {ArgumentTest{Test::kReceives}}},
+    {SYS_recvmmsg, kReceive, kFd, {ArgumentTest{Test::kReceives}}},
     {SYS_ioctl, kOverwrite, kFd, {Is(1, FICLONE)}},
     {SYS_ioctl, kOverwrite, kFd, {Is(1, FICLONERANGE)}},
     {SYS_fcntl, kDuplicate, kFd, {Is(1, F_DUPFD), Watched(0)}},
@@ -193,10 +206,30 @@ sock_filter Jump(int comparison, std::uint32_t k, std::size_t if_true,
           static_cast<std::uint8_t>(if_false), k};
 }
 
+// Returns nullopt if `test` does not depend on `watched`, and 0 if it cannot
+// hold.
+std::optional<std::uint16_t> FdsOf(const ArgumentTest& test,
+                                   WatchedFds watched) {
+  switch (test.kind) {
+    case Test::kWrittenFd:
+      return watched.writes;
+    case Test::kRewoundFd:
+      return watched.rewinds;
+    case Test::kEitherFd:
+      return watched.writes | watched.rewinds;
+    case Test::kReceives:
+      return watched.receives ? UINT16_MAX : 0;
+    default:
+      return std::nullopt;
+  }
+}
+
 // Makes `code` conditional on `test`.
 void Guard(const ArgumentTest& test, WatchedFds watched, Program& code) {
-  const sock_filter load =
-      Load(offsetof(seccomp_data, args) + test.arg * sizeof(std::uint64_t));
+  constexpr std::size_t kUpperHalf = 4;
+  const std::size_t at =
+      offsetof(seccomp_data, args) + test.arg * sizeof(std::uint64_t);
+  const sock_filter load = Load(at);
   switch (test.kind) {
     case Test::kNone:
       break;
@@ -212,14 +245,27 @@ void Guard(const ArgumentTest& test, WatchedFds watched, Program& code) {
       code.insert(code.begin(),
                   {load, Jump(BPF_JSET, test.value, 0, code.size())});
       break;
-    case Test::kWatchedFd:
-      code.insert(code.begin(),
-                  {load, Jump(BPF_JGT, WatchedFds::kLastBit, 0, 1),
-                   Statement(BPF_LD | BPF_IMM, WatchedFds::kLastBit),
-                   Statement(BPF_MISC | BPF_TAX),
-                   Statement(BPF_LD | BPF_IMM, watched.bits),
-                   Statement(BPF_ALU | BPF_RSH | BPF_X),
-                   Jump(BPF_JSET, 1, 0, code.size())});
+    case Test::kNegative:
+      code.insert(code.begin(), {Load(at + kUpperHalf),
+                                 Jump(BPF_JSET, 1U << 31, 0, code.size())});
+      break;
+    case Test::kReceives:
+      code.insert(
+          code.begin(),
+          {Load(offsetof(seccomp_data, instruction_pointer) + kUpperHalf),
+           Jump(BPF_JEQ, kParasiteAddress >> 32, code.size(), 0)});
+      break;
+    case Test::kWrittenFd:
+    case Test::kRewoundFd:
+    case Test::kEitherFd:
+      code.insert(
+          code.begin(),
+          {load, Jump(BPF_JGT, WatchedFds::kLastBit, 0, 1),
+           Statement(BPF_LD | BPF_IMM, WatchedFds::kLastBit),
+           Statement(BPF_MISC | BPF_TAX),
+           Statement(BPF_LD | BPF_IMM, FdsOf(test, watched).value_or(0)),
+           Statement(BPF_ALU | BPF_RSH | BPF_X),
+           Jump(BPF_JSET, 1, 0, code.size())});
       break;
   }
 }
@@ -227,8 +273,11 @@ void Guard(const ArgumentTest& test, WatchedFds watched, Program& code) {
 // `calls` have equal tests.
 void AddCalls(std::span<const TrappedCall> calls, std::uint32_t action,
               WatchedFds watched, Program& program) {
-  Program body = {Statement(BPF_RET, action | watched.bits)};
+  Program body = {Statement(BPF_RET, action | watched.writes)};
   for (const ArgumentTest& test : calls.front().tests) {
+    if (FdsOf(test, watched) == 0) {
+      return;  // so the kernel need not run the filter for these calls
+    }
     Guard(test, watched, body);
   }
   program.push_back(Load(offsetof(seccomp_data, nr)));
@@ -266,6 +315,8 @@ const TrappedCall* FindTrappedCall(std::uint64_t nr, const CallArgs& args) {
     const std::uint64_t value = args.at(test.arg) & test.mask;
     return (test.kind != ArgumentTest::Kind::kEquals || value == test.value) &&
            (test.kind != ArgumentTest::Kind::kDiffers || value != test.value) &&
+           (test.kind != ArgumentTest::Kind::kNegative ||
+            static_cast<std::int64_t>(args.at(test.arg)) < 0) &&
            (test.kind != ArgumentTest::Kind::kAnyBit ||
             (value & test.value) != 0);
   };

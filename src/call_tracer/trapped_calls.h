@@ -2,7 +2,8 @@
 // that is generated from it.
 //
 // CRIU's parasite runs under this filter without a tracer, so nothing that it
-// needs can be trapped: close, sendmsg, and executable shared mappings.
+// needs can be trapped: close, sendmsg, and executable shared mappings. Its
+// recvmsg is known by its address (process/tracing/parasite_address.h).
 #ifndef SSI_CALL_TRACER_TRAPPED_CALLS_H_
 #define SSI_CALL_TRACER_TRAPPED_CALLS_H_
 
@@ -17,14 +18,19 @@
 
 namespace ssi {
 
-// A test of the lower half of an argument.
+// A test of the lower half of an argument, unless it says otherwise.
 struct ArgumentTest {
   enum class Kind : std::uint8_t {
     kNone,
     kEquals,
     kDiffers,
     kAnyBit,
-    kWatchedFd
+    kNegative,  // all 64 bits
+    // These depend on WatchedFds.
+    kWrittenFd,
+    kRewoundFd,
+    kEitherFd,
+    kReceives,
   };
   Kind kind = Kind::kNone;
   std::uint32_t arg = 0;
@@ -73,7 +79,7 @@ constexpr std::uint32_t kOwnFilterMark = 0x73736966;
 const TrappedCall* FindTrappedCall(std::uint64_t nr, const CallArgs& args);
 
 // `action` is SECCOMP_RET_TRACE or SECCOMP_RET_USER_NOTIF; its data is
-// `watched`.
+// `watched.writes`.
 std::vector<sock_filter> BuildTrapFilter(std::uint32_t action,
                                          WatchedFds watched);
 

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <filesystem>
 #include <map>
+#include <regex>
 
 #include "base/files.h"
 #include "base/shell_quote.h"
+#include "checkpoint/files/own_logs.h"
 #include "fs/same_file.h"
 #include "tasks/job/variables.h"
 #include "workers/command.h"
@@ -74,6 +76,28 @@ std::string QuotePath(const std::string& path) {
                            QuotePath(path.substr(mark + 1)));
 }
 
+// Whether no other job or element has the same name for its log.
+bool IsUnique(const std::string& pattern, const Job& job) {
+  const auto has = [&pattern](const char* letter) {
+    return std::regex_search(
+        pattern, std::regex(fmt::format("(^|[^%])%[0-9]*[{}]", letter)));
+  };
+  return !pattern.contains('\\') &&
+         (has("jJ") || (has("A") && (job.array().empty() || has("a"))));
+}
+
+Words OwnLogsOf(const Element& element) {
+  const Job& job = element.job;
+  Words logs = element.Logs("");
+  if (logs.size() > 1 && !IsUnique(job.error(), job)) {
+    logs.pop_back();
+  }
+  if (!job.output().empty() && !IsUnique(job.output(), job)) {
+    logs.erase(logs.begin());
+  }
+  return logs;
+}
+
 }  // namespace
 
 JobName Element::name() const {
@@ -135,6 +159,8 @@ Words Element::Variables() const {
   variables.push_back(
       fmt::format("{}={}", tasks::kOriginalVariable,
                   job.script_path().empty() ? "(null)" : job.script_path()));
+  variables.push_back(fmt::format("{}={}", checkpoint::kOwnLogsVariable,
+                                  fmt::join(OwnLogsOf(*this), "\n")));
   set("JOB_NAME", job.name());
   set("SUBMIT_DIR", job.submit_directory());
   set("SUBMIT_HOST", job.submit_host());

@@ -2,15 +2,21 @@
 // makes every seized thread trap (ptrace(2), PTRACE_EVENT_STOP). CRIU does not
 // expect that while a thread runs its injected code, and gives up in a state
 // that can kill the process. So such a thread is resumed behind CRIU's back.
+// The injected code also gets a known address.
+#include <elf.h>
 #include <errno.h>
 #include <stdarg.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
+#include <sys/user.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "checkpoint/criu/hidden_list.h"
+#include "process/tracing/parasite_address.h"
 
 namespace {
 
@@ -37,6 +43,15 @@ void NoteRequest(long request, pid_t thread) {
   }
 }
 
+// CRIU maps it as shared code, which programs hardly ever do.
+void PlaceParasite(const iovec& set) {
+  auto& call = *static_cast<user_regs_struct*>(set.iov_base);
+  if (set.iov_len == sizeof call && call.rax == SYS_mmap && call.rdi == 0 &&
+      (call.rdx & PROT_EXEC) != 0 && (call.r10 & MAP_TYPE) == MAP_SHARED) {
+    call.rdi = ssi::kParasiteAddress;
+  }
+}
+
 bool IsUnexpectedTrap(pid_t thread, int status) {
   return thread == injected_thread && resumed_by != kNotResumed &&
          status >> 16 == PTRACE_EVENT_STOP;
@@ -55,6 +70,10 @@ extern "C" {
   void* data = va_arg(arguments, void*);
   va_end(arguments);
   NoteRequest(request, thread);
+  if (request == PTRACE_SETREGSET && thread == injected_thread &&
+      reinterpret_cast<unsigned long>(address) == NT_PRSTATUS) {
+    PlaceParasite(*static_cast<const iovec*>(data));
+  }
   if (request < PTRACE_PEEKTEXT || request > PTRACE_PEEKUSER) {
     return syscall(SYS_ptrace, request, thread, address, data);
   }

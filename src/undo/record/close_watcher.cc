@@ -67,6 +67,19 @@ bool IsOpenInJob(const FileInfo& file, bool for_writing) {
   });
 }
 
+std::vector<FdOfThread> WritersInJob(const FileInfo& file) {
+  std::vector<FdOfThread> writers;
+  for (const HostPid process : AllProcesses()) {
+    const HostPid thread = LivingThread(process);
+    for (const int fd : DescriptorsOf(thread)) {
+      if (IsOpenAs({thread, fd}, file, /*for_writing=*/true)) {
+        writers.push_back({thread, fd});
+      }
+    }
+  }
+  return writers;
+}
+
 CloseWatcher::CloseWatcher(Loop& loop, std::function<void()> on_ready)
     : inotify_(::inotify_init1(IN_CLOEXEC | IN_NONBLOCK)) {
   if (inotify_.valid()) {
@@ -164,7 +177,7 @@ bool CloseWatcher::IsStillOpen(const TrackedFile& file, const OpenFile& open) {
   if (IsOpenAs(open.holder, file.info, /*for_writing=*/true)) {
     return true;
   }
-  if (file.phase != TrackedFile::Phase::kExposed) {
+  if (!file.IsUntrapped()) {
     return false;  // further writes would be trapped anyway
   }
   if (open.opens == 1 && open.watch >= 0) {

@@ -19,6 +19,7 @@ struct FdOfThread {
 // Whether a process of the job has the file open or mapped. The caller is in
 // the job's pid namespace.
 bool IsOpenInJob(const FileInfo& file, bool for_writing);
+std::vector<FdOfThread> WritersInJob(const FileInfo& file);
 bool IsMappedShared(HostPid process, const FileInfo& file);
 
 // Threads: event loop thread only.

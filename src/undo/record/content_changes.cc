@@ -91,6 +91,37 @@ void MarkLocked(Recording& recording, TrackedFile& file) {
   }
 }
 
+WatchedFds TrapsFor(const TrackedFile& file, FdOfThread holder) {
+  if (!file.NeedsGuard()) {
+    return file.IsUntrapped() ? WatchedFds() : WatchedFds::Writes(holder.fd);
+  }
+  WatchedFds traps = WatchedFds::Rewinds(holder.fd);
+  if (const FdInfo fd = FdInfo::Read(holder.thread, holder.fd);
+      fd.IsReadable() || ((fd.flags & O_APPEND) == 0 &&
+                          std::cmp_less(fd.position, file.old.size))) {
+    traps.Add(WatchedFds::Writes(holder.fd));
+  }
+  return traps;
+}
+
+// Only the calling process can get new traps now. If another one may write at
+// the new offset, all must be saved.
+Handling Rewind(Recording& recording, const AccessedFile& accessed,
+                HostPid thread) {
+  TrackedFile& file = *accessed.file;
+  WatchedFds traps;
+  for (const FdOfThread& writer : WritersInJob(file.info)) {
+    if (ProcessOf(writer.thread) != ProcessOf(thread)) {
+      recording.files.BeginWriting(accessed.file, FilePhase::kExposed);
+      return recording.SaveAll(file, accessed.access) ? Handling()
+                                                      : Handling::Defer();
+    }
+    traps.Add(WatchedFds::Writes(writer.fd));
+  }
+  recording.files.EndUntrappedWrites(file);
+  return {{.watch = traps}};
+}
+
 }  // namespace
 
 bool IsWriteProtected(const std::string& path) {
@@ -110,18 +141,18 @@ WatchedFds OnOpened(Recording& recording, const FilePtr& file,
   if (IsWriteAheadLog(file->path)) {
     MarkLocked(recording, *file);
   }
-  const bool is_exposed = file->phase == FilePhase::kExposed;
-  if ((flags & O_APPEND) == 0 || is_exposed) {
+  if ((flags & O_APPEND) == 0 || file->IsUntrapped()) {
     recording.closes.Add(
         file, holder.fd < 0 ? file->path : FdPath(holder.thread, holder.fd),
         holder, (flags & O_ACCMODE) == O_RDWR);
   }
-  return is_exposed ? WatchedFds() : WatchedFds::Of(holder.fd);
+  return TrapsFor(*file, holder);
 }
 
 Handling BeforeWrite(Recording& recording, const FileChange& change) {
   auto accessed = FileOfFd(recording, change.thread, change.file.fd);
-  if (!accessed || accessed->file->phase == FilePhase::kExposed) {
+  if (!accessed ||
+      (accessed->file->IsUntrapped() && !accessed->file->NeedsGuard())) {
     return {};
   }
   TrackedFile& file = *accessed->file;
@@ -144,6 +175,9 @@ Handling BeforeWrite(Recording& recording, const FileChange& change) {
   const std::uint64_t offset =
       appends ? size
               : change.offset.value_or(static_cast<std::uint64_t>(fd.position));
+  if (file.IsUntrapped() && offset >= file.old.size) {
+    return {};
+  }
   if (file.phase == FilePhase::kSettled &&
       (appends || (file.is_stream && !change.offset &&
                    (offset == size || FollowToEnd(*accessed, change))))) {
@@ -182,17 +216,43 @@ Handling BeforeMap(Recording& recording, const FileChange& change) {
   return {};
 }
 
-Handling BeforeDuplicate(Recording& recording, const FileChange& change) {
-  const auto is_watched = [&recording, thread = change.thread](int fd) {
-    return FileOfFd(recording, thread, fd).has_value();
-  };
-  if (change.file.fd >= 0 && !is_watched(change.file.fd)) {
+Handling BeforeSeek(Recording& recording, const FileChange& change) {
+  const std::string access = FdPath(change.thread, change.file.fd);
+  const auto info = ReadCachedInfo(access);
+  const FilePtr file = info ? recording.files.Find(*info) : nullptr;
+  if (!file || !file->NeedsGuard()) {
     return {};
   }
-  return Handling::Follow([is_watched](Handling::CallResult result) {
-    const int fd = static_cast<int>(result.value_or(-1));
-    return is_watched(fd) ? WatchedFds::Of(fd) : WatchedFds();
-  });
+  const FdInfo fd = FdInfo::Read(change.thread, change.file.fd);
+  const auto origin = change.flags == SEEK_CUR ? fd.position
+                      : change.flags == SEEK_END
+                          ? static_cast<std::int64_t>(info->size())
+                          : 0;
+  const bool goes_back =
+      change.distance < static_cast<std::int64_t>(file->old.size) - origin;
+  return goes_back && fd.IsWritable()
+             ? Rewind(recording, {file, access, *info}, change.thread)
+             : Handling();
+}
+
+Handling BeforeDuplicate(Recording& recording, const FileChange& change) {
+  if (change.file.fd >= 0 &&
+      !FileOfFd(recording, change.thread, change.file.fd)) {
+    return {};
+  }
+  return Handling::Follow(
+      [&recording, thread = change.thread](Handling::CallResult result) {
+        const int fd = static_cast<int>(result.value_or(-1));
+        const auto accessed = FileOfFd(recording, thread, fd);
+        WatchedFds traps =
+            accessed ? TrapsFor(*accessed->file, {thread, fd}) : WatchedFds();
+        // It may be a new database, whose writes are trapped from its first
+        // lock.
+        if (accessed && FdInfo::Read(thread, fd).IsReadable()) {
+          traps.Add(WatchedFds::Writes(fd));
+        }
+        return traps;
+      });
 }
 
 Handling BeforeLock(Recording& recording, const FileChange& change) {
@@ -215,7 +275,7 @@ Handling BeforeLock(Recording& recording, const FileChange& change) {
       recording.closes.IsOnlyOpen(file, {change.thread, change.file.fd}) &&
       !IsMappedShared(change.thread, file->info)) {
     recording.files.Settle(*file, accessed->access, Record::SETTLED);
-    return {{.watch = WatchedFds::Of(change.file.fd)}};
+    return {{.watch = WatchedFds::Writes(change.file.fd)}};
   }
   return {};
 }
@@ -243,6 +303,10 @@ Handling BeforeSetAttribute(Recording& recording, const FileChange& change) {
       recording.files.SaveAttribute(*file, Record::XATTRS, place.access);
     }
     return {};
+  }
+  if (file->phase == FilePhase::kExtensible) {
+    // Its time no longer shows whether the job has written.
+    recording.files.BeginWriting(file, FilePhase::kExposed);
   }
   recording.files.SaveAttribute(*file, Record::TIME, place.access);
   if (!S_ISREG(info->mode())) {

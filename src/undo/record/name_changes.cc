@@ -93,7 +93,7 @@ class OpenCall {
     if (created) {
       OnCreated(created, access, result ? *info : FileInfo());
     } else if (!file_ || !IsSameInode(file_->info, *info)) {
-      return WatchedFds::Of(
+      return WatchedFds::Writes(
           fd);  // it has just been replaced; a write will record it
     } else if (truncates && IsUntrapped() && result) {
       recording_.files.BeginWriting(file_, TrackedFile::Phase::kExposed);

@@ -2,11 +2,11 @@
 
 #include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/xattr.h>
 #include <unistd.h>
 
-#include <array>
+#include <sstream>
 
+#include "checkpoint/files/own_logs.h"
 #include "process/memory/vmas.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
@@ -36,11 +36,37 @@ FilePtr TrackOpenFile(Recording& recording, const Place& place,
   return file;
 }
 
-bool IsUnixSocket(HostPid process, int fd) {
-  std::array<char, 32> name{};
-  ::getxattr(FdPath(process, fd).c_str(), "system.sockprotoname", name.data(),
-             name.size() - 1);
-  return std::string_view(name.data()).starts_with("UNIX");
+bool IsOwnLog(HostPid process, const FileInfo& file) {
+  const std::string name =
+      fmt::format("{}{}=", '\0', checkpoint::kOwnLogsVariable);
+  const std::string variables =
+      '\0' + ReadProc(process, "environ").value_or("");
+  const auto at = variables.find(name);
+  std::istringstream paths(
+      at == std::string::npos ? "" : &variables[at + name.size()]);
+  for (std::string path; std::getline(paths, path);) {
+    if (KeyOf(ReadCachedInfo(path).value_or(FileInfo())) == KeyOf(file)) {
+      return true;
+    }
+  }
+  return false;
+}
+
+// Whether writes to `fd` destroy nothing, and nobody else is expected to write.
+// Until this segment is committed, the previous one must explain them.
+bool IsOwnOutput(const Recording& recording, const Recording* previous,
+                 const TrackedFile& file, HostPid process, const FdInfo& fd) {
+  const FilePtr before =
+      previous != nullptr ? previous->files.Find(file.info) : nullptr;
+  if (file.phase != TrackedFile::Phase::kSettled || file.is_stream ||
+      file.is_locked || fd.IsReadable() || fd.HasLock() ||
+      recording.repeats.Has(file) ||
+      (previous != nullptr && (!before || !before->IsUntrapped()))) {
+    return false;
+  }
+  return (fd.flags & O_APPEND) != 0
+             ? IsOwnLog(process, file.info)
+             : std::cmp_greater_equal(fd.position, file.info.size());
 }
 
 Status RecordMappings(Recording& recording, HostPid process,
@@ -73,7 +99,8 @@ Status RecordMappings(Recording& recording, HostPid process,
 
 }  // namespace
 
-Result<WatchedFds> RecordOpenFiles(Recording& recording, HostPid process,
+Result<WatchedFds> RecordOpenFiles(Recording& recording,
+                                   const Recording* previous, HostPid process,
                                    const checkpoint::Manifest& manifest,
                                    const std::string& directory) {
   WatchedFds watched;
@@ -81,7 +108,7 @@ Result<WatchedFds> RecordOpenFiles(Recording& recording, HostPid process,
   for (const auto& [fd, target] : links) {
     if (fd > STDERR_FILENO && target.starts_with("socket:") &&
         IsUnixSocket(process, fd)) {
-      watched = WatchedFds::All();  // it may receive a file under any number
+      watched.receives = true;
     }
     const FdInfo info =
         target.starts_with('/') ? FdInfo::Read(process, fd) : FdInfo();
@@ -97,6 +124,9 @@ Result<WatchedFds> RecordOpenFiles(Recording& recording, HostPid process,
                                          &checkpoint::Stream::path) > 0;
     if (file->is_stream) {
       recording.log.Add(MakeRecord(Record::STREAM, file->id));
+    }
+    if (IsOwnOutput(recording, previous, *file, process, info)) {
+      recording.files.MakeExtensible(file);
     }
     watched.Add(OnOpened(recording, file, {process, fd},
                          static_cast<std::uint64_t>(info.flags)));

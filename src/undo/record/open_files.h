@@ -8,8 +8,10 @@
 namespace ssi::undo {
 
 // `manifest` describes the job, and `directory` has its copies of files.
-// Returns the fds whose writes must be trapped.
-Result<WatchedFds> RecordOpenFiles(Recording& recording, HostPid process,
+// `previous` is the segment before, if this process has written it. Returns the
+// traps that `process` needs.
+Result<WatchedFds> RecordOpenFiles(Recording& recording,
+                                   const Recording* previous, HostPid process,
                                    const checkpoint::Manifest& manifest,
                                    const std::string& directory);
 

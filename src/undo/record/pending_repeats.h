@@ -26,6 +26,9 @@ class PendingRepeats {
   // it.
   std::optional<FilteredAppend> Filter(const TrackedFile& file,
                                        const FileChange& write);
+  [[nodiscard]] bool Has(const TrackedFile& file) const {
+    return logs_.contains(KeyOf(file.info));
+  }
   void Drop(const TrackedFile& file) { logs_.erase(KeyOf(file.info)); }
 
   [[nodiscard]] checkpoint::UndoState State() const;

@@ -52,7 +52,8 @@ Result<unsigned> Recorder::BeginSegment(std::span<const HostPid> processes,
     if (HasExited(pid)) {
       continue;
     }
-    const auto watched = RecordOpenFiles(*next, pid, manifest, directory);
+    const auto watched =
+        RecordOpenFiles(*next, recording_.get(), pid, manifest, directory);
     if (Status traced = watched ? tracer_.Attach(pid, *watched)
                                 : std::unexpected(watched.error());
         !traced) {
@@ -70,6 +71,9 @@ Result<unsigned> Recorder::BeginSegment(std::span<const HostPid> processes,
 }
 
 Status Recorder::Commit() {
+  for (const FilePtr& file : recording_->files.Extensible()) {
+    recording_->contents.AddChecksums(file->old, file->path);
+  }
   Write();
   return recording_->log.is_complete()
              ? Status()
@@ -89,7 +93,7 @@ void Recorder::Seal() {
   if (recording_) {
     SettleTrapped();
     recording_->files.SettleIf([](const TrackedFile& file) {
-      return file.phase == TrackedFile::Phase::kExposed && file.guests.empty();
+      return file.IsUntrapped() && file.guests.empty();
     });
     recording_->log.Sync();
   }
@@ -216,7 +220,11 @@ Handling Recorder::Dispatch(const FileChange& change) {
       return BeforeMap(*recording_, change);
     case kDuplicate:
       return BeforeDuplicate(*recording_, change);
-    case kUnixSocket:  // recvmsg(2) cannot be trapped
+    case kSeek:
+      return BeforeSeek(*recording_, change);
+    case kUnixSocket:
+      return {{.watch = {.receives = true}}};
+    case kReceive:  // a file may arrive under any number
       return {{.watch = WatchedFds::All()}};
     case kLock:
     case kUnlock:
@@ -266,9 +274,8 @@ void Recorder::SettleTrapped() {
     After(followed_.begin()->first, std::nullopt);
   }
   if (recording_) {
-    recording_->files.SettleIf([](const TrackedFile& file) {
-      return file.phase != TrackedFile::Phase::kExposed;
-    });
+    recording_->files.SettleIf(
+        [](const TrackedFile& file) { return !file.IsUntrapped(); });
   }
 }
 

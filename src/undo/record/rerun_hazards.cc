@@ -25,8 +25,9 @@ bool RerunHazards::IsHazard(const Record& record, const File& file) {
               (has_own_data && (record.flags() & O_APPEND) != 0));
     case Record::LOCKED:
       return has_own_data;
+    case Record::EXPOSED:  // OPENED has judged an output that is extensible
+      return record.flags() == 0 && (!is_own || file.is_locked);
     case Record::WRITING:
-    case Record::EXPOSED:
       return !is_own || file.is_locked;
     case Record::REMOVE:
     case Record::RENAME:

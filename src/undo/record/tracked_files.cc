@@ -132,6 +132,10 @@ void TrackedFiles::CheckVersion(TrackedFile& file, const std::string& access,
 void TrackedFiles::BeginWriting(const FilePtr& file, TrackedFile::Phase phase) {
   using enum TrackedFile::Phase;
   file->version.reset();
+  if (file->phase == kExtensible) {
+    phase = kExposed;
+    log_.Require();
+  }
   // For a locked file, the time of the log's last write bounds that of the
   // job's.
   if (file->phase == kExposed || (file->phase == phase && !file->is_locked)) {
@@ -156,6 +160,32 @@ void TrackedFiles::BeginWriting(const FilePtr& file, TrackedFile::Phase phase) {
   file->run_at = 0;
   file->run = {};
   MarkActive(file);
+}
+
+void TrackedFiles::MakeExtensible(const FilePtr& file) {
+  Record record = MakeRecord(Record::EXPOSED, file->id);
+  record.set_flags(1);
+  log_.Add(record);
+  file->version.reset();
+  file->phase = TrackedFile::Phase::kExtensible;
+  MarkActive(file);
+}
+
+void TrackedFiles::EndUntrappedWrites(TrackedFile& file) {
+  log_.Add(MakeRecord(Record::WRITING, file.id));
+  log_.Require();
+  file.phase = TrackedFile::Phase::kWriting;
+  file.last_call = MonotonicCoarse();
+}
+
+std::vector<FilePtr> TrackedFiles::Extensible() const {
+  std::vector<FilePtr> files;
+  for (const auto& [id, file] : active_) {
+    if (file->phase == TrackedFile::Phase::kExtensible) {
+      files.push_back(file);
+    }
+  }
+  return files;
 }
 
 void TrackedFiles::Settle(TrackedFile& file, const std::string& access,

@@ -24,8 +24,17 @@ struct TrackedFile {
   enum class Phase : std::uint8_t {
     kSettled,  // it has a known version, plus the recorded appends
     kWriting,
-    kExposed,  // the job can write to it without a trap
+    // The job can write at its end without a trap, but may not have done so.
+    kExtensible,
+    // Likewise anywhere, if its old contents are saved. It counts as changed.
+    kExposed,
   };
+
+  [[nodiscard]] bool IsUntrapped() const { return phase >= Phase::kExtensible; }
+  // Whether traps must keep untrapped writes out of its old contents.
+  [[nodiscard]] bool NeedsGuard() const {
+    return IsUntrapped() && !Covers(old.saved, 0, old.size);
+  }
 
   std::uint64_t id = 0;
   FileInfo info;     // when it was first seen
@@ -71,6 +80,9 @@ class TrackedFiles {
   void CheckVersion(TrackedFile& file, const std::string& access,
                     const FileInfo& now);
   void BeginWriting(const FilePtr& file, TrackedFile::Phase phase);
+  void MakeExtensible(const FilePtr& file);
+  // Call once all the job's writes to it are trapped.
+  void EndUntrappedWrites(TrackedFile& file);
   // `kind` is SETTLED or CLOSED. Does nothing if `access` is no longer this
   // file.
   void Settle(TrackedFile& file, const std::string& access, Record::Kind kind);
@@ -82,6 +94,7 @@ class TrackedFiles {
   void SaveAttribute(TrackedFile& file, Record::Kind kind,
                      const std::string& access);
 
+  [[nodiscard]] std::vector<FilePtr> Extensible() const;
   // One for each local file system that the job has changed.
   [[nodiscard]] std::vector<std::string> LocalDirectories() const;
   // The regular and the new files there.

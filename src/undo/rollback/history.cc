@@ -58,6 +58,16 @@ void Settle(ContentHistory& contents, const FileInfo& info) {
   contents.version = info;
 }
 
+// The log does not say whether the job has written to an extensible output. Its
+// next known version does.
+void ResolveExtension(Node& node, const FileInfo& info) {
+  if (const auto before = std::exchange(node.if_unextended, std::nullopt);
+      before && before->version && before->version->size() == info.size() &&
+      before->version->modified_at() == info.modified_at()) {
+    node.contents = *before;
+  }
+}
+
 // Until the job itself changes the file, others' changes are simply its new
 // past.
 void OnForeignChange(Node& node, const FileInfo& info) {
@@ -81,6 +91,7 @@ void OnForeignChange(Node& node, const FileInfo& info) {
 
 // Between two segments, a restart may have truncated the job's output.
 void OnFoundAgain(Node& node, const FileInfo& info) {
+  ResolveExtension(node, info);
   ContentHistory& contents = node.contents;
   const bool was_cut =
       std::erase_if(contents.appended, [&info](const SampledExtent& one) {
@@ -348,7 +359,7 @@ Status History::ApplyToFile(const Record& record, Node& node,
                  ? ApplyToUse(record, node)
                  : Status();
     case Record::CHECKSUMS:
-      if (!node.contents.IsChanged() &&
+      if (!node.if_unextended.value_or(node.contents).IsChanged() &&
           record.checksums().length() == node.info.size()) {
         node.checksums = record.checksums();
       }
@@ -366,6 +377,7 @@ Status History::ApplyToFile(const Record& record, Node& node,
       return {};
     case Record::RESTORED:
       Identify(node, record.info());
+      node.if_unextended.reset();
       node.contents = {.version = record.info(),
                        .append_base = record.info().size()};
       node.links = record.info().links();
@@ -387,6 +399,10 @@ Status History::ApplyToUse(const Record& record, Node& node) {
       return {};
     case Record::EXPOSED:
     case Record::WRITING:
+      node.if_unextended =
+          record.kind() == Record::EXPOSED && record.flags() != 0
+              ? std::optional(contents)
+              : std::nullopt;
       contents = {.phase = record.kind() == Record::WRITING
                                ? ContentPhase::kWriting
                                : ContentPhase::kExposed,
@@ -397,6 +413,7 @@ Status History::ApplyToUse(const Record& record, Node& node) {
       node.open_flags.reset();
       [[fallthrough]];
     case Record::SETTLED:
+      ResolveExtension(node, record.info());
       Settle(contents, record.info());
       node.is_settled_since_open = true;
       return {};
@@ -404,6 +421,7 @@ Status History::ApplyToUse(const Record& record, Node& node) {
     case Record::APPEND:
       return OnAppend(contents, record.data());
     case Record::TRUNCATE:
+      ResolveExtension(node, record.info());
       contents.truncated_from = record.info();
       contents.version.reset();
       return {};
@@ -420,6 +438,15 @@ Status History::ApplyToUse(const Record& record, Node& node) {
     default:
       return Fail(ErrorCode::kInvalid, "a record is of the unknown kind {}",
                   static_cast<int>(record.kind()));
+  }
+}
+
+void History::Finish(
+    const std::function<const FileInfo*(const Node&)>& version_of) {
+  for (Node& node : nodes_) {
+    if (const FileInfo* now = node.if_unextended ? version_of(node) : nullptr) {
+      ResolveExtension(node, *now);
+    }
   }
 }
 

@@ -4,6 +4,7 @@
 #define SSI_UNDO_ROLLBACK_HISTORY_H_
 
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 
@@ -72,6 +73,8 @@ struct Node {
   const Epoch* epoch = nullptr;  // the last that names it
   std::uint64_t id_in_epoch = 0;
   ContentHistory contents;
+  // What holds instead if the job has not written to an extensible output.
+  std::optional<ContentHistory> if_unextended;
   std::optional<std::uint64_t> open_flags;  // if it was open at the end
   std::optional<std::uint64_t> first_open_flags;
   bool was_renewed = false;       // by an earlier rollback
@@ -118,6 +121,10 @@ class History {
   // outcome is unknown.
   Status Apply(const Record& record, std::uint64_t position,
                bool has_succeeded);
+
+  // Call after the last record. `version_of` tells how a file is now, if it
+  // is found.
+  void Finish(const std::function<const FileInfo*(const Node&)>& version_of);
 
   [[nodiscard]] const Node& root() const { return nodes_.front(); }
   [[nodiscard]] const std::deque<Node>& nodes() const { return nodes_; }

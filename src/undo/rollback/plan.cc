@@ -436,6 +436,10 @@ Result<Plan> MakePlan(std::unique_ptr<History> history,
                       const Surroundings& around) {
   Plan plan;
   SSI_ASSIGN(plan.survey, Survey::Take(*history, around.working_directory));
+  history->Finish([&plan](const Node& node) {
+    const Sighting* now = plan.survey.Of(node);
+    return now != nullptr ? &now->info : nullptr;
+  });
   plan.history = std::move(history);
   Planner(plan, around).Run();
   plan.survey.RestoreModes();

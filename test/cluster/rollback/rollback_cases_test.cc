@@ -32,6 +32,14 @@ TEST_CASE("a rollback undoes the job's own changes", "[sample]") {
   CheckCases("own_files");
 }
 
+TEST_CASE("outputs, pipes and sockets are written without traps", "[sample]") {
+  CheckCases("own_outputs", "untrapped");
+}
+
+TEST_CASE("an output that is written without traps is rolled back") {
+  CheckCases("own_outputs");
+}
+
 TEST_CASE("a restart restores deleted files without a trace", "[sample]") {
   CheckCases("deleted_files");
 }

@@ -55,7 +55,7 @@ void Modify(State& s, int fd) {
   off_t offset = s.Below(kSpan);
   const std::array<iovec, 2> parts = {
       {{bytes.data(), bytes.size() / 2}, {bytes.data(), bytes.size()}}};
-  switch (s.Below(9)) {
+  switch (s.Below(10)) {
     case 0:
       s.Observe("pwrite", pwrite(fd, bytes.data(), bytes.size(), offset));
       break;
@@ -79,6 +79,9 @@ void Modify(State& s, int fd) {
         close(from);
       }
       break;
+    case 5:
+      s.Observe("lseek", lseek(fd, offset, SEEK_SET));
+      [[fallthrough]];
     default:
       s.Observe("write", write(fd, bytes.data(), bytes.size()));
   }

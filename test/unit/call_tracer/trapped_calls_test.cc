@@ -13,12 +13,15 @@
 
 #include <catch2/catch.hpp>
 
+#include "process/tracing/parasite_address.h"
 #include "supervisor/call_table.h"
 #include "support/seed.h"
 #include "unit/supervisor/bpf.h"
 
 namespace ssi {
 namespace {
+
+constexpr WatchedFds kEverything = {UINT16_MAX, UINT16_MAX, true};
 
 seccomp_data DataOf(int nr, const CallArgs& args = {}) {
   seccomp_data data{nr, AUDIT_ARCH_X86_64, 0, {}};
@@ -31,16 +34,16 @@ bool Traps(int nr, const CallArgs& args,
   const auto action = supervisor::RunBpf(
       BuildTrapFilter(SECCOMP_RET_TRACE, watched), DataOf(nr, args));
   REQUIRE((action == SECCOMP_RET_ALLOW ||
-           action == (SECCOMP_RET_TRACE | watched.bits)));
+           action == (SECCOMP_RET_TRACE | watched.writes)));
   return action != SECCOMP_RET_ALLOW;
 }
 
 TEST_CASE("the trap filter agrees with its table") {
   constexpr auto kValues = std::to_array<std::uint64_t>(
       {0, 1, 2, 3, F_SETLK, F_SETLKW, PTRACE_ATTACH, PR_SET_SECCOMP,
-       F_OFD_SETLK, O_CREAT, F_DUPFD_CLOEXEC, PTRACE_SEIZE, FICLONE,
-       CLONE_UNTRACED, kOwnFilterMark, 1ULL << 32, UINT64_MAX});
-  const auto filter = BuildTrapFilter(SECCOMP_RET_TRACE, WatchedFds::All());
+       F_OFD_SETLK, O_CREAT, F_DUPFD_CLOEXEC, F_SETFL, O_APPEND, PTRACE_SEIZE,
+       FICLONE, CLONE_UNTRACED, kOwnFilterMark, 1ULL << 32, UINT64_MAX});
+  const auto filter = BuildTrapFilter(SECCOMP_RET_TRACE, kEverything);
   std::mt19937_64 random(test::TestSeed());
   for (int i = 0; i < 500'000; ++i) {
     const int nr = i % 500;
@@ -63,11 +66,34 @@ TEST_CASE("writes are trapped only on watched fds") {
       const bool expected = fd == watched || (fd >= 15 && watched >= 15);
       const auto arg = static_cast<std::uint64_t>(fd);
       CAPTURE(watched, fd);
-      CHECK(Traps(SYS_write, {arg}, WatchedFds::Of(watched)) == expected);
-      CHECK(Traps(SYS_splice, {1, 0, arg}, WatchedFds::Of(watched)) ==
+      CHECK(Traps(SYS_write, {arg}, WatchedFds::Writes(watched)) == expected);
+      CHECK(Traps(SYS_splice, {1, 0, arg}, WatchedFds::Writes(watched)) ==
             expected);
     }
   }
+}
+
+TEST_CASE("on an output, only the calls that can go back are trapped") {
+  const WatchedFds output = WatchedFds::Rewinds(1);
+  CHECK(!Traps(SYS_write, {1}, output));
+  CHECK(!Traps(SYS_lseek, {1, 0, SEEK_CUR}, output));
+  CHECK(!Traps(SYS_lseek, {3, 0, SEEK_SET}, output));
+  CHECK(!Traps(SYS_fcntl, {1, F_SETFL, O_APPEND}, output));
+  CHECK(Traps(SYS_lseek, {1, 0, SEEK_SET}, output));
+  CHECK(Traps(SYS_lseek, {1, -(1ULL << 32), SEEK_CUR}, output));
+  CHECK(Traps(SYS_fcntl, {1, F_SETFL, 0}, output));
+  CHECK(Traps(SYS_pwrite64, {1}, output));
+  CHECK(Traps(SYS_ftruncate, {1}, output));
+  CHECK(Traps(SYS_dup2, {1, 2}, output));
+}
+
+TEST_CASE("recvmsg is trapped on demand, but not in CRIU's parasite") {
+  CHECK(!Traps(SYS_recvmsg, {3}, {}));
+  CHECK(Traps(SYS_recvmsg, {3}, {.receives = true}));
+  seccomp_data parasite = DataOf(SYS_recvmsg, {3});
+  parasite.instruction_pointer = kParasiteAddress + 4711;
+  CHECK(supervisor::RunBpf(BuildTrapFilter(SECCOMP_RET_TRACE, kEverything),
+                           parasite) == SECCOMP_RET_ALLOW);
 }
 
 TEST_CASE("reading, polling and the calls of CRIU's parasite are not trapped") {
@@ -85,7 +111,7 @@ TEST_CASE("reading, polling and the calls of CRIU's parasite are not trapped") {
 
 constexpr std::string_view kHarmless =
     // These only read, or change the caller.
-    " read pread64 readv preadv preadv2 readahead lseek fadvise64 cachestat "
+    " read pread64 readv preadv preadv2 readahead fadvise64 cachestat "
     "stat lstat fstat newfstatat statx statfs fstatfs access faccessat "
     "faccessat2 readlink readlinkat getdents getdents64 getxattr lgetxattr "
     "fgetxattr getxattrat listxattr llistxattr flistxattr listxattrat "
@@ -96,7 +122,7 @@ constexpr std::string_view kHarmless =
     "inotify_add_watch inotify_rm_watch fanotify_mark mq_open mq_unlink "
     "mq_timedsend mq_timedreceive mq_notify mq_getsetattr pidfd_send_signal "
     "process_madvise process_mrelease accept accept4 listen shutdown "
-    "sendto sendmsg sendmmsg recvfrom recvmsg recvmmsg getsockname getpeername "
+    "sendto sendmsg sendmmsg recvfrom getsockname getpeername "
     "setsockopt getsockopt "
     // These need privileges that a job in a user namespace lacks.
     "acct quotactl quotactl_fd open_by_handle_at "
@@ -105,7 +131,7 @@ constexpr std::string_view kHarmless =
 
 TEST_CASE("each call that takes a path or an fd is trapped or harmless") {
   using enum supervisor::ArgKind;
-  const auto filter = BuildTrapFilter(SECCOMP_RET_TRACE, WatchedFds::All());
+  const auto filter = BuildTrapFilter(SECCOMP_RET_TRACE, kEverything);
   for (const supervisor::CallRow& row : supervisor::AllCalls()) {
     if (std::ranges::any_of(row.args, [](const supervisor::Arg& arg) {
           return arg.kind == kPath || arg.kind == kFd || arg.kind == kDirFd;

@@ -5,7 +5,9 @@
 #include <catch2/catch.hpp>
 
 #include "queue/dependencies.h"
+#include "queue/job_line.h"
 #include "queue/job_spec.h"
+#include "tasks/host/environment.h"
 
 namespace ssi::queue {
 namespace {
@@ -53,6 +55,26 @@ TEST_CASE("a damaged header is refused or gives a usable job") {
       REQUIRE(Dependencies::Parse(job->dependency()));
     }
   }
+}
+
+TEST_CASE("a log is a job's own if its name is unique") {
+  const auto own_logs = [](const char* output, const char* error,
+                           const char* indexes) {
+    Job job;
+    job.set_id(7);
+    job.set_directory("/w");
+    job.set_output(output);
+    job.set_error(error);
+    job.set_array(indexes);
+    const JobArray array = JobArray::Parse(indexes).value();
+    return tasks::ValueIn(Element{job, array, 0}.Variables(),
+                          "SSI_JOB_OWN_LOGS");
+  };
+  CHECK(own_logs("", "", "") == "/w/slurm-7.out");
+  CHECK(own_logs("%j.out", "%A.err", "") == "/w/7.out\n/w/7.err");
+  CHECK(own_logs("all.out", "%3j.err", "") == "/w/007.err");
+  CHECK(own_logs("%A_%a.out", "%A.err", "1-2") == "/w/7_1.out");
+  CHECK(own_logs("%a.out", "%%j", "1-2").empty());
 }
 
 TEST_CASE("dependencies follow the elements of an array") {
