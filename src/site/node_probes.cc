@@ -223,8 +223,8 @@ Finding ProbeScratch(Nanos started_at) {
       fmt::format("tasks keep their temporary files in {} ({})", path, disk);
   if (disk.starts_with("tmpfs") || disk.starts_with("ramfs")) {
     return Warning("scratch", detail,
-                   "That is memory, and a resume unpacks its image there. Ask "
-                   "for twice the memory that the tasks need (--mem-per-cpu), "
+                   "That is memory. Ask for enough to hold those files too "
+                   "(--mem-per-cpu), "
                    "or for a local disk if the site has one (--tmp, --gres).");
   }
   return Passed("scratch", detail);
