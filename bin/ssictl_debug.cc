@@ -77,11 +77,12 @@ void GatherForDebugger(const UniqueFd& signals, int timeout_ms,
 }
 
 Result<int> DebugTask(const NamedProcess& task,
-                      const std::vector<std::string>& command) {
+                      const std::vector<std::string>& command, Beside kind) {
   constexpr int kPollMs = 40;
   tasks::InspectQuery message;
   tasks::DebugQuery& query = *message.mutable_debug();
   query.set_session(RandomId());
+  query.set_is_exec(kind == Beside::kCommand);
   query.mutable_command()->Assign(command.begin(), command.end());
   std::optional<RawTerminal> terminal;
   if (std::ranges::all_of(std::array{0, 1, 2}, ::isatty)) {
@@ -108,7 +109,7 @@ Result<int> DebugTask(const NamedProcess& task,
 
 Result<int> DebugJob(const NamedProcess& process,
                      const wire::ProcessStatus& status,
-                     const std::vector<std::string>& command) {
+                     const std::vector<std::string>& command, Beside kind) {
   if (!process.node.empty()) {
     return Fail(ErrorCode::kInvalid, "run this command on {}, the job's home",
                 process.node);
@@ -131,11 +132,11 @@ Result<int> DebugJob(const NamedProcess& process,
     return Fail(ErrorCode::kGone, "{} has no process on this node",
                 process.pid);
   }
-  return RunBeside(HostPid{target}, command);
+  return RunBeside(HostPid{target}, command, kind);
 }
 
-int Debug(const NamedProcess& process,
-          const std::vector<std::string>& command) {
+int Debug(const NamedProcess& process, const std::vector<std::string>& command,
+          Beside kind) {
   wire::Request request = RequestAbout(process);
   request.mutable_why()->set_pid(process.pid);
   wire::ProcessStatus found;
@@ -145,9 +146,9 @@ int Debug(const NamedProcess& process,
       })) {
     return failed;
   }
-  const auto status = found.has_direct()
-                          ? DebugTask({found.pid(), process.node}, command)
-                          : DebugJob(process, found, command);
+  const auto status =
+      found.has_direct() ? DebugTask({found.pid(), process.node}, command, kind)
+                         : DebugJob(process, found, command, kind);
   return status ? *status : Complain(status.error().message);
 }
 
@@ -165,8 +166,25 @@ void AddDebug(CLI::App& app, int& status) {
                    "After --. strace, ltrace and gdb attach to the busiest "
                    "process, which others find in $SSI_PID")
       ->required();
-  debug->callback(
-      [process, command, &status] { status = Debug(*process, *command); });
+  debug->callback([process, command, &status] {
+    status = Debug(*process, *command, Beside::kDebugger);
+  });
+
+  auto* exec = app.add_subcommand(
+      "exec",
+      "Run a command or a shell where a direct task is, with the task's /tmp");
+  AddProcess(*exec, *process)->required();
+  exec->add_option("CMD", *command, "The command (default: $SHELL)");
+  exec->positionals_at_end();
+  exec->callback([process, command, &status] {
+    if (!command->empty() && command->front() == "--") {
+      command->erase(command->begin());
+    }
+    if (const char* shell = std::getenv("SHELL"); command->empty()) {
+      *command = {shell != nullptr && *shell != '\0' ? shell : "/bin/sh"};
+    }
+    status = Debug(*process, *command, Beside::kCommand);
+  });
 }
 
 }  // namespace ssi

@@ -1,4 +1,5 @@
-// `ssictl debug`: runs a debugger beside a job or a direct task.
+// `ssictl debug` and `ssictl exec`: run a command beside a job or a direct
+// task.
 #ifndef SSI_BIN_SSICTL_DEBUG_H_
 #define SSI_BIN_SSICTL_DEBUG_H_
 
@@ -6,7 +7,7 @@
 
 namespace ssi {
 
-// The subcommand stores its exit status in `status`.
+// The subcommands store their exit status in `status`.
 void AddDebug(CLI::App& app, int& status);
 
 }  // namespace ssi

@@ -159,8 +159,8 @@ void AddTrust(CLI::App& app, ssi::DaemonOptions& options, bool& refuses_jobs) {
                "Accept guests even without namespaces or Landlock; only the "
                "seccomp filter then protects your account");
   app.add_flag("--accept-jobs", options.accept_jobs,
-               "Accept whole jobs and export files to ssictl mount; both have "
-               "all your permissions on this node");
+               "Accept direct tasks and whole jobs, and export files to ssictl "
+               "mount; these have all your permissions on this node");
   app.add_flag("--no-accept-jobs", refuses_jobs,
                "Override --accept-jobs, which ssictl up passes");
 }

@@ -23,6 +23,9 @@ struct BatchFlags {
   std::string requeue;
   unsigned max_runs = 0;
   std::string rehearsal;
+  std::string port;
+  std::string idle;
+  bool admits_any_user = false;
   bool keeps_worker_job = false;
   bool from_checkpoint = false;
   bool start_over = false;

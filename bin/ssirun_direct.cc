@@ -55,6 +55,25 @@ void AddDirectOptions(CLI::App& app, BatchFlags& flags) {
       ->check(CheckPeriod)
       ->excludes("--queue", "--jobs", "--requeue", "--gpus", "--retries",
                  "--resume");
+  auto* port =
+      app.add_option("--port", flags.port,
+                     "Listen at home, and carry each connection to the task, "
+                     "which listens on PORT or on $SSI_PORT")
+          ->type_name("[HOME_PORT:]PORT")
+          ->needs(direct)
+          ->excludes("--rehearse");
+  app.add_option("--idle", flags.idle,
+                 "With --checkpoint: save a service until its next connection "
+                 "when it has been idle this long (default 1h; 0: never)")
+      ->type_name("TIME")
+      ->check(CheckPeriod)
+      ->needs(port)
+      ->needs("--checkpoint")
+      ->excludes(requeue);
+  app.add_flag(
+         "--any-user", flags.admits_any_user,
+         "Let all users connect to --port, and allow ADDRESS:HOME_PORT:PORT")
+      ->needs(port);
   app.add_flag("--worker-job", flags.keeps_worker_job,
                "Show direct tasks the Slurm or PBS job of their worker, not "
                "one of their own")
@@ -124,6 +143,22 @@ std::vector<std::string> ExpandRehearsal(const CLI::App& app,
   return words;
 }
 
+static Result<tasks::PortOption> PortOptionOf(const BatchFlags& flags,
+                                              const JobOptions& job) {
+  SSI_ASSIGN(tasks::PortOption port, tasks::ParsePortOption(flags.port));
+  if (!port.address.empty() && !flags.admits_any_user) {
+    return Fail(ErrorCode::kInvalid,
+                "on {} ssi cannot tell who connects: add --any-user, or leave "
+                "out the address and use ssh -L",
+                port.address);
+  }
+  port.admits_any_user = flags.admits_any_user;
+  if (!job.checkpoints.directory.empty() && flags.requeue.empty()) {
+    port.idle = ParsePeriod(flags.idle).value_or(std::chrono::hours(1));
+  }
+  return port;
+}
+
 std::optional<std::string> ResolveDirectOptions(BatchFlags& flags,
                                                 const JobOptions& job,
                                                 bool as_is) {
@@ -164,6 +199,13 @@ std::optional<std::string> ResolveDirectOptions(BatchFlags& flags,
                            ? kDefaultMaxRuns
                            : flags.max_runs;
     batch.time_to_save = requeue->notice;
+  }
+  if (!flags.port.empty()) {
+    const auto port = PortOptionOf(flags, job);
+    if (!port) {
+      return "--port: " + port.error().message;
+    }
+    options.port = *port;
   }
   options.request = {flags.ranks, flags.cpus, job.memory, flags.gpus};
   if (!flags.rehearsal.empty()) {

@@ -121,6 +121,23 @@ bool IsJobId(const std::string& id) {
   return JobName::Parse(id).value_or(JobName()).id >= tasks::JobIds::kFirst;
 }
 
+Result<std::int32_t> TaskNumberOfJob(const std::string& id) {
+  SSI_ASSIGN(const FoundJob found, FindJob(id));
+  const accounting::Batch job = DescribeJob(found);
+  if (job.tasks_size() != 1 || job.tasks(0).state() != "running") {
+    return Fail(ErrorCode::kGone, "job {} {} (see ssictl tasks)", id,
+                job.tasks_size() > 1 ? "is an array: name one of its elements"
+                                     : "is not running");
+  }
+  SSI_ASSIGN(const std::string owner, EnsureServed(found.store));
+  if (!owner.ends_with(" on " + accounting::ThisHost())) {
+    return Fail(ErrorCode::kUnsupported,
+                "job {} can be reached only from the home of its queue ({})",
+                id, owner.empty() ? "none at present" : owner);
+  }
+  return job.tasks(0).number();
+}
+
 Result<accounting::Batches> ListTasks(const TaskFilter& filter) {
   SSI_ASSIGN(auto all, Collect(filter));
   struct Choice {

@@ -21,6 +21,8 @@ struct TaskFilter {
 
 // Whether `id` names a submitted job or an element, rather than a process.
 bool IsJobId(const std::string& id);
+// The number under which this node's ssid knows a running job's task.
+Result<std::int32_t> TaskNumberOfJob(const std::string& id);
 
 // Fails if `filter.id` is unknown.
 Result<accounting::Batches> ListTasks(const TaskFilter& filter);

@@ -22,6 +22,8 @@ ssi_library(tasks COLD
           host/oom_watch.cc home/requeue_option.cc host/hosted_task_requeue.cc
           host/notice.cc host/reap_children.cc job/signal_names.cc
           home/rehearsal.cc home/requeued_runs.cc home/space_forecast.cc
+          home/service.cc host/port_server.cc ports/home_port.cc ports/peer_user.cc
+          ports/port_option.cc ports/task_listener.cc ports/tunnel.cc
   DEPS ssi::balancer ssi::batch ssi::relay ssi::task_messages ssi::workers)
 
 ssi_library(task_commands COLD

@@ -16,8 +16,9 @@ namespace ssi::tasks {
 inline constexpr proto::FrameType kTaskFrame{96};
 
 // Grows when BatchSetup gets a field that a host must not ignore.
-// 1: `gpus` and `requeue`. 2: submitted jobs.
-inline constexpr std::uint32_t kSetupRevision = 2;
+// 1: `gpus` and `requeue`. 2: submitted jobs. 3: `port`.
+inline constexpr std::uint32_t kSetupRevision = 3;
+inline constexpr std::uint32_t kRevisionWithPorts = 3;
 
 inline Status SendTaskMessage(proto::Channel& channel,
                               const google::protobuf::MessageLite& message) {

@@ -78,6 +78,7 @@ Status FormerAddresses::Load(const Manifest& manifest) {
       moved_from_[socket.Inode()].push_back(AddressOf(address));
     }
     if (!former.empty() && AddressOf(former[0]) != AddressOf(saved)) {
+      present_ports_[AddressOf(former[0]).port] = AddressOf(saved).port;
       changes_.push_back(fmt::format(
           "process {} ({}) listens on {}, since {} is not available here",
           saved.pid(), saved.program(), InWords(AddressOf(saved)),
@@ -95,7 +96,9 @@ void FormerAddresses::Save(const std::set<std::uint16_t>& served,
     manifest.add_host_addresses(host.data(), host.size());
   }
   for (TcpListener& listener : *manifest.mutable_listeners()) {
-    if (served.contains(AddressOf(listener).port)) {
+    const std::uint16_t port = AddressOf(listener).port;
+    if (served.contains(port) && port != PresentPort(static_cast<std::uint16_t>(
+                                             manifest.task().port()))) {
       public_.insert(listener.inode());
     }
     listener.set_is_private(!public_.contains(listener.inode()));

@@ -37,6 +37,10 @@ class FormerAddresses {
   [[nodiscard]] std::optional<std::int64_t> BeforeCall(
       HostPid thread, std::uint64_t nr, const CallArgs& args) const;
 
+  // Where the listener is now that the job has first bound to `port`.
+  [[nodiscard]] std::uint16_t PresentPort(std::uint16_t port) const {
+    return present_ports_.contains(port) ? present_ports_.at(port) : port;
+  }
   // For the user: the listeners that are not at their first address.
   [[nodiscard]] const std::vector<std::string>& changes() const {
     return changes_;
@@ -59,6 +63,7 @@ class FormerAddresses {
   // These two by the listener's inode.
   std::map<std::uint64_t, std::vector<TcpAddress>> moved_from_;
   std::set<std::uint64_t> public_;
+  std::map<std::uint16_t, std::uint16_t> present_ports_;
   std::vector<std::string> changes_;
 };
 

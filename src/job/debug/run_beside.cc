@@ -158,10 +158,13 @@ std::vector<std::string> WithProcessToAttach(std::vector<std::string> command,
   return command;
 }
 
-Result<int> RunBeside(HostPid process, std::vector<std::string> command) {
-  SSI_TRY(AwaitUntraced(process));
+Result<int> RunBeside(HostPid process, std::vector<std::string> command,
+                      Beside kind) {
   const pid_t inner = PidInOwnNamespace(process);
-  command = WithProcessToAttach(std::move(command), inner);
+  if (kind == Beside::kDebugger) {
+    SSI_TRY(AwaitUntraced(process));
+    command = WithProcessToAttach(std::move(command), inner);
+  }
   ::setenv("SSI_PID", std::to_string(inner).c_str(), 1);
   SSI_TRY(EnterNamespacesOf(process));
   sigset_t blocked;

@@ -1,11 +1,12 @@
 // Runs a command, such as a debugger, beside a process of a job or task: in its
-// namespaces (setns(2)) and working directory, and with ssi's tracer out of the
-// way. Used by `ssictl debug`, and by the task host on its behalf.
+// namespaces (setns(2)) and working directory. Used by `ssictl debug` and
+// `ssictl exec`, and by the task host on their behalf.
 #ifndef SSI_JOB_DEBUG_RUN_BESIDE_H_
 #define SSI_JOB_DEBUG_RUN_BESIDE_H_
 
 #include <sys/types.h>
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -21,9 +22,15 @@ pid_t BusiestOf(const std::vector<pid_t>& processes);
 std::vector<std::string> WithProcessToAttach(std::vector<std::string> command,
                                              pid_t pid);
 
+enum class Beside : std::uint8_t {
+  kCommand,
+  kDebugger,  // for which ssi's tracer makes way
+};
+
 // Waits for the command, and returns its exit status as a shell would. The
 // caller must have one thread, and stays in those namespaces.
-Result<int> RunBeside(HostPid process, std::vector<std::string> command);
+Result<int> RunBeside(HostPid process, std::vector<std::string> command,
+                      Beside kind);
 
 }  // namespace ssi
 

@@ -100,6 +100,7 @@ struct FrontMessage {
     // sends kOffsets itself before kRestored.
     kOffsets = 34,
     kNoOffsets = 35,
+    kPort = 41,  // before kRestored; see TaskRelay::port()
     // With a reason: the task cannot be saved now; cannot resume on this node;
     // cannot start.
     kUnsavable = 36,

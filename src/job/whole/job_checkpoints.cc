@@ -205,8 +205,11 @@ void JobCheckpoints::StopJob() {
       [this](const auto& streams) { Copy(streams); });
 }
 
-// Warns once about connections from outside the job.
+// Warns once about connections from outside the job, unless it is a service.
 void JobCheckpoints::WarnAboutClients() {
+  if (plan_.about.task().port() != 0) {
+    return;
+  }
   auto clients = checkpoint::FindClients(checkpoint::TreeBelow(plan_.root));
   if (clients && !clients->empty() && !std::exchange(told_clients_, true)) {
     spdlog::warn(

@@ -195,6 +195,7 @@ Result<checkpoint::TaskState> PlanToResume(checkpoint::TaskState plan,
   }
   *plan.mutable_private_directories() = saved.private_directories();
   *plan.mutable_own_paths() = saved.own_paths();
+  plan.set_port(saved.port() != 0 ? saved.port() : plan.port());
   *plan.mutable_local_files() = saved.local_files();
   return plan;
 }
@@ -219,6 +220,7 @@ checkpoint::TaskState PlanDirectories(const TaskRelay::Spec& spec,
   if (last.first != wanted) {
     last = {wanted, PlanAround(wanted)};
   }
+  last.second.set_port(spec.port);
   return last.second;
 }
 

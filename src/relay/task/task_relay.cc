@@ -79,6 +79,7 @@ class ForkedTask final : public TaskRelay {
 
   Status Fork(const TaskPlan& plan) {
     own_paths_ = plan.spec.own_paths;
+    port_ = plan.spec.port;
     has_container_server_ = plan.ServesContainers();
     shield_ = plan.spec.is_shielded ? plan.shield : nullptr;
     SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_SEQPACKET));
@@ -154,6 +155,8 @@ class ForkedTask final : public TaskRelay {
   [[nodiscard]] const checkpoint::SaveCost& cost() const override {
     return cost_;
   }
+
+  [[nodiscard]] std::uint16_t port() const override { return port_; }
 
   [[nodiscard]] bool HasStartedOver() const override { return starts_over_; }
 
@@ -286,6 +289,8 @@ class ForkedTask final : public TaskRelay {
       text.copy(reinterpret_cast<char*>(offsets_.data()), sizeof offsets_);
     } else if (head.kind == Kind::kSettled) {
       missing_cpu_features_ = text;
+    } else if (head.kind == Kind::kPort) {
+      port_ = static_cast<std::uint16_t>(head.value);
     } else if (head.kind == Kind::kRestored) {
       starts_over_ = head.value == kStartsOver;
       state_ = State::kStarting;
@@ -431,6 +436,7 @@ class ForkedTask final : public TaskRelay {
   std::optional<ExitWatch> init_exit_;
   pid_t command_ = 0;  // 0: the init's first child
   StreamOffsets offsets_{};
+  std::uint16_t port_ = 0;
   checkpoint::SaveCost cost_;
   std::deque<Request> requests_;  // while kRunning, the first has been sent
   std::string missing_cpu_features_;

@@ -64,6 +64,9 @@ class TaskRelay {
     std::vector<std::string> own_paths;
     // Files of the node, each with the one that is mounted over it.
     std::map<std::string, std::string> replaced_files;
+    // Its listener on this port may move, although it has clients from outside.
+    // A resumed task keeps the one that it had.
+    std::uint16_t port = 0;
     bool serves_containers = false;  // see relay/containers
     // Or else only from its first checkpoint on; see call_tracer/real_ids.h.
     bool is_traced_from_start = false;
@@ -127,6 +130,8 @@ class TaskRelay {
   [[nodiscard]] virtual std::vector<pid_t> Processes() const = 0;
   // Of the latest checkpoint.
   [[nodiscard]] virtual const checkpoint::SaveCost& cost() const = 0;
+  // Where the listener for Spec::port is on this node.
+  [[nodiscard]] virtual std::uint16_t port() const = 0;
   // Whether this start has given up its checkpoints.
   [[nodiscard]] virtual bool HasStartedOver() const = 0;
   // Whether no SIGTERM from its node can have reached it since it became

@@ -88,6 +88,12 @@ class TaskRestorer {
       SendTaskMessage(kTaskSocketFd, {FrontMessage::Kind::kLog, kOnlyIfVerbose},
                       change);
     }
+    if (state_.port() != 0) {
+      SendTaskMessage(kTaskSocketFd,
+                      {FrontMessage::Kind::kPort,
+                       checkpoint::FormerAddresses::OfJob().PresentPort(
+                           static_cast<std::uint16_t>(state_.port()))});
+    }
     options.saving.mutable_missing_cpu_features()->Assign(
         missing_cpu_features_.begin(), missing_cpu_features_.end());
     options.undo_log = job_.UndoLog();

@@ -69,6 +69,10 @@ BatchSetup DescribeBatch(const Options& options, const CallerPaths& caller,
   if (options.requeue || options.request.gpus > 0) {
     setup.set_needed_revision(1);
   }
+  if (options.port) {
+    setup.set_port(options.port->task_port);
+    setup.set_needed_revision(kRevisionWithPorts);
+  }
   setup.set_timeout(options.timeout.count());
   setup.set_streams_output(options.streams_output);
   const auto out = StatFile(STDOUT_FILENO);

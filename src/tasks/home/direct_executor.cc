@@ -17,6 +17,7 @@
 #include "tasks/home/reporter.h"
 #include "tasks/home/requeued_runs.h"
 #include "tasks/home/run.h"
+#include "tasks/home/service.h"
 #include "tasks/home/space_forecast.h"
 #include "tasks/home/task_requests.h"
 #include "tasks/home/task_streams.h"
@@ -76,6 +77,8 @@ class DirectExecutor final : public batch::Executor {
 
   void OnReady(Worker& worker, const Welcome& welcome);
   void OnEvent(Worker& worker, const TaskEvent& event);
+  void OnStartEnded(const Worker& worker, DirectTask& task,
+                    const TaskEvent& end);
   void ForecastSpace(const TaskEvent& event);
   void OnInherited(const Worker& worker, const TaskEvent& started);
   void OnMessage(const Worker& worker, const ToHome& message);
@@ -108,6 +111,7 @@ class DirectExecutor final : public batch::Executor {
   LineWarnings warnings_;
   std::optional<PathRefresh> refresh_;
   std::optional<Rehearsal> rehearsal_;
+  std::optional<Service> service_;
   std::weak_ptr<SharingCheck> check_;
   Later later_;
   bool is_awaited_ = false;  // Idle() has last returned false
@@ -172,6 +176,11 @@ Status DirectExecutor::Start() {
                                  : CallerPaths::Read());
   refresh_.emplace(caller_.working_directory, caller_.home);
   SSI_TRY(requests_.Register(HasEarlierRun(client_)));
+  if (options_.port) {
+    service_.emplace(context_, *options_.port, tasks_, workers_,
+                     std::bind_front(&Client::Say, &client_));
+    SSI_TRY(service_->Listen());
+  }
   SSI_ASSIGN(context_.run, OpenRun(client_, options_, caller_));
   context_.setup = DescribeBatch(options_, caller_, context_.run);
   context_.setup.set_has_input(streams_.has_input());
@@ -263,6 +272,9 @@ void DirectExecutor::FillSlots(Worker& worker) {
 void DirectExecutor::Dispatch() {
   if (MayStart() && !options_.command.empty()) {
     TakeLine();  // so that ssictl shows it while it waits
+  }
+  if (service_) {
+    service_->Update();
   }
   for (const auto& worker : workers_.all()) {
     if (phase_ == Phase::kAbandoning &&
@@ -459,18 +471,28 @@ void DirectExecutor::OnEvent(Worker& worker, const TaskEvent& event) {
     }
     End(*task, event);
   } else if (EndsStart(event.kind())) {
-    tasks_.Requeue(*task, event);
-    requests_.OnStartEnded(*task, event);
-    if (const auto reason = worker.is_inherited() ? "" : triage_.Review(*task);
-        !reason.empty()) {
-      EndHere(*task, TaskEvent::FAILED, 0, reason);
-    } else if (phase_ == Phase::kWorking) {
-      reporter_.OnRequeued(*task, event);
-    }
+    OnStartEnded(worker, *task, event);
   } else if (event.kind() == TaskEvent::RUNNING) {
     requests_.OnResumed(*task);
     if (LiveOutput* output = streams_.OutputOf(task->task.id)) {
       output->OnRunning(event, /*repeats=*/!options_.requeue);
+    }
+  }
+}
+
+void DirectExecutor::OnStartEnded(const Worker& worker, DirectTask& task,
+                                  const TaskEvent& end) {
+  tasks_.Requeue(task, end);
+  requests_.OnStartEnded(task, end);
+  if (const auto reason = worker.is_inherited() ? "" : triage_.Review(task);
+      !reason.empty()) {
+    EndHere(task, TaskEvent::FAILED, 0, reason);
+  } else if (phase_ == Phase::kWorking) {
+    reporter_.OnRequeued(task, end);
+    if (service_ && end.kind() == TaskEvent::SAVED &&
+        end.text() == Service::kIdleReason && task.target.empty()) {
+      tasks_.MakeDormant(task);
+      reporter_.Warn(task, "it is idle, and saved until the next connection");
     }
   }
 }
@@ -562,6 +584,9 @@ void DirectExecutor::EndHere(DirectTask& task, TaskEvent::Kind kind, int signal,
 void DirectExecutor::Cancel(int signal) {
   phase_ = phase_ == Phase::kWorking ? Phase::kCancelling : Phase::kAbandoning;
   cancel_signal_ = signal;
+  while (!tasks_.dormant().empty()) {
+    tasks_.Wake(**tasks_.dormant().begin());
+  }
   streams_.OnCancelled();
   std::ranges::for_each(workers_.all(), &Worker::Cancel);
   TaskCommand command;
@@ -605,8 +630,10 @@ void DirectExecutor::Describe(wire::BatchStatus& status) const {
 }
 
 bool DirectExecutor::Idle() {
-  is_awaited_ = !tasks_.all().empty() || !streams_.empty() ||
-                (phase_ != Phase::kAbandoning && workers_.HasTasks());
+  is_awaited_ =
+      !tasks_.all().empty() || !streams_.empty() ||
+      (phase_ != Phase::kAbandoning &&
+       (workers_.HasTasks() || (service_ && service_->IsDelivering())));
   return !is_awaited_;
 }
 

@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "job/whole/checkpoint_options.h"
 #include "tasks/home/requeue_option.h"
+#include "tasks/ports/port_option.h"
 #include "tasks/request.h"
 #include "tasks/tasks.pb.h"
 
@@ -32,6 +33,7 @@ struct Options {
   std::optional<Submission> submission;
   bool keeps_worker_job = false;
   std::optional<RequeueOption> requeue;
+  std::optional<PortOption> port;
   unsigned max_runs = 0;          // of an attempt; 0: no limit
   std::vector<std::string> near;  // empty: all nodes but home
   CheckpointOptions checkpoints;

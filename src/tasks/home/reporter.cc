@@ -88,7 +88,8 @@ void Reporter::Conclude() {
 }
 
 void Reporter::OnRequeued(DirectTask& task, const TaskEvent& end) {
-  if (end.was_idle() && task.progress.HadItsTime(end, clock_.Monotonic())) {
+  if (end.was_idle() && !options_.port &&
+      task.progress.HadItsTime(end, clock_.Monotonic())) {
     Warn(task, fmt::format("it has used next to no CPU time in its allocation "
                            "on {}; if it is stuck, ssictl logs and ssictl "
                            "debug show where",
@@ -182,8 +183,10 @@ void Reporter::Look(const std::string& shortage) {
 void Reporter::Describe(const TaskTable& tasks,
                         wire::BatchStatus& status) const {
   const auto& waiting = tasks.waiting();
-  status.set_running(status.running() -
-                     std::min<std::uint64_t>(status.running(), waiting.size()));
+  const std::size_t dormant = tasks.dormant().size();
+  status.set_running(
+      status.running() -
+      std::min<std::uint64_t>(status.running(), waiting.size() + dormant));
   wire::DirectBatch& direct = *status.mutable_direct();
   const std::size_t lines = triage_.AdmitsLines() ? client_.Startable() : 0;
   direct.set_ready(options_.only_collects ? 0 : lines + waiting.size());
@@ -195,8 +198,8 @@ void Reporter::Describe(const TaskTable& tasks,
   for (const std::string& node : workers_.Refused()) {
     direct.add_refused(node);
   }
-  direct.set_saved(static_cast<std::uint64_t>(
-      std::ranges::count(waiting, true, &DirectTask::has_checkpoint)));
+  direct.set_saved(dormant + static_cast<std::uint64_t>(std::ranges::count(
+                                 waiting, true, &DirectTask::has_checkpoint)));
   direct.set_waits_for(direct.ready() == 0 ? "" : WaitsFor(tasks.First()));
   options_.request.Describe(direct);
   direct.set_requeue(options_.requeue.has_value());
@@ -222,6 +225,9 @@ std::string Reporter::Shortage(const DirectTask* task) const {
 }
 
 std::string Reporter::WaitsFor(const DirectTask* task) const {
+  if (task != nullptr && task->state == DirectTask::State::kDormant) {
+    return "a connection";
+  }
   if (std::string shortage = Shortage(task); !shortage.empty()) {
     return shortage;
   }

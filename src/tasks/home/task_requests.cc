@@ -229,7 +229,7 @@ Status TaskRequests::Signal(DirectTask& task, int signal) {
     return {};
   }
   const bool is_fatal = signal == SIGKILL || AsksToTerminate(signal);
-  if (task.state != DirectTask::State::kWaiting || !is_fatal) {
+  if (!task.HasNoNode() || !is_fatal) {
     return Fail(ErrorCode::kRetry,
                 "the signal cannot be delivered: the task is {}",
                 Describe(task).state());
@@ -278,6 +278,9 @@ std::optional<wire::Response> TaskRequests::Move(DirectTask& task,
     }
     EndMove(task, wire::MoveResponse::STAYED,
             "it was sent to " + node + " instead");
+  }
+  if (task.state == DirectTask::State::kDormant) {
+    tasks_.Wake(task);
   }
   task.target = node;
   departures_.try_emplace(task.task.id,
@@ -413,7 +416,7 @@ void TaskRequests::DescribeTask(accounting::Task& record) const {
     return;
   }
   record.MergeFrom(task->record);
-  const bool waits = task->state == DirectTask::State::kWaiting;
+  const bool waits = task->HasNoNode();
   record.set_state(!waits ? "running"
                    : record.checkpointed_at() > 0 || task->has_checkpoint
                        ? "saved"
@@ -436,7 +439,7 @@ wire::ProcessStatus TaskRequests::Describe(const DirectTask& task) const {
   process.set_hops(task.moves);
   process.set_cpu_away(task.earlier_cpu_seconds + task.usage.cpu_seconds());
   process.set_last(task.history.empty() ? "" : task.history.back().text());
-  if (task.state == DirectTask::State::kWaiting) {
+  if (task.HasNoNode()) {
     process.set_state(task.has_checkpoint ? "saved" : "waiting");
   } else {
     const Worker* worker = workers_.Find(task.host);
@@ -500,7 +503,7 @@ wire::WhyResponse TaskRequests::Explain(const DirectTask& task) const {
   wire::WhyResponse why;
   *why.mutable_process() = Describe(task);
   why.mutable_history()->Add(task.history.begin(), task.history.end());
-  if (task.state == DirectTask::State::kWaiting) {
+  if (task.HasNoNode()) {
     wire::HistoryEntry& now = *why.add_history();
     now.set_time(InSeconds(SystemClock().Real()));
     now.set_text("waits for " + hooks_.waits_for(task));

@@ -177,7 +177,20 @@ void TaskTable::Requeue(DirectTask& task, const TaskEvent& end) {
   }
 }
 
+void TaskTable::MakeDormant(DirectTask& task) {
+  std::erase(waiting_, &task);
+  dormant_.insert(&task);
+  task.state = DirectTask::State::kDormant;
+}
+
+void TaskTable::Wake(DirectTask& task) {
+  dormant_.erase(&task);
+  waiting_.push_front(&task);
+  task.state = DirectTask::State::kWaiting;
+}
+
 void TaskTable::OnFinishing(DirectTask& task) {
+  dormant_.erase(&task);
   std::erase(waiting_, &task);
   task.state = DirectTask::State::kFinishing;
 }

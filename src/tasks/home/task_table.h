@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,7 @@ namespace ssi::tasks {
 
 struct DirectTask {
   enum class State : std::uint8_t {
+    kDormant,  // saved, until a connection comes for it
     kWaiting,
     kRunning,
     kFinishing,  // its last output is being printed
@@ -28,6 +30,7 @@ struct DirectTask {
   [[nodiscard]] bool CanStartOn(const std::string& name) const {
     return (target.empty() || target == name) && !unfit.nodes().contains(name);
   }
+  [[nodiscard]] bool HasNoNode() const { return state <= State::kWaiting; }
   // "line 3" or "the command".
   [[nodiscard]] std::string Name() const;
   // Whether `other`, from a log, is a later start of this attempt.
@@ -93,6 +96,9 @@ class TaskTable {
   // For an event that ends a start but not the attempt. The task goes first.
   void Requeue(DirectTask& task, const TaskEvent& end);
   void OnFinishing(DirectTask& task);
+  // These two change a task between kWaiting and kDormant.
+  void MakeDormant(DirectTask& task);
+  void Wake(DirectTask& task);
 
   [[nodiscard]] const std::map<std::uint64_t, DirectTask>& all() const {
     return tasks_;
@@ -101,10 +107,15 @@ class TaskTable {
     return waiting_;
   }
 
+  [[nodiscard]] const std::set<DirectTask*>& dormant() const {
+    return dormant_;
+  }
+
  private:
   std::map<std::uint64_t, DirectTask> tasks_;
   std::map<std::int32_t, DirectTask*> by_index_;
   std::deque<DirectTask*> waiting_;
+  std::set<DirectTask*> dormant_;
 };
 
 }  // namespace ssi::tasks

@@ -89,8 +89,9 @@ void Worker::OnAnswer(const Result<wire::Response>& response) {
     if (state_ != State::kUnreachable) {
       Enter(State::kConnecting);
     }
+    session_ = answer.session();
     dial_ = std::make_unique<proto::Dial>(
-        context_.loop, answer.session(), proto::Purpose::kCalls,
+        context_.loop, session_, proto::Purpose::kCalls,
         std::bind_front(&Worker::Connect, this));
   } else if (answer.verdict() == Answer::BUSY &&
              state_ != State::kUnreachable) {
@@ -163,11 +164,11 @@ Status Worker::OnWelcome(const Welcome& welcome) {
   if (!is_inherited() &&
       welcome.revision() < context_.setup.needed_revision()) {
     return Fail(ErrorCode::kDenied,
-                "its ssid is too old for --gpus, --requeue and ssibatch: "
-                "repeat `ssictl "
-                "up` or `ssictl workers add`");
+                "its ssid is too old for --gpus, --requeue, --port and "
+                "ssibatch: repeat `ssictl up` or `ssictl workers add`");
   }
   needs_job_ids_ = welcome.needs_job_ids();
+  serves_ports_ = welcome.revision() >= kRevisionWithPorts;
   lease_time_ = migration::BoundedGrace(Nanos(welcome.lease_time()));
   channel_->RelaxHeartbeat(migration::IdleTimeoutFor(lease_time_));
   if (state_ == State::kUnreachable) {

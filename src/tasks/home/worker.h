@@ -107,6 +107,9 @@ class Worker : public std::enable_shared_from_this<Worker> {
   }
   [[nodiscard]] bool shares_tmpdir() const { return sharing_.has_tmpdir; }
   [[nodiscard]] bool needs_job_ids() const { return needs_job_ids_; }
+  [[nodiscard]] bool serves_ports() const { return serves_ports_; }
+  // Where it accepts further connections while it is ready.
+  [[nodiscard]] const wire::SessionOpened& session() const { return session_; }
   // Why its node cannot save tasks despite --checkpoint, or "".
   [[nodiscard]] const std::string& cannot_save() const { return cannot_save_; }
   // Why it has ended early: kDenied if the node is of no use to this batch.
@@ -145,11 +148,13 @@ class Worker : public std::enable_shared_from_this<Worker> {
 
   std::uint64_t request_ = 0;  // only the answer to the newest counts
   Nanos asked_at_{};           // zero once it is answered
+  wire::SessionOpened session_;
   std::unique_ptr<proto::Dial> dial_;
   std::unique_ptr<proto::Channel> channel_;
   std::shared_ptr<SharingCheck> check_;
   SharingCheck::Verdict sharing_;
   bool needs_job_ids_ = false;
+  bool serves_ports_ = false;
   std::string cannot_save_;
 
   std::optional<std::uint32_t> wanted_;  // as last sent

@@ -84,7 +84,8 @@ std::string ReadAvailable(const UniqueFd& from) {
   std::vector<char*> variables = ArgumentsOf(environment);
   environ = variables.data();
   const auto status = RunBeside(
-      HostPid{target}, {query.command().begin(), query.command().end()});
+      HostPid{target}, {query.command().begin(), query.command().end()},
+      query.is_exec() ? Beside::kCommand : Beside::kDebugger);
   if (!status) {
     ::dprintf(STDERR_FILENO, "ssictl: %s\n", status.error().message.c_str());
   }
@@ -116,7 +117,9 @@ Status DebugSessions::Begin(const DebugQuery& query, const HostedTask& task,
     return FailErrno(errno, "fork");
   }
   if (session.child == 0) {
-    BecomeDebugger(query, streams, context_.environment, target);
+    BecomeDebugger(query, streams,
+                   query.is_exec() ? task.environment() : context_.environment,
+                   target);
   }
   session.in = std::move(streams.ours[0]);
   session.out = std::move(streams.ours[1]);

@@ -1,5 +1,5 @@
-// The commands that `ssictl debug` runs beside this host's tasks. Their output
-// waits in a pipe or pseudo-terminal until ssictl polls for it.
+// The commands that `ssictl debug` and `exec` run beside this host's tasks.
+// Their output waits in a pipe or pseudo-terminal until ssictl polls for it.
 #ifndef SSI_TASKS_HOST_DEBUG_SESSIONS_H_
 #define SSI_TASKS_HOST_DEBUG_SESSIONS_H_
 

@@ -22,6 +22,10 @@ void HomeLink::Accept(const wire::GuestConnection& connection, UniqueFd socket,
   if (!context) {
     return;
   }
+  if (PurposeOf(connection) == proto::Purpose::kBulk) {
+    hooks_.on_tunnel(std::move(socket), *context, silence);
+    return;
+  }
   const auto candidate = candidates_.emplace(candidates_.end());
   proto::Channel::Callbacks callbacks;
   callbacks.on_open = [this, candidate](const Status& opened) {

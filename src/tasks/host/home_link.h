@@ -22,6 +22,8 @@ class HomeLink {
   struct Hooks {
     std::function<void(const ToHost&)> on_message;
     std::function<void()> on_lost;
+    // For a connection that is to carry those of `ssirun --port`.
+    std::function<void(UniqueFd, const proto::TlsContext&, Nanos)> on_tunnel;
   };
 
   HomeLink(Loop& loop, Hooks hooks) : loop_(loop), hooks_(std::move(hooks)) {}

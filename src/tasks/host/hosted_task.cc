@@ -12,6 +12,8 @@
 #include "process/procfs/threads.h"
 #include "tasks/host/spawn_task.h"
 #include "tasks/named_paths.h"
+#include "tasks/ports/port_option.h"
+#include "tasks/ports/task_listener.h"
 
 namespace ssi::tasks {
 
@@ -114,6 +116,12 @@ Status HostedTask::Launch(const wire::Slot& slot) {
   const std::vector<unsigned> gpus(slot.gpus().begin(), slot.gpus().end());
   SSI_ASSIGN(const auto warnings, context_.jobs->Build(start_, gpus, spec));
   spec.environment.push_back(Marker());
+  if (const BatchSetup& setup = context_.setup; setup.port() != 0) {
+    // Lines that start together would all find the same port free.
+    spec.port = port_ = FreePort(
+        static_cast<std::uint16_t>(setup.command().empty() ? 0 : setup.port()));
+    SetVariable(spec.environment, kPortVariable, std::to_string(port_));
+  }
   for (const std::string& warning : warnings) {
     if (start_.run_time() == 0) {
       context_.Notify(TaskNotice::WARNING, start_.id().task(), warning);
@@ -139,6 +147,7 @@ Status HostedTask::Launch(const wire::Slot& slot) {
     OnRunning(context_.setup.has_requeue() ? BeginRun()
                                            : TaskRelay::StreamOffsets());
   }
+  environment_ = std::move(spec.environment);
   return {};
 }
 
@@ -359,7 +368,11 @@ void HostedTask::SaveAndStop(const std::string& reason,
     failed();
   } else if (state_ < State::kExited) {
     reason_ = reason;
-    relay_->SaveAndStop(report);
+    ++stops_asked_;
+    relay_->SaveAndStop([this, report](const Error& error) {
+      --stops_asked_;
+      report(error);
+    });
   }
 }
 

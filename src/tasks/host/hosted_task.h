@@ -78,6 +78,17 @@ class HostedTask {
   [[nodiscard]] double UnsavedCpuSeconds() const {
     return Usage().cpu_seconds() - saved_cpu_seconds_;
   }
+  [[nodiscard]] Nanos Age() const { return context_.clock.Now() - began_; }
+  [[nodiscard]] bool IsRunning() const { return state_ == State::kRunning; }
+  // By ssi, rather than of its own accord.
+  [[nodiscard]] bool IsBeingStopped() const {
+    return stops_asked_ > 0 || verdict_ != TaskEvent::EXITED;
+  }
+  // Where its listener for $SSI_PORT is, which a restore may have moved.
+  [[nodiscard]] std::uint16_t port() const {
+    return relay_ ? relay_->port() : port_;
+  }
+  [[nodiscard]] const Environment& environment() const { return environment_; }
   [[nodiscard]] const StartTask& start() const { return start_; }
   [[nodiscard]] pid_t session() const { return child_; }
   // The child of this process that stands for the task; 0 once it is reaped.
@@ -95,7 +106,6 @@ class HostedTask {
   void Checkpoint();
   void CheckpointEarly();
   void NoteCpuUse(double cpu_seconds);
-  [[nodiscard]] Nanos Age() const { return context_.clock.Now() - began_; }
 
   // ---- hosted_task_requeue.cc ----
   TaskRelay::StreamOffsets BeginRun();
@@ -141,6 +151,9 @@ class HostedTask {
   bool was_idle_ = false;  // when it was last saved or interrupted
   mutable std::uint64_t peak_memory_ = 0;  // as seen by Usage()
   pid_t child_ = 0;
+  Environment environment_;
+  std::uint16_t port_ = 0;
+  unsigned stops_asked_ = 0;  // of the relay, and not failed
   std::array<OutputPipe, 2> outputs_;
   std::optional<InputPipe> input_;
   std::unique_ptr<TaskRelay> relay_;

@@ -24,6 +24,7 @@
 #include "tasks/host/host_log.h"
 #include "tasks/host/kill_switch.h"
 #include "tasks/host/late_output.h"
+#include "tasks/host/port_server.h"
 #include "tasks/host/reap_children.h"
 #include "tasks/host/spawn_task.h"
 #include "tasks/host/task_list.h"
@@ -107,6 +108,7 @@ class TaskHost {
   Eviction eviction_;
   LateOutput late_output_;
   DebugSessions debuggers_;
+  PortServer ports_{context_, tasks_};
   Timer connection_limit_;
   Timer list_timer_;
   Timer thaw_timer_;
@@ -121,9 +123,8 @@ TaskHost::TaskHost(Loop& loop, UniqueFd daemon, HostLease& lease)
                 Evict("the ssid of its node has exited", TaskEvent::NOTICE, 0s);
               }),
       home_(loop, {std::bind_front(&TaskHost::OnHomeMessage, this),
-                   [this] {
-                     OnHomeGone();
-                   }}),
+                   [this] { OnHomeGone(); },
+                   std::bind_front(&PortServer::Accept, &ports_)}),
       log_(loop),
       eviction_(context_, tasks_),
       late_output_(loop, home_),
@@ -140,6 +141,7 @@ TaskHost::TaskHost(Loop& loop, UniqueFd daemon, HostLease& lease)
     if (event.kind() != TaskEvent::STARTED) {
       Report(event);
     }
+    ports_.OnChange();
   };
   context_.free_slot = [this](std::uint64_t task) {
     slots_.Free(task);
@@ -321,6 +323,7 @@ void TaskHost::Inspect(Inspection inspection) {
   } else if (const auto answer =
                  debuggers_.Serve(query.debug(), *task->second)) {
     inspection.set_message(answer->SerializeAsString());
+    ports_.NoteUse(inspection.task());
   } else {
     inspection.set_error(answer.error().message);
   }
@@ -442,6 +445,7 @@ void TaskHost::OnOver(TaskEvent end) {
   const auto task = tasks_.extract(id).mapped();
   context_.loop.Post([task] {});  // it is the caller
   kill_switches_.erase(id);
+  ports_.OnOver(end);
   auto pipes = task->ReleasePipes();
   late_output_.Add(0, std::move(pipes[0]));
   late_output_.Add(1, std::move(pipes[1]));

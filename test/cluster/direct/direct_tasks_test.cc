@@ -46,6 +46,15 @@ TEST_CASE("direct tasks go where there are room and files", "[sample]") {
   CheckGroup("placement", "^sample");
 }
 
+TEST_CASE("connections and commands reach a direct task", "[sample]") {
+  CheckGroup("ports", "^sample");
+}
+
+TEST_CASE("a service keeps its address through moves and failures") {
+  (void)CriuOrSkip();
+  CheckGroup("ports", "^long");
+}
+
 TEST_CASE("direct tasks wait for a node") {
   CheckGroup("placement", "^long");
 }
