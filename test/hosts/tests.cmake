@@ -59,6 +59,13 @@ set_tests_properties(ssibatch.headers ssibatch.at-home ssibatch.powered-off
   LABELS long TIMEOUT 1500 SKIP_RETURN_CODE 77
   ENVIRONMENT SSI_BUILD=${PROJECT_BINARY_DIR})
 
+foreach(name IN ITEMS many-tasks long-job wide ssh)
+  add_test(NAME guides.${name} COMMAND ${run_case} ../slurm/guide linuxproc ${name})
+  set_tests_properties(guides.${name} PROPERTIES
+    LABELS long TIMEOUT 600 SKIP_RETURN_CODE 77
+    ENVIRONMENT SSI_BUILD=${PROJECT_BINARY_DIR})
+endforeach()
+
 # Real programs that CRIU cannot save alone, or that save themselves.
 function(savable_test name)
   add_test(NAME savable.${name} COMMAND ${CMAKE_CURRENT_LIST_DIR}/direct/run-case ${ARGN})
@@ -71,6 +78,7 @@ foreach(name IN ITEMS julia node torchrun requests mpich openmpi pool_in_image g
 endforeach()
 savable_test(requeue ../slurm/requeue linuxproc)
 savable_test(gpus ../slurm/gpus linuxproc)
+savable_test(jupyter ../slurm/jupyter linuxproc)
 
 # Each job script runs under a real sbatch, and as a task that is moved twice.
 file(GLOB job_scripts CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/direct/job-scripts/*.sh)

@@ -1,4 +1,5 @@
 // Checks the documentation against the source tree.
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -38,8 +39,25 @@ TEST_CASE("docs/system-calls.md is made from the call table", "[house]") {
   CHECK(text == WithTable(text));
 }
 
-TEST_CASE("links in the documents lead to files", "[house]") {
-  const std::regex link(R"(\]\(([^)#]+)(#[^)]*)?\))");
+bool HasSection(const fs::path& document, const std::string& anchor) {
+  std::ifstream file(document);
+  for (std::string line; std::getline(file, line);) {
+    if (!line.starts_with('#')) {
+      continue;
+    }
+    line = std::regex_replace(line, std::regex(R"(^#+ |[^\w -])"), "");
+    std::ranges::transform(line, line.begin(), [](unsigned char c) {
+      return static_cast<char>(c == ' ' ? '-' : std::tolower(c));
+    });
+    if (anchor == "#" + line) {
+      return true;
+    }
+  }
+  return false;
+}
+
+TEST_CASE("links in the documents lead to files and sections", "[house]") {
+  const std::regex link(R"(\]\(([^)#]*)(#[^)]*)?\))");
   int links = 0;
   for (const auto& document : Documents()) {
     std::string text = TextOf(document);
@@ -50,9 +68,11 @@ TEST_CASE("links in the documents lead to files", "[house]") {
         continue;
       }
       ++links;
-      fs::path path = document.parent_path() / target;
-      INFO(document << " links to " << target);
+      const fs::path path =
+          target.empty() ? document : document.parent_path() / target;
+      INFO(document << " links to " << target << (*at)[2]);
       CHECK(fs::exists(path));
+      CHECK((!(*at)[2].matched || HasSection(path, (*at)[2])));
     }
   }
   CHECK(links > 10);  // it found them
