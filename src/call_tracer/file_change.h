@@ -23,6 +23,10 @@ namespace ssi {
 struct WatchedFds {
   static constexpr int kLastBit = 15;
   static constexpr WatchedFds All() { return {UINT16_MAX}; }
+  // What any filter may trap.
+  static constexpr WatchedFds Everything() {
+    return {UINT16_MAX, UINT16_MAX, true};
+  }
   static constexpr WatchedFds Writes(int fd) {
     return {
         static_cast<std::uint16_t>(fd < 0 ? 0 : 1U << std::min(fd, kLastBit))};

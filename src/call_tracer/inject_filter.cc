@@ -89,7 +89,9 @@ bool HasSeccompNotifications() {
 
 Result<UniqueFd> InjectNotifyFilter(const Tracee& thread) {
   SSI_ASSIGN(const UniqueFd process, PidFdOpen(Raw(ProcessOf(thread.pid()))));
-  auto filter = BuildTrapFilter(SECCOMP_RET_USER_NOTIF, WatchedFds::All());
+  // A call that only an earlier filter traps would fail with ENOSYS.
+  auto filter =
+      BuildTrapFilter(SECCOMP_RET_USER_NOTIF, WatchedFds::Everything());
   if (ReadsRealIds(thread.pid())) {
     filter.pop_back();  // it allows all other calls
     std::ranges::copy(IdFilterFor(thread, SECCOMP_RET_USER_NOTIF),

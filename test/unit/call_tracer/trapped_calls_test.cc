@@ -21,8 +21,6 @@
 namespace ssi {
 namespace {
 
-constexpr WatchedFds kEverything = {UINT16_MAX, UINT16_MAX, true};
-
 seccomp_data DataOf(int nr, const CallArgs& args = {}) {
   seccomp_data data{nr, AUDIT_ARCH_X86_64, 0, {}};
   std::ranges::copy(args, data.args);
@@ -43,7 +41,8 @@ TEST_CASE("the trap filter agrees with its table") {
       {0, 1, 2, 3, F_SETLK, F_SETLKW, PTRACE_ATTACH, PR_SET_SECCOMP,
        F_OFD_SETLK, O_CREAT, F_DUPFD_CLOEXEC, F_SETFL, O_APPEND, PTRACE_SEIZE,
        FICLONE, CLONE_UNTRACED, kOwnFilterMark, 1ULL << 32, UINT64_MAX});
-  const auto filter = BuildTrapFilter(SECCOMP_RET_TRACE, kEverything);
+  const auto filter =
+      BuildTrapFilter(SECCOMP_RET_TRACE, WatchedFds::Everything());
   std::mt19937_64 random(test::TestSeed());
   for (int i = 0; i < 500'000; ++i) {
     const int nr = i % 500;
@@ -92,8 +91,9 @@ TEST_CASE("recvmsg is trapped on demand, but not in CRIU's parasite") {
   CHECK(Traps(SYS_recvmsg, {3}, {.receives = true}));
   seccomp_data parasite = DataOf(SYS_recvmsg, {3});
   parasite.instruction_pointer = kParasiteAddress + 4711;
-  CHECK(supervisor::RunBpf(BuildTrapFilter(SECCOMP_RET_TRACE, kEverything),
-                           parasite) == SECCOMP_RET_ALLOW);
+  CHECK(supervisor::RunBpf(
+            BuildTrapFilter(SECCOMP_RET_TRACE, WatchedFds::Everything()),
+            parasite) == SECCOMP_RET_ALLOW);
 }
 
 TEST_CASE("reading, polling and the calls of CRIU's parasite are not trapped") {
@@ -131,7 +131,8 @@ constexpr std::string_view kHarmless =
 
 TEST_CASE("each call that takes a path or an fd is trapped or harmless") {
   using enum supervisor::ArgKind;
-  const auto filter = BuildTrapFilter(SECCOMP_RET_TRACE, kEverything);
+  const auto filter =
+      BuildTrapFilter(SECCOMP_RET_TRACE, WatchedFds::Everything());
   for (const supervisor::CallRow& row : supervisor::AllCalls()) {
     if (std::ranges::any_of(row.args, [](const supervisor::Arg& arg) {
           return arg.kind == kPath || arg.kind == kFd || arg.kind == kDirFd;

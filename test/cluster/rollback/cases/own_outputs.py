@@ -1,5 +1,7 @@
 """An output that is open at its end at the checkpoint is written without traps."""
-from scripted_job import case, check_equal, python
+import shutil
+
+from scripted_job import Skipped, case, check_equal, python
 
 LIMIT = ("--save-limit", "1M")
 OPEN = {
@@ -130,3 +132,18 @@ for step in (1, 2, 3):
     job.ssirun("--restart", job.saved / "1", "--rollback")
     check_equal(job.wait(), 0)
     job.check_native()
+
+
+@case()
+def under_another_tracer(job):
+    if not shutil.which("strace"):
+        raise Skipped("needs strace")
+    traced = python("""import socket
+ours, theirs = socket.socketpair()
+ours.send(b"x")
+os.lseek(1, 0, os.SEEK_SET)
+os.write(1, open("log", "rb").read(1).swapcase() + theirs.recvmsg(1)[0])""")
+    job.crash(f"""exec >log; echo first; stop 1
+        {python("import socket, sys; socket.socketpair(); os.execvp('strace', sys.argv[1:])")} \\
+          strace -o /dev/null {traced}; stop 2""")
+    job.check_exact()
