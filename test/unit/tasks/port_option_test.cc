@@ -12,7 +12,7 @@ std::string Parsed(const std::string& text) {
               : "invalid";
 }
 
-TEST_CASE("--port takes an address and two ports") {
+TEST_CASE("the option for a port takes an address and two ports") {
   CHECK(Parsed("8888") == " 8888 8888");
   CHECK(Parsed("0:8888") == " 0 8888");
   CHECK(Parsed("localhost:9000:80") == " 9000 80");
