@@ -1,18 +1,19 @@
 #include "batch/failed_lines.h"
 
 #include <fcntl.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
-#include <thread>
 
 #include "base/flock_support.h"
+#include "batch/locked_file.h"
 
 namespace ssi::batch {
 
 namespace {
+
+constexpr std::size_t kMaxUnsyncedBytes = std::size_t{4} << 20;
 
 bool NamesDescriptor(const std::string& path) {
   return path.starts_with("/dev/std") || path.starts_with("/dev/fd/") ||
@@ -24,16 +25,6 @@ bool AreSame(const struct stat& one, const struct stat& other) {
 }
 
 }  // namespace
-
-int LockPatiently(int fd) {
-  for (int tries = 100; ::flock(fd, LOCK_EX | LOCK_NB) != 0; --tries) {
-    if (errno != EWOULDBLOCK || tries == 0) {
-      return errno;
-    }
-    std::this_thread::sleep_for(std::chrono::milliseconds(3));
-  }
-  return 0;
-}
 
 // Opens the file exclusively: two batches with the same input would erase each
 // other's lines.
@@ -104,14 +95,18 @@ Status FailedLines::Clear() {
   if (regular_ && ::ftruncate(file_.get(), 0) != 0) {
     return FailErrno(errno, "{}", path_);
   }
+  unsynced_.clear();
   return {};
 }
 
 Status FailedLines::Sync() {
-  if (regular_ && ::fdatasync(file_.get()) != 0 && errno != EINVAL) {
-    return FailErrno(errno, "{}", path_);
+  const std::string tail = std::exchange(unsynced_, {});
+  if (!regular_ || ::fdatasync(file_.get()) == 0 || errno == EINVAL) {
+    return {};
   }
-  return {};
+  return errno == EIO && !tail.empty()
+             ? RelockAndRewrite(file_.get(), path_, unsynced_at_, tail)
+             : FailErrno(errno, "{}", path_);
 }
 
 Status FailedLines::Add(const std::string& line, Barrier before) {
@@ -122,12 +117,19 @@ Status FailedLines::Add(const std::string& line, Barrier before) {
   std::string text =
       (before == Barrier::kNone ? "" : BarrierText(before) + "\n") + line +
       "\n";
+  unsynced_at_ = unsynced_.empty() ? end : unsynced_at_;
   auto written = WriteAll(file_.get(), text.data(), text.size());
-  if (!written && end >= 0) {
+  if (!written && is_file() && written.error().sys_errno == EIO) {
+    written =
+        RelockAndRewrite(file_.get(), path_, unsynced_at_, unsynced_ + text);
+  } else if (!written && end >= 0) {
     // A truncated line could be a different command.
     (void)!::ftruncate(file_.get(), end);
   }
-  return written;
+  if (written && is_file()) {
+    unsynced_ += text;
+  }
+  return unsynced_.size() > kMaxUnsyncedBytes ? Sync() : written;
 }
 
 Result<FailedLines> OpenForUser(const std::string& path,

@@ -11,10 +11,6 @@
 
 namespace ssi::batch {
 
-// Takes an exclusive flock(2), and returns 0 or the errno. Waits a moment,
-// because the holder may just have been killed.
-int LockPatiently(int fd);
-
 // Lines are written as they fail, so the file is usable even if this process is
 // killed. An empty file is removed at the end.
 //
@@ -56,6 +52,8 @@ class FailedLines {
 
   std::string path_;
   UniqueFd file_;
+  std::string unsynced_;  // for RelockAndRewrite()
+  off_t unsynced_at_ = 0;
   bool regular_ = false;
   bool lacks_lock_ = false;
 };

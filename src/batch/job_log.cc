@@ -9,8 +9,8 @@
 #include <algorithm>
 
 #include "base/exit_status.h"
-#include "batch/failed_lines.h"
 #include "batch/journal/journal_file.h"
+#include "batch/locked_file.h"
 
 namespace ssi::batch {
 

@@ -13,6 +13,7 @@
 #include "base/state_dirs.h"
 #include "batch/ended_run.h"
 #include "batch/failed_lines.h"
+#include "batch/locked_file.h"
 
 namespace ssi::batch {
 
@@ -61,11 +62,19 @@ Status CheckReplaceable(JournalFile& file) {
               directory);
 }
 
+Result<std::unique_ptr<JournalFile>> CreateLocked(const std::string& path) {
+  SSI_ASSIGN(auto file, JournalFile::Create(path));
+  if (LockPatiently(file->fd()) == EWOULDBLOCK) {
+    return Fail(ErrorCode::kDenied, "another ssirun is using {}", path);
+  }
+  return file;
+}
+
 // Makes `path` a link to the journal in `found`, or else a new journal.
 Status ReplaceJournal(const std::string& path, FoundJournal& found) {
   ::unlink(path.c_str());
   if (!found.file) {
-    SSI_ASSIGN(found.file, JournalFile::Create(path));
+    SSI_ASSIGN(found.file, CreateLocked(path));
     return {};
   }
   const stdfs::path target =
@@ -248,10 +257,10 @@ Result<FoundJournal> JournalForCommand(const std::string& line, bool resume,
   if (!found.file) {
     const std::string path =
         fmt::format("{}/{}{:016x}.journal", directory, prefix, RandomId());
-    auto file = JournalFile::Create(path);
+    auto file = CreateLocked(path);
     if (!file && MakeMissingDirectories(*state) &&
         MakeMissingDirectories(directory)) {
-      file = JournalFile::Create(path);
+      file = CreateLocked(path);
     }
     found.file = std::move(file).value_or(nullptr);
   }

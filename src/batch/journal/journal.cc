@@ -32,6 +32,7 @@ Journal::Journal(FoundJournal& found, const std::string& list,
   if (!file_) {
     return;
   }
+  file_->SurviveLostLock();
   Append("begin " + ListName(*file_, list));
   Append("boot " + BootId());
   if (!Flush() && run_ == 1) {

@@ -9,7 +9,7 @@
 #include <xxhash.h>
 
 #include "base/files.h"
-#include "batch/failed_lines.h"
+#include "batch/locked_file.h"
 
 namespace ssi::batch {
 
@@ -89,9 +89,6 @@ Result<std::unique_ptr<JournalFile>> JournalFile::Create(
     const std::string& path) {
   SSI_ASSIGN(UniqueFd file,
              ssi::Open(path, O_RDWR | O_APPEND | O_CREAT | O_EXCL, 0600));
-  if (LockPatiently(file.get()) == EWOULDBLOCK) {
-    return Fail(ErrorCode::kDenied, "another ssirun is using {}", path);
-  }
   return std::unique_ptr<JournalFile>(new JournalFile(path, std::move(file)));
 }
 
@@ -141,12 +138,25 @@ void JournalFile::Append(std::string_view record) {
   }
 }
 
+// `end` is the offset after the unsynced bytes.
+Status JournalFile::RecoverFrom(Status failure, off_t end) {
+  if (failure || !unsynced_ || failure.error().sys_errno != EIO) {
+    return failure;
+  }
+  const std::string tail = std::exchange(*unsynced_, {});
+  return RelockAndRewrite(fd(), path_, end - std::ssize(tail), tail);
+}
+
 void JournalFile::WriteBuffer() {
   if (std::exchange(may_be_torn_, false) && ::ftruncate(fd(), size_) != 0) {
     health_ = FailErrno(errno, "truncate");
   }
   if (health_) {
-    health_ = WriteAll(fd(), buffer_.data(), buffer_.size());
+    if (unsynced_) {
+      *unsynced_ += buffer_;
+    }
+    health_ = RecoverFrom(WriteAll(fd(), buffer_.data(), buffer_.size()),
+                          size_ + std::ssize(buffer_));
   }
   if (health_) {
     last_record_ =
@@ -166,11 +176,20 @@ Status JournalFile::Flush() {
 
 Status JournalFile::Sync() {
   SSI_TRY(Flush());
-  if (::fdatasync(fd()) != 0 && errno != EINVAL) {
-    const auto failure = FailErrno(errno, "fdatasync");
-    const std::lock_guard lock(mutex_);
-    return health_ = failure;
+  std::unique_lock lock(mutex_);
+  const off_t synced = size_;
+  lock.unlock();
+  const Status result = ::fdatasync(fd()) == 0 || errno == EINVAL
+                            ? Status()
+                            : FailErrno(errno, "fdatasync");
+  lock.lock();
+  if (health_ && !result) {
+    health_ = RecoverFrom(result, size_);
+  } else if (unsynced_ && std::ssize(*unsynced_) > size_ - synced) {
+    unsynced_->erase(unsynced_->begin(), unsynced_->end() - (size_ - synced));
   }
+  SSI_TRY(Status(health_));
+  lock.unlock();
   if (!directory_synced_.exchange(true)) {
     if (auto directory =
             ssi::Open(path_.substr(0, path_.rfind('/') + 1) + ".", O_RDONLY)) {
@@ -183,6 +202,7 @@ Status JournalFile::Sync() {
 void JournalFile::ReplaceLast(std::string_view record) {
   const Status before = std::exchange(health_, {});
   buffer_.clear();
+  unsynced_.reset();
   size_ = last_record_;
   may_be_torn_ = true;
   Append(record);

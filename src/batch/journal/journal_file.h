@@ -10,6 +10,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -30,12 +31,15 @@ Result<std::string> ForEachLineOf(
 class JournalFile {
  public:
   static Result<std::unique_ptr<JournalFile>> Open(const std::string& path);
-  // Creates and locks the file, which must not exist.
+  // Creates the file, which must not exist.
   static Result<std::unique_ptr<JournalFile>> Create(const std::string& path);
 
   // Visits the records up to the first damaged one, where writing will go on.
   // Fails if this is no journal of a known version, or `each` returns false.
   Status Read(const std::function<bool(std::string_view)>& each);
+
+  // For a file that is locked, and synced often: see RelockAndRewrite().
+  void SurviveLostLock() { unsynced_.emplace(); }
 
   void Append(std::string_view record);
   // After Flush() the records survive this process, after Sync() this machine.
@@ -51,13 +55,15 @@ class JournalFile {
   JournalFile(std::string path, UniqueFd file)
       : path_(std::move(path)), file_(std::move(file)) {}
   void WriteBuffer();
+  Status RecoverFrom(Status failure, off_t end);
 
   const std::string path_;
   UniqueFd file_;
   std::atomic<bool> directory_synced_ = false;
   std::mutex mutex_;  // guards the rest
   std::string buffer_;
-  off_t size_ = 0;  // of the valid part
+  std::optional<std::string> unsynced_;  // the end of what was written
+  off_t size_ = 0;                       // of the valid part
   off_t last_record_ = 0;
   bool may_be_torn_ = false;
   Status health_;
