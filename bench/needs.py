@@ -9,7 +9,8 @@ PROGRAMS = {"setting": ("mawk",), "files": ("tar",), "balance": ("make", "g++"),
             "undo": ("make", "g++", "ar", "tar")}
 BUILT = ("bench/forks", "bench/calls", "bench/floors",
          "bench/resident", "bench/rewrite", "bench/spin", "bench/transfer")
-BUILT_FOR = {"tasks": (), "submissions": (), "scale": ("bench/task",)}  # instead of BUILT
+# Instead of BUILT.
+BUILT_FOR = {"builds": (), "tasks": (), "submissions": (), "scale": ("bench/task",)}
 
 
 def python_with_numpy() -> str | None:
