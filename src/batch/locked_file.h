@@ -18,7 +18,8 @@ int LockPatiently(int fd);
 // An NFS client that has lost a lock in an outage drops the file's unwritten
 // data, and fails all I/O on its fd with EIO. This opens and locks `path` anew
 // as `fd`, and writes and syncs `tail`, which belongs at `offset`. Fails if
-// another process has locked, replaced or extended the file meanwhile.
+// another process has locked, replaced or extended the file meanwhile, and so
+// do later writes to `fd`.
 Status RelockAndRewrite(int fd, const std::string& path, off_t offset,
                         std::string_view tail);
 

@@ -52,6 +52,7 @@ TEST_CASE_METHOD(TornFile, "a file that another process has taken is kept") {
   }
   const std::string before = test::ReadAllOf(path);
   CHECK_FALSE(Rewrite());
+  CHECK_FALSE(WriteAll(file.get(), "more\n", 5));
   CHECK(test::ReadAllOf(path) == before);
 }
 
