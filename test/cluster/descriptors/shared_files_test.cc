@@ -168,7 +168,10 @@ TEST_CASE("shared paths are resolved on the remote node", "[sample]") {
   CHECK(CallsOf(unpack("home", "--no-dfsa"), "home", "utimensat") >= 200);
 }
 
-TEST_CASE("an unchanged home file is read on the remote node", "[sample]") {
+// Runs alone: an fd that another test has queued in a socket could be this
+// file, which would then stay at home.
+TEST_CASE("an unchanged home file is read on the remote node",
+          "[.][sample-alone]") {
   if (::access("/dev/fuse", R_OK | W_OK) != 0) {
     SkipTest("this user may not open /dev/fuse");
   }

@@ -8,6 +8,7 @@ ssi_test(shared_files_test LABEL cluster TIMEOUT 300
   SOURCES cluster/descriptors/devices_test.cc
           cluster/descriptors/shared_files_test.cc cluster/signals/subject.cc
   DEPS ssi_test_support ssi::proto GUESTS file_steps)
+ssi_discover(shared_files_test cluster 300 SPEC "[sample-alone]" ALONE TRUE)
 ssi_discover(shared_files_test long 300 SPEC "[alone]" ALONE TRUE)
 add_dependencies(shared_files_test ssid ssirun ssictl)
 ssi_guest(name_steps)
