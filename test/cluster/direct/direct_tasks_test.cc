@@ -164,13 +164,17 @@ TEST_CASE("jobs and tasks overcome the same obstacles") {
   CheckGroup("obstacles", "^long");
 }
 
-TEST_CASE("tasks are saved without the calls that RHEL 8 lacks", "[sample]") {
+// These two run alone, because all of a user's tests share CRIU's cache of the
+// kernel's features.
+TEST_CASE("tasks are saved without the calls that RHEL 8 lacks",
+          "[.][sample-alone]") {
   (void)CriuOrSkip();
   CheckGroup("obstacles", "^sample_task", "rhel8");
   CheckGroup("requeue", "^sample_only", "rhel8");
 }
 
-TEST_CASE("direct tasks work without the calls that RHEL 8 lacks") {
+TEST_CASE("direct tasks work without the calls that RHEL 8 lacks",
+          "[.][alone]") {
   (void)CriuOrSkip();
   CheckGroup(GENERATE("saving", "requeue", "commands"), "", "rhel8");
 }

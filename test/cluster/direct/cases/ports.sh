@@ -164,11 +164,12 @@ assert not busy & {rest(connect("who")).split()[0]}'
 }
 
 long_stuck_clients_hold_up_nothing() {
+  ulimit -Sn 1024 # as usual: ssi raises its own limit, and so does this server
   up
-  lines 'python3 server.py a' 'hold b; echo result'
+  lines 'ulimit -Sn 4096; python3 server.py a' 'hold b; echo result'
   serve -q tasks
   await_starts 1
-  ulimit -n 4096
+  ulimit -Sn 4096
   client 'idle = [connect("hold") for _ in range(1000)]
 for one in idle: one.recv(99)
 deaf = [connect("flood") for _ in range(20)]
