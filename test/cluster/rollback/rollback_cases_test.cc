@@ -91,7 +91,11 @@ TEST_CASE("the undo log copes with coarse times and full disks") {
 }
 
 TEST_CASE("a removed directory comes back as the same inode") {
-  CheckCases("inodes");
+  CheckCases("inodes", "directory");
+}
+
+TEST_CASE("an older checkpoint recognises recreated hard links") {
+  CheckCases("inodes", "links");
 }
 
 TEST_CASE("files are rolled back after the loss of a node") {
