@@ -9,6 +9,7 @@
 #include <cerrno>
 
 #include "base/check.h"
+#include "base/write_error.h"
 
 namespace ssi {
 
@@ -123,7 +124,7 @@ Status WriteAll(int fd, const void* data, std::size_t size) {
       if (errno == EINTR) {
         continue;
       }
-      return FailErrno(errno, "write");
+      return FailToWrite(fd, errno);
     }
     at += n;
     size -= static_cast<std::size_t>(n);

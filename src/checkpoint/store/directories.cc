@@ -8,6 +8,7 @@
 #include <filesystem>
 
 #include "base/unique_fd.h"
+#include "base/write_error.h"
 
 namespace ssi::checkpoint {
 
@@ -25,7 +26,7 @@ Status FlushFile(int fd) {
   SSI_ASSIGN(UniqueFd copy, Duplicate(fd));
   return ::close(copy.Release()) == 0 || errno == EINTR
              ? Status()
-             : FailErrno(errno, "write");
+             : FailToWrite(fd, errno);
 }
 
 Status SyncDirectories(const std::string& directory) {

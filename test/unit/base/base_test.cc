@@ -264,6 +264,14 @@ TEST_CASE("a busy-polling loop still serves other events", "[base]") {
   CHECK(order == "ab");
 }
 
+TEST_CASE("a write to a full disk names its file", "[base]") {
+  const auto full = Open("/dev/full", O_WRONLY);
+  REQUIRE(full);
+  const Status written = WriteAll(full->get(), "x", 1);
+  REQUIRE_FALSE(written);
+  CHECK(written.error().message == "write /dev/full: No space left on device");
+}
+
 TEST_CASE("a read watch fires for data and may end itself", "[base]") {
   Loop loop;
   auto pair = MakeSocketPair(SOCK_STREAM);
