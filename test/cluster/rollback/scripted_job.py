@@ -203,6 +203,13 @@ class Job(contextlib.ExitStack):
         self.finish(options)
         self.check_native()
 
+    def check_exact_from_first(self):
+        """Restarts from the first checkpoint, though there are later ones."""
+        self.allow()
+        self.ssirun("--restart", self.saved / "1", "--rollback")
+        check_equal(self.wait(), 0)
+        self.check_native()
+
     def segments(self):
         return sorted(self.saved.glob("ssi-undo/[0-9]*"), key=lambda p: int(p.name))
 

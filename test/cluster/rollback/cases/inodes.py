@@ -1,5 +1,5 @@
 """A rollback recreates what the job has removed, as another inode."""
-from scripted_job import case, check_equal
+from scripted_job import case
 
 
 @case()
@@ -22,7 +22,4 @@ def older_checkpoint_knows_one_of_two_links(job):
     job.resume()
     job.run_to(3)
     job.kill()
-    job.allow()
-    job.ssirun("--restart", job.saved / "1", "--rollback")
-    check_equal(job.wait(), 0)
-    job.check_native()
+    job.check_exact_from_first()

@@ -192,10 +192,7 @@ stop(3)"""), "--keep", "2", setup=SETUP)
                          "the time of the checkpoint")
     job.run_to(3)
     job.kill()
-    job.allow()
-    job.ssirun("--restart", job.saved / "1", "--rollback")
-    check_equal(job.wait(), 0)
-    job.check_native()
+    job.check_exact_from_first()
 
 
 @case()

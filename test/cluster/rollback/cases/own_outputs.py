@@ -128,10 +128,7 @@ for step in (1, 2, 3):
     job.save()
     job.run_to(3)
     job.kill()
-    job.allow()
-    job.ssirun("--restart", job.saved / "1", "--rollback")
-    check_equal(job.wait(), 0)
-    job.check_native()
+    job.check_exact_from_first()
 
 
 @case()
