@@ -21,7 +21,7 @@ namespace {
 using PageBytes = std::span<std::byte>;
 
 // The block that we put into the zero padding at the end of the vDSO: the code
-// of cpu_clocks_code.S, and its table.
+// of cpu_clocks_code.S, a copy of the call's argument moves, and the table.
 constexpr std::size_t kBlockSize = 768;
 constexpr std::size_t kClockTableAt = 192;
 struct Entry {
@@ -32,10 +32,10 @@ struct Entry {
 constexpr std::size_t kMaxEntries =
     (kBlockSize - kClockTableAt) / sizeof(Entry) - 1;
 
-// mov $SYS_clock_gettime, %eax; syscall
-constexpr std::array kClockCall = {
-    std::byte{0xb8}, std::byte{0xe4}, std::byte{0},   std::byte{0},
-    std::byte{0},    std::byte{0x0f}, std::byte{0x05}};
+// mov $SYS_clock_gettime, %eax
+constexpr std::array kLoadNumber = {std::byte{0xb8}, std::byte{0xe4},
+                                    std::byte{0}, std::byte{0}, std::byte{0}};
+constexpr std::array kSyscallInstruction = {std::byte{0x0f}, std::byte{0x05}};
 constexpr std::byte kJump{0xe9};  // jmp rel32, the same length as the `mov`
 
 std::span<const std::byte> ClockCode() {
@@ -56,6 +56,59 @@ void PutRel32(PageBytes vdso, std::size_t at, std::size_t to) {
   std::memcpy(&vdso[at], &distance, sizeof distance);
 }
 
+// Writes a jump at offset `at` to offset `to`.
+void PutJump(PageBytes vdso, std::size_t at, std::size_t to) {
+  vdso[at] = kJump;
+  PutRel32(vdso, at + 1, to);
+}
+
+bool StartsWith(std::span<const std::byte> code,
+                std::span<const std::byte> prefix) {
+  return code.size() >= prefix.size() &&
+         std::ranges::equal(code.first(prefix.size()), prefix);
+}
+
+// Returns the length of the `mov` between two registers that `code` starts
+// with, or 0. It has an optional REX prefix, the opcode and a ModRM byte.
+std::size_t RegisterMoveLength(std::span<const std::byte> code) {
+  auto has = [code](std::size_t at, unsigned mask, unsigned bits) {
+    return at < code.size() &&
+           (std::to_integer<unsigned>(code[at]) & mask) == bits;
+  };
+  const std::size_t opcode = has(0, 0xf0, 0x40) ? 1 : 0;
+  return has(opcode, 0xfd, 0x89) && has(opcode + 1, 0xc0, 0xc0) ? opcode + 2
+                                                                : 0;
+}
+
+// The vDSO's fallback to the syscall. The kernel's compiler may put the two
+// arguments in place between loading the number and the `syscall`.
+struct ClockCall {
+  std::size_t start = 0;
+  std::span<const std::byte> argument_moves;
+  std::size_t end = 0;
+};
+
+std::vector<ClockCall> FindClockCalls(std::span<const std::byte> vdso) {
+  constexpr int kArguments = 2;
+  std::vector<ClockCall> calls;
+  for (std::size_t at = 0; at < vdso.size(); ++at) {
+    if (!StartsWith(vdso.subspan(at), kLoadNumber)) {
+      continue;
+    }
+    const auto rest = vdso.subspan(at + kLoadNumber.size());
+    std::size_t length = 0;
+    for (int i = 0; i < kArguments; ++i) {
+      length += RegisterMoveLength(rest.subspan(length));
+    }
+    if (StartsWith(rest.subspan(length), kSyscallInstruction)) {
+      calls.push_back(
+          {at, rest.first(length),
+           at + kLoadNumber.size() + length + kSyscallInstruction.size()});
+    }
+  }
+  return calls;
+}
+
 // The `syscall` instruction is kept, because a signal handler may return to it.
 Status Change(PageBytes vdso) {
   // A margin: the ELF file, whose size is unknown, may itself end in zeros.
@@ -65,19 +118,20 @@ Status Change(PageBytes vdso) {
                           [](std::byte byte) { return byte != std::byte{}; })) {
     return Fail(ErrorCode::kUnsupported, "no room in the vdso");
   }
-  auto call = std::ranges::search(vdso, kClockCall);
-  if (call.empty() || !std::ranges::search(call.end(), vdso.end(),
-                                           kClockCall.begin(), kClockCall.end())
-                           .empty()) {
+  const auto calls = FindClockCalls(vdso);
+  if (calls.size() != 1) {
     return Fail(ErrorCode::kUnsupported,
                 "expected exactly one clock_gettime call in the vdso");
   }
-  auto at = static_cast<std::size_t>(call.begin() - vdso.begin());
-  std::size_t block = vdso.size() - kBlockSize;
-  std::ranges::copy(ClockCode(), vdso.last(kBlockSize).begin());
-  PutRel32(vdso, block + ClockCode().size(), at + kClockCall.size());
-  vdso[at] = kJump;
-  PutRel32(vdso, at + 1, block);
+  const ClockCall& call = calls.front();
+  const std::size_t block = vdso.size() - kBlockSize;
+  const std::size_t back = block + ClockCode().size();
+  const std::size_t moves = back + sizeof(std::int32_t);
+  std::ranges::copy(ClockCode(), vdso.subspan(block).begin());
+  PutRel32(vdso, back, call.end);
+  std::ranges::copy(call.argument_moves, vdso.subspan(moves).begin());
+  PutJump(vdso, moves + call.argument_moves.size(), block);
+  PutJump(vdso, call.start, moves);
   return {};
 }
 

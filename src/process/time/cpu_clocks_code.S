@@ -75,6 +75,7 @@ ssi_cpu_clocks:
         .byte   0xe9                            // jmp past the `syscall`
 ssi_cpu_clocks_back:
         .long   0
+        .skip   2 * 3 + 5                       // argument moves, jmp to the top
         .org    ssi_cpu_clocks + 192
 .Ltable:
 

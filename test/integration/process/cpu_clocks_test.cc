@@ -1,11 +1,14 @@
 // The changed vdso in this process itself, read by the C library.
 #include "process/time/cpu_clocks.h"
 
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdint>
+#include <cstring>
 #include <thread>
 #include <vector>
 
@@ -123,6 +126,49 @@ TEST_CASE("a child's CPU clocks begin at 0") {
   int status = -1;
   REQUIRE(::waitpid(child, &status, 0) == child);
   CHECK(status == 0);
+}
+
+// A page like a vdso's, with one function: long (clockid_t, timespec*).
+std::vector<std::byte> PageWith(const std::vector<std::uint8_t>& function) {
+  std::vector<std::byte> page(4096);
+  std::memcpy(page.data(), function.data(), function.size());
+  return page;
+}
+
+TEST_CASE("the call's arguments may be moved after its number") {
+  const std::vector<std::uint8_t> function = GENERATE(
+      // mov $228, %eax; syscall; ret
+      std::vector<std::uint8_t>{0xb8, 0xe4, 0, 0, 0, 0x0f, 0x05, 0xc3},
+      // mov %edi, %r10d; xor %edi, %edi; mov $228, %eax; mov %r10d, %edi; ...
+      std::vector<std::uint8_t>{0x41, 0x89, 0xfa, 0x31, 0xff, 0xb8, 0xe4, 0, 0,
+                                0, 0x44, 0x89, 0xd7, 0x0f, 0x05, 0xc3},
+      // mov %edi, %edx; mov %rsi, %r8; xor %edi, %edi; xor %esi, %esi;
+      // mov $228, %eax; mov %edx, %edi; mov %r8, %rsi; ...
+      std::vector<std::uint8_t>{0x89, 0xfa, 0x49, 0x89, 0xf0, 0x31, 0xff, 0x31,
+                                0xf6, 0xb8, 0xe4, 0,    0,    0,    0x89, 0xd7,
+                                0x4c, 0x89, 0xc6, 0x0f, 0x05, 0xc3});
+  auto page = PageWith(function);
+  REQUIRE(AddToCpuClocks(page, Used({5000s, 2000s}, {})));
+  void* code = ::mmap(nullptr, page.size(), PROT_READ | PROT_WRITE,
+                      MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  REQUIRE(code != MAP_FAILED);
+  std::memcpy(code, page.data(), page.size());
+  REQUIRE(::mprotect(code, page.size(), PROT_READ | PROT_EXEC) == 0);
+  timespec now{};
+  const auto read_clock =
+      reinterpret_cast<std::int64_t (*)(clockid_t, timespec*)>(code);
+  CHECK(read_clock(CLOCK_PROCESS_CPUTIME_ID, &now) == 0);
+  CHECK(now.tv_sec / 100 == 70);
+  ::munmap(code, page.size());
+}
+
+TEST_CASE("other instructions before the call are not copied") {
+  // mov $228, %eax; mov 0(%rip), %edi; syscall; ret
+  auto page =
+      PageWith({0xb8, 0xe4, 0, 0, 0, 0x8b, 0x3d, 0, 0, 0, 0, 0x0f, 0x05, 0xc3});
+  const auto before = page;
+  CHECK_FALSE(AddToCpuClocks(page, {}));
+  CHECK(page == before);
 }
 
 TEST_CASE("a vdso without room or without the call stays as it is") {
