@@ -23,12 +23,15 @@ const std::string kSsirun = std::string(SSI_BIN_DIR) + "/ssirun";
 // Leads a session, as what notebooks and batch systems start.
 struct Counted {
   Counted(const Cluster& cluster, std::vector<std::string> before)
-      : out(cluster.directory() + "/out"), child([&] {
+      : out(cluster.directory() + "/out"),
+        err(cluster.directory() + "/err"),
+        child([&] {
           before.push_back(kGuest);
           Spawn spawn = cluster.Ours(before);
           spawn.directory = cluster.directory();
           spawn.new_session = true;
           spawn.out = out;
+          spawn.err = err;
           return spawn;
         }()) {
     REQUIRE(Eventually([this] { return Said() == "ready\n"; }, 30s));
@@ -37,11 +40,12 @@ struct Counted {
   // Also what is still on its way through ssirun comes before this.
   std::string End() {
     child.Kill(SIGPROF);
-    INFO(Said());
+    INFO(Said() << ReadAllOf(err));
     CHECK(Describe(child.Wait(30s)) == "exit 0");
     return Said();
   }
   std::string out;
+  std::string err;
   Child child;
 };
 
@@ -82,6 +86,12 @@ void CheckOnce(const Cluster& cluster, const std::vector<std::string>& before) {
   // timeout(1): to its child, and then to the group.
   ::kill(pid, SIGQUIT);
   ::kill(-pid, SIGQUIT);
+  if (std::ranges::find(before, "--checkpoint") != before.end()) {
+    // SIGTERM waits for the save, and SIGPROF would overtake it.
+    CHECK(Eventually(
+        [&] { return ReadAllOf(counted.err).contains("SIGTERM: the job"); },
+        30s));
+  }
   CHECK(counted.End() == "ready\nHUP 1 INT 1 QUIT 1 TERM 1 ALRM 1\n");
 }
 
