@@ -11,8 +11,14 @@ using Time = std::int64_t;
 constexpr Time kSecond = 1'000'000'000;
 constexpr Time kMillisecond = 1'000'000;
 
+// Checks every reading: a loop that waits for this clock would otherwise sit
+// out a whole stay on a node where it is behind.
 Time InClock() {
-  return clock() * (kSecond / CLOCKS_PER_SEC);
+  static Time last = 0;
+  const Time now = clock() * (kSecond / CLOCKS_PER_SEC);
+  SSI_TRUE(now >= last);
+  last = now;
+  return now;
 }
 
 void NeverBack() {
@@ -23,7 +29,6 @@ void NeverBack() {
   const clockid_t clocks[] = {CLOCK_PROCESS_CPUTIME_ID, own,
                               CLOCK_THREAD_CPUTIME_ID, thread};
   static Time last[4] = {};
-  static Time last_in_clock = 0;
   const Time end = guest::Nanoseconds() + 50 * kMillisecond;
   while (guest::Nanoseconds() < end) {
     for (int i = 0; i < 4; ++i) {
@@ -31,9 +36,7 @@ void NeverBack() {
       SSI_TRUE(now >= last[i]);
       last[i] = now;
     }
-    const Time now = InClock();
-    SSI_TRUE(now >= last_in_clock);
-    last_in_clock = now;
+    (void)InClock();
   }
   // Two names of one clock, and the thread that has used most.
   SSI_TRUE(last[1] - last[0] < kSecond / 2);
