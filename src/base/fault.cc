@@ -48,6 +48,7 @@ constexpr std::array kPoints = std::to_array<std::string_view>({
     "home.unmapping",      // unmapping the stand-in's memory
     "home.finished",       // the migration is over
     "home.cloning",        // the agent of a migrated process is in its fork
+    "home.new_thread",     // it is creating a thread
     "home.forking",        // the child of a migrated process gets its agent
 });
 

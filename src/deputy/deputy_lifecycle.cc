@@ -68,8 +68,7 @@ Status Deputy::OnLifecycleRequest(std::span<const std::byte> payload) {
       }
       break;
     case wire::LifeRequest::kNewThread:
-      SSI_TRY(BeginThread(*thread, request));
-      break;
+      return BeginThread(*thread, request);
     case wire::LifeRequest::kNewProcess:
       if (const Status room = CheckDescriptorHeadroom(); !room) {
         AnswerComeHome(request.id(), room.error().message);
@@ -115,6 +114,8 @@ Status Deputy::BeginThread(HomeThread& by, const wire::LifeRequest& request) {
     OnThreadCreated(id, result, maker.signals.mask);
   };
   by.life = NewTaskJob({flags, 0}, by.signals, std::move(made));
+  by.executor.Submit(*by.life);
+  (void)fault::Hit("home.new_thread");
   return {};
 }
 

@@ -338,14 +338,14 @@ bool Deputy::PollThreads(const std::vector<HostPid>& threads) {
            !executing_ && !Tracee(process_.pid).WaitFor(Nanos(0));
   }
   const bool alone = !HasThreadsToReap(process_.pid);
+  if (!alone) {  // the exit is not reported until all threads are reaped
+    WatchEnd();
+  }
   const auto* first = process_.threads.Find(process_.pid);
   if (executing_ || (first != nullptr && first->ending) ||
       IsOurChild(process_.pid) || (!alone && !process_.stand_in)) {
     (void)Tracee(process_.pid).Continue();
     return false;
-  }
-  if (!alone) {  // reap the other threads before the parent is notified
-    WatchEnd();
   }
   return alone;
 }

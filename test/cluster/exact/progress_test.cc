@@ -258,6 +258,34 @@ stage("done"))",
   CHECK(Eventually([&] { return StateOf(run.pid()) == 'Z'; }, 30s));
 }
 
+TEST_CASE("a job ends if it is killed while it creates its first thread",
+          "[sample]") {
+  const Cluster cluster;
+  auto launcher = StagedRun::Ssirun();
+  launcher.insert(launcher.begin(), {"env", "SSI_FAULT=home.new_thread=stop"});
+  const StagedRun run(cluster, Python(R"(
+import threading
+stage("ready")
+threading.Thread(target=print).start()
+stage("done"))"),
+                      launcher);
+  run.MoveTo("n2");
+  const pid_t supervisor = ChildrenOf(run.pid()).at(0);
+  const pid_t process = ChildrenOf(supervisor).at(0);
+  const std::string tasks = "/proc/" + std::to_string(process) + "/task";
+  run.Release("ready");
+  REQUIRE(Eventually(
+      [&] {
+        return StateOf(supervisor) == 'T' &&
+               std::distance(std::filesystem::directory_iterator(tasks), {}) ==
+                   2;
+      },
+      60s));
+  ::kill(process, SIGKILL);
+  ::kill(supervisor, SIGCONT);
+  CHECK(Eventually([&] { return StateOf(run.pid()) == 'Z'; }, 30s));
+}
+
 TEST_CASE("a program whose name is not UTF-8 can be asked about", "[sample]") {
   const Cluster cluster(2, {"--balance"});
   const std::string program = cluster.directory() + "/caf\xe9";
