@@ -13,8 +13,6 @@ namespace ssi::batch {
 
 namespace {
 
-constexpr std::size_t kMaxUnsyncedBytes = std::size_t{4} << 20;
-
 bool NamesDescriptor(const std::string& path) {
   return path.starts_with("/dev/std") || path.starts_with("/dev/fd/") ||
          path.starts_with("/proc/");

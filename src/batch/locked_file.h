@@ -4,6 +4,7 @@
 
 #include <sys/types.h>
 
+#include <cstddef>
 #include <string>
 #include <string_view>
 
@@ -14,6 +15,9 @@ namespace ssi::batch {
 // Takes an exclusive flock(2), and returns 0 or the errno. Waits a moment,
 // because the holder may just have been killed.
 int LockPatiently(int fd);
+
+// A writer syncs once it holds this much for RelockAndRewrite().
+inline constexpr std::size_t kMaxUnsyncedBytes = std::size_t{4} << 20;
 
 // An NFS client that has lost a lock in an outage drops the file's unwritten
 // data, and fails all I/O on its fd with EIO. This opens and locks `path` anew

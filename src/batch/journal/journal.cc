@@ -41,9 +41,15 @@ Journal::Journal(FoundJournal& found, const std::string& list,
 }
 
 void Journal::Append(std::string_view record) {
-  if (file_) {
-    file_->Append(record);
-    dirty_ = true;
+  if (!file_) {
+    return;
+  }
+  file_->Append(record);
+  dirty_ = true;
+  // A task file is recorded in one go, with no tick in between.
+  if (file_->NeedsSync()) {
+    AwaitSync();
+    (void)file_->Sync();  // the next Flush() reports a failure
   }
 }
 

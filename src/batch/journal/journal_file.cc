@@ -138,6 +138,11 @@ void JournalFile::Append(std::string_view record) {
   }
 }
 
+bool JournalFile::NeedsSync() {
+  const std::lock_guard lock(mutex_);
+  return unsynced_ && unsynced_->size() > kMaxUnsyncedBytes;
+}
+
 // `end` is the offset after the unsynced bytes.
 Status JournalFile::RecoverFrom(Status failure, off_t end) {
   if (failure || !unsynced_ || failure.error().sys_errno != EIO) {

@@ -40,6 +40,8 @@ class JournalFile {
 
   // For a file that is locked, and synced often: see RelockAndRewrite().
   void SurviveLostLock() { unsynced_.emplace(); }
+  // Whether the copy that is kept for that has grown too large.
+  [[nodiscard]] bool NeedsSync();
 
   void Append(std::string_view record);
   // After Flush() the records survive this process, after Sync() this machine.
