@@ -52,6 +52,16 @@ std::string_view ProgramOf(Arguments arguments) {
   return first;
 }
 
+// What precedes the fork server's import differs between Python's releases.
+bool IsPythonWorker(Arguments arguments) {
+  return HasArgument(arguments, {"--multiprocessing-fork",
+                                 "joblib.externals.loky.backend.popen",
+                                 "loky.backend.popen"}) ||
+         std::ranges::any_of(arguments, [](std::string_view word) {
+           return word.contains("from multiprocessing.forkserver import main");
+         });
+}
+
 Role RoleOf(Arguments arguments) {
   const std::string_view inherited = ValueOf(kRoleVariable);
   if (inherited == "task") {
@@ -61,12 +71,7 @@ Role RoleOf(Arguments arguments) {
       std::string_view(ValueOf("MAKEFLAGS")).contains("--jobserver-")) {
     return Role::kRecipe;
   }
-  return HasArgument(
-             arguments,
-             {"--multiprocessing-fork", "from multiprocessing.forkserver ",
-              "joblib.externals.loky.backend.popen", "loky.backend.popen"})
-             ? Role::kWorker
-             : Role::kTop;
+  return IsPythonWorker(arguments) ? Role::kWorker : Role::kTop;
 }
 
 void NarrowDefaults() {
