@@ -75,13 +75,13 @@ class Browser:
     def _told(self) -> str:
         return Path(self._log.name).read_text(errors="replace")
 
-    def _ask(self, method: str, path: str, body: Any = None) -> Any:
+    def _ask(self, method: str, path: str, body: Any = None, limit: float = 60) -> Any:
         data = None if body is None else json.dumps(body).encode()
         request = urllib.request.Request(
             self._base + path, data, {"Content-Type": "application/json"}, method=method)
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         try:
-            with opener.open(request, timeout=60) as answer:
+            with opener.open(request, timeout=limit) as answer:
                 return json.load(answer)["value"]
         except urllib.error.HTTPError as error:
             raise RuntimeError(json.load(error)["value"]["message"]) from None
@@ -101,8 +101,8 @@ class Browser:
             {"name": "prefers-color-scheme", "value": scheme},
             {"name": "prefers-reduced-motion", "value": "reduce"}])
 
-    def open(self, url: str) -> None:
-        self._ask("POST", "/url", {"url": url})
+    def open(self, url: str, limit: float = 60) -> None:
+        self._ask("POST", "/url", {"url": url}, limit)
 
     def reload(self) -> None:
         self._ask("POST", "/refresh", {})

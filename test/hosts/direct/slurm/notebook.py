@@ -30,7 +30,8 @@ def use(address: str) -> None:
         while (line := sys.stdin.readline().strip()) not in ("quit", ""):
             browser.open("about:blank")
             if line != "close":
-                browser.run("location = arguments[0]", address)  # may wait for a worker
+                # A pool may need a minute to notice that it can submit the next worker.
+                browser.open(address, limit=200)
                 browser.wait_for(IS_READY, limit=200)
                 browser.run(RUN, int(line))
                 print(browser.wait_for(OUTPUT, limit=100).strip(), flush=True)
