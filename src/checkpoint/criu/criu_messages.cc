@@ -56,7 +56,7 @@ constexpr std::array kMeanings = {
     Meaning{"bad build-ID", "a program or library of the job was replaced"},
     Meaning{"bad mode", "a file of the job has changed permissions"},
     Meaning{"on restore: No such file", "a file of the job is gone"},
-    Meaning{"Can't fork for", "a pid that the job needs is in use"},
+    Meaning{"Can't fork for", "a process of the job cannot be created"},
     Meaning{"Unexpected EOF on", "the images are not complete"},
 };
 
