@@ -42,10 +42,10 @@ std::string WhyTooSmall(const wire::WorkerPool& pool,
 
 std::string StateOfPool(const wire::WorkerPool& pool) {
   if (pool.state() == "paused") {
-    return fmt::format("pool {} is paused: {}{}", pool.name(), pool.reason(),
-                       pool.reason().contains("workers resume")
-                           ? ""
-                           : " (see ssictl workers resume)");
+    return fmt::format("pool {} is {}", pool.name(),
+                       pool.reason().starts_with("paused")
+                           ? pool.reason()
+                           : "paused (see ssictl workers resume)");
   }
   for (const char* state : {"starting", "queued", "suspended"}) {
     const auto job =

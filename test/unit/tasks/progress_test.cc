@@ -148,6 +148,9 @@ TEST_CASE_METHOD(WatchedPool, "a batch knows the state of a pool's jobs") {
   outlook.OnNodes(nodes, 2s);
   CHECK(outlook.IsSuspended("a"));
   CHECK_THAT(outlook.Describe(), Contains("workers resume"));
+  pool.set_reason("paused by the user");
+  outlook.OnNodes(nodes, 3s);
+  CHECK(outlook.Describe() == "pool short is paused by the user");
   CHECK(outlook.ExpectsWorker());
   CHECK_FALSE(outlook.ExpectsWorkerSoon());
 }
