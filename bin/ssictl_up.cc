@@ -11,7 +11,9 @@
 
 #include "base/files.h"
 #include "command_line.h"
+#include "queue/client.h"
 #include "ssictl_ask.h"
+#include "up/allocation.h"
 #include "up/batch_job.h"
 #include "up/daemon_options.h"
 #include "up/node_command.h"
@@ -81,6 +83,20 @@ int WithHosts(const NamedHosts& named, const Command& command) {
   return !all ? Complain(all.error().message) : *all ? 0 : 1;
 }
 
+// The process that serves ssibatch's jobs has ended with the previous ssid.
+void ServeQueues(up::Report& report) {
+  if (const auto allocation = up::FindAllocation(up::CurrentBatchEnvironment());
+      !allocation || *allocation) {
+    return;
+  }
+  for (const queue::Store& store : queue::Store::All()) {
+    if (const auto owner = queue::EnsureServed(store); !owner) {
+      report.Failure("warning: the jobs of ssibatch wait: " +
+                     owner.error().message);
+    }
+  }
+}
+
 void AddClusterUp(CLI::App& app, int& status) {
   auto* command = app.add_subcommand(
       "up",
@@ -132,7 +148,11 @@ void AddClusterUp(CLI::App& app, int& status) {
             " only to the other hosts; for this machine, use `ssictl up " +
             role + "`");
       }
-      return up::BringUpHere(*options, report);
+      const auto all = up::BringUpHere(*options, report);
+      if (all) {
+        ServeQueues(report);
+      }
+      return all;
     });
   });
 }

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <ranges>
 #include <utility>
 
 #include <spdlog/spdlog.h>
@@ -206,7 +207,10 @@ void Pools::Tick() {
                                         : std::move(plans[i]));
     }
   }
-  if (std::ranges::all_of(runners_, &workers::PoolRunner::IsSettled)) {
+  // The next ssid must find the queues without an owner.
+  if (std::ranges::all_of(runners_, &workers::PoolRunner::IsSettled) &&
+      std::ranges::none_of(queues_ | std::views::values,
+                           &QueueKeeper::is_running)) {
     FinishStop();
   }
 }
@@ -253,7 +257,7 @@ void Pools::Stop() {
   }
   is_stopping_ = true;
   for (auto& [path, queue] : queues_) {
-    queue.Stop([] {});
+    queue.Stop([this] { Tick(); });
   }
   tick_.Start({}, [this] { Tick(); });
 }

@@ -50,6 +50,11 @@ TEST_CASE("submitted jobs depend on each other, are retried and cancelled",
   CHECK(RunCase("submitted") == "exit 0");
 }
 
+TEST_CASE("submitted jobs go on after ssictl up", "[sample]") {
+  (void)CriuOrSkip();
+  CHECK(RunCase("submitted_before_restart") == "exit 0");
+}
+
 TEST_CASE("a short job checks the site", "[sample]") {
   (void)CriuOrSkip();
   CHECK(RunCase("check", "slurm") == "exit 0");
