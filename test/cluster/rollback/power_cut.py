@@ -32,6 +32,10 @@ def save(trial):
     trial.begin()
     trial.work_and_save(trial.rng.choice([1, 1, 2]))
     trial.neighbour.finish(20)
+    # NFS writes back at close(), which precedes the neighbour's stores to its mapping.
+    for path in trial.files.glob("*/nmapped"):
+        with path.open("rb") as mapped:
+            os.fsync(mapped)
     (trial.root / "state").write_text(json.dumps(
         [trial.job.limit + LAST_STEPS, trial.neighbour.limit, trial.checkpoints,
          trial.history]))
