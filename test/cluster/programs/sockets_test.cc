@@ -33,13 +33,15 @@ while head := client.recv(4, socket.MSG_WAITALL):
 )";
 
 // Outside: four clients at once of a server whose port is in a file, each with
-// ROUNDS lines to add up; then says that this was all.
+// ROUNDS lines to add up; then says that this was all. They pause together at
+// times, or a server that is slower than they are would never block.
 const std::string kClients = R"(
 import os, socket, sys, threading, time
 while not os.path.exists('../port'):
     time.sleep(0.01)
 address = ('127.0.0.1', int(open('../port').read()))
 results = {}
+lull = threading.Barrier(4, lambda: time.sleep(0.05), timeout=120)
 def talk(number):
     total = 0
     with socket.create_connection(address) as s, s.makefile('rw') as f:
@@ -48,6 +50,8 @@ def talk(number):
             f.flush()
             total = (total * 31 + int(f.readline())) % 1000003
             time.sleep(0.0005)
+            if i % 100 == 99:
+                lull.wait()
     results[number] = total
 threads = [threading.Thread(target=talk, args=[n]) for n in range(4)]
 for t in threads: t.start()
