@@ -12,6 +12,7 @@
 #include "base/files.h"
 #include "base/paths.h"
 #include "base/standard_streams.h"
+#include "base/state_dirs.h"
 #include "base/version.h"
 #include "checkpoint/criu/find_criu.h"
 #include "command_line.h"
@@ -177,6 +178,7 @@ void AddNodes(CLI::App& app, int& status) {
 }
 
 int PrintStatus() {
+  std::ranges::for_each(ssi::IgnoredState(), ssi::Complain);
   ssi::StatusFacts facts;
   facts.release = SSI_VERSION;
   const std::string work = ssi::queue::WorkStatus();

@@ -7,6 +7,7 @@
 
 #include "accounting/report.h"
 #include "base/clock.h"
+#include "base/state_dirs.h"
 #include "command_line.h"
 #include "node/control/printing.h"
 #include "queue/client.h"
@@ -27,6 +28,7 @@ struct ListOptions {
 };
 
 int PrintTasks(const ListOptions& options) {
+  std::ranges::for_each(IgnoredState(), Complain);
   const auto listed = queue::ListTasks(options.filter);
   if (!listed) {
     return Complain(listed.error().message);

@@ -47,6 +47,18 @@ bool IsUsableSessionDir(const std::string& directory) {
          ::access(parent.c_str(), W_OK | X_OK) == 0;
 }
 
+// Returns the status that a new private directory gets in `directory`.
+std::optional<struct stat> StatusOfNewDirectory(const std::string& directory) {
+  std::string probe = directory + "/.ssi-probe-XXXXXX";
+  if (::mkdtemp(probe.data()) == nullptr) {
+    return std::nullopt;
+  }
+  struct stat info {};
+  const bool is_known = ::lstat(probe.c_str(), &info) == 0;
+  ::rmdir(probe.c_str());
+  return is_known ? std::optional(info) : std::nullopt;
+}
+
 }  // namespace
 
 std::vector<std::string> RuntimeDirs() {
@@ -182,6 +194,37 @@ Status CheckPrivateDir(const std::string& path) {
                 IsMadeForSsi(path)
                     ? "chmod 700 " + ShellQuote(path)
                     : fmt::format("use {}/ssi, which ssi will create", path));
+  }
+  return {};
+}
+
+Status CheckTrusted(const std::string& path) {
+  constexpr mode_t kOthersWrite = S_IWGRP | S_IWOTH;
+  struct stat entry {};
+  struct stat info {};
+  if (::lstat(path.c_str(), &entry) != 0 || ::stat(path.c_str(), &info) != 0) {
+    return FailErrno(errno, "stat {}", path);
+  }
+  struct stat own {};
+  own.st_uid = ::geteuid();
+  const auto is_own = [&] {
+    return entry.st_uid == own.st_uid && info.st_uid == own.st_uid;
+  };
+  if (!is_own() || (info.st_mode & kOthersWrite) != 0) {
+    own = StatusOfNewDirectory(
+              S_ISDIR(info.st_mode)
+                  ? path
+                  : std::filesystem::path(path).parent_path().string())
+              .value_or(own);
+  }
+  if (!is_own()) {
+    return Fail(ErrorCode::kDenied, "{} belongs to another user", path);
+  }
+  if ((info.st_mode & kOthersWrite & ~own.st_mode) != 0) {
+    return Fail(ErrorCode::kInvalid,
+                "other users can change {}, so it is not used; if you trust "
+                "what it holds, run: chmod -R go-rwx {}",
+                path, ShellQuote(path));
   }
   return {};
 }

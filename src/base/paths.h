@@ -58,6 +58,12 @@ Status MakePrivateDir(const std::string& path);
 // Fails unless `path` is a directory that this user owns and nobody else can
 // access. Only then can its contents be trusted.
 Status CheckPrivateDir(const std::string& path);
+// Fails unless only this user can change the file or directory `path`. State
+// that names commands or holds programs must pass this before each use, since
+// whoever can write to a directory above it can replace it. A file system that
+// keeps no owners or modes passes. The error is kDenied if `path` belongs to
+// someone else, and kInvalid if only its mode is wrong.
+Status CheckTrusted(const std::string& path);
 
 // Returns the directory of this executable, which also holds the other ssi
 // programs. lib/ssi and share/ssi are in its parent.

@@ -17,13 +17,19 @@ std::string ChosenStateDir();
 
 // Returns where new state belongs: `chosen`, or else StateDir(). It creates a
 // chosen one, and a link to it by which logins without the variable find it.
+// If others can write there, it returns a private subdirectory instead.
 Result<std::string> UseStateDir(const std::string& chosen = ChosenStateDir());
 
 // Returns the directory for `ssirun --direct --checkpoint` without DIR.
 Result<std::string> DefaultCheckpoints();
 
-// Returns the directories that may hold earlier state, each once.
+// Returns the directories that may hold earlier state, each once. What is in
+// them must pass CheckTrusted().
 std::vector<std::string> AllStateDirs();
+
+// Returns a line for each part of this user's own state that is ignored because
+// others can change it.
+std::vector<std::string> IgnoredState();
 
 }  // namespace ssi
 

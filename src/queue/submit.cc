@@ -240,6 +240,7 @@ Result<int> Submit(const SbatchOptions& command_line) {
     job.mutable_arguments()->Add(command_line.operands.begin() + 1,
                                  command_line.operands.end());
   }
+  std::ranges::for_each(IgnoredState(), Remark);
   SSI_ASSIGN(const Store store, Store::Current());
   SSI_TRY(ResolveDependencies(store, *options, job));
   if (options->Has("mail-type") && options->Value("mail-type") != "NONE" &&

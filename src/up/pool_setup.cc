@@ -64,6 +64,7 @@ Result<std::string> CopyPrograms(const std::string& parent,
   SSI_ASSIGN(Programs programs, Programs::Here());
   std::string target = parent + "/" + programs.name();
   if (::access((target + "/ssid").c_str(), X_OK) == 0) {
+    SSI_TRY(CheckTrusted(target));
     return target;
   }
   SSI_ASSIGN(const auto archive, programs.Archive());
@@ -84,10 +85,22 @@ Result<std::string> CopyPrograms(const std::string& parent,
   return target;
 }
 
+// Several users may name the same directory with --dir.
+Result<std::string> TrustedProgramsIn(const std::string& directory) {
+  std::string programs = directory + "/programs";
+  SSI_TRY(MakeMissingDirectories(programs));
+  if (!CheckTrusted(programs)) {
+    programs += fmt::format("-{}", ::geteuid());
+    SSI_TRY(MakeMissingDirectories(programs));
+    SSI_TRY(CheckTrusted(programs));
+  }
+  return programs;
+}
+
 Status SharePrograms(workers::Settings& settings, const std::string& criu,
                      const workers::CommandContext& context) {
-  SSI_ASSIGN(const auto copies,
-             CopyPrograms(settings.directory() + "/programs", context));
+  SSI_ASSIGN(const auto parent, TrustedProgramsIn(settings.directory()));
+  SSI_ASSIGN(const auto copies, CopyPrograms(parent, context));
   workers::Program& ssid = *settings.mutable_ssid();
   ssid.set_installed(ProgramDirectory() + "/ssid");
   ssid.set_copy(copies + "/ssid");

@@ -30,6 +30,14 @@ exec srun --nodes=1 --ntasks=1 --overlap --cpu-bind=none --mem=0 --mpi=none \
   --export=ALL ${gpus:+"--gpus-per-task=$gpus"} "$@"
 )sh";
 
+// Whoever can write to a directory above the copies of the programs can replace
+// them while the job waits. No program of ours could check that in time.
+constexpr const char* kCheckOwner = R"sh(own() {
+  [ ! -e "$1" ] || { [ -O "$1" ] && [ -O "${1%/*}" ]; } ||
+    { echo "$1 belongs to another user" >&2; exit 1; }
+}
+)sh";
+
 // The shell words `command` may use $ssid.
 std::string ScriptAround(const std::string& command, const Settings& settings,
                          const std::string& directory) {
@@ -46,19 +54,22 @@ std::string ScriptAround(const std::string& command, const Settings& settings,
       script += fmt::format("export {}\n", ShellQuote(entry));
     }
   }
+  script += kCheckOwner;
   // An AppArmor profile or file capabilities apply only to installed programs.
   script += fmt::format(
       "unset SSI_RUNTIME_DIR SSI_CONTROL\n"
       "ssid={}\n"
-      "[ \"$(\"$ssid\" --version 2>/dev/null)\" = {} ] || ssid={}\n",
+      "[ \"$(\"$ssid\" --version 2>/dev/null)\" = {} ] || {{ ssid={}; own "
+      "\"$ssid\"; }}\n",
       ShellQuote(settings.ssid().installed()),
       ShellQuote(settings.ssid().version()),
       ShellQuote(settings.ssid().copy()));
   if (settings.has_criu()) {
-    script +=
-        fmt::format("export SSI_CRIU={}\n[ -x \"$SSI_CRIU\" ] || SSI_CRIU={}\n",
-                    ShellQuote(settings.criu().installed()),
-                    ShellQuote(settings.criu().copy()));
+    script += fmt::format(
+        "export SSI_CRIU={}\n[ -x \"$SSI_CRIU\" ] || {{ SSI_CRIU={}; own "
+        "\"$SSI_CRIU\"; }}\n",
+        ShellQuote(settings.criu().installed()),
+        ShellQuote(settings.criu().copy()));
   }
   return fmt::format("{}set -- {}{}", script, command,
                      is_pbs ? "\nexec \"$@\"\n" : kSlurmLaunch);

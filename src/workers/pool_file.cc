@@ -1,8 +1,5 @@
 #include "workers/pool_file.h"
 
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <filesystem>
 
@@ -79,17 +76,17 @@ std::string PoolPath(const std::string& directory, const std::string& tag) {
 }
 
 static void AddPoolsIn(const std::string& directory, StoredPools& stored) {
-  std::error_code unused;
-  const std::string own =
-      std::filesystem::weakly_canonical(StateDir().value_or("/none"), unused);
   std::error_code failed;
   for (std::filesystem::directory_iterator at(directory, failed), end;
        !failed && at != end; at.increment(failed)) {
     // A pool supplies commands, and others may write to a scratch directory.
-    struct stat info {};
-    if (at->path().extension() != ".pool" ||
-        (::stat(at->path().c_str(), &info) == 0 && info.st_uid != ::geteuid() &&
-         !directory.starts_with(own))) {
+    if (at->path().extension() != ".pool") {
+      continue;
+    }
+    if (const Status trusted = CheckTrusted(at->path()); !trusted) {
+      if (trusted.error().code == ErrorCode::kInvalid) {
+        stored.errors.push_back(trusted.error().message);
+      }
       continue;
     }
     auto record = ReadPool(at->path());

@@ -93,7 +93,8 @@ std::vector<std::string> JournalsOfCommand(const std::string& prefix) {
     for (stdfs::directory_iterator entry(state + "/commands", error), end;
          entry != end; entry.increment(error)) {
       if (entry->path().filename().string().starts_with(prefix) &&
-          entry->path().extension() == ".journal") {
+          entry->path().extension() == ".journal" &&
+          CheckTrusted(entry->path())) {
         paths.push_back(entry->path());
       }
     }

@@ -47,6 +47,10 @@ void RaiseLimits(const BatchSetup& setup) {
 Status HostContext::Adopt(const BatchSetup& given) {
   setup = given;
   run = RunDirectory(setup.run_directory());
+  // A submitted job's script is beside its run directory.
+  SSI_TRY(CheckTrusted(run.path()));
+  SSI_TRY(setup.job().is_submitted() ? CheckTrusted(DirectoryOf(run.path()))
+                                     : Status());
   environment = WithoutJobVariables(
       {setup.environment().begin(), setup.environment().end()});
   RaiseLimits(setup);
