@@ -93,6 +93,7 @@ ssi_library(checkpoint COLD
     memory/memory_refill.cc
     memory/refill_plan.cc
     memory/saved_processes.cc
+    memory/rss_limit.cc
     memory/snapshot_room.cc
     pages/compaction.cc
     pages/pack_file.cc

@@ -28,6 +28,7 @@
 #include "checkpoint/memory/conversions.h"
 #include "checkpoint/memory/outside_sharers.h"
 #include "checkpoint/memory/queued_files.h"
+#include "checkpoint/memory/rss_limit.h"
 #include "checkpoint/objects/kernel_objects.h"
 #include "checkpoint/objects/pipes.h"
 #include "checkpoint/objects/shared_segments.h"
@@ -143,7 +144,7 @@ Status RunCriu(const std::vector<ProcessFacts>& job, PreparedDump& dump) {
 Result<std::optional<SnapshotPages>> Dump(const std::vector<ProcessFacts>& job,
                                           PreparedDump& dump) {
   std::optional<SnapshotPages> pages;
-  if (MemoryOf(job) >= kMinSnapshotBytes) {
+  if (MemoryOf(job) >= kMinSnapshotBytes && !IsSummedRssLimited()) {
     if (auto begun = SnapshotPages::Begin(PidsOf(job), dump)) {
       pages.emplace(*std::move(begun));
     } else {

@@ -16,5 +16,6 @@ ssi_test(checkpoint_decisions_test LABEL unit
           unit/checkpoint/needed_files_test.cc
           unit/checkpoint/pagemap_test.cc
           unit/checkpoint/refill_plan_test.cc
+          unit/checkpoint/rss_limit_test.cc
           unit/checkpoint/timed_waits_test.cc
   DEPS ssi::checkpoint ssi_test_support)
