@@ -144,6 +144,7 @@ ssi_library(checkpoint COLD
     sockets/tcp_ports.cc
     sockets/tcp_listeners.cc
     sockets/former_addresses.cc
+    sockets/pending_answers.cc
     sockets/tcp_save.cc
     sockets/tcp_socket.cc
     streams/terminal.cc

@@ -149,6 +149,14 @@ short TcpSocket::Events() const {
   return poll.revents;
 }
 
+Nanos TcpSocket::SinceSent() const {
+  return std::chrono::milliseconds(InfoOf(fd()).tcpi_last_data_sent);
+}
+
+Nanos TcpSocket::SinceReceived() const {
+  return std::chrono::milliseconds(InfoOf(fd()).tcpi_last_data_recv);
+}
+
 TcpAddress TcpSocket::BoundAddress() const {
   KernelAddress address;
   ::getsockname(fd(), address.get(), &address.size);

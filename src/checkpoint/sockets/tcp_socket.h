@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/clock.h"
 #include "base/ids.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
@@ -54,6 +55,9 @@ class TcpSocket {
   [[nodiscard]] std::size_t Unread() const;   // bytes in the receive queue
   [[nodiscard]] std::size_t Unacked() const;  // bytes in the send queue
   [[nodiscard]] short Events() const;         // current poll(2) events
+  // Since its last data in that direction, or else since it has connected.
+  [[nodiscard]] Nanos SinceSent() const;
+  [[nodiscard]] Nanos SinceReceived() const;
   [[nodiscard]] TcpAddress BoundAddress() const;
   [[nodiscard]] TcpAddress Peer() const;
   // Like Peer(), but also works after both sides have shut down.

@@ -16,6 +16,7 @@
 #include "checkpoint/obstacles.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/timed_waits.h"
+#include "checkpoint/sockets/pending_answers.h"
 #include "fs/same_file.h"
 #include "job/whole/checkpoint_options.h"
 #include "job/whole/task_saves.h"
@@ -253,6 +254,26 @@ Status JobCheckpoints::Prepare() {
   return {};
 }
 
+// A routine checkpoint does not wait: it is seldom used, and a connection that
+// only seems to await an answer would stop the job each time.
+void JobCheckpoints::AwaitAnswers() const {
+  constexpr std::chrono::seconds kLimit{8};  // Slurm's notice is 30 s
+  const bool is_wanted =
+      plan_.task != nullptr ? plan_.task->is_urgent() : is_requested_;
+  if (!plan_.about.settings().reconnects() ||
+      (!is_wanted && ending_ != Ending::kStop)) {
+    return;
+  }
+  if (const auto peers =
+          checkpoint::AwaitAnswers(checkpoint::TreeBelow(plan_.root), kLimit);
+      !peers.empty()) {
+    spdlog::warn(
+        "no complete answer has come from {} in {} s; if the job awaits one, "
+        "it gets ECONNRESET when it resumes from this checkpoint",
+        fmt::join(peers, ", "), kLimit.count());
+  }
+}
+
 Result<checkpoint::TakenCheckpoint> JobCheckpoints::Dump(
     const checkpoint::StoppedStreams& streams) {
   checkpoint::BegunCheckpoint begun = *std::exchange(begun_, std::nullopt);
@@ -286,6 +307,7 @@ void JobCheckpoints::Copy(const Result<checkpoint::StoppedStreams>& streams) {
     End(std::unexpected(streams.error()));
     return;
   }
+  AwaitAnswers();
   dumped_at_ = clock_.Monotonic();
   auto taken = Dump(*streams);
   freeze_ = taken ? FreezeAfter(*taken) : Freeze::kOver;

@@ -129,6 +129,7 @@ class JobCheckpoints {
   void StopJob();
   [[nodiscard]] Status CheckNotDying() const;
   Status Prepare();
+  void AwaitAnswers() const;
   void Copy(const Result<checkpoint::StoppedStreams>& streams);
   Result<checkpoint::TakenCheckpoint> Dump(
       const checkpoint::StoppedStreams& streams);

@@ -39,6 +39,8 @@ class TaskSaves {
   Status OnDumped(checkpoint::TakenCheckpoint& taken) const;
   // How many large tasks may have snapshots at the same time as this one.
   [[nodiscard]] unsigned snapshots() const { return snapshots_; }
+  // Whether the user or an eviction has asked for this checkpoint.
+  [[nodiscard]] bool is_urgent() const { return is_urgent_; }
   void EndTurn() { turn_.Reset(); }
   // Many obstacles pass at once, and a leaving node gets no second chance.
   bool ShouldRetry(const Status& outcome);

@@ -15,6 +15,7 @@ ssi_test(checkpoint_decisions_test LABEL unit
           unit/checkpoint/large_areas_test.cc
           unit/checkpoint/needed_files_test.cc
           unit/checkpoint/pagemap_test.cc
+          unit/checkpoint/pending_answers_test.cc
           unit/checkpoint/refill_plan_test.cc
           unit/checkpoint/rss_limit_test.cc
           unit/checkpoint/timed_waits_test.cc
