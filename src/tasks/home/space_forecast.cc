@@ -25,10 +25,12 @@ std::string DescribeSpace(const SpaceFacts& facts) {
       "make room, run fewer tasks at once (--jobs), or keep checkpoints on a "
       "scratch file system (SSI_STATE_DIR)";
   const std::string need = fmt::format(
-      "checkpoints will need about {} in {} ({} task{} with {} images of {})",
+      "checkpoints will need about {} in {} ({} task{} with {} images of {}, "
+      "and "
+      "{} of programs and libraries)",
       FormatSize(facts.needed()), facts.directory, facts.tasks,
       facts.tasks == 1 ? "" : "s", facts.images_per_task,
-      FormatSize(facts.image));
+      FormatSize(facts.image), FormatSize(facts.programs));
   if (facts.needed() > facts.available) {
     return fmt::format("warning: {}, but there is room for only {}: {}", need,
                        FormatSize(facts.available), kCure);
@@ -63,7 +65,8 @@ std::string SpaceForecast::OnImage(std::uint64_t task, std::uint64_t tasks) {
       .images_per_task = options_.checkpoints.keep.value_or(2) + 1U,
       .tasks = std::max<std::uint64_t>(tasks, 1),
       .available = disk.f_bavail * disk.f_frsize,
-      .is_in_home = IsInOrBelow(run_.path(), HomeDir().value_or("/home"))};
+      .is_in_home = IsInOrBelow(run_.path(), HomeDir().value_or("/home")),
+      .programs = DiskUsageOf(run_.Programs())};
   for (const auto& [id, each] : sizes_) {
     facts.image += each / sizes_.size();
   }
@@ -72,8 +75,9 @@ std::string SpaceForecast::OnImage(std::uint64_t task, std::uint64_t tasks) {
   if (!has_grown && (has_warned_ || facts.needed() <= facts.available)) {
     return "";
   }
-  facts.available +=
-      facts.needed() > facts.available ? DiskUsageOf(run_.Saved()) : 0;
+  facts.available += facts.needed() > facts.available
+                         ? DiskUsageOf(run_.Saved()) + facts.programs
+                         : 0;
   has_warned_ = facts.needed() > facts.available;
   announced_ = has_grown || has_warned_ ? facts.needed() : announced_;
   return has_grown || has_warned_ ? DescribeSpace(facts) : "";

@@ -19,9 +19,10 @@ struct SpaceFacts {
   std::uint64_t tasks = 0;      // at once
   std::uint64_t available = 0;  // including what the batch has taken
   bool is_in_home = false;
+  std::uint64_t programs = 0;  // and libraries; one copy for all tasks
 
   [[nodiscard]] std::uint64_t needed() const {
-    return image * images_per_task * tasks;
+    return image * images_per_task * tasks + programs;
   }
 };
 

@@ -89,6 +89,10 @@ TEST_CASE("checkpoints that may not fit are warned of") {
   SpaceFacts facts{"/saved", kGib, 3, 256, 768 * kGib};
   CHECK_THAT(DescribeSpace(facts),
              Catch::StartsWith("checkpoints will need about 768.0 GiB"));
+  facts.programs = kGib;
+  CHECK_THAT(DescribeSpace(facts),
+             Catch::Matches("warning: .* 769.0 GiB .* 1.0 GiB of programs.*"));
+  facts.programs = 0;
   facts.is_in_home = true;
   CHECK_THAT(DescribeSpace(facts),
              Catch::Matches("warning: .* quota of your home .*"));
