@@ -66,6 +66,13 @@ class Batch final : public Executor::Client {
     ledger_.SetRunDirectory(path);
     return {};
   }
+  [[nodiscard]] CheckpointState CheckpointStateOf(
+      std::uint64_t id) const override {
+    return ledger_.checkpoints().Of(id);
+  }
+  void SetCheckpointState(std::uint64_t id, CheckpointState state) override {
+    ledger_.SetCheckpointState(id, state);
+  }
   void RemoveWhenRecorded(const std::string& path) override {
     obsolete_.push_back(path);
   }

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <cerrno>
 #include <filesystem>
 
 namespace ssi::batch {
@@ -15,7 +16,15 @@ void RemoveEndedRun(const std::string& directory) {
     std::error_code unused;
     std::filesystem::remove_all(directory + "/" + name, unused);
   }
-  if (::access((directory + "/saved").c_str(), F_OK) != 0) {
+  const std::string saved = directory + "/" + kSavedName;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(saved, error), end;
+       !error && at != end; at.increment(error)) {
+    if (std::error_code unused; !IsDisplacedData(at->path().filename())) {
+      std::filesystem::remove_all(at->path(), unused);
+    }
+  }
+  if (::rmdir(saved.c_str()) == 0 || errno == ENOENT) {
     ::unlink((directory + "/" + kEndedName).c_str());
     ::rmdir(directory.c_str());
   }

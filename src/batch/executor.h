@@ -16,6 +16,7 @@
 #include "base/clock.h"
 #include "base/loop.h"
 #include "base/result.h"
+#include "batch/checkpoint_states.h"
 #include "proto/control.pb.h"
 
 namespace ssi::batch {
@@ -90,6 +91,11 @@ class Executor {
     // nowhere. It is synced to the journal, for the ssirun that takes over.
     [[nodiscard]] virtual const std::string& run_directory() const = 0;
     virtual Status SetRunDirectory(const std::string& path) = 0;
+    // Kept in the journal too, since the run directory may be purged.
+    [[nodiscard]] virtual CheckpointState CheckpointStateOf(
+        std::uint64_t id) const = 0;
+    virtual void SetCheckpointState(std::uint64_t id,
+                                    CheckpointState state) = 0;
     // Removes a file or an empty directory once the results so far are durable.
     virtual void RemoveWhenRecorded(const std::string& path) = 0;
   };

@@ -155,6 +155,7 @@ Status Ledger::Begin() {
   }
   earlier_lines_ = history.lines();
   run_directory_ = LiveRunDirectory(history);
+  checkpoints_ = history.checkpoints();
   prints_to_file_ = IsRegularFile(1) || IsRegularFile(2);
   std::vector<int> outputs = {1, 2, log_.file().get()};
   std::erase_if(outputs, [](int fd) { return !IsRegularFile(fd); });
@@ -390,6 +391,12 @@ void Ledger::SetRunDirectory(const std::string& path) {
   }
 }
 
+void Ledger::SetCheckpointState(std::uint64_t id, CheckpointState state) {
+  checkpoints_.Set(id, state);
+  journal_->AddCheckpointState(id, state);
+  journal_->Flush();
+}
+
 bool Ledger::Finish() {
   if (listing_.needs_rewrite && list_.is_file() && list_.Clear()) {
     listing_ = {};
@@ -403,7 +410,8 @@ bool Ledger::Finish() {
 }
 
 void Ledger::Close() {
-  if (!options_.command.empty() && run_directory_.empty()) {
+  if (!options_.command.empty() && run_directory_.empty() &&
+      checkpoints_.empty()) {
     journal_->Remove();
   }
 }

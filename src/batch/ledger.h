@@ -59,6 +59,10 @@ class Ledger {
     return run_directory_;
   }
   void SetRunDirectory(const std::string& path);
+  [[nodiscard]] const CheckpointStates& checkpoints() const {
+    return checkpoints_;
+  }
+  void SetCheckpointState(std::uint64_t id, CheckpointState state);
   void RemoveLater(const std::string& path) { journal_->RemoveLater(path); }
 
   // Returns false if the journal lacks some results.
@@ -106,6 +110,7 @@ class Ledger {
   std::set<std::uint64_t> lost_output_;  // ids, until the end of the input
   std::vector<std::uint64_t> lost_line_numbers_;
   std::string run_directory_;
+  CheckpointStates checkpoints_;
   DisbatchExpander expander_{options_.file};
   WarningLimit warnings_;
   std::uint64_t line_number_ = 0;

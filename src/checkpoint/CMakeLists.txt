@@ -123,6 +123,8 @@ ssi_library(checkpoint COLD
     processes/resource_limits.cc
     store/job_lock.cc
     store/layout.cc
+    store/checkpoint_zero.cc
+    store/obstacle_note.cc
     files/save_files.cc
     streams/saved_streams.cc
     store/scratch_directory.cc

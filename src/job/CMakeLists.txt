@@ -14,7 +14,7 @@ ssi_library(job COLD
           whole/termination.cc
           whole/open_host.cc whole/departure_checks.cc whole/job_undo_log.cc
           whole/file_options.cc debug/run_beside.cc
-          whole/save_turn.cc whole/task_saves.cc
+          whole/obstacle_watch.cc whole/save_turn.cc whole/task_saves.cc
           placement/placer.cc placement/process_probe.cc
           placement/process_tracker.cc placement/slot_client.cc
   DEPS ssi::deputy ssi::home_calls ssi::stand_in ssi::base ssi::checkpoint

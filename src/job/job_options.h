@@ -31,7 +31,9 @@ struct TaskOptions {
   std::vector<int> fds;                    // stay open
   pid_t command = -1;  // already running; -1: it is restored
   bool is_checkpoint_due = false;
-  bool awaits_tracer = false;  // `command` has stopped itself before its exec
+  // `command` has stopped itself before its exec. Without JobOptions::undo_log,
+  // checkpoint zero has yet to be taken.
+  bool is_at_zero = false;
 };
 
 struct JobOptions {

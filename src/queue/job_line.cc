@@ -132,6 +132,8 @@ std::string Element::Line(const std::string& script) const {
                       QuotePath(log));
     }
   }
+  line += fmt::format(R"([[ -z ${{{0}-}} ]] || echo "${0}" >>{1}; unset {0}; )",
+                      checkpoint::kLogNoticeVariable, QuotePath(logs.back()));
   line +=
       job.reads_profile()
           ? R"(exec /bin/bash -lc 'PATH=$SSI_JOB_COMMANDS:$PATH exec "$@"' bash )"

@@ -54,6 +54,15 @@ class JobRun final : public batch::Executor::Client {
     return job_->run_directory();
   }
   Status SetRunDirectory(const std::string& path) override;
+  [[nodiscard]] batch::CheckpointState CheckpointStateOf(
+      std::uint64_t id) const override {
+    return job_->checkpoints().Of(id);
+  }
+  void SetCheckpointState(std::uint64_t id,
+                          batch::CheckpointState state) override {
+    job_->SetCheckpointState(id, state);
+    on_change_();
+  }
   void RemoveWhenRecorded(const std::string& path) override {
     obsolete_.push_back(path);
   }

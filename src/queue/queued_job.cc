@@ -63,6 +63,9 @@ bool QueuedJob::Apply(std::string_view record) {
     (kind == "run" ? run_directory_ : retry_mode_) = rest;
     return true;
   }
+  if (kind == batch::CheckpointStates::kRecordKind) {
+    return checkpoints_.Apply(rest);
+  }
   const auto* state = std::ranges::find(kElementStateNames, kind);
   std::size_t position = 0;
   std::uint32_t attempt = 0;
@@ -75,6 +78,11 @@ bool QueuedJob::Apply(std::string_view record) {
       position,
       static_cast<Elements::State>(state - kElementStateNames.begin()),
       attempt);
+  // Its checkpoints are removed, which only `retry --from-checkpoint` minds.
+  if (elements_.StateOf(position) == Elements::State::kCancelled &&
+      checkpoints_.Of(position + 1) == batch::CheckpointState::kSaved) {
+    checkpoints_.Set(position + 1, batch::CheckpointState::kSetAside);
+  }
   return true;
 }
 
@@ -109,6 +117,11 @@ Status QueuedJob::Sync() {
 
 void QueuedJob::SetRunDirectory(const std::string& path) {
   Commit(fmt::format("run {}", path));
+}
+
+void QueuedJob::SetCheckpointState(std::uint64_t task,
+                                   batch::CheckpointState state) {
+  Commit(batch::CheckpointStates::RecordOf(task, state));
 }
 
 // ---- the elements -----------------------------------------------------------

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "accounting/writer.h"
+#include "batch/checkpoint_states.h"
 #include "batch/journal/journal_file.h"
 #include "queue/dependencies.h"
 #include "queue/job_line.h"
@@ -31,6 +32,10 @@ class QueuedJob {
   [[nodiscard]] const Elements& elements() const { return elements_; }
   [[nodiscard]] const std::string& run_directory() const {
     return run_directory_;
+  }
+  // By an element's position plus 1, which is the id of its task.
+  [[nodiscard]] const batch::CheckpointStates& checkpoints() const {
+    return checkpoints_;
   }
   // The option of the last `ssictl retry`, if any.
   [[nodiscard]] const std::string& retry_mode() const { return retry_mode_; }
@@ -60,6 +65,7 @@ class QueuedJob {
   // Makes those that have failed or were cancelled wait again.
   void Retry(Positions positions, const std::string& mode);
   void SetRunDirectory(const std::string& path);
+  void SetCheckpointState(std::uint64_t task, batch::CheckpointState state);
   Status Sync();
 
   void AddMessage(const std::string& text);
@@ -81,6 +87,7 @@ class QueuedJob {
   std::deque<std::size_t> ready_;
   std::string run_directory_;
   std::string retry_mode_;
+  batch::CheckpointStates checkpoints_;
   std::vector<std::string> unsynced_;            // records
   std::unique_ptr<batch::JournalFile> journal_;  // once it has been written
   std::vector<std::string> messages_;

@@ -1,11 +1,60 @@
 #include "restart/start_over.h"
 
+#include <algorithm>
 #include <ranges>
 
+#include "checkpoint/files/task_files.h"
+#include "checkpoint/store/checkpoint_zero.h"
 #include "restart/task_plan.h"
 #include "undo/log/change_note.h"
 
 namespace ssi {
+
+namespace {
+
+// Newest first. One that cannot be read is empty.
+Result<std::vector<checkpoint::Manifest>> SharedManifestsIn(
+    const std::string& directory) {
+  SSI_ASSIGN(const auto store, checkpoint::Store::OpenToWrite(directory));
+  SSI_ASSIGN(const auto numbers, store.Numbers());
+  std::vector<checkpoint::Manifest> manifests;
+  for (const unsigned number : numbers | std::views::reverse) {
+    manifests.push_back(
+        SharedPartOf(store.Read(number).value_or(checkpoint::Manifest())));
+  }
+  manifests.push_back(checkpoint::ReadCheckpointZero(directory).value_or(
+      checkpoint::Manifest()));
+  return manifests;
+}
+
+Status UndoChanges(UndoPlan& undo, const std::string& directory,
+                   const NoticePrinter& say) {
+  checkpoint::RollbackBackup backup(directory);
+  SSI_TRY(undo.Execute(backup));
+  std::ranges::for_each(undo.notices(), say);
+  if (const auto changes = undo.Changes(); !changes.empty()) {
+    say("these changes were undone:" + ListFiles(changes));
+  }
+  return {};
+}
+
+}  // namespace
+
+Planned<JobOptions::UndoLog> RollBackToZero(
+    const std::string& directory, ChangedFiles changed,
+    const checkpoint::OtherWriters& others, const NoticePrinter& say) {
+  const auto zero = checkpoint::ReadCheckpointZero(directory);
+  if (!zero) {
+    return std::unexpected(RefusalForStoredData(zero.error()));
+  }
+  SSI_ASSIGN(const auto undo, UndoPlan::Make({directory, *zero, changed, others,
+                                              std::identity()}));
+  SSI_TRY(UndoChanges(*undo, directory, say));
+  SSI_TRY(ClearOwnPaths(zero->task(), directory));
+  SSI_ASSIGN(const auto state, undo->Finish());
+  return JobOptions::UndoLog{state.value_or(checkpoint::UndoState()), *zero,
+                             ""};
+}
 
 Status PrepareToStartOver(const std::string& directory,
                           const checkpoint::OtherWriters& others,
@@ -18,11 +67,8 @@ Status PrepareToStartOver(const std::string& directory,
   if (note->level == kHarmless) {
     return {};
   }
-  SSI_ASSIGN(const auto store, checkpoint::Store::OpenToRead(directory));
-  SSI_ASSIGN(const auto numbers, store.Numbers());
-  for (const unsigned number : numbers | std::views::reverse) {
-    const checkpoint::Manifest shared =
-        SharedPartOf(store.Read(number).value_or(checkpoint::Manifest()));
+  SSI_ASSIGN(const auto manifests, SharedManifestsIn(directory));
+  for (const checkpoint::Manifest& shared : manifests) {
     if (note->level == kLasting || shared.undo_segment() == 0 ||
         shared.undo_segment() > note->segment) {
       continue;
@@ -31,12 +77,7 @@ Status PrepareToStartOver(const std::string& directory,
         UndoPlan::Make({directory, shared, ChangedFiles::kRollBackExactly,
                         others, std::identity()});
     if (undo && (*undo)->UndoesAll()) {
-      checkpoint::RollbackBackup backup(directory);
-      SSI_TRY((*undo)->Execute(backup));
-      if (const auto changes = (*undo)->Changes(); !changes.empty()) {
-        say("these changes were undone:" + ListFiles(changes));
-      }
-      return {};
+      return UndoChanges(**undo, directory, say);
     }
   }
   return Fail(ErrorCode::kDenied, "{}", note->reason);

@@ -1,14 +1,22 @@
-// Decides whether a task that can never resume may start from its beginning
-// without the user's consent. Used by the task's relay.
+// Prepares a task's files for a start from its beginning: from checkpoint zero,
+// or because it can never resume. Used by the task's relay.
 #ifndef SSI_RESTART_START_OVER_H_
 #define SSI_RESTART_START_OVER_H_
 
 #include <string>
 
 #include "checkpoint/files/other_writers.h"
+#include "job/job_options.h"
 #include "restart/restarted_streams.h"
+#include "restart/verdict.h"
 
 namespace ssi {
+
+// Rolls the files back to checkpoint zero. Returns what the undo log needs in
+// order to go on from there.
+Planned<JobOptions::UndoLog> RollBackToZero(
+    const std::string& directory, ChangedFiles changed,
+    const checkpoint::OtherWriters& others, const NoticePrinter& say);
 
 // Puts the task's files back if that is needed. Fails, with the reason, if a
 // second run could meet changes of the first.

@@ -27,8 +27,9 @@ namespace ssi::tasks {
 
 namespace {
 
-bool IsDisplacedData(const std::string& name) {
-  return name.ends_with(".rolled-back");
+bool MayBeWorthKeeping(const std::string& checkpoints) {
+  return IsWorthKeeping(
+      InspectSavedTask(checkpoints).value_or(SavedTask::kCheckpoint));
 }
 
 std::string KeptSpool(const std::string& checkpoints, std::size_t stream) {
@@ -177,26 +178,26 @@ std::vector<std::string> RunDirectory::PathsOfHost(
   return paths;
 }
 
-Result<std::size_t> RunDirectory::CountSaved() const {
+Result<RunDirectory::SavedCounts> RunDirectory::CountSaved() const {
   SSI_ASSIGN(const auto names, NamesIn(Saved()));
-  std::size_t count = 0;
+  SavedCounts counts;
   for (const std::string& name : names) {
-    if (!IsDisplacedData(name)) {
-      SSI_ASSIGN(const auto numbers,
-                 checkpoint::CheckpointsIn(Saved() + "/" + name));
-      count += numbers.empty() ? 0U : 1U;
+    if (!batch::IsDisplacedData(name)) {
+      SSI_ASSIGN(const SavedTask saved, InspectSavedTask(Saved() + "/" + name));
+      counts.checkpoints += saved == SavedTask::kCheckpoint ? 1U : 0U;
+      counts.zeros += saved == SavedTask::kZero ? 1U : 0U;
     }
   }
-  return count;
+  return counts;
 }
 
 // The output goes last, so Revive() finds it in either place after a crash.
 void RunDirectory::SetAside(std::uint64_t task) const {
-  auto store = checkpoint::Store::OpenToRead(Checkpoints(task));
-  if (!store) {
+  if (!MayBeWorthKeeping(Checkpoints(task))) {
     return;
   }
-  if (store->Prune(1)) {
+  if (auto store = checkpoint::Store::OpenToRead(Checkpoints(task));
+      store && store->Prune(1)) {
     (void)undo::Segments(store->directory()).Prune();
   }
   ::mkdir(Failed().c_str(), 0700);
@@ -212,7 +213,12 @@ void RunDirectory::SetAside(std::uint64_t task) const {
 }
 
 void RunDirectory::RemoveSaved() const {
-  RemoveAllBut(Saved(), IsDisplacedData);
+  RemoveAllBut(Saved(), batch::IsDisplacedData);
+}
+
+void RunDirectory::Discard(std::uint64_t task) const {
+  std::error_code unused;
+  std::filesystem::remove_all(Checkpoints(task), unused);
 }
 
 void RunDirectory::Dispose(const TaskEvent& end) const {
@@ -223,8 +229,7 @@ void RunDirectory::Dispose(const TaskEvent& end) const {
   if (DisposalAfter(end) == Disposal::kSetAside) {
     SetAside(task);
   }
-  std::error_code unused;
-  std::filesystem::remove_all(Checkpoints(task), unused);
+  Discard(task);
   ::unlink(Spool(task, 0).c_str());
   ::unlink(Spool(task, 1).c_str());
 }
@@ -240,26 +245,31 @@ Status RunDirectory::Revive(std::uint64_t task) const {
   return {};
 }
 
-bool RunDirectory::Remove() const {
+bool RunDirectory::Remove(bool keeps_zeros) const {
   const auto failed = NamesIn(Failed());
   const bool has_failed = !failed || !failed->empty();
   const auto is_kept = [has_failed](const std::string& name) {
-    return name == "saved" || (has_failed && (name == batch::kFailedName ||
-                                              name == batch::kProgramsName));
+    return name == batch::kSavedName ||
+           (has_failed &&
+            (name == batch::kFailedName || name == batch::kProgramsName));
+  };
+  const auto is_kept_in_saved = [&](const std::string& name) {
+    return batch::IsDisplacedData(name) ||
+           (keeps_zeros && MayBeWorthKeeping(Saved() + "/" + name));
   };
   // A host may rename its lease meanwhile. On NFS, the log of a host on this
   // node stays under another name until that has exited.
   for (int tries = 0; tries < 50; ++tries) {
-    const bool is_cleared = RemoveAllBut(Saved(), IsDisplacedData);
+    const bool is_cleared = RemoveAllBut(Saved(), is_kept_in_saved);
     if (RemoveAllBut(path_, is_kept) && is_cleared) {
       break;
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(tries));
   }
-  if (has_failed) {
+  if (has_failed || keeps_zeros) {
     (void)Open(path_ + "/" + batch::kEndedName, O_WRONLY | O_CREAT, 0600);
   }
-  return has_failed;
+  return has_failed || keeps_zeros;
 }
 
 }  // namespace ssi::tasks

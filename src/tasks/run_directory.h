@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "restart/saved_task.h"
 #include "tasks/tasks.pb.h"
 
 namespace ssi::tasks {
@@ -62,19 +63,26 @@ class RunDirectory {
   // them.
   [[nodiscard]] std::vector<std::string> PathsOfHost(
       const std::string& id) const;
-  [[nodiscard]] Result<std::size_t> CountSaved() const;
+  // Of the tasks for which IsWorthKeeping().
+  struct SavedCounts {
+    std::size_t checkpoints = 0;
+    std::size_t zeros = 0;
+  };
+  [[nodiscard]] Result<SavedCounts> CountSaved() const;
   // Returns the bytes of a task's newest checkpoint, or 0.
   [[nodiscard]] std::uint64_t ImageSize(std::uint64_t task) const;
 
   // Removes the checkpoints of all tasks that could resume.
   void RemoveSaved() const;
+  void Discard(std::uint64_t task) const;
   // Does with a task's checkpoints what follows from its `end`.
   void Dispose(const TaskEvent& end) const;
   // Makes the next start of a failed task go on from its checkpoint, if any.
   [[nodiscard]] Status Revive(std::uint64_t task) const;
-  // Keeps only the data that rollbacks have displaced, and the checkpoints of
-  // failed tasks. Returns whether there are such checkpoints.
-  [[nodiscard]] bool Remove() const;
+  // Keeps only the data that rollbacks have displaced, the checkpoints of
+  // failed tasks and, with `keeps_zeros`, those that CountSaved() counts.
+  // Returns whether any checkpoints stay.
+  [[nodiscard]] bool Remove(bool keeps_zeros) const;
 
  private:
   void SetAside(std::uint64_t task) const;

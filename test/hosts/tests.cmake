@@ -48,14 +48,14 @@ foreach(name IN ITEMS read_only_home tmp_in_memory no_user_namespaces firewall t
 endforeach()
 
 set(run_case ${CMAKE_CURRENT_LIST_DIR}/direct/run-case)
-foreach(name IN ITEMS headers queue-commands snakemake submitted-scripts)
+foreach(name IN ITEMS headers kept-work queue-commands snakemake submitted-scripts)
   add_test(NAME ssibatch.${name} COMMAND ${run_case} ../slurm/${name} linuxproc)
 endforeach()
 foreach(name IN ITEMS at-home powered-off)
   add_test(NAME ssibatch.${name} COMMAND ${run_case} ../slurm/submitted linuxproc ${name})
 endforeach()
 set_tests_properties(ssibatch.headers ssibatch.at-home ssibatch.powered-off
-  ssibatch.queue-commands ssibatch.snakemake ssibatch.submitted-scripts PROPERTIES
+  ssibatch.kept-work ssibatch.queue-commands ssibatch.snakemake ssibatch.submitted-scripts PROPERTIES
   LABELS long TIMEOUT 1500 SKIP_RETURN_CODE 77
   ENVIRONMENT SSI_BUILD=${PROJECT_BINARY_DIR})
 

@@ -34,6 +34,8 @@ bool History::Apply(std::string_view record) {
     source_.read_all |= source_.number == runs_;
   } else if (kind == "directory") {
     run_directory_ = record;
+  } else if (kind == CheckpointStates::kRecordKind) {
+    return checkpoints_.Apply(record);
   } else if (kind == "synced") {
     const auto count = ParseNumber<std::uint64_t>(record);
     while (!unsynced_.empty() && unsynced_.front().number <= count) {
@@ -67,6 +69,9 @@ bool History::ApplyToLine(std::string_view kind, std::string_view rest) {
   const bool done = kind == "done" || kind == "printed";
   lines_[id - 1].done_in = done ? runs_ : 0;
   failed_[id - 1] = kind == "failed";
+  if (done) {
+    checkpoints_.Set(id, CheckpointState::kNone);
+  }
   if (kind == "again") {
     AddStep({.id = id});
     return true;

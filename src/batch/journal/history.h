@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "batch/checkpoint_states.h"
 #include "batch/task_syntax.h"
 #include "batch/text_store.h"
 
@@ -70,6 +71,9 @@ class History {
   [[nodiscard]] const std::string& run_directory() const {
     return run_directory_;
   }
+  [[nodiscard]] const CheckpointStates& checkpoints() const {
+    return checkpoints_;
+  }
 
  private:
   bool ApplyToLine(std::string_view kind, std::string_view rest);
@@ -86,6 +90,7 @@ class History {
   std::deque<Unsynced> unsynced_;
   std::string boot_id_;
   std::string run_directory_;
+  CheckpointStates checkpoints_;
   std::vector<std::uint32_t> by_text_;  // indexes of lines_
   std::vector<bool> matched_;
 };

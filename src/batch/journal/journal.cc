@@ -75,6 +75,10 @@ void Journal::AddRunDirectory(const std::string& path) {
   names_directory_ = !path.empty();
 }
 
+void Journal::AddCheckpointState(std::uint64_t id, CheckpointState state) {
+  Append(CheckpointStates::RecordOf(id, state));
+}
+
 void Journal::AddResult(const Task& task, Verdict verdict,
                         const std::string& row) {
   constexpr std::array kNames = {"done", "printed", "failed", "retry"};

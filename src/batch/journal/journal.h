@@ -39,6 +39,7 @@ class Journal {
   void AddBarrier(Barrier barrier);
   void AddEndOfInput();
   void AddRunDirectory(const std::string& path);
+  void AddCheckpointState(std::uint64_t id, CheckpointState state);
   void AddResult(const Task& task, Verdict verdict, const std::string& row);
   // Adds an fd to those that are synced before the results.
   void AddOutput(int fd);

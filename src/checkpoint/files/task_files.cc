@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <map>
 
 #include "checkpoint/files/find_files.h"
@@ -69,9 +70,16 @@ bool IsPrivatePath(const TaskState& task, const std::string& path) {
          innermost(task.real_directories());
 }
 
-Status ClearOwnPaths(const TaskState& task) {
+bool LeadsInto(const std::string& path, const std::string& directory) {
+  std::error_code error;
+  return IsInOrBelow(path, directory) ||
+         IsInOrBelow(std::filesystem::weakly_canonical(path, error), directory);
+}
+
+Status ClearOwnPaths(const TaskState& task, const std::string& store) {
   for (const std::string& path : task.own_paths()) {
-    SSI_TRY(::unlink(path.c_str()) == 0 || errno == ENOENT
+    SSI_TRY(LeadsInto(store, path) || ::unlink(path.c_str()) == 0 ||
+                    errno == ENOENT
                 ? Status()
                 : RemoveDirectory(path));
   }

@@ -16,8 +16,12 @@ namespace ssi::checkpoint {
 // `path` is as the task sees it. Pure.
 bool IsPrivatePath(const TaskState& task, const std::string& path);
 
+// Whether `path` is in or below `directory`, by either of its names.
+bool LeadsInto(const std::string& path, const std::string& directory);
+
 // Removes this node's version of them. A checkpoint must have the valid one.
-Status ClearOwnPaths(const TaskState& task);
+// Release 0.8 could take a directory above `store` for one; that stays.
+Status ClearOwnPaths(const TaskState& task, const std::string& store);
 
 bool LocksSharedFile(std::span<const HostPid> processes, const TaskState& task);
 

@@ -9,6 +9,7 @@
 #include "base/paths.h"
 #include "checkpoint/manifest.h"
 #include "checkpoint/pages/page_reader.h"
+#include "checkpoint/store/checkpoint_zero.h"
 #include "checkpoint/store/directories.h"
 #include "checkpoint/store/layout.h"
 #include "checkpoint/store/packing.h"
@@ -107,6 +108,7 @@ Status Store::CheckFiles(unsigned number, const Manifest& manifest) const {
 
 Status Store::Prune(unsigned keep) {
   SSI_ASSIGN(auto numbers, Numbers());
+  SSI_TRY(numbers.size() < keep ? Status() : RemoveCheckpointZero(directory_));
   if (numbers.size() <= keep) {
     return {};
   }

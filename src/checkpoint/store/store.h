@@ -22,6 +22,8 @@ namespace ssi::checkpoint {
 //   kept/        the executables, libraries and inputs of all checkpoints
 //   ssi-kept     links to a replacement for kept/ that several tasks share
 //   ssi-stopped  names the checkpoint after which a task has not run
+//   ssi-zero     a task's state before it ran (checkpoint_zero.h)
+//   ssi-obstacle why a task can no longer be saved (obstacle_note.h)
 //   ssi-changes  whether a task could start again (undo/log/change_note.h)
 //   ssi-undo/    what the job has changed since (undo/log/segments.h)
 //   lock         names the process that runs the job (job_lock.h)
@@ -62,6 +64,7 @@ class Store {
   [[nodiscard]] Status CheckFiles(unsigned number,
                                   const Manifest& manifest) const;
   // Removes all but the newest `keep`, and the programs that only they needed.
+  // Checkpoint zero counts as the oldest.
   Status Prune(unsigned keep);
 
   // A job that was killed while still frozen for a checkpoint has nothing to

@@ -51,9 +51,9 @@ struct FrontMessage {
     // Before kSettled: all output is written, and its files are being synced.
     kSyncing = 52,
     // To the relay. kSaved: there is a new checkpoint, as of the last kSettle.
+    // Before kStarted, it is a task's checkpoint zero.
     // kRestartFromCheckpoint: kill the job and restart it from the newest
-    // checkpoint; the
-    // reason follows as text.
+    // checkpoint; the reason follows as text.
     kSaved = 17,
     kRestartFromCheckpoint = 18,
     // After kSettle: the job resumes. Until then input is held back, because

@@ -434,6 +434,9 @@ void JobCheckpoints::End(const Status& status) {
     timer_.Start(TaskSaves::kRetryPause, [this] { Attempt(); });
     return;
   }
+  if (plan_.task != nullptr) {
+    plan_.task->OnOutcome(status);
+  }
   const unsigned last = Last();
   Result<Taken> result = taken_;
   if (status) {

@@ -1,5 +1,7 @@
 #include "job/whole/job_undo_log.h"
 
+#include <unistd.h>
+
 #include <spdlog/spdlog.h>
 
 #include "base/file_system_types.h"
@@ -7,6 +9,7 @@
 #include "call_tracer/signal_shield.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/stopped_job.h"
+#include "checkpoint/store/checkpoint_zero.h"
 #include "job/whole/departure_checks.h"
 #include "undo/record/recorder.h"
 
@@ -98,6 +101,22 @@ void JobUndoLog::ContinueAfterRestore(const checkpoint::UndoState& state,
     undo::Segments(store_).InvalidateNewest();
     OnGap(begun.error().message);
   }
+}
+
+Status JobUndoLog::BeginAtZero() {
+  checkpoint::Manifest zero = about_;
+  zero.set_taken_at(static_cast<std::uint64_t>(SystemClock().Real().count()));
+  // A rollback removes these, and has no copy of what is there already.
+  zero.mutable_task()->clear_own_paths();
+  for (const std::string& path : about_.task().own_paths()) {
+    if (::access(path.c_str(), F_OK) != 0) {
+      zero.mutable_task()->add_own_paths(path);
+    }
+  }
+  SSI_ASSIGN(const unsigned segment, BeginSegment({}, zero, store_));
+  zero.set_undo_segment(segment);
+  SSI_TRY(Commit());
+  return checkpoint::WriteCheckpointZero(store_, zero);
 }
 
 Status JobUndoLog::BeginAt(checkpoint::TakenCheckpoint& taken) {

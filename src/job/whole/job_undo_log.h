@@ -36,6 +36,8 @@ class JobUndoLog final : public ChangeRecorder {
   void ContinueAfterRestore(const checkpoint::UndoState& state,
                             const checkpoint::Manifest& manifest,
                             const std::string& directory);
+  // Takes checkpoint zero of a task.
+  Status BeginAtZero();
   Status BeginAt(checkpoint::TakenCheckpoint& taken);
   void PrepareToLeave(checkpoint::Manifest& image);
 

@@ -84,6 +84,7 @@ class NamespacedJob {
   void SettleStreams(OnSettled on_settled);
   [[nodiscard]] checkpoint::Manifest About() const;
   [[nodiscard]] std::int64_t JobStartedAt() const;  // CLOCK_REALTIME, ns
+  void ReleaseFromZero();
   Status BeginCheckpoints(const std::string& criu,
                           const checkpoint::Manifest& about);
   void ReplicateCheckpoint();

@@ -77,16 +77,25 @@ void NamespacedJob::BeginUndoLog() {
     }
   } else if (shielded && job_.options.shield == Shield::kAlways) {
     shielded = undo_log_->Trace();
-  } else if (job_.options.task && job_.options.task->awaits_tracer) {
-    if (const Status traced = undo_log_->Trace(); !traced) {
-      spdlog::warn("the task cannot be traced: {}", traced.error().message);
-    }
-    ::kill(job_.main, SIGCONT);
+  }
+  if (job_.options.task && job_.options.task->is_at_zero) {
+    ReleaseFromZero();
   }
   if (!shielded) {
     spdlog::warn("the end of {}'s allocation may kill the job: {}", job_.node(),
                  shielded.error().message);
   }
+}
+
+// The relay learns of checkpoint zero before it learns that the task runs.
+void NamespacedJob::ReleaseFromZero() {
+  if (const Status taken =
+          job_.options.undo_log ? Status() : undo_log_->BeginAtZero()) {
+    job_.front->Tell(FrontMessage::Kind::kSaved, 0);
+  } else {
+    job_.front->SendText(FrontMessage::Kind::kUnsavable, taken.error().message);
+  }
+  ::kill(job_.main, SIGCONT);
 }
 
 Status NamespacedJob::Begin(std::function<bool()> release_held,
@@ -186,12 +195,11 @@ Status NamespacedJob::BeginCheckpoints(const std::string& criu,
   if (LastCheckpoint() > 0) {
     undo_log_->OnEarlierCheckpoint();
   }
-  if (!task_) {
+  if (task_) {
+    task_->Begin(*checkpoints_);
+  } else {
     termination_ =
         std::make_unique<Termination>(job_, *checkpoints_, *undo_log_);
-  }
-  if (task_ && job_.options.task->is_checkpoint_due) {
-    checkpoints_->Take(nullptr);
   }
   return {};
 }
@@ -248,6 +256,9 @@ void NamespacedJob::OnEnded(bool well) {
     wire::Request request;
     request.mutable_copy()->set_directory(job_.options.checkpoints.directory);
     job_.link->Ask(std::move(request), [](const auto& /*response*/) {});
+  }
+  if (task_) {
+    task_->OnCommandExited();
   }
   termination_.reset();
   checkpoints_.reset();

@@ -43,6 +43,13 @@ void TaskSaves::Adapt(JobCheckpoints::Plan& plan) {
   plan.files.job_started_at = 0;
 }
 
+void TaskSaves::Begin(JobCheckpoints& checkpoints) {
+  obstacles_ = std::make_unique<ObstacleWatch>(job_, checkpoints);
+  if (job_.options.task->is_checkpoint_due) {
+    checkpoints.Take(nullptr);
+  }
+}
+
 void TaskSaves::OnRequest(JobCheckpoints& checkpoints,
                           const FrontMessage& request) {
   is_urgent_ = is_urgent_ || request.value == 0;
@@ -88,7 +95,8 @@ void TaskSaves::Stop(const checkpoint::Store& store, unsigned number) {
     undo_log_.Seal();
     (void)store.MarkStopped(number);  // or else the undo log decides
   }
-  (void)ClearOwnPaths(state_);  // the script cleans up only on its last node
+  // The script cleans up only on its last node.
+  (void)ClearOwnPaths(state_, store.directory());
   job_.front->Tell(FrontMessage::Kind::kTaken, static_cast<int>(number));
   ::_exit(0);
 }
@@ -165,6 +173,8 @@ Status TaskSaves::OnFrozen(checkpoint::Manifest& manifest) {
     return FailErrno(EDEADLK, "it has taken another lock");
   }
   task.mutable_stream_offsets()->Assign(offsets_.begin(), offsets_.end());
+  frozen_at_ = obstacles_->RunTime();
+  task.set_run_time(frozen_at_.count());
   NoteLocalFiles(manifest);
   SSI_TRY(checkpoint::FlushJobFiles(frozen_, manifest));
   return checkpoint::SaveLockedFiles(frozen_, task);
@@ -223,6 +233,11 @@ bool TaskSaves::ShouldRetry(const Status& outcome) {
     failures_ = 0;
   }
   return retries;
+}
+
+void TaskSaves::OnOutcome(const Status& outcome) {
+  outcome ? obstacles_->OnSaved(frozen_at_)
+          : obstacles_->OnFailed(outcome.error());
 }
 
 void TaskSaves::OnPeriodicFailure(const Error& error) const {

@@ -10,6 +10,7 @@
 
 #include "job/job.h"
 #include "job/whole/job_checkpoints.h"
+#include "job/whole/obstacle_watch.h"
 
 namespace ssi {
 
@@ -23,6 +24,9 @@ class TaskSaves {
       : job_(job), undo_log_(undo_log), state_(job.options.task->state) {}
 
   void Adapt(JobCheckpoints::Plan& plan);
+  void Begin(JobCheckpoints& checkpoints);
+  // Call before those checkpoints are destroyed.
+  void OnCommandExited() { obstacles_.reset(); }
   void OnRequest(JobCheckpoints& checkpoints, const FrontMessage& request);
 
   // ---- the steps of an attempt, in order ----
@@ -44,6 +48,7 @@ class TaskSaves {
   void EndTurn() { turn_.Reset(); }
   // Many obstacles pass at once, and a leaving node gets no second chance.
   bool ShouldRetry(const Status& outcome);
+  void OnOutcome(const Status& outcome);
   void OnPeriodicFailure(const Error& error) const;
 
  private:
@@ -53,6 +58,8 @@ class TaskSaves {
   const Job& job_;
   JobUndoLog& undo_log_;
   checkpoint::TaskState state_;
+  std::unique_ptr<ObstacleWatch> obstacles_;
+  Nanos frozen_at_{};  // as a run time
   std::array<std::uint64_t, 3> offsets_{};
   std::vector<HostPid> frozen_;
   bool was_unlocked_ = false;  // just before this attempt

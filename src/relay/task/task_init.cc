@@ -19,8 +19,8 @@
 #include "base/paths.h"
 #include "base/spawn.h"
 #include "call_tracer/real_ids.h"
-#include "checkpoint/checkpoint.h"
 #include "checkpoint/criu/kerndat_cache.h"
+#include "checkpoint/files/own_logs.h"
 #include "checkpoint/files/task_files.h"
 #include "checkpoint/space/io_uring_filter.h"
 #include "checkpoint/space/job_namespaces.h"
@@ -55,8 +55,12 @@ Result<pid_t> ForkStopped(const std::vector<std::string>& command) {
   return child;
 }
 
-Result<pid_t> SpawnTaskCommand(const TaskPlan& plan) {
+Result<pid_t> SpawnTaskCommand(const TaskPlan& plan, bool is_stopped) {
   std::vector<std::string> environment = plan.spec.environment;
+  if (!plan.log_notice.empty()) {
+    environment.push_back(
+        fmt::format("{}={}", checkpoint::kLogNoticeVariable, plan.log_notice));
+  }
   if (const auto& own = plan.directories.private_directories();
       !own.empty() && VariableOf(plan.spec, "TMPDIR").empty()) {
     environment.push_back("TMPDIR=" + own[0]);
@@ -74,9 +78,8 @@ Result<pid_t> SpawnTaskCommand(const TaskPlan& plan) {
   const SpawnOptions options{
       .streams = {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO},
       .own_session = true};
-  auto command = plan.spec.is_traced_from_start
-                     ? ForkStopped(plan.spec.command)
-                     : Spawn(plan.spec.command, options);
+  auto command = is_stopped ? ForkStopped(plan.spec.command)
+                            : Spawn(plan.spec.command, options);
   if (!command &&
       command.error().sys_errno == ENOEXEC) {  // a script without #!
     std::vector<std::string> words = {"/bin/sh", "-c", R"(exec "$0" "$@")"};
@@ -94,7 +97,8 @@ Status CreateTaskStore(const TaskRelay::Spec& spec, Nanos started_at) {
   return undo::ChangeNote{started_at.count()}.Write(directory);
 }
 
-// Watches a task until it ends or needs its first checkpoint.
+// Watches a task without checkpoint zero until it ends or needs its first
+// checkpoint.
 class UnsavedTask {
  public:
   UnsavedTask(const TaskRelay::Spec& spec, pid_t command, Nanos started_at,
@@ -128,21 +132,17 @@ class UnsavedTask {
           return Outcome::kDue;
         }
         next_checkpoint_ = Age() + every_;
-      } else if (Age() >= next_look_) {
-        LookForObstacles();
-        next_look_ = 3 * Age();
       }
     }
   }
 
- private:
   [[nodiscard]] Nanos Age() const { return clock_.Monotonic() - began_; }
 
+ private:
   // Returns the events of the socket.
   [[nodiscard]] short Wait(const UniqueFd& exits) const {
-    const Nanos left =
-        std::clamp<Nanos>(std::min(next_checkpoint_, next_look_) - Age(),
-                          Nanos(0), std::chrono::hours(1));
+    const Nanos left = std::clamp<Nanos>(next_checkpoint_ - Age(), Nanos(0),
+                                         std::chrono::hours(1));
     std::array waits = {pollfd{kTaskSocketFd, POLLIN, 0},
                         pollfd{exits.get(), POLLIN, 0}};
     ::poll(waits.data(), waits.size(),
@@ -179,23 +179,13 @@ class UnsavedTask {
     return created.has_value();
   }
 
-  void LookForObstacles() const {
-    if (const Status savable = checkpoint::CheckForObstacles(
-            HostPid{command_}, SettingsOf(spec_.checkpoints, std::nullopt));
-        !savable && savable.error().code == ErrorCode::kUnsupported) {
-      SendTaskMessage(kTaskSocketFd, {FrontMessage::Kind::kUnsavable},
-                      savable.error().message);
-    }
-  }
-
   const TaskRelay::Spec& spec_;
   Nanos started_at_;  // CLOCK_REALTIME
   pid_t command_;
   Nanos every_;
   SystemClock clock_;
   Nanos began_ = clock_.Monotonic();
-  Nanos next_checkpoint_;  // both as ages
-  Nanos next_look_ = std::chrono::seconds(3);
+  Nanos next_checkpoint_;  // as an age
 };
 
 // Returns CRIU's id for a pipe. It reopens /dev/null by path, which it can find
@@ -229,10 +219,15 @@ Result<JobOptions> SetUpNewTask(TaskPlan& plan) {
     SSI_TRY(MakeMissingDirectories(path));
   }
   SSI_TRY(plan.ServesContainers() ? StartContainerServer() : Status());
-  if (plan.spec.is_traced_from_start) {
-    SSI_TRY(CreateTaskStore(plan.spec, SystemClock().Real()));
-  }
+  options.undo_log = plan.zero;
   return options;
+}
+
+// Returns whether the task can start from checkpoint zero. It also runs on a
+// full disk, and is then asked for a checkpoint that names the cause.
+bool PrepareForZero(const TaskPlan& plan, Nanos now) {
+  return plan.zero ||
+         (plan.spec.takes_checkpoint_zero && CreateTaskStore(plan.spec, now));
 }
 
 }  // namespace
@@ -340,8 +335,12 @@ int RunNewTask(TaskPlan plan) {
   }
   (void)checkpoint::ContinuePidsAfter(plan.first_pid);
   const Nanos started_at = SystemClock().Real();
-  const auto command = SpawnTaskCommand(plan);
-  SendTaskMessage(kTaskSocketFd, {kStarted});
+  TaskOptions& task = *options->task;
+  task.is_at_zero = PrepareForZero(plan, started_at);
+  const auto command = SpawnTaskCommand(plan, task.is_at_zero);
+  if (!task.is_at_zero || !command) {  // or else the supervisor does
+    SendTaskMessage(kTaskSocketFd, {kStarted});
+  }
   if (!command) {
     const int error = command.error().sys_errno;
     const std::string line = fmt::format(
@@ -350,18 +349,18 @@ int RunNewTask(TaskPlan plan) {
     SendTaskMessage(kTaskSocketFd, {kExited, StatusOfExecError(error)});
     return 0;
   }
-  CloseInheritedFds(options->task->fds, Stderr::kLetGo);
-  options->task->awaits_tracer = plan.spec.is_traced_from_start;
-  const auto outcome = plan.spec.is_traced_from_start
-                           ? UnsavedTask::Outcome::kRequested
-                           : UnsavedTask(plan.spec, *command, started_at,
-                                         Nanos(options->saving.every()))
-                                 .Watch();
-  if (outcome == UnsavedTask::Outcome::kOver) {
-    return 0;
+  CloseInheritedFds(task.fds, Stderr::kLetGo);
+  task.command = *command;
+  if (!task.is_at_zero) {
+    UnsavedTask unsaved(plan.spec, *command, started_at,
+                        Nanos(options->saving.every()));
+    const auto outcome = unsaved.Watch();
+    if (outcome == UnsavedTask::Outcome::kOver) {
+      return 0;
+    }
+    task.is_checkpoint_due = outcome == UnsavedTask::Outcome::kDue;
+    task.state.set_run_time(unsaved.Age().count());
   }
-  options->task->command = *command;
-  options->task->is_checkpoint_due = outcome == UnsavedTask::Outcome::kDue;
   PrepareForCriu();
   return SuperviseTask(*std::move(options));
 }

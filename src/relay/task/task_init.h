@@ -1,6 +1,7 @@
-// The init of a direct task's namespaces. It starts the command and waits. Only
-// when a checkpoint is due does it become the task's home supervisor, so a
-// short task costs little. Forked by TaskRelay or by ResumeTask.
+// The init of a direct task's namespaces. It starts the command, and becomes
+// the task's home supervisor. Without checkpoint zero it does so only when a
+// checkpoint is due, so a short task costs little. Forked by TaskRelay or by
+// ResumeTask.
 #ifndef SSI_RELAY_TASK_TASK_INIT_H_
 #define SSI_RELAY_TASK_TASK_INIT_H_
 
@@ -26,6 +27,9 @@ struct TaskPlan {
   checkpoint::TaskState directories;
   pid_t first_pid = 0;
   std::shared_ptr<SignalShield> shield;
+  // Set if the files have been rolled back to checkpoint zero.
+  std::optional<JobOptions::UndoLog> zero{};
+  std::string log_notice{};  // for Spec::log
 
   // That needs a private /var/tmp.
   [[nodiscard]] bool ServesContainers() const;

@@ -160,6 +160,8 @@ class ForkedTask final : public TaskRelay {
 
   [[nodiscard]] bool HasStartedOver() const override { return starts_over_; }
 
+  [[nodiscard]] bool HasCheckpointZero() const override { return has_zero_; }
+
   [[nodiscard]] bool IsShielded() const override {
     return shield_ && shield_->IsComplete();
   }
@@ -265,6 +267,8 @@ class ForkedTask final : public TaskRelay {
     } else if (head.kind == Kind::kResumed) {
       settle_timer_.Stop();
       Call(hooks_.on_thawed);
+    } else if (head.kind == Kind::kUnsavable) {
+      OnUnsavable(text);
     } else if (state_ == State::kRunning) {
       OnCheckpointMessage(head, text);
     } else if (state_ != State::kEnding) {
@@ -295,6 +299,8 @@ class ForkedTask final : public TaskRelay {
       starts_over_ = head.value == kStartsOver;
       state_ = State::kStarting;
       SendTaskMessage(socket_.get(), {Kind::kGo});
+    } else if (head.kind == Kind::kSaved) {
+      has_zero_ = true;
     } else if (head.kind == Kind::kStarted) {
       state_ = State::kRunning;
       command_ = head.value;
@@ -323,12 +329,15 @@ class ForkedTask final : public TaskRelay {
       Answer(static_cast<unsigned>(head.value));
     } else if (head.kind == Kind::kNotTaken) {
       Answer(Fail(ErrorCode::kUnsupported, "{}", WordedForTask(text)));
-    } else if (head.kind == Kind::kUnsavable &&
-               !std::exchange(told_unsavable_, true)) {
+    }
+  }
+
+  void OnUnsavable(const std::string& reason) {
+    if (state_ < State::kEnding && !std::exchange(told_unsavable_, true)) {
       Call(hooks_.on_notice,
            "the task cannot be saved at present, and repeats its work if its "
            "node ends: " +
-               WordedForTask(text));
+               WordedForTask(reason));
     }
   }
 
@@ -441,6 +450,7 @@ class ForkedTask final : public TaskRelay {
   std::deque<Request> requests_;  // while kRunning, the first has been sent
   std::string missing_cpu_features_;
   bool starts_over_ = false;
+  bool has_zero_ = false;
   bool has_container_server_ = false;
   bool told_unsavable_ = false;
   UniqueFd socket_;

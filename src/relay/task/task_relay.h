@@ -47,8 +47,8 @@ class TaskRelay {
     // Borrowed during Start(). Pipes, except that fd 0 may be /dev/null. The
     // last two may be the same.
     std::array<int, 3> streams{};
-    // The directory is this task's alone, and is created at its first save.
-    // The task resumes from there if it has a checkpoint.
+    // The directory is this task's alone, and is created at its first
+    // checkpoint. The task resumes from there if it has a checkpoint.
     CheckpointOptions checkpoints;
     StartOver start_over = StartOver::kIfSafe;
     std::string programs;  // for the saved programs of all tasks of the batch
@@ -68,9 +68,11 @@ class TaskRelay {
     // A resumed task keeps the one that it had.
     std::uint16_t port = 0;
     bool serves_containers = false;  // see relay/containers
-    // Or else only from its first checkpoint on; see call_tracer/real_ids.h.
-    bool is_traced_from_start = false;
-    // From its first checkpoint on; see call_tracer/signal_shield.h.
+    // Or else it is neither traced nor recorded before its first checkpoint.
+    bool takes_checkpoint_zero = false;
+    // Of a submitted job. It learns there of work that is repeated or undone.
+    std::string log;
+    // Once it is traced; see call_tracer/signal_shield.h.
     bool is_shielded = false;
     const std::atomic<bool>* hold = nullptr;
   };
@@ -134,6 +136,8 @@ class TaskRelay {
   [[nodiscard]] virtual std::uint16_t port() const = 0;
   // Whether this start has given up its checkpoints.
   [[nodiscard]] virtual bool HasStartedOver() const = 0;
+  // Whether this start began at checkpoint zero.
+  [[nodiscard]] virtual bool HasCheckpointZero() const = 0;
   // Whether no SIGTERM from its node can have reached it since it became
   // traced.
   [[nodiscard]] virtual bool IsShielded() const = 0;

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <fstream>
 #include <thread>
 
 #include "base/exit_status.h"
@@ -23,12 +24,14 @@
 #include "checkpoint/space/setup_report.h"
 #include "checkpoint/store/directories.h"
 #include "checkpoint/store/layout.h"
+#include "checkpoint/store/obstacle_note.h"
 #include "fs/same_file.h"
 #include "process/cpu/cpu_features.h"
 #include "relay/containers/container_server.h"
 #include "relay/task/private_directories.h"
 #include "relay/task/task_messages.h"
 #include "restart/plan_restart.h"
+#include "restart/saved_task.h"
 #include "restart/start_over.h"
 #include "undo/log/file_info.h"
 #include "undo/log/segments.h"
@@ -39,6 +42,10 @@ namespace {
 
 void NotifyTaskUser(const std::string& text) {
   SendTaskMessage(kTaskSocketFd, {FrontMessage::Kind::kLog}, text);
+}
+
+std::string LogNotice(const TaskPlan& plan, const std::string& text) {
+  return plan.spec.log.empty() ? "" : "ssibatch: " + WordedForTask(text);
 }
 
 // Whether the node has signalled all its processes, which CRIU may not survive.
@@ -83,6 +90,12 @@ class TaskRestorer {
     // CRIU has waited for any other holder of the locks.
     SSI_TRY(CheckLockedFilesUnchanged(state_));
     SSI_TRY(job_.store().MarkRunning());
+    checkpoint::ObstacleNote::Remove(job_.store().directory());
+    // Not earlier: CRIU compares the sizes of open files.
+    if (!plan_.log_notice.empty() &&
+        ::access(plan_.spec.log.c_str(), W_OK) == 0) {
+      std::ofstream(plan_.spec.log, std::ios::app) << plan_.log_notice << '\n';
+    }
     for (const std::string& change :
          checkpoint::FormerAddresses::OfJob().changes()) {
       SendTaskMessage(kTaskSocketFd, {FrontMessage::Kind::kLog, kOnlyIfVerbose},
@@ -109,7 +122,7 @@ class TaskRestorer {
 
  private:
   Status RestorePrivateFiles() {
-    SSI_TRY(ClearOwnPaths(state_));
+    SSI_TRY(ClearOwnPaths(state_, job_.store().directory()));
     for (const std::string& path : state_.own_paths()) {
       (void)MakeMissingDirectories(DirectoryOf(path));  // or the rollback fails
     }
@@ -195,6 +208,14 @@ Planned<HostPid> ForkRestored(TaskPlan plan, checkpoint::OtherWriters& others) {
   }
   SSI_TRY(prepared);
   plan.directories = *std::move(directories);
+  if (const auto obstacle = checkpoint::ObstacleNote::Read(wanted.directory);
+      obstacle && !notices.empty()) {
+    plan.log_notice = LogNotice(
+        plan, fmt::format("the task repeats its work since its last "
+                          "checkpoint, after which it could not be saved:\n"
+                          "{}\n{}",
+                          obstacle->reason, notices));
+  }
   checkpoint::TaskState state = restart->job.manifest().task();
   if (restart->files || AcceptsChanges(request.changed)) {
     UpdateLockedFiles(state);
@@ -204,34 +225,70 @@ Planned<HostPid> ForkRestored(TaskPlan plan, checkpoint::OtherWriters& others) {
   return ForkRestorer({std::move(plan), *restart, std::move(state)});
 }
 
-// No checkpoint may outlast the start: nothing records what the task does next.
+// `restored` is the value of kRestored.
+Result<HostPid> ForkCommand(const TaskPlan& plan, int restored) {
+  SSI_ASSIGN(const auto names, checkpoint::NamesIn(plan.storage));
+  for (const std::string& name : names) {
+    SSI_TRY(checkpoint::RemoveDirectory(plan.storage + "/" + name));
+  }
+  SendTaskMessage(kTaskSocketFd, {FrontMessage::Kind::kRestored, restored});
+  SSI_TRY(ReceiveTaskMessage(kTaskSocketFd));
+  return checkpoint::ForkAsInit([&plan] { return RunNewTask(plan); });
+}
+
+// No checkpoint may outlast the start: none matches what the task does next.
 Result<HostPid> ForkAfresh(const TaskPlan& plan, bool has_run) {
   SSI_ASSIGN(auto store,
              checkpoint::Store::OpenToWrite(plan.spec.checkpoints.directory));
   SSI_TRY(store.Prune(0));
   SSI_TRY(undo::Segments(store.directory()).RemoveAll());
+  checkpoint::ObstacleNote::Remove(store.directory());
   SSI_TRY(store.MarkRunning());
-  SSI_ASSIGN(const auto names, checkpoint::NamesIn(plan.storage));
-  for (const std::string& name : names) {
-    SSI_TRY(checkpoint::RemoveDirectory(plan.storage + "/" + name));
-  }
-  SendTaskMessage(kTaskSocketFd,
-                  {FrontMessage::Kind::kRestored, has_run ? kStartsOver : 0});
-  SSI_TRY(ReceiveTaskMessage(kTaskSocketFd));
-  return checkpoint::ForkAsInit([&plan] { return RunNewTask(plan); });
+  return ForkCommand(plan, has_run ? kStartsOver : 0);
+}
+
+Result<HostPid> ForkAgain(TaskPlan plan, const std::string& reason) {
+  const std::string notice =
+      "the task starts again from the beginning:\n" + reason;
+  NotifyTaskUser(notice);
+  plan.log_notice = LogNotice(plan, notice);
+  return ForkAfresh(plan, /*has_run=*/true);
+}
+
+Planned<HostPid> ForkFromZero(TaskPlan plan, checkpoint::OtherWriters& others) {
+  const CheckpointOptions& wanted = plan.spec.checkpoints;
+  others.Look(plan.storage);
+  SSI_ASSIGN(
+      plan.zero,
+      RollBackToZero(wanted.directory,
+                     wanted.restart.value_or(ChangedFiles::kRollBackExactly),
+                     others, NotifyTaskUser));
+  return ForkCommand(plan, 0);
 }
 
 Planned<HostPid> ForkRestoredOrAfresh(const TaskPlan& plan) {
   using enum TaskRelay::StartOver;
   const std::string& directory = plan.spec.checkpoints.directory;
-  // Drops an NFS client's cached lookups, as TaskRelay has for `directory`.
+  // Drops an NFS client's cached lookups.
   (void)undo::ReadInfo(plan.spec.programs);
-  SSI_ASSIGN(const auto numbers, checkpoint::CheckpointsIn(directory));
-  if (numbers.empty() || plan.spec.start_over == kNow) {
-    return ForkAfresh(plan, !numbers.empty());
+  SSI_ASSIGN(const SavedTask saved, InspectSavedTask(directory));
+  if (saved == SavedTask::kNothing || plan.spec.start_over == kNow) {
+    return ForkAfresh(plan, saved != SavedTask::kNothing);
+  }
+  if (saved == SavedTask::kVoid) {
+    return ForkAgain(plan,
+                     "its files stay as they are, since it could not be saved "
+                     "after its first minute:\n" +
+                         checkpoint::ObstacleNote::Read(directory)
+                             .value_or(checkpoint::ObstacleNote())
+                             .reason);
   }
   checkpoint::OtherWriters others;
-  auto init = ForkRestored(plan, others);
+  auto init =
+      IsZero(saved) ? ForkFromZero(plan, others) : ForkRestored(plan, others);
+  if (!init && saved == SavedTask::kHarmlessZero) {
+    return ForkAgain(plan, init.error().reason);
+  }
   if (init || init.error().verdict != RestartVerdict::kDamaged) {
     return init;
   }
@@ -245,9 +302,7 @@ Planned<HostPid> ForkRestoredOrAfresh(const TaskPlan& plan) {
                          "{}\nit does not start again, since {}",
                          init.error().reason, prepared.error().message);
   }
-  NotifyTaskUser("the task starts again from the beginning:\n" +
-                 init.error().reason);
-  return ForkAfresh(plan, /*has_run=*/true);
+  return ForkAgain(plan, init.error().reason);
 }
 
 }  // namespace

@@ -1,7 +1,7 @@
 // The relay process of a direct task that has a checkpoint directory. It
 // carries out the plan of PlanRestart, and forks an init that restores the
-// processes. If the task can never resume and may start over, it forks one that
-// does so.
+// processes. It forks one that starts the command if the task has only
+// checkpoint zero, or if it can never resume and may start over.
 #ifndef SSI_RELAY_TASK_TASK_RESUME_H_
 #define SSI_RELAY_TASK_TASK_RESUME_H_
 

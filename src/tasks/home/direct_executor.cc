@@ -9,7 +9,9 @@
 #include "base/paths.h"
 #include "base/routine_timer.h"
 #include "batch/outcome.h"
+#include "fs/same_file.h"
 #include "tasks/home/batch_setup.h"
+#include "tasks/home/checkpoint_record.h"
 #include "tasks/home/failed_checkpoints.h"
 #include "tasks/home/job_ids.h"
 #include "tasks/home/line_warnings.h"
@@ -72,6 +74,7 @@ class DirectExecutor final : public batch::Executor {
   }
   [[nodiscard]] std::size_t Startable() const;
   DirectTask* TakeLine();
+  bool FailIfPurged(DirectTask& task);
   void StartOn(Worker& worker, DirectTask& task);
   void Review(DirectTask& task);
 
@@ -103,6 +106,7 @@ class DirectExecutor final : public batch::Executor {
   NodeHealth health_;
   Triage triage_{options_, tasks_, workers_, health_};
   FailedCheckpoints failed_{context_.run};
+  CheckpointRecord record_{client_, context_.run};
   RequeuedRuns requeued_{context_.run};
   SpaceForecast space_{context_.run, options_};
   Reporter reporter_;
@@ -252,7 +256,33 @@ DirectTask* DirectExecutor::TakeLine() {
     return nullptr;
   }
   task.has_checkpoint = *revived;
-  return &task;
+  record_.OnAttempt(task.task, options_.from_checkpoint);
+  if (options_.from_checkpoint && task.task.attempt > 0 &&
+      client_.CheckpointStateOf(task.task.id) ==
+          batch::CheckpointState::kNone) {
+    reporter_.Warn(task, "it has no checkpoint, and starts from the beginning");
+  }
+  return FailIfPurged(task) ? nullptr : &task;
+}
+
+// Returns whether the task has ended.
+bool DirectExecutor::FailIfPurged(DirectTask& task) {
+  if (!record_.IsLost(task.task.id)) {
+    return false;
+  }
+  if (!options_.start_over) {
+    EndHere(task, TaskEvent::FAILED, 0,
+            fmt::format("it cannot resume: its checkpoints are gone from {}, "
+                        "as after a purge. Repeat the command with "
+                        "--start-over to begin again over its old files",
+                        DirectoryOf(context_.run.path())));
+    return true;
+  }
+  record_.Forget(task.task.id);
+  task.has_checkpoint = false;
+  task.must_start_over = true;
+  reporter_.OnStartedOver(task);
+  return false;
 }
 
 void DirectExecutor::FillSlots(Worker& worker) {
@@ -308,6 +338,12 @@ void DirectExecutor::StartOn(Worker& worker, DirectTask& task) {
       !path.empty()) {
     task.unfit.Exclude(worker.node(), "it does not share " + path);
     return;
+  }
+  if (task.id.start() > 0 && FailIfPurged(task)) {
+    return;
+  }
+  if (!worker.cannot_save().empty()) {
+    record_.ForgetIfWorthless(task.task.id);
   }
   if (task.job_id == 0 && worker.needs_job_ids() && !options_.submission) {
     task.job_id = job_ids_.Next();
@@ -455,6 +491,7 @@ void DirectExecutor::OnEvent(Worker& worker, const TaskEvent& event) {
     reporter_.OnStartedOver(*task);
   }
   task->Account(event);
+  record_.OnEvent(*task, event);
   ForecastSpace(event);
   triage_.OnEvent(*task, worker, event);
   if (rehearsal_) {
@@ -562,6 +599,7 @@ void DirectExecutor::End(DirectTask& task, TaskEvent end) {
   }
   batch::TaskResult ended = ResultOf(end, task.node, context_.run);
   tasks_.OnFinishing(task);
+  record_.OnEnded(end);
   NoteResult(task, end, ended);
   requests_.OnEnded(task, ended);
   refresh_->AddLine(task.task.line);
@@ -645,7 +683,8 @@ void DirectExecutor::Close() {
   const bool may_be_running = workers_.HasTasks();
   std::ranges::for_each(workers_.all(), &Worker::Release);
   reporter_.Conclude();
-  CloseRun(client_, context_.run, may_be_running, requeued_.cancelled());
+  CloseRun(client_, context_.run, options_, may_be_running,
+           requeued_.cancelled());
 }
 
 }  // namespace

@@ -47,6 +47,9 @@ void TaskProgress::OnEvent(const TaskEvent& event, Nanos now, bool was_alone) {
   if (event.kind() == TaskEvent::RUNNING) {
     restores_ = {};
     is_running_ = true;
+    if (event.is_from_zero() || event.has_started_over()) {
+      before_checkpoints_ = unsaved_;
+    }
   } else if (event.kind() == TaskEvent::CHECKPOINTED) {
     unsaved_ = {};
     saved_at_ = now;
@@ -61,6 +64,11 @@ void TaskProgress::OnEvent(const TaskEvent& event, Nanos now, bool was_alone) {
   } else if (event.kind() == TaskEvent::UNFIT && terms_.in_pool) {
     restores_.Add(terms_.joined_at, now, event.text());
   }
+}
+
+void TaskProgress::VoidCheckpoints() {
+  unsaved_ = before_checkpoints_;
+  saved_at_ = started_at_;
 }
 
 // A pool may replace a worker well before its time limit.

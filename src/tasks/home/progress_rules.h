@@ -41,6 +41,9 @@ class TaskProgress {
   void OnStarted(const NodeTerms& terms, Nanos now);
   // For all events of a start. `was_alone`: its host had no other task.
   void OnEvent(const TaskEvent& event, Nanos now, bool was_alone = true);
+  // The checkpoints since it began afresh count as none, and so as no progress.
+  // Call before the event that ends the start.
+  void VoidCheckpoints();
 
   // Whether the start that ends with `end` has used up an allocation.
   [[nodiscard]] bool HadItsTime(const TaskEvent& end, Nanos now) const;
@@ -80,8 +83,9 @@ class TaskProgress {
   Nanos saved_at_{};         // or started
   Nanos move_time_{};
   Unsaved unsaved_;
-  unsigned idle_penalty_ = 0;  // for saves that have added nothing
-  unsigned runs_in_vain_ = 0;  // in a row, under --requeue
+  Unsaved before_checkpoints_;  // when it last began afresh
+  unsigned idle_penalty_ = 0;   // for saves that have added nothing
+  unsigned runs_in_vain_ = 0;   // in a row, under --requeue
   FailureRounds restores_;
 };
 

@@ -96,7 +96,7 @@ void Reporter::OnRequeued(DirectTask& task, const TaskEvent& end) {
                            task.node));
   }
   if (end.kind() == TaskEvent::INTERRUPTED && !task.has_checkpoint &&
-      !options_.requeue) {
+      !task.has_zero && !options_.requeue) {
     started_again_.insert(task.task.id);
   }
   if (end.kind() == TaskEvent::SAVED) {
@@ -109,7 +109,9 @@ void Reporter::OnRequeued(DirectTask& task, const TaskEvent& end) {
     Warn(task,
          fmt::format("interrupted on {} ({}); it {}", task.node, end.text(),
                      task.has_checkpoint ? "goes on from its last checkpoint"
-                                         : "starts again"));
+                     : task.has_zero
+                         ? "starts again, with its changes to files undone"
+                         : "starts again"));
   }
 }
 

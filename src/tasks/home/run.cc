@@ -13,6 +13,33 @@
 
 namespace ssi::tasks {
 
+namespace {
+
+// `zeros` tasks have been interrupted with only checkpoint zero.
+void EndRun(batch::Executor::Client& client, const RunDirectory& run,
+            std::size_t zeros) {
+  const bool has_checkpoints = run.Remove(zeros > 0);
+  if (zeros > 0) {
+    client.Say(fmt::format(
+        "{} changed files: --resume undoes that before a new start",
+        zeros == 1 ? "1 unfinished task has"
+                   : fmt::format("{} unfinished tasks have", zeros)));
+  }
+  if (std::ranges::any_of(
+          NamesIn(run.Saved()).value_or(std::vector<std::string>()),
+          batch::IsDisplacedData)) {
+    client.Say(
+        fmt::format("the files that rollbacks have replaced are in {}; "
+                    "remove it if you do not need them",
+                    has_checkpoints ? run.Saved() : run.path()));
+  }
+  if (!has_checkpoints) {
+    (void)client.SetRunDirectory("");
+  }
+}
+
+}  // namespace
+
 bool HasEarlierRun(const batch::Executor::Client& client) {
   return ::access(client.run_directory().c_str(), F_OK) == 0 || errno != ENOENT;
 }
@@ -35,8 +62,10 @@ Result<RunDirectory> OpenRun(batch::Executor::Client& client, Options& options,
     return run;
   }
   RunDirectory run(client.run_directory());
-  SSI_ASSIGN(const std::size_t saved, run.CountSaved());
-  if (saved > 0 && options.only_collects) {
+  SSI_TRY(CheckTrusted(run.path()));
+  SSI_ASSIGN(const auto counts, run.CountSaved());
+  const std::size_t saved = counts.checkpoints + counts.zeros;
+  if (counts.checkpoints > 0 && options.only_collects) {
     return Fail(ErrorCode::kInvalid,
                 "{} has saved tasks of this batch: add --direct to go on with "
                 "them, or remove it to start them again",
@@ -63,7 +92,8 @@ Result<RunDirectory> OpenRun(batch::Executor::Client& client, Options& options,
   }
   const bool revives =
       options.from_checkpoint && ::access(run.Failed().c_str(), F_OK) == 0;
-  if (saved > 0 || revives || !checkpoints.empty()) {
+  if ((saved > 0 && !options.only_collects) || revives ||
+      !checkpoints.empty()) {
     checkpoints = DirectoryOf(run.path());
     (void)MakeMissingDirectories(run.Saved());
   }
@@ -85,7 +115,8 @@ void PruneRun(batch::Executor::Client& client, const RunDirectory& run,
 }
 
 void CloseRun(batch::Executor::Client& client, const RunDirectory& run,
-              bool may_be_running, std::size_t requeued) {
+              const Options& options, bool may_be_running,
+              std::size_t requeued) {
   const auto saved = run.CountSaved();
   if (may_be_running) {
     client.Say(
@@ -98,22 +129,14 @@ void CloseRun(batch::Executor::Client& client, const RunDirectory& run,
         run.path()));
   } else if (!saved) {
     client.Say(saved.error().message);
-  } else if (*saved > 0) {
+  } else if (saved->checkpoints > 0) {
+    const std::size_t count = saved->checkpoints + saved->zeros;
     client.Say(fmt::format(
         "{} saved in {}: add --resume to go on from there",
-        *saved == 1 ? "1 task is" : fmt::format("{} tasks are", *saved),
+        count == 1 ? "1 task is" : fmt::format("{} tasks are", count),
         run.path()));
   } else {
-    const bool has_failed = run.Remove();
-    if (::access(run.Saved().c_str(), F_OK) == 0) {
-      client.Say(
-          fmt::format("the files that rollbacks have replaced are in {}; "
-                      "remove it if you do not need them",
-                      has_failed ? run.Saved() : run.path()));
-    }
-    if (!has_failed) {
-      (void)client.SetRunDirectory("");
-    }
+    EndRun(client, run, options.only_collects ? 0 : saved->zeros);
   }
   if (const auto failed = NamesIn(run.Failed()); failed && !failed->empty()) {
     client.Say(fmt::format(

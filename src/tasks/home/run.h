@@ -20,7 +20,8 @@ Result<RunDirectory> OpenRun(batch::Executor::Client& client, Options& options,
 
 // Keeps the directory if a later --resume needs it.
 void CloseRun(batch::Executor::Client& client, const RunDirectory& run,
-              bool may_be_running, std::size_t requeued);
+              const Options& options, bool may_be_running,
+              std::size_t requeued);
 
 // Removes the directories of old hosts that --resume would not need.
 void PruneRun(batch::Executor::Client& client, const RunDirectory& run,

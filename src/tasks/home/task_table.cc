@@ -43,9 +43,9 @@ void DirectTask::Account(const TaskEvent& event) {
     has_run = true;
     runs = event.earlier_runs() + 1;
     must_start_over = false;
-    if (event.has_started_over()) {
+    starts_over += event.has_started_over() ? 1U : 0U;
+    if (event.has_started_over() || event.is_from_zero()) {
       has_checkpoint = false;
-      ++starts_over;
     }
   }
 }

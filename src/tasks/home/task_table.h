@@ -55,7 +55,8 @@ struct DirectTask {
   Nanos started_at{};
   Nanos run_time{};
 
-  bool has_checkpoint = false;
+  bool has_checkpoint = false;  // other than checkpoint zero
+  bool has_zero = false;        // only that, when it was last interrupted
   TaskProgress progress;
   std::string lost_on;    // the host that last interrupted it
   std::string not_saved;  // the last reason reported for this start

@@ -21,6 +21,9 @@ std::vector<std::string> RealDirectories(const HostContext& context) {
   std::vector<std::string> directories = {context.setup.working_directory(),
                                           context.run.path(),
                                           DirectoryOf(ControlSocketPath())};
+  if (context.setup.job().is_submitted()) {
+    directories.push_back(DirectoryOf(context.run.path()));  // has the script
+  }
   std::istringstream others(ValueIn(context.environment, "HOME") + ":" +
                             ValueIn(context.environment, "PATH"));
   for (std::string directory; std::getline(others, directory, ':');) {

@@ -13,6 +13,7 @@
 #include "tasks/host/oom_watch.h"
 #include "tasks/host/run_clock.h"
 #include "tasks/host/save_forecast.h"
+#include "tasks/host/save_history.h"
 #include "tasks/job/job_builder.h"
 #include "tasks/run_directory.h"
 #include "tasks/tasks.pb.h"
@@ -39,6 +40,7 @@ struct HostContext {
   // Whoever signals the host has signalled its tasks too.
   bool got_sigterm = false;
   Nanos short_task_time{};  // see SaveHistory::NextCheckpoint()
+  LineLengths lines{};
 
   // Drops the message while home is not connected.
   std::function<void(const ToHome&)> send{};

@@ -11,7 +11,6 @@
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
 #include "tasks/host/spawn_task.h"
-#include "tasks/named_paths.h"
 #include "tasks/ports/port_option.h"
 #include "tasks/ports/task_listener.h"
 
@@ -53,17 +52,24 @@ bool HostedTask::MayHaveCheckpoints() const {
              0;
 }
 
+SavedTask HostedTask::Saved() const {
+  return context_.setup.has_saving()
+             ? InspectSavedTask(context_.run.Checkpoints(start_.id().task()))
+                   .value_or(SavedTask::kCheckpoint)
+             : SavedTask::kNothing;
+}
+
 // ---- starting ---------------------------------------------------------------
 
 void HostedTask::Start(const wire::Slot& slot) {
   context_.record(Event(TaskEvent::STARTED));
   if (context_.setup.has_saving() && !context_.can_save) {
-    RefreshPath(context_.run.Saved());
-    if (MayHaveCheckpoints()) {
+    if (IsWorthKeeping(Saved())) {
       SetVerdict(TaskEvent::UNFIT, context_.can_save.error().message);
       Finish();
       return;
     }
+    context_.run.Discard(start_.id().task());  // this start is not recorded
   }
   if (const Status launched = Launch(slot); !launched) {
     SetVerdict(TaskEvent::INTERRUPTED, launched.error().message);
@@ -103,6 +109,10 @@ TaskRelay::Spec HostedTask::SpecFor(const wire::Slot& slot) const {
       spec.checkpoints.restart = ChangedFiles::kRollBackSome;
     }
     spec.start_over = static_cast<TaskRelay::StartOver>(start_.start_over());
+    spec.takes_checkpoint_zero =
+        setup.job().is_submitted() || !setup.command().empty() ||
+        start_.id().start() > 0 || !context_.lines.AreShort();
+    spec.log = start_.log();
     spec.programs = context_.run.Programs();
     spec.real_directories = context_.real_directories;
     spec.is_shielded = context_.in_allocation;
@@ -163,6 +173,7 @@ TaskRelay::Hooks HostedTask::RelayHooks() {
     return SettleStreams();
   };
   hooks.on_thawed = [this] {
+    frozen_memory_.reset();
     if (input_) {
       input_->Resume(input_->Suspend());
     }
@@ -186,15 +197,25 @@ TaskRelay::Hooks HostedTask::RelayHooks() {
 }
 
 void HostedTask::OnRunning(const TaskRelay::StreamOffsets& offsets) {
+  const bool is_from_zero = relay_ && relay_->HasCheckpointZero();
   if (context_.ContinuesOutput()) {
     TaskEvent event = Event(TaskEvent::RUNNING);
     event.add_output()->set_end(offsets[STDOUT_FILENO]);
     event.add_output()->set_end(offsets[STDERR_FILENO]);
     event.set_has_started_over(relay_ && relay_->HasStartedOver());
+    event.set_is_from_zero(is_from_zero);
     context_.record(event);
   }
   state_ = State::kRunning;
-  saves_.OnRunning(Age(), relay_ && relay_->IsShielded());
+  saves_.OnRunning(Age(), relay_ && relay_->IsShielded() && !is_from_zero);
+  if (relay_ && !is_from_zero) {
+    unsaved_limit_.Start(LineLengths::kLongestUnsaved, [this] {
+      if (IsRunning() && !IsBeingStopped() && Saved() == SavedTask::kNothing) {
+        context_.lines.Add(Age());
+        CheckpointEarly();
+      }
+    });
+  }
   for (std::size_t i = 0; i < outputs_.size(); ++i) {
     if (const Status begun = outputs_.at(i).Begin(offsets.at(i + 1)); !begun) {
       SetVerdict(TaskEvent::FAILED, begun.error().message);
@@ -281,7 +302,9 @@ Result<TaskRelay::StreamOffsets> HostedTask::SettleStreams() {
   SSI_ASSIGN(offsets[STDOUT_FILENO], outputs_[0].Settle());
   SSI_ASSIGN(offsets[STDERR_FILENO], outputs_[1].Settle());
   SSI_TRY(context_.sync_log());
-  saved_cpu_seconds_ = Usage().cpu_seconds();
+  const TaskUsage usage = Usage();
+  frozen_memory_ = usage.memory();
+  saved_cpu_seconds_ = usage.cpu_seconds();
   NoteCpuUse(saved_cpu_seconds_);
   return offsets;
 }
@@ -323,12 +346,12 @@ void HostedTask::Tick() {
       return;
     }
   }
-  if (relay_ && !awaits_early_checkpoint_) {
+  if (relay_ && IsEarlyCheckpointDue()) {
     CheckpointEarly();
   }
 }
 
-void HostedTask::CheckpointEarly() {
+bool HostedTask::IsEarlyCheckpointDue() const {
   const Nanos every(
       SettingsOf(CheckpointOptionsOf(context_.setup.saving()), std::nullopt)
           .every());
@@ -337,10 +360,13 @@ void HostedTask::CheckpointEarly() {
            saves_.NextCheckpoint(every, bytes, context_.short_task_time)
                .value_or(Nanos::max());
   };
-  if (!is_due(0) || !is_due(BytesToSave())) {  // the first test is cheaper
+  return is_due(0) && is_due(BytesToSave());  // the first test is cheaper
+}
+
+void HostedTask::CheckpointEarly() {
+  if (std::exchange(awaits_early_checkpoint_, true)) {
     return;
   }
-  awaits_early_checkpoint_ = true;
   const auto on_done = [this](const Result<unsigned>& number) {
     awaits_early_checkpoint_ = false;
     if (!number && number.error().message != checkpoint::kContainerStarts &&
@@ -418,6 +444,7 @@ TaskUsage HostedTask::Usage() const {
       usage.set_memory(usage.memory() + PrivateMemoryOf(HostPid{pid}));
     }
   }
+  usage.set_memory(frozen_memory_.value_or(usage.memory()));
   peak_memory_ = std::max(peak_memory_, usage.memory());
   return usage;
 }

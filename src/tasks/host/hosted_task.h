@@ -12,6 +12,7 @@
 
 #include "proto/control.pb.h"
 #include "relay/task/task_relay.h"
+#include "restart/saved_task.h"
 #include "tasks/host/host_context.h"
 #include "tasks/host/input_pipe.h"
 #include "tasks/host/output_pipe.h"
@@ -104,6 +105,7 @@ class HostedTask {
   void FollowOutput();
   Result<TaskRelay::StreamOffsets> SettleStreams();
   void Checkpoint();
+  [[nodiscard]] bool IsEarlyCheckpointDue() const;
   void CheckpointEarly();
   void NoteCpuUse(double cpu_seconds);
 
@@ -135,6 +137,8 @@ class HostedTask {
   void AddOutput(TaskEvent& end);
   [[nodiscard]] TaskEvent Event(TaskEvent::Kind kind) const;
   [[nodiscard]] bool MayHaveCheckpoints() const;
+  // If in doubt, a checkpoint.
+  [[nodiscard]] SavedTask Saved() const;
 
   HostContext& context_;
   StartTask start_;
@@ -150,6 +154,8 @@ class HostedTask {
   double restore_cpu_seconds_ = 0;
   bool was_idle_ = false;  // when it was last saved or interrupted
   mutable std::uint64_t peak_memory_ = 0;  // as seen by Usage()
+  // Set while it is frozen, when the forks for its snapshots would count too.
+  std::optional<std::uint64_t> frozen_memory_;
   pid_t child_ = 0;
   Environment environment_;
   std::uint16_t port_ = 0;
@@ -165,6 +171,7 @@ class HostedTask {
   bool is_stopped_ = false;  // by home
   Timer limit_;              // the timeout, then the wait for SIGKILL
   Timer linger_;
+  Timer unsaved_limit_{context_.loop};  // for a line without checkpoint zero
 
   // Under --requeue.
   Nanos run_began_at_{};  // CLOCK_REALTIME

@@ -202,6 +202,9 @@ void HostedTask::OnRelayEnded(const TaskRelay::End& end) {
 void HostedTask::OnExited(int wait_status) {
   state_ = State::kExited;
   wait_status_ = wait_status;
+  if (verdict_ == TaskEvent::EXITED) {
+    context_.lines.Add(Age() - saves_.running_at());
+  }
   if (context_.setup.has_requeue() && verdict_ == TaskEvent::EXITED &&
       wait_status == W_EXITCODE(kRequeueStatus, 0)) {
     SetVerdict(TaskEvent::SAVED, fmt::format("status {}", kRequeueStatus));
@@ -263,10 +266,10 @@ void HostedTask::AwaitNodeSignal() {
 }
 
 void HostedTask::AddOutput(TaskEvent& end) {
-  const bool may_resume =
-      context_.setup.has_requeue()
-          ? end.kind() == TaskEvent::CANCELLED
-          : DisposalAfter(end) == Disposal::kResume && MayHaveCheckpoints();
+  const bool may_resume = context_.setup.has_requeue()
+                              ? end.kind() == TaskEvent::CANCELLED
+                              : DisposalAfter(end) == Disposal::kResume &&
+                                    Saved() == SavedTask::kCheckpoint;
   if (may_resume && end.kind() == TaskEvent::CANCELLED &&
       !context_.setup.streams_output()) {
     return;  // it is printed in one piece when the task has ended
@@ -279,7 +282,9 @@ void HostedTask::AddOutput(TaskEvent& end) {
     }
     *end.add_output() = std::move(output).value_or(SpooledOutput());
     if (const auto cause =
-            relay_ ? ExplainUnmappedIds(end.output().rbegin()->tail()) : "";
+            relay_ && !relay_->HasCheckpointZero()
+                ? ExplainUnmappedIds(end.output().rbegin()->tail())
+                : "";
         !cause.empty()) {
       context_.Notify(TaskNotice::WARNING, start_.id().task(), cause);
     }
@@ -290,6 +295,7 @@ void HostedTask::Finish() {
   state_ = State::kOver;
   InterruptIfSignalled();
   limit_.Stop();
+  unsaved_limit_.Stop();
   notice_.Stop();
   store_.Stop();
   context_.jobs->CleanUp(start_);

@@ -17,6 +17,26 @@ namespace ssi::tasks {
 // length, which is zero if unknown.
 Nanos LongestInterval(Nanos allocation);
 
+// Tells from the lines that have run on a host whether the next is worth a
+// checkpoint zero.
+class LineLengths {
+ public:
+  // A line without checkpoint zero is saved when it has run for this long.
+  static constexpr Nanos kLongestUnsaved = std::chrono::seconds(2);
+
+  // For a line that has ended, or has outlasted kLongestUnsaved.
+  void Add(Nanos run_time) {
+    short_in_a_row_ = run_time < kShort ? short_in_a_row_ + 1 : 0;
+  }
+  [[nodiscard]] bool AreShort() const { return short_in_a_row_ >= kProof; }
+
+ private:
+  static constexpr Nanos kShort = std::chrono::milliseconds(500);
+  static constexpr std::uint64_t kProof = 3;
+
+  std::uint64_t short_in_a_row_ = 0;
+};
+
 class SaveHistory {
  public:
   // The first checkpoint is never put off for longer.
@@ -29,12 +49,13 @@ class SaveHistory {
   bool OnFailed(Nanos now, const std::string& reason);
 
   // An allocation may end at any time. So a task is saved after a few seconds,
-  // which also shields it, and then at growing intervals until they reach
+  // and then at growing intervals until they reach
   // `every`. The first waits longer for much `memory`, and if other tasks have
   // finished within `short_task_time`.
   [[nodiscard]] std::optional<Nanos> NextCheckpoint(
       Nanos every, std::uint64_t memory, Nanos short_task_time) const;
   void Describe(Nanos now, TaskEvent& end) const;
+  [[nodiscard]] Nanos running_at() const { return running_at_; }
   [[nodiscard]] Nanos saved_until() const { return saved_until_; }
 
  private:

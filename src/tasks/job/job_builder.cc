@@ -7,6 +7,7 @@
 #include "base/files.h"
 #include "base/gpus.h"
 #include "base/paths.h"
+#include "checkpoint/files/task_files.h"
 #include "fs/same_file.h"
 #include "proto/task_numbers.h"
 #include "relay/task/private_directories.h"
@@ -20,6 +21,21 @@ namespace {
 
 constexpr std::array kJobIdVariables = {"SLURM_JOB_ID", "SLURM_JOBID",
                                         "PBS_JOBID"};
+
+// The directory of a submitted job, with its script and its checkpoints, is
+// named by its id too.
+std::vector<std::string> OwnPathsOf(const TaskJob& job,
+                                    const TaskRelay::Spec& spec) {
+  auto paths =
+      LocalPathsWithId(ExpandWords(job.script.words, spec.environment), job.id);
+  std::erase_if(paths, [&spec](const std::string& own) {
+    return std::ranges::any_of(spec.real_directories,
+                               [&own](const std::string& real) {
+                                 return checkpoint::LeadsInto(real, own);
+                               });
+  });
+  return paths;
+}
 
 }  // namespace
 
@@ -121,8 +137,7 @@ Result<std::vector<std::string>> JobBuilder::Build(
     SetVariable(spec.environment, kRequeueVariable, std::to_string(::getpid()));
   }
   if (gives_own_jobs() && job.is_movable) {
-    spec.own_paths = LocalPathsWithId(
-        ExpandWords(job.script.words, spec.environment), job.id);
+    spec.own_paths = OwnPathsOf(job, spec);
   }
   spec.serves_containers =
       job.is_movable &&
@@ -133,9 +148,10 @@ Result<std::vector<std::string>> JobBuilder::Build(
                                 spec.environment));
     spec.real_directories.push_back(ProgramDirectory());
   }
-  spec.is_traced_from_start =
-      job.is_movable && early_tracing_.IsNeeded(job.script, spec.environment,
-                                                spec.new_directories);
+  if (job.is_movable && !spec.takes_checkpoint_zero) {
+    spec.takes_checkpoint_zero =
+        id_needs_.NeedsRealIds(job.script, spec.environment);
+  }
   warnings.push_back(
       UnmetOptions(job, MemoryOf(job.request, node_), spec.environment));
   std::erase(warnings, "");

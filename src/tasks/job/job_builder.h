@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "relay/task/task_relay.h"
-#include "tasks/job/early_tracing.h"
+#include "tasks/job/id_needs.h"
 #include "tasks/job/site_scratch.h"
 #include "tasks/job/task_environment.h"
 #include "tasks/tasks.pb.h"
@@ -48,7 +48,7 @@ class JobBuilder {
   bool is_submitted_ = false;
   WorkerJob worker_;
   SiteScratch scratch_;
-  EarlyTracing early_tracing_;
+  IdNeeds id_needs_;
   // Only the ssirun that has set up this host has checked it.
   std::optional<bool> shares_tmpdir_;
   std::optional<std::map<std::string, std::string>>

@@ -5,6 +5,7 @@
 
 #include "base/files.h"
 #include "base/paths.h"
+#include "checkpoint/store/checkpoint_zero.h"
 #include "checkpoint/store/directories.h"
 #include "checkpoint/store/store.h"
 #include "fs/same_file.h"
@@ -84,6 +85,9 @@ Result<std::set<unsigned>> Segments::OfCheckpoints() const {
     // An unreadable one may need any segment.
     segments.insert(
         store.Read(number).value_or(checkpoint::Manifest()).undo_segment());
+  }
+  if (const auto zero = checkpoint::ReadCheckpointZero(store_)) {
+    segments.insert(zero->undo_segment());
   }
   return segments;
 }

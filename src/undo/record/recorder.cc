@@ -105,26 +105,12 @@ std::vector<std::string> Recorder::LocalDirectories() const {
 }
 
 std::set<std::string> Recorder::TakeWrittenPaths() {
-  auto paths = recording_ ? recording_->files.LocalPaths()
-                          : std::exchange(early_writes_, {});
+  auto paths =
+      recording_ ? recording_->files.LocalPaths() : std::set<std::string>();
   std::erase_if(paths, [this](const std::string& path) {
     return !paths_.At(path).is_covered;
   });
   return paths;
-}
-
-void Recorder::NoteEarlyWrite(const FileChange& change) {
-  constexpr std::size_t kMaxPaths = 10'000;
-  if (change.kind > FileChange::Kind::kRename ||
-      options_.task.private_directories().empty() ||
-      early_writes_.size() >= kMaxPaths) {
-    return;
-  }
-  if (const auto place = paths_.Resolve(change.thread, change.file);
-      place && place->is_covered &&
-      !IsInOrBelow(place->path, options_.working_directory)) {
-    early_writes_.insert(place->path);
-  }
 }
 
 std::optional<std::int64_t> Recorder::WriteForJob(
@@ -175,7 +161,6 @@ void Recorder::BeginDirectWrites(FdOfThread holder) {
 
 Recorder::Verdict Recorder::Before(const FileChange& change) {
   if (!recording_) {
-    NoteEarlyWrite(change);
     return {};
   }
   last_call_ = MonotonicCoarse();

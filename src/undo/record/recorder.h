@@ -73,7 +73,6 @@ class Recorder final : public FileChangeObserver {
   };
 
   Handling Dispatch(const FileChange& change);
-  void NoteEarlyWrite(const FileChange& change);
   void SettleClosed(bool polls);
   void SettleTrapped();
   void Write();
@@ -82,7 +81,6 @@ class Recorder final : public FileChangeObserver {
   Options options_;
   JobPaths paths_;
   ChangeNoteKeeper note_;
-  std::set<std::string> early_writes_;
   PendingRepeats repeats_;
   CloseWatcher closes_;
   std::unique_ptr<Recording> recording_;

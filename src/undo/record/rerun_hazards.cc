@@ -11,8 +11,9 @@ RerunHazards::Past RerunHazards::PastOf(const FileInfo& info) const {
   return info.modified_at() < started_at_ ? Past::kUntouched : Past::kTouched;
 }
 
-// A task is not traced before its first checkpoint. So a file that it has open
-// then, and that has changed since its start, counts as changed by the task.
+// A task without checkpoint zero is not traced before its first checkpoint. So
+// a file that it has open then, and that has changed since its start, counts as
+// changed by the task.
 bool RerunHazards::IsHazard(const Record& record, const File& file) {
   const bool is_own = file.past == Past::kAbsent || file.past == Past::kOwn;
   const bool has_own_data = file.past == Past::kOwn && !file.is_empty;

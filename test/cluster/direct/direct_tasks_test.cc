@@ -135,6 +135,16 @@ TEST_CASE("failures and refusals keep a task's work") {
   CheckGroup("failures", "^long");
 }
 
+TEST_CASE("neither an early crash nor a purge repeats work", "[sample]") {
+  (void)CriuOrSkip();
+  CheckGroup("repeats", "^sample");
+}
+
+TEST_CASE("a task repeats no work in silence, and keeps its files") {
+  (void)CriuOrSkip();
+  CheckGroup("repeats", "^long");
+}
+
 TEST_CASE("a task is saved although every process gets SIGTERM", "[sample]") {
   (void)CriuOrSkip();
   CheckGroup("allocations", "^sample");

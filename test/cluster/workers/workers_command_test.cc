@@ -1,5 +1,7 @@
 // Tests `ssictl workers` with real daemons and a fake batch system. The cases
 // are functions of the script `run`.
+#include <unistd.h>
+
 #include <string>
 
 #include <catch2/catch.hpp>
@@ -53,6 +55,19 @@ TEST_CASE("submitted jobs depend on each other, are retried and cancelled",
 TEST_CASE("submitted jobs go on after ssictl up", "[sample]") {
   (void)CriuOrSkip();
   CHECK(RunCase("submitted_before_restart") == "exit 0");
+}
+
+TEST_CASE("a job in a group's directory is not retried after a purge",
+          "[sample]") {
+  (void)CriuOrSkip();
+  CHECK(RunCase("submitted_and_purged") == "exit 0");
+}
+
+TEST_CASE("a worker does not run another user's programs", "[sample]") {
+  if (::geteuid() != 0) {
+    SkipTest("only root can give a file away");
+  }
+  CHECK(RunCase("replaced_programs") == "exit 0");
 }
 
 TEST_CASE("a short job checks the site", "[sample]") {

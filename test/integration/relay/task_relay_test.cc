@@ -410,11 +410,10 @@ TEST_CASE("a task's lock is not lost unnoticed") {
 TEST_CASE("a task that cannot be saved says so early, and once", "[long]") {
   const TaskDirectory directory;
   HostedTask task("ipcmk -S 1; gate one");
-  task.spec.checkpoints.every = 5s;
+  task.spec.takes_checkpoint_zero = true;
   task.Start();
   task.Await([&task] { return task.notices.contains("cannot be saved"); });
-  CHECK(!fs::exists("saved"));
-  task.Await([] { return fs::exists("saved/task/kept"); });
+  CHECK(task.freezes == 0);
   CHECK_THAT(task.Stop(), Contains("System V"));
   CHECK(std::ranges::count(task.notices, '\n') == 1);
 }

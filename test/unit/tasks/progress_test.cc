@@ -63,6 +63,23 @@ TEST_CASE("checkpoints keep a task alive only if it runs between them") {
                 {EndBy(TaskEvent::OTHER, 0s, TaskEvent::SAVED)}) == 100);
 }
 
+TEST_CASE("checkpoints that count as none are no progress") {
+  auto running = EndBy({}, 0s, TaskEvent::RUNNING);
+  running.set_is_from_zero(true);
+  const auto end = EndBy(TaskEvent::TIME_LIMIT, 4h);
+  CHECK(TriesOf(kFreshWorker, {running, end}) == 2);
+  TaskProgress progress;
+  for (const Nanos start : {0h, 5h}) {
+    CHECK(progress.WhyHopeless(2).empty());
+    progress.OnStarted(kFreshWorker, start);
+    progress.OnEvent(running, start);
+    progress.OnEvent(EndBy({}, 0s, TaskEvent::CHECKPOINTED), start + 2s);
+    progress.VoidCheckpoints();
+    progress.OnEvent(end, start + 4h);
+  }
+  CHECK_THAT(progress.WhyHopeless(2), Contains("outlasts a whole allocation"));
+}
+
 TEST_CASE("a task avoids a node with too little time left") {
   TaskProgress progress;
   progress.OnStarted(kFreshWorker, 0s);

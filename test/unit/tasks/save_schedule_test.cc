@@ -29,6 +29,17 @@ TEST_CASE("the interval grows until saving takes 2 % of the time") {
   CHECK(interval(48h, 10min) == *options.every);
 }
 
+TEST_CASE("lines count as short after three in a row, and until a long one") {
+  LineLengths lines;
+  for (const Nanos time : {9ms, 9ms, 600ms, 9ms, 9ms, 400ms}) {
+    CHECK(!lines.AreShort());
+    lines.Add(time);
+  }
+  CHECK(lines.AreShort());
+  lines.Add(LineLengths::kLongestUnsaved);
+  CHECK(!lines.AreShort());
+}
+
 TEST_CASE("the time for a save follows the measured rates") {
   SaveRates rates;
   CHECK(InSeconds(rates.TimeFor(kGiga, kGiga)) == Approx(10));

@@ -137,8 +137,13 @@ long_acl_is_copied() {
   setfacl -R -m g:4242:rX project
   exits 0 direct --checkpoint saved cp -a project copy
   same "$(getfacl -c copy copy/data)" "$(getfacl -c project project/data)"
-  if ((EUID != 0)); then
-    exits 1 direct --checkpoint saved sh -c 'cp -a pro?ect hidden'
+  exits 0 direct --checkpoint saved sh -c 'cp -a pro?ect unnamed'
+  same "$(getfacl -c unnamed/data)" "$(getfacl -c project/data)"
+  if ((EUID != 0)); then # short lines are traced only if they name it
+    yes true | head -n 20 >tasks
+    printf '%s\n' 'cp -a project named' true true true 'cp -a pro?ect hidden' >>tasks
+    exits 1 direct --checkpoint saved -S 1 -q tasks
+    same "$(getfacl -c named/data)" "$(getfacl -c project/data)"
     has err 'Name the project directory in the line'
   fi
   stop c-701 login

@@ -139,6 +139,8 @@ check_resumed_command() {
   ends 3
   cmp out <(seq 200000 && printf '%s\n' A B C)
   same "$(starts)" 3
+  # It has failed after an append, so its checkpoint zero is kept.
+  (($# == 0)) || prints '^removed the checkpoints of 1 failed task' ssictl clean saved
   left_nothing
 }
 

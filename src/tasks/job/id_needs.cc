@@ -1,21 +1,17 @@
-#include "tasks/job/early_tracing.h"
+#include "tasks/job/id_needs.h"
 
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <sstream>
+#include <array>
 
 #include "call_tracer/id_proxy.h"
-#include "checkpoint/files/find_files.h"
-#include "checkpoint/files/local_files.h"
-#include "fs/same_file.h"
-#include "tasks/named_paths.h"
 
 namespace ssi::tasks {
 
-EarlyTracing::EarlyTracing()
+IdNeeds::IdNeeds()
     : other_groups_(
           static_cast<std::size_t>(std::max(::getgroups(0, nullptr), 0))) {
   (void)!::getgroups(static_cast<int>(other_groups_.size()),
@@ -23,9 +19,8 @@ EarlyTracing::EarlyTracing()
   std::erase(other_groups_, ::getegid());
 }
 
-bool EarlyTracing::IsNeeded(const JobScript& script,
-                            const Environment& environment,
-                            const std::vector<std::string>& own) {
+bool IdNeeds::NeedsRealIds(const JobScript& script,
+                           const Environment& environment) {
   // rsync takes every unmapped group for one of the user's.
   if (script.Mentions("setfacl") ||
       (!other_groups_.empty() &&
@@ -41,12 +36,11 @@ bool EarlyTracing::IsNeeded(const JobScript& script,
   paths.insert(".");
   int lookups_left = 200;
   for (const std::string& path : paths) {
-    if (std::ranges::any_of(own, std::bind_front(IsInOrBelow, path)) ||
-        (!known_.contains(path) && --lookups_left < 0)) {
+    if (!known_.contains(path) && --lookups_left < 0) {
       continue;
     }
     const auto [entry, is_new] = known_.try_emplace(path);
-    entry->second = is_new ? IsNeededFor(path) : entry->second;
+    entry->second = is_new ? HasOtherIds(path) : entry->second;
     if (entry->second) {
       return true;
     }
@@ -54,7 +48,7 @@ bool EarlyTracing::IsNeeded(const JobScript& script,
   return false;
 }
 
-bool EarlyTracing::IsNeededFor(const std::string& path) const {
+bool IdNeeds::HasOtherIds(const std::string& path) const {
   std::string existing = path;
   struct stat info {};
   while (::stat(existing.c_str(), &info) != 0) {
@@ -65,10 +59,7 @@ bool EarlyTracing::IsNeededFor(const std::string& path) const {
   }
   return std::ranges::count(other_groups_, info.st_gid) > 0 ||
          ::getxattr(existing.c_str(), kAccessAcl, nullptr, 0) > 0 ||
-         ::getxattr(existing.c_str(), kDefaultAcl, nullptr, 0) > 0 ||
-         (path.starts_with('/') && !IsTemporaryPath(path) &&
-          ::access(existing.c_str(), W_OK) == 0 &&
-          checkpoint::IsOnOtherLocalDisk(existing));
+         ::getxattr(existing.c_str(), kDefaultAcl, nullptr, 0) > 0;
 }
 
 std::string ExplainUnmappedIds(const std::string& output) {
