@@ -38,7 +38,8 @@ bool IsUsableAsItIs(const std::string& state) {
   return !CheckTrusted(PrivatePartOf(state)) &&
          std::ranges::all_of(kWorkParts, is_safe) &&
          std::ranges::all_of(kOtherParts, is_safe) &&
-         (is_own("") || std::ranges::any_of(kWorkParts, is_own));
+         (is_own("") || std::ranges::any_of(kWorkParts, is_own) ||
+          std::ranges::any_of(kOtherParts, is_own));
 }
 
 // Creates it if need be.

@@ -34,6 +34,7 @@ Status WriteStored(const std::string& path,
 Status ReadStored(const std::string& path,
                   google::protobuf::MessageLite& message) {
   SSI_ASSIGN(const std::string text, ReadFile(path));
+  SSI_TRY(CheckTrusted(path));
   if (text.starts_with("ssi queue ") && !text.starts_with(kQueueFormat)) {
     return Fail(ErrorCode::kUnsupported, "a later release of ssi wrote {}",
                 path);
