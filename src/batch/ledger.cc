@@ -217,6 +217,11 @@ void Ledger::AddTask(std::string line) {
     task.id = *id;
     task.attempt = found_.history.line(*id).attempts;
     journal_->AddAgain(*id);
+    if (!options_.direct && checkpoints_.Of(*id) == CheckpointState::kSaved) {
+      WarnAt(line_number_,
+             "this line has begun as a direct task, and can go on from its "
+             "checkpoint only with --direct");
+    }
   }
   queue_.Add(task);
   if (queue_.given_up()) {

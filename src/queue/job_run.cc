@@ -49,7 +49,8 @@ JobRun::JobRun(Loop& loop, const Store& store, std::shared_ptr<QueuedJob> job,
     const Element element = job_->At(start.id().task() - 1);
     const Words variables = element.Variables();
     start.set_job_id(element.job_id());
-    start.set_log(element.Logs("").back());
+    const Words logs = element.Logs("");
+    start.mutable_logs()->Add(logs.begin(), logs.end());
     start.mutable_variables()->Add(variables.begin(), variables.end());
   };
   executor_ = tasks::DirectExecutorFor(std::move(options))(loop, *this);

@@ -1,6 +1,7 @@
 #include "restart/start_over.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <ranges>
 
 #include "checkpoint/files/task_files.h"
@@ -42,13 +43,18 @@ Status UndoChanges(UndoPlan& undo, const std::string& directory,
 
 Planned<JobOptions::UndoLog> RollBackToZero(
     const std::string& directory, ChangedFiles changed,
+    const std::vector<std::string>& logs,
     const checkpoint::OtherWriters& others, const NoticePrinter& say) {
   const auto zero = checkpoint::ReadCheckpointZero(directory);
   if (!zero) {
     return std::unexpected(RefusalForStoredData(zero.error()));
   }
-  SSI_ASSIGN(const auto undo, UndoPlan::Make({directory, *zero, changed, others,
-                                              std::identity()}));
+  UndoPlan::Request request{directory, *zero, changed, others, std::identity()};
+  for (const std::string& log : logs) {
+    std::error_code unused;
+    request.dispensable.insert(std::filesystem::weakly_canonical(log, unused));
+  }
+  SSI_ASSIGN(const auto undo, UndoPlan::Make(std::move(request)));
   SSI_TRY(UndoChanges(*undo, directory, say));
   SSI_TRY(ClearOwnPaths(zero->task(), directory));
   SSI_ASSIGN(const auto state, undo->Finish());

@@ -13,9 +13,11 @@
 namespace ssi {
 
 // Rolls the files back to checkpoint zero. Returns what the undo log needs in
-// order to go on from there.
+// order to go on from there. Other jobs may have emptied the task's `logs`, as
+// it is about to do itself; those stay as they are.
 Planned<JobOptions::UndoLog> RollBackToZero(
     const std::string& directory, ChangedFiles changed,
+    const std::vector<std::string>& logs,
     const checkpoint::OtherWriters& others, const NoticePrinter& say);
 
 // Puts the task's files back if that is needed. Fails, with the reason, if a

@@ -192,7 +192,8 @@ Status UndoPlan::CheckProblems(const std::vector<undo::Finding>& problems,
                                std::string_view advice) {
   std::vector<std::string> lines;
   for (const undo::Finding& problem : problems) {
-    if (!IsSavedWhole(problem.path)) {
+    if (!IsSavedWhole(problem.path) &&
+        !request_.dispensable.contains(problem.path)) {
       lines.push_back(LineOf(problem));
     }
   }

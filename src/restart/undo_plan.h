@@ -26,6 +26,7 @@ class UndoPlan {
     ChangedFiles changed;
     const checkpoint::OtherWriters& others;
     undo::RealPath real_path;
+    std::set<std::string> dispensable{};  // left if they cannot be put back
   };
   // Changes nothing. Fails if the restart is refused.
   static Planned<std::shared_ptr<UndoPlan>> Make(Request request);

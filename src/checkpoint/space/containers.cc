@@ -16,8 +16,6 @@
 
 namespace ssi::checkpoint {
 
-namespace {
-
 Status CheckNoContainerStarts(std::span<const HostPid> processes) {
   const bool starts = std::ranges::any_of(processes, [](HostPid pid) {
     return ReadThreadName(pid).value_or("") == kContainerClientName &&
@@ -25,8 +23,6 @@ Status CheckNoContainerStarts(std::span<const HostPid> processes) {
   });
   return starts ? Fail(ErrorCode::kRetry, "{}", kContainerStarts) : Status();
 }
-
-}  // namespace
 
 std::string ContainerOf(HostPid thread) {
   std::error_code gone;

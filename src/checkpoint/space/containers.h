@@ -16,6 +16,8 @@ namespace ssi::checkpoint {
 inline constexpr const char* kContainerClientName = "ssi-apptainer";
 // The refusal meanwhile, which is worth no warning.
 inline constexpr const char* kContainerStarts = "a container is starting";
+// Fails with that text and kRetry.
+Status CheckNoContainerStarts(std::span<const HostPid> processes);
 
 // The file with the Container message for this root.
 inline std::string ContainerRecordOf(const std::string& root) {

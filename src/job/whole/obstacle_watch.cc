@@ -11,6 +11,7 @@
 #include "checkpoint/objects/system_v.h"
 #include "checkpoint/obstacles.h"
 #include "checkpoint/processes/process_tree.h"
+#include "checkpoint/space/containers.h"
 #include "checkpoint/store/obstacle_note.h"
 
 namespace ssi {
@@ -37,7 +38,7 @@ std::optional<std::string> VisibleObstacle(HostPid root, bool reconnects) {
   const std::vector<HostPid> processes = checkpoint::TreeBelow(root);
   const auto found =
       checkpoint::FindObstacles(processes, ::getpid(), reconnects);
-  if (!found) {
+  if (!found || !checkpoint::CheckNoContainerStarts(processes)) {
     return std::nullopt;
   }
   const Status system_v = checkpoint::CheckUsesNoSystemV(processes);

@@ -29,7 +29,7 @@ struct TaskPlan {
   std::shared_ptr<SignalShield> shield;
   // Set if the files have been rolled back to checkpoint zero.
   std::optional<JobOptions::UndoLog> zero{};
-  std::string log_notice{};  // for Spec::log
+  std::string log_notice{};  // for Spec::logs
 
   // That needs a private /var/tmp.
   [[nodiscard]] bool ServesContainers() const;

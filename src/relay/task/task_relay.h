@@ -70,8 +70,8 @@ class TaskRelay {
     bool serves_containers = false;  // see relay/containers
     // Or else it is neither traced nor recorded before its first checkpoint.
     bool takes_checkpoint_zero = false;
-    // Of a submitted job. It learns there of work that is repeated or undone.
-    std::string log;
+    // Of a submitted job. The last tells of work that is repeated or undone.
+    std::vector<std::string> logs;
     // Once it is traced; see call_tracer/signal_shield.h.
     bool is_shielded = false;
     const std::atomic<bool>* hold = nullptr;

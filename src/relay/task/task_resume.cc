@@ -45,7 +45,7 @@ void NotifyTaskUser(const std::string& text) {
 }
 
 std::string LogNotice(const TaskPlan& plan, const std::string& text) {
-  return plan.spec.log.empty() ? "" : "ssibatch: " + WordedForTask(text);
+  return plan.spec.logs.empty() ? "" : "ssibatch: " + WordedForTask(text);
 }
 
 // Whether the node has signalled all its processes, which CRIU may not survive.
@@ -93,8 +93,9 @@ class TaskRestorer {
     checkpoint::ObstacleNote::Remove(job_.store().directory());
     // Not earlier: CRIU compares the sizes of open files.
     if (!plan_.log_notice.empty() &&
-        ::access(plan_.spec.log.c_str(), W_OK) == 0) {
-      std::ofstream(plan_.spec.log, std::ios::app) << plan_.log_notice << '\n';
+        ::access(plan_.spec.logs.back().c_str(), W_OK) == 0) {
+      std::ofstream(plan_.spec.logs.back(), std::ios::app)
+          << plan_.log_notice << '\n';
     }
     for (const std::string& change :
          checkpoint::FormerAddresses::OfJob().changes()) {
@@ -262,7 +263,7 @@ Planned<HostPid> ForkFromZero(TaskPlan plan, checkpoint::OtherWriters& others) {
       plan.zero,
       RollBackToZero(wanted.directory,
                      wanted.restart.value_or(ChangedFiles::kRollBackExactly),
-                     others, NotifyTaskUser));
+                     plan.spec.logs, others, NotifyTaskUser));
   return ForkCommand(plan, 0);
 }
 

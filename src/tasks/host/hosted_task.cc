@@ -112,7 +112,7 @@ TaskRelay::Spec HostedTask::SpecFor(const wire::Slot& slot) const {
     spec.takes_checkpoint_zero =
         setup.job().is_submitted() || !setup.command().empty() ||
         start_.id().start() > 0 || !context_.lines.AreShort();
-    spec.log = start_.log();
+    spec.logs.assign(start_.logs().begin(), start_.logs().end());
     spec.programs = context_.run.Programs();
     spec.real_directories = context_.real_directories;
     spec.is_shielded = context_.in_allocation;

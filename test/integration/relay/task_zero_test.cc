@@ -88,6 +88,21 @@ TEST_CASE("a log that others share gets a task's first lines once") {
   CHECK(ReadAllOf("log") == "a\ntheirs\nb\ntheirs\nc\n");
 }
 
+TEST_CASE("a log that each job empties does not prevent a new start") {
+  const TaskDirectory directory;
+  if (GENERATE(false, true)) {
+    std::ofstream("log") << "older\n";
+  }
+  ZeroTask task(
+      ": >log; echo a >>log; echo row >>rows; gate one; echo b >>log");
+  task.spec.logs = {"log"};
+  task.CrashAt("one");
+  std::ofstream("log", GENERATE(std::ios::trunc, std::ios::app)) << "theirs\n";
+  CHECK(task.Finish() == "exit 0");
+  CHECK(ReadAllOf("log") == "a\nb\n");
+  CHECK(ReadAllOf("rows") == "row\n");
+}
+
 TEST_CASE("a rollback to checkpoint zero clears only what the task has made") {
   const TaskDirectory directory;
   const TemporaryDirectory disk;
@@ -156,7 +171,7 @@ TEST_CASE("a task that has never been savable keeps what it has delivered") {
   const Driver driver;
   ZeroTask task("gate one; " + driver.Connect() +
                 "echo result >>results; gate two; echo $SSI_JOB_NOTICE");
-  task.spec.log = "log";
+  task.spec.logs = {"log"};
   task.RunTo("one");
   if (GENERATE(false, true)) {
     REQUIRE(task.Checkpoint() == "");
@@ -197,7 +212,7 @@ TEST_CASE("after a late obstacle, the log names the files that are displaced") {
   std::ofstream("log") << "begun\n";
   ZeroTask task("gate one; " + driver.Connect() +
                 "echo result >>results; gate two");
-  task.spec.log = "log";
+  task.spec.logs = {"log"};
   task.RunTo("one");
   REQUIRE(task.Stop() == "");
   auto manifest = checkpoint::ReadManifestIn("saved/task/1").value();
