@@ -26,8 +26,8 @@ struct GroupDirectory {
   test::TemporaryDirectory top;
   std::string state = top.path() + "/project";
   std::string private_part = fmt::format("{}/ssi-{}", state, ::geteuid());
-  test::Environment home{"XDG_STATE_HOME", top.path().c_str()};
-  test::Environment chosen{kStateDirVariable, state.c_str()};
+  test::Environment home{"XDG_STATE_HOME", top.path()};
+  test::Environment chosen{kStateDirVariable, state};
 };
 
 TEST_CASE_METHOD(GroupDirectory, "a user's own state directory is used whole") {
