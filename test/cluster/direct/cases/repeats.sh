@@ -196,6 +196,23 @@ long_space_includes_programs() {
   (($(du -sm saved | cut -f1) <= $(grep -oP 'will need about \K[0-9]+(?=\S* MiB)' err) + 2))
 }
 
+# Usage is measured whenever somebody looks, also while the task is frozen.
+long_snapshots_do_not_count_as_memory() {
+  up
+  lines "python3 -Sc 'import os; kept = os.urandom(400 << 20); os.system(\"hold a\")'"
+  start --checkpoint saved -q tasks
+  local task=$JOB
+  await_starts 1
+  spawn sh -c 'until [ -e go ]; do ssictl ps & sleep 0.005; done; wait' >/dev/null 2>&1
+  for _ in {1..20}; do
+    ssictl checkpoint "$task" >/dev/null
+  done
+  touch go
+  ends 0
+  ends 0 "$task"
+  prints 'peak memory 4[0-4][0-9]\.' ssictl why "$(ssictl tasks | awk 'END { print $1 }')"
+}
+
 long_run_directory_that_others_can_change() {
   up
   lines "$APPENDS"
