@@ -33,7 +33,8 @@ bool WasInterruptedByStop(HostPid thread, const Registers& registers) {
   }
   const auto* row =
       supervisor::FindCall(static_cast<int>(registers.call_number()));
-  return IsDeviceReadCutShort(thread, registers) ||
+  return (IsDeviceReadCutShort(thread, registers) &&
+          !IsRewound(thread, registers)) ||
          (registers.result() == -EINTR && row != nullptr &&
           row->Has(supervisor::kEintrAtFreeze));
 }
