@@ -26,8 +26,7 @@ std::string DescribeSpace(const SpaceFacts& facts) {
       "scratch file system (SSI_STATE_DIR)";
   const std::string need = fmt::format(
       "checkpoints will need about {} in {} ({} task{} with {} images of {}, "
-      "and "
-      "{} of programs and libraries)",
+      "and {} of programs and libraries)",
       FormatSize(facts.needed()), facts.directory, facts.tasks,
       facts.tasks == 1 ? "" : "s", facts.images_per_task,
       FormatSize(facts.image), FormatSize(facts.programs));
