@@ -186,7 +186,7 @@ TEST_CASE("tasks are saved without the calls that RHEL 8 lacks",
 TEST_CASE("direct tasks work without the calls that RHEL 8 lacks",
           "[.][alone]") {
   (void)CriuOrSkip();
-  CheckGroup(GENERATE("saving", "requeue", "commands"), "", "rhel8");
+  CheckGroup(GENERATE("saving", "requeue", "commands", "repeats"), "", "rhel8");
 }
 
 TEST_CASE("direct tasks suit the directories and kernels of sites",

@@ -58,6 +58,26 @@ long_with_options() {
   survives job connection ring
 }
 
+# A stop cuts such a call short, and CRIU rewinds it. The tracer that attaches at a job's
+# first checkpoint, or after a restore, must not do so again.
+sample_checkpoint_during_a_large_random_read() {
+  up
+  local call options
+  for call in 'os.getrandom(size)' 'os.pread(device, size, 0)'; do
+    for options in '' '--direct --near n2,n3'; do
+      rm -rf go out saved
+      spawn ssirun $options --checkpoint saved python3 -Sc "import os
+device = os.open('/dev/urandom', os.O_RDONLY); size = 8 << 20; print(os.uname()[1], flush=True)
+while not os.path.exists('go'): assert len($call) == size" >out 2>err
+      eventually test -s out
+      ssictl checkpoint "$JOB" >/dev/null
+      [[ -z $options ]] || prints 'is on' ssictl migrate "$JOB" "$(other_than "$(<out)")"
+      touch go
+      ends 0
+    done
+  done
+}
+
 long_large_unnamed_file() {
   up
   survives task scratch

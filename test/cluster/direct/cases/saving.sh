@@ -37,27 +37,6 @@ sample_expel_and_wait_on_disk() {
   check_moved
 }
 
-# A stop cuts such a call short, and CRIU rewinds it. The tracer that attaches at a job's
-# first checkpoint, or after a restore, must not do so again.
-sample_checkpoint_during_a_large_random_read() {
-  up
-  local call options
-  for call in 'os.getrandom(size)' 'os.pread(device, size, 0)'; do
-    for options in '' '--direct --near n2,n3'; do
-      rm -rf go out saved
-      # shellcheck disable=SC2086
-      spawn ssirun $options --checkpoint saved python3 -Sc "import os
-device = os.open('/dev/urandom', os.O_RDONLY); size = 8 << 20; print(os.uname()[1], flush=True)
-while not os.path.exists('go'): assert len($call) == size" >out 2>err
-      eventually test -s out
-      ssictl checkpoint "$JOB" >/dev/null
-      [[ -z $options ]] || prints 'is on' ssictl migrate "$JOB" "$(other_than "$(<out)")"
-      touch go
-      ends 0
-    done
-  done
-}
-
 long_leave() {
   start_task
   ssictl_on "$FROM" leave
