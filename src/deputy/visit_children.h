@@ -23,8 +23,8 @@ class VisitChildren {
     known_.emplace(earlier.begin(), earlier.end());
   }
   void End() { known_.reset(); }
-  // Returns each new child once, unless it has executed a program: programs
-  // start at home. Returns none outside a visit.
+  // Returns each new child once, unless it has executed a program or is about
+  // to: programs start at home. Returns none outside a visit.
   std::vector<HostPid> TakeNew(HostPid parent);
 
  private:
