@@ -11,8 +11,8 @@ namespace ssi::batch {
 namespace {
 
 // By CheckpointState.
-constexpr std::array<std::string_view, 3> kCheckpointStateNames = {
-    "none", "saved", "set-aside"};
+constexpr std::array<std::string_view, 4> kCheckpointStateNames = {
+    "none", "saved", "set-aside", "void"};
 
 }  // namespace
 

@@ -13,6 +13,7 @@ enum class CheckpointState : std::uint8_t {
   kNone,
   kSaved,     // its next start goes on from them
   kSetAside,  // it has failed, and goes on from them only on request
+  kVoid,      // it was cancelled while it could not be saved
 };
 
 class CheckpointStates {

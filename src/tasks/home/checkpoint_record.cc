@@ -17,6 +17,14 @@ SavedTask CheckpointRecord::Inspect(std::uint64_t task) const {
       .value_or(SavedTask::kCheckpoint);
 }
 
+bool CheckpointRecord::TakeVoid(std::uint64_t task) {
+  if (client_.CheckpointStateOf(task) != CheckpointState::kVoid) {
+    return false;
+  }
+  Forget(task);
+  return Inspect(task) == SavedTask::kNothing;
+}
+
 // One that is wanted and gone stays set aside, so that --resume starts afresh.
 // Release 0.8 has recorded none.
 void CheckpointRecord::OnAttempt(const batch::Task& task,
@@ -57,8 +65,22 @@ void CheckpointRecord::OnEvent(DirectTask& task, const TaskEvent& event) {
   }
 }
 
-void CheckpointRecord::OnEnded(const TaskEvent& end) {
+bool CheckpointRecord::IsUnsaved(const DirectTask& task) const {
+  if (!task.has_run) {
+    return false;
+  }
+  const SavedTask saved = Inspect(task.task.id);
+  return saved == SavedTask::kVoid ||
+         (saved == SavedTask::kNothing && !task.not_saved.empty() &&
+          client_.CheckpointStateOf(task.task.id) == CheckpointState::kNone);
+}
+
+void CheckpointRecord::OnEnded(const DirectTask& task, const TaskEvent& end) {
   const std::uint64_t id = end.id().task();
+  if (end.kind() == TaskEvent::CANCELLED && IsUnsaved(task)) {
+    Set(id, CheckpointState::kVoid);
+    return;
+  }
   if (client_.CheckpointStateOf(id) == CheckpointState::kNone) {
     return;
   }

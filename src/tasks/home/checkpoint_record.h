@@ -15,6 +15,9 @@ class CheckpointRecord {
   CheckpointRecord(batch::Executor::Client& client, const RunDirectory& run)
       : client_(client), run_(run) {}
 
+  // Whether the task was cancelled while it could not be saved, and only the
+  // journal remembers that. Call before OnAttempt().
+  [[nodiscard]] bool TakeVoid(std::uint64_t task);
   void OnAttempt(const batch::Task& task, bool from_checkpoint);
   // Whether the task's next start needs checkpoints that are gone.
   [[nodiscard]] bool IsLost(std::uint64_t task) const;
@@ -26,12 +29,14 @@ class CheckpointRecord {
   // tells `task` what it goes on from.
   void OnEvent(DirectTask& task, const TaskEvent& event);
   // Call once the checkpoints have been disposed of.
-  void OnEnded(const TaskEvent& end);
+  void OnEnded(const DirectTask& task, const TaskEvent& end);
 
  private:
   void Set(std::uint64_t task, batch::CheckpointState state);
   // If in doubt, a checkpoint.
   [[nodiscard]] SavedTask Inspect(std::uint64_t task) const;
+  // Whether an obstacle leaves it nothing to go on from.
+  [[nodiscard]] bool IsUnsaved(const DirectTask& task) const;
 
   batch::Executor::Client& client_;
   const RunDirectory& run_;

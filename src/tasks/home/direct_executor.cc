@@ -256,10 +256,16 @@ DirectTask* DirectExecutor::TakeLine() {
     return nullptr;
   }
   task.has_checkpoint = *revived;
+  const bool is_void = record_.TakeVoid(task.task.id);
   record_.OnAttempt(task.task, options_.from_checkpoint);
-  if (options_.from_checkpoint && task.task.attempt > 0 &&
-      client_.CheckpointStateOf(task.task.id) ==
-          batch::CheckpointState::kNone) {
+  if (is_void) {
+    reporter_.OnStartedOver(task);
+    reporter_.Warn(task,
+                   "it starts again from the beginning, over its files, since "
+                   "it could not be saved");
+  } else if (options_.from_checkpoint && task.task.attempt > 0 &&
+             client_.CheckpointStateOf(task.task.id) ==
+                 batch::CheckpointState::kNone) {
     reporter_.Warn(task, "it has no checkpoint, and starts from the beginning");
   }
   return FailIfPurged(task) ? nullptr : &task;
@@ -599,7 +605,7 @@ void DirectExecutor::End(DirectTask& task, TaskEvent end) {
   }
   batch::TaskResult ended = ResultOf(end, task.node, context_.run);
   tasks_.OnFinishing(task);
-  record_.OnEnded(end);
+  record_.OnEnded(task, end);
   NoteResult(task, end, ended);
   requests_.OnEnded(task, ended);
   refresh_->AddLine(task.task.line);

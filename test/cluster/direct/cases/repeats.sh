@@ -161,6 +161,23 @@ peers[1].recv(1)' >port
   has err 'starts again from the beginning.*first minute.*has a connection'
 }
 
+long_unsaved_task_says_that_it_starts_again() {
+  up
+  spawn python3 -Sc 'import socket, time
+server = socket.create_server(("127.0.0.1", 0)); print(server.getsockname()[1], flush=True); time.sleep(999)' >port
+  eventually test -s port
+  lines 'echo row >>rows; exec 3<>/dev/tcp/127.0.0.1/$(<port); hold a'
+  start --checkpoint saved -q tasks
+  eventually grep 'cannot be saved' err
+  kill -TERM "$JOB"
+  ends 143
+  touch go
+  direct --checkpoint saved --resume -q tasks 2>err
+  same "$(joined rows)" "row row"
+  has err 'starts again from the beginning.*could not be saved'
+  has err '1 line was started again'
+}
+
 # The client asks again as soon as it has an answer, and cannot repeat a request.
 long_request_under_way() {
   up
