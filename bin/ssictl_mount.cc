@@ -11,6 +11,7 @@
 #include "base/program_output.h"
 #include "mfs/mount.h"
 #include "node/control/control_client.h"
+#include "node/control/printing.h"
 #include "ssictl_ask.h"
 
 namespace ssi {
@@ -31,6 +32,7 @@ int Mount(const std::string& directory, bool foreground) {
     return AskDaemon(paths, request,
                      request.has_move() ? kSlowRequestTimeout : kUsual);
   };
+  options.explain = WhyText;
   const auto mounted = mfs::Mount(std::move(options));
   return mounted ? 0 : Complain(mounted.error().message);
 }

@@ -72,14 +72,8 @@ struct JobOptions {
   // If set, restores CMD instead of starting it. Returns the pid of a stopped
   // child.
   std::function<Result<pid_t>()> restore;
-  // If set, the restored job is recorded at once. `directory` has the copies
-  // that `manifest` lists.
-  struct UndoLog {
-    checkpoint::UndoState state;
-    checkpoint::Manifest manifest;
-    std::string directory;
-  };
-  std::optional<UndoLog> undo_log;
+  // If set, the restored job is recorded at once.
+  std::optional<ResumedUndoLog> undo_log;
   std::optional<TaskOptions> task;
   bool moves_whole = false;  // --engine criu
   std::string away_from;     // home node, if the whole job migrated here

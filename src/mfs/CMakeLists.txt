@@ -3,4 +3,4 @@ ssi_library(mfs COLD
   SOURCES control_tree.cc file_host_client.cc file_calls.cc file_host.cc
           mount.cc mount_state.cc
   ALONE mount.cc
-  DEPS ssi::base ssi::proto ssi::node PkgConfig::fuse3)
+  DEPS ssi::base ssi::proto PkgConfig::fuse3)

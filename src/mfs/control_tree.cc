@@ -9,7 +9,6 @@
 #include <fmt/format.h>
 
 #include "base/files.h"
-#include "node/control/printing.h"
 
 namespace ssi::mfs {
 
@@ -182,7 +181,7 @@ Result<std::string> ControlTree::Read(const std::string& path) const {
     wire::Request request;
     request.mutable_why()->set_pid(process->pid());
     SSI_ASSIGN(auto response, ask_(request));
-    return WhyText(response.why());
+    return explain_(response.why());
   }
   return (parts[2] == "command" ? process->command() : process->where()) + "\n";
 }

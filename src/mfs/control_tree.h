@@ -27,7 +27,9 @@ namespace ssi::mfs {
 class ControlTree {
  public:
   using Ask = std::function<Result<wire::Response>(const wire::Request&)>;
-  explicit ControlTree(Ask ask) : ask_(std::move(ask)) {}
+  using Explain = std::function<std::string(const wire::WhyResponse&)>;
+  ControlTree(Ask ask, Explain explain)
+      : ask_(std::move(ask)), explain_(std::move(explain)) {}
 
   enum class Kind { kDirectory, kText, kCommand };
   // `path` has no leading or trailing slash; "" is the root.
@@ -43,6 +45,7 @@ class ControlTree {
   [[nodiscard]] Result<wire::ProcessesResponse> Processes() const;
 
   Ask ask_;
+  Explain explain_;
 };
 
 }  // namespace ssi::mfs

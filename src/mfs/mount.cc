@@ -436,7 +436,7 @@ fuse_operations Operations() {
 
 Status Mount(MountOptions options) {
   RetainFreedMemory();
-  MountState mounted(options.ask);
+  MountState mounted(options.ask, options.explain);
   if (auto names = mounted.NodeNames(); !names) {
     return std::unexpected(names.error());
   }

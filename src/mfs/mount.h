@@ -17,6 +17,8 @@ struct MountOptions {
   bool foreground = false;
   // Sends a request to the local ssid. Called from several threads.
   std::function<Result<wire::Response>(const wire::Request&)> ask;
+  // Returns the text of a process's `why` file.
+  std::function<std::string(const wire::WhyResponse&)> explain;
 };
 
 // Serves each node's files as DIRECTORY/NODE/path, and the control files as

@@ -23,8 +23,8 @@ class MountState {
  public:
   static constexpr const char* kControl = ".ssi";
 
-  explicit MountState(ControlTree::Ask ask)
-      : ask_(std::move(ask)), control_(ask_) {}
+  MountState(ControlTree::Ask ask, ControlTree::Explain explain)
+      : ask_(std::move(ask)), control_(ask_, std::move(explain)) {}
 
   // Returns the client for `node`, or null if the cluster has no such node.
   std::shared_ptr<FileHostClient> FilesOf(const std::string& node);

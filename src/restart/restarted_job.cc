@@ -134,7 +134,7 @@ Result<std::string> RestartedJob::KeyFor(const checkpoint::Stream& stream,
   return stream.key().substr(stream.open_twice() && is_file ? 0 : 1);
 }
 
-std::optional<JobOptions::UndoLog> RestartedJob::UndoLog() const {
+std::optional<ResumedUndoLog> RestartedJob::UndoLog() const {
   if (!undo_state_ && !manifest_.has_undo()) {
     return std::nullopt;
   }
@@ -145,8 +145,8 @@ std::optional<JobOptions::UndoLog> RestartedJob::UndoLog() const {
       stream.set_path(TargetOf(fmt::format("/proc/self/fd/{}", stream.fd())));
     }
   }
-  return JobOptions::UndoLog{undo_state_.value_or(manifest_.undo()),
-                             std::move(now), store_.PathOf(number_)};
+  return ResumedUndoLog{undo_state_.value_or(manifest_.undo()), std::move(now),
+                        store_.PathOf(number_)};
 }
 
 Status RestartedJob::AdaptToCpu(HostPid root) const {

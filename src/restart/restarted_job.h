@@ -20,7 +20,6 @@
 #include "checkpoint/store/job_lock.h"
 #include "checkpoint/store/store.h"
 #include "checkpoint/streams/streams.h"
-#include "job/job_options.h"
 #include "job/whole/checkpoint_options.h"
 #include "restart/job_directory.h"
 #include "restart/restart_point.h"
@@ -85,7 +84,7 @@ class RestartedJob {
   }
   void set_save_masks(SaveMaskAction action) { save_masks_ = action; }
   // Returns nullopt if the restored job need not be recorded yet.
-  [[nodiscard]] std::optional<JobOptions::UndoLog> UndoLog() const;
+  [[nodiscard]] std::optional<ResumedUndoLog> UndoLog() const;
 
   // Call in the home supervisor, whose standard streams are the job's. Returns
   // the job's first process, a child of this one; all processes are stopped.

@@ -41,10 +41,11 @@ Status UndoChanges(UndoPlan& undo, const std::string& directory,
 
 }  // namespace
 
-Planned<JobOptions::UndoLog> RollBackToZero(
-    const std::string& directory, ChangedFiles changed,
-    const std::vector<std::string>& logs,
-    const checkpoint::OtherWriters& others, const NoticePrinter& say) {
+Planned<ResumedUndoLog> RollBackToZero(const std::string& directory,
+                                       ChangedFiles changed,
+                                       const std::vector<std::string>& logs,
+                                       const checkpoint::OtherWriters& others,
+                                       const NoticePrinter& say) {
   const auto zero = checkpoint::ReadCheckpointZero(directory);
   if (!zero) {
     return std::unexpected(RefusalForStoredData(zero.error()));
@@ -58,8 +59,7 @@ Planned<JobOptions::UndoLog> RollBackToZero(
   SSI_TRY(UndoChanges(*undo, directory, say));
   SSI_TRY(ClearOwnPaths(zero->task(), directory));
   SSI_ASSIGN(const auto state, undo->Finish());
-  return JobOptions::UndoLog{state.value_or(checkpoint::UndoState()), *zero,
-                             ""};
+  return ResumedUndoLog{state.value_or(checkpoint::UndoState()), *zero, ""};
 }
 
 Status PrepareToStartOver(const std::string& directory,

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "checkpoint/files/other_writers.h"
-#include "job/job_options.h"
+#include "job/whole/checkpoint_options.h"
 #include "restart/restarted_streams.h"
 #include "restart/verdict.h"
 
@@ -15,10 +15,11 @@ namespace ssi {
 // Rolls the files back to checkpoint zero. Returns what the undo log needs in
 // order to go on from there. Other jobs may have emptied the task's `logs`, as
 // it is about to do itself; those stay as they are.
-Planned<JobOptions::UndoLog> RollBackToZero(
-    const std::string& directory, ChangedFiles changed,
-    const std::vector<std::string>& logs,
-    const checkpoint::OtherWriters& others, const NoticePrinter& say);
+Planned<ResumedUndoLog> RollBackToZero(const std::string& directory,
+                                       ChangedFiles changed,
+                                       const std::vector<std::string>& logs,
+                                       const checkpoint::OtherWriters& others,
+                                       const NoticePrinter& say);
 
 // Puts the task's files back if that is needed. Fails, with the reason, if a
 // second run could meet changes of the first.

@@ -58,6 +58,13 @@ struct CheckpointOptions {
   std::int64_t job_started_at = 0;  // CLOCK_REALTIME, ns; 0: it starts now
 };
 
+// Where the undo log of a restored job goes on.
+struct ResumedUndoLog {
+  checkpoint::UndoState state;
+  checkpoint::Manifest manifest;
+  std::string directory;  // has the copies that `manifest` lists
+};
+
 // Returns the effective settings. `before` is from the checkpoint being
 // restarted.
 checkpoint::Settings SettingsOf(

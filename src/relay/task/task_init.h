@@ -28,7 +28,7 @@ struct TaskPlan {
   pid_t first_pid = 0;
   std::shared_ptr<SignalShield> shield;
   // Set if the files have been rolled back to checkpoint zero.
-  std::optional<JobOptions::UndoLog> zero{};
+  std::optional<ResumedUndoLog> zero{};
   std::string log_notice{};  // for Spec::logs
 
   // That needs a private /var/tmp.

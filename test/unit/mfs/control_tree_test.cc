@@ -39,6 +39,10 @@ class Cluster {
   std::string where = "n1";
 };
 
+std::string Explain(const wire::WhyResponse& /*why*/) {
+  return "because\n";
+}
+
 int ErrorOf(const auto& result) {
   return result ? 0 : result.error().sys_errno;
 }
@@ -46,7 +50,8 @@ int ErrorOf(const auto& result) {
 TEST_CASE("the cluster is a tree of small files") {
   Cluster cluster;
   const ControlTree tree(
-      [&](const wire::Request& request) { return cluster.Answer(request); });
+      [&](const wire::Request& request) { return cluster.Answer(request); },
+      Explain);
   using Kind = ControlTree::Kind;
   using Names = std::vector<std::string>;
 
@@ -56,6 +61,7 @@ TEST_CASE("the cluster is a tree of small files") {
   CHECK(*tree.Read("nodes/n2/state") == "up\n");
   CHECK(*tree.Read("nodes/n2/load") == "1.50\n");
   CHECK(*tree.Read("processes/7/command") == "sleep 1\n");
+  CHECK(*tree.Read("processes/7/why") == "because\n");
   CHECK(*tree.Look("nodes/n1") == Kind::kDirectory);
   CHECK(*tree.Look("nodes/n1/load") == Kind::kText);
   CHECK(*tree.Look("processes/7/goto") == Kind::kCommand);
@@ -72,7 +78,8 @@ TEST_CASE("the cluster is a tree of small files") {
 TEST_CASE("writing a node's name migrates a process there") {
   Cluster cluster;
   const ControlTree tree(
-      [&](const wire::Request& request) { return cluster.Answer(request); });
+      [&](const wire::Request& request) { return cluster.Answer(request); },
+      Explain);
   CHECK(tree.Write("processes/7/goto", " n2\n"));
   CHECK(*tree.Read("processes/7/where") == "n2\n");
   CHECK(tree.Write("processes/7/goto", "home\n"));
