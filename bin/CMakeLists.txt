@@ -8,6 +8,8 @@ add_library(ssi_commit STATIC ${CMAKE_CURRENT_BINARY_DIR}/commit.c)
 set_target_properties(ssi_commit PROPERTIES UNITY_BUILD OFF)
 add_dependencies(ssi_commit find_commit)
 
+add_subdirectory(compat)
+
 # ssi_program(<name> [SMALL] SOURCES more.cc DEPS ...) defines an executable. A
 # SMALL program is built from only the listed files of src/, because all linked
 # code adds to its startup time.
@@ -51,14 +53,14 @@ function(ssi_program name)
           RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 endfunction()
 
-ssi_program(ssid DEPS ssi::node ssi::mfs ssi::relay ssi::task_commands ssi::up)
+ssi_program(ssid DEPS ssi::node ssi::fs_mount ssi::relay ssi::task_commands ssi::up)
 ssi_program(ssirun SMALL SOURCES
   base/program_output.cc base/check.cc base/clock.cc base/cpus.cc base/files.cc
   base/name_service.cc base/paths.cc base/fd_reserve.cc base/result.cc base/spawn.cc
   base/standard_streams.cc base/unique_fd.cc base/unix_socket.cc base/utf8.cc
   base/write_error.cc
   job/front/front.cc job/front/front_signals.cc job/front/front_witness.cc job/startup/handover.cc
-  job/startup/outer_job.cc job/processes.cc job/startup/small_supervisor.cc
+  job/startup/outer_job.cc process/procfs/processes.cc job/startup/small_supervisor.cc
   process/procfs/proc_files.cc process/procfs/stat_fields.cc
   process/procfs/status_text.cc process/procfs/threads.cc
   proto/find_daemon.cc
@@ -74,7 +76,7 @@ ssi_program(ssictl
           ssictl_cpus.cc ssictl_get_criu.cc ssictl_get_criu_blob.S
           ssictl_workers.cc ssictl_clean.cc ssictl_debug.cc ssictl_logs.cc
           ssictl_tasks.cc ssibatch.cc
-  DEPS ssi::tasks ssi::batch ssi::node ssi::mfs ssi::up ssi::site ssi::queue)
+  DEPS ssi::tasks ssi::batch ssi::node ssi::fs_mount ssi::up ssi::site ssi::queue)
 set(scripts ${PROJECT_SOURCE_DIR}/scripts)
 set_source_files_properties(ssictl_get_criu_blob.S PROPERTIES
   COMPILE_DEFINITIONS

@@ -3,7 +3,7 @@
 #include <iostream>
 
 #include "command_line.h"
-#include "queue/submit.h"
+#include "tasks/queue/submit.h"
 
 namespace ssi {
 

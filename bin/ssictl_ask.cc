@@ -8,7 +8,7 @@
 #include "base/paths.h"
 #include "command_line.h"
 #include "node/control/control_client.h"
-#include "queue/overview.h"
+#include "tasks/queue/overview.h"
 
 namespace ssi {
 

@@ -4,8 +4,8 @@
 #include <memory>
 
 #include "base/files.h"
-#include "batch/ended_run.h"
 #include "ssictl_ask.h"
+#include "tasks/batch/ended_run.h"
 #include "tasks/run_directory.h"
 
 namespace ssi {

@@ -7,10 +7,10 @@
 
 #include "balancer/switches.h"
 #include "base/paths.h"
-#include "batch/future_workers.h"
-#include "batch/slots.h"
 #include "node/control/control_client.h"
+#include "slurm/workers/future_workers.h"
 #include "ssictl_ask.h"
+#include "tasks/batch/slots.h"
 
 namespace ssi {
 

@@ -17,7 +17,7 @@
 #include "base/clock.h"
 #include "base/unique_fd.h"
 #include "job/debug/run_beside.h"
-#include "job/processes.h"
+#include "process/procfs/processes.h"
 #include "ssictl_ask.h"
 #include "tasks/inspect.pb.h"
 

@@ -8,9 +8,9 @@
 
 #include "base/paths.h"
 #include "node/control/control_client.h"
+#include "node/up/allocation.h"
 #include "proto/task_numbers.h"
 #include "ssictl_ask.h"
-#include "up/allocation.h"
 
 namespace ssi {
 

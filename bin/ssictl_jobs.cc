@@ -11,9 +11,9 @@
 
 #include "base/paths.h"
 #include "command_line.h"
-#include "job/processes.h"
 #include "node/control/control_client.h"
 #include "node/control/printing.h"
+#include "process/procfs/processes.h"
 #include "ssictl_ask.h"
 
 namespace ssi {

@@ -10,9 +10,9 @@
 
 #include "base/files.h"
 #include "base/unique_fd.h"
-#include "queue/job_logs.h"
 #include "ssictl_ask.h"
 #include "tasks/ended_output.h"
+#include "tasks/queue/job_logs.h"
 
 namespace ssi {
 

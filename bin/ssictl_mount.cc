@@ -9,7 +9,7 @@
 
 #include "base/paths.h"
 #include "base/program_output.h"
-#include "mfs/mount.h"
+#include "fs/mount/mount.h"
 #include "node/control/control_client.h"
 #include "node/control/printing.h"
 #include "ssictl_ask.h"

@@ -1,5 +1,5 @@
-// `ssictl mount` and `ssictl unmount`: a FUSE file system (src/mfs) that shows
-// the files of all nodes. Registered by ssictl.cc.
+// `ssictl mount` and `ssictl unmount`: a FUSE file system (src/fs/mount) that
+// shows the files of all nodes. Registered by ssictl.cc.
 #ifndef SSI_BIN_SSICTL_MOUNT_H_
 #define SSI_BIN_SSICTL_MOUNT_H_
 

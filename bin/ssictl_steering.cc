@@ -16,11 +16,11 @@
 
 #include "balancer/switches.h"
 #include "base/paths.h"
-#include "job/processes.h"
+#include "deputy/stand_in/yama.h"
 #include "node/control/control_client.h"
+#include "node/up/start_ssid.h"
+#include "process/procfs/processes.h"
 #include "ssictl_ask.h"
-#include "stand_in/yama.h"
-#include "up/start_ssid.h"
 
 namespace ssi {
 

@@ -5,15 +5,15 @@
 #include <map>
 #include <memory>
 
-#include "accounting/report.h"
 #include "base/clock.h"
 #include "base/state_dirs.h"
 #include "command_line.h"
 #include "node/control/printing.h"
-#include "queue/client.h"
-#include "queue/overview.h"
-#include "queue/serve.h"
 #include "ssictl_ask.h"
+#include "tasks/accounting/report.h"
+#include "tasks/queue/client.h"
+#include "tasks/queue/overview.h"
+#include "tasks/queue/serve.h"
 
 namespace ssi {
 

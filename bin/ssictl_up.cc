@@ -11,14 +11,14 @@
 
 #include "base/files.h"
 #include "command_line.h"
-#include "queue/client.h"
+#include "node/up/allocation.h"
+#include "node/up/batch_job.h"
+#include "node/up/daemon_options.h"
+#include "node/up/node_command.h"
+#include "node/up/node_script.h"
+#include "node/up/programs.h"
 #include "ssictl_ask.h"
-#include "up/allocation.h"
-#include "up/batch_job.h"
-#include "up/daemon_options.h"
-#include "up/node_command.h"
-#include "up/node_script.h"
-#include "up/programs.h"
+#include "tasks/queue/client.h"
 
 namespace ssi {
 
@@ -182,8 +182,8 @@ void AddClusterDown(CLI::App& app, int& status) {
   });
 }
 
-// Adds the hidden subcommands that the script in up/node_script.h runs on a
-// host.
+// Adds the hidden subcommands that the script in node/up/node_script.h runs on
+// a host.
 void AddNode(CLI::App& app, int& status) {
   auto* node = app.add_subcommand("node", "For ssictl up")->group("");
   node->require_subcommand(1);

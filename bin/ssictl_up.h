@@ -1,5 +1,5 @@
 // `ssictl up` and `ssictl down`, which start and stop a cluster of several
-// machines (src/up), and their hidden helper `ssictl node`. Registered by
+// machines (src/node/up), and their hidden helper `ssictl node`. Registered by
 // ssictl.cc.
 #ifndef SSI_BIN_SSICTL_UP_H_
 #define SSI_BIN_SSICTL_UP_H_

@@ -16,9 +16,9 @@
 #include "command_line.h"
 #include "node/control/control_client.h"
 #include "node/membership/self.h"
+#include "node/web/metrics.h"
+#include "node/web/picture.h"
 #include "ssictl_ask.h"
-#include "web/metrics.h"
-#include "web/picture.h"
 
 namespace ssi {
 

@@ -12,9 +12,9 @@
 #include "base/standard_streams.h"
 #include "command_line.h"
 #include "help_formatter.h"
-#include "monitor/monitor.h"
-#include "monitor/screen.h"
 #include "node/control/printing.h"
+#include "node/monitor/monitor.h"
+#include "node/monitor/screen.h"
 #include "old_kernel.h"
 #include "proto/monitor.pb.h"
 

@@ -21,11 +21,11 @@
 #include "base/unique_fd.h"
 #include "execute.h"
 #include "job/front/front.h"
-#include "job/processes.h"
 #include "job/startup/outer_job.h"
 #include "job/startup/small_supervisor.h"
 #include "libssi/ssi.h"
 #include "old_kernel.h"
+#include "process/procfs/processes.h"
 #include "proto/find_daemon.h"
 
 namespace {

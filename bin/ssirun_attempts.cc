@@ -13,16 +13,16 @@
 #include "base/exit_status.h"
 #include "base/paths.h"
 #include "base/spawn.h"
-#include "batch/job_log.h"
-#include "batch/line_processes.h"
-#include "batch/outcome.h"
-#include "batch/queue.h"
-#include "batch/script.h"
-#include "batch/user_signals.h"
 #include "execute.h"
 #include "job/front/front_signals.h"
 #include "job/front/front_witness.h"
 #include "process/procfs/threads.h"
+#include "tasks/batch/job_log.h"
+#include "tasks/batch/line_processes.h"
+#include "tasks/batch/outcome.h"
+#include "tasks/batch/queue.h"
+#include "tasks/batch/script.h"
+#include "tasks/batch/user_signals.h"
 
 namespace ssi {
 

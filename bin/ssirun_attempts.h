@@ -3,7 +3,7 @@
 #ifndef SSI_BIN_SSIRUN_ATTEMPTS_H_
 #define SSI_BIN_SSIRUN_ATTEMPTS_H_
 
-#include "batch/batch.h"
+#include "tasks/batch/batch.h"
 
 namespace ssi {
 

@@ -10,7 +10,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "batch/batch.h"
+#include "tasks/batch/batch.h"
 
 namespace ssi {
 

@@ -8,7 +8,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "job/whole/checkpoint_options.h"
+#include "checkpoint/checkpoint_options.h"
 #include "period.h"
 
 namespace ssi {

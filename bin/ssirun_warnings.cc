@@ -9,7 +9,7 @@
 #include "base/file_system_types.h"
 #include "base/mounts.h"
 #include "command_line.h"
-#include "fs/file_stat.h"
+#include "fs/shared/file_stat.h"
 
 namespace ssi {
 

@@ -7,10 +7,10 @@
 #include "base/cpus.h"
 #include "base/files.h"
 #include "base/paths.h"
+#include "job/wide/environment.h"
+#include "job/wide/library.h"
+#include "job/wide/width.h"
 #include "proto/control_link.h"
-#include "wide/environment.h"
-#include "wide/library.h"
-#include "wide/width.h"
 
 namespace ssi {
 

@@ -209,7 +209,7 @@ function(ssi_other_ssid name test)
   target_compile_definitions(${name} PRIVATE ${arg_DEFINITIONS})
   target_compile_options(${name} PRIVATE $<$<COMPILE_LANGUAGE:CXX>:-O1>)
   target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR}/src)
-  target_link_libraries(${name} PRIVATE ssi::node ssi::mfs ssi::relay ssi::up
+  target_link_libraries(${name} PRIVATE ssi::node ssi::fs_mount ssi::relay ssi::up
                         ssi::task_commands CLI11::CLI11 ssi_commit)
   target_compile_definitions(${name} PRIVATE
     _GNU_SOURCE BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED)
@@ -226,7 +226,7 @@ ssi_test(base_test LABEL unit
 
 # Each folder brings its own tests in test/<ring>/<folder>/tests.cmake.
 foreach(ring unit integration cluster)
-  file(GLOB fragments CONFIGURE_DEPENDS ${ring}/*/tests.cmake)
+  file(GLOB_RECURSE fragments CONFIGURE_DEPENDS ${ring}/*/tests.cmake)
   foreach(fragment IN LISTS fragments)
     include(${fragment})
   endforeach()

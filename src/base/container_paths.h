@@ -1,5 +1,5 @@
 // The containers of a direct task are mounted below one directory, and their
-// processes have changed their root (relay/containers). A file that they reach
+// processes have changed their root (tasks/containers). A file that they reach
 // through a bind mount has another path outside. Checkpoints and the undo log
 // use that one, since it exists without the container.
 #ifndef SSI_BASE_CONTAINER_PATHS_H_

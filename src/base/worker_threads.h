@@ -1,5 +1,5 @@
 // Runs blocking work on worker threads and delivers the results on the event
-// loop. Used mainly by src/files for file system access that may block.
+// loop. Used mainly by src/fs for file system access that may block.
 #ifndef SSI_BASE_WORKER_THREADS_H_
 #define SSI_BASE_WORKER_THREADS_H_
 

@@ -23,6 +23,7 @@ ssi_library(checkpoint COLD
   SOURCES
     processes/proc_overlay.cc
     checkpoint.cc
+    checkpoint_options.cc
     sockets/connections.cc
     memory/conversion_plan.cc
     memory/conversions.cc memory/outside_sharers.cc memory/queued_files.cc
@@ -153,7 +154,7 @@ ssi_library(checkpoint COLD
     processes/timed_waits.cc
     self_test.cc
     processes/parked_threads.cc
-  DEPS ssi::base ssi::checkpoint_messages ssi::fs ssi::process ssi::waits
+  DEPS ssi::base ssi::checkpoint_messages ssi::fs_shared ssi::process ssi::waits
        ssi::memory PkgConfig::libxxhash PkgConfig::libzstd)
 set_source_files_properties(space/job_init_blob.S PROPERTIES
   COMPILE_DEFINITIONS "SSI_JOB_INIT=\"${CMAKE_CURRENT_BINARY_DIR}/job_init\""

@@ -30,7 +30,7 @@
 #include "checkpoint/store/draft.h"
 #include "checkpoint/store/store.h"
 #include "checkpoint/streams/saved_streams.h"
-#include "memory/pre_copy.h"
+#include "migration/memory/pre_copy.h"
 
 namespace ssi::checkpoint {
 

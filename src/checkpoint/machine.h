@@ -21,7 +21,8 @@ void DescribeMachine(Manifest& manifest);
 void RestoreCpuAffinity(const Manifest& manifest);
 
 // Returns user-readable reasons why a checkpoint taken as `then` cannot be
-// restored as `now`. It does not compare the CPUs (restart/cpu_rules.h). Pure.
+// restored as `now`. It does not compare the CPUs
+// (checkpoint/restart/cpu_rules.h). Pure.
 std::vector<std::string> WhyNotHere(const Manifest& then, const Manifest& now);
 
 }  // namespace ssi::checkpoint

@@ -6,7 +6,7 @@
 #include "base/files.h"
 #include "base/version.h"
 #include "checkpoint/store/hex.h"
-#include "fs/file_hash.h"
+#include "fs/shared/file_hash.h"
 
 namespace ssi::checkpoint {
 

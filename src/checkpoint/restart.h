@@ -1,6 +1,6 @@
 // Restores a job from a checkpoint with CRIU. Called by RestartedJob
-// (restart/restarted_job.h) and the self-test (self_test.h). The steps, in
-// order:
+// (checkpoint/restart/restarted_job.h) and the self-test (self_test.h). The
+// steps, in order:
 //
 //   CheckRestart  reports all obstacles; changes nothing
 //   CompareFiles  finds changes to the user's files (compare_files.h)

@@ -7,5 +7,5 @@ ssi_library(deputy
           home_move.cc reached_limits.cc reconnector.cc placement_machine.cc
           placement_transitions.cc remote_link.cc stand_in_source.cc
           stand_in_target.cc usage.cc visit_backoff.cc visit_children.cc
-  DEPS ssi::home_calls ssi::stand_in ssi::base ssi::process ssi::proto ssi::fs
-       ssi::supervisor ssi::migration ssi::files_home)
+  DEPS ssi::deputy_calls ssi::stand_in ssi::base ssi::process ssi::proto ssi::fs_shared
+       ssi::supervisor ssi::migration ssi::fs_home)

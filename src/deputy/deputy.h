@@ -21,9 +21,9 @@
 #include "deputy/home_process.h"
 #include "deputy/placement_machine.h"
 #include "deputy/visit_children.h"
-#include "files/home/fd_table_cache.h"
+#include "fs/home/fd_table_cache.h"
 #include "proto/session.pb.h"
-#include "stand_in/traced_run.h"
+#include "supervisor/waits/traced_run.h"
 
 namespace ssi {
 

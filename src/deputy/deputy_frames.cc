@@ -92,7 +92,7 @@ void Deputy::TakeFrame(const proto::FrameHeader& header,
         });
     return;
   }
-  // A migration or a fork acts as a fence too (files/order/access_order.h).
+  // A migration or a fork acts as a fence too (fs/order/access_order.h).
   if (header.type == session::kFence || header.type == session::kSettled ||
       header.type == session::kLife) {
     context_.changes->Check();

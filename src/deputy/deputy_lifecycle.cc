@@ -2,12 +2,12 @@
 // each of them before the remote does.
 //
 // A child of the stand-in stops before its first instruction and gets its own
-// agent (stand_in/stand_in_fork.cc). On the remote node it inherits its
+// agent (deputy/stand_in/stand_in_fork.cc). On the remote node it inherits its
 // parent's memory (copy-on-write), seccomp filter and clocks. A vfork child
 // shares the memory, and the calling thread is suspended until the child execs
 // or exits; until then the parent cannot migrate. A child's remote CPU time is
 // added to the usage that the home kernel reports to the parent, if the parent
-// is remote when it asks (home_calls/child_usage.h).
+// is remote when it asks (deputy/calls/child_usage.h).
 //
 // During an execve, signals stay queued at home.
 #include <signal.h>
@@ -20,8 +20,8 @@
 
 #include "base/fault.h"
 #include "base/fd_reserve.h"
+#include "deputy/calls/lifecycle_jobs.h"
 #include "deputy/deputy.h"
-#include "home_calls/lifecycle_jobs.h"
 #include "process/kernel.h"
 #include "process/procfs/stat_fields.h"
 #include "process/tracing/signal_requeue.h"

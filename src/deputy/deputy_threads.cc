@@ -10,13 +10,13 @@
 #include <spdlog/spdlog.h>
 
 #include "deputy/deputy.h"
+#include "deputy/stand_in/io_rings.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
 #include "process/signals/signal_queues.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
-#include "stand_in/io_rings.h"
-#include "waits/interrupted_calls.h"
+#include "supervisor/waits/interrupted_calls.h"
 
 namespace ssi {
 

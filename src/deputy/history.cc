@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/files.h"
-#include "memory/pre_copy.h"
+#include "migration/memory/pre_copy.h"
 #include "process/time/cpu_time.h"
 
 namespace ssi {

@@ -1,6 +1,6 @@
 // Establishes the TCP connection of a proto::ResumableChannel from home to
 // another node, and reconnects after a failure until the grace period expires.
-// Used by RemoteJobLink and by relay/job_host_link.h.
+// Used by RemoteJobLink and by job/relay/job_host_link.h.
 #ifndef SSI_DEPUTY_RECONNECTOR_H_
 #define SSI_DEPUTY_RECONNECTOR_H_
 

@@ -20,7 +20,7 @@
 #include "base/result.h"
 #include "deputy/reconnector.h"
 #include "deputy/shared_memory_owners.h"
-#include "files/home/file_data_server.h"
+#include "fs/home/file_data_server.h"
 #include "migration/bulk_client.h"
 #include "proto/control.pb.h"
 #include "proto/shared_channel.h"

@@ -10,7 +10,7 @@
 
 #include "base/files.h"
 #include "deputy/memory_users.h"
-#include "memory/page_reader.h"
+#include "migration/memory/page_reader.h"
 #include "process/kernel.h"
 
 namespace ssi {

@@ -13,12 +13,12 @@
 
 #include "base/fault.h"
 #include "base/fd_reserve.h"
+#include "deputy/stand_in/io_rings.h"
+#include "deputy/stand_in/movable.h"
 #include "migration/image_stream.h"
 #include "process/procfs/threads.h"
 #include "process/time/cpu_offsets.h"
 #include "process/time/cpu_time.h"
-#include "stand_in/io_rings.h"
-#include "stand_in/movable.h"
 
 namespace ssi {
 

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "deputy/home_process.h"
-#include "memory/pre_copy.h"
+#include "migration/memory/pre_copy.h"
 #include "migration/migration_driver.h"
 
 namespace ssi {

@@ -9,8 +9,8 @@
 
 #include "base/fault.h"
 #include "deputy/clock_wait.h"
-#include "memory/page_hashes.h"
 #include "migration/image_stream.h"
+#include "migration/memory/page_hashes.h"
 #include "process/descriptors/file_descriptions.h"
 #include "process/time/cpu_time.h"
 

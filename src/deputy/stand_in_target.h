@@ -12,7 +12,7 @@
 
 #include "base/clock.h"
 #include "deputy/home_process.h"
-#include "memory/staging_area.h"
+#include "migration/memory/staging_area.h"
 #include "migration/migration_driver.h"
 #include "process/image.h"
 

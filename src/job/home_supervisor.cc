@@ -14,12 +14,12 @@
 #include "base/exit_status.h"
 #include "base/paths.h"
 #include "base/version.h"
-#include "call_tracer/call_tracer.h"
 #include "checkpoint/sockets/tcp_delivery.h"
 #include "job/startup/exec_error.h"
 #include "migration/limits.h"
 #include "process/tracing/shared_tracer.h"
 #include "process/tracing/tracee.h"
+#include "supervisor/tracer/call_tracer.h"
 
 namespace ssi {
 

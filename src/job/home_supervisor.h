@@ -9,8 +9,8 @@
 #include <optional>
 #include <string>
 
-#include "fs/hash_cache.h"
-#include "home_calls/waiter.h"
+#include "deputy/calls/waiter.h"
+#include "fs/shared/hash_cache.h"
 #include "job/adoption/idle_exit.h"
 #include "job/explain/explainer.h"
 #include "job/front/front_stops.h"
@@ -19,8 +19,8 @@
 #include "job/job_members.h"
 #include "job/job_requests.h"
 #include "job/placement/placer.h"
+#include "job/save/namespaced_job.h"
 #include "job/startup/launch.h"
-#include "job/whole/namespaced_job.h"
 
 namespace ssi {
 

@@ -4,11 +4,11 @@
 #include <unistd.h>
 
 #include "checkpoint/sockets/tcp_delivery.h"
+#include "deputy/stand_in/inherited_tracee.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
 #include "process/tracing/shared_tracer.h"
 #include "process/tracing/tracee.h"
-#include "stand_in/inherited_tracee.h"
 
 namespace ssi {
 

@@ -1,6 +1,6 @@
 // The home supervisor's connection to the control socket of the local ssid. It
 // registers the job and carries requests in both directions. Also used by the
-// relay's home end (relay/home_end.h).
+// relay's home end (job/relay/home_end.h).
 #ifndef SSI_JOB_JOB_LINK_H_
 #define SSI_JOB_JOB_LINK_H_
 

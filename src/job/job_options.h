@@ -12,12 +12,12 @@
 #include <string>
 #include <vector>
 
+#include "checkpoint/checkpoint_options.h"
 #include "job/adoption/idle_exit.h"
 #include "job/explain/explainer.h"
 #include "job/front/front.h"
-#include "job/processes.h"
 #include "job/startup/handover.h"
-#include "job/whole/checkpoint_options.h"
+#include "process/procfs/processes.h"
 #include "proto/whole.pb.h"
 
 namespace ssi {

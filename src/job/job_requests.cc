@@ -6,6 +6,7 @@
 
 #include "base/after.h"
 #include "base/files.h"
+#include "deputy/stand_in/movable.h"
 #include "job/eligible_nodes.h"
 #include "job/stats.h"
 #include "job/whole/open_host.h"
@@ -13,7 +14,6 @@
 #include "process/procfs/private_memory.h"
 #include "process/procfs/threads.h"
 #include "proto/message.h"
-#include "stand_in/movable.h"
 
 namespace ssi {
 

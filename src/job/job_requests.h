@@ -10,7 +10,7 @@
 
 #include "job/job.h"
 #include "job/job_members.h"
-#include "job/whole/namespaced_job.h"
+#include "job/save/namespaced_job.h"
 
 namespace ssi {
 

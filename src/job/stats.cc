@@ -6,8 +6,8 @@
 
 #include "base/unique_fd.h"
 #include "base/utf8.h"
-#include "job/processes.h"
 #include "process/procfs/private_memory.h"
+#include "process/procfs/processes.h"
 #include "process/procfs/stat_fields.h"
 #include "process/time/cpu_time.h"
 #include "proto/message.h"

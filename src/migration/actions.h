@@ -76,8 +76,9 @@ struct Finished {
 
 // ---- home -------------------------------------------------------------------
 
-// Has the source pre-copy memory while the process runs (memory/pre_copy.h), at
-// most until home finishes. -> PreCopied or StepFailed.
+// Has the source pre-copy memory while the process runs
+// (migration/memory/pre_copy.h), at most until home finishes. -> PreCopied or
+// StepFailed.
 struct StartPreCopy {};
 // The commit point: the process is now at the target, whatever happens, and
 // syscalls and signals are routed accordingly. Emitted just before GO is sent.

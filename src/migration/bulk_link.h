@@ -1,6 +1,6 @@
 // Event loop interface to a bulk connection, the blocking TLS stream that
 // carries memory between nodes. Used by both ends of a process or whole-job
-// migration, and by files/away/file_data_client.h.
+// migration, and by fs/away/file_data_client.h.
 #ifndef SSI_MIGRATION_BULK_LINK_H_
 #define SSI_MIGRATION_BULK_LINK_H_
 

@@ -9,11 +9,11 @@
 
 #include <xxhash.h>
 
-#include "memory/page_hashes.h"
-#include "memory/page_reader.h"
-#include "memory/page_writer.h"
-#include "memory/records.h"
 #include "migration/image_wire.h"
+#include "migration/memory/page_hashes.h"
+#include "migration/memory/page_reader.h"
+#include "migration/memory/page_writer.h"
+#include "migration/memory/records.h"
 #include "process/cpu/foreign_state.h"
 #include "process/memory/memory_runs.h"
 

@@ -11,7 +11,7 @@
 //     | <----------------- kAck: its checksum    |   everything is written
 //
 // Each record is a u32 type, a u32 length and that many bytes, little endian.
-// Pre-copy records may precede the image (memory/pre_copy.h).
+// Pre-copy records may precede the image (migration/memory/pre_copy.h).
 #ifndef SSI_MIGRATION_IMAGE_STREAM_H_
 #define SSI_MIGRATION_IMAGE_STREAM_H_
 
@@ -22,7 +22,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "memory/pre_copy.h"
+#include "migration/memory/pre_copy.h"
 #include "migration/messages.h"
 #include "process/image.h"
 #include "proto/bulk_stream.h"
@@ -77,7 +77,7 @@ struct Destination {
   // such pages, even private copies, so failing to write them is not an error.
   std::vector<MemoryRun> maybe_truncated;
   std::vector<std::uint32_t> wanted;  // file ids
-  StagingArea retained{};             // retained pages (memory/page_hashes.h)
+  StagingArea retained{};  // retained pages (migration/memory/page_hashes.h)
   // Writes bytes of a wanted file.
   std::function<Status(std::uint32_t id, std::uint64_t offset,
                        std::span<const std::byte>)>

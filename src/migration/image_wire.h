@@ -1,5 +1,5 @@
 // Converts process images to and from protobuf (proto/image.proto), validating
-// incoming ones. Used by image_stream.cc, and by the deputy and src/files for
+// incoming ones. Used by image_stream.cc, and by the deputy and src/fs for
 // single file descriptions.
 #ifndef SSI_MIGRATION_IMAGE_WIRE_H_
 #define SSI_MIGRATION_IMAGE_WIRE_H_

@@ -39,5 +39,5 @@ ssi_library(node COLD
           hosting/task_admission.cc hosting/task_hosts.cc
           control/task_number_blocks.cc control/task_router.cc
   ALONE membership/links.cc membership/self.cc
-  DEPS ssi::balancer ssi::base ssi::checkpoint ssi::fs ssi::migration ssi::process ssi::proto
-       ssi::supervisor ssi::remote ssi::job ssi::web ssi::workers)
+  DEPS ssi::balancer ssi::base ssi::checkpoint ssi::fs_shared ssi::migration ssi::process ssi::proto
+       ssi::supervisor ssi::remote ssi::job ssi::web ssi::slurm)

@@ -10,7 +10,7 @@
 #include "balancer/switches.h"
 #include "base/paths.h"
 #include "base/routine_timer.h"
-#include "fs/shared_directories.h"
+#include "fs/shared/shared_directories.h"
 #include "node/membership/self.h"
 #include "node/pools/pools.h"
 

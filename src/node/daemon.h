@@ -39,10 +39,10 @@
 #include "node/membership/peers.h"
 #include "node/membership/suspensions.h"
 #include "node/options.h"
+#include "node/web/server.h"
 #include "proto/greeting.h"
 #include "proto/key.h"
 #include "proto/listen.h"
-#include "web/server.h"
 
 namespace ssi {
 
@@ -126,7 +126,7 @@ class Daemon {
   std::unique_ptr<GuestHosts> guests_;
   std::unique_ptr<JobHosts> job_hosts_;
   std::unique_ptr<TaskHosts> task_hosts_;
-  std::unique_ptr<SessionHosts> file_hosts_;  // src/mfs
+  std::unique_ptr<SessionHosts> file_hosts_;  // src/fs/mount
   std::unique_ptr<Peers> peers_;
   std::unique_ptr<Discovery> discovery_;
   std::unique_ptr<ControlServer> control_;

@@ -21,7 +21,7 @@
 #include "base/spawn.h"
 #include "base/unique_fd.h"
 #include "checkpoint/criu/find_criu.h"
-#include "fs/canonical_paths.h"
+#include "fs/shared/canonical_paths.h"
 #include "node/control/control_client.h"
 #include "node/hosting/speed.h"
 #include "node/local_view.h"

@@ -1,6 +1,6 @@
 // Starts, stops and lists a cluster of several ssid daemons on one machine, for
-// experiments and tests. Implements `ssictl local`; up/cluster_down.cc also
-// uses it.
+// experiments and tests. Implements `ssictl local`; node/up/cluster_down.cc
+// also uses it.
 #ifndef SSI_NODE_LOCAL_CLUSTER_H_
 #define SSI_NODE_LOCAL_CLUSTER_H_
 

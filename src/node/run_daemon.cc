@@ -15,12 +15,12 @@
 #include "base/log.h"
 #include "base/paths.h"
 #include "checkpoint/criu/kerndat_cache.h"
+#include "deputy/stand_in/yama.h"
 #include "node/daemon.h"
 #include "node/hosting/sessions.h"
 #include "node/membership/self.h"
 #include "proto/key_line.h"
 #include "proto/task_numbers.h"
-#include "stand_in/yama.h"
 
 namespace ssi {
 

@@ -1,6 +1,6 @@
 // A state change that a remote process made locally and that home must replay
-// in the stand-in. Sent by the guest supervisor (remote/calls, files/away) and
-// applied by home_calls/call_server.h.
+// in the stand-in. Sent by the guest supervisor (remote/calls, fs/away) and
+// applied by deputy/calls/call_server.h.
 #ifndef SSI_PROCESS_CHANGE_H_
 #define SSI_PROCESS_CHANGE_H_
 

@@ -35,7 +35,7 @@ struct FileInMaps {
   bool operator==(const FileInMaps&) const = default;
 };
 
-// How home notices that a mapped file has changed (stand_in/file_versions.h).
+// How home notices that a mapped file has changed (fs/mapped/file_versions.h).
 enum class FileCheck : std::uint8_t {
   kTimes,       // software: by its size and mtime, once a second
   kEvents,      // data without writers: by inotify

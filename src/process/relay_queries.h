@@ -1,6 +1,6 @@
 // Lets a home supervisor in a job's own namespaces ask the relay, or the job
 // host, for what only a process outside can see or do. The answers come from
-// relay/answer_query.h.
+// job/relay/answer_query.h.
 #ifndef SSI_PROCESS_RELAY_QUERIES_H_
 #define SSI_PROCESS_RELAY_QUERIES_H_
 

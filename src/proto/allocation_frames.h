@@ -1,6 +1,6 @@
 // Frames of a node that runs in a batch system's allocation. They occur on the
 // syscall channel (session_frames.h) and on that of a job host
-// (relay/stream_tunnel.h).
+// (job/relay/stream_tunnel.h).
 #ifndef SSI_PROTO_ALLOCATION_FRAMES_H_
 #define SSI_PROTO_ALLOCATION_FRAMES_H_
 

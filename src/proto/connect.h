@@ -1,5 +1,5 @@
 // Asynchronous TCP connect(2) with a timeout. Used by Dial, for the links
-// between daemons, and by up/key_check.cc.
+// between daemons, and by node/up/key_check.cc.
 #ifndef SSI_PROTO_CONNECT_H_
 #define SSI_PROTO_CONNECT_H_
 

@@ -1,5 +1,5 @@
 // Frames of the syscall channel (session_frames.h) that order a guest's file
-// accesses (files/order/access_order.h). Their payload is empty.
+// accesses (fs/order/access_order.h). Their payload is empty.
 //
 // Two other frames contribute. The id of kMapFile is 1 if the process has a
 // local fd in a coherent directory. The payload of kWriteBehindAllowed is the

@@ -34,8 +34,8 @@ ssi_library(remote
           sandbox/shared_sandbox.cc calls/sleeper.cc guest/traced_guest.cc
           sandbox/watchdog.cc
   ALONE guest_supervisor.cc
-  DEPS ssi::base ssi::process ssi::proto ssi::fs ssi::supervisor
-       ssi::migration ssi::files_away ssi::waits)
+  DEPS ssi::base ssi::process ssi::proto ssi::fs_shared ssi::supervisor
+       ssi::migration ssi::fs_away ssi::waits)
 set_source_files_properties(sandbox/sandbox_blob.S PROPERTIES
   COMPILE_DEFINITIONS
     "SSI_SANDBOX_INIT=\"${CMAKE_CURRENT_BINARY_DIR}/sandbox_init\""

@@ -12,7 +12,7 @@
 #include "base/fiber.h"
 #include "base/loop.h"
 #include "base/result.h"
-#include "files/away/local_files.h"
+#include "fs/away/local_files.h"
 #include "migration/bulk_link.h"
 #include "proto/shared_channel.h"
 #include "remote/guest/guest.h"

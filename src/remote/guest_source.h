@@ -38,7 +38,7 @@ class GuestSource : public migration::SourceEndpoint {
   enum class Route : std::uint8_t { kHome, kOnward };
   void Begin(Route route) { route_ = route; }
   // Handles a pre-copy command, which home sends before FREEZE
-  // (memory/pre_copy.h).
+  // (migration/memory/pre_copy.h).
   void OnPreCopyCommand(const wire::Move& move);
   // Releases the resources of a finished migration.
   void Close();

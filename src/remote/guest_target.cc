@@ -8,9 +8,9 @@
 
 #include <spdlog/spdlog.h>
 
-#include "files/away/home_file_fetcher.h"
-#include "files/away/open_locally.h"
-#include "fs/answer_question.h"
+#include "fs/away/home_file_fetcher.h"
+#include "fs/away/open_locally.h"
+#include "fs/shared/answer_question.h"
 #include "migration/image_wire.h"
 #include "proto/session_frames.h"
 #include "remote/admission.h"

@@ -11,7 +11,7 @@
 
 #include <spdlog/spdlog.h>
 
-#include "fs/with_timeout.h"
+#include "fs/shared/with_timeout.h"
 #include "migration/limits.h"
 #include "proto/allocation_frames.h"
 #include "proto/message.h"

@@ -1,5 +1,5 @@
 // Expresses an older path call through the *at call that subsumes it, as
-// stat(2) through fstatat(2), so that src/files handles only the latter. The
+// stat(2) through fstatat(2), so that src/fs handles only the latter. The
 // rows are in calls/files.h. The freestanding fast path handler includes this
 // file too.
 #ifndef SSI_SUPERVISOR_AT_FORM_H_

@@ -99,7 +99,7 @@ enum RowFlags : std::uint32_t {
   kResultCached = 1U << 12,
 };
 
-// The timeout argument of a blocking call (waits/timeouts.h).
+// The timeout argument of a blocking call (supervisor/waits/timeouts.h).
 struct Timeout {
   enum Unit : std::uint8_t {
     kNone,

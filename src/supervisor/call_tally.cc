@@ -24,7 +24,7 @@ void ComeHome(Decision& decision, std::string_view reason) {
   decision.note = reason;
 }
 
-// The table leaves this decision to files/away/file_mapper.cc.
+// The table leaves this decision to fs/away/file_mapper.cc.
 bool SharesWritably(const Decision& decision, const CallArgs& args) {
   return decision.special == Special::kMapFile &&
          (args[3] & MAP_TYPE) == MAP_SHARED && (args[2] & PROT_WRITE) != 0;

@@ -28,7 +28,7 @@ FilterProgram LetThrough(std::span<const int> fds, const FilterProgram& rest);
 FilterProgram StopAt(std::span<const int> fds, RemoteAddr fast_path);
 
 // LetFastPathPass extends `rest` to allow the calls of the handler in the page
-// at `fast_path` (files/fast_path/fast_path.h). A program can put its own code
+// at `fast_path` (fs/fast_path/fast_path.h). A program can put its own code
 // there, so any guest can use the files that it was given and, with kNames, all
 // paths reachable from them. kNames requires a sandbox with its own root.
 enum class Reach : std::uint8_t { kData, kNames };

@@ -1,5 +1,5 @@
 // Classifies system calls by their effect on files; a column of the call table.
-// Used by the seccomp filter, both sides of src/files, `ssirun --explain` and
+// Used by the seccomp filter, both sides of src/fs, `ssirun --explain` and
 // the generated documentation.
 #ifndef SSI_SUPERVISOR_FILE_USE_H_
 #define SSI_SUPERVISOR_FILE_USE_H_

@@ -6,7 +6,7 @@ ssi_library(tasks COLD
           home/repeat_filter.cc home/reporter.cc home/run.cc home/sharing.cc
           home/stream_writer.cc home/task_requests.cc home/task_streams.cc
           home/task_table.cc home/worker.cc home/worker_set.cc
-          host/environment.cc host/eviction.cc host/guard.cc host/held_slots.cc
+          host/eviction.cc host/guard.cc host/held_slots.cc
           host/home_link.cc host/host_log.cc host/hosted_task.cc
           host/input_pipe.cc host/kill_switch.cc host/late_output.cc host/output_pipe.cc
           host/output_spool.cc host/spawn_task.cc host/task_host.cc lease.cc
@@ -24,11 +24,15 @@ ssi_library(tasks COLD
           home/checkpoint_record.cc home/rehearsal.cc home/requeued_runs.cc home/space_forecast.cc
           home/service.cc host/port_server.cc ports/home_port.cc ports/peer_user.cc
           ports/port_option.cc ports/task_listener.cc ports/tunnel.cc
-  DEPS ssi::balancer ssi::batch ssi::relay ssi::task_messages ssi::workers)
+          containers/container_client.cc containers/container_holder.cc
+          containers/container_server.cc relay/private_directories.cc
+          relay/task_init.cc relay/task_messages.cc relay/task_relay.cc
+          relay/task_resume.cc
+  DEPS ssi::balancer ssi::batch ssi::relay ssi::task_messages ssi::slurm)
 
 ssi_library(task_commands COLD
   SOURCES commands/cancel.cc commands/commands.cc commands/job_queries.cc
-          commands/mpi_launcher.cc commands/options.cc commands/own_job.cc
+          commands/mpi_launcher.cc commands/own_job.cc
           commands/rank_streams.cc commands/ranks.cc commands/srun.cc
           commands/step.cc commands/step_cpus.cc commands/apptainer.cc
   DEPS ssi::tasks)

@@ -9,8 +9,8 @@
 #include "base/files.h"
 #include "base/paths.h"
 #include "base/unique_fd.h"
+#include "checkpoint/undo/log/file_io.h"
 #include "proto/task_numbers.h"
-#include "undo/log/file_io.h"
 
 namespace ssi::tasks {
 

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "batch/executor.h"
+#include "tasks/batch/executor.h"
 #include "tasks/inspect.pb.h"
 
 namespace ssi::tasks {

@@ -7,9 +7,9 @@
 
 #include <climits>
 
-#include "batch/shell_words.h"
 #include "checkpoint/files/client_caches.h"
-#include "fs/same_file.h"
+#include "fs/shared/same_file.h"
+#include "tasks/batch/shell_words.h"
 
 namespace ssi::tasks {
 

@@ -13,15 +13,15 @@
 #include "base/clock.h"
 #include "base/paths.h"
 #include "base/state_dirs.h"
-#include "batch/ended_run.h"
 #include "checkpoint/files/client_caches.h"
 #include "checkpoint/store/layout.h"
 #include "checkpoint/store/store.h"
-#include "fs/file_stat.h"
-#include "fs/same_file.h"
+#include "checkpoint/undo/log/segments.h"
+#include "fs/shared/file_stat.h"
+#include "fs/shared/same_file.h"
+#include "tasks/batch/ended_run.h"
 #include "tasks/messages.h"
 #include "tasks/named_paths.h"
-#include "undo/log/segments.h"
 
 namespace ssi::tasks {
 

@@ -1,13 +1,13 @@
 // The state that a batch of direct tasks shares with its task hosts, on a file
 // system that all of them see. It outlasts any one of them.
 //
-//   host-ID/log          TaskEvent records (undo/log/record_file.h)
+//   host-ID/log          TaskEvent records (checkpoint/undo/log/record_file.h)
 //   host-ID/lease-N      see lease.h
 //   host-ID/log-limit    the last record that counts, if the host was lost
 //   saved/TASK/          the checkpoints of a task
 //   saved/TASK.rolled-back/  the data that its rollbacks have displaced
 //   failed/TASK/         the last checkpoint of a task that has failed
-//   ended                see batch/ended_run.h
+//   ended                see tasks/batch/ended_run.h
 //   programs/            the programs that they need
 //   output-TASK.FD       the output of a task that can be saved
 //   output-TASK.FD.TRY   the output of one attempt, for home to print
@@ -22,7 +22,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "restart/saved_task.h"
+#include "checkpoint/restart/saved_task.h"
 #include "tasks/tasks.pb.h"
 
 namespace ssi::tasks {

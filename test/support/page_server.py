@@ -12,7 +12,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
 
-_PAGE = Path(__file__).resolve().parents[2] / "src/web/page"
+_PAGE = Path(__file__).resolve().parents[2] / "src/node/web/page"
 _TYPES = {".html": "text/html", ".js": "text/javascript", ".css": "text/css",
           ".svg": "image/svg+xml"}
 _PROGRAMS = ["simulate", "xz", "render-frames", "python3", "gcc", "sort", "blastn", "R"]

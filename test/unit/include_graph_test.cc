@@ -1,10 +1,12 @@
 // Holds the directory graph of the architecture: reads every #include line
 // under src/ and bin/ and fails on an edge that is not in the list below.
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include <catch2/catch.hpp>
 
@@ -12,102 +14,129 @@ namespace {
 
 using Edges = std::map<std::string, std::set<std::string>>;
 
-// What each directory may include, besides itself.
-const Edges kAllowed = {
-    {"base", {}},
-    {"process", {"base"}},
-    {"proto", {"base"}},
-    {"fs", {"base", "process", "proto"}},
-    {"supervisor", {"base", "process", "balancer"}},
-    {"waits", {"base", "process", "supervisor"}},
-    {"memory", {"base", "process", "proto"}},
-    {"migration", {"base", "process", "memory", "proto"}},
-    {"stand_in",
-     {"base", "process", "memory", "waits", "fs", "supervisor", "migration"}},
-    {"home_calls",
-     {"base", "process", "waits", "proto", "supervisor", "stand_in"}},
-    {"files",
-     {"base", "process", "proto", "fs", "supervisor", "migration", "stand_in"}},
-    {"deputy",
-     {"base", "process", "memory", "proto", "fs", "supervisor", "migration",
-      "stand_in", "home_calls", "files", "waits"}},
-    {"job",
-     {"base", "process", "memory", "proto", "fs", "supervisor", "migration",
-      "balancer", "checkpoint", "stand_in", "home_calls", "deputy", "libssi",
-      "files", "waits", "call_tracer", "undo"}},
-    {"call_tracer", {"base", "process", "supervisor", "waits", "stand_in"}},
-    {"undo", {"base", "process", "fs", "checkpoint", "call_tracer"}},
-    {"remote",
-     {"base", "process", "memory", "waits", "proto", "fs", "supervisor",
-      "migration", "files"}},
-    {"balancer", {"base"}},
-    {"libssi", {}},
-    {"accounting", {"base"}},
-    {"batch", {"base", "process", "proto", "balancer", "accounting"}},
-    {"queue",
-     {"base", "process", "accounting", "batch", "checkpoint", "fs", "node",
-      "proto", "relay", "tasks", "up", "workers"}},
-    {"compat", {"base"}},
-    {"workers", {"base", "process", "proto"}},
-    {"monitor", {"base", "proto"}},
-    {"checkpoint", {"base", "process", "memory", "waits", "fs"}},
-    {"web", {"base", "proto", "workers"}},
-    {"restart", {"base", "process", "fs", "job", "checkpoint", "undo"}},
-    {"relay",
-     {"base", "process", "memory", "proto", "fs", "migration", "deputy", "job",
-      "remote", "checkpoint", "undo", "call_tracer", "files", "stand_in",
-      "restart"}},
-    {"tasks",
-     {"base", "process", "proto", "fs", "migration", "balancer", "batch", "job",
-      "checkpoint", "undo", "relay", "workers", "call_tracer", "restart",
-      "accounting"}},
-    {"node",
-     {"base", "process", "memory", "proto", "fs", "supervisor", "migration",
-      "job", "remote", "balancer", "checkpoint", "web", "stand_in", "files",
-      "workers"}},
-    {"wide", {"base", "proto", "balancer", "batch", "tasks"}},
-    {"up", {"base", "process", "balancer", "proto", "node", "workers"}},
-    {"site", {"base", "fs", "proto", "node", "tasks", "up", "workers"}},
-    {"mfs", {"base", "proto", "node"}},
-    {"bin", {"base",      "process", "proto",      "fs",       "supervisor",
-             "migration", "job",     "remote",     "balancer", "batch",
-             "compat",    "monitor", "checkpoint", "web",      "node",
-             "relay",     "up",      "mfs",        "libssi",   "stand_in",
-             "tasks",     "workers", "wide",       "site",     "accounting",
-             "queue"}},
+// The directories of src/, lowest first. Each includes only those of lower
+// layers. libssi stands apart.
+const std::vector<std::set<std::string>> kLayers = {
+    {"base", "libssi"},
+    {"process", "proto", "balancer"},
+    {"supervisor", "migration", "slurm"},
+    {"fs"},
+    {"deputy", "remote", "checkpoint"},
+    {"job"},
+    {"node"},
+    {"tasks"},
 };
 
-// The directory named in `#include "directory/file.h"`, or "".
-std::string DirectoryOf(const std::string& line) {
-  const std::string start = "#include \"";
-  auto at = line.find(start);
-  if (at != 0) {
-    return "";
+// What each library may include, besides itself. A library is a directory with
+// a row here, and its subdirectories that have none.
+const Edges kAllowed = {
+    {"base", {}},
+    {"libssi", {}},
+    {"process", {"base"}},
+    {"proto", {"base"}},
+    {"balancer", {"base"}},
+    {"supervisor", {"balancer", "base", "process"}},
+    {"supervisor/tracer",
+     {"base", "process", "supervisor", "supervisor/waits"}},
+    {"supervisor/waits", {"base", "process", "supervisor"}},
+    {"migration", {"base", "migration/memory", "process", "proto"}},
+    {"migration/memory", {"base", "process", "proto"}},
+    {"slurm", {"base", "process", "proto"}},
+    {"fs",
+     {"base", "fs/shared", "migration", "process", "proto", "supervisor"}},
+    {"fs/mount", {"base", "proto"}},
+    {"fs/shared", {"base", "process"}},
+    {"deputy",
+     {"base", "deputy/calls", "deputy/stand_in", "fs", "fs/shared", "migration",
+      "migration/memory", "process", "proto", "supervisor",
+      "supervisor/waits"}},
+    {"deputy/calls",
+     {"base", "deputy/stand_in", "fs", "process", "proto", "supervisor",
+      "supervisor/waits"}},
+    {"deputy/stand_in",
+     {"base", "fs", "fs/shared", "migration", "migration/memory", "process",
+      "supervisor", "supervisor/waits"}},
+    {"remote",
+     {"base", "fs", "fs/shared", "migration", "migration/memory", "process",
+      "proto", "supervisor", "supervisor/waits"}},
+    {"checkpoint",
+     {"base", "fs/shared", "migration/memory", "process", "supervisor/waits"}},
+    {"checkpoint/restart",
+     {"base", "checkpoint", "checkpoint/undo", "fs/shared", "process"}},
+    {"checkpoint/undo",
+     {"base", "checkpoint", "fs/shared", "process", "supervisor/tracer"}},
+    {"job",
+     {"balancer", "base", "checkpoint", "checkpoint/undo", "deputy",
+      "deputy/calls", "deputy/stand_in", "fs", "fs/shared", "libssi",
+      "migration", "process", "proto", "supervisor", "supervisor/tracer",
+      "supervisor/waits"}},
+    {"job/relay",
+     {"base", "checkpoint", "checkpoint/restart", "checkpoint/undo", "deputy",
+      "fs", "fs/shared", "job", "migration", "migration/memory", "process",
+      "proto", "remote"}},
+    {"job/wide", {"balancer", "base", "proto", "slurm"}},
+    {"node",
+     {"balancer", "base", "checkpoint", "deputy/stand_in", "fs", "fs/shared",
+      "job", "migration", "migration/memory", "node/web", "process", "proto",
+      "remote", "slurm", "supervisor"}},
+    {"node/monitor", {"base", "proto"}},
+    {"node/up", {"balancer", "base", "node", "process", "proto", "slurm"}},
+    {"node/web", {"base", "proto", "slurm"}},
+    {"tasks",
+     {"balancer", "base", "checkpoint", "checkpoint/restart", "checkpoint/undo",
+      "fs/shared", "job", "migration", "process", "proto", "slurm",
+      "supervisor/tracer", "tasks/accounting", "tasks/batch"}},
+    {"tasks/accounting", {"base"}},
+    {"tasks/batch",
+     {"balancer", "base", "process", "proto", "tasks/accounting"}},
+    {"tasks/queue",
+     {"base", "checkpoint", "fs/shared", "node", "node/up", "process", "proto",
+      "slurm", "tasks", "tasks/accounting", "tasks/batch"}},
+    {"tasks/site",
+     {"base", "fs/shared", "node", "node/up", "proto", "slurm", "tasks"}},
+    {"bin", {"balancer",    "base",        "checkpoint", "deputy/stand_in",
+             "fs/mount",    "fs/shared",   "job",        "job/relay",
+             "job/wide",    "libssi",      "node",       "node/monitor",
+             "node/up",     "node/web",    "process",    "proto",
+             "remote",      "slurm",       "tasks",      "tasks/accounting",
+             "tasks/batch", "tasks/queue", "tasks/site"}},
+};
+
+// `path` is relative to src/. Returns "" if it is in no library.
+std::string LibraryOf(std::filesystem::path path) {
+  while (!path.empty() && !kAllowed.contains(path)) {
+    path = path.parent_path();
   }
-  auto slash = line.find('/', start.size());
-  return slash == std::string::npos
-             ? ""
-             : line.substr(start.size(), slash - start.size());
+  return path;
+}
+
+// The file named in `#include "directory/file.h"`, or "".
+std::string IncludedBy(const std::string& line) {
+  const std::string start = "#include \"";
+  return line.starts_with(start) && line.contains('/')
+             ? line.substr(start.size(),
+                           line.find('"', start.size()) - start.size())
+             : "";
 }
 
 Edges ReadEdges(const std::filesystem::path& root) {
   Edges edges;
-  for (const char* top : {"src", "bin"}) {
+  for (const std::string top : {"src", "bin"}) {
     for (const auto& entry :
          std::filesystem::recursive_directory_iterator(root / top)) {
       auto extension = entry.path().extension();
       if (extension != ".cc" && extension != ".h") {
         continue;
       }
-      auto relative = std::filesystem::relative(entry.path(), root);
-      std::string from = top == std::string("bin")
-                             ? "bin"
-                             : std::next(relative.begin())->string();
+      const std::string from =
+          top == "bin" ? top
+                       : LibraryOf(entry.path().lexically_relative(root / top));
+      auto& targets = edges[from];
       std::ifstream file(entry.path());
       for (std::string line; std::getline(file, line);) {
-        std::string to = DirectoryOf(line);
+        const std::string to = LibraryOf(IncludedBy(line));
         if (!to.empty() && to != from) {
-          edges[from].insert(to);
+          targets.insert(to);
         }
       }
     }
@@ -115,16 +144,40 @@ Edges ReadEdges(const std::filesystem::path& root) {
   return edges;
 }
 
+std::string TopOf(const std::string& library) {
+  return library.substr(0, library.find('/'));
+}
+
+// bin/ is above all layers.
+std::ptrdiff_t LayerOf(const std::string& library) {
+  return std::ranges::find_if(kLayers,
+                              [&](const auto& layer) {
+                                return layer.contains(TopOf(library));
+                              }) -
+         kLayers.begin();
+}
+
 }  // namespace
 
 TEST_CASE("the #include lines follow the directory graph", "[house]") {
   Edges edges = ReadEdges(SSI_SOURCE_DIR);
-  REQUIRE(edges.size() > 1);  // it read something
+  REQUIRE(edges.size() == kAllowed.size());
   for (const auto& [from, targets] : edges) {
     REQUIRE(kAllowed.contains(from));
     for (const auto& to : targets) {
       INFO(from << " includes " << to);
       CHECK(kAllowed.at(from).contains(to));
+    }
+  }
+}
+
+TEST_CASE("a directory includes only those of lower layers", "[house]") {
+  for (const auto& [from, targets] : kAllowed) {
+    INFO(from);
+    CHECK((from == "bin" || LayerOf(from) < std::ssize(kLayers)));
+    for (const auto& to : targets) {
+      INFO("includes " << to);
+      CHECK((TopOf(from) == TopOf(to) || LayerOf(to) < LayerOf(from)));
     }
   }
 }

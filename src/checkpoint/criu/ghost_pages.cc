@@ -6,7 +6,7 @@
 
 #include "checkpoint/criu/image_file.h"
 #include "checkpoint/criu_images.pb.h"
-#include "fs/file_hash.h"
+#include "fs/shared/file_hash.h"
 #include "process/kernel.h"
 
 namespace ssi::checkpoint {

@@ -15,7 +15,7 @@
 #include "checkpoint/files/renamed_files.h"
 #include "checkpoint/files/restore_programs.h"
 #include "checkpoint/store/packing.h"
-#include "fs/same_file.h"
+#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 namespace {

@@ -1,6 +1,6 @@
 // Compares the user's files with the state recorded in a checkpoint. The relay
-// calls it before a restart to plan a rollback (restart/file_plan.h) and to
-// check the job's output files.
+// calls it before a restart to plan a rollback (checkpoint/restart/file_plan.h)
+// and to check the job's output files.
 #ifndef SSI_CHECKPOINT_FILES_COMPARE_FILES_H_
 #define SSI_CHECKPOINT_FILES_COMPARE_FILES_H_
 

@@ -18,8 +18,8 @@
 #include "base/unique_fd.h"
 #include "checkpoint/files/silly_name.h"
 #include "checkpoint/files/sparse_files.h"
-#include "fs/marker_files.h"
-#include "fs/same_file.h"
+#include "fs/shared/marker_files.h"
+#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 

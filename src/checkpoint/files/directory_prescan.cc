@@ -8,7 +8,7 @@
 #include <array>
 #include <cerrno>
 
-#include "fs/same_file.h"
+#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 

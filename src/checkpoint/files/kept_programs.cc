@@ -17,7 +17,7 @@
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/store/directories.h"
 #include "checkpoint/store/hex.h"
-#include "fs/same_file.h"
+#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 

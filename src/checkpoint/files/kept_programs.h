@@ -10,7 +10,7 @@
 
 #include "base/result.h"
 #include "checkpoint/manifest.pb.h"
-#include "fs/hash_cache.h"
+#include "fs/shared/hash_cache.h"
 
 namespace ssi::checkpoint {
 

@@ -8,8 +8,8 @@
 
 #include "base/file_system_types.h"
 #include "base/paths.h"
-#include "fs/file_stat.h"
-#include "fs/same_file.h"
+#include "fs/shared/file_stat.h"
+#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 

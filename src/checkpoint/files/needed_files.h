@@ -15,7 +15,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "checkpoint/processes/process_facts.h"
-#include "fs/file_inquiry.h"
+#include "fs/shared/file_inquiry.h"
 #include "process/procfs/fd_info.h"
 
 namespace ssi::checkpoint {
@@ -23,8 +23,8 @@ namespace ssi::checkpoint {
 // Queries the target node before the job stops:
 //
 //   NeededFiles::Ask    on the source; question() is sent to the target
-//   AnswerFileQuestion  on the target (fs/answer_question.h), in the job's
-//                       future namespaces or those they are created from
+//   AnswerFileQuestion  on the target (fs/shared/answer_question.h), in the
+//                       job's future namespaces or those they are created from
 //   Compare             on the source, with the answer
 //
 // State that migrates with the job is not queried: pipes, terminals, memory,

@@ -1,6 +1,6 @@
 // Checks and recreates the directories, FIFOs and writable files that CRIU
 // reopens by path at a restart, including those outside the watched
-// directories. Called by the relay (restart/file_plan.h).
+// directories. Called by the relay (checkpoint/restart/file_plan.h).
 #ifndef SSI_CHECKPOINT_FILES_OPEN_PATHS_H_
 #define SSI_CHECKPOINT_FILES_OPEN_PATHS_H_
 

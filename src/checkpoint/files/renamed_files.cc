@@ -10,7 +10,7 @@
 #include <tuple>
 
 #include "base/unique_fd.h"
-#include "fs/same_file.h"
+#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 

@@ -7,7 +7,7 @@
 
 #include "base/unique_fd.h"
 #include "checkpoint/files/find_files.h"
-#include "fs/file_hash.h"
+#include "fs/shared/file_hash.h"
 
 namespace ssi::checkpoint {
 namespace {

@@ -17,8 +17,8 @@
 #include "checkpoint/files/rollback_backup.h"
 #include "checkpoint/pages/page_reader.h"
 #include "checkpoint/store/packing.h"
-#include "fs/file_stat.h"
-#include "fs/same_file.h"
+#include "fs/shared/file_stat.h"
+#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 namespace {

@@ -1,5 +1,5 @@
 // Rolls the user's files back to their state at a checkpoint. Called by the
-// relay before a restart (restart/file_plan.h).
+// relay before a restart (checkpoint/restart/file_plan.h).
 #ifndef SSI_CHECKPOINT_FILES_ROLL_BACK_H_
 #define SSI_CHECKPOINT_FILES_ROLL_BACK_H_
 

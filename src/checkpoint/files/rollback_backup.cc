@@ -10,8 +10,8 @@
 #include "base/paths.h"
 #include "checkpoint/files/copy_file.h"
 #include "checkpoint/store/directories.h"
-#include "fs/file_stat.h"
-#include "fs/same_file.h"
+#include "fs/shared/file_stat.h"
+#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 

@@ -11,7 +11,7 @@
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/files/job_files.h"
 #include "checkpoint/files/saved_outputs.h"
-#include "fs/file_stat.h"
+#include "fs/shared/file_stat.h"
 
 namespace ssi::checkpoint {
 

@@ -9,8 +9,8 @@
 #include "checkpoint/files/copy_file.h"
 #include "checkpoint/store/packing.h"
 #include "checkpoint/streams/saved_streams.h"
-#include "fs/file_hash.h"
-#include "fs/file_stat.h"
+#include "fs/shared/file_hash.h"
+#include "fs/shared/file_stat.h"
 
 namespace ssi::checkpoint {
 namespace {

@@ -1,6 +1,6 @@
 // Records what a job's standard output and error files contain, so that a
 // restart notices if one has been emptied, as Slurm does at a requeue, and can
-// refill it. Used by SaveFiles and restart/output_plan.h.
+// refill it. Used by SaveFiles and checkpoint/restart/output_plan.h.
 #ifndef SSI_CHECKPOINT_FILES_SAVED_OUTPUTS_H_
 #define SSI_CHECKPOINT_FILES_SAVED_OUTPUTS_H_
 

@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/unique_fd.h"
-#include "fs/file_hash.h"
+#include "fs/shared/file_hash.h"
 
 namespace ssi::checkpoint {
 

@@ -4,8 +4,8 @@
 
 #include "checkpoint/files/rollback_backup.h"
 #include "checkpoint/store/layout.h"
-#include "fs/file_stat.h"
-#include "fs/same_file.h"
+#include "fs/shared/file_stat.h"
+#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 

@@ -10,7 +10,7 @@
 
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/store/directories.h"
-#include "fs/same_file.h"
+#include "fs/shared/same_file.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
 

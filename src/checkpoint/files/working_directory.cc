@@ -7,8 +7,8 @@
 
 #include "checkpoint/files/client_caches.h"
 #include "checkpoint/files/find_files.h"
-#include "fs/file_stat.h"
-#include "fs/same_file.h"
+#include "fs/shared/file_stat.h"
+#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 

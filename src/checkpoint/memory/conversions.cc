@@ -15,7 +15,7 @@
 
 #include "base/unique_fd.h"
 #include "checkpoint/processes/held_process.h"
-#include "memory/page_reader.h"
+#include "migration/memory/page_reader.h"
 #include "process/memory/memory.h"
 #include "process/memory/page_scan.h"
 #include "process/procfs/proc_files.h"

@@ -1,13 +1,13 @@
-// The steps of a whole job's pre-copy (memory/pre_copy.h) that inject system
-// calls into its stopped processes. Called on the tracer thread by
-// job/whole/job_departure.cc and relay/memory_server.cc.
+// The steps of a whole job's pre-copy (migration/memory/pre_copy.h) that inject
+// system calls into its stopped processes. Called on the tracer thread by
+// job/whole/job_departure.cc and job/relay/memory_server.cc.
 #ifndef SSI_CHECKPOINT_MEMORY_JOB_PRE_COPY_H_
 #define SSI_CHECKPOINT_MEMORY_JOB_PRE_COPY_H_
 
 #include <vector>
 
-#include "memory/memory_receiver.h"
-#include "memory/pre_copy.h"
+#include "migration/memory/memory_receiver.h"
+#include "migration/memory/pre_copy.h"
 
 namespace ssi::checkpoint {
 

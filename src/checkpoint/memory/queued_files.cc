@@ -8,7 +8,7 @@
 
 #include "checkpoint/objects/job_fds.h"
 #include "checkpoint/sockets/queued_fds.h"
-#include "fs/file_stat.h"
+#include "fs/shared/file_stat.h"
 
 namespace ssi::checkpoint {
 

@@ -11,7 +11,7 @@
 #include <set>
 #include <sstream>
 
-#include "fs/same_file.h"
+#include "fs/shared/same_file.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
 

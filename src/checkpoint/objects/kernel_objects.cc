@@ -20,7 +20,7 @@
 #include "checkpoint/sockets/datagram_queue.h"
 #include "checkpoint/sockets/udp_queues.h"
 #include "checkpoint/sockets/unix_sockets.h"
-#include "fs/same_file.h"
+#include "fs/shared/same_file.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/threads.h"

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "checkpoint/objects/replace_description.h"
-#include "fs/file_stat.h"
+#include "fs/shared/file_stat.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
 

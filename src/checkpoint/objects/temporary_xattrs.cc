@@ -4,7 +4,7 @@
 
 #include <filesystem>
 
-#include "fs/xattrs.h"
+#include "fs/shared/xattrs.h"
 #include "process/procfs/proc_files.h"
 
 namespace ssi::checkpoint {

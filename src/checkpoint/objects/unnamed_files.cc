@@ -8,7 +8,7 @@
 
 #include "checkpoint/files/copy_file.h"
 #include "checkpoint/objects/replace_description.h"
-#include "fs/same_file.h"
+#include "fs/shared/same_file.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
 

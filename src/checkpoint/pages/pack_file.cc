@@ -9,7 +9,7 @@
 #include <xxhash.h>
 
 #include "base/clock.h"
-#include "fs/file_hash.h"
+#include "fs/shared/file_hash.h"
 #include "process/kernel.h"
 
 namespace ssi::checkpoint {

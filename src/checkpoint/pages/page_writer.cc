@@ -16,7 +16,7 @@
 #include "checkpoint/files/sparse_files.h"
 #include "checkpoint/manifest.h"
 #include "checkpoint/pages/compaction.h"
-#include "fs/file_hash.h"
+#include "fs/shared/file_hash.h"
 #include "process/kernel.h"
 
 namespace ssi::checkpoint {

@@ -1,5 +1,5 @@
 // Lets a restored job run on a CPU with more registers than the one on which it
-// was saved (process/cpu/linker_save_mask.h). Used by src/restart.
+// was saved (process/cpu/linker_save_mask.h). Used by src/checkpoint/restart.
 #ifndef SSI_CHECKPOINT_PROCESSES_SAVE_MASKS_H_
 #define SSI_CHECKPOINT_PROCESSES_SAVE_MASKS_H_
 

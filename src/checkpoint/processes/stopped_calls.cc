@@ -10,8 +10,8 @@
 #include "process/descriptors/devices.h"
 #include "process/procfs/thread_call.h"
 #include "process/procfs/threads.h"
-#include "waits/interrupted_calls.h"
-#include "waits/transfer_trampoline.h"
+#include "supervisor/waits/interrupted_calls.h"
+#include "supervisor/waits/transfer_trampoline.h"
 
 namespace ssi::checkpoint {
 

@@ -18,9 +18,9 @@
 #include "process/signals/signal_queues.h"
 #include "process/time/clock_offsets.h"
 #include "process/tracing/shared_tracer.h"
-#include "waits/last_sleep.h"
-#include "waits/restarted_call.h"
-#include "waits/timeouts.h"
+#include "supervisor/waits/last_sleep.h"
+#include "supervisor/waits/restarted_call.h"
+#include "supervisor/waits/timeouts.h"
 
 namespace ssi::checkpoint {
 

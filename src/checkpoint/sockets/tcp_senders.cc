@@ -19,8 +19,8 @@
 #include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
-#include "waits/interrupted_calls.h"
-#include "waits/transfer_trampoline.h"
+#include "supervisor/waits/interrupted_calls.h"
+#include "supervisor/waits/transfer_trampoline.h"
 
 namespace ssi::checkpoint {
 

@@ -18,8 +18,8 @@
 #include "checkpoint/sockets/datagram_queue.h"
 #include "checkpoint/sockets/queued_fds.h"
 #include "checkpoint/sockets/unix_table.h"
-#include "fs/file_stat.h"
-#include "fs/same_file.h"
+#include "fs/shared/file_stat.h"
+#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 

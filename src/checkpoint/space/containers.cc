@@ -10,7 +10,7 @@
 #include "base/container_paths.h"
 #include "base/files.h"
 #include "checkpoint/processes/process_tree.h"
-#include "fs/file_stat.h"
+#include "fs/shared/file_stat.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/threads.h"
 

@@ -1,4 +1,4 @@
-// Notes in a checkpoint which containers (relay/containers) a task's processes
+// Notes in a checkpoint which containers (tasks/containers) a task's processes
 // are in.
 #ifndef SSI_CHECKPOINT_SPACE_CONTAINERS_H_
 #define SSI_CHECKPOINT_SPACE_CONTAINERS_H_

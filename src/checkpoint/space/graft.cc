@@ -12,7 +12,7 @@
 #include "base/paths.h"
 #include "base/unique_fd.h"
 #include "checkpoint/files/find_files.h"
-#include "fs/file_stat.h"
+#include "fs/shared/file_stat.h"
 
 namespace ssi::checkpoint {
 namespace {

@@ -1,6 +1,6 @@
 // Uses a tmpfs and bind mounts to show a job a directory under a path that the
 // user cannot create. JobNamespaces applies it when the scratch directory of a
-// restarted job is gone (restart/scratch.h).
+// restarted job is gone (checkpoint/restart/scratch.h).
 #ifndef SSI_CHECKPOINT_SPACE_GRAFT_H_
 #define SSI_CHECKPOINT_SPACE_GRAFT_H_
 

@@ -7,7 +7,7 @@
 #include "base/files.h"
 #include "checkpoint/manifest.h"
 #include "checkpoint/store/directories.h"
-#include "fs/same_file.h"
+#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 

@@ -1,5 +1,5 @@
 // Locks a checkpoint directory with flock(2), so that only one instance of its
-// job runs at a time. Held by the relay (relay/generations.h).
+// job runs at a time. Held by the relay (job/relay/generations.h).
 #ifndef SSI_CHECKPOINT_STORE_JOB_LOCK_H_
 #define SSI_CHECKPOINT_STORE_JOB_LOCK_H_
 

@@ -14,7 +14,7 @@
 #include "base/unique_fd.h"
 #include "checkpoint/store/directories.h"
 #include "checkpoint/store/draft.h"
-#include "fs/same_file.h"
+#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 namespace {

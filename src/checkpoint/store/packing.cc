@@ -17,7 +17,7 @@
 #include "checkpoint/files/copy_file.h"
 #include "checkpoint/files/sparse_files.h"
 #include "checkpoint/store/directories.h"
-#include "fs/file_hash.h"
+#include "fs/shared/file_hash.h"
 
 namespace ssi::checkpoint {
 

@@ -13,7 +13,7 @@
 #include "checkpoint/store/directories.h"
 #include "checkpoint/store/layout.h"
 #include "checkpoint/store/packing.h"
-#include "fs/file_stat.h"
+#include "fs/shared/file_stat.h"
 
 namespace ssi::checkpoint {
 

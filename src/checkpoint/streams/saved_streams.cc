@@ -8,7 +8,7 @@
 
 #include "base/mounts.h"
 #include "checkpoint/processes/process_tree.h"
-#include "fs/file_stat.h"
+#include "fs/shared/file_stat.h"
 #include "process/descriptors/file_descriptions.h"
 #include "process/procfs/proc_files.h"
 

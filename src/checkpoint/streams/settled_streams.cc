@@ -10,7 +10,7 @@
 
 #include "base/files.h"
 #include "base/unique_fd.h"
-#include "fs/file_stat.h"
+#include "fs/shared/file_stat.h"
 
 namespace ssi::checkpoint {
 

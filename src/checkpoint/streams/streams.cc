@@ -12,7 +12,7 @@
 
 #include "checkpoint/files/other_writers.h"
 #include "checkpoint/space/setup_report.h"
-#include "fs/file_stat.h"
+#include "fs/shared/file_stat.h"
 
 namespace ssi::checkpoint {
 

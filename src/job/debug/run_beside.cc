@@ -18,14 +18,14 @@
 #include "base/files.h"
 #include "base/spawn.h"
 #include "base/unique_fd.h"
-#include "call_tracer/call_tracer.h"
-#include "call_tracer/inject_filter.h"
-#include "job/processes.h"
 #include "job/startup/exec_error.h"
 #include "process/procfs/proc_files.h"
+#include "process/procfs/processes.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"
 #include "process/procfs/threads.h"
+#include "supervisor/tracer/call_tracer.h"
+#include "supervisor/tracer/inject_filter.h"
 
 namespace ssi {
 

@@ -12,7 +12,7 @@
 #include "process/memory/memory.h"
 #include "process/procfs/threads.h"
 #include "process/signals/signal_queues.h"
-#include "waits/interrupted_calls.h"
+#include "supervisor/waits/interrupted_calls.h"
 
 namespace ssi {
 

@@ -1,8 +1,8 @@
 #include "job/explain/file_call_prediction.h"
 
-#include "files/home/open_files.h"
-#include "files/home/path_state.h"
-#include "files/route/routed_file.h"
+#include "fs/home/open_files.h"
+#include "fs/home/path_state.h"
+#include "fs/route/routed_file.h"
 #include "process/memory/memory.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"

@@ -1,5 +1,5 @@
 // Predicts the route that a file call of a process at home would take on
-// another node, by the rules that guests follow (files/route/file_route.h).
+// another node, by the rules that guests follow (fs/route/file_route.h).
 #ifndef SSI_JOB_EXPLAIN_FILE_CALL_PREDICTION_H_
 #define SSI_JOB_EXPLAIN_FILE_CALL_PREDICTION_H_
 
@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "base/ids.h"
-#include "files/route/routed_call.h"
-#include "files/route/slow_files.h"
+#include "fs/route/routed_call.h"
+#include "fs/route/slow_files.h"
 #include "supervisor/call_tally.h"
 
 namespace ssi {

@@ -21,8 +21,8 @@
 
 #include "base/exit_status.h"
 #include "base/unix_socket.h"
-#include "job/processes.h"
 #include "process/procfs/proc_files.h"
+#include "process/procfs/processes.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
 

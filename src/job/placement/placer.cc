@@ -4,13 +4,13 @@
 
 #include <spdlog/spdlog.h>
 
+#include "deputy/stand_in/movable.h"
 #include "job/placement/process_tracker.h"
 #include "process/memory/vmas.h"
 #include "process/procfs/program.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
-#include "stand_in/movable.h"
-#include "stand_in/traced_run.h"
+#include "supervisor/waits/traced_run.h"
 
 namespace ssi {
 

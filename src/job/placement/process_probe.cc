@@ -9,9 +9,9 @@
 #include <cstring>
 
 #include "base/unique_fd.h"
-#include "job/processes.h"
 #include "process/procfs/private_memory.h"
 #include "process/procfs/proc_files.h"
+#include "process/procfs/processes.h"
 #include "process/procfs/program.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"

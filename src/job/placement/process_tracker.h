@@ -8,9 +8,9 @@
 #include <map>
 #include <set>
 
-#include "call_tracer/call_tracer.h"
 #include "job/job_members.h"
 #include "job/placement/process_probe.h"
+#include "supervisor/tracer/call_tracer.h"
 
 namespace ssi {
 

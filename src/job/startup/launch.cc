@@ -16,12 +16,12 @@
 #include "base/spawn.h"
 #include "checkpoint/processes/stopped_job.h"
 #include "checkpoint/sockets/tcp_delivery.h"
+#include "deputy/stand_in/yama.h"
 #include "job/startup/exec_error.h"
 #include "process/tracing/shared_tracer.h"
 #include "process/tracing/tracee.h"
-#include "stand_in/traced_run.h"
-#include "stand_in/yama.h"
 #include "supervisor/filter.h"
+#include "supervisor/waits/traced_run.h"
 
 namespace ssi {
 

@@ -8,9 +8,9 @@
 #include <cstring>
 #include <string_view>
 
-#include "job/processes.h"
 #include "libssi/ssi.h"
 #include "process/procfs/proc_files.h"
+#include "process/procfs/processes.h"
 #include "process/procfs/stat_fields.h"
 
 namespace ssi {

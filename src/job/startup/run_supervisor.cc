@@ -13,13 +13,13 @@
 #include "base/log.h"
 #include "base/unix_socket.h"
 #include "checkpoint/sockets/tcp_delivery.h"
+#include "deputy/stand_in/fd_exporter.h"
 #include "job/front/front_log.h"
 #include "job/home_supervisor.h"
-#include "job/processes.h"
-#include "job/whole/file_options.h"
+#include "job/save/file_options.h"
+#include "process/procfs/processes.h"
 #include "process/procfs/stat_fields.h"
 #include "process/relay_queries.h"
-#include "stand_in/fd_exporter.h"
 
 namespace ssi {
 

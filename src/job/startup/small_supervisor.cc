@@ -24,10 +24,10 @@
 #include "base/unix_socket.h"
 #include "base/version.h"
 #include "job/front/front.h"
-#include "job/processes.h"
 #include "job/startup/exec_error.h"
 #include "job/startup/handover.h"
 #include "libssi/fields.h"
+#include "process/procfs/processes.h"
 
 namespace ssi {
 

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/clock.h"
-#include "job/processes.h"
+#include "process/procfs/processes.h"
 
 namespace ssi {
 

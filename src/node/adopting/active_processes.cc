@@ -11,8 +11,8 @@
 #include <utility>
 
 #include "base/unique_fd.h"
-#include "job/processes.h"
 #include "process/procfs/proc_files.h"
+#include "process/procfs/processes.h"
 #include "process/procfs/sched_time.h"
 #include "process/procfs/stat_fields.h"
 

@@ -10,14 +10,14 @@
 
 #include <spdlog/spdlog.h>
 
+#include "deputy/stand_in/movable.h"
+#include "deputy/stand_in/yama.h"
 #include "job/stats.h"
 #include "job/whole/open_host.h"
 #include "node/adopting/process_origin.h"
 #include "node/control/job_router.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/threads.h"
-#include "stand_in/movable.h"
-#include "stand_in/yama.h"
 
 namespace ssi {
 

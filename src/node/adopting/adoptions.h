@@ -18,11 +18,11 @@
 #include "base/clock.h"
 #include "base/loop.h"
 #include "base/routine_timer.h"
-#include "job/processes.h"
 #include "node/adopting/active_processes.h"
 #include "node/adopting/adoption_history.h"
 #include "node/adopting/supervisor_launcher.h"
 #include "node/control/control_server.h"
+#include "process/procfs/processes.h"
 #include "proto/control.pb.h"
 
 namespace ssi {

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "job/processes.h"
+#include "process/procfs/processes.h"
 #include "process/procfs/stat_fields.h"
 
 namespace ssi {

@@ -10,7 +10,7 @@
 
 #include "base/paths.h"
 #include "base/spawn.h"
-#include "job/processes.h"
+#include "process/procfs/processes.h"
 
 namespace ssi {
 

@@ -11,7 +11,7 @@
 #include <spdlog/spdlog.h>
 
 #include "base/files.h"
-#include "workers/worker_directory.h"
+#include "slurm/workers/worker_directory.h"
 
 namespace ssi {
 

@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "base/files.h"
-#include "job/processes.h"
+#include "process/procfs/processes.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
 

@@ -1,6 +1,6 @@
 // Feature probes for `ssictl check`. Tests each kernel feature, system setting
 // and library that ssi depends on, and reports its purpose, its availability
-// and a remedy. Also used by up/node_command.cc.
+// and a remedy. Also used by node/up/node_command.cc.
 #ifndef SSI_NODE_CHECK_CHECK_H_
 #define SSI_NODE_CHECK_CHECK_H_
 

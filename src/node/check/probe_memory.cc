@@ -19,7 +19,7 @@
 
 #include "base/disabled_features.h"
 #include "base/unique_fd.h"
-#include "memory/soft_dirty.h"
+#include "migration/memory/soft_dirty.h"
 #include "node/check/check_probes.h"
 #include "node/check/probe_helper.h"
 #include "process/kernel.h"

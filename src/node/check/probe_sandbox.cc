@@ -18,7 +18,7 @@
 
 #include "base/clock.h"
 #include "base/user_namespace.h"
-#include "files/away/file_server.h"
+#include "fs/away/file_server.h"
 #include "node/check/check_probes.h"
 #include "node/check/probe_helper.h"
 #include "process/memory/memory.h"

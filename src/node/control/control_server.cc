@@ -11,9 +11,9 @@
 #include <spdlog/spdlog.h>
 
 #include "base/unix_socket.h"
-#include "job/processes.h"
 #include "node/control/client_pids.h"
 #include "process/procfs/proc_files.h"
+#include "process/procfs/processes.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"
 #include "proto/message.h"

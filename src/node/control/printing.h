@@ -1,5 +1,5 @@
 // Formats the daemon's responses as tables, text and JSON. Used by ssictl,
-// ssimon, the control tree of src/mfs and MigrationLogFile.
+// ssimon, the control tree of src/fs/mount and MigrationLogFile.
 #ifndef SSI_NODE_CONTROL_PRINTING_H_
 #define SSI_NODE_CONTROL_PRINTING_H_
 

@@ -12,13 +12,13 @@
 #include "balancer/switches.h"
 #include "base/cpus.h"
 #include "base/gpus.h"
-#include "job/processes.h"
-#include "memory/retained_pages.h"
+#include "migration/memory/retained_pages.h"
 #include "node/hosting/speed.h"
 #include "node/membership/self.h"
 #include "process/procfs/cgroup_limits.h"
 #include "process/procfs/private_memory.h"
 #include "process/procfs/proc_files.h"
+#include "process/procfs/processes.h"
 
 namespace ssi {
 

@@ -55,7 +55,7 @@ class Hosting {
   // Passes the current limits to GuestHosts and TaskHosts.
   void SetLimits();
   // Returns whether departing processes may retain pages here
-  // (memory/retained_pages.h).
+  // (migration/memory/retained_pages.h).
   [[nodiscard]] bool HasSpareMemory() const;
   // Answers another node's daemon.
   wire::SlotsResponse LeaseSlots(const wire::SlotsRequest& request);

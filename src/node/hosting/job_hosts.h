@@ -1,6 +1,6 @@
-// Starts and tracks this node's job host processes (relay/job_host.h): one for
-// each whole job that runs here or is returning home to this node. Used by the
-// daemon and JobRouter.
+// Starts and tracks this node's job host processes (job/relay/job_host.h): one
+// for each whole job that runs here or is returning home to this node. Used by
+// the daemon and JobRouter.
 #ifndef SSI_NODE_HOSTING_JOB_HOSTS_H_
 #define SSI_NODE_HOSTING_JOB_HOSTS_H_
 

@@ -17,9 +17,9 @@
 #include "checkpoint/store/hex.h"
 #include "checkpoint/store/layout.h"
 #include "checkpoint/store/store.h"
-#include "fs/file_hash.h"
-#include "job/processes.h"
+#include "fs/shared/file_hash.h"
 #include "node/control/job_router.h"
+#include "process/procfs/processes.h"
 
 namespace ssi {
 

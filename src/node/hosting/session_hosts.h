@@ -1,6 +1,7 @@
 // Spawns one ssid child process per session, in a given role, and passes the
 // session's connections to it over a Unix socket. Used for job hosts
-// (JobHosts), task hosts (TaskHosts) and the daemon's file hosts (src/mfs).
+// (JobHosts), task hosts (TaskHosts) and the daemon's file hosts
+// (src/fs/mount).
 #ifndef SSI_NODE_HOSTING_SESSION_HOSTS_H_
 #define SSI_NODE_HOSTING_SESSION_HOSTS_H_
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "proto/control.pb.h"
-#include "workers/demand.h"
-#include "workers/job.h"
+#include "slurm/workers/demand.h"
+#include "slurm/workers/job.h"
 
 namespace ssi {
 

@@ -17,9 +17,9 @@
 #include "node/membership/self.h"
 #include "node/pools/home_addresses.h"
 #include "proto/key_line.h"
-#include "workers/describe.h"
-#include "workers/policy.h"
-#include "workers/pool_file.h"
+#include "slurm/workers/describe.h"
+#include "slurm/workers/policy.h"
+#include "slurm/workers/pool_file.h"
 
 namespace ssi {
 

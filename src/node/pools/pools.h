@@ -1,5 +1,5 @@
-// The daemon's worker pools (src/workers): loads them, runs their policy every
-// second, and answers `ssictl workers`.
+// The daemon's worker pools (src/slurm/workers): loads them, runs their policy
+// every second, and answers `ssictl workers`.
 #ifndef SSI_NODE_POOLS_POOLS_H_
 #define SSI_NODE_POOLS_POOLS_H_
 
@@ -14,7 +14,7 @@
 #include "node/pools/queue_keeper.h"
 #include "node/pools/work_survey.h"
 #include "proto/key.h"
-#include "workers/pool_runner.h"
+#include "slurm/workers/pool_runner.h"
 
 namespace ssi {
 

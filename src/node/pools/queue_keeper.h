@@ -1,5 +1,6 @@
-// Starts the process that serves a queue of ssibatch (src/queue), and starts it
-// again until it has finished. A worker does so when it has lost its home.
+// Starts the process that serves a queue of ssibatch (src/tasks/queue), and
+// starts it again until it has finished. A worker does so when it has lost its
+// home.
 #ifndef SSI_NODE_POOLS_QUEUE_KEEPER_H_
 #define SSI_NODE_POOLS_QUEUE_KEEPER_H_
 

@@ -7,7 +7,7 @@
 #include "job/eligible_nodes.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
-#include "workers/command.h"
+#include "slurm/workers/command.h"
 
 namespace ssi {
 

@@ -14,7 +14,7 @@
 #include "node/control/batch_list.h"
 #include "node/pools/demand_meter.h"
 #include "node/pools/drain.h"
-#include "workers/pool.pb.h"
+#include "slurm/workers/pool.pb.h"
 
 namespace ssi {
 

@@ -1,6 +1,6 @@
 // Decides whether a CPU would overflow the stack area in which glibc's dynamic
 // linker saves the vector registers. Used when a guest is admitted and rebuilt,
-// and when a checkpoint is restarted (restart/cpu_rules.cc).
+// and when a checkpoint is restarted (checkpoint/restart/cpu_rules.cc).
 //
 // The linker sizes that area once, at program start, from CPUID leaf 0xd. On
 // each lazy symbol binding, _dl_runtime_resolve then runs XSAVE or XSAVEC with

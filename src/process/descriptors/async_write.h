@@ -1,6 +1,6 @@
 // Wire format of write-behind: a write that a remote process sends home without
-// waiting for the result. Sent by files/fast_path/write_ring.h and
-// files/away/file_calls.cc, and applied by files/home/write_behind.cc.
+// waiting for the result. Sent by fs/fast_path/write_ring.h and
+// fs/away/file_calls.cc, and applied by fs/home/write_behind.cc.
 #ifndef SSI_PROCESS_DESCRIPTORS_ASYNC_WRITE_H_
 #define SSI_PROCESS_DESCRIPTORS_ASYNC_WRITE_H_
 

@@ -1,5 +1,5 @@
 // Identifies and opens the stateless devices that behave the same on every
-// machine: null(4), zero, full(4), random(4) and urandom. src/files gives a
+// machine: null(4), zero, full(4), random(4) and urandom. src/fs gives a
 // remote process its node's own instead of forwarding their I/O home.
 #ifndef SSI_PROCESS_DESCRIPTORS_DEVICES_H_
 #define SSI_PROCESS_DESCRIPTORS_DEVICES_H_

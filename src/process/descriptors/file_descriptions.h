@@ -1,5 +1,5 @@
 // Compares and repositions the open file descriptions (see open(2)) of other
-// processes, using kcmp(2) and pidfd_getfd(2). Used by files/home, the deputy
+// processes, using kcmp(2) and pidfd_getfd(2). Used by fs/home, the deputy
 // and checkpoints.
 #ifndef SSI_PROCESS_DESCRIPTORS_FILE_DESCRIPTIONS_H_
 #define SSI_PROCESS_DESCRIPTORS_FILE_DESCRIPTIONS_H_

@@ -1,6 +1,6 @@
 // Determines the file type of another process's fd with stat(2) on
-// /proc/TID/fd. Used by home_calls/call_descriptor.cc and
-// waits/interrupted_calls.cc.
+// /proc/TID/fd. Used by deputy/calls/call_descriptor.cc and
+// supervisor/waits/interrupted_calls.cc.
 #ifndef SSI_PROCESS_DESCRIPTORS_FILE_KIND_H_
 #define SSI_PROCESS_DESCRIPTORS_FILE_KIND_H_
 

@@ -1,6 +1,6 @@
 // Reads the type and timeouts of another process's socket, using pidfd_getfd(2)
 // and getsockopt(2). Used by the stand-in for interrupted syscalls, and by
-// home_calls/call_descriptor.cc.
+// deputy/calls/call_descriptor.cc.
 #ifndef SSI_PROCESS_DESCRIPTORS_SOCKET_STATE_H_
 #define SSI_PROCESS_DESCRIPTORS_SOCKET_STATE_H_
 

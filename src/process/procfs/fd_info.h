@@ -1,6 +1,6 @@
 // Parser for /proc/PID/fdinfo/N (proc_pid_fdinfo(5)), which describes an open
 // file without accessing it, so it never waits for a file server. Used by
-// src/files, checkpoints and the checks before a migration.
+// src/fs, checkpoints and the checks before a migration.
 #ifndef SSI_PROCESS_PROCFS_FD_INFO_H_
 #define SSI_PROCESS_PROCFS_FD_INFO_H_
 

@@ -1,5 +1,5 @@
 // Extracts and compares the credentials that govern file access (uids, gids,
-// groups, capabilities), as /proc/TID/status shows them. Used by src/files
+// groups, capabilities), as /proc/TID/status shows them. Used by src/fs
 // before a remote node accesses a shared directory directly.
 #ifndef SSI_PROCESS_PROCFS_FILE_CREDENTIALS_H_
 #define SSI_PROCESS_PROCFS_FILE_CREDENTIALS_H_

@@ -1,6 +1,6 @@
 // Recognizes the /proc/PID files that describe a process's own memory. While it
-// is remote, home detects access to them (home_calls/own_file_calls.h) and the
-// guest supervisor serves it (remote/guest/own_file_access.h).
+// is remote, home detects access to them (deputy/calls/own_file_calls.h) and
+// the guest supervisor serves it (remote/guest/own_file_access.h).
 #ifndef SSI_PROCESS_PROCFS_OWN_FILE_H_
 #define SSI_PROCESS_PROCFS_OWN_FILE_H_
 

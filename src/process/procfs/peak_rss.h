@@ -1,6 +1,6 @@
 // Reads and raises a process's peak resident set size (VmHWM), so that it
-// survives migration. The guest supervisor reads it; stand_in/stand_in_end.cc
-// raises the stand-in's with injected syscalls.
+// survives migration. The guest supervisor reads it;
+// deputy/stand_in/stand_in_end.cc raises the stand-in's with injected syscalls.
 #ifndef SSI_PROCESS_PROCFS_PEAK_RSS_H_
 #define SSI_PROCESS_PROCFS_PEAK_RSS_H_
 

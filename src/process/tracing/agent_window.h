@@ -30,7 +30,7 @@ struct AgentCall {
 static_assert(sizeof(AgentCall) == 64);
 
 // Pseudo syscall number that makes the agent execute one instruction. It must
-// be the only entry of its job (home_calls/remote_access_job.h).
+// be the only entry of its job (deputy/calls/remote_access_job.h).
 constexpr std::uint64_t kAgentRunsInstruction = ~std::uint64_t{1};
 
 // The header of a window. agent_code.S hard-codes the offsets.

@@ -1,7 +1,7 @@
 // Remote access to shared memory whose contents are at home: the faulting
 // instruction of a remote thread is sent there with its registers, and the
 // agent executes it. Has the x86-64 decoder and the wire format. Used by
-// remote/calls/forwarder.h and home_calls/remote_access_job.h.
+// remote/calls/forwarder.h and deputy/calls/remote_access_job.h.
 #ifndef SSI_PROCESS_TRACING_REMOTE_ACCESS_H_
 #define SSI_PROCESS_TRACING_REMOTE_ACCESS_H_
 

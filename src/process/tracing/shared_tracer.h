@@ -1,7 +1,7 @@
 // A thread has only one tracer. While a job is traced
-// (call_tracer/call_tracer.h), Tracee therefore borrows its threads: Seize()
-// and Detach() only change who gets a thread's stops. This is the interface
-// between the two.
+// (supervisor/tracer/call_tracer.h), Tracee therefore borrows its threads:
+// Seize() and Detach() only change who gets a thread's stops. This is the
+// interface between the two.
 #ifndef SSI_PROCESS_TRACING_SHARED_TRACER_H_
 #define SSI_PROCESS_TRACING_SHARED_TRACER_H_
 

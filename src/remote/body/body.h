@@ -21,8 +21,8 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
-#include "memory/dirty_page_tracker.h"
-#include "memory/staging_area.h"
+#include "migration/memory/dirty_page_tracker.h"
+#include "migration/memory/staging_area.h"
 #include "process/image.h"
 #include "process/memory/page_scan.h"
 #include "process/rebuild.h"
@@ -52,7 +52,7 @@ using LocalFile = std::function<Result<const UniqueFd*>(std::uint32_t id)>;
 // Threads:    tracer thread; the bulk thread may write memory contents between
 //             Build and Finish.
 // Invariants: traced with PTRACE_O_EXITKILL from Build on. After Finish, only
-//             the files that are open on this node (files/file_table.h) have
+//             the files that are open on this node (fs/file_table.h) have
 //             fds, every syscall passes through the filter, and the only
 //             possible capability is CAP_CHECKPOINT_RESTORE in its own
 //             namespace, for choosing tids.

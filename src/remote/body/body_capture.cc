@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "memory/page_reader.h"
+#include "migration/memory/page_reader.h"
 #include "process/capture.h"
 #include "process/memory/page_scan.h"
 #include "process/procfs/threads.h"

@@ -13,7 +13,7 @@
 
 #include "base/clock.h"
 #include "base/loop.h"
-#include "files/away/file_calls.h"
+#include "fs/away/file_calls.h"
 #include "process/change.h"
 #include "process/image.h"
 #include "process/signals/signal_state.h"

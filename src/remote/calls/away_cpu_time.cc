@@ -87,7 +87,7 @@ void AwayCalls::AddPeakRss(int nr, std::span<std::byte> bytes) const {
 }
 
 void AwayCalls::CpuClock(const Notification& call, const Decision& decision) {
-  // Home adds the children's remote time itself (home_calls/child_usage.h).
+  // Home adds the children's remote time itself (deputy/calls/child_usage.h).
   bool own = call.number != SYS_getrusage ||
              static_cast<int>(call.args[0]) != RUSAGE_CHILDREN;
   int nr = call.number;

@@ -1,5 +1,5 @@
 // Signal delivery to one guest thread. Accepts or refuses the signals that home
-// offers (home_calls/home_signals.h), raises them with tgkill(2), restores
+// offers (deputy/calls/home_signals.h), raises them with tgkill(2), restores
 // their siginfo in the ptrace signal-delivery stop, and reports mask and action
 // changes to home. Called by Guest and AwayCalls.
 #ifndef SSI_REMOTE_CALLS_AWAY_SIGNALS_H_

@@ -8,7 +8,7 @@
 
 #include "process/kernel.h"
 #include "remote/calls/away_calls.h"
-#include "waits/timeouts.h"
+#include "supervisor/waits/timeouts.h"
 
 namespace ssi {
 

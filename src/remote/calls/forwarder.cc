@@ -16,7 +16,7 @@
 #include "proto/session_frames.h"
 #include "supervisor/call_table.h"
 #include "supervisor/transfers.h"
-#include "waits/timeouts.h"
+#include "supervisor/waits/timeouts.h"
 
 namespace ssi {
 

@@ -1,6 +1,6 @@
 // Forwards the syscalls of one guest thread to home: marshals the arguments
 // from guest memory, splits large transfers, and copies the results back.
-// Called by AwayCalls; the peer is home_calls/call_server.h.
+// Called by AwayCalls; the peer is deputy/calls/call_server.h.
 #ifndef SSI_REMOTE_CALLS_FORWARDER_H_
 #define SSI_REMOTE_CALLS_FORWARDER_H_
 

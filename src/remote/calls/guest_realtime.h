@@ -1,7 +1,7 @@
 // Selects the source of a guest's CLOCK_REALTIME, which a time namespace cannot
 // offset: this node's clock or home's. Guest configures the seccomp filter and
 // vdso from it, and AwayCalls answers the syscalls. Also used by
-// relay/job_host.cc.
+// job/relay/job_host.cc.
 #ifndef SSI_REMOTE_CALLS_GUEST_REALTIME_H_
 #define SSI_REMOTE_CALLS_GUEST_REALTIME_H_
 

@@ -16,9 +16,9 @@
 
 #include "base/clock.h"
 #include "base/loop.h"
-#include "files/away/local_files.h"
-#include "files/away/remote_files.h"
-#include "memory/pre_copy.h"
+#include "fs/away/local_files.h"
+#include "fs/away/remote_files.h"
+#include "migration/memory/pre_copy.h"
 #include "process/image.h"
 #include "proto/session.pb.h"
 #include "proto/shared_channel.h"

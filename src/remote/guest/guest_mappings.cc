@@ -1,5 +1,5 @@
 // The lifetime of this node's copies of the files that a guest has mapped. Home
-// invalidates a copy (files/home/change_monitor.h), and its users go home.
+// invalidates a copy (fs/home/change_monitor.h), and its users go home.
 
 #include <algorithm>
 

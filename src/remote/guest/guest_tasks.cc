@@ -3,7 +3,7 @@
 #include <span>
 #include <utility>
 
-#include "files/away/home_file_fetcher.h"
+#include "fs/away/home_file_fetcher.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
 #include "remote/guest/guest.h"

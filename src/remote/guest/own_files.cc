@@ -9,7 +9,7 @@
 #include <cstring>
 
 #include "base/files.h"
-#include "memory/soft_dirty.h"
+#include "migration/memory/soft_dirty.h"
 #include "process/kernel.h"
 #include "process/memory/untracked_writes.h"
 #include "process/procfs/proc_files.h"

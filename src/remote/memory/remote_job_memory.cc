@@ -13,8 +13,8 @@
 #include "base/check.h"
 #include "base/disabled_features.h"
 #include "base/file_system_types.h"
-#include "files/away/local_files.h"
-#include "fs/file_stat.h"
+#include "fs/away/local_files.h"
+#include "fs/shared/file_stat.h"
 #include "process/kernel.h"
 
 namespace ssi {

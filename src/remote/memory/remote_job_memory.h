@@ -15,7 +15,7 @@
 
 #include "base/clock.h"
 #include "base/unique_fd.h"
-#include "fs/shared_directories.h"
+#include "fs/shared/shared_directories.h"
 #include "migration/memory_ownership.h"
 #include "process/image.h"
 

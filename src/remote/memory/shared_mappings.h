@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "files/order/access_order.h"
+#include "fs/order/access_order.h"
 #include "process/image.h"
 #include "process/memory/shared_vmas.h"
 #include "remote/memory/remote_job_memory.h"

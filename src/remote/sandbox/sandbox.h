@@ -106,8 +106,8 @@ class Sandbox {
 };
 
 // Pivots the caller's new mount namespace to an empty root that is neither
-// writable nor searchable (fs/confined_tree.h). `program` is the fd that it
-// will execute. Async-signal-safe; sets errno on failure.
+// writable nor searchable (fs/shared/confined_tree.h). `program` is the fd that
+// it will execute. Async-signal-safe; sets errno on failure.
 bool EnterEmptyRoot(int program);
 
 // Kills a sandbox from a process other than init's parent. Returns false if

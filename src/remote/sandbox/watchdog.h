@@ -1,7 +1,7 @@
 // A forked watchdog process that kills the guarded sandboxes, by pidfd, when
 // home has been silent for too long or the supervisor has died. It ensures that
 // no guest outlives its home, even if the supervisor hangs. Started by
-// GuestSupervisor and by the job host (relay/job_host.h).
+// GuestSupervisor and by the job host (job/relay/job_host.h).
 #ifndef SSI_REMOTE_SANDBOX_WATCHDOG_H_
 #define SSI_REMOTE_SANDBOX_WATCHDOG_H_
 

@@ -1,6 +1,6 @@
 // Call table rows for paths, metadata, file systems and file watches. Home's
 // paths and permissions apply, so these calls run in the stand-in unless
-// src/files handles them. Merged into the table by call_table.cc.
+// src/fs handles them. Merged into the table by call_table.cc.
 #ifndef SSI_SUPERVISOR_CALLS_FILES_H_
 #define SSI_SUPERVISOR_CALLS_FILES_H_
 

@@ -9,8 +9,8 @@
 
 #include "base/spawn.h"
 #include "checkpoint/space/containers.h"
-#include "relay/containers/container_client.h"
-#include "relay/containers/container_server.h"
+#include "tasks/containers/container_client.h"
+#include "tasks/containers/container_server.h"
 #include "tasks/job/command_directory.h"
 
 namespace ssi::tasks {

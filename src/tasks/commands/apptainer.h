@@ -1,5 +1,5 @@
 // `apptainer` and `singularity` within a task with checkpoints. They run `exec`
-// and `run` in a way that can be saved (relay/containers), and leave all else
+// and `run` in a way that can be saved (tasks/containers), and leave all else
 // to the real command.
 #ifndef SSI_TASKS_COMMANDS_APPTAINER_H_
 #define SSI_TASKS_COMMANDS_APPTAINER_H_

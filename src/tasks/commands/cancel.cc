@@ -11,8 +11,8 @@
 #include "base/files.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
+#include "slurm/workers/command.h"
 #include "tasks/job/signal_names.h"
-#include "workers/command.h"
 
 namespace ssi::tasks {
 

@@ -10,7 +10,7 @@
 #include <fmt/ranges.h>
 
 #include "base/files.h"
-#include "workers/command.h"
+#include "slurm/workers/command.h"
 
 namespace ssi::tasks {
 

@@ -9,10 +9,10 @@
 
 #include "base/files.h"
 #include "base/program_output.h"
-#include "fs/file_stat.h"
-#include "fs/same_file.h"
+#include "fs/shared/file_stat.h"
+#include "fs/shared/same_file.h"
+#include "slurm/workers/command.h"
 #include "tasks/job/job_script.h"
-#include "workers/command.h"
 
 namespace ssi::tasks {
 

@@ -8,8 +8,8 @@
 #include "base/files.h"
 #include "base/spawn.h"
 #include "base/unique_fd.h"
-#include "fs/file_stat.h"
-#include "workers/command.h"
+#include "fs/shared/file_stat.h"
+#include "slurm/workers/command.h"
 
 namespace ssi::tasks {
 

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-#include "tasks/commands/options.h"
+#include "slurm/options.h"
 #include "tasks/job/variables.h"
 
 namespace ssi::tasks {

@@ -9,7 +9,7 @@
 #include <cstring>
 
 #include "base/fd_reserve.h"
-#include "job/processes.h"
+#include "process/procfs/processes.h"
 #include "tasks/commands/rank_streams.h"
 
 namespace ssi::tasks {
@@ -23,7 +23,7 @@ constexpr std::array kCaughtSignals = {SIGHUP,  SIGINT,  SIGQUIT,
                                        SIGALRM, SIGCHLD, SIGPIPE};
 
 // A handler, because a signalfd for SIGTERM would defeat the task's shield
-// (call_tracer/signal_shield.h).
+// (supervisor/tracer/signal_shield.h).
 int signal_pipe = -1;
 
 void NoteSignal(int signal) {

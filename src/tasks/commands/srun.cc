@@ -6,7 +6,7 @@
 #include <filesystem>
 
 #include "base/files.h"
-#include "batch/script.h"
+#include "tasks/batch/script.h"
 #include "tasks/commands/mpi_launcher.h"
 #include "tasks/commands/ranks.h"
 #include "tasks/commands/step_cpus.h"

@@ -5,9 +5,9 @@
 #include <algorithm>
 
 #include "base/files.h"
-#include "batch/shell_words.h"
-#include "workers/command.h"
-#include "workers/slurm_options.h"
+#include "slurm/workers/command.h"
+#include "slurm/workers/slurm_options.h"
+#include "tasks/batch/shell_words.h"
 
 namespace ssi::tasks {
 

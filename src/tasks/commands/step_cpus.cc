@@ -5,7 +5,7 @@
 
 #include <thread>
 
-#include "fs/file_stat.h"
+#include "fs/shared/file_stat.h"
 
 namespace ssi::tasks {
 

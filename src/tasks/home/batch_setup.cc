@@ -8,9 +8,9 @@
 #include "base/files.h"
 #include "base/shell_quote.h"
 #include "base/standard_streams.h"
-#include "batch/script.h"
-#include "fs/file_stat.h"
-#include "restart/restarted_job.h"
+#include "checkpoint/restart/restarted_job.h"
+#include "fs/shared/file_stat.h"
+#include "tasks/batch/script.h"
 #include "tasks/messages.h"
 #include "tasks/named_paths.h"
 

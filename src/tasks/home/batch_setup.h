@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "batch/executor.h"
+#include "tasks/batch/executor.h"
 #include "tasks/home/options.h"
 #include "tasks/home/sharing.h"
 #include "tasks/run_directory.h"

@@ -3,7 +3,7 @@
 #ifndef SSI_TASKS_HOME_CHECKPOINT_RECORD_H_
 #define SSI_TASKS_HOME_CHECKPOINT_RECORD_H_
 
-#include "batch/executor.h"
+#include "tasks/batch/executor.h"
 #include "tasks/home/task_table.h"
 #include "tasks/run_directory.h"
 

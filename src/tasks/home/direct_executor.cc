@@ -8,8 +8,8 @@
 
 #include "base/paths.h"
 #include "base/routine_timer.h"
-#include "batch/outcome.h"
-#include "fs/same_file.h"
+#include "fs/shared/same_file.h"
+#include "tasks/batch/outcome.h"
 #include "tasks/home/batch_setup.h"
 #include "tasks/home/checkpoint_record.h"
 #include "tasks/home/failed_checkpoints.h"

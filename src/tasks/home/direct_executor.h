@@ -4,7 +4,7 @@
 #ifndef SSI_TASKS_HOME_DIRECT_EXECUTOR_H_
 #define SSI_TASKS_HOME_DIRECT_EXECUTOR_H_
 
-#include "batch/executor.h"
+#include "tasks/batch/executor.h"
 #include "tasks/home/options.h"
 
 namespace ssi::tasks {

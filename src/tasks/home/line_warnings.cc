@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "batch/shell_words.h"
 #include "checkpoint/files/client_caches.h"
-#include "fs/file_stat.h"
-#include "fs/same_file.h"
+#include "fs/shared/file_stat.h"
+#include "fs/shared/same_file.h"
+#include "tasks/batch/shell_words.h"
 #include "tasks/named_paths.h"
 
 namespace ssi::tasks {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "batch/executor.h"
+#include "tasks/batch/executor.h"
 #include "tasks/home/sharing.h"
 
 namespace ssi::tasks {

@@ -8,7 +8,7 @@
 
 #include "base/files.h"
 #include "base/standard_streams.h"
-#include "undo/log/file_io.h"
+#include "checkpoint/undo/log/file_io.h"
 
 namespace ssi::tasks {
 

@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "batch/executor.h"
+#include "tasks/batch/executor.h"
 #include "tasks/home/repeat_filter.h"
 #include "tasks/home/stream_writer.h"
 #include "tasks/tasks.pb.h"

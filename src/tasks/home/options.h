@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "job/whole/checkpoint_options.h"
+#include "checkpoint/checkpoint_options.h"
 #include "tasks/home/requeue_option.h"
 #include "tasks/ports/port_option.h"
 #include "tasks/request.h"

@@ -4,7 +4,7 @@
 #include <array>
 
 #include "base/files.h"
-#include "batch/shell_words.h"
+#include "tasks/batch/shell_words.h"
 
 namespace ssi::tasks {
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/loop.h"
-#include "batch/executor.h"
+#include "tasks/batch/executor.h"
 #include "tasks/home/options.h"
 #include "tasks/run_directory.h"
 #include "tasks/tasks.pb.h"

@@ -7,7 +7,7 @@
 #include <set>
 #include <string>
 
-#include "batch/executor.h"
+#include "tasks/batch/executor.h"
 #include "tasks/home/task_table.h"
 #include "tasks/home/triage.h"
 #include "tasks/home/worker_set.h"

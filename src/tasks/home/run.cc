@@ -8,8 +8,8 @@
 #include "base/files.h"
 #include "base/paths.h"
 #include "base/shell_quote.h"
-#include "batch/ended_run.h"
-#include "fs/same_file.h"
+#include "fs/shared/same_file.h"
+#include "tasks/batch/ended_run.h"
 
 namespace ssi::tasks {
 

@@ -2,7 +2,7 @@
 #ifndef SSI_TASKS_HOME_RUN_H_
 #define SSI_TASKS_HOME_RUN_H_
 
-#include "batch/executor.h"
+#include "tasks/batch/executor.h"
 #include "tasks/home/options.h"
 #include "tasks/home/sharing.h"
 #include "tasks/home/task_table.h"

@@ -9,7 +9,7 @@
 
 #include "base/paths.h"
 #include "checkpoint/files/local_files.h"
-#include "fs/same_file.h"
+#include "fs/shared/same_file.h"
 #include "proto/message.h"
 #include "tasks/job/variables.h"
 #include "tasks/named_paths.h"

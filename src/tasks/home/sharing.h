@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "fs/file_inquiry.h"
+#include "fs/shared/file_inquiry.h"
 
 namespace ssi::tasks {
 

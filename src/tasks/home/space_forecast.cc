@@ -6,7 +6,7 @@
 
 #include "base/files.h"
 #include "base/paths.h"
-#include "fs/same_file.h"
+#include "fs/shared/same_file.h"
 
 namespace ssi::tasks {
 

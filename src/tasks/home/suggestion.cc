@@ -7,7 +7,7 @@
 
 #include "balancer/switches.h"
 #include "base/paths.h"
-#include "job/processes.h"
+#include "process/procfs/processes.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
 #include "proto/control_link.h"

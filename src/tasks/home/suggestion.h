@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "batch/batch.h"
 #include "proto/control.pb.h"
+#include "tasks/batch/batch.h"
 
 namespace ssi::tasks {
 

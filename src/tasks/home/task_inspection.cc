@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
-#include "batch/outcome.h"
-#include "fs/file_stat.h"
+#include "checkpoint/undo/log/file_io.h"
+#include "fs/shared/file_stat.h"
+#include "tasks/batch/outcome.h"
 #include "tasks/ended_output.h"
 #include "tasks/inspect.pb.h"
 #include "tasks/named_paths.h"
-#include "undo/log/file_io.h"
 
 namespace ssi::tasks {
 

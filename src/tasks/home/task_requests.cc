@@ -7,9 +7,9 @@
 
 #include "base/after.h"
 #include "base/version.h"
-#include "job/processes.h"
 #include "job/whole/open_host.h"
 #include "migration/limits.h"
+#include "process/procfs/processes.h"
 #include "proto/task_numbers.h"
 #include "tasks/ended_output.h"
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "accounting/writer.h"
 #include "proto/task_numbers.h"
+#include "tasks/accounting/writer.h"
 #include "tasks/messages.h"
 
 namespace ssi::tasks {

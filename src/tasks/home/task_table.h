@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "batch/executor.h"
+#include "tasks/batch/executor.h"
 #include "tasks/home/progress_rules.h"
 #include "tasks/home/resume_tries.h"
 #include "tasks/tasks.pb.h"

@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "base/files.h"
+#include "checkpoint/undo/log/record_file.h"
 #include "migration/limits.h"
 #include "tasks/messages.h"
 #include "tasks/named_paths.h"
-#include "undo/log/record_file.h"
 
 namespace ssi::tasks {
 

@@ -7,7 +7,7 @@
 
 #include "balancer/switches.h"
 #include "balancer/task_nodes.h"
-#include "batch/future_workers.h"
+#include "slurm/workers/future_workers.h"
 
 namespace ssi::tasks {
 

@@ -19,7 +19,7 @@
 #include "base/unique_fd.h"
 #include "base/worker_threads.h"
 #include "job/front/front.h"
-#include "job/processes.h"
+#include "process/procfs/processes.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
 #include "proto/task_numbers.h"

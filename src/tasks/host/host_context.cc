@@ -7,10 +7,10 @@
 #include <sstream>
 
 #include "base/paths.h"
-#include "batch/script.h"
-#include "fs/same_file.h"
-#include "relay/task/task_relay.h"
+#include "fs/shared/same_file.h"
+#include "tasks/batch/script.h"
 #include "tasks/job/variables.h"
+#include "tasks/relay/task_relay.h"
 
 namespace ssi::tasks {
 

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "base/environment.h"
 #include "base/loop.h"
 #include "base/unique_fd.h"
-#include "tasks/host/environment.h"
 #include "tasks/host/guard.h"
 #include "tasks/host/oom_watch.h"
 #include "tasks/host/run_clock.h"

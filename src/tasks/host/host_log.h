@@ -8,8 +8,8 @@
 #include <string>
 
 #include "base/loop.h"
+#include "checkpoint/undo/log/record_file.h"
 #include "tasks/tasks.pb.h"
-#include "undo/log/record_file.h"
 
 namespace ssi::tasks {
 

@@ -6,8 +6,8 @@
 
 #include "base/cpus.h"
 #include "checkpoint/space/containers.h"
-#include "job/processes.h"
 #include "process/procfs/private_memory.h"
+#include "process/procfs/processes.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
 #include "tasks/host/spawn_task.h"

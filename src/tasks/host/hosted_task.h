@@ -10,15 +10,15 @@
 #include <string>
 #include <vector>
 
+#include "checkpoint/restart/saved_task.h"
 #include "proto/control.pb.h"
-#include "relay/task/task_relay.h"
-#include "restart/saved_task.h"
 #include "tasks/host/host_context.h"
 #include "tasks/host/input_pipe.h"
 #include "tasks/host/output_pipe.h"
 #include "tasks/host/reap_children.h"
 #include "tasks/host/save_history.h"
 #include "tasks/inspect.pb.h"
+#include "tasks/relay/task_relay.h"
 
 namespace ssi::tasks {
 

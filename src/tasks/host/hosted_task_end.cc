@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "batch/line_processes.h"
 #include "process/procfs/threads.h"
+#include "tasks/batch/line_processes.h"
 #include "tasks/host/hosted_task.h"
 #include "tasks/messages.h"
 

@@ -1,7 +1,7 @@
 // HostedTask: a run of a task that saves itself (ssirun --requeue).
 #include <csignal>
 
-#include "fs/file_stat.h"
+#include "fs/shared/file_stat.h"
 #include "process/procfs/threads.h"
 #include "tasks/host/hosted_task.h"
 #include "tasks/host/notice.h"

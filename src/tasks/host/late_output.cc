@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/after.h"
-#include "batch/spool.h"
+#include "tasks/batch/spool.h"
 
 namespace ssi::tasks {
 

@@ -5,10 +5,10 @@
 
 #include <algorithm>
 
-#include "fs/file_stat.h"
-#include "fs/same_file.h"
+#include "checkpoint/undo/log/file_io.h"
+#include "fs/shared/file_stat.h"
+#include "fs/shared/same_file.h"
 #include "tasks/named_paths.h"
-#include "undo/log/file_io.h"
 
 namespace ssi::tasks {
 

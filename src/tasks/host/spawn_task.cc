@@ -10,7 +10,7 @@
 #include "base/cpus.h"
 #include "base/exit_status.h"
 #include "base/spawn.h"
-#include "relay/task/task_init.h"
+#include "tasks/relay/task_init.h"
 
 namespace ssi::tasks {
 

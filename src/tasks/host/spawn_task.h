@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "relay/task/task_relay.h"
+#include "tasks/relay/task_relay.h"
 #include "tasks/tasks.pb.h"
 
 namespace ssi::tasks {

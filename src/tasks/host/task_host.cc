@@ -15,7 +15,7 @@
 #include "base/fd_reserve.h"
 #include "base/log.h"
 #include "base/message_socket.h"
-#include "fs/answer_question.h"
+#include "fs/shared/answer_question.h"
 #include "migration/limits.h"
 #include "tasks/host/debug_sessions.h"
 #include "tasks/host/eviction.h"

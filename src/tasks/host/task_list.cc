@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/message_socket.h"
-#include "job/processes.h"
+#include "process/procfs/processes.h"
 
 namespace ssi::tasks {
 

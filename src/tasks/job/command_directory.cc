@@ -7,10 +7,10 @@
 
 #include "base/files.h"
 #include "base/paths.h"
-#include "fs/file_stat.h"
-#include "relay/task/private_directories.h"
+#include "fs/shared/file_stat.h"
+#include "slurm/workers/command.h"
 #include "tasks/job/variables.h"
-#include "workers/command.h"
+#include "tasks/relay/private_directories.h"
 
 namespace ssi::tasks {
 

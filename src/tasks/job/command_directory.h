@@ -7,8 +7,8 @@
 #include <map>
 #include <string>
 
+#include "base/environment.h"
 #include "base/result.h"
-#include "tasks/host/environment.h"
 
 namespace ssi::tasks {
 

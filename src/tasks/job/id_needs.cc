@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <array>
 
-#include "call_tracer/id_proxy.h"
+#include "supervisor/tracer/id_proxy.h"
 
 namespace ssi::tasks {
 

@@ -1,6 +1,6 @@
 // Guesses whether a line uses other groups or ACLs. It can do so only while it
-// is traced (call_tracer/real_ids.h), so it needs checkpoint zero even in a
-// batch of short lines.
+// is traced (supervisor/tracer/real_ids.h), so it needs checkpoint zero even in
+// a batch of short lines.
 #ifndef SSI_TASKS_JOB_ID_NEEDS_H_
 #define SSI_TASKS_JOB_ID_NEEDS_H_
 

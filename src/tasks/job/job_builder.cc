@@ -8,12 +8,12 @@
 #include "base/gpus.h"
 #include "base/paths.h"
 #include "checkpoint/files/task_files.h"
-#include "fs/same_file.h"
+#include "fs/shared/same_file.h"
 #include "proto/task_numbers.h"
-#include "relay/task/private_directories.h"
 #include "tasks/job/command_directory.h"
 #include "tasks/job/script_request.h"
 #include "tasks/job/variables.h"
+#include "tasks/relay/private_directories.h"
 
 namespace ssi::tasks {
 

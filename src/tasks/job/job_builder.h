@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "relay/task/task_relay.h"
 #include "tasks/job/id_needs.h"
 #include "tasks/job/site_scratch.h"
 #include "tasks/job/task_environment.h"
+#include "tasks/relay/task_relay.h"
 #include "tasks/tasks.pb.h"
 
 namespace ssi::tasks {

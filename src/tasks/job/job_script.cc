@@ -8,8 +8,8 @@
 #include <sstream>
 
 #include "base/files.h"
-#include "batch/shell_words.h"
-#include "fs/file_stat.h"
+#include "fs/shared/file_stat.h"
+#include "tasks/batch/shell_words.h"
 #include "tasks/named_paths.h"
 
 namespace ssi::tasks {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "tasks/host/environment.h"
+#include "base/environment.h"
 
 namespace ssi::tasks {
 

@@ -11,8 +11,8 @@
 #include "checkpoint/files/client_caches.h"
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/files/local_files.h"
-#include "fs/file_stat.h"
-#include "fs/same_file.h"
+#include "fs/shared/file_stat.h"
+#include "fs/shared/same_file.h"
 #include "tasks/job/variables.h"
 
 namespace ssi::tasks {

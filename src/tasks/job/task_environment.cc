@@ -5,8 +5,8 @@
 #include "base/files.h"
 #include "base/gpus.h"
 #include "base/shell_quote.h"
+#include "slurm/workers/batch_system.h"
 #include "tasks/job/variables.h"
-#include "workers/batch_system.h"
 
 namespace ssi::tasks {
 

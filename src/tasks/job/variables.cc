@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "batch/journal/journal_file.h"
+#include "tasks/batch/journal/journal_file.h"
 
 namespace ssi::tasks {
 

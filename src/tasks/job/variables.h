@@ -7,7 +7,7 @@
 #include <csignal>
 #include <string>
 
-#include "tasks/host/environment.h"
+#include "base/environment.h"
 
 namespace ssi::tasks {
 

@@ -3,9 +3,9 @@
 #include <unistd.h>
 
 #include "base/fd_reserve.h"
+#include "checkpoint/restart/restarted_job.h"
 #include "proto/address.h"
 #include "proto/socket.h"
-#include "restart/restarted_job.h"
 #include "tasks/ports/peer_user.h"
 
 namespace ssi::tasks {

@@ -1,4 +1,4 @@
-// Tests system calls on the fast path (src/files/fast_path).
+// Tests system calls on the fast path (src/fs/fast_path).
 #include <signal.h>
 #include <sys/stat.h>
 

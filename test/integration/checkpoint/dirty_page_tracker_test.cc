@@ -1,4 +1,4 @@
-#include "memory/dirty_page_tracker.h"
+#include "migration/memory/dirty_page_tracker.h"
 
 #include <signal.h>
 #include <sys/mman.h>

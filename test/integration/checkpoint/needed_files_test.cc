@@ -10,7 +10,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "fs/answer_question.h"
+#include "fs/shared/answer_question.h"
 #include "integration/checkpoint/snapshot_subject.h"
 #include "support/child.h"
 

@@ -1,4 +1,4 @@
-#include "files/away/file_server.h"
+#include "fs/away/file_server.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>

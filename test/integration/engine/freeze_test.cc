@@ -1,5 +1,5 @@
 // Tests that both ways to stop a process catch threads that start meanwhile.
-#include "stand_in/freeze.h"
+#include "deputy/stand_in/freeze.h"
 
 #include <pthread.h>
 #include <signal.h>

@@ -15,11 +15,11 @@
 #include <catch2/catch.hpp>
 
 #include "base/files.h"
-#include "memory/page_reader.h"
-#include "memory/page_writer.h"
+#include "deputy/stand_in/stand_in.h"
+#include "migration/memory/page_reader.h"
+#include "migration/memory/page_writer.h"
 #include "remote/body/body.h"
 #include "remote/sandbox/sandbox.h"
-#include "stand_in/stand_in.h"
 
 namespace ssi {
 namespace {

@@ -1,5 +1,5 @@
 // From which queue a signal was taken, by what is known of its sender.
-#include "home_calls/signal_origins.h"
+#include "deputy/calls/signal_origins.h"
 
 #include <signal.h>
 #include <sys/syscall.h>

@@ -1,4 +1,4 @@
-#include "fs/file_inquiry.h"
+#include "fs/shared/file_inquiry.h"
 
 #include <fcntl.h>
 #include <sys/mount.h>
@@ -11,7 +11,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "fs/answer_question.h"
+#include "fs/shared/answer_question.h"
 #include "integration/fs/two_nodes.h"
 #include "support/child.h"
 

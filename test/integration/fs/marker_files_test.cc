@@ -1,4 +1,4 @@
-#include "fs/marker_files.h"
+#include "fs/shared/marker_files.h"
 
 #include <fcntl.h>
 #include <signal.h>

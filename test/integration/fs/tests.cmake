@@ -4,4 +4,4 @@ ssi_test(file_inquiry_test LABEL integration
           integration/fs/marker_files_test.cc
           integration/fs/served_files_test.cc
           integration/fs/two_nodes.cc
-  DEPS ssi::fs ssi_test_support)
+  DEPS ssi::fs_shared ssi_test_support)

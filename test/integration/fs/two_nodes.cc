@@ -13,7 +13,7 @@
 #include <catch2/catch.hpp>
 
 #include "base/unix_socket.h"
-#include "fs/answer_question.h"
+#include "fs/shared/answer_question.h"
 #include "support/child.h"
 
 namespace ssi::test {

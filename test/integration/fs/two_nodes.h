@@ -7,7 +7,7 @@
 #include <functional>
 #include <string>
 
-#include "fs/file_inquiry.h"
+#include "fs/shared/file_inquiry.h"
 
 namespace ssi::test {
 

@@ -8,13 +8,13 @@
 #include <catch2/catch.hpp>
 
 #include "base/cpus.h"
-#include "job/processes.h"
 #include "node/balancing/home_affinity.h"
 #include "node/balancing/process_meter.h"
 #include "node/hosting/hours.h"
 #include "node/hosting/load_meter.h"
 #include "node/hosting/speed.h"
 #include "process/procfs/cgroup_limits.h"
+#include "process/procfs/processes.h"
 #include "support/child.h"
 #include "support/fake_clock.h"
 

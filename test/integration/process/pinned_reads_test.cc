@@ -18,7 +18,7 @@
 #include <catch2/catch.hpp>
 
 #include "checkpoint/processes/held_process.h"
-#include "memory/pre_copy_rounds.h"
+#include "migration/memory/pre_copy_rounds.h"
 #include "process/memory/memory_runs.h"
 #include "support/child.h"
 

@@ -4,7 +4,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "waits/last_sleep.h"
+#include "supervisor/waits/last_sleep.h"
 
 namespace ssi::checkpoint {
 namespace {

@@ -1,7 +1,6 @@
 ssi_test(job_unit_test LABEL unit
-  SOURCES unit/job/checkpoint_options_test.cc unit/job/front_signals_test.cc
+  SOURCES unit/job/front_signals_test.cc
           unit/job/job_link_test.cc
           unit/job/eligible_nodes_test.cc unit/job/outer_job_test.cc
-          unit/job/processes_test.cc
   DEPS ssi::job ssi_test_support)
 add_dependencies(job_unit_test ssi-job)

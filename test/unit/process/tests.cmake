@@ -7,4 +7,5 @@ ssi_test(process_unit_test LABEL unit
           unit/process/memory_runs_test.cc
           unit/process/memory_text_test.cc
           unit/process/thread_call_test.cc unit/process/remote_access_test.cc
+          unit/process/processes_test.cc
   DEPS ssi::process)

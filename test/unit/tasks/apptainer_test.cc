@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "workers/command.h"
+#include "slurm/workers/command.h"
 
 namespace ssi::tasks {
 

@@ -1,7 +1,7 @@
 // The pure decisions about when tasks are saved, and in which order.
 #include <catch2/catch.hpp>
 
-#include "job/whole/checkpoint_options.h"
+#include "checkpoint/checkpoint_options.h"
 #include "tasks/host/eviction.h"
 #include "tasks/host/save_forecast.h"
 #include "tasks/host/save_history.h"

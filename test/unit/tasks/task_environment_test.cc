@@ -3,10 +3,10 @@
 
 #include <catch2/catch.hpp>
 
+#include "slurm/workers/command.h"
 #include "tasks/job/script_request.h"
 #include "tasks/job/site_scratch.h"
 #include "tasks/job/variables.h"
-#include "workers/command.h"
 
 namespace ssi::tasks {
 namespace {

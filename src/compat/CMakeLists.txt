@@ -1,1 +1,0 @@
-ssi_library(compat COLD SOURCES mosix.cc mosrun.cc DEPS ssi::base)

@@ -1,0 +1,474 @@
+// The fast path handler, which runs inside a guest in place of a libc system
+// call (fast_path.h). Freestanding: no libc, no static variables, and
+// general-purpose registers only.
+//
+// A call has at most one side effect, which comes last (Effect(),
+// FastPathStore). Everything before it can be repeated, so the tracer can
+// unwind a thread at any instruction. Any doubtful case falls back to the
+// program's own `syscall`.
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "fs/fast_path/page_view.h"
+#include "fs/fast_path/shared_page.h"
+
+#pragma GCC visibility push(hidden)
+extern "C" {
+// NOLINTNEXTLINE(readability-function-size): a call has its arguments
+int64_t FastPathCall(uint64_t a, uint64_t b, uint64_t c, uint64_t d, uint64_t e,
+                     int64_t* result, uint64_t nr);
+int64_t FastPathStore(volatile uint64_t* where, uint64_t value, uint64_t gives,
+                      int64_t* result);
+}
+#pragma GCC visibility pop
+
+namespace ssi::fast_path {
+
+namespace {
+
+constexpr int64_t kFallBack = kNotExecuted;
+
+class Call : private PageView {
+ public:
+  Call(Frame& frame, volatile Page& page) : PageView(page), frame_(frame) {}
+  int64_t Make();
+  [[nodiscard]] bool acquires() const { return acquires_; }
+
+ private:
+  [[nodiscard]] uint64_t Arg(size_t at) const { return args_[at]; }
+
+  static int64_t Query(uint64_t nr, uint64_t a, uint64_t b = 0, uint64_t c = 0,
+                       uint64_t d = 0, uint64_t e = 0) {
+    int64_t result = 0;
+    return FastPathCall(a, b, c, d, e, &result, nr);
+  }
+  int64_t Effect(uint64_t nr, uint64_t a, uint64_t b = 0, uint64_t c = 0,
+                 uint64_t d = 0, uint64_t e = 0) {
+    return FastPathCall(a, b, c, d, e, &frame_.made, nr);
+  }
+  // Executes the program's call unchanged.
+  int64_t Pass() {
+    const int64_t result = Effect(nr_, Arg(0), Arg(1), Arg(2), Arg(3));
+    return result < 0 ? kFallBack : result;
+  }
+  // Accepts only results that home would give too. A path that escapes a shared
+  // directory fails with EACCES (fs/shared/confined_tree.h).
+  static int64_t IfConclusive(int64_t result) {
+    return result >= 0 || result == -ENOENT || result == -EEXIST ||
+                   result == -ENOTDIR || result == -EISDIR ||
+                   result == -ENOTEMPTY
+               ? result
+               : kFallBack;
+  }
+
+  // Returns false if the call must fall back (fs/order/access_order.h).
+  [[nodiscard]] bool Acquire() {
+    const AcquireMode mode = page().order.acquire_mode;
+    acquires_ = mode == AcquireMode::kCount;
+    return mode != AcquireMode::kTrap;
+  }
+  [[nodiscard]] bool LookAt(PathArg at) {
+    return at.path != 0 && (at.is_static || Acquire());
+  }
+  [[nodiscard]] bool MayStat(PathArg at) {
+    return LookAt(at) && (page().order.may_always_stat ||
+                          *At<char>(at.path) == 0 || MayChange());
+  }
+  int64_t OnData();
+  int64_t Write();
+  int64_t QueueWrite();
+  int64_t Close();
+  [[nodiscard]] int64_t NextFd() const;
+  int64_t Open(PathArg path_arg, uint64_t flags);
+  [[nodiscard]] int64_t StatBeforeOpen(PathArg path_arg, uint64_t flags) const;
+
+  [[nodiscard]] PathArg PathAt(size_t at) const {
+    return Find(Arg(at), Arg(at + 1));
+  }
+  [[nodiscard]] PathArg PathOrFd(uint64_t flags) const;
+  void SetUmask() const;
+
+  int64_t OnLookup();
+  [[nodiscard]] int64_t Stat(PathArg path_arg, uint64_t to, uint64_t flags);
+  [[nodiscard]] int64_t Statx();
+
+  int64_t OnChange();
+  int64_t OnRemoval();
+  // Executes an *at call, with `c` and `d` as the arguments after the path.
+  int64_t Change(uint64_t c, uint64_t d) {
+    const PathArg at = PathAt(0);
+    return at.path == 0
+               ? kFallBack
+               : IfConclusive(Effect(nr_, at.directory, at.path, c, d, Arg(4)));
+  }
+  int64_t Change() { return Change(Arg(2), Arg(3)); }
+
+  Frame& frame_;
+  uint64_t nr_ = frame_.number;  // the program's call, or its *at form
+  const uint64_t* args_ = frame_.args;
+  uint64_t at_args_[supervisor::AtForm::kArgs] = {};
+  bool acquires_ = false;
+};
+
+// ---- descriptors ------------------------------------------------------------
+
+int64_t Call::OnData() {
+  const FileState file = FileOf(Arg(0));
+  if (nr_ == SYS_fadvise64 && file == FileState::kCached &&
+      static_cast<int>(Arg(3)) == POSIX_FADV_DONTNEED) {
+    return kFallBack;
+  }
+  const bool reads =
+      nr_ != SYS_fadvise64 && (nr_ != SYS_lseek || Arg(2) != SEEK_SET);
+  if (reads &&
+      (file == FileState::kCached
+           ? !MayReadCache()
+           : file == FileState::kShared && !IsStatic(Arg(0)) && !Acquire())) {
+    return kFallBack;
+  }
+  const bool is_here = IsShared(Arg(0)) || file == FileState::kCached ||
+                       file == FileState::kDevice;
+  return is_here || (nr_ == SYS_lseek && IsDeferred(SlotOf(Arg(0))))
+             ? Pass()
+             : kFallBack;
+}
+
+int64_t Call::Write() {
+  const FileState file = FileOf(Arg(0));
+  if (file == FileState::kWriteBehind && nr_ != SYS_writev) {
+    return QueueWrite();
+  }
+  return file == FileState::kDevice || (IsShared(Arg(0)) && MayChange())
+             ? Pass()
+             : kFallBack;
+}
+
+int64_t Call::QueueWrite() {
+  volatile Ring& ring = page().ring;
+  const bool positioned = nr_ == SYS_pwrite64;
+  const uint64_t size = Arg(2);
+  uint64_t idle = Ring::kIdle;
+  if (size == 0 || size > Ring::kMaxWrite ||
+      (positioned && Arg(3) >> 62 != 0) ||
+      !__atomic_compare_exchange_n(&ring.holder, &idle, AddressOf(&frame_),
+                                   false, __ATOMIC_ACQUIRE, __ATOMIC_RELAXED)) {
+    return kFallBack;
+  }
+  const uint64_t at = ring.end;
+  const uint64_t end = at + sizeof(RingWrite) + size;
+  int64_t result = kFallBack;
+  if (end <= sizeof ring.bytes) {
+    const RingWrite head{static_cast<uint32_t>(Arg(0)),
+                         static_cast<uint32_t>(size),
+                         positioned ? Arg(3) : ~uint64_t{0}};
+    uint64_t to = AddressOf(ring.bytes + at);
+    __builtin_memcpy(At<void>(to), &head, sizeof head);
+    to += sizeof head;
+    uint64_t from = Arg(1);
+    uint64_t left = size;
+    __asm__ volatile("rep movsb" : "+D"(to), "+S"(from), "+c"(left)::"memory");
+    page().written_behind[positioned ? 1 : 0] =
+        page().written_behind[positioned ? 1 : 0] + 1;
+    result = FastPathStore(&ring.end, end, size, &frame_.made);
+  }
+  __atomic_store_n(&ring.holder, Ring::kIdle, __ATOMIC_RELEASE);
+  return result;
+}
+
+// Closes a deferred open, which home then never learns of.
+int64_t Call::Close() {
+  if (!IsDeferred(SlotOf(Arg(0)))) {
+    return kFallBack;
+  }
+  frame_.marked = static_cast<uint32_t>(Arg(0));
+  frame_.mark = static_cast<uint64_t>(FdSlot::kFree);
+  const int64_t result = Effect(SYS_close, Arg(0));
+  page().fd_slots[frame_.marked] = FdSlot::kFree;
+  return result;
+}
+
+// Returns the fd that home would allocate next, and prepares the local fd table
+// so that this kernel allocates the same one.
+int64_t Call::NextFd() const {
+  for (uint32_t at = 0; at < page().opens_below; ++at) {
+    volatile FdSlot& slot = page().fd_slots[at];
+    if (slot == FdSlot::kFreed) {
+      Query(SYS_close, at);
+      slot = FdSlot::kFree;
+    }
+    if (slot == FdSlot::kFree) {
+      return at;
+    }
+    if (slot == FdSlot::kTaken) {
+      if (page().files[at] < FileState::kShared &&
+          Query(SYS_dup3, kFirstReservedFd, at) < 0) {
+        break;
+      }
+      slot = FdSlot::kPlaceholder;
+    }
+  }
+  return kFallBack;
+}
+
+// Returns the file type. Opening a FIFO or a device would have side effects.
+int64_t Call::StatBeforeOpen(PathArg path_arg, uint64_t flags) const {
+  struct stat info;  // NOLINT: the kernel fills it
+  const int64_t result =
+      Query(SYS_newfstatat, path_arg.directory, path_arg.path, AddressOf(&info),
+            (flags & O_NOFOLLOW) != 0 ? AT_SYMLINK_NOFOLLOW : 0);
+  if (result < 0) {
+    return IfConclusive(result);
+  }
+  const bool is_known = S_ISREG(info.st_mode) || S_ISDIR(info.st_mode);
+  return is_known && RootOn(info.st_dev) != nullptr ? info.st_mode & S_IFMT
+                                                    : kFallBack;
+}
+
+// Home replays the open later, when the path may refer to another file or to
+// none. So outside static directories only a failing open is answered here.
+int64_t Call::Open(PathArg path_arg, uint64_t flags) {
+  constexpr uint32_t kLargeFile = 0100000;
+  constexpr uint32_t kKnown =
+      O_NOCTTY | O_NONBLOCK | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC | kLargeFile;
+  const auto how = static_cast<uint32_t>(flags);
+  if ((how & ~kKnown) != 0 || !LookAt(path_arg)) {
+    return kFallBack;
+  }
+  const int64_t fd = NextFd();
+  const int64_t kind = fd < 0 ? kFallBack : StatBeforeOpen(path_arg, how);
+  if (kind < 0) {
+    return kind;
+  }
+  if (!path_arg.is_static) {
+    return kFallBack;
+  }
+  const FdSlot deferred =
+      kind == S_IFDIR ? FdSlot::kDeferredDirectory : FdSlot::kDeferredFile;
+  frame_.marked = static_cast<uint64_t>(fd);
+  frame_.mark = static_cast<uint64_t>(deferred);
+  page().opened = page().opened + 1;
+  const int64_t result =
+      Effect(SYS_openat, path_arg.directory, path_arg.path, how);
+  if (result == fd) {
+    page().fd_slots[fd] = deferred;
+  } else if (result >= 0) {
+    Query(SYS_close, static_cast<uint64_t>(result));
+    return kFallBack;
+  }
+  return IfConclusive(result);
+}
+
+// ---- path resolution --------------------------------------------------------
+
+PathArg Call::PathOrFd(uint64_t flags) const {
+  return (flags & AT_EMPTY_PATH) != 0 && Arg(1) != 0 && *At<char>(Arg(1)) == 0
+             ? File(Arg(0))
+             : PathAt(0);
+}
+
+void Call::SetUmask() const {
+  const uint32_t mask = page().umask;
+  // Without shared directories the filter may send this call home.
+  if (page().root_count != 0 && page().umask_set != mask + 1) {
+    Query(SYS_umask, mask);
+    page().umask_set = mask + 1;
+  }
+}
+
+// ---- lookups ----------------------------------------------------------------
+
+int64_t Call::Stat(PathArg path_arg, uint64_t to, uint64_t flags) {
+  const int64_t result =
+      !MayStat(path_arg)
+          ? kFallBack
+          : Query(SYS_newfstatat, path_arg.directory, path_arg.path, to, flags);
+  if (result != 0) {
+    return IfConclusive(result);
+  }
+  auto& info = *At<struct stat>(to);
+  const volatile Root* root = RootOn(info.st_dev);
+  if (root == nullptr) {
+    return kFallBack;
+  }
+  info.st_dev = root->home_device;
+  return FindOwner(KeyOf(info.st_dev, info.st_ino, info.st_ctim.tv_sec,
+                         info.st_ctim.tv_nsec),
+                   info.st_uid, info.st_gid)
+             ? 0
+             : kFallBack;
+}
+
+int64_t Call::Statx() {
+  constexpr uint32_t kKnown = STATX_BASIC_STATS | STATX_BTIME | STATX_MNT_ID;
+  const PathArg path_arg = PathOrFd(Arg(2));
+  const int64_t result =
+      !MayStat(path_arg) || (static_cast<uint32_t>(Arg(3)) & ~kKnown) != 0
+          ? kFallBack
+          : Query(SYS_statx, path_arg.directory, path_arg.path, Arg(2), Arg(3),
+                  Arg(4));
+  if (result != 0) {
+    return IfConclusive(result);
+  }
+  auto& info = *At<struct statx>(Arg(4));
+  // Like makedev(3), for the range of device numbers that Linux uses.
+  const volatile Root* root =
+      RootOn((info.stx_dev_minor & 0xff) | info.stx_dev_major << 8 |
+             uint64_t{info.stx_dev_minor & ~0xffU} << 12);
+  if (root == nullptr || root->home_mount == 0 ||
+      (info.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0) {
+    return kFallBack;
+  }
+  const uint64_t device = root->home_device;
+  info.stx_dev_major = device >> 8 & 0xfff;
+  info.stx_dev_minor = (device & 0xff) | (device >> 12 & 0xfff00);
+  info.stx_mnt_id = root->home_mount;
+  return FindOwner(KeyOf(device, info.stx_ino, info.stx_ctime.tv_sec,
+                         info.stx_ctime.tv_nsec),
+                   info.stx_uid, info.stx_gid)
+             ? 0
+             : kFallBack;
+}
+
+int64_t Call::OnLookup() {
+  switch (nr_) {
+    case SYS_openat:
+      return Open(PathAt(0), Arg(2));
+    case SYS_fstat:
+      return Stat(File(Arg(0)), Arg(1), AT_EMPTY_PATH);
+    case SYS_newfstatat:
+      return Stat(PathOrFd(Arg(3)), Arg(2), Arg(3));
+    case SYS_statx:
+      return Statx();
+    case SYS_faccessat2:
+    case SYS_readlinkat: {
+      const PathArg at = PathAt(0);
+      const int64_t result =
+          !LookAt(at) ? kFallBack
+                      : Query(nr_, at.directory, at.path, Arg(2), Arg(3));
+      return nr_ == SYS_readlinkat && result == -EINVAL ? result
+                                                        : IfConclusive(result);
+    }
+    default:
+      return MayChange() && Acquire() ? OnChange() : kFallBack;
+  }
+}
+
+// ---- changes ----------------------------------------------------------------
+
+// The guest has no capabilities, so home might treat a set-id bit differently.
+int64_t Call::OnChange() {
+  if (!page().may_change) {
+    return kFallBack;
+  }
+  const bool is_file = File(Arg(0)).path != 0;
+  switch (nr_) {
+    case SYS_ftruncate:
+    case SYS_fchown:
+      return is_file ? Pass() : kFallBack;
+    case SYS_fchmod:
+      return is_file && (Arg(1) & 07600) == 0600 ? Pass() : kFallBack;
+    case SYS_utimensat:
+      if (Arg(1) == 0) {
+        return is_file ? Pass() : kFallBack;
+      }
+      return Change();
+    case SYS_fchownat:
+      return Change();
+    case SYS_mkdirat:
+      SetUmask();
+      return Change();
+    case SYS_symlinkat: {
+      const PathArg at = PathAt(1);
+      return at.path == 0
+                 ? kFallBack
+                 : IfConclusive(Effect(nr_, Arg(0), at.directory, at.path));
+    }
+    default:
+      return MayRemove() ? OnRemoval() : kFallBack;
+  }
+}
+
+int64_t Call::OnRemoval() {
+  switch (nr_) {
+    case SYS_fchmodat:
+      return Arg(2) > 0777 ? kFallBack : Change();
+    case SYS_unlinkat:
+      return Change();
+    case SYS_renameat2: {
+      const PathArg to = PathAt(2);
+      return to.path == 0 ? kFallBack : Change(to.directory, to.path);
+    }
+    default:
+      return kFallBack;
+  }
+}
+
+int64_t Call::Make() {
+  const bool is_deferred = IsDeferred(SlotOf(Arg(0)));
+  const auto command = static_cast<uint32_t>(Arg(1));
+  switch (nr_) {
+    case SYS_read:
+    case SYS_pread64:
+    case SYS_readv:
+    case SYS_lseek:
+    case SYS_fadvise64:
+      return OnData();
+    case SYS_write:
+    case SYS_pwrite64:
+    case SYS_writev:
+      return Write();
+    case SYS_getdents64:
+      return is_deferred ? Pass() : kFallBack;
+    case SYS_fcntl:
+      return is_deferred && F_GETFD <= command && command <= F_GETFL
+                 ? Pass()
+                 : kFallBack;
+    case SYS_ioctl:  // isatty(3)
+      return command == TCGETS &&
+                     (IsShared(Arg(0)) || FileOf(Arg(0)) == FileState::kCached)
+                 ? -ENOTTY
+                 : kFallBack;
+    case SYS_close:
+      return Close();
+    default:
+      break;
+  }
+  constexpr size_t kAnswers = sizeof page().answers / sizeof page().answers[0];
+  const uint64_t known = nr_ < kAnswers ? page().answers[nr_] : 0;
+  if (known != 0) {
+    return static_cast<int64_t>(known - 1);
+  }
+  for (const volatile supervisor::AtForm& form : page().at_forms) {
+    if (form.nr == frame_.number) {
+      nr_ = form.Convert(frame_.args, at_args_);
+      args_ = at_args_;
+    }
+  }
+  return OnLookup();
+}
+
+}  // namespace
+
+struct Return {
+  uint64_t rax;
+  uint64_t ip;
+};
+
+extern "C" Return FastPathMain(Frame* frame, volatile Page* page) {
+  Call call(*frame, *page);
+  const int64_t result = call.Make();
+  if (result == kFallBack) {
+    return {frame->number, frame->call};
+  }
+  if (call.acquires()) {
+    __atomic_add_fetch(&page->order.acquires, 1, __ATOMIC_SEQ_CST);
+  }
+  page->made[frame->number] = page->made[frame->number] + 1;
+  return {static_cast<uint64_t>(result), frame->call + 2};
+}
+
+}  // namespace ssi::fast_path

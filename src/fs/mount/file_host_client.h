@@ -1,0 +1,54 @@
+// RPC client of `ssictl mount` for the files of one node: sends each
+// wire::FileCall to that node's file host (file_host.h) over a pool of TLS
+// connections. Called by the FUSE handlers in mount.cc.
+#ifndef SSI_FS_MOUNT_FILE_HOST_CLIENT_H_
+#define SSI_FS_MOUNT_FILE_HOST_CLIENT_H_
+
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "fs/mount/inode_numbers.h"
+#include "proto/bulk_stream.h"
+#include "proto/control.pb.h"
+#include "proto/files.pb.h"
+
+namespace ssi::mfs {
+
+// A call blocks until its reply arrives, and has a connection to itself.
+//
+// Owner:   `Mounted`.
+// Threads: any.
+// Errors:  the node's errno; EHOSTDOWN if the node is unreachable; EIO if it is
+//          unknown whether the call was executed.
+class FileHostClient {
+ public:
+  // Opens a new session with a file host on the node.
+  using OpenSession = std::function<Result<wire::SessionOpened>()>;
+  FileHostClient(std::string_view node, OpenSession open)
+      : number_(HashOfName(node)), open_(std::move(open)) {}
+
+  wire::FileAnswer Make(const wire::FileCall& call);
+
+ private:
+  using Connection = std::unique_ptr<proto::BulkStream>;
+  Result<Connection> Connect();
+  Result<wire::SessionOpened> Session();
+  // Returns null if no connection is idle.
+  Connection TakeIdle();
+  void Renumber(wire::FileAnswer& answer) const;
+
+  std::uint64_t number_;
+  OpenSession open_;
+  std::mutex mutex_;
+  std::vector<Connection> idle_;   // guarded by mutex_
+  wire::SessionOpened session_;    // guarded by mutex_; no key: none
+  std::uint64_t connections_ = 0;  // guarded by mutex_
+};
+
+}  // namespace ssi::mfs
+
+#endif  // SSI_FS_MOUNT_FILE_HOST_CLIENT_H_

@@ -1,0 +1,17 @@
+// The routes about tasks. They run ssictl, which keeps a slow file server and
+// large arrays away from the daemon.
+#ifndef SSI_NODE_WEB_TASK_ROUTES_H_
+#define SSI_NODE_WEB_TASK_ROUTES_H_
+
+#include "node/web/http.h"
+
+namespace ssi::web {
+
+bool IsTaskRoute(const HttpRequest& request);
+// Blocks. The body is a filter for /api/tasks, and an id for /api/log and
+// /api/cancel.
+HttpAnswer AnswerTaskRoute(const HttpRequest& request);
+
+}  // namespace ssi::web
+
+#endif  // SSI_NODE_WEB_TASK_ROUTES_H_

@@ -1,0 +1,90 @@
+#include "slurm/workers/describe.h"
+
+#include <algorithm>
+
+#include "slurm/workers/worker_directory.h"
+
+namespace ssi::workers {
+
+namespace {
+
+constexpr double kSecondsPerHour = 3600;
+
+const char* PublicState(Job::State state) {
+  switch (state) {
+    case Job::State::kSubmitting:
+    case Job::State::kUnanswered:
+      return "submitting";
+    case Job::State::kQueued:
+      return "queued";
+    case Job::State::kStarting:
+    case Job::State::kRejoining:
+      return "starting";
+    case Job::State::kRunning:
+      return "running";
+    case Job::State::kSuspended:
+      return "suspended";
+    default:
+      return "ending";
+  }
+}
+
+wire::WorkerJob DescribeJob(const Job& job, double now) {
+  wire::WorkerJob worker;
+  worker.set_job(job.record.id());
+  worker.set_state(PublicState(job.state));
+  worker.set_reason(job.reason);
+  worker.set_stands_by(job.state == Job::State::kQueued &&
+                       !job.record.after().empty());
+  worker.set_node(job.record.node());
+  worker.set_cpus(job.record.cpus());
+  worker.set_memory(job.record.memory());
+  if (!job.IsAboutToEnd()) {
+    worker.set_time_left(std::max({job.ends_at, job.node.leaves_at, now}) -
+                         now);
+    worker.set_guests(job.node.guests);
+  }
+  worker.set_cpu_hours(job.record.cpu_seconds() / kSecondsPerHour);
+  worker.set_submitted_at(job.record.submitted_at());
+  return worker;
+}
+
+}  // namespace
+
+wire::WorkerPool Describe(const Pool& pool) {
+  const PoolRecord& record = pool.record();
+  wire::WorkerPool shown;
+  shown.set_name(pool.settings().name());
+  shown.set_tag(record.tag());
+  shown.set_is_automatic(pool.settings().is_automatic());
+  shown.set_system(pool.settings().system());
+  for (const auto& option : pool.settings().options()) {
+    shown.add_options(ValidUtf8(option));
+  }
+  shown.set_max(pool.settings().max());
+  shown.set_idle_seconds(pool.settings().idle_seconds());
+  shown.set_time_limit(pool.settings().time_limit());
+  shown.set_state(pool.IsBeingRemoved()                  ? "removing"
+                  : record.state() == PoolRecord::PAUSED ? "paused"
+                                                         : "active");
+  shown.set_reason(pool.plan().reason +
+                   (pool.query_error().empty() ? "" : "; ") +
+                   pool.query_error());
+  double cpu_seconds = record.cpu_seconds();
+  for (const Job& job : pool.jobs()) {
+    *shown.add_workers() = DescribeJob(job, pool.now());
+    cpu_seconds += job.record.cpu_seconds();
+  }
+  shown.set_cpu_hours(cpu_seconds / kSecondsPerHour);
+  shown.set_used_cpu_hours(record.used_cpu_seconds() / kSecondsPerHour);
+  shown.set_cpus(record.cpus());
+  shown.set_memory(record.memory());
+  if (record.has_gpus()) {
+    shown.set_gpus(record.gpus());
+  }
+  shown.set_directory(ValidUtf8(WorkerDirectory(record)));
+  *shown.mutable_ended() = record.ended();
+  return shown;
+}
+
+}  // namespace ssi::workers

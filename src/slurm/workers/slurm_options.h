@@ -1,0 +1,28 @@
+// Reads the sbatch(1) options and SBATCH_* variables that matter to a pool, and
+// rejects those that would defeat its own. sbatch judges all others.
+#ifndef SSI_SLURM_WORKERS_SLURM_OPTIONS_H_
+#define SSI_SLURM_WORKERS_SLURM_OPTIONS_H_
+
+#include <limits>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+
+namespace ssi::workers {
+
+// Values by long option name, such as "time".
+using SlurmOptions = std::map<std::string, std::string>;
+Result<SlurmOptions> ReadSlurmOptions(
+    const std::vector<std::string>& words,
+    const std::vector<std::string>& environment);
+
+inline constexpr unsigned kUnlimited = std::numeric_limits<unsigned>::max();
+// Returns seconds, for any format of `sbatch --time`.
+std::optional<unsigned> ParseSlurmTime(const std::string& text);
+
+}  // namespace ssi::workers
+
+#endif  // SSI_SLURM_WORKERS_SLURM_OPTIONS_H_

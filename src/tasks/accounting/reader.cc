@@ -1,0 +1,111 @@
+#include "tasks/accounting/reader.h"
+
+#include <sys/utsname.h>
+
+#include <algorithm>
+#include <csignal>
+#include <filesystem>
+#include <fstream>
+#include <map>
+
+#include <google/protobuf/io/zero_copy_stream_impl.h>
+#include <google/protobuf/util/delimited_message_util.h>
+
+#include "base/clock.h"
+#include "base/files.h"
+#include "base/state_dirs.h"
+#include "tasks/accounting/files.h"
+
+namespace ssi::accounting {
+
+namespace {
+
+bool IsOwnerGone(const Batch& batch) {
+  constexpr double kSilenceSeconds = 600;
+  return batch.pid() > 0 &&
+         ((batch.host() == ThisHost() && ::kill(batch.pid(), 0) != 0) ||
+          InSeconds(SystemClock().Real()) - batch.updated_at() >
+              kSilenceSeconds);
+}
+
+}  // namespace
+
+std::string ThisHost() {
+  utsname names{};
+  ::uname(&names);
+  return ValidUtf8(names.nodename);
+}
+
+std::optional<StoredBatch> ReadSummary(const std::string& path) {
+  StoredBatch stored{path, {}};
+  Batch& batch = stored.batch;
+  if (!batch.ParseFromString(ReadFile(path + kSummaryFile).value_or("")) ||
+      batch.state().empty()) {
+    return std::nullopt;
+  }
+  if (batch.state() == "active" && IsOwnerGone(batch)) {
+    batch.set_state("stopped");
+    batch.clear_waits_for();
+  }
+  return stored;
+}
+
+void ForEachTask(const StoredBatch& stored,
+                 const std::function<void(Task)>& visit) {
+  // The writer appends an ended task before it removes that from `live`.
+  Batch live;
+  (void)live.ParseFromString(ReadFile(stored.path + kLiveFile).value_or(""));
+  std::ifstream file(stored.path + kTasksFile);
+  google::protobuf::io::IstreamInputStream stream(&file);
+  for (Task task; google::protobuf::util::ParseDelimitedFromZeroCopyStream(
+           &task, &stream, nullptr);
+       task.Clear()) {
+    visit(task);
+  }
+  const double now = InSeconds(SystemClock().Real());
+  for (Task task : live.tasks()) {
+    if (task.state() == "running" && stored.batch.state() == "active") {
+      task.set_run_seconds(task.run_seconds() +
+                           std::max(0.0, now - task.as_of()));
+    } else if (task.state() == "running") {
+      task.set_state("stopped");
+      task.set_cause("its ssirun is gone; a direct task may still run");
+    }
+    visit(std::move(task));
+  }
+}
+
+std::vector<StoredBatch> ListBatches() {
+  std::vector<StoredBatch> batches;
+  for (const std::string& state : AllStateDirs()) {
+    std::error_code error;
+    for (std::filesystem::directory_iterator at(BatchesDirectory(state), error),
+         end;
+         !error && at != end; at.increment(error)) {
+      if (auto stored = ReadSummary(at->path())) {
+        batches.push_back(*std::move(stored));
+      }
+    }
+  }
+  std::ranges::sort(batches, {}, [](const StoredBatch& one) {
+    return one.batch.started_at();
+  });
+  return batches;
+}
+
+void ForgetOldBatches() {
+  constexpr int kRemembered = 20;
+  auto batches = ListBatches();
+  std::ranges::sort(batches, std::greater(), [](const StoredBatch& one) {
+    return one.batch.updated_at();
+  });
+  std::map<std::string, int> seen;
+  for (const auto& [path, batch] : batches) {
+    std::error_code error;
+    if (batch.state() != "active" && ++seen[batch.state()] > kRemembered) {
+      std::filesystem::remove_all(path, error);
+    }
+  }
+}
+
+}  // namespace ssi::accounting

@@ -1,0 +1,177 @@
+#include "tasks/accounting/report.h"
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <ranges>
+#include <vector>
+
+#include <fmt/ranges.h>
+
+#include "base/clock.h"
+#include "base/files.h"
+#include "base/text_format.h"
+
+namespace ssi::accounting {
+
+namespace {
+
+std::string Seconds(double seconds) {
+  return seconds <= 0 ? "-" : FormatDuration(InNanos(seconds));
+}
+
+std::string Ago(double time, double now) {
+  return time == 0
+             ? "-"
+             : FormatDuration(InNanos(std::max(0.0, now - time))) + " ago";
+}
+
+std::string OrDash(const std::string& text) {
+  return text.empty() ? "-" : text;
+}
+
+// Names must not steer the terminal.
+std::string Printable(std::string text) {
+  std::ranges::replace_if(
+      text, [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
+  return text;
+}
+
+std::string Headline(const Batch& batch, double now) {
+  const std::string what =
+      batch.id().empty()
+          ? fmt::format("{} in {}", batch.name(), batch.directory())
+          : fmt::format("{} {}", batch.id(), batch.name());
+  return Printable(fmt::format(
+      "{}: {}{}", what, CountsText(batch.counts()),
+      batch.state() == "active" ? ""
+                                : fmt::format("; {} {}", batch.state(),
+                                              Ago(batch.updated_at(), now))));
+}
+
+std::string Advice(const Batch& batch) {
+  if (batch.state() == "stopped" && !batch.resume_command().empty()) {
+    return "continue with: " + batch.resume_command();
+  }
+  if (!batch.waits_for().empty()) {
+    return "waits for " + batch.waits_for();
+  }
+  return batch.counts().failed() > 0
+             ? "`ssictl tasks --state failed` has the causes"
+             : "";
+}
+
+using TaskRow = std::array<std::string, 9>;
+
+TaskRow RowOf(const Task& task, double now) {
+  const bool has_cause = !task.cause().empty() && task.state() != "waiting";
+  return {
+      OrDash(task.id()),
+      task.state(),
+      OrDash(task.node()),
+      Seconds(task.run_seconds()),
+      Seconds(task.cpu_seconds()),
+      task.peak_memory() == 0 ? "-" : FormatSize(task.peak_memory()),
+      Ago(task.checkpointed_at(), now),
+      std::to_string(task.starts()),
+      Printable(has_cause ? fmt::format("{} ({})", task.name(), task.cause())
+                          : task.name())};
+}
+
+}  // namespace
+
+std::string CountsText(const Counts& counts) {
+  std::vector<std::string> parts;
+  for (const auto& [count, word] : {std::pair(counts.done(), "done"),
+                                    {counts.failed(), "failed"},
+                                    {counts.cancelled(), "cancelled"},
+                                    {counts.running(), "running"},
+                                    {counts.saved(), "saved"},
+                                    {counts.waiting(), "waiting"}}) {
+    if (count > 0) {
+      parts.push_back(fmt::format("{} {}", count, word));
+    }
+  }
+  return parts.empty() ? "no tasks" : fmt::to_string(fmt::join(parts, ", "));
+}
+
+std::string StatusText(const Batches& batches, double now) {
+  constexpr int kShownOfEachState = 5;
+  std::map<std::string, int> seen;
+  Counts sum;
+  std::string text;
+  int omitted = 0;
+  for (const Batch& batch : batches.batches() | std::views::reverse) {
+    const Counts& counts = batch.counts();
+    const bool has_begun =
+        batch.state() == "active" && counts.running() + counts.saved() > 0;
+    if (++seen[has_begun ? "begun" : batch.state()] <= kShownOfEachState) {
+      const std::string advice = Printable(Advice(batch));
+      text.insert(
+          0, fmt::format(
+                 "{:12}{}\n{}",
+                 batch.id().empty() ? "batch:" : "job:", Headline(batch, now),
+                 advice.empty() ? "" : fmt::format("{:14}{}\n", "", advice)));
+      continue;
+    }
+    ++omitted;
+    sum.set_done(sum.done() + counts.done());
+    sum.set_failed(sum.failed() + counts.failed());
+    sum.set_cancelled(sum.cancelled() + counts.cancelled());
+    sum.set_running(sum.running() + counts.running());
+    sum.set_saved(sum.saved() + counts.saved());
+    sum.set_waiting(sum.waiting() + counts.waiting());
+  }
+  return omitted == 0
+             ? text
+             : fmt::format("{}{:12}{} (see ssictl tasks)\n", text,
+                           fmt::format("{} more:", omitted), CountsText(sum));
+}
+
+std::string TasksTable(const Batches& batches, double now) {
+  std::vector<TaskRow> rows = {{"ID", "STATE", "NODE", "TIME", "CPU", "MEMORY",
+                                "CHECKPOINT", "STARTS", "NAME"}};
+  for (const Batch& batch : batches.batches()) {
+    for (const Task& task : batch.tasks()) {
+      rows.push_back(RowOf(task, now));
+    }
+  }
+  std::array<std::size_t, std::tuple_size_v<TaskRow> - 1> widths{};
+  for (const TaskRow& row : rows) {
+    std::ranges::transform(widths, row, widths.begin(),
+                           [](std::size_t width, const std::string& cell) {
+                             return std::max(width, cell.size());
+                           });
+  }
+  std::string text;
+  for (const TaskRow& row : rows) {
+    for (std::size_t i = 0; i < widths.size(); ++i) {
+      text += fmt::format("{:{}}  ", row.at(i), widths.at(i));
+    }
+    text += row.back() + "\n";
+  }
+  return text;
+}
+
+std::string ExplainTask(const Batch& batch, const Task& task, double now) {
+  const TaskRow row = RowOf(task, now);
+  std::string text = Printable(
+      fmt::format("task {} ({}): {}{}{}", task.id(), task.name(), task.state(),
+                  task.cause().empty() ? "" : ": ", task.cause()));
+  text += fmt::format("\nof {}\n", Headline(batch, now));
+  if (task.starts() > 0) {
+    text += fmt::format("run time {}, CPU time {}, peak memory {}, starts {}\n",
+                        row[3], row[4], row[5], row[7]);
+  }
+  for (const Event& event : task.events()) {
+    text +=
+        fmt::format("  {:>11}  {}{}{}\n", Ago(event.time(), now), event.kind(),
+                    event.node().empty() ? "" : " on ", event.node());
+  }
+  for (const std::string& message : batch.messages()) {
+    text += Printable(message) + "\n";
+  }
+  return text;
+}
+
+}  // namespace ssi::accounting

@@ -1,0 +1,21 @@
+// Formats the records of batches and tasks for ssictl. Pure.
+#ifndef SSI_TASKS_ACCOUNTING_REPORT_H_
+#define SSI_TASKS_ACCOUNTING_REPORT_H_
+
+#include <string>
+
+#include "tasks/accounting/accounting.pb.h"
+
+namespace ssi::accounting {
+
+// "2 done, 1 failed, 3 waiting"
+std::string CountsText(const Counts& counts);
+// The lines of `ssictl status`. `batches` are oldest first.
+std::string StatusText(const Batches& batches, double now);
+std::string TasksTable(const Batches& batches, double now);
+// For `ssictl why`.
+std::string ExplainTask(const Batch& batch, const Task& task, double now);
+
+}  // namespace ssi::accounting
+
+#endif  // SSI_TASKS_ACCOUNTING_REPORT_H_

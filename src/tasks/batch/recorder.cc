@@ -1,0 +1,154 @@
+#include "tasks/batch/recorder.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "base/paths.h"
+#include "base/shell_quote.h"
+#include "base/state_dirs.h"
+#include "tasks/accounting/files.h"
+#include "tasks/accounting/reader.h"
+#include "tasks/batch/journal/journal_file.h"
+#include "tasks/batch/outcome.h"
+#include "tasks/batch/script.h"
+#include "tasks/batch/status_line.h"
+
+namespace ssi::batch {
+
+namespace {
+
+// Later lines are recorded only if they fail: a million must not fill a home.
+constexpr std::uint32_t kRecordedLines = 10'000;
+// make and xargs start a hundred short commands a second.
+constexpr double kShortestRecordedCommand = 10;
+constexpr Nanos kRecordInterval = std::chrono::milliseconds(900);
+
+accounting::Task RecordOf(const Task& task, const char* state) {
+  accounting::Task record;
+  record.set_key(static_cast<std::uint32_t>(task.id));
+  record.set_line(static_cast<std::uint32_t>(task.line_number));
+  record.set_name(ValidUtf8(Shortened(task.line)));
+  record.set_state(state);
+  record.set_starts(task.attempt);
+  return record;
+}
+
+accounting::Batch RecordOf(const Options& options) {
+  std::error_code error;
+  const std::string directory = std::filesystem::current_path(error);
+  accounting::Batch batch;
+  batch.set_name(ValidUtf8(options.command.empty()
+                               ? options.file
+                               : Shortened(LineOfCommand(options.command))));
+  batch.set_directory(ValidUtf8(directory));
+  batch.set_started_at(InSeconds(SystemClock().Real()));
+  batch.set_host(accounting::ThisHost());
+  batch.set_pid(::getpid());
+  if (batch.name() != "-") {
+    batch.set_resume_command(ValidUtf8(fmt::format(
+        "cd {} && {}", ShellQuote(directory), options.resume_command)));
+  }
+  return batch;
+}
+
+// Each run of the same lines has the same directory.
+std::string RecordPathOf(const Options& options,
+                         const accounting::Batch& batch) {
+  const std::string key = fmt::format(
+      "{}\n{}\n{}\n{}", batch.directory(), options.file, options.failed,
+      batch.name() == "-" && options.failed.empty()
+          ? std::to_string(RandomId())
+          : LineOfCommand(options.command));
+  return fmt::format(
+      "{}/{:016x}",
+      accounting::BatchesDirectory(UseStateDir().value_or("/nonexistent")),
+      HashOfText(key));
+}
+
+}  // namespace
+
+Recorder::Recorder(const Options& options, const Queue& queue)
+    : options_(options),
+      queue_(queue),
+      batch_(RecordOf(options)),
+      path_(RecordPathOf(options, batch_)),
+      writer_(path_) {}
+
+void Recorder::OnTaken(const Task& task) {
+  accounting::Task& record = live_[task.id] = RecordOf(task, "running");
+  record.set_starts(task.attempt + 1);
+  record.set_as_of(InSeconds(SystemClock().Real()));
+}
+
+void Recorder::Add(const accounting::Task& task) {
+  if ((++added_[task.state()] <= kRecordedLines && task.state() != "done") ||
+      task.key() <= kRecordedLines) {
+    writer_.Add(task);
+  }
+}
+
+void Recorder::OnEnded(std::uint64_t id, const TaskResult& result,
+                       bool will_retry, Executor& executor) {
+  if (auto entry = live_.extract(id)) {
+    accounting::Task& record = entry.mapped();
+    executor.DescribeTask(record);
+    DescribeResult(result, record);
+    if (will_retry) {
+      record.set_state("waiting");
+    }
+    Add(record);
+  }
+}
+
+void Recorder::Open(Executor& executor) {
+  (void)MakeMissingDirectories(path_);
+  if (!options_.resume) {
+    ::unlink((path_ + accounting::kTasksFile).c_str());
+  }
+  accounting::ForgetOldBatches();
+  queue_.ForEachUndone([&](const Task& task, Queue::State state) {
+    if (task.id <= kRecordedLines &&
+        (state == Queue::State::kWaiting || state == Queue::State::kNotRun)) {
+      accounting::Task record = RecordOf(task, "waiting");
+      executor.DescribeTask(record);
+      writer_.Add(record);
+    }
+  });
+}
+
+void Recorder::Write(const Counts& counts, Executor& executor, bool is_final) {
+  const Nanos now = SystemClock().Real();
+  const std::uint32_t saved = added_["saved"];
+  const bool is_short =
+      !options_.command.empty() && !options_.resume && saved == 0 &&
+      InSeconds(now) - batch_.started_at() < kShortestRecordedCommand;
+  if (is_short ||
+      (!is_final && written_at_ && now - *written_at_ < kRecordInterval)) {
+    return;
+  }
+  if (!std::exchange(written_at_, now)) {
+    Open(executor);
+  }
+  accounting::Batch batch = batch_;
+  for (const auto& [id, record] : live_) {
+    executor.DescribeTask(*batch.add_tasks() = record);
+  }
+  // The queue takes a line that was stopped for a failed one.
+  const std::size_t stopped =
+      std::min<std::size_t>(counts.failed, saved + added_["stopped"]);
+  accounting::Counts& shown = *batch.mutable_counts();
+  shown.set_done(static_cast<std::uint32_t>(counts.done));
+  shown.set_failed(static_cast<std::uint32_t>(counts.failed - stopped));
+  shown.set_running(CountTasks(batch, "running"));
+  shown.set_saved(CountTasks(batch, "saved") + saved);
+  const std::size_t unfinished = counts.all() - shown.done() - shown.failed();
+  shown.set_waiting(static_cast<std::uint32_t>(
+      unfinished -
+      std::min<std::size_t>(unfinished, shown.running() + shown.saved())));
+  batch.set_state(!is_final ? "active" : unfinished > 0 ? "stopped" : "ended");
+  writer_.Write(std::move(batch));
+}
+
+}  // namespace ssi::batch

@@ -1,0 +1,221 @@
+#include "tasks/queue/job_line.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+#include <regex>
+
+#include "base/files.h"
+#include "base/shell_quote.h"
+#include "checkpoint/files/own_logs.h"
+#include "fs/shared/same_file.h"
+#include "slurm/workers/command.h"
+#include "tasks/job/variables.h"
+
+namespace ssi::queue {
+
+namespace {
+
+// Stands for %N until a path has been quoted.
+constexpr char kHostMark = '\1';
+
+// sbatch(1), "filename pattern".
+std::string ExpandPattern(std::string pattern, const Element& element,
+                          const std::string& host) {
+  constexpr std::uint32_t kNoIndex = 4294967294;
+  constexpr unsigned kMaxWidth = 10;
+  if (std::erase(pattern, '\\') > 0) {
+    return pattern;
+  }
+  const Job& job = element.job;
+  const std::uint32_t index = element.name().index.value_or(kNoIndex);
+  const std::map<char, std::uint32_t> numbers = {{'A', job.id()},
+                                                 {'a', index},
+                                                 {'b', index % 10},
+                                                 {'j', element.job_id()},
+                                                 {'J', element.job_id()},
+                                                 {'n', 0},
+                                                 {'t', 0},
+                                                 {'r', 0}};
+  const std::map<char, std::string> texts = {{'%', "%"},
+                                             {'N', host},
+                                             {'s', "batch"},
+                                             {'u', job.user()},
+                                             {'x', job.name()}};
+  for (auto at = pattern.find('%'); at != std::string::npos;
+       at = pattern.find('%', at)) {
+    const auto end = std::min(pattern.find_first_not_of("0123456789", at + 1),
+                              pattern.size());
+    const auto width =
+        ParseNumber<unsigned>(pattern.substr(at + 1, end - at - 1)).value_or(1);
+    const char letter = pattern[end];
+    const std::string value =
+        numbers.contains(letter) ? fmt::format("{:0{}}", numbers.at(letter),
+                                               std::clamp(width, 1U, kMaxWidth))
+        : texts.contains(letter) ? texts.at(letter)
+                                 : pattern.substr(at, end - at + 1);
+    pattern.replace(at, end - at + 1, value);
+    at += value.size();
+  }
+  return pattern;
+}
+
+std::string PathFor(const std::string& pattern, const Element& element,
+                    const std::string& host) {
+  return pattern == "none" ? "/dev/null"
+                           : std::filesystem::path(element.job.directory()) /
+                                 ExpandPattern(pattern, element, host);
+}
+
+std::string QuotePath(const std::string& path) {
+  const auto mark = path.find(kHostMark);
+  return mark == std::string::npos
+             ? ShellQuote(path)
+             : fmt::format("{}\"${{HOSTNAME%%.*}}\"{}",
+                           ShellQuote(path.substr(0, mark)),
+                           QuotePath(path.substr(mark + 1)));
+}
+
+// Whether no other job or element has the same name for its log.
+bool IsUnique(const std::string& pattern, const Job& job) {
+  const auto has = [&pattern](const char* letter) {
+    return std::regex_search(
+        pattern, std::regex(fmt::format("(^|[^%])%[0-9]*[{}]", letter)));
+  };
+  return !pattern.contains('\\') &&
+         (has("jJ") || (has("A") && (job.array().empty() || has("a"))));
+}
+
+Words OwnLogsOf(const Element& element) {
+  const Job& job = element.job;
+  Words logs = element.Logs("");
+  if (logs.size() > 1 && !IsUnique(job.error(), job)) {
+    logs.pop_back();
+  }
+  if (!job.output().empty() && !IsUnique(job.output(), job)) {
+    logs.erase(logs.begin());
+  }
+  return logs;
+}
+
+}  // namespace
+
+JobName Element::name() const {
+  return {job.id(), job.array().empty()
+                        ? std::nullopt
+                        : std::optional(array.indexes[position])};
+}
+
+Words Element::Logs(const std::string& host) const {
+  const char* usual = job.array().empty() ? "slurm-%j.out" : "slurm-%A_%a.out";
+  Words logs = {
+      PathFor(job.output().empty() ? usual : job.output(), *this, host)};
+  if (auto error = PathFor(job.error(), *this, host);
+      !job.error().empty() && error != logs[0]) {
+    logs.push_back(std::move(error));
+  }
+  return logs;
+}
+
+// Like Slurm it always appends, since elements may share a log.
+std::string Element::Line(const std::string& script) const {
+  const Words logs = Logs({kHostMark});
+  std::string line;
+  for (const std::string& log : logs) {
+    if (DirectoryOf(log) != job.directory()) {
+      line += fmt::format("/bin/mkdir -p {}; ", QuotePath(DirectoryOf(log)));
+    }
+    if (!job.appends()) {
+      line +=
+          fmt::format("{}: >{} || exit; ",
+                      job.requeue().empty() ? "" : "((SSI_RESTART_COUNT)) || ",
+                      QuotePath(log));
+    }
+  }
+  line += fmt::format(R"([[ -z ${{{0}-}} ]] || echo "${0}" >>{1}; unset {0}; )",
+                      checkpoint::kLogNoticeVariable, QuotePath(logs.back()));
+  line +=
+      job.reads_profile()
+          ? R"(exec /bin/bash -lc 'PATH=$SSI_JOB_COMMANDS:$PATH exec "$@"' bash )"
+          : "exec ";
+  line += ShellQuote(script);
+  for (const std::string& argument : job.arguments()) {
+    line += fmt::format(" {}", ShellQuote(argument));
+  }
+  if (!job.input().empty()) {
+    line += fmt::format(" <{}",
+                        QuotePath(PathFor(job.input(), *this, {kHostMark})));
+  }
+  return fmt::format("{} >>{} 2>{}{}", line, QuotePath(logs[0]),
+                     logs.size() > 1 ? ">" : "",
+                     logs.size() > 1 ? QuotePath(logs[1]) : "&1");
+}
+
+Words Element::Variables() const {
+  Words variables;
+  const auto set = [&variables](const char* name, const auto& value,
+                                bool is_set = true) {
+    variables.push_back(is_set ? fmt::format("SLURM_{}={}", name, value)
+                               : fmt::format("SLURM_{}", name));
+  };
+  variables.push_back(
+      fmt::format("{}={}", tasks::kOriginalVariable,
+                  job.script_path().empty() ? "(null)" : job.script_path()));
+  variables.push_back(fmt::format("{}={}", checkpoint::kOwnLogsVariable,
+                                  fmt::join(OwnLogsOf(*this), "\n")));
+  set("JOB_NAME", job.name());
+  set("SUBMIT_DIR", job.submit_directory());
+  set("SUBMIT_HOST", job.submit_host());
+  set("NTASKS", job.ntasks(), job.ntasks() > 0);
+  set("NPROCS", job.ntasks(), job.ntasks() > 0);
+  set("NTASKS_PER_NODE", job.ntasks_per_node(), job.ntasks_per_node() > 0);
+  set("CPUS_PER_TASK", job.cpus_per_task(), job.cpus_per_task() > 0);
+  set("JOB_DEPENDENCY", job.dependency(), !job.dependency().empty());
+  if (job.mib() > 0) {
+    set("MEM_PER_CPU", job.mib() / RequestOf(job).cpus(),
+        job.is_memory_per_cpu());
+    set("MEM_PER_NODE", job.mib(), !job.is_memory_per_cpu());
+  }
+  if (!job.array().empty()) {
+    set("ARRAY_JOB_ID", job.id());
+    set("ARRAY_TASK_ID", array.indexes[position]);
+    set("ARRAY_TASK_MIN", array.indexes.front());
+    set("ARRAY_TASK_MAX", array.indexes.back());
+    set("ARRAY_TASK_STEP", array.step);
+    set("ARRAY_TASK_COUNT", array.indexes.size());
+  }
+  return variables;
+}
+
+tasks::Options TaskOptionsOf(const Job& job) {
+  tasks::Options options;
+  options.request = RequestOf(job);
+  options.limits.assign(job.limits().begin(), job.limits().end());
+  options.timeout = std::chrono::seconds(job.time());
+  options.start_over = job.may_start_over();
+  options.runs_once = job.runs_once();
+  if (const auto requeue = tasks::ParseRequeueOption(job.requeue())) {
+    constexpr unsigned kMaxRunsWithoutTime = 20;
+    options.requeue = *requeue;
+    options.max_runs = job.time() == 0 ? kMaxRunsWithoutTime : 0;
+  }
+  if (job.has_every()) {
+    options.checkpoints.every = std::chrono::seconds(job.every());
+  }
+  options.checkpoints.reconnects = job.reconnects();
+  if (job.denies_io_uring()) {
+    options.checkpoints.io_uring = checkpoint::DENY_TO_ALL;
+  }
+  tasks::Submission& submission = options.submission.emplace();
+  submission.directory = job.directory();
+  submission.environment.assign(job.environment().begin(),
+                                job.environment().end());
+  submission.umask = job.umask();
+  submission.uninterrupted = std::chrono::seconds(job.uninterrupted());
+  if (const auto warning = tasks::ParseRequeueOption(job.signal())) {
+    submission.warning = *warning;
+  }
+  return options;
+}
+
+}  // namespace ssi::queue

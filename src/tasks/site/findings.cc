@@ -1,0 +1,83 @@
+#include "tasks/site/findings.h"
+
+#include <algorithm>
+
+#include "base/text_format.h"
+#include "base/utf8.h"
+#include "slurm/workers/command.h"
+
+namespace ssi::site {
+
+namespace {
+
+constexpr const char* kFindingMark = "ssi-check";
+
+Finding MakeFinding(const std::string& id, const std::string& state,
+                    const std::string& detail, const std::string& advice) {
+  const auto one_line = [](std::string text) {
+    std::ranges::replace_if(
+        text, [](unsigned char c) { return c < ' '; }, ' ');
+    return ValidUtf8(text);
+  };
+  Finding finding;
+  finding.set_id(id);
+  finding.set_state(state);
+  finding.set_detail(one_line(detail));
+  finding.set_advice(one_line(advice));
+  return finding;
+}
+
+}  // namespace
+
+Finding Passed(const char* id, const std::string& detail) {
+  return MakeFinding(id, "ok", detail, "");
+}
+
+Finding Warning(const char* id, const std::string& detail,
+                const std::string& advice) {
+  return MakeFinding(id, "warning", detail, advice);
+}
+
+Finding Failed(const char* id, const std::string& detail,
+               const std::string& advice) {
+  return MakeFinding(id, "failed", detail, advice);
+}
+
+std::string LogLineOf(const Finding& finding) {
+  return fmt::format("\n{}\t{}\t{}\t{}\t{}\t.\n", kFindingMark, finding.id(),
+                     finding.state(), finding.detail(), finding.advice());
+}
+
+Findings FindingsInLog(const std::string& log) {
+  Findings findings;
+  for (const std::string& line : workers::SplitAt(log, '\n')) {
+    if (const auto fields = workers::SplitAt(line, '\t');
+        fields.size() == 6 && fields[0] == kFindingMark) {
+      *findings.add_checks() =
+          MakeFinding(fields[1], fields[2], fields[3], fields[4]);
+    }
+  }
+  return findings;
+}
+
+bool HasFailed(const Findings& findings) {
+  return std::ranges::count(findings.checks(), "failed", &Finding::state) > 0;
+}
+
+std::string FormatFindings(const Findings& findings) {
+  std::string text;
+  for (const Finding& finding : findings.checks()) {
+    text += WrapText(
+        fmt::format("{:9}{:13}",
+                    finding.state() == "failed" ? "FAILED" : finding.state(),
+                    finding.id()),
+        finding.detail());
+    if (!finding.advice().empty()) {
+      text +=
+          WrapText(fmt::format("{:9}{:13}", "", "to do:"), finding.advice());
+    }
+  }
+  return text;
+}
+
+}  // namespace ssi::site

@@ -1,4 +1,0 @@
-ssi_library(waits
-  SOURCES interrupted_calls.cc last_sleep.cc restarted_call.cc timeouts.cc
-          transfer_trampoline.cc
-  DEPS ssi::base ssi::process ssi::supervisor)

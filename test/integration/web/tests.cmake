@@ -1,6 +1,0 @@
-ssi_test(web_server_test LABEL integration
-  SOURCES integration/web/connections_test.cc integration/web/server_test.cc
-          integration/web/client.cc
-  DEPS ssi::web ssi_test_support)
-target_include_directories(web_server_test PRIVATE
-  ${CMAKE_CURRENT_SOURCE_DIR}/integration/web)

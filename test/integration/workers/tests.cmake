@@ -1,3 +1,0 @@
-ssi_test(pool_runner_test LABEL integration
-  SOURCES integration/workers/pool_runner_test.cc
-  DEPS ssi_test_support ssi::workers)

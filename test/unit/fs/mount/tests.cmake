@@ -1,0 +1,3 @@
+ssi_test(mfs_unit_test LABEL unit
+  SOURCES unit/fs/mount/control_tree_test.cc unit/fs/mount/file_calls_test.cc
+  DEPS ssi::fs_mount)

@@ -1,0 +1,1 @@
+ssi_test(width_test LABEL unit SOURCES unit/job/wide/width_test.cc DEPS ssi::wide)

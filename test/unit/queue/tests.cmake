@@ -1,3 +1,0 @@
-ssi_test(queue_unit_test LABEL unit
-  SOURCES unit/queue/submission_test.cc
-  DEPS ssi::queue ssi_test_support)
