@@ -1,4 +1,4 @@
-"""Renders the results of bench/run as Markdown, for docs/benchmarks.md."""
+"""Renders the results of bench/run as Markdown, for docs/reference/benchmarks.md."""
 import datetime
 import os
 import pathlib

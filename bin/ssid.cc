@@ -191,7 +191,7 @@ void AddLoginNode(CLI::App& app, ssi::DaemonOptions& options) {
       "Override --login-node, which a pool of ssictl workers implies");
 }
 
-// Adds the monitoring options (docs/watching.md).
+// Adds the monitoring options (docs/migration/watching.md).
 void AddWatching(CLI::App& app, ssi::DaemonOptions& options) {
   app.add_option("--web-port", options.web_port,
                  "Serve the web page and /metrics on this port of 127.0.0.1")

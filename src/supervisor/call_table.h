@@ -17,7 +17,7 @@
 //    test/unit/supervisor/call_table_test.cc, and add a round trip against the
 //    kernel to a round_trip_*_test.cc.
 // 6. Describe any difference that a program can observe in the note;
-//    docs/system-calls.md is rendered from the rows (table_docs.h).
+//    docs/reference/system-calls.md is rendered from the rows (table_docs.h).
 // 7. If the wire format changes, increment kPayloadVersion (call_payload.h).
 #ifndef SSI_SUPERVISOR_CALL_TABLE_H_
 #define SSI_SUPERVISOR_CALL_TABLE_H_

@@ -1,5 +1,5 @@
-// Renders the call table as Markdown for docs/system-calls.md. Only the tests
-// call it, to keep that document in sync with the table.
+// Renders the call table as Markdown for docs/reference/system-calls.md. Only
+// the tests call it, to keep that document in sync with the table.
 #ifndef SSI_SUPERVISOR_TABLE_DOCS_H_
 #define SSI_SUPERVISOR_TABLE_DOCS_H_
 

@@ -1,6 +1,6 @@
 // Human-readable labels and cross-references for the call table's rows, which
-// table_docs.cc renders into docs/semantics.md. They do not affect how a call
-// is handled.
+// table_docs.cc renders into docs/reference/semantics.md. They do not affect
+// how a call is handled.
 #ifndef SSI_SUPERVISOR_TABLE_LABELS_H_
 #define SSI_SUPERVISOR_TABLE_LABELS_H_
 
@@ -17,7 +17,7 @@ namespace ssi::supervisor {
 // rule's note already names it.
 std::string_view ConditionOf(const CallRow& row, const ArgRule& rule);
 
-// A section of docs/semantics.md, and the calls that link to it.
+// A section of docs/reference/semantics.md, and the calls that link to it.
 struct DocSection {
   std::string_view heading;
   std::vector<std::string_view> calls;

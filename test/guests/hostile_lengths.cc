@@ -111,8 +111,8 @@ bool IsExcluded(const Call& call, unsigned long length) {
       length == ~0UL - 4095) {
     return true;
   }
-  // What docs/semantics.md says of these two: a buffer above 256 KiB, and more
-  // than 65536 mounts.
+  // What docs/reference/semantics.md says of these two: a buffer above 256 KiB,
+  // and more than 65536 mounts.
   if ((call.number == kStatmount || call.number == kListmount) &&
       length > 65536) {
     return true;

@@ -82,7 +82,8 @@ class Places {
   std::vector<unsigned char> heap_ = std::vector<unsigned char>(46UL * 8192);
 };
 
-// The exceptions for partly accessible arguments that docs/limits.md lists
+// The exceptions for partly accessible arguments that docs/migration/limits.md
+// lists
 // ("Partly accessible arguments").
 inline bool IsExcluded(const Row& row, const char* kind) {
   constexpr long kHalf[] = {SYS_capget,

@@ -138,9 +138,9 @@ std::int64_t ThreadClock(clockid_t clock) {
 }
 
 // That of one thread, by each of its clocks; another one computes meanwhile.
-// Back home the clocks begin where they were (docs/limits.md), so no end is
-// compared with a beginning at another place: what a thread says of itself is
-// no more than what its process has used.
+// Back home the clocks begin where they were (docs/migration/limits.md), so no
+// end is compared with a beginning at another place: what a thread says of
+// itself is no more than what its process has used.
 void CpuTimes() {
   std::atomic<bool> go_on = false;
   std::atomic<bool> ready = false;

@@ -72,7 +72,7 @@ void RestoreCpuUse(const Manifest& manifest) {
         thread.cpu_elsewhere.user = Nanos(used->second);
       }
     }
-    // A static program has no C library to patch (docs/limits.md).
+    // A static program has no C library to patch (docs/migration/limits.md).
     (void)WriteCpuOffsets(HostPid{use.pid()}, image, !manifest.keeps_code());
   }
 }

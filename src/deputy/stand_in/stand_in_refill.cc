@@ -313,7 +313,8 @@ Status StandIn::FinishRefill(const SignalActions& current,
   SSI_TRY(UnmapRetainedPages());
   SSI_TRY(AdaptFrames(incoming_.image, incoming_.memory.contents, living(),
                       XsaveLayout::Of(ThisCpu())));
-  (void)ContinueCpuClocks(libc);  // else CPU clocks jump back (docs/limits.md)
+  (void)ContinueCpuClocks(
+      libc);  // else CPU clocks jump back (docs/migration/limits.md)
   AgentRunner runner = RunnerOf(first());
   SSI_TRY(FinishAreas(runner, incoming_.image, incoming_.memory.contents));
   RestoreLimits();

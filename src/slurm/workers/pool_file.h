@@ -1,5 +1,6 @@
-// The files in which worker pools outlive their daemon (docs/pool-file.md).
-// The daemon writes them; `ssictl workers` reads them too.
+// The files in which worker pools outlive their daemon
+// (docs/reference/stored-files.md). The daemon writes them; `ssictl workers`
+// reads them too.
 #ifndef SSI_SLURM_WORKERS_POOL_FILE_H_
 #define SSI_SLURM_WORKERS_POOL_FILE_H_
 

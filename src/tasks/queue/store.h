@@ -1,5 +1,5 @@
-// The files of a queue (docs/queue-files.md). Clients on any host add jobs and
-// requests; only the holder of its lease changes the rest.
+// The files of a queue (docs/reference/stored-files.md). Clients on any host
+// add jobs and requests; only the holder of its lease changes the rest.
 #ifndef SSI_TASKS_QUEUE_STORE_H_
 #define SSI_TASKS_QUEUE_STORE_H_
 

@@ -26,7 +26,7 @@ const std::set<std::string> kGroups = {
 void CheckGroup(std::vector<GuestRun> guests, GuestFiles files) {
   std::erase_if(guests, [](const auto& guest) { return !MayRun(guest); });
   if (files == GuestFiles::kShared) {
-    // Who watches hears of other processes (docs/semantics.md).
+    // Who watches hears of other processes (docs/reference/semantics.md).
     std::erase_if(guests,
                   [](const auto& guest) { return guest.name == "watching"; });
   }

@@ -64,7 +64,7 @@ void Pause(std::chrono::milliseconds time) {
 
 // What the host of a virtual machine has taken from each CPU (proc(5),
 // /proc/stat). How long a thread has slept the kernel tells without it, so a
-// wait that goes on may be that much too long (docs/limits.md).
+// wait that goes on may be that much too long (docs/migration/limits.md).
 std::map<std::string, int> StolenMillis() {
   std::istringstream lines(ReadAllOf("/proc/stat"));
   const int in_tick = static_cast<int>(1000 / ::sysconf(_SC_CLK_TCK));

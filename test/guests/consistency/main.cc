@@ -139,7 +139,8 @@ void Play() {
       PrepareToGive(channel, next);
     }
     TakeTurn();
-    // Nothing can delay a mount until the nodes know of it (docs/limits.md).
+    // Nothing can delay a mount until the nodes know of it
+    // (docs/migration/limits.md).
     if (model.mounted_in_step == now.step && channel >= kNewFile) {
       channel = kPipe;
     }

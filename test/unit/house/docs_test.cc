@@ -25,7 +25,7 @@ std::vector<fs::path> Documents() {
   fs::path root = SSI_SOURCE_DIR;
   std::vector<fs::path> documents = {
       root / "README.md", root / "CONTRIBUTING.md", root / "bench/README.md"};
-  for (const auto& entry : fs::directory_iterator(root / "docs")) {
+  for (const auto& entry : fs::recursive_directory_iterator(root / "docs")) {
     if (entry.path().extension() == ".md") {
       documents.push_back(entry.path());
     }
@@ -33,8 +33,10 @@ std::vector<fs::path> Documents() {
   return documents;
 }
 
-TEST_CASE("docs/system-calls.md is made from the call table", "[house]") {
-  std::string text = TextOf(fs::path(SSI_SOURCE_DIR) / "docs/system-calls.md");
+TEST_CASE("docs/reference/system-calls.md is made from the call table",
+          "[house]") {
+  std::string text =
+      TextOf(fs::path(SSI_SOURCE_DIR) / "docs/reference/system-calls.md");
   // Otherwise: cmake --build build/dev --target semantics.
   CHECK(text == WithTable(text));
 }

@@ -1,5 +1,5 @@
-// Regenerates the system call table in docs/system-calls.md. The text above the
-// marker is handwritten. Used by write_semantics.cc and docs_test.cc.
+// Regenerates the system call table in docs/reference/system-calls.md. The text
+// above the marker is handwritten. Used by write_semantics.cc and docs_test.cc.
 #ifndef SSI_TEST_UNIT_HOUSE_SEMANTICS_H_
 #define SSI_TEST_UNIT_HOUSE_SEMANTICS_H_
 
@@ -15,7 +15,8 @@ inline std::string WithTable(const std::string& text) {
   const std::string marker = "<!-- made from the call table: -->\n";
   auto at = text.find(marker);
   if (at == std::string::npos) {
-    throw std::runtime_error("docs/system-calls.md has lost its marker");
+    throw std::runtime_error(
+        "docs/reference/system-calls.md has lost its marker");
   }
   return text.substr(0, at + marker.size()) + "\n" + supervisor::RenderTable();
 }

@@ -1,5 +1,5 @@
-// Brings the table in docs/system-calls.md (argument 1) up to date; target
-// `semantics`.
+// Brings the table in docs/reference/system-calls.md (argument 1) up to date;
+// target `semantics`.
 #include <fstream>
 #include <iostream>
 #include <iterator>

@@ -1,5 +1,5 @@
-// Replays the records of a journal (docs/task-journal.md), and matches the
-// lines of a task file with the recorded ones. No I/O.
+// Replays the records of a journal (docs/reference/stored-files.md), and
+// matches the lines of a task file with the recorded ones. No I/O.
 #ifndef SSI_TASKS_BATCH_JOURNAL_HISTORY_H_
 #define SSI_TASKS_BATCH_JOURNAL_HISTORY_H_
 

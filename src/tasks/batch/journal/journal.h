@@ -1,5 +1,5 @@
-// Writes the records of one run (docs/task-journal.md). A result is written at
-// once, and a thread syncs results in groups.
+// Writes the records of one run (docs/reference/stored-files.md). A result is
+// written at once, and a thread syncs results in groups.
 #ifndef SSI_TASKS_BATCH_JOURNAL_JOURNAL_H_
 #define SSI_TASKS_BATCH_JOURNAL_JOURNAL_H_
 

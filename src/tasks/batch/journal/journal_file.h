@@ -1,5 +1,5 @@
 // The file of a journal: a header with the version, then one checksummed record
-// on each line. docs/task-journal.md describes the format.
+// on each line. docs/reference/stored-files.md describes the format.
 #ifndef SSI_TASKS_BATCH_JOURNAL_JOURNAL_FILE_H_
 #define SSI_TASKS_BATCH_JOURNAL_JOURNAL_FILE_H_
 

@@ -1,6 +1,6 @@
 // A copy of the results that a batch has printed to a regular file, beside its
-// journal (docs/task-journal.md). `--resume >FILE` empties that file before
-// ssirun starts, and the lines that are done do not run again.
+// journal (docs/reference/stored-files.md). `--resume >FILE` empties that file
+// before ssirun starts, and the lines that are done do not run again.
 #ifndef SSI_TASKS_BATCH_JOURNAL_OUTPUT_COPY_H_
 #define SSI_TASKS_BATCH_JOURNAL_OUTPUT_COPY_H_
 

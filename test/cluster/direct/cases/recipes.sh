@@ -4,7 +4,7 @@
 # Runs the command in the manual that starts with this word.
 follow_manual() {
   local recipe
-  recipe=$(grep -m1 "^    \\$ $1 " "$TESTS/../../../docs/direct-tasks.md")
+  recipe=$(grep -m1 "^    \\$ $1 " "$TESTS/../../../docs/slurm/direct-tasks.md")
   bash -c "${recipe#*\$ }"
 }
 
