@@ -1,4 +1,4 @@
-ssi_messages(pool_messages workers/pool.proto)
+add_subdirectory(workers)
 
 ssi_library(slurm COLD
   SOURCES options.cc sbatch_options.cc workers/batch_system.cc

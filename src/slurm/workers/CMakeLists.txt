@@ -1,0 +1,1 @@
+ssi_messages(pool_messages pool.proto)
