@@ -3,7 +3,7 @@ const assert = require("node:assert/strict");
 const { join } = require("node:path");
 const { pathToFileURL } = require("node:url");
 
-const page = (name) => import(pathToFileURL(join(__dirname, "../../../src/node/web/page", name)));
+const page = (name) => import(pathToFileURL(join(__dirname, "../../../../src/node/web/page", name)));
 
 const kPicture = {
   time: 100,
