@@ -100,7 +100,7 @@ pid_t MoveNamed(const Cluster& cluster, const Child& front,
 }
 
 constexpr const char* kExitsDuringRecall = R"sh(
-perl -e '1 until -e "end"; open(my $file, ">", "survived")' >/dev/null 2>&1 &
+perl -e 'until (-e "end") { $n++ for 1 .. 1e5 } open(my $file, ">", "survived")' >/dev/null 2>&1 &
 exec python3 -c 'while True: pass'
 )sh";
 
