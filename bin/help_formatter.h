@@ -110,7 +110,9 @@ class HelpFormatter : public CLI::FormatterBase {
     if (option.get_items_expected_max() > 0) {
       // CLI11 appends its validators' descriptions after a colon.
       const std::string type = option.get_type_name();
-      label += " " + type.substr(0, type.find(':'));
+      label += " " + type.substr(0, type.find(':', type.starts_with('[')
+                                                       ? type.find(']')
+                                                       : 0));
       const std::string value = option.get_default_str();
       text += value.empty() ? "" : " (default " + value + ")";
     }

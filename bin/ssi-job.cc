@@ -398,7 +398,8 @@ int main(int argc, char** argv) {
   CLI::App app(
       "Run CMD and let its processes migrate across the cluster. They keep "
       "their pid, terminal, files, signals and exit status on this node, their "
-      "home node.",
+      "home node. To run a Slurm job script for longer than one allocation, "
+      "submit it with ssibatch.",
       "ssirun");
   ssi::HelpFormatter::Install(app, Help());
   CommandLine line;

@@ -26,8 +26,9 @@ void AddCheckpointOptions(CLI::App& app, CheckpointFlags& line) {
                  "on `ssictl checkpoint`")
       ->type_name("TIME")
       ->check(CheckPeriod);
-  app.add_option("--keep", line.options.keep,
-                 "Number of checkpoints to keep (default 3)")
+  app.add_option(
+         "--keep", line.options.keep,
+         "Number of checkpoints to keep (default 3; 2 for a direct task)")
       ->type_name("N")
       ->check(CLI::Range(1U, 1000U));
   app.add_option("--save", line.options.save,

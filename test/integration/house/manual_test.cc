@@ -73,6 +73,12 @@ std::map<std::string, std::string> SubcommandsOfPage(const std::string& page) {
   return found;
 }
 
+TEST_CASE("help shows whole arguments, and leads to ssibatch", "[house]") {
+  CHECK_THAT(HelpOf("ssirun", ""), Catch::Contains("--port [HOME_PORT:]PORT") &&
+                                       Catch::Contains("ssibatch"));
+  CHECK_THAT(HelpOf("ssictl", ""), Catch::Contains("ssibatch"));
+}
+
 TEST_CASE("help fits a terminal, has an example and no parser notation",
           "[house]") {
   const std::string program =
