@@ -178,6 +178,7 @@ add_subdirectory(src/job/wide)
 add_subdirectory(src/node/monitor)
 add_subdirectory(src/node/web)
 add_subdirectory(src/slurm)
+add_subdirectory(src/slurm/workers)
 add_subdirectory(src/node)
 add_subdirectory(src/node/up)
 add_subdirectory(src/tasks/site)
@@ -196,7 +197,7 @@ endif()
 # Targets for scripts/build: the programs of scripts/demo, and all installed
 # ones.
 add_custom_target(first DEPENDS ssid ssirun ssi-job ssictl)
-add_custom_target(installed DEPENDS first ssimon ssi-compat ssi_static ssi_shared)
+add_custom_target(installed DEPENDS first ssi_static ssi_shared)
 
 install(FILES man/ssid.1 man/ssirun.1 man/ssictl.1 man/ssimon.1 man/ssibatch.1
         DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
@@ -226,10 +227,12 @@ install(DIRECTORY ${PROJECT_BINARY_DIR}/notices DESTINATION ${CMAKE_INSTALL_DOCD
 install(FILES share/apparmor/ssi
         DESTINATION ${CMAKE_INSTALL_DATADIR}/ssi/apparmor)
 
-# ssictl knows by its name that it is to submit a job.
+# ssictl knows by its name which of these it is to be.
 file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
-file(CREATE_LINK ssictl ${PROJECT_BINARY_DIR}/bin/ssibatch SYMBOLIC)
-install(FILES ${PROJECT_BINARY_DIR}/bin/ssibatch DESTINATION ${CMAKE_INSTALL_BINDIR})
+foreach(name ssibatch ssimon ssi-compat)
+  file(CREATE_LINK ssictl ${PROJECT_BINARY_DIR}/bin/${name} SYMBOLIC)
+  install(FILES ${PROJECT_BINARY_DIR}/bin/${name} DESTINATION ${CMAKE_INSTALL_BINDIR})
+endforeach()
 
 # The MOSIX command names go into an opt-in directory, because other packages
 # use the same names.

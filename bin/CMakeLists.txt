@@ -58,7 +58,7 @@ ssi_program(ssirun SMALL SOURCES
   base/program_output.cc base/check.cc base/clock.cc base/cpus.cc base/files.cc
   base/name_service.cc base/paths.cc base/fd_reserve.cc base/result.cc base/spawn.cc
   base/standard_streams.cc base/unique_fd.cc base/unix_socket.cc base/utf8.cc
-  base/write_error.cc
+  base/write_error.cc base/environment.cc
   job/front/front.cc job/front/front_signals.cc job/front/front_witness.cc job/startup/handover.cc
   job/startup/outer_job.cc process/procfs/processes.cc job/startup/small_supervisor.cc
   process/procfs/proc_files.cc process/procfs/stat_fields.cc
@@ -75,15 +75,14 @@ ssi_program(ssictl
           ssictl_mount.cc ssictl_steering.cc ssictl_up.cc ssictl_web.cc
           ssictl_cpus.cc ssictl_get_criu.cc ssictl_get_criu_blob.S
           ssictl_workers.cc ssictl_clean.cc ssictl_debug.cc ssictl_logs.cc
-          ssictl_tasks.cc ssibatch.cc
-  DEPS ssi::tasks ssi::batch ssi::node ssi::fs_mount ssi::up ssi::site ssi::queue)
+          ssictl_tasks.cc ssibatch.cc ssimon.cc ssi_compat.cc
+  DEPS ssi::tasks ssi::batch ssi::node ssi::fs_mount ssi::up ssi::site ssi::queue
+       ssi::monitor ssi::compat)
 set(scripts ${PROJECT_SOURCE_DIR}/scripts)
 set_source_files_properties(ssictl_get_criu_blob.S PROPERTIES
   COMPILE_DEFINITIONS
     "SSI_PACKAGES=\"${scripts}/packages\";SSI_GET_CRIU=\"${scripts}/get-criu\""
   OBJECT_DEPENDS "${scripts}/packages;${scripts}/get-criu")
-ssi_program(ssimon DEPS ssi::monitor ssi::node)
-ssi_program(ssi-compat DEPS ssi::compat ssi::node)
 
 if(SSI_BUNDLE_LIBRARIES)
   install(RUNTIME_DEPENDENCY_SET libraries DESTINATION lib/ssi/lib

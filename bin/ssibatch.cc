@@ -1,8 +1,7 @@
-#include "ssibatch.h"
-
 #include <iostream>
 
 #include "command_line.h"
+#include "links.h"
 #include "tasks/queue/submit.h"
 
 namespace ssi {
@@ -50,7 +49,7 @@ Examples:
 )";
 
 Result<int> SubmitOrExplain(const std::vector<std::string>& arguments) {
-  SSI_ASSIGN(const auto options, queue::ReadCommandLine(arguments));
+  SSI_ASSIGN(const auto options, slurm::ReadCommandLine(arguments));
   if (options.Has("help") || options.Has("usage") || options.Has("version")) {
     return PrintText("ssibatch", options.Has("version")
                                      ? VersionLine("ssibatch") + "\n"

@@ -17,6 +17,7 @@
 #include "checkpoint/criu/find_criu.h"
 #include "command_line.h"
 #include "help_formatter.h"
+#include "links.h"
 #include "node/check/check.h"
 #include "node/control/control_client.h"
 #include "node/control/printing.h"
@@ -28,7 +29,6 @@
 #include "process/procfs/processes.h"
 #include "proto/find_daemon.h"
 #include "proto/key.h"
-#include "ssibatch.h"
 #include "ssictl_ask.h"
 #include "ssictl_clean.h"
 #include "ssictl_cpus.h"
@@ -399,6 +399,13 @@ ssi::HelpPage Help() {
 
 int main(int argc, char** argv) {
   ssi::HoldClosedStreams();
+  const std::string_view name = program_invocation_short_name;
+  for (const char* link :
+       {"ssi-compat", "mosrun", "mosctl", "migrate", "mon", "mps"}) {
+    if (name == link) {
+      return ssi::RunCompat(argc, argv);
+    }
+  }
   // An inherited SIG_IGN would discard the exit statuses of children.
   (void)::signal(SIGCHLD, SIG_DFL);
   if (auto answered = ssi::up::AnswerForSsh(argc, argv)) {
@@ -407,13 +414,20 @@ int main(int argc, char** argv) {
   // `check` lists what is missing, and `node` passes on the message of ssid.
   const std::string_view command = argc > 1 ? argv[1] : "";
   if (command != "check" && command != "node" &&
-      ssi::RejectOldKernel("ssictl", argc, argv)) {
+      ssi::RejectOldKernel(name == "ssimon" ? "ssimon" : "ssictl", argc,
+                           argv)) {
     return 1;
   }
-  if (std::string_view(program_invocation_short_name) == "ssibatch") {
+  if (name == "ssimon") {
+    return ssi::RunSsimon(argc, argv);
+  }
+  if (name == "ssibatch") {
     return ssi::RunSsibatch({argv + 1, argv + argc});
   }
-  CLI::App app("Start, inspect and control an ssi cluster.", "ssictl");
+  CLI::App app(
+      "Start, inspect and control an ssi cluster, the commands of ssirun and "
+      "the jobs of ssibatch.",
+      "ssictl");
   ssi::HelpFormatter::Install(app, Help());
   app.require_subcommand(1);
   app.set_version_flag("--version", ssi::VersionLine("ssictl"));

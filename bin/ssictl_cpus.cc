@@ -8,6 +8,7 @@
 #include "balancer/switches.h"
 #include "base/paths.h"
 #include "node/control/control_client.h"
+#include "proto/states.h"
 #include "slurm/workers/future_workers.h"
 #include "ssictl_ask.h"
 #include "tasks/batch/slots.h"
@@ -37,7 +38,7 @@ std::size_t DirectCpus(const wire::NodesResponse& nodes,
     }
     const bool is_allowed = near.empty() ? &node != &nodes.nodes(0)
                                          : near.contains(node.info().name());
-    if (is_allowed && node.state() == "up" &&
+    if (is_allowed && GetState(node) == NodeState::kUp &&
         (switches & balancer::kTakesTasks) != 0 &&
         balancer::WhyClosed(switches & ~kHarmless).empty()) {
       cpus += static_cast<std::size_t>(node.info().cpus_size());
@@ -46,7 +47,7 @@ std::size_t DirectCpus(const wire::NodesResponse& nodes,
   }
   // The JSON field counts only the CPUs that exist.
   if (near.empty() && !options.json) {
-    const auto future = batch::FutureSlotsOf(nodes, 1, counted);
+    const auto future = workers::FutureSlotsOf(nodes, 1, counted);
     cpus += future.count;
     for (const std::string& warning : future.warnings) {
       (void)Complain(warning);

@@ -9,6 +9,7 @@
 #include "base/paths.h"
 #include "node/control/control_client.h"
 #include "node/up/allocation.h"
+#include "proto/states.h"
 #include "proto/task_numbers.h"
 #include "ssictl_ask.h"
 
@@ -30,7 +31,7 @@ Result<std::vector<std::string>> EndingNodes(bool all) {
   std::vector<std::string> nodes;
   for (const auto& node : response.nodes().nodes()) {
     const std::string& name = node.info().name();
-    if (node.state() == "up" &&
+    if (GetState(node) == NodeState::kUp &&
         (all || (allocation && allocation->Find(name) != nullptr))) {
       nodes.push_back(name);
     }

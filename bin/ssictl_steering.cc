@@ -20,6 +20,7 @@
 #include "node/control/control_client.h"
 #include "node/up/start_ssid.h"
 #include "process/procfs/processes.h"
+#include "proto/states.h"
 #include "ssictl_ask.h"
 
 namespace ssi {
@@ -75,7 +76,8 @@ class MigrationWatcher {
     wire::Request request = RequestAbout(process);
     request.mutable_why()->set_pid(process.pid);
     const auto response = AskDaemon(ControlSocketPaths(), request);
-    if (response && response->why().process().state() == "moving") {
+    if (response &&
+        GetState(response->why().process()) == ProcessState::kMoving) {
       const std::string& progress = response->why().process().last();
       (void)Complain(progress.empty() ? "still migrating" : progress);
     }

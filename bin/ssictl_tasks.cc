@@ -7,10 +7,12 @@
 
 #include "base/clock.h"
 #include "base/state_dirs.h"
+#include "base/this_machine.h"
 #include "command_line.h"
 #include "node/control/printing.h"
 #include "ssictl_ask.h"
 #include "tasks/accounting/report.h"
+#include "tasks/accounting/states.h"
 #include "tasks/queue/client.h"
 #include "tasks/queue/overview.h"
 #include "tasks/queue/serve.h"
@@ -56,10 +58,13 @@ int CancelLine(const std::string& id) {
   if (queue::IsSettled(batch)) {
     return 0;
   }
-  if (batch.state() != "active" || batch.host() != accounting::ThisHost()) {
+  if (GetState(batch) != accounting::BatchState::kActive ||
+      batch.host() != HostName()) {
     return Complain(fmt::format(
         "the ssirun of task {} {} on {}", id,
-        batch.state() == "active" ? "runs" : "has stopped", batch.host()));
+        GetState(batch) == accounting::BatchState::kActive ? "runs"
+                                                           : "has stopped",
+        batch.host()));
   }
   wire::Request request;
   request.mutable_signal()->set_pid(batch.tasks(0).number());
@@ -70,7 +75,8 @@ int CancelLine(const std::string& id) {
 bool HasFailures(const queue::FoundJob& found) {
   return std::ranges::any_of(
       DescribeJob(found).tasks(), [](const accounting::Task& task) {
-        return task.state() == "failed" || task.state() == "cancelled";
+        return GetState(task) == accounting::TaskState::kFailed ||
+               GetState(task) == accounting::TaskState::kCancelled;
       });
 }
 

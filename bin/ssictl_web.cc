@@ -13,6 +13,7 @@
 #include "base/files.h"
 #include "base/paths.h"
 #include "base/spawn.h"
+#include "base/this_machine.h"
 #include "command_line.h"
 #include "node/control/control_client.h"
 #include "node/membership/self.h"

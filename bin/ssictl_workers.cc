@@ -11,6 +11,7 @@
 #include "base/paths.h"
 #include "base/shell_quote.h"
 #include "base/state_dirs.h"
+#include "base/this_machine.h"
 #include "checkpoint/criu/find_criu.h"
 #include "command_line.h"
 #include "node/control/control_client.h"
@@ -140,17 +141,12 @@ Result<workers::Settings> SettingsOfPool(const WorkersLine& line,
 
 // Fails if the batch system does; the daemon then goes on trying.
 Status CheckRemoval(const wire::WorkerPool& pool) {
-  const bool is_stuck =
-      std::ranges::any_of(pool.workers(), [&pool](const auto& worker) {
-        return worker.reason().starts_with(workers::kCancelFailed) ||
-               (worker.job().empty() &&
-                pool.reason().contains(workers::kQueryFailed));
-      });
-  return is_stuck ? Fail(ErrorCode::kRetry,
-                         "pool {} is not removed yet, because the batch system "
-                         "fails (see ssictl workers); ssid keeps trying",
-                         pool.name())
-                  : Status();
+  return pool.is_stuck()
+             ? Fail(ErrorCode::kRetry,
+                    "pool {} is not removed yet, because the batch system "
+                    "fails (see ssictl workers); ssid keeps trying",
+                    pool.name())
+             : Status();
 }
 
 Status AwaitRemoval(const wire::WorkerPool& removed) {

@@ -13,6 +13,7 @@
 #include "base/cpus.h"
 #include "base/files.h"
 #include "base/standard_streams.h"
+#include "base/this_machine.h"
 #include "command_line.h"
 #include "config_file.h"
 #include "fs/mount/file_host.h"

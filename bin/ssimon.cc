@@ -12,10 +12,10 @@
 #include "base/standard_streams.h"
 #include "command_line.h"
 #include "help_formatter.h"
+#include "links.h"
 #include "node/control/printing.h"
 #include "node/monitor/monitor.h"
 #include "node/monitor/screen.h"
-#include "old_kernel.h"
 #include "proto/monitor.pb.h"
 
 namespace {
@@ -49,22 +49,18 @@ int PrintOnce(bool json, bool all) {
   return ssi::PrintText("ssimon", text) ? 0 : 1;
 }
 
-ssi::HelpPage Help() {
+ssi::HelpPage MonitorHelp() {
   return {.usage = "", .groups = {}, .examples = {"ssimon --all --interval 5"}};
 }
 
 }  // namespace
 
-int main(int argc, char** argv) {
-  ssi::HoldClosedStreams();
-  if (ssi::RejectOldKernel("ssimon", argc, argv)) {
-    return 1;
-  }
+int ssi::RunSsimon(int argc, char** argv) {
   CLI::App app(
       "Monitor nodes and processes on a terminal, and migrate processes. Press "
       "? for the keys.",
       "ssimon");
-  ssi::HelpFormatter::Install(app, Help());
+  ssi::HelpFormatter::Install(app, MonitorHelp());
   double interval = 1;
   bool once = false;
   bool json = false;

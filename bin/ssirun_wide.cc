@@ -59,11 +59,11 @@ Result<unsigned> ChooseWidth(const CLI::App& app, const JobOptions& job) {
   return width.tasks;
 }
 
-void SetOwnEnvironment(const wide::Environment& environment) {
-  if (environment == tasks::OwnEnvironment()) {
+void SetOwnEnvironment(const Environment& environment) {
+  if (environment == OwnEnvironment()) {
     return;
   }
-  static wide::Environment kept;  // putenv does not copy
+  static Environment kept;  // putenv does not copy
   ::clearenv();
   kept = environment;
   for (std::string& variable : kept) {
@@ -125,7 +125,7 @@ Status ApplyWideOptions(const CLI::App& app, const BatchFlags& flags,
                         const JobOptions& job) {
   // Each line and each attempt has an ssirun of its own.
   const bool runs_command = !flags.is_batch() && !flags.has_attempts();
-  wide::Environment environment = tasks::OwnEnvironment();
+  Environment environment = OwnEnvironment();
   if (job.wide || flags.cpus > 0 || flags.is_batch()) {
     wide::RemoveDefaults(environment);
   }

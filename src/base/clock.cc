@@ -30,6 +30,12 @@ Nanos SystemClock::Real() const {
   return Read(CLOCK_REALTIME);
 }
 
+Nanos CpuTimeOfThisThread() {
+  timespec time{};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+  return InNanos(time);
+}
+
 Nanos MonotonicCoarse() {
   return Read(CLOCK_MONOTONIC_COARSE);
 }

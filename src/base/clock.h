@@ -18,6 +18,7 @@ namespace ssi {
 
 using Nanos = std::chrono::nanoseconds;
 
+// tv_nsec of the result is never negative.
 constexpr timespec InTimespec(Nanos time) {
   const auto seconds = std::chrono::floor<std::chrono::seconds>(time);
   return {seconds.count(), (time - seconds).count()};
@@ -28,6 +29,10 @@ constexpr Nanos InNanos(const timespec& value) {
 constexpr Nanos InNanos(const timeval& value) {
   return std::chrono::seconds(value.tv_sec) +
          std::chrono::microseconds(value.tv_usec);
+}
+// For a timespec or statx_timestamp of a file.
+constexpr std::int64_t InNanoseconds(const auto& time) {
+  return std::int64_t{time.tv_sec} * 1'000'000'000 + time.tv_nsec;
 }
 // Protocol messages express durations in seconds.
 constexpr Nanos InNanos(double seconds) {
@@ -58,6 +63,7 @@ class SystemClock final : public Clock {
 
 // CLOCK_MONOTONIC_COARSE: CLOCK_MONOTONIC at the last tick.
 Nanos MonotonicCoarse();
+Nanos CpuTimeOfThisThread();
 // Sleeps until `behind` returns zero or less. Fails if it returns one second or
 // more.
 Status SleepWhileBehind(const std::function<Nanos()>& behind);

@@ -1,10 +1,13 @@
 #include "base/environment.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 
-namespace ssi::tasks {
+#include "base/strings.h"
+
+namespace ssi {
 
 namespace {
 
@@ -55,6 +58,20 @@ void SetVariable(Environment& environment, std::string_view name,
   environment.push_back(std::string(name) + "=" + value);
 }
 
+std::string FindProgram(const std::string& name, const std::string& path) {
+  for (const std::string& directory : SplitAt(path + ":", ':')) {
+    std::string file = name.contains('/')
+                           ? name
+                           : (directory.empty() ? "." : directory) + "/" + name;
+    if (struct stat info{}; ::access(file.c_str(), X_OK) == 0 &&
+                            ::stat(file.c_str(), &info) == 0 &&
+                            S_ISREG(info.st_mode)) {
+      return file;
+    }
+  }
+  return "";
+}
+
 Environment OwnEnvironment() {
   Environment own;
   for (char** variable = environ; *variable != nullptr; ++variable) {
@@ -63,4 +80,4 @@ Environment OwnEnvironment() {
   return own;
 }
 
-}  // namespace ssi::tasks
+}  // namespace ssi

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-namespace ssi::tasks {
+namespace ssi {
 
 using Environment = std::vector<std::string>;  // NAME=VALUE
 
@@ -37,9 +37,12 @@ void OverrideVariables(Environment& environment, const Environment& changes);
 // Removes the job server of an enclosing make, and its -j.
 void RemoveJobServer(Environment& environment);
 
-// Not pure.
+// These two are not pure.
 Environment OwnEnvironment();
+// Searches the directories of `path` like execvp(3). Returns "" if there is no
+// such program.
+std::string FindProgram(const std::string& name, const std::string& path);
 
-}  // namespace ssi::tasks
+}  // namespace ssi
 
 #endif  // SSI_BASE_ENVIRONMENT_H_

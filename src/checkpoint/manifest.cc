@@ -4,8 +4,8 @@
 #include <array>
 
 #include "base/files.h"
+#include "base/strings.h"
 #include "base/version.h"
-#include "checkpoint/store/hex.h"
 #include "fs/shared/file_hash.h"
 
 namespace ssi::checkpoint {

@@ -8,6 +8,8 @@
 #include <optional>
 #include <set>
 
+#include "base/wording.h"
+
 namespace ssi::checkpoint {
 
 namespace {
@@ -15,13 +17,12 @@ namespace {
 struct Uses {
   std::string_view name;
   std::string_view words;
-  std::string_view remedy{};
+  std::optional<Remedy> remedy{};
 };
 
 // Anonymous-inode files that CRIU cannot dump.
 constexpr std::array kUnsavedFiles = {
-    Uses{"anon_inode:[io_uring]", "uses io_uring",
-         "; if it can do without, start it with --no-io-uring"},
+    Uses{"anon_inode:[io_uring]", "uses io_uring", Remedy::kNoIoUring},
     Uses{"anon_inode:[perf_event]", "uses performance counters (perf)"},
     Uses{"anon_inode:[userfaultfd]", "handles page faults (userfaultfd)"},
     Uses{"anon_inode:[fanotify]", "watches files (fanotify)"},
@@ -60,7 +61,7 @@ class Search {
     for (const auto& use : kUnsavedFiles) {
       if (file.name.starts_with(use.name)) {
         return fmt::format("{}, which criu cannot save{}", use.words,
-                           use.remedy);
+                           use.remedy ? AdviceFor(*use.remedy) : "");
       }
     }
     if (S_ISSOCK(file.mode)) {
@@ -139,10 +140,8 @@ std::optional<std::string> MappingObstacle(const Vma& area) {
 }  // namespace
 
 std::string DescribeOutgoingConnection(const std::string& peer) {
-  return fmt::format(
-      "has a connection to {}, which cannot be preserved; if it connects again "
-      "by itself, start it with --reconnect",
-      peer);
+  return fmt::format("has a connection to {}, which cannot be preserved{}",
+                     peer, AdviceFor(Remedy::kReconnect));
 }
 
 std::vector<std::string> ObstaclesIn(const std::vector<ProcessFacts>& job,

@@ -115,7 +115,8 @@ Result<std::vector<std::string>> CheckRestart(const Store& store,
 
 Result<HostPid> RestoreJob(Store& store, unsigned number,
                            const Manifest& manifest, CriuLauncher& place,
-                           const std::vector<InheritedStream>& streams) {
+                           const std::vector<InheritedStream>& streams,
+                           CriuLog log) {
   // CRIU inherits the limit, and the job may have raised its own.
   RaiseFileLimit();
   SSI_TRY(CheckListeners(manifest));
@@ -147,8 +148,9 @@ Result<HostPid> RestoreJob(Store& store, unsigned number,
   ports.Release();
   RemoveGhostDirectories(ghosts);
   if (!root) {
-    return Fail(root.error().code, "{}{}", root.error().message,
-                KeepLog(images.directory(), store));
+    return Fail(
+        root.error().code, "{}{}", root.error().message,
+        log == CriuLog::kDiscard ? "" : KeepLog(images.directory(), store));
   }
   SSI_TRY(zombie ? ReapParentOfOrphans(*root, *zombie) : Status());
   SSI_TRY(AttachSegments(manifest));

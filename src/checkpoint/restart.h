@@ -29,12 +29,15 @@ Result<std::vector<std::string>> CheckRestart(const Store& store,
                                               unsigned number,
                                               const Manifest& manifest);
 
+enum class CriuLog : std::uint8_t { kKeepOnError, kDiscard };
+
 // Restores the job into `place`, which must be empty, and returns its first
 // process. All processes are left stopped. After an error, destroying the
 // namespaces kills any that remain.
 Result<HostPid> RestoreJob(Store& store, unsigned number,
                            const Manifest& manifest, CriuLauncher& place,
-                           const std::vector<InheritedStream>& streams);
+                           const std::vector<InheritedStream>& streams,
+                           CriuLog log = CriuLog::kKeepOnError);
 
 }  // namespace ssi::checkpoint
 

@@ -108,7 +108,8 @@ Status RestoreTrial(const std::string& criu, Store& store, unsigned number,
     }
   }
   NamespaceCriuLauncher place(criu);
-  SSI_ASSIGN(HostPid root, RestoreJob(store, number, manifest, place, given));
+  SSI_ASSIGN(HostPid root, RestoreJob(store, number, manifest, place, given,
+                                      CriuLog::kDiscard));
   ResumeRestoredJob(root);
   SSI_TRY(
       WriteAll(streams.input.in.get(), kTrialInput.data(), kTrialInput.size()));
@@ -151,10 +152,8 @@ Status RunInNewNamespaces(std::optional<ClockTimes> clocks, TrialEnd end,
                      : Fail(ErrorCode::kUnsupported, "{}", text.substr(1));
 }
 
-// Strips the path of CRIU's log, which is removed with the trial's directory.
 std::unexpected<Error> TrialFailed(const char* what, const Error& error) {
-  return Fail(error.code, "a process cannot be {}: {}", what,
-              error.message.substr(0, error.message.find("; criu's log is")));
+  return Fail(error.code, "a process cannot be {}: {}", what, error.message);
 }
 
 Status SaveAndRestore(const std::string& criu, TrialEnd end) {

@@ -7,6 +7,7 @@
 #include "balancer/switches.h"
 #include "base/files.h"
 #include "process/cpu/cpu_features.h"
+#include "proto/states.h"
 
 namespace ssi {
 
@@ -15,7 +16,7 @@ namespace {
 std::string WhyIneligible(const wire::NodeStatus& node,
                           const MigrationCandidate& process) {
   const std::string& name = node.info().name();
-  if (node.state() != "up") {
+  if (GetState(node) != NodeState::kUp) {
     return fmt::format("{} is {}", name, node.state());
   }
   // A node that does not publish its load still accepts manual migrations.

@@ -11,6 +11,7 @@
 #include "process/procfs/threads.h"
 #include "process/time/cpu_time.h"
 #include "process/time/total_cpu_time.h"
+#include "proto/states.h"
 
 namespace ssi {
 
@@ -329,9 +330,9 @@ wire::ProcessStatus JobMembers::StatusOf(pid_t pid) const {
   if (found != deputies_.end()) {
     const Deputy& deputy = *found->second;
     status.set_where(deputy.Where());
-    status.set_state(deputy.Moving() ? "moving"
-                     : deputy.Away() ? "away"
-                                     : "home");
+    PutState(status, deputy.Moving() ? ProcessState::kMoving
+                     : deputy.Away() ? ProcessState::kAway
+                                     : ProcessState::kHome);
     if (deputy.Away()) {
       status.set_memory(deputy.MemoryAway());
       status.set_busy_away(InSeconds(deputy.BusyAway()));

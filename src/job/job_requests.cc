@@ -14,6 +14,7 @@
 #include "process/procfs/private_memory.h"
 #include "process/procfs/threads.h"
 #include "proto/message.h"
+#include "proto/states.h"
 
 namespace ssi {
 
@@ -343,7 +344,8 @@ void JobRequests::OnWhyRequest(const wire::Request& request) {
   AddHistory(deputy.history(), why);
   deputy.slow_files().Describe(*why.mutable_slow_files());
   for (const std::string& now :
-       {why.process().state() == "waiting" ? why.process().last() : "",
+       {GetState(why.process()) == ProcessState::kWaiting ? why.process().last()
+                                                          : "",
         deputy.DescribeRemoteAccesses(),
         deputy.placement_machine().DescribeVisit(),
         deputy.DescribeProgress()}) {

@@ -12,6 +12,7 @@
 #include "process/time/cpu_time.h"
 #include "proto/message.h"
 #include "proto/protobuf_versions.h"
+#include "proto/states.h"
 #include "supervisor/call_table.h"
 #include "supervisor/shared_memory.h"
 
@@ -102,7 +103,7 @@ wire::ProcessStatus StatusAtHome(pid_t pid, const std::string& home) {
   status.set_command(CommandOf(pid));
   status.set_home(home);
   status.set_where(home);
-  status.set_state("home");
+  PutState(status, ProcessState::kHome);
   status.set_memory(PrivateMemoryOf(HostPid{pid}));
   if (auto stat = StatFields::Read(HostPid{pid})) {
     status.set_cpu_home(InSeconds(stat->user_time() + stat->system_time()));

@@ -40,4 +40,4 @@ ssi_library(node COLD
           control/task_number_blocks.cc control/task_router.cc
   ALONE membership/links.cc membership/self.cc
   DEPS ssi::balancer ssi::base ssi::checkpoint ssi::fs_shared ssi::migration ssi::process ssi::proto
-       ssi::supervisor ssi::remote ssi::job ssi::web ssi::slurm)
+       ssi::supervisor ssi::remote ssi::job ssi::web ssi::workers)

@@ -10,9 +10,11 @@
 #include "balancer/switches.h"
 #include "base/paths.h"
 #include "base/routine_timer.h"
+#include "base/strings.h"
 #include "fs/shared/shared_directories.h"
 #include "node/membership/self.h"
 #include "node/pools/pools.h"
+#include "proto/states.h"
 
 namespace ssi {
 
@@ -154,8 +156,8 @@ Status Daemon::StartWeb() {
   }
   web_ = std::make_unique<web::Server>(
       loop_, clock_,
-      web::Server::Identity{
-          options_.name, web::SecretText(key_.Derive("ssi metrics").bytes())},
+      web::Server::Identity{options_.name,
+                            ToHex(key_.Derive("ssi metrics").bytes())},
       [this](const wire::Request& request, Respond respond) {
         OnRequest(request, std::move(respond));
       });
@@ -244,7 +246,7 @@ void Daemon::StartHosting() {
     auto nodes = Nodes();
     return peers_->AnyUp() &&
            std::ranges::any_of(nodes.nodes(), [](const auto& node) {
-             return node.state() == "up" &&
+             return GetState(node) == NodeState::kUp &&
                     (node.load().switches() & balancer::kLooks) != 0;
            });
   };

@@ -23,10 +23,6 @@ wire::Response UpResponse(const wire::NodeInfo& self) {
   return response;
 }
 
-wire::Response AsResponse(const Status& status) {
-  return status ? wire::Response() : ErrorResponse(status.error().message);
-}
-
 }  // namespace
 
 wire::Registered Daemon::OnRegister(const wire::RegisterJob& job) {

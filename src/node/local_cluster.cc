@@ -29,6 +29,7 @@
 #include "node/options.h"
 #include "process/procfs/stat_fields.h"
 #include "proto/key.h"
+#include "proto/states.h"
 #include "remote/sandbox/sandbox_kind.h"
 
 namespace ssi {
@@ -330,7 +331,7 @@ Status WaitUntilJoined(const std::vector<Entry>& entries) {
       }
       const auto& nodes = response->nodes().nodes();
       auto up = std::count_if(nodes.begin(), nodes.end(), [](const auto& node) {
-        return node.state() == "up";
+        return GetState(node) == NodeState::kUp;
       });
       complete += static_cast<std::size_t>(up) == entries.size() ? 1U : 0U;
     }

@@ -3,7 +3,6 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <sys/utsname.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -15,6 +14,7 @@
 #include <vector>
 
 #include "base/files.h"
+#include "base/this_machine.h"
 #include "process/procfs/proc_files.h"
 
 namespace ssi {
@@ -37,19 +37,14 @@ std::string StartOfProcess(const std::string& pid) {
       std::istream_iterator<std::string>(text), {}};
   return fields.size() <= kStartField || fields[0] == "Z"
              ? ""
-             : fmt::format("{}-{}",
-                           ReadFile("/proc/sys/kernel/random/boot_id")
-                               .value_or("")
-                               .substr(0, kBootIdDigits),
+             : fmt::format("{}-{}", BootId().substr(0, kBootIdDigits),
                            fields[kStartField]);
 }
 
 struct LeaseOwner {
   static LeaseOwner Self() {
-    utsname names{};
-    ::uname(&names);
     const std::string pid = std::to_string(::getpid());
-    return {names.nodename, pid, StartOfProcess(pid)};
+    return {HostName(), pid, StartOfProcess(pid)};
   }
   static LeaseOwner Parse(const std::string& file_name) {
     LeaseOwner owner;

@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/text_format.h"
 #include "proto/control.pb.h"
+#include "proto/states.h"
 
 namespace ssi::proto {
 
@@ -18,17 +19,18 @@ namespace ssi::proto {
 // workers suffice"
 inline std::string PoolSummary(const wire::WorkerPool& pool) {
   std::string jobs;
-  for (const char* state :
-       {"running", "starting", "queued", "submitting", "suspended", "ending"}) {
-    if (const auto count =
-            std::ranges::count(pool.workers(), state, &wire::WorkerJob::state);
+  using enum WorkerState;
+  for (const WorkerState state :
+       {kRunning, kStarting, kQueued, kSubmitting, kSuspended, kEnding}) {
+    if (const auto count = std::ranges::count(pool.workers(), state,
+                                              GetState<wire::WorkerJob>);
         count > 0) {
-      jobs += fmt::format("{} {}, ", count, state);
+      jobs += fmt::format("{} {}, ", count, StateName<wire::WorkerJob>(state));
     }
   }
   std::string text = fmt::format(
       "pool {}{}: {}at most {}; {:.1f} CPU hours", pool.name(),
-      pool.state() == "active" ? "" : " (" + pool.state() + ")",
+      GetState(pool) == PoolState::kActive ? "" : " (" + pool.state() + ")",
       jobs.empty() ? "no workers, " : jobs, pool.max(), pool.cpu_hours());
   if (pool.cpu_hours() > 0) {
     text += fmt::format(", {:.0f} % used",

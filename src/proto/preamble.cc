@@ -4,6 +4,8 @@
 #include <bit>
 #include <cstring>
 
+#include "base/strings.h"
+
 namespace ssi::proto {
 
 namespace {
@@ -156,11 +158,7 @@ Result<std::uint16_t> CheckAnswer(const Preamble& mine, const Answer& answer) {
 }
 
 std::string TlsIdentity(const Preamble& preamble, std::uint16_t version) {
-  std::string text = fmt::format("ssi{} ", version);
-  for (std::byte byte : EncodePreamble(preamble)) {
-    text += fmt::format("{:02x}", std::to_integer<unsigned>(byte));
-  }
-  return text;
+  return fmt::format("ssi{} {}", version, ToHex(EncodePreamble(preamble)));
 }
 
 }  // namespace ssi::proto

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/fd_reserve.h"
 #include "base/files.h"
+#include "base/this_machine.h"
 #include "migration/compatibility.h"
 #include "process/cpu/cpu_features.h"
 #include "process/cpu/linker_save_area.h"
@@ -17,22 +18,6 @@ namespace ssi {
 
 namespace {
 
-// A field of /proc/meminfo, in bytes.
-std::uint64_t MemInfo(std::string_view field) {
-  auto text = ReadFile("/proc/meminfo");
-  if (!text) {
-    return 0;
-  }
-  auto at = text->find(field);
-  if (at == std::string::npos) {
-    return 0;
-  }
-  auto rest = std::string_view(*text).substr(at + field.size());
-  rest.remove_prefix(std::min(rest.find_first_not_of(' '), rest.size()));
-  auto kib = ParseNumber<std::uint64_t>(rest.substr(0, rest.find(' ')));
-  return kib.value_or(0) << 10;
-}
-
 std::optional<std::string> MemoryRefusal(std::uint64_t size,
                                          const GuestPolicy& policy) {
   if (policy.memory_limit != 0 && size > policy.memory_limit) {
@@ -41,7 +26,7 @@ std::optional<std::string> MemoryRefusal(std::uint64_t size,
                        FormatSize(policy.memory_limit));
   }
   // Reserve an eighth of the available memory for the node itself.
-  std::uint64_t available = MemInfo("MemAvailable:");
+  std::uint64_t available = MemInfo("MemAvailable").value_or(0);
   if (available != 0 && size > available - available / 8) {
     return fmt::format("it needs {}, and {} has {} free", FormatSize(size),
                        policy.node, FormatSize(available));

@@ -15,6 +15,7 @@
 #include "base/utf8.h"
 #include "proto/key.h"
 #include "proto/message.h"
+#include "proto/states.h"
 #include "proto/tls.h"
 #include "remote/memory_poll_interval.h"
 #include "remote/sandbox/cpu_share.h"
@@ -355,7 +356,7 @@ void GuestSupervisor::Report() {
     process.set_job(job_);
     process.set_home(remote_process.home_node());
     process.set_where(policy_.node);
-    process.set_state("away");
+    PutState(process, ProcessState::kAway);
     process.set_guest(true);
     process.set_memory(usage.memory());
     process.set_host_pid(static_cast<std::uint32_t>(usage.host_pid()));

@@ -28,7 +28,7 @@ ssi_library(tasks COLD
           containers/container_server.cc relay/private_directories.cc
           relay/task_init.cc relay/task_messages.cc relay/task_relay.cc
           relay/task_resume.cc
-  DEPS ssi::balancer ssi::batch ssi::relay ssi::task_messages ssi::slurm)
+  DEPS ssi::balancer ssi::batch ssi::relay ssi::task_messages ssi::workers)
 
 ssi_library(task_commands COLD
   SOURCES commands/cancel.cc commands/commands.cc commands/job_queries.cc

@@ -383,7 +383,7 @@ std::string ResultOf(const Call& call, const std::array<long, 6>& arguments,
 
 // Most calls with a bad argument change nothing, and then there is nothing to
 // put back: that takes twenty calls. Of a read that fails, something may be
-// gone (docs/migration/limits.md, "Pipes and bad buffers").
+// gone (docs/reference/semantics.md, "Unwritable buffers").
 bool is_fresh = false;
 void MakeFresh() {
   if (!is_fresh) {

@@ -14,6 +14,7 @@
 
 #include <climits>
 
+#include "base/clock.h"
 #include "base/mounts.h"
 #include "base/unique_fd.h"
 #include "checkpoint/files/silly_name.h"
@@ -27,10 +28,6 @@ namespace {
 
 // Scanning this many takes a few tenths of a second.
 constexpr std::size_t kMaxScannedFiles = 100'000;
-
-std::int64_t InNanoseconds(const statx_timestamp& time) {
-  return time.tv_sec * 1'000'000'000 + time.tv_nsec;
-}
 
 // Returns nullopt if the entry is gone.
 std::optional<struct statx> StatEntry(int directory, const char* name,

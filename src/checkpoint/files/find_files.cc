@@ -9,6 +9,7 @@
 
 #include <filesystem>
 
+#include "base/clock.h"
 #include "base/container_paths.h"
 #include "checkpoint/files/silly_name.h"
 #include "checkpoint/files/sparse_files.h"
@@ -21,10 +22,6 @@ namespace ssi::checkpoint {
 namespace fs = std::filesystem;
 
 namespace {
-
-std::int64_t InNanoseconds(const timespec& time) {
-  return std::int64_t{time.tv_sec} * 1'000'000'000 + time.tv_nsec;
-}
 
 // Adds the regular files that are open for writing and have not been deleted.
 Status AddDescriptors(HostPid pid, std::set<std::string>& files) {
@@ -71,8 +68,7 @@ std::int64_t BirthTime(const std::string& path) {
   return !MayBeInImage(path) &&
                  ::statx(AT_FDCWD, path.c_str(), 0, STATX_BTIME, &info) == 0 &&
                  (info.stx_mask & STATX_BTIME) != 0
-             ? InNanoseconds(
-                   timespec{info.stx_btime.tv_sec, info.stx_btime.tv_nsec})
+             ? InNanoseconds(info.stx_btime)
              : 0;
 }
 

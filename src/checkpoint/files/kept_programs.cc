@@ -12,11 +12,12 @@
 
 #include "base/clock.h"
 #include "base/paths.h"
+#include "base/strings.h"
+#include "base/this_machine.h"
 #include "base/unique_fd.h"
 #include "checkpoint/files/copy_file.h"
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/store/directories.h"
-#include "checkpoint/store/hex.h"
 #include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/paths.h"
+#include "base/wording.h"
 #include "checkpoint/files/find_files.h"
 #include "fs/shared/file_stat.h"
 #include "fs/shared/same_file.h"
@@ -20,12 +21,12 @@ std::vector<std::string> UnreachablePaths(
       continue;
     }
     const auto now = StatFile(open.path());
-    const char* problem = nullptr;
+    std::string problem;
     if (!now) {
       if (!CanBeWritten(open.path())) {
         problem = "is gone and cannot be created: restart where it exists";
       } else if (S_ISREG(open.mode())) {
-        problem = "is gone: use --rollback, or create it";
+        problem = fmt::format("is gone{}", AdviceFor(Remedy::kRecreateFile));
       }
     } else if ((now->mode & S_IFMT) != (open.mode() & S_IFMT)) {
       problem = "is now a different type of file: move it aside";
@@ -36,9 +37,9 @@ std::vector<std::string> UnreachablePaths(
       // files.
       problem = "is not writable any more: ask its owner";
     }
-    if (problem != nullptr) {
-      reasons.push_back(
-          fmt::format("{}, which the job has open, {}", open.path(), problem));
+    if (!problem.empty()) {
+      reasons.push_back(fmt::format("{}, which the {} has open, {}",
+                                    open.path(), JobWord(), problem));
     }
   }
   return reasons;

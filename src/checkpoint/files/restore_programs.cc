@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/unique_fd.h"
+#include "base/wording.h"
 #include "checkpoint/files/find_files.h"
 #include "fs/shared/file_hash.h"
 
@@ -67,12 +68,12 @@ std::vector<std::string> ChangedData(const Store& store,
     const bool is_acceptable =
         !is_gone && !IsKept(file) && manifest.knows_inputs();
     if (!is_acceptable || !accepts_changes) {
-      reasons.push_back(
-          fmt::format("{}, which the job is reading, {}, and {}: put it back{}",
-                      file.path(), is_gone ? "is gone" : "has changed",
-                      IsKept(file) ? "its copy in the checkpoint is damaged"
-                                   : "is too large to be in the checkpoint",
-                      is_acceptable ? ", or add --as-is" : ""));
+      reasons.push_back(fmt::format(
+          "{}, which the {} is reading, {}, and {}: put it back{}", file.path(),
+          JobWord(), is_gone ? "is gone" : "has changed",
+          IsKept(file) ? "its copy in the checkpoint is damaged"
+                       : "is too large to be in the checkpoint",
+          is_acceptable ? AdviceFor(Remedy::kAcceptFiles) : ""));
     }
   }
   return reasons;

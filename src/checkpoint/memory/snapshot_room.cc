@@ -2,9 +2,8 @@
 
 #include <algorithm>
 
-#include "base/files.h"
+#include "base/this_machine.h"
 #include "process/procfs/cgroup_limits.h"
-#include "process/procfs/status_text.h"
 
 namespace ssi::checkpoint {
 
@@ -21,14 +20,8 @@ bool HasRoomForSnapshot(std::uint64_t bytes, unsigned snapshots) {
            FitsSnapshot(bytes, snapshots,
                         {*total - std::min(*total, *free), *free});
   };
-  const std::string text = ReadFile("/proc/meminfo").value_or("");
-  const auto field = [&text](const char* name) {
-    return StatusNumber(text, name).transform([](std::uint64_t kilobytes) {
-      return kilobytes << 10;
-    });
-  };
   const CgroupLimits limits = OwnCgroupLimits();
-  return fits(field("MemTotal"), field("MemAvailable")) &&
+  return fits(MemInfo("MemTotal"), MemInfo("MemAvailable")) &&
          fits(limits.memory, limits.memory_free);
 }
 

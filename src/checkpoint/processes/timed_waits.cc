@@ -220,7 +220,7 @@ Status RenewWait(const Wait& wait, Nanos now) {
   CallArgs args = ArgsOf(wait);
   if (!HasAbsoluteTimeout(wait) && Nanos(wait.until()) != kForever) {
     const Nanos left = std::max(Nanos(1), Nanos(wait.until()) - now);
-    const timespec time = TimespecOf(left);
+    const timespec time = InTimespec(left);
     SSI_ASSIGN(const RemoteAddr at,
                call.unit == Timeout::kMillis
                    ? RemoteAddr{}

@@ -4,6 +4,7 @@
 
 #include <fmt/ranges.h>
 
+#include "base/wording.h"
 #include "checkpoint/files/client_caches.h"
 #include "checkpoint/restart.h"
 #include "checkpoint/undo/rollback/rollback.h"
@@ -35,7 +36,7 @@ Planned<RestartedJob> VerifyCheckpoint(const std::string& directory,
   }
   if (!reasons->empty()) {
     return RefuseRestart(RestartVerdict::kTryAnotherNode,
-                         "the job cannot resume here:\n  {}",
+                         "the {} cannot resume here:\n  {}", JobWord(),
                          fmt::join(*reasons, "\n  "));
   }
   checkpoint::RevalidateJobFiles(*manifest);

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <string_view>
 
+#include "base/wording.h"
 #include "process/cpu/cpu_features.h"
 #include "process/cpu/linker_save_area.h"
 
@@ -30,16 +31,13 @@ Status CheckMissingFeatures(const CpuFeatureSet& origin,
   if (rule != CpuRule::kAny && !missing.empty()) {
     return Fail(ErrorCode::kUnsupported,
                 "the CPU here lacks {}, and would compute wrong results "
-                "without an error; use a machine with a newer CPU, or "
-                "--any-cpu if the job does not use that",
-                FormatFeatureList(missing));
+                "without an error; use a machine with a newer CPU{}",
+                FormatFeatureList(missing), AdviceFor(Remedy::kAnyCpu));
   }
   missing = origin.RequiredMissingFrom(here);
   if (rule == CpuRule::kSameLevel && !missing.empty()) {
-    return Fail(
-        ErrorCode::kUnsupported,
-        "the CPU here lacks {}; --any-cpu goes on at the risk of SIGILL",
-        FormatFeatureList(missing));
+    return Fail(ErrorCode::kUnsupported, "the CPU here lacks {}{}",
+                FormatFeatureList(missing), AdviceFor(Remedy::kAnyCpu));
   }
   return {};
 }

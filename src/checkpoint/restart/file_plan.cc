@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/wording.h"
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/files/open_paths.h"
 #include "checkpoint/files/restore_programs.h"
@@ -253,8 +254,8 @@ Planned<FilePlan> PlanFiles(const checkpoint::Store& store,
   std::ranges::move(UnreachablePaths(manifest, restored),
                     std::back_inserter(reasons));
   if (!reasons.empty()) {
-    return Fail(ErrorCode::kUnsupported, "the job cannot resume here:{}",
-                Lines(reasons));
+    return Fail(ErrorCode::kUnsupported, "the {} cannot resume here:{}",
+                JobWord(), Lines(reasons));
   }
   return plan;
 }

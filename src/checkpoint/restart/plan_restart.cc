@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/wording.h"
 #include "checkpoint/files/open_paths.h"
 #include "checkpoint/machine.h"
 #include "checkpoint/processes/resource_limits.h"
@@ -23,7 +24,7 @@ Planned<void> PlanForCpu(CpuRule rule, const NoticePrinter& say,
   auto differences = CompareCpus(job.manifest(), here, rule);
   if (!differences) {
     return RefuseRestart(RestartVerdict::kTryAnotherNode,
-                         "the job cannot resume here: {}",
+                         "the {} cannot resume here: {}", JobWord(),
                          differences.error().message);
   }
   if (!differences->more_registers.empty()) {
@@ -31,15 +32,14 @@ Planned<void> PlanForCpu(CpuRule rule, const NoticePrinter& say,
                checkpoint::FindUnprotectedProgram(
                    job.store().PathOf(job.number()), job.manifest()));
     const std::string risk = fmt::format(
-        "the CPU here has more registers than the one the job ran on ({}), and "
+        "the CPU here has more registers than the one the {} ran on ({}), and "
         "saving them could overwrite the stack of {}",
-        FormatFeatureList(differences->more_registers), program);
+        JobWord(), FormatFeatureList(differences->more_registers), program);
     if (!program.empty() && rule != CpuRule::kAny) {
-      return RefuseRestart(
-          RestartVerdict::kTryAnotherNode,
-          "the job cannot resume here: {}; use a machine with the same kind of "
-          "CPU as before, or take the risk with --any-cpu",
-          risk);
+      return RefuseRestart(RestartVerdict::kTryAnotherNode,
+                           "the {} cannot resume here: {}; use a machine with "
+                           "the same kind of CPU as before{}",
+                           JobWord(), risk, AdviceFor(Remedy::kAnyCpu));
     }
     if (!program.empty()) {
       say("warning: " + risk);
@@ -49,7 +49,7 @@ Planned<void> PlanForCpu(CpuRule rule, const NoticePrinter& say,
   plan.missing_cpu_features = std::move(differences->missing);
   if (!plan.missing_cpu_features.empty()) {
     say(fmt::format(
-        "warning: the CPU here lacks {}, which the job's former CPU had; a "
+        "warning: the CPU here lacks {}, which the former CPU had; a "
         "process that uses such a feature gets SIGILL (illegal instruction)",
         FormatFeatureList(plan.missing_cpu_features)));
   }

@@ -6,12 +6,13 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <iterator>
 
 #include "base/files.h"
 #include "base/shell_quote.h"
+#include "base/this_machine.h"
+#include "base/wording.h"
 #include "checkpoint/files/job_files.h"
 #include "checkpoint/processes/save_masks.h"
 #include "checkpoint/restart.h"
@@ -32,16 +33,10 @@ using checkpoint::Manifest;
 using checkpoint::Store;
 
 checkpoint::JobLockHolder ThisLockHolder() {
-  return {NodeName(), ::getppid(), ::time(nullptr)};  // the front end
+  return {HostName(), ::getppid(), ::time(nullptr)};  // the front end
 }
 
 }  // namespace
-
-std::string NodeName() {
-  std::array<char, 256> name{};
-  ::gethostname(name.data(), name.size() - 1);
-  return name.data();
-}
 
 Result<checkpoint::JobLock> LockForNewJob(const std::string& directory) {
   SSI_ASSIGN(auto store, Store::OpenToWrite(directory));
@@ -157,10 +152,9 @@ Status RestartedJob::AdaptToCpu(HostPid root) const {
              checkpoint::NarrowSaveMasksOfJob(root, manifest_));
   if (!unprotected.empty() && save_masks_ == SaveMaskAction::kNarrowAll) {
     return Fail(ErrorCode::kUnsupported,
-                "the CPU here has more registers than the one the job ran on, "
-                "and the dynamic linker of {} cannot be adapted to that; "
-                "--any-cpu goes on at the risk of a crash or a wrong result",
-                unprotected);
+                "the CPU here has more registers than the one the {} ran on, "
+                "and the dynamic linker of {} cannot be adapted to that{}",
+                JobWord(), unprotected, AdviceFor(Remedy::kAnyCpu));
   }
   return {};
 }

@@ -27,9 +27,6 @@
 
 namespace ssi {
 
-// Returns the host name, as recorded in the JobLock lock.
-std::string NodeName();
-
 // Both take the job's lock. LockForNewJob, for a new job, requires a directory
 // without checkpoints, or with those of a successfully finished job, which it
 // removes. LockForRestart, for a restart, requires a checkpoint.

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/this_machine.h"
 #include "checkpoint/files/client_caches.h"
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/files/local_files.h"
@@ -21,7 +22,7 @@ namespace {
 Planned<void> CheckDirectoriesOfOpenFiles(const checkpoint::Manifest& shared) {
   for (const checkpoint::OpenPath& open : shared.open_paths()) {
     const std::string& path = open.path();
-    if (shared.node() != NodeName() &&
+    if (shared.node() != HostName() &&
         !IsInOrBelow(path, shared.working_directory()) &&
         ::access(DirectoryOf(path).c_str(), F_OK) != 0 &&
         !checkpoint::IsOnNetworkFileSystem(checkpoint::ExistingPartOf(path))) {
@@ -125,7 +126,7 @@ Planned<void> PlanTaskFiles(const RestartRequest& request, RestartPlan& plan) {
   // A rollback brings back the local files that the task itself has removed.
   for (const std::string& path :
        MissingLocalFiles(job.manifest(),
-                         was_stopped && job.manifest().node() != NodeName())) {
+                         was_stopped && job.manifest().node() != HostName())) {
     const bool is_restored = plan.files && plan.files->undo->Restores(path);
     if (!is_restored && !AcceptsChanges(request.changed)) {
       return RefuseRestart(

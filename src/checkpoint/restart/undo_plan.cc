@@ -4,6 +4,7 @@
 
 #include <fmt/ranges.h>
 
+#include "base/wording.h"
 #include "checkpoint/files/working_directory.h"
 #include "fs/shared/file_stat.h"
 #include "fs/shared/same_file.h"
@@ -107,12 +108,12 @@ Planned<void> UndoPlan::CheckUnusable(const Error& error) {
         "a replica has no undo log: only the job's open files, working "
         "directory and --save directories are checked");
   } else if (AcceptsChanges(request_.changed) && !has_log()) {
-    notices_.push_back(problem + "; the job continues anyway");
+    notices_.push_back(
+        fmt::format("{}; the {} continues anyway", problem, JobWord()));
   } else {
     return RefuseRestart(RefusalForStoredData(error).verdict,
-                         "{}\nThe job's files may not match the checkpoint. "
-                         "--as-is continues with them as they are",
-                         problem);
+                         "{}\nThe {}'s files may not match the checkpoint{}",
+                         problem, JobWord(), AdviceFor(Remedy::kAcceptFiles));
   }
   return {};
 }
@@ -125,11 +126,9 @@ Planned<void> UndoPlan::CheckUnobserved() {
                   fmt::join(plan.history->unobserved(), "; "));
   if (request_.changed == ChangedFiles::kRefuse ||
       request_.changed == ChangedFiles::kRollBackExactly) {
-    return RefuseRestart(
-        RestartVerdict::kDamaged,
-        "{}\nThe job's files may not match the checkpoint. --rollback undoes "
-        "the changes that are known, --as-is continues with all",
-        problem);
+    return RefuseRestart(RestartVerdict::kDamaged,
+                         "{}\nThe {}'s files may not match the checkpoint{}",
+                         problem, JobWord(), AdviceFor(Remedy::kRollBackKnown));
   }
   notices_.push_back(problem + "; only the other changes are rolled back");
   AcceptProblems(plan.conflicts);
@@ -170,9 +169,11 @@ Planned<void> UndoPlan::CheckLosses() {
     AcceptProblems({inside.begin(), inside.end()});
     losses.erase(inside.begin(), inside.end());
   }
-  const Status checked =
-      CheckProblems(losses, "the job may need files that cannot be rolled back",
-                    "Restore them with their timestamps (cp -p)");
+  const Status checked = CheckProblems(
+      losses,
+      fmt::format("the {} may need files that cannot be rolled back",
+                  JobWord()),
+      "Restore them with their timestamps (cp -p)");
   if (checked) {
     return {};
   }
@@ -198,10 +199,8 @@ Status UndoPlan::CheckProblems(const std::vector<undo::Finding>& problems,
     }
   }
   if (!lines.empty() && !AcceptsChanges(request_.changed)) {
-    return Fail(ErrorCode::kInvalid,
-                "{}:{}\n{}, or use --rollback --as-is to keep these as they "
-                "are and roll back the others",
-                heading, ListFiles(lines), advice);
+    return Fail(ErrorCode::kInvalid, "{}:{}\n{}{}", heading, ListFiles(lines),
+                advice, AdviceFor(Remedy::kRollBackOthers));
   }
   AcceptProblems(problems);
   return {};
@@ -216,9 +215,9 @@ void UndoPlan::AcceptProblems(const std::vector<undo::Finding>& problems) {
     }
   }
   if (!lines.empty()) {
-    notices_.push_back(
-        "these files cannot be rolled back; the job continues anyway:" +
-        ListFiles(lines));
+    notices_.push_back(fmt::format(
+        "these files cannot be rolled back; the {} continues anyway:{}",
+        JobWord(), ListFiles(lines)));
   }
 }
 

@@ -115,7 +115,7 @@ Status StandInThread::MakeRestartBlock(Injector& injector) {
     RestartFromScratch();
     return {};
   }
-  const timespec time = TimespecOf(pending.left);
+  const timespec time = InTimespec(pending.left);
   std::memcpy(window->data().data(), &time, sizeof time);
   SSI_ASSIGN(
       std::int64_t result,

@@ -11,6 +11,7 @@
 #include <openssl/evp.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "base/fiber.h"
 
 namespace ssi {
@@ -36,10 +37,6 @@ std::string End(const Context& context) {
   return digest;
 }
 
-std::int64_t Nanoseconds(const timespec& time) {
-  return std::int64_t{time.tv_sec} * 1'000'000'000 + time.tv_nsec;
-}
-
 }  // namespace
 
 Result<FileIdentity> IdentifyFile(int fd) {
@@ -52,7 +49,7 @@ Result<FileIdentity> IdentifyFile(int fd) {
   }
   return FileIdentity{info.st_dev, info.st_ino,
                       static_cast<std::uint64_t>(info.st_size),
-                      Nanoseconds(info.st_mtim), Nanoseconds(info.st_ctim)};
+                      InNanoseconds(info.st_mtim), InNanoseconds(info.st_ctim)};
 }
 
 Result<std::string> Sha256OfFile(int fd, std::uint64_t size) {

@@ -13,6 +13,7 @@
 
 #include "base/mounts.h"
 #include "base/paths.h"
+#include "base/this_machine.h"
 #include "fs/shared/file_stat.h"
 #include "fs/shared/hash_cache.h"
 #include "fs/shared/same_file.h"

@@ -12,16 +12,13 @@
 #include <array>
 #include <cerrno>
 
+#include "base/clock.h"
 #include "base/container_paths.h"
 #include "base/mounts.h"
 
 namespace ssi {
 
 namespace {
-
-std::int64_t InNanoseconds(const statx_timestamp& time) {
-  return time.tv_sec * 1'000'000'000 + time.tv_nsec;
-}
 
 Result<FileStat> Look(int directory, const char* path, int flags) {
   struct statx info {};

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/files.h"
+#include "base/this_machine.h"
 
 namespace ssi {
 
@@ -27,10 +28,6 @@ bool IsInOrBelow(const std::string& path, const std::string& directory) {
 std::string DirectoryOf(const std::string& path) {
   auto slash = path.rfind('/');
   return slash == 0 || slash == std::string::npos ? "/" : path.substr(0, slash);
-}
-
-std::string BootId() {
-  return ReadFile("/proc/sys/kernel/random/boot_id").value_or("");
 }
 
 bool HasMark(const FileQuestion& question, std::uint32_t file_system) {

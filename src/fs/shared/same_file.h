@@ -20,9 +20,6 @@ bool IsInOrBelow(const std::string& path, const std::string& directory);
 // Returns "/a/b" for "/a/b/c", and "/" for "/a".
 std::string DirectoryOf(const std::string& path);
 
-// Returns the running kernel's boot id, or "" if it cannot be read.
-std::string BootId();
-
 // For each marker of a query, its local metadata if it has the right contents.
 using FoundMarks = std::vector<std::optional<FileStat>>;
 

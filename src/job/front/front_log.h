@@ -11,6 +11,12 @@ namespace ssi {
 
 enum class Verbosity : std::uint8_t { kNo, kVerbose, kDebug };
 
+// Returns the text of a line that LogToFront() has passed on.
+inline std::string_view WithoutProgramName(std::string_view line) {
+  constexpr std::string_view kName = "ssirun: ";
+  return line.substr(line.starts_with(kName) ? kName.size() : 0);
+}
+
 // Passes each log line of this process to `say`, as "ssirun: text".
 void LogToFront(std::function<void(std::string_view)> say, Verbosity verbosity);
 

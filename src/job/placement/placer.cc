@@ -10,6 +10,7 @@
 #include "process/procfs/program.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
+#include "proto/states.h"
 #include "supervisor/waits/traced_run.h"
 
 namespace ssi {
@@ -330,7 +331,7 @@ void Placer::Describe(pid_t pid, wire::ProcessStatus& status) const {
     const bool needs_slot =
         task->state == QueuedTask::State::kPaused ||
         queue_.PlanOf(task->facts.program) >= balancer::Plan::kHomeFirst;
-    status.set_state("waiting");
+    PutState(status, ProcessState::kWaiting);
     status.set_last(fmt::format(
         "has waited {:.0f} s for a CPU: {}; `ssictl lock {}` runs it at home",
         InSeconds(age),
@@ -339,7 +340,7 @@ void Placer::Describe(pid_t pid, wire::ProcessStatus& status) const {
             : "programs start a few at a time",
         status.pid()));
   } else if (task->state == QueuedTask::State::kDeparting) {
-    status.set_state("moving");
+    PutState(status, ProcessState::kMoving);
   }
   // While others wait, home is fuller than its load tells the balancer.
   status.set_placing(task->state == QueuedTask::State::kAway

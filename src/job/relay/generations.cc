@@ -28,6 +28,7 @@
 #include "checkpoint/store/layout.h"
 #include "checkpoint/store/scratch_directory.h"
 #include "fs/shared/file_stat.h"
+#include "job/front/front_log.h"
 #include "job/relay/answer_query.h"
 #include "job/relay/home_end.h"
 #include "job/relay/lock_checkpoints.h"
@@ -56,11 +57,8 @@ int Milliseconds(Nanos time) {
       std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
 }
 
-std::string WithoutName(std::string_view line) {
-  constexpr std::string_view kProgram = "ssirun: ";
-  line = line.substr(0, line.find('\n'));
-  return std::string(line.starts_with(kProgram) ? line.substr(kProgram.size())
-                                                : line);
+std::string FirstLineOf(std::string_view log) {
+  return std::string(WithoutProgramName(log.substr(0, log.find('\n'))));
 }
 
 // Waits until the job is restored and stopped, or returns why it is not.
@@ -91,7 +89,7 @@ Status AwaitRestored(const UniqueFd& socket, const UniqueFd& front,
     if (!message || message->data.size() < sizeof head) {
       return Fail(
           ErrorCode::kGone, "{}",
-          said.empty() ? "the job could not be restored" : WithoutName(said));
+          said.empty() ? "the job could not be restored" : FirstLineOf(said));
     }
     std::memcpy(&head, message->data.data(), sizeof head);
     const std::string_view text(

@@ -12,6 +12,7 @@
 #include "job/relay/home_end.h"
 #include "job/whole/open_host.h"
 #include "proto/message.h"
+#include "proto/states.h"
 
 namespace ssi {
 
@@ -173,7 +174,7 @@ void HomeEnd::OnResponse(std::string_view text) {
       process.set_job(job_.where.session().job());
       process.set_home(home);
       process.set_where(job_.where.node());
-      process.set_state("away");
+      PutState(process, ProcessState::kAway);
       process.set_cpu_away(process.cpu_home());
       process.set_cpu_home(0);
     }
@@ -183,7 +184,7 @@ void HomeEnd::OnResponse(std::string_view text) {
     process.set_pid(job_.front);
     process.set_home(home);
     process.set_where(job_.where.node());
-    process.set_state("away");
+    PutState(process, ProcessState::kAway);
   }
   if (response.has_jobs()) {
     for (auto& job : *response.mutable_jobs()->mutable_jobs()) {

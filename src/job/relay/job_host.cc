@@ -16,6 +16,7 @@
 
 #include "base/files.h"
 #include "base/log.h"
+#include "base/this_machine.h"
 #include "base/unix_socket.h"
 #include "base/version.h"
 #include "checkpoint/criu/find_criu.h"

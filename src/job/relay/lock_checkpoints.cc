@@ -1,5 +1,6 @@
 #include "job/relay/lock_checkpoints.h"
 
+#include "base/this_machine.h"
 #include "checkpoint/restart/restarted_job.h"
 #include "checkpoint/store/layout.h"
 #include "job/front/front.h"
@@ -17,7 +18,7 @@ void WarnAboutLock(const checkpoint::JobLock& copy,
                    "sure that this job is not running on another machine\n",
                    directory));
   }
-  if (copy.before() && copy.before()->node != NodeName()) {
+  if (copy.before() && copy.before()->node != HostName()) {
     PrintViaFront(front,
                   fmt::format("ssirun: the job last ran on {}, which has not "
                               "recorded its exit{}\n",

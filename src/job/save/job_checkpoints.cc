@@ -10,6 +10,7 @@
 #include <spdlog/spdlog.h>
 
 #include "base/text_format.h"
+#include "base/wording.h"
 #include "checkpoint/checkpoint_options.h"
 #include "checkpoint/files/directory_prescan.h"
 #include "checkpoint/files/working_directory.h"
@@ -415,7 +416,7 @@ void JobCheckpoints::ReportFailure(const Error& error, unsigned last) {
       failure_ == error.message || ending_ == Ending::kStop || !CheckNotDying();
   failure_ = error.message;
   spdlog::log(is_known ? spdlog::level::debug : spdlog::level::warn,
-              "no checkpoint, the job continues: {}; {}", failure_,
+              "no checkpoint, the {} continues: {}; {}", JobWord(), failure_,
               last == 0 ? "there is none yet"
                         : fmt::format("the latest is number {}", last));
 }

@@ -27,12 +27,6 @@ constexpr int kRunTimePerLook = 100;  // a look walks all of the task's memory
 constexpr Nanos kLastingObstacle = std::chrono::seconds(2);
 constexpr Nanos kLastingFailure = std::chrono::seconds(10);
 
-Nanos CpuTimeOfThisThread() {
-  timespec time{};
-  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
-  return InNanos(time);
-}
-
 // Returns "" if there is none, and nullopt if it cannot tell.
 std::optional<std::string> VisibleObstacle(HostPid root, bool reconnects) {
   const std::vector<HostPid> processes = checkpoint::TreeBelow(root);

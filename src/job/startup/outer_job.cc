@@ -8,6 +8,7 @@
 #include <cstring>
 #include <string_view>
 
+#include "base/environment.h"
 #include "libssi/ssi.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/processes.h"
@@ -22,28 +23,6 @@ namespace {
 bool BecomesSupervisor(pid_t pid, std::string_view name) {
   return name != kFrontName &&
          ProcLink(HostPid{pid}, "exe").ends_with("/ssi-job");
-}
-
-// Searches PATH like execvp(3). Returns "" if the program is not found.
-std::string FindProgram(const char* name) {
-  if (std::strchr(name, '/') != nullptr) {
-    return name;
-  }
-  const char* set = std::getenv("PATH");
-  std::string_view path = set != nullptr ? set : "/bin:/usr/bin";
-  while (true) {
-    const auto end = path.find(':');
-    std::string file(path.substr(0, end));
-    file += file.empty() ? "" : "/";
-    file += name;
-    if (::access(file.c_str(), X_OK) == 0) {
-      return file;
-    }
-    if (end == std::string_view::npos) {
-      return "";
-    }
-    path.remove_prefix(end + 1);
-  }
 }
 
 }  // namespace
@@ -70,7 +49,9 @@ bool IsInJob() {
 }
 
 void ExecuteOn(const std::string& node, char* const* command) {
-  const std::string program = FindProgram(command[0]);
+  const char* path = std::getenv("PATH");
+  const std::string program =
+      FindProgram(command[0], path != nullptr ? path : "/bin:/usr/bin");
   if (!program.empty()) {
     ::ssi_rexec(node.c_str(), program.c_str(), command, environ);
   }

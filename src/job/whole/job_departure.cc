@@ -11,6 +11,8 @@
 #include <fmt/ranges.h>
 #include <spdlog/spdlog.h>
 
+#include "base/strings.h"
+#include "base/this_machine.h"
 #include "base/version.h"
 #include "checkpoint/files/client_caches.h"
 #include "checkpoint/files/held_locks.h"
@@ -24,7 +26,6 @@
 #include "checkpoint/processes/timed_waits.h"
 #include "checkpoint/sockets/tcp_ports.h"
 #include "checkpoint/store/directories.h"
-#include "checkpoint/store/hex.h"
 #include "fs/shared/same_file.h"
 #include "job/whole/departure_checks.h"
 #include "job/whole/directory_metadata.h"
@@ -84,7 +85,7 @@ struct JobDeparture::Image {
       file.insert(0, name + "/");
     }
     for (const auto& sha256 : answer.programs()) {
-      files.push_back("kept/" + checkpoint::ToHex(sha256));
+      files.push_back("kept/" + ToHex(sha256));
     }
     files.emplace_back(kMetadataFileName);
     return files;

@@ -17,6 +17,7 @@
 #include "job/whole/open_host.h"
 #include "process/procfs/private_memory.h"
 #include "process/procfs/stat_fields.h"
+#include "proto/states.h"
 
 namespace ssi {
 
@@ -236,7 +237,7 @@ wire::ProcessStatus NamespacedJob::StatusOfWhole() const {
   status.set_job(job_.id);
   status.set_home(job_.node());
   status.set_where(job_.node());
-  status.set_state("home");
+  PutState(status, ProcessState::kHome);
   status.set_steered(members_.IsSteered(job_.options.front));
   std::uint64_t memory = 0;
   auto members = members_.All();

@@ -32,7 +32,7 @@ set(CMAKE_CXX_STANDARD_LIBRARIES "")
 
 ssi_library(wide COLD
   SOURCES environment.cc library.cc library_blob.S width.cc
-  DEPS ssi::base ssi::balancer ssi::proto ssi::slurm PkgConfig::libxxhash)
+  DEPS ssi::base ssi::balancer ssi::proto ssi::workers PkgConfig::libxxhash)
 set(for_64_bits ${CMAKE_CURRENT_BINARY_DIR}/wide_preload.so)
 set_source_files_properties(library_blob.S PROPERTIES
   COMPILE_DEFINITIONS "SSI_WIDE_64=\"${for_64_bits}\";SSI_WIDE_32=\"${for_32_bits}\""

@@ -10,9 +10,6 @@ namespace ssi::wide {
 
 namespace {
 
-using tasks::SetVariable;
-using tasks::ValueIn;
-
 void Unset(Environment& environment, const std::string& name) {
   std::erase_if(environment,
                 [&](const auto& one) { return one.starts_with(name + "="); });
@@ -58,7 +55,7 @@ bool HasJobsOption(const std::string& flags) {
 
 void WidenMake(Environment& environment, unsigned width) {
   // The tokens of a make outside the job are for one machine.
-  tasks::RemoveJobServer(environment);
+  RemoveJobServer(environment);
   std::string flags = ValueIn(environment, "MAKEFLAGS");
   if (HasJobsOption(flags) ||
       HasJobsOption(ValueIn(environment, "GNUMAKEFLAGS"))) {
@@ -79,9 +76,9 @@ void SizeThreadPools(Environment& environment, unsigned cpus) {
   const bool user_sets_openmp =
       !ValueIn(environment, "OMP_NUM_THREADS").empty();
   for (const char* name :
-       std::span(tasks::kPoolVariables)
-           .first(tasks::kThreadVariables)
-           .subspan(user_sets_openmp ? tasks::kOpenMpVariables : 0)) {
+       std::span(kPoolVariables)
+           .first(kThreadVariables)
+           .subspan(user_sets_openmp ? kOpenMpVariables : 0)) {
     SetDefault(environment, name, cpus);
   }
   SetVariable(environment, kCpusVariable, std::to_string(cpus));

@@ -8,8 +8,6 @@
 
 namespace ssi::wide {
 
-using tasks::Environment;
-
 // Sets the variables of thread pools that the user has not set.
 void SizeThreadPools(Environment& environment, unsigned cpus);
 

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "balancer/switches.h"
+#include "proto/states.h"
 #include "slurm/workers/future_workers.h"
 
 namespace ssi::wide {
@@ -15,7 +16,7 @@ namespace {
 
 // A node that is full now has room again when its guests end.
 bool IsOpen(const wire::NodeStatus& node) {
-  return node.state() == "up" &&
+  return GetState(node) == NodeState::kUp &&
          balancer::WhyClosed(node.load().switches() &
                              ~std::uint32_t{balancer::kFull})
              .empty();
@@ -41,7 +42,7 @@ Width WidthOf(const wire::NodesResponse& cluster, unsigned cpus,
     }
   }
   if (near.empty()) {  // work under --near is no demand for workers
-    const auto future = batch::FutureSlotsOf(cluster, cpus, counted);
+    const auto future = workers::FutureSlotsOf(cluster, cpus, counted);
     tasks += future.count;
     for (const std::string& warning : future.warnings) {
       width.warnings.push_back(warning + "; choose the number with --wide=N");

@@ -18,6 +18,7 @@
 #include "node/control/job_router.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/threads.h"
+#include "proto/states.h"
 
 namespace ssi {
 
@@ -303,7 +304,8 @@ void Adoptions::OnAnswer(pid_t pid, const wire::Request& request,
   }
   if (auto alone = WhyBalancerMayNot(pid)) {
     why.set_unattended(*alone);
-  } else if (HeadOf(pid) == 0 && why.process().state() == "home") {
+  } else if (HeadOf(pid) == 0 &&
+             GetState(why.process()) == ProcessState::kHome) {
     why.set_unattended(adopts_() ? "it has not been busy for 10 s in a row"
                                  : "ssirun did not start it");
   }
@@ -329,7 +331,8 @@ void Adoptions::Complete(const wire::ProcessesRequest& wanted,
     if (!process.adopted()) {
       of_jobs.insert(process.guest() ? 0 : process.pid());
       *list.add_processes() = std::move(process);
-    } else if (!told.contains(process.pid()) || process.state() != "home") {
+    } else if (!told.contains(process.pid()) ||
+               GetState(process) != ProcessState::kHome) {
       told[process.pid()] = std::move(process);
     }
   }
@@ -352,7 +355,7 @@ void Adoptions::Complete(const wire::ProcessesRequest& wanted,
     }
   }
   for (auto& [pid, process] : told) {
-    if (process.state() != "home") {
+    if (GetState(process) != ProcessState::kHome) {
       Amend(*list.add_processes() = std::move(process));
     }
   }

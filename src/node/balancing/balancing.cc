@@ -14,6 +14,7 @@
 #include "node/balancing/views.h"
 #include "process/cpu/cpu_features.h"
 #include "process/procfs/program.h"
+#include "proto/states.h"
 
 namespace ssi {
 
@@ -39,7 +40,7 @@ constexpr Nanos kLengthyTransfer = 100ms;
 constexpr double kOverloadMargin = 0.5;
 
 bool AwaitsPlacement(const wire::ProcessStatus& process) {
-  return process.placing() || process.state() == "waiting";
+  return process.placing() || GetState(process) == ProcessState::kWaiting;
 }
 
 }  // namespace
@@ -230,7 +231,7 @@ std::optional<balancer::ProcessView> Balancing::View(
   bool waits = view.waiting > balancer::Settings().max_waiting;
   bool paused = now < known.retry_after;
   // A process that keeps returning home for syscalls is usually "moving".
-  if ((process.state() == "moving" && !waits) ||
+  if ((GetState(process) == ProcessState::kMoving && !waits) ||
       (paused && known.refused.empty() &&
        (!waits || now - known.tried < kReturnRetryInterval))) {
     return std::nullopt;
@@ -284,7 +285,7 @@ bool Balancing::Look(wire::ProcessesResponse processes) {
       continue;  // its home decides
     }
     const auto* rates = meter_.Find(process);
-    if (rates == nullptr || process.state() == "waiting") {
+    if (rates == nullptr || GetState(process) == ProcessState::kWaiting) {
       continue;
     }
     young = young || (!rates->measured && !hooks_.is_placing(process.job()));

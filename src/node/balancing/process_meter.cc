@@ -7,6 +7,7 @@
 #include "process/procfs/program.h"
 #include "process/procfs/sched_time.h"
 #include "process/procfs/stat_fields.h"
+#include "proto/states.h"
 
 namespace ssi {
 
@@ -41,7 +42,7 @@ Nanos StartOf(std::int32_t pid, Nanos now) {
 // Returns whether the local /proc reflects the entry's activity. It does not
 // for an entry that represents a whole job.
 bool IsVisibleInProc(const wire::ProcessStatus& process) {
-  return process.state() == "home" && process.whole() == 0;
+  return GetState(process) == ProcessState::kHome && process.whole() == 0;
 }
 
 // Returns the age of the CPU time, which remote nodes report once a second.
@@ -237,8 +238,8 @@ void ProcessMeter::Look(wire::ProcessesResponse& processes,
     SampleProcess(process, node);
     if (const Rates* rates = Find(process)) {
       process.set_cpu(rates->cpu);
-      process.set_calls_per_second(process.state() == "home" ? 0
-                                                             : rates->calls);
+      process.set_calls_per_second(
+          GetState(process) == ProcessState::kHome ? 0 : rates->calls);
     }
   }
   std::erase_if(known_, [this](const auto& entry) {

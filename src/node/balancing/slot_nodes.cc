@@ -9,6 +9,7 @@
 #include "balancer/switches.h"
 #include "node/balancing/views.h"
 #include "process/cpu/cpu_features.h"
+#include "proto/states.h"
 
 namespace ssi {
 
@@ -43,13 +44,15 @@ SlotNodes NodesForSlots(const wire::NodesResponse& nodes,
     const bool is_allowed =
         job.near().empty() ||
         std::ranges::count(job.near(), node.info().name()) > 0;
-    const bool is_ended_worker = node.state() == "down" && !node.suspended() &&
+    const bool is_ended_worker = GetState(node) == NodeState::kDown &&
+                                 !node.suspended() &&
                                  !node.info().pool_tag().empty();
     if (&node == &home || !is_allowed || is_ended_worker) {
       continue;
     }
     balancer::NodeView view = ViewFromHome(node, home, costs);
-    if (node.state() == "up") {  // if its load is unknown, its answer will tell
+    if (GetState(node) ==
+        NodeState::kUp) {  // if its load is unknown, its answer will tell
       view.closed = balancer::WhyClosed(node.load().switches() &
                                         ~std::uint32_t{balancer::kFull});
     }
@@ -85,8 +88,10 @@ std::string WhyNoSlot(const wire::NodesResponse& nodes, bool any_open,
     return "the job has no other node: add one with `ssictl up HOST` or "
            "`ssictl workers add`";
   }
-  return std::ranges::all_of(
-             pools, [](const auto& pool) { return pool.state() == "paused"; })
+  return std::ranges::all_of(pools,
+                             [](const auto& pool) {
+                               return GetState(pool) == PoolState::kPaused;
+                             })
              ? "the pool of workers is paused: see `ssictl workers`, then "
                "`ssictl workers resume`"
              : "no worker has started yet: see `ssictl workers`";

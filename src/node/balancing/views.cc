@@ -6,6 +6,7 @@
 #include "balancer/load_board.h"
 #include "balancer/switches.h"
 #include "node/balancing/home_counters.h"
+#include "proto/states.h"
 
 namespace ssi {
 
@@ -15,7 +16,7 @@ namespace {
 constexpr double kIdleWork = 0.01;
 
 std::string WhyNot(const wire::NodeStatus& node) {
-  if (node.state() != "up") {
+  if (GetState(node) != NodeState::kUp) {
     return fmt::format("it is {}", node.state());
   }
   return node.has_load() ? balancer::WhyClosed(node.load().switches())

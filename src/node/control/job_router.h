@@ -20,6 +20,9 @@ namespace ssi {
 
 // `code` is an errno(3) value for programmatic clients.
 wire::Response ErrorResponse(const std::string& error, int code = 0);
+inline wire::Response AsResponse(const Status& status) {
+  return status ? wire::Response() : ErrorResponse(status.error().message);
+}
 // Returns the error for a pid that belongs to no job of this node.
 wire::Response NoSuchProcess(std::int32_t pid);
 

@@ -15,11 +15,13 @@
 #include "base/files.h"
 #include "base/shell_quote.h"
 #include "base/text_format.h"
+#include "base/this_machine.h"
 #include "node/membership/reachable_address.h"
 #include "node/membership/self.h"
 #include "node/options.h"
 #include "proto/protobuf_versions.h"
 #include "proto/slow_file_text.h"
+#include "proto/states.h"
 
 namespace ssi {
 
@@ -260,7 +262,7 @@ std::string ProcessesTable(const wire::ProcessesResponse& processes,
                             "CAME-HOME", "CPU-HOME", "CPU-AWAY", "COMMAND"}};
   std::string under_way;
   for (const auto& process : processes.processes()) {
-    if (process.state() == "moving" && !process.last().empty()) {
+    if (GetState(process) == ProcessState::kMoving && !process.last().empty()) {
       under_way +=
           fmt::format("{}: {}\n", NameOf(process, names), process.last());
     }
@@ -431,7 +433,7 @@ std::string WhyText(const wire::WhyResponse& why) {
                                why.history().rbegin()->text() == process.last();
     text +=
         process.last().empty() || is_in_history ? "" : process.last() + "\n";
-  } else if (process.state() == "waiting") {
+  } else if (GetState(process) == ProcessState::kWaiting) {
     text += "its job holds it until a CPU is free (see ssictl nodes)\n";
   } else if (process.steered()) {
     text += "it is pinned there (ssictl unlock hands it to the balancer)\n";

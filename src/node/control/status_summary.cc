@@ -9,6 +9,7 @@
 
 #include "proto/direct_totals.h"
 #include "proto/pool_text.h"
+#include "proto/states.h"
 
 namespace ssi {
 
@@ -42,14 +43,15 @@ std::vector<std::string> Problems(const StatusFacts& facts) {
   using Node = const wire::NodeStatus&;
   add("not up", "`ssictl events` says why; `ssictl up` restarts nodes",
       [](Node node) {
-        return node.state() != "up" && !node.suspended() &&
+        return GetState(node) != NodeState::kUp && !node.suspended() &&
                node.info().pool_tag().empty();
       });
   add("another release", "`ssictl up` upgrades", [&facts](Node node) {
-    return node.state() == "up" && node.info().version() != facts.release;
+    return GetState(node) == NodeState::kUp &&
+           node.info().version() != facts.release;
   });
   add("no sandbox for guests", "run `ssictl check` there", [](Node node) {
-    return node.state() == "up" && node.info().sandbox() == "none";
+    return GetState(node) == NodeState::kUp && node.info().sandbox() == "none";
   });
   if (!facts.why_no_criu.empty()) {
     problems.push_back("no checkpoints: " + facts.why_no_criu);
@@ -91,7 +93,7 @@ std::string StatusSummary(const StatusFacts& facts) {
   int cpus = 0;
   double load = 0;
   for (const auto& node : facts.nodes.nodes()) {
-    if (node.state() == "up") {
+    if (GetState(node) == NodeState::kUp) {
       ++up;
       cpus += node.info().cpus_size();
       load += node.load().runnable();

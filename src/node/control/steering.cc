@@ -7,6 +7,7 @@
 
 #include "balancer/switches.h"
 #include "base/clock.h"
+#include "proto/states.h"
 
 namespace ssi {
 
@@ -26,7 +27,8 @@ constexpr std::uint32_t kUserSwitches = balancer::kStay | balancer::kLocalStay |
                                         balancer::kAdopt;
 
 bool IsAtHome(const wire::ProcessStatus& process) {
-  return process.state() == "home" || process.state() == "waiting";
+  return GetState(process) == ProcessState::kHome ||
+         GetState(process) == ProcessState::kWaiting;
 }
 
 }  // namespace

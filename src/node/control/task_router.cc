@@ -143,6 +143,7 @@ struct TaskRouter::Listing {
   void AddUnheard(pid_t batch, const char* what) {
     auto& unheard = *response.mutable_processes()->add_unheard();
     unheard.set_node(node);
+    unheard.set_batch(batch);
     unheard.set_reason(fmt::format("batch {} {}", batch, what));
   }
 

@@ -1,5 +1,7 @@
 #include "node/hosting/job_hosts.h"
 
+#include "proto/states.h"
+
 namespace ssi {
 
 Result<wire::SessionOpened> JobHosts::Open(const wire::OpenSession& request) {
@@ -47,7 +49,7 @@ void JobHosts::List(wire::ProcessesResponse& list) const {
     process.set_job(job.job());
     process.set_home(job.home());
     process.set_where(options_.name);
-    process.set_state("away");
+    PutState(process, ProcessState::kAway);
     process.set_guest(true);
   }
 }

@@ -4,6 +4,8 @@
 
 #include <spdlog/spdlog.h>
 
+#include "proto/states.h"
+
 namespace ssi {
 
 void NodeWork::EvictGuests(const wire::GuestsLeave& leave,
@@ -74,7 +76,7 @@ std::uint64_t NodeWork::MeasureMemory() {
       is_listing_ = false;
       memory_away_ = 0;
       for (const auto& process : response.processes().processes()) {
-        if (!process.guest() && process.state() == "away") {
+        if (!process.guest() && GetState(process) == ProcessState::kAway) {
           memory_away_ += process.memory();
         }
       }

@@ -12,9 +12,9 @@
 #include "base/clock.h"
 #include "base/files.h"
 #include "base/paths.h"
+#include "base/strings.h"
 #include "checkpoint/manifest.h"
 #include "checkpoint/store/directories.h"
-#include "checkpoint/store/hex.h"
 #include "checkpoint/store/layout.h"
 #include "checkpoint/store/store.h"
 #include "fs/shared/file_hash.h"
@@ -97,7 +97,7 @@ Status TakeProgram(Store& store, const checkpoint::KeptProgram& program,
   if (::access(target.c_str(), F_OK) == 0) {
     return {};
   }
-  const std::string path = coming + "/" + checkpoint::ToHex(program.sha256());
+  const std::string path = coming + "/" + ToHex(program.sha256());
   SSI_ASSIGN(UniqueFd file, Open(path, O_RDONLY));
   SSI_ASSIGN(std::string hash, Sha256OfFile(file.get(), program.size()));
   if (hash != program.sha256()) {
@@ -132,10 +132,6 @@ Status VerifyAndCommit(const std::string& job, unsigned number, unsigned keep) {
   return store.Prune(keep);
 }
 
-wire::Response ToResponse(const Status& status) {
-  return status ? wire::Response() : ErrorResponse(status.error().message);
-}
-
 }  // namespace
 
 void ReplicaStore::OnRequest(const wire::ReplicaRequest& request,
@@ -161,13 +157,13 @@ void ReplicaStore::OnRequest(const wire::ReplicaRequest& request,
       return;
     }
     case wire::ReplicaRequest::kPart:
-      respond(ToResponse(WritePart(job, request.number(), request.part())));
+      respond(AsResponse(WritePart(job, request.number(), request.part())));
       return;
     case wire::ReplicaRequest::kEnd:
       Complete(job, request.number(), request.end().keep(), respond);
       return;
     case wire::ReplicaRequest::kForget:
-      respond(ToResponse(checkpoint::RemoveDirectory(job)));
+      respond(AsResponse(checkpoint::RemoveDirectory(job)));
       return;
     case wire::ReplicaRequest::STEP_NOT_SET:
       respond(ErrorResponse("this ssid does not support the request"));
@@ -191,7 +187,7 @@ void ReplicaStore::Complete(const std::string& job, unsigned number,
       },
       [this, job, status, respond] {
         tasks_.erase(job);
-        respond(ToResponse(*status));
+        respond(AsResponse(*status));
       });
 }
 

@@ -45,12 +45,6 @@ std::uint64_t Compute(std::uint64_t value) {
   return value;
 }
 
-Nanos CpuTimeOfThread() {
-  timespec time{};
-  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
-  return InNanos(time);
-}
-
 // Uses the fastest slice, since interference only makes a slice slower.
 double Measure() {
   SystemClock clock;
@@ -58,9 +52,9 @@ double Measure() {
   Nanos best = Nanos::max();
   volatile std::uint64_t value = 1;
   for (int i = 0; i < kSlices && clock.Monotonic() - begun < kLongest; ++i) {
-    Nanos before = CpuTimeOfThread();
+    Nanos before = CpuTimeOfThisThread();
     value = Compute(value);
-    best = std::min(best, CpuTimeOfThread() - before);
+    best = std::min(best, CpuTimeOfThisThread() - before);
   }
   double speed = kRounds / InSeconds(best) / kStandardRate;
   constexpr double kDigits = 100;

@@ -5,6 +5,8 @@
 
 #include <spdlog/spdlog.h>
 
+#include "proto/states.h"
+
 namespace ssi {
 
 namespace {
@@ -62,7 +64,7 @@ std::string LinkMeter::Next() const {
     const std::string& name = nodes.nodes(i).info().name();
     auto asked = asked_.find(name);
     Nanos at = asked == asked_.end() ? Nanos(0) : asked->second;
-    if (nodes.nodes(i).state() == "up" && at < longest_ago) {
+    if (GetState(nodes.nodes(i)) == NodeState::kUp && at < longest_ago) {
       next = name;
       longest_ago = at;
     }

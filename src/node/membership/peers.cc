@@ -108,10 +108,10 @@ void Peers::TryJoin(const std::string& address, OnDone done) {
     // A join list shared by all nodes includes this node too.
     if (node || node.error().message == Links::kItself) {
       join_targets_[address].reached = true;
-      join_targets_[address].error.clear();
+      join_targets_[address].error = {};
       repeats_.Forget();  // log future failures again
     } else {
-      join_targets_[address].error = node.error().message;
+      join_targets_[address].error = node.error();
       if (repeats_.IsNew(address + node.error().message)) {
         spdlog::warn("{}: {}", address, node.error().message);
       }
@@ -301,12 +301,15 @@ void Peers::List(wire::NodesResponse& nodes) const {
     *nodes.add_nodes() = std::move(status);
   }
   for (const auto& [address, wanted] : join_targets_) {
-    if (!wanted.reached && !wanted.error.empty()) {
+    if (!wanted.reached && !wanted.error.message.empty()) {
       auto& status = *nodes.add_nodes();
       status.mutable_info()->set_name(address);  // its name is unknown
       status.mutable_info()->set_address(address);
       status.set_state(NameOf(State::kNeverUp));
-      status.set_reason(wanted.error);
+      status.set_reason(wanted.error.message);
+      if (wanted.error.code == ErrorCode::kUnsupported) {
+        status.set_is_other_release(true);
+      }
     }
   }
 }

@@ -106,7 +106,7 @@ class Peers {
   struct JoinTarget {
     bool reached = false;
     bool trying = false;
-    std::string error;  // of the last attempt
+    Error error;  // of the last attempt
   };
 
   // ---- the membership (peers_gossip.cc)

@@ -3,7 +3,6 @@
 #include <sys/utsname.h>
 
 #include <algorithm>
-#include <cstdlib>
 
 #include <spdlog/spdlog.h>
 
@@ -11,6 +10,7 @@
 #include "base/cpus.h"
 #include "base/files.h"
 #include "base/gpus.h"
+#include "base/this_machine.h"
 #include "base/version.h"
 #include "process/cpu/cpu_features.h"
 #include "process/cpu/cpuid_trap.h"
@@ -19,24 +19,6 @@
 #include "remote/sandbox/sandbox_kind.h"
 
 namespace ssi {
-
-namespace {
-
-std::uint64_t MemInfo(std::string_view field) {
-  auto text = ReadFile("/proc/meminfo");
-  auto at = text ? text->find(field) : std::string::npos;
-  if (at == std::string::npos) {
-    return 0;
-  }
-  return std::strtoull(text->c_str() + at + field.size(), nullptr, 10) << 10;
-}
-
-}  // namespace
-
-std::string HostName() {
-  utsname names{};
-  return ::uname(&names) == 0 ? names.nodename : "node";
-}
 
 wire::NodeInfo DescribeSelf(const DaemonOptions& options,
                             const std::string& address) {
@@ -84,12 +66,12 @@ std::uint64_t MemoryTotal(const DaemonOptions& options) {
   if (options.memory_size != 0) {
     return options.memory_size;
   }
-  std::uint64_t machine = MemInfo("MemTotal:");
+  std::uint64_t machine = MemInfo("MemTotal").value_or(0);
   return std::min(machine, OwnCgroupLimits().memory.value_or(machine));
 }
 
 std::uint64_t MemoryFree() {
-  std::uint64_t machine = MemInfo("MemAvailable:");
+  std::uint64_t machine = MemInfo("MemAvailable").value_or(0);
   return std::min(machine, OwnCgroupLimits().memory_free.value_or(machine));
 }
 

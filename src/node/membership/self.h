@@ -10,8 +10,6 @@
 
 namespace ssi {
 
-// Returns this machine's host name.
-std::string HostName();
 // Returns the information that this node sends to its peers.
 wire::NodeInfo DescribeSelf(const DaemonOptions& options,
                             const std::string& address);

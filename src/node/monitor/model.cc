@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 
 #include <fmt/format.h>
+
+#include "base/strings.h"
+#include "proto/states.h"
 
 namespace ssi::monitor {
 
@@ -13,19 +15,13 @@ namespace {
 constexpr std::array<const char*, 6> kOrders = {"CPU",  "memory", "calls",
                                                 "hops", "place",  "pid"};
 
-std::string Lower(std::string text) {
-  std::ranges::transform(text, text.begin(), [](unsigned char c) {
-    return static_cast<char>(std::tolower(c));
-  });
-  return text;
-}
-
 bool MatchesFilter(const wire::ProcessStatus& process,
                    const std::string& filter) {
   std::string words = fmt::format(
       "{} {} {} {} {}", process.pid(), process.home(), process.where(),
       process.guest() ? "guest" : process.state(), process.command());
-  return Lower(std::move(words)).find(Lower(filter)) != std::string::npos;
+  return LowerCase(std::move(words)).find(LowerCase(filter)) !=
+         std::string::npos;
 }
 
 bool ComesBefore(const wire::ProcessStatus& one,
@@ -160,7 +156,8 @@ std::optional<wire::Request> Steer(Model& model, char key) {
       model.mode = Mode::kMove;
       model.typed.clear();
       for (const auto& node : model.nodes.nodes()) {
-        if (node.state() == "up" && node.info().name() != process->where()) {
+        if (GetState(node) == NodeState::kUp &&
+            node.info().name() != process->where()) {
           model.chosen_node = node.info().name();
           break;
         }

@@ -7,6 +7,7 @@
 
 #include "node/monitor/tables.h"
 #include "proto/pool_text.h"
+#include "proto/states.h"
 
 namespace ssi::monitor {
 
@@ -64,7 +65,7 @@ std::string Title(const Model& model) {
   const auto& nodes = model.nodes.nodes();
   int up = 0;
   for (const auto& node : nodes) {
-    up += node.state() == "up" ? 1 : 0;
+    up += GetState(node) == NodeState::kUp ? 1 : 0;
   }
   int away = 0;
   int guests = 0;

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/files.h"
 #include "base/text_format.h"
+#include "proto/states.h"
 
 namespace ssi::monitor {
 
@@ -100,9 +101,11 @@ Cells CellsOf(const wire::NodeStatus& node, std::size_t bar) {
   const auto& load = node.load();
   Cells cells;
   cells["NODE"] = {node.info().name(), Style::kPlain};
-  cells["STATE"] = {StateOf(node),
-                    node.state() == "up" ? Style::kPlain : Style::kBad};
-  if (node.state() == "down" || node.state() == "never-up") {
+  cells["STATE"] = {StateOf(node), GetState(node) == NodeState::kUp
+                                       ? Style::kPlain
+                                       : Style::kBad};
+  if (GetState(node) == NodeState::kDown ||
+      GetState(node) == NodeState::kNeverUp) {
     return cells;  // its last figures are stale
   }
   double cpus = std::max(1, node.info().cpus_size());
@@ -164,7 +167,8 @@ Cells CellsOf(const wire::ProcessStatus& process) {
   cells["PLACE"] = {process.where().empty() ? "-" : process.where(),
                     away ? Style::kBusy : Style::kPlain};
   cells["STATE"] = {process.guest() ? "guest"
-                    : process.steered() && process.state() != "moving"
+                    : process.steered() &&
+                            GetState(process) != ProcessState::kMoving
                         ? "locked"
                         : process.state()};
   cells["CPU%"] = {fmt::format("{:.1f}", process.cpu() * 100)};
@@ -190,7 +194,7 @@ Table NodesTable(const Model& model, std::size_t width) {
       table.chosen = table.rows.size();
     }
     Line row = RowOf(columns, CellsOf(node, bar), width, chosen);
-    if (!node.reason().empty() && node.state() != "up") {
+    if (!node.reason().empty() && GetState(node) != NodeState::kUp) {
       // Show the reason in place of the missing figures.
       std::string text =
           Fit(PlainText(row), NameWidth(model) + 13) + Printable(node.reason());

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "balancer/switches.h"
+#include "proto/states.h"
 
 namespace ssi {
 
@@ -40,7 +41,7 @@ void AddDirectBatch(const wire::BatchStatus& batch,
   add(can_move ? Kind::kTask : Kind::kPinnedTask, batch.running());
   add(Kind::kTask, direct.ready() - unfit);
   for (const auto& node : nodes.nodes()) {
-    if (node.state() == "up" &&
+    if (GetState(node) == NodeState::kUp &&
         !ours.just_joined.contains(node.info().name())) {
       refused.insert(node.info().name());
     }
@@ -59,7 +60,7 @@ workers::Need NeedOfQueue(const wire::SlotsRequest& queue) {
 }
 
 bool IsInQueueNeed(const wire::ProcessStatus& process, const Workload& work) {
-  return (process.state() != "home" || process.placing()) &&
+  return (GetState(process) != ProcessState::kHome || process.placing()) &&
          std::ranges::any_of(work.queues, [&](const auto& queue) {
            return queue.job() == process.job();
          });
@@ -100,9 +101,9 @@ workers::WorkerNode::State StateOfWorker(const wire::NodeStatus& node) {
   if (node.suspended()) {
     return Presence::kSuspended;
   }
-  return node.state() == "up"        ? Presence::kUp
-         : node.state() == "leaving" ? Presence::kLeaving
-                                     : Presence::kDown;
+  return GetState(node) == NodeState::kUp        ? Presence::kUp
+         : GetState(node) == NodeState::kLeaving ? Presence::kLeaving
+                                                 : Presence::kDown;
 }
 
 }  // namespace
@@ -142,8 +143,8 @@ workers::Demand MeasureDemand(const Workload& work,
         {kProcess, batch.running() - twice + batch.startable()});
   }
   for (const auto& node : nodes.nodes()) {
-    if (&node != &nodes.nodes(0) && node.state() == "up" && !node.suspended() &&
-        !ours.all.contains(node.info().name())) {
+    if (&node != &nodes.nodes(0) && GetState(node) == NodeState::kUp &&
+        !node.suspended() && !ours.all.contains(node.info().name())) {
       demand.other_nodes.push_back(CapacityOfOther(node));
     }
   }
@@ -164,7 +165,8 @@ std::map<std::string, workers::WorkerNode> WorkersOf(
   const double guest_size = MeanCpusOfGuest(work);
   std::map<std::string, workers::WorkerNode> found;
   for (const auto& node : nodes.nodes()) {
-    if (node.info().pool_tag() != tag || node.state() == "coming-up") {
+    if (node.info().pool_tag() != tag ||
+        GetState(node) == NodeState::kComingUp) {
       continue;
     }
     const wire::NodeLoad& load = node.load();

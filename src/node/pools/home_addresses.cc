@@ -7,6 +7,7 @@
 #include <cstring>
 #include <vector>
 
+#include "base/this_machine.h"
 #include "node/membership/reachable_address.h"
 #include "node/membership/self.h"
 #include "proto/address.h"

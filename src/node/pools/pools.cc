@@ -10,8 +10,10 @@
 
 #include <spdlog/spdlog.h>
 
+#include "base/environment.h"
 #include "base/paths.h"
 #include "base/state_dirs.h"
+#include "base/this_machine.h"
 #include "base/version.h"
 #include "node/control/job_router.h"
 #include "node/membership/self.h"
@@ -233,8 +235,7 @@ std::vector<workers::Plan> Pools::MakePlans() {
     if (!is_stopping_) {  // a shutdown of the machine ends the work too
       pool.SetWork(resumables);
     }
-    if (pool.settings().release() != SSI_VERSION &&
-        pool.record().state() == PoolRecord::ACTIVE) {
+    if (pool.IsOutdated() && pool.record().state() == PoolRecord::ACTIVE) {
       pool.SetState(PoolRecord::PAUSED,
                     fmt::format("paused because its workers would run ssi {}: "
                                 "repeat `ssictl workers add` to upgrade them",
@@ -402,7 +403,7 @@ Result<Pools::Runners> Pools::Add(const std::string& settings_bytes) {
   record.set_node(self_.name());
   record.set_added_at(InSeconds(clock_.Real()));
   SSI_ASSIGN(const std::string state,
-             UseStateDir(workers::ValueIn(
+             UseStateDir(ValueIn(
                  {settings.environment().begin(), settings.environment().end()},
                  kStateDirVariable)));
   const std::string directory = workers::PoolsDirectory(state);

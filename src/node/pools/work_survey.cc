@@ -4,9 +4,11 @@
 #include <set>
 
 #include "base/shell_quote.h"
+#include "base/strings.h"
 #include "job/eligible_nodes.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
+#include "proto/states.h"
 #include "slurm/workers/command.h"
 
 namespace ssi {
@@ -21,7 +23,7 @@ constexpr double kCpuSecondsForWorker = 5;
 std::optional<workers::Resumable> ResumableBatch(
     const wire::BatchStatus& batch) {
   const HostPid pid{batch.pid()};
-  auto words = workers::SplitAt(ReadProc(pid, "cmdline").value_or(""), '\0');
+  auto words = SplitAt(ReadProc(pid, "cmdline").value_or(""), '\0');
   const std::string directory = ProcLink(pid, "cwd");
   if (words.empty() || directory.empty() || batch.name() == "-" ||
       !batch.direct().pool().empty()) {
@@ -101,12 +103,12 @@ void WorkSurvey::OnProcesses(const wire::ProcessesResponse& processes) {
   for (const auto& process : processes.processes()) {
     const auto* job = hooks_.job(process.job());
     // At home, the processes of a whole job are also listed individually.
-    if (process.guest() || process.state() == "waiting" ||
+    if (process.guest() || GetState(process) == ProcessState::kWaiting ||
         (job != nullptr &&
          (!job->near().empty() || (job->whole() && process.whole() == 0)))) {
       continue;
     }
-    if (process.state() != "home") {
+    if (GetState(process) != ProcessState::kHome) {
       candidates_.push_back(process);
     } else if (!process.steered() && IsComputing(process) &&
                process.cpu_home() + process.cpu_away() >=

@@ -11,6 +11,7 @@
 
 #include "base/cpus.h"
 #include "base/files.h"
+#include "base/this_machine.h"
 #include "node/up/host_list.h"
 #include "process/procfs/cgroup_limits.h"
 
@@ -174,10 +175,7 @@ BatchEnvironment CurrentBatchEnvironment() {
   around.file = [](const std::string& path) {
     return ReadFile(path);
   };
-  std::array<char, 256> name{};
-  if (::gethostname(name.data(), name.size() - 1) == 0) {
-    around.host = name.data();
-  }
+  around.host = HostName();
   return around;
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/paths.h"
+#include "base/this_machine.h"
 #include "node/control/control_client.h"
 #include "node/membership/reachable_address.h"
 #include "node/membership/self.h"
@@ -17,6 +18,7 @@
 #include "node/up/programs.h"
 #include "node/up/start_ssid.h"
 #include "proto/control_link.h"
+#include "proto/states.h"
 
 namespace ssi::up {
 
@@ -30,7 +32,8 @@ std::set<std::string> NamesTaken() {
   std::set<std::string> names;
   if (auto answer = AskDaemon(ControlSocketPaths(), request)) {
     for (const auto& node : answer->nodes().nodes()) {
-      if (node.state() != "down" && node.state() != "never-up") {
+      if (GetState(node) != NodeState::kDown &&
+          GetState(node) != NodeState::kNeverUp) {
         names.insert(node.info().name());
       }
     }

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/paths.h"
+#include "proto/states.h"
 
 namespace ssi::up {
 
@@ -69,7 +70,7 @@ void LeaveAll::OnNodes(const Result<wire::Response>& response) {
   // shortly before its answer arrives.
   std::set<std::string> silent;
   for (const auto& node : response->nodes().nodes()) {
-    if (node.state() == "down") {
+    if (GetState(node) == NodeState::kDown) {
       silent.insert(node.info().name());
     }
   }

@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/paths.h"
+#include "base/this_machine.h"
 #include "base/version.h"
 #include "node/check/check.h"
 #include "node/check/check_table.h"
@@ -23,6 +24,7 @@
 #include "node/up/replace_ssid.h"
 #include "node/up/start_ssid.h"
 #include "proto/key_line.h"
+#include "proto/states.h"
 
 namespace ssi::up {
 
@@ -53,10 +55,6 @@ int PrintFailed(const char* kind, const std::string& text) {
   return 1;
 }
 
-const char* KindOfJoinFailure(const std::string& trouble) {
-  return trouble.contains("the same release") ? "release" : "join";
-}
-
 // Returns the --join addresses among ssid's options.
 std::vector<std::string> MembersOf(const std::vector<std::string>& options) {
   std::vector<std::string> members;
@@ -71,7 +69,8 @@ std::vector<std::string> MembersOf(const std::vector<std::string>& options) {
 // Whether this node sees the home node.
 struct HomeStatus {
   bool up = false;
-  std::string trouble{};  // why the join failed
+  std::string trouble{};      // why the join failed
+  const char* kind = "join";  // of that failure
 };
 
 bool IsHome(const wire::NodeStatus& node, const NodeStart& start) {
@@ -90,9 +89,11 @@ HomeStatus QueryHomeStatus(const NodeStart& start) {
     return sight;
   }
   for (const auto& node : answer->nodes().nodes()) {
-    sight.up = sight.up || (IsHome(node, start) && node.state() == "up");
-    if (node.state() == "never-up") {
+    sight.up =
+        sight.up || (IsHome(node, start) && GetState(node) == NodeState::kUp);
+    if (GetState(node) == NodeState::kNeverUp) {
       sight.trouble = node.info().address() + ": " + node.reason();
+      sight.kind = node.is_other_release() ? "release" : "join";
     }
   }
   return sight;
@@ -162,8 +163,7 @@ std::expected<wire::NodeInfo, StartFailure> AwaitUp(const NodeStart& start) {
   const HomeStatus sight = AwaitHome(start, *self);
   if (!sight.up) {
     (void)EndSsid(**ssid, 1);  // do not leave an orphaned node
-    return std::unexpected(
-        StartFailure{KindOfJoinFailure(sight.trouble), sight.trouble});
+    return std::unexpected(StartFailure{sight.kind, sight.trouble});
   }
   return *self;
 }
@@ -236,9 +236,8 @@ int ReuseRunningSsid(const NodeStart& start, const RunningSsid& ssid,
   }
   JoinMembers(start);
   HomeStatus sight = AwaitHome(start, *self);
-  return sight.up
-             ? PrintUp(*self, how)
-             : PrintFailed(KindOfJoinFailure(sight.trouble), sight.trouble);
+  return sight.up ? PrintUp(*self, how)
+                  : PrintFailed(sight.kind, sight.trouble);
 }
 
 // Stops `ssid` if it belongs to this cluster and is outdated. Returns the word
@@ -267,7 +266,7 @@ Result<std::string> StopIfOutdated(const NodeStart& start,
   SSI_TRY(DrainAndStop(ssid, [](const std::string& text) {
     PrintNodeLine(NodeLine::Word::kBusy, {text});
   }));
-  return outdated.starts_with("of ssi ") ? "upgraded" : "restarted";
+  return IsOtherRelease(*self) ? "upgraded" : "restarted";
 }
 
 // Forks a helper that reports when a foreground ssid is up. The double fork

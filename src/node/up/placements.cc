@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/paths.h"
 #include "node/control/control_client.h"
+#include "proto/states.h"
 
 namespace ssi::up {
 
@@ -26,7 +27,7 @@ std::map<std::string, std::uint64_t> IncarnationsOfNodesUp() {
   const auto answer =
       AskDaemon(ControlSocketPaths(), request).value_or(wire::Response());
   for (const auto& node : answer.nodes().nodes()) {
-    if (node.state() == "up") {
+    if (GetState(node) == NodeState::kUp) {
       incarnations[node.info().name()] = node.info().incarnation();
     }
   }

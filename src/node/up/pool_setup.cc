@@ -9,6 +9,7 @@
 #include "base/program_output.h"
 #include "base/state_dirs.h"
 #include "base/text_format.h"
+#include "base/this_machine.h"
 #include "base/version.h"
 #include "node/membership/self.h"
 #include "node/up/cluster_up.h"

@@ -28,7 +28,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::array kNames = {"ssictl", "ssid", "ssirun", "ssi-job", "ssimon"};
+constexpr std::array kNames = {"ssictl", "ssid", "ssirun", "ssi-job"};
 constexpr const char* kCriuDirectory = "criu";
 constexpr std::size_t kLargest = std::size_t{1}
                                  << 30;  // with debug information
@@ -299,7 +299,9 @@ Status UnpackPrograms(const std::string& from, const std::string& to) {
   // The running executable cannot be modified, so replace it with a new file.
   SSI_TRY(WriteProgram(first,
                        std::string_view(parcel).substr(0, trailer.first_size)));
-  (void)!::symlink("ssictl", (from + "/ssibatch").c_str());
+  for (const char* link : {"/ssibatch", "/ssimon"}) {
+    (void)!::symlink("ssictl", (from + link).c_str());
+  }
   RemoveOldDrafts(fs::path(to).parent_path());
   if (::rename(from.c_str(), to.c_str()) != 0 && errno != EEXIST &&
       errno != ENOTEMPTY) {

@@ -106,9 +106,13 @@ bool IsStartedAsHost(const RunningSsid& ssid) {
   return std::ranges::count(OptionsOf(ssid), "--name") != 0;
 }
 
+bool IsOtherRelease(const wire::NodeInfo& info) {
+  return info.version() != SSI_VERSION || info.protocol() != proto::kVersion;
+}
+
 std::string WhatIsOutdated(const RunningSsid& ssid, const wire::NodeInfo& info,
                            const std::vector<std::string>& options) {
-  if (info.version() != SSI_VERSION || info.protocol() != proto::kVersion) {
+  if (IsOtherRelease(info)) {
     return "of ssi " + info.version();
   }
   const auto running = OptionsOf(ssid);

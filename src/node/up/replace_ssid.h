@@ -24,6 +24,7 @@ bool AreSameOptions(const std::vector<std::string>& one,
 // options it has may replace it.
 bool IsStartedAsHost(const RunningSsid& ssid);
 
+bool IsOtherRelease(const wire::NodeInfo& info);
 // Returns what makes `ssid` outdated, such as "of ssi 0.1.0", or "" if it is
 // not.
 std::string WhatIsOutdated(const RunningSsid& ssid, const wire::NodeInfo& info,

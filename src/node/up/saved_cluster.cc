@@ -1,7 +1,5 @@
 #include "node/up/saved_cluster.h"
 
-#include <sys/utsname.h>
-
 #include <algorithm>
 #include <array>
 #include <cerrno>
@@ -10,6 +8,7 @@
 
 #include "base/files.h"
 #include "base/paths.h"
+#include "base/this_machine.h"
 #include "node/up/allocation.h"
 #include "node/up/daemon_options.h"
 #include "node/up/file_lock.h"
@@ -191,9 +190,7 @@ Result<std::string> ClusterPath() {
     return fmt::format("{}/cluster-{}", RuntimeDir(), allocation->job);
   }
   SSI_ASSIGN(std::string directory, StateDir());
-  utsname names{};
-  const char* name = ::uname(&names) == 0 ? names.nodename : "here";
-  return fmt::format("{}/cluster-{}", directory, name);
+  return fmt::format("{}/cluster-{}", directory, HostName());
 }
 
 Result<SavedCluster> LoadCluster() {

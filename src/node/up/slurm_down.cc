@@ -5,6 +5,7 @@
 #include "node/up/leave_all.h"
 #include "node/up/slurm_up.h"
 #include "node/up/start_ssid.h"
+#include "proto/states.h"
 
 namespace ssi::up {
 
@@ -17,7 +18,7 @@ Result<std::set<std::string>> OthersUp(const Allocation& allocation) {
   SSI_ASSIGN(auto answer, AskDaemon(ControlSocketPaths(), request));
   std::set<std::string> names;
   for (const auto& node : answer.nodes().nodes()) {
-    if (node.state() == "up" &&
+    if (GetState(node) == NodeState::kUp &&
         allocation.Find(node.info().name()) != nullptr) {
       names.insert(node.info().name());
     }

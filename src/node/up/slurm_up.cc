@@ -15,6 +15,7 @@
 #include "node/up/srun_step.h"
 #include "node/up/start_ssid.h"
 #include "proto/key_line.h"
+#include "proto/states.h"
 
 namespace ssi::up {
 
@@ -77,7 +78,8 @@ class SlurmStartup {
     for (const auto& node : allocation_.nodes) {
       bool is_up =
           std::ranges::any_of(answer.nodes().nodes(), [&](const auto& known) {
-            return known.info().name() == node.name && known.state() == "up";
+            return known.info().name() == node.name &&
+                   GetState(known) == NodeState::kUp;
           });
       if (!is_up) {
         missing[node.component].push_back(node.name);

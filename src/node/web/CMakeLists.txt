@@ -7,7 +7,7 @@ ssi_library(web COLD
           metrics_writer.cc origin.cc page_blob.S past.cc picture.cc server.cc
           task_routes.cc
   ALONE connections.cc
-  DEPS ssi::base ssi::proto ssi::slurm)
+  DEPS ssi::base ssi::proto ssi::workers)
 set_source_files_properties(page_blob.S PROPERTIES
   COMPILE_OPTIONS "-Wa,-I${CMAKE_CURRENT_SOURCE_DIR}/page"
   OBJECT_DEPENDS "${page_files}")

@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 #include <openssl/crypto.h>
 
+#include "base/strings.h"
+
 namespace ssi::web {
 
 namespace {
@@ -12,14 +14,6 @@ namespace {
 constexpr std::size_t kSecretBytes = 24;
 
 }  // namespace
-
-std::string SecretText(std::span<const std::byte> secret) {
-  std::string text;
-  for (std::byte byte : secret) {
-    text += fmt::format("{:02x}", std::to_integer<unsigned>(byte));
-  }
-  return text;
-}
 
 bool IsSameSecret(std::string_view one, std::string_view other) {
   return one.size() == other.size() &&
@@ -29,7 +23,7 @@ bool IsSameSecret(std::string_view one, std::string_view other) {
 Result<std::string> Access::Make(Entries& entries, Nanos lives) {
   std::array<std::byte, kSecretBytes> bytes{};
   SSI_TRY(RandomBytes(bytes));
-  std::string secret = SecretText(bytes);
+  std::string secret = ToHex(bytes);
   if (entries.size() >= kMaxEntries) {
     entries.pop_front();
   }

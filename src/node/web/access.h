@@ -49,8 +49,6 @@ class Access {
   Entries sessions_;
 };
 
-// Encodes `secret` as hex, which is safe in headers and URLs.
-std::string SecretText(std::span<const std::byte> secret);
 // Compares in constant time for strings of equal length.
 bool IsSameSecret(std::string_view one, std::string_view other);
 

@@ -5,6 +5,7 @@
 
 #include "node/web/metrics_writer.h"
 #include "proto/direct_totals.h"
+#include "proto/states.h"
 
 namespace ssi::web {
 
@@ -17,7 +18,7 @@ template <typename Figure>
 void OfNodes(const wire::Picture& picture, MetricsWriter& writer,
              Figure figure) {
   for (const auto& node : picture.nodes()) {
-    if (node.state() == "up") {
+    if (GetState(node) == NodeState::kUp) {
       writer.Sample(static_cast<double>(figure(node)),
                     {{"node", node.info().name()}});
     }
@@ -27,7 +28,8 @@ void OfNodes(const wire::Picture& picture, MetricsWriter& writer,
 void AddNodes(const wire::Picture& picture, MetricsWriter& writer) {
   writer.Gauge("ssi_node_up", "Whether the node is up, as this one sees it.");
   for (const auto& node : picture.nodes()) {
-    writer.Sample(node.state() == "up" ? 1 : 0, {{"node", node.info().name()}});
+    writer.Sample(GetState(node) == NodeState::kUp ? 1 : 0,
+                  {{"node", node.info().name()}});
   }
   writer.Gauge("ssi_node_info", "Always 1; the versions are labels.");
   for (const auto& node : picture.nodes()) {

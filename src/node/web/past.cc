@@ -4,6 +4,8 @@
 #include <cmath>
 #include <utility>
 
+#include "proto/states.h"
+
 namespace ssi::web {
 
 namespace {
@@ -24,7 +26,7 @@ void Past::Add(const wire::NodesResponse& nodes) {
     looks = std::move(before[node.info().name()]);
     const auto& load = node.load();
     auto total = static_cast<double>(node.info().memory_total());
-    if (node.state() == "up") {
+    if (GetState(node) == NodeState::kUp) {
       looks.push_back(
           {Percent(load.runnable(), std::max(1, node.info().cpus_size())),
            Percent(total - static_cast<double>(load.memory_free()), total),

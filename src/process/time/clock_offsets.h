@@ -32,12 +32,6 @@ struct ClockOffsets {
   bool operator==(const ClockOffsets&) const = default;
 };
 
-// tv_nsec of the result is never negative.
-constexpr timespec TimespecOf(Nanos time) {
-  const auto seconds = std::chrono::floor<std::chrono::seconds>(time);
-  return {seconds.count(), (time - seconds).count()};
-}
-
 }  // namespace ssi
 
 #endif  // SSI_PROCESS_TIME_CLOCK_OFFSETS_H_

@@ -204,7 +204,7 @@ Code CallAndAdd(std::uint64_t local, std::uint64_t table) {
 Code TableOf(const ClockOffsets& ahead) {
   Code table;
   for (clockid_t clock = 0; clock <= CLOCK_TAI; ++clock) {
-    table.Number(TimespecOf(ahead.Of(clock)));
+    table.Number(InTimespec(ahead.Of(clock)));
   }
   return table;
 }

@@ -18,12 +18,6 @@ using namespace std::chrono_literals;
 // The most recent first; 0 marks a free place.
 thread_local std::array<HostPid, 16> expected_threads{};
 
-Nanos CpuTimeOfThisThread() {
-  timespec now{};
-  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
-  return InNanos(now);
-}
-
 Nanos PauseAfterSearch(Nanos cost) {
   constexpr Nanos kNegligible = 15us;
   constexpr int kPauseRatio = 30;

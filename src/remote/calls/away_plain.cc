@@ -68,7 +68,7 @@ bool AwayCalls::OnPlain(const Notification& call) {
   const Nanos now =
       ShownBy(static_cast<clockid_t>(call.args[0]), *parts_.plain);
   const auto written =
-      WriteObject(parts_.thread_id, RemoteAddr{call.args[1]}, TimespecOf(now));
+      WriteObject(parts_.thread_id, RemoteAddr{call.args[1]}, InTimespec(now));
   parts_.thread.Answer(written ? 0 : -EFAULT);
   return true;
 }

@@ -89,7 +89,7 @@ void Sleeper::Interrupt(InterruptedBy by) {
 
 bool Sleeper::WriteRemaining(Nanos left) {
   RemoteAddr at{call_.number == SYS_nanosleep ? call_.args[1] : call_.args[3]};
-  return Raw(at) == 0 || WriteObject(guest_, at, TimespecOf(left));
+  return Raw(at) == 0 || WriteObject(guest_, at, InTimespec(left));
 }
 
 std::optional<PendingCall> Sleeper::TakePending() {

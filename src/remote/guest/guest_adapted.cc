@@ -64,7 +64,7 @@ std::optional<CallArgs> Guest::Adapt(const Registers& registers) const {
     // can be reused afterwards.
     const Nanos limit = std::max(Nanos(0), *until - shift_.monotonic);
     if (!WriteObject(body_->living(), body_->scratch_page(),
-                     TimespecOf(limit))) {
+                     InTimespec(limit))) {
       return std::nullopt;
     }
     args[3] = Raw(body_->scratch_page());

@@ -44,7 +44,7 @@ Result<ClockOffsets> ParseOffsets(const std::string& text) {
 }
 
 std::string FormatOffset(const char* name, std::chrono::nanoseconds offset) {
-  const timespec parts = TimespecOf(offset);
+  const timespec parts = InTimespec(offset);
   return fmt::format("{} {} {}\n", name, parts.tv_sec, parts.tv_nsec);
 }
 

@@ -6,6 +6,7 @@
 #include <array>
 
 #include "base/files.h"
+#include "base/strings.h"
 
 namespace ssi::workers {
 
@@ -111,16 +112,6 @@ std::optional<unsigned> ParseClockTime(const std::string& text) {
     seconds = 60 * seconds.value_or(0) + *number;
   }
   return seconds;
-}
-
-std::string ValueIn(const std::vector<std::string>& words,
-                    const std::string& name) {
-  for (const auto& word : words) {
-    if (word.starts_with(name + "=")) {
-      return word.substr(name.size() + 1);
-    }
-  }
-  return "";
 }
 
 }  // namespace ssi::workers

@@ -88,9 +88,6 @@ std::shared_ptr<const BatchSystem> MakePbs(std::vector<std::string> options,
 Result<std::string> SubmittedId(const CommandOutput& output);
 // Parses [[HOURS:]MINUTES:]SECONDS.
 std::optional<unsigned> ParseClockTime(const std::string& text);
-// Returns the value in the first word NAME=VALUE, or "".
-std::string ValueIn(const std::vector<std::string>& words,
-                    const std::string& name);
 
 }  // namespace ssi::workers
 

@@ -7,10 +7,10 @@
 
 #include <algorithm>
 #include <array>
-#include <sstream>
 
 #include "base/files.h"
 #include "base/spawn.h"
+#include "base/strings.h"
 #include "base/text_format.h"
 #include "base/unique_fd.h"
 
@@ -85,20 +85,11 @@ CommandOutput RunCommand(const std::vector<std::string>& words,
   return *std::move(output);
 }
 
-std::vector<std::string> SplitAt(const std::string& text, char separator) {
-  std::vector<std::string> fields;
-  std::istringstream stream(text);
-  for (std::string field; std::getline(stream, field, separator);) {
-    fields.push_back(field);
-  }
-  return fields;
-}
-
 std::string QuoteOutput(std::string_view text) {
   constexpr std::size_t kLongest = 500;
   text.remove_prefix(text.size() - std::min(text.size(), kLongest));
   std::string quote;
-  for (const auto& line : SplitAt(std::string(text), '\n')) {
+  for (const auto& line : SplitAt(text, '\n')) {
     quote += quote.empty() || line.empty() ? line : "; " + line;
   }
   std::ranges::replace_if(

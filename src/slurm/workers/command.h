@@ -34,8 +34,6 @@ struct CommandOutput {
 CommandOutput RunCommand(const std::vector<std::string>& words,
                          const CommandContext& context);
 
-// Keeps empty fields, except a last one.
-std::vector<std::string> SplitAt(const std::string& text, char separator);
 // Returns the end of a program's output as one line of valid UTF-8.
 std::string QuoteOutput(std::string_view text);
 

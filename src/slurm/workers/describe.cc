@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "proto/states.h"
 #include "slurm/workers/worker_directory.h"
 
 namespace ssi::workers {
@@ -10,29 +11,29 @@ namespace {
 
 constexpr double kSecondsPerHour = 3600;
 
-const char* PublicState(Job::State state) {
+WorkerState PublicState(Job::State state) {
   switch (state) {
     case Job::State::kSubmitting:
     case Job::State::kUnanswered:
-      return "submitting";
+      return WorkerState::kSubmitting;
     case Job::State::kQueued:
-      return "queued";
+      return WorkerState::kQueued;
     case Job::State::kStarting:
     case Job::State::kRejoining:
-      return "starting";
+      return WorkerState::kStarting;
     case Job::State::kRunning:
-      return "running";
+      return WorkerState::kRunning;
     case Job::State::kSuspended:
-      return "suspended";
+      return WorkerState::kSuspended;
     default:
-      return "ending";
+      return WorkerState::kEnding;
   }
 }
 
 wire::WorkerJob DescribeJob(const Job& job, double now) {
   wire::WorkerJob worker;
   worker.set_job(job.record.id());
-  worker.set_state(PublicState(job.state));
+  PutState(worker, PublicState(job.state));
   worker.set_reason(job.reason);
   worker.set_stands_by(job.state == Job::State::kQueued &&
                        !job.record.after().empty());
@@ -64,12 +65,19 @@ wire::WorkerPool Describe(const Pool& pool) {
   shown.set_max(pool.settings().max());
   shown.set_idle_seconds(pool.settings().idle_seconds());
   shown.set_time_limit(pool.settings().time_limit());
-  shown.set_state(pool.IsBeingRemoved()                  ? "removing"
-                  : record.state() == PoolRecord::PAUSED ? "paused"
-                                                         : "active");
-  shown.set_reason(pool.plan().reason +
+  PutState(shown, pool.IsBeingRemoved()                  ? PoolState::kRemoving
+                  : record.state() == PoolRecord::PAUSED ? PoolState::kPaused
+                                                         : PoolState::kActive);
+  shown.set_reason((record.state() == PoolRecord::PAUSED ? pool.DescribePause()
+                                                         : pool.plan().reason) +
                    (pool.query_error().empty() ? "" : "; ") +
                    pool.query_error());
+  if (std::ranges::any_of(pool.jobs(), [&pool](const Job& job) {
+        return job.resists_cancel ||
+               (job.record.id().empty() && !pool.query_error().empty());
+      })) {
+    shown.set_is_stuck(true);
+  }
   double cpu_seconds = record.cpu_seconds();
   for (const Job& job : pool.jobs()) {
     *shown.add_workers() = DescribeJob(job, pool.now());

@@ -6,8 +6,10 @@
 #include <fmt/ranges.h>
 
 #include "base/files.h"
+#include "proto/states.h"
+#include "slurm/sbatch_options.h"
 
-namespace ssi::batch {
+namespace ssi::workers {
 
 namespace {
 
@@ -33,13 +35,18 @@ std::uint64_t CpusOfWorker(const wire::WorkerPool& pool) {
   if (pool.cpus() > 0) {
     return pool.cpus();
   }
-  const auto options = fmt::format(" {}", fmt::join(pool.options(), " "));
   if (pool.system() == "pbs") {
-    return NumberAfter(options, {"ncpus=", "ppn="});
+    return NumberAfter(fmt::to_string(fmt::join(pool.options(), " ")),
+                       {"ncpus=", "ppn="});
   }
-  const auto each = NumberAfter(options, {" -c", " --cpus-per-task"});
-  const auto tasks =
-      NumberAfter(options, {" -n", " --ntasks", " --ntasks-per-node"});
+  const slurm::Options options =
+      slurm::SkimCommandLine({pool.options().begin(), pool.options().end()});
+  const std::uint64_t each =
+      ParseNumber<unsigned>(options.Value("cpus-per-task")).value_or(0);
+  const std::uint64_t tasks =
+      ParseNumber<unsigned>(
+          options.Value("ntasks", options.Value("ntasks-per-node")))
+          .value_or(0);
   return std::max({each, tasks, each * tasks});
 }
 
@@ -48,7 +55,7 @@ std::uint64_t FutureWorkers(const wire::WorkerPool& pool,
   const auto present = std::ranges::count_if(
       pool.workers(),
       [&](const auto& worker) { return counted.contains(worker.node()); });
-  return pool.state() == "active" && !pool.is_automatic() &&
+  return GetState(pool) == PoolState::kActive && !pool.is_automatic() &&
                  present < pool.max()
              ? static_cast<std::uint64_t>(pool.max() - present)
              : 0;
@@ -73,4 +80,4 @@ FutureSlots FutureSlotsOf(const wire::NodesResponse& cluster, unsigned cpus,
   return slots;
 }
 
-}  // namespace ssi::batch
+}  // namespace ssi::workers

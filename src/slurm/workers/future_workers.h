@@ -10,7 +10,7 @@
 
 #include "proto/control.pb.h"
 
-namespace ssi::batch {
+namespace ssi::workers {
 
 struct FutureSlots {
   std::uint64_t count = 0;
@@ -21,6 +21,6 @@ struct FutureSlots {
 FutureSlots FutureSlotsOf(const wire::NodesResponse& cluster, unsigned cpus,
                           const std::set<std::string>& counted);
 
-}  // namespace ssi::batch
+}  // namespace ssi::workers
 
 #endif  // SSI_SLURM_WORKERS_FUTURE_WORKERS_H_

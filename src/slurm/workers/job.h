@@ -43,6 +43,7 @@ struct Job {
   State state = State::kSubmitting;
   double since = 0;  // in this state
   std::string reason{};
+  bool resists_cancel = false;  // the last attempt has failed
   WorkerNode node{};
   double started_at = 0;    // when a query first showed it running
   double ends_at = 0;       // 0 if not known
@@ -59,10 +60,6 @@ struct Job {
   }
   [[nodiscard]] bool IsAboutToEnd() const { return state >= State::kDeparted; }
 };
-
-// These begin the reasons that report a failure of the batch system.
-inline constexpr const char* kCancelFailed = "could not be cancelled: ";
-inline constexpr const char* kQueryFailed = "the queue cannot be read: ";
 
 // A worker that cannot reach home exits by itself a little earlier.
 inline constexpr double kJoinLimit = 360;

@@ -2,7 +2,9 @@
 #include <algorithm>
 #include <map>
 
+#include "base/environment.h"
 #include "base/files.h"
+#include "base/strings.h"
 #include "slurm/workers/batch_system.h"
 #include "slurm/workers/worker_directory.h"
 

@@ -377,20 +377,12 @@ std::string DescribeShortage(const Pool& pool, const Needs& unmet) {
                      cpus, cpus == 1 ? "" : "s");
 }
 
-// After an upgrade, the reason names the cure, and `resume` would not help.
-std::string DescribePause(const Pool& pool) {
-  const std::string& reason = pool.record().pause_reason();
-  return reason.contains("`ssictl workers add`")
-             ? reason
-             : reason + "; continue with `ssictl workers resume`";
-}
-
 // Jobs are submitted one by one, but the pool claims the needs of them all.
 void PlanSubmissions(const Pool& pool, const Demand& demand, Needs& unmet,
                      Plan& plan) {
   if (pool.record().state() != PoolRecord::ACTIVE) {
     plan.reason = pool.IsBeingRemoved() ? "waiting for its jobs to end"
-                                        : DescribePause(pool);
+                                        : pool.DescribePause();
     return;
   }
   if (Needs trial = unmet; !PlaceOnNext(pool, trial)) {

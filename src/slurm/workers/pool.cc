@@ -97,6 +97,7 @@ void Pool::Enter(Job& job, Job::State state, std::string reason) const {
     job.since = now_;
   }
   job.reason = std::move(reason);
+  job.resists_cancel = false;
 }
 
 void Pool::Log(const std::string& text) {
@@ -105,6 +106,13 @@ void Pool::Log(const std::string& text) {
   entry.set_text(ValidUtf8(text));
   KeepNewest(record_.mutable_log(), kLogEntries);
   ++revision_;
+}
+
+// After an upgrade, the reason names the cure, and `resume` would not help.
+std::string Pool::DescribePause() const {
+  const std::string& reason = record_.pause_reason();
+  return IsOutdated() ? reason
+                      : reason + "; continue with `ssictl workers resume`";
 }
 
 void Pool::SetState(PoolRecord::State state, const std::string& reason) {
@@ -341,7 +349,8 @@ JobHandle Pool::BeginCancel(const Order& order) {
 void Pool::OnCancelled(const Order& order, const Status& status) {
   const auto job = Find(order.serial);
   if (!status) {
-    job->reason = kCancelFailed + status.error().message;
+    job->reason = "could not be cancelled: " + status.error().message;
+    job->resists_cancel = true;
     Log(fmt::format("job {} {}", job->record.id(), job->reason));
     return;
   }
@@ -362,7 +371,7 @@ std::vector<JobHandle> Pool::BeginQuery() {
 std::map<std::string, bool> Pool::OnListed(const Result<Listing>& listing) {
   std::map<std::string, bool> suspended;
   if (!listing) {
-    const auto error = kQueryFailed + listing.error().message;
+    const auto error = "the queue cannot be read: " + listing.error().message;
     if (std::exchange(query_error_, error) != error) {
       Log(error);
     }

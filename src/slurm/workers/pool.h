@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "base/version.h"
 #include "slurm/workers/batch_system.h"
 #include "slurm/workers/job.h"
 #include "slurm/workers/pool.pb.h"
@@ -60,6 +61,11 @@ class Pool {
   [[nodiscard]] PoolRecord Snapshot() const;
   [[nodiscard]] JobHandle HandleOf(const Job& job) const;
   [[nodiscard]] bool IsBeingRemoved() const;
+  [[nodiscard]] std::string DescribePause() const;
+  // Whether its workers would run another release.
+  [[nodiscard]] bool IsOutdated() const {
+    return settings().release() != SSI_VERSION;
+  }
 
   void SetState(PoolRecord::State state, const std::string& reason);
   void Configure(Settings settings);

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "base/files.h"
+#include "base/strings.h"
 #include "slurm/workers/batch_system.h"
 #include "slurm/workers/slurm_options.h"
 #include "slurm/workers/worker_directory.h"
@@ -78,14 +79,15 @@ class Slurm final : public BatchSystem {
  public:
   Slurm(std::vector<std::string> options, CommandContext context)
       : options_(std::move(options)), context_(std::move(context)) {
-    auto read = ReadSlurmOptions(options_, context_.environment);
-    if (read && !(*read)["clusters"].empty()) {
-      context_.environment.push_back("SLURM_CLUSTERS=" + (*read)["clusters"]);
+    auto read = ReadPoolOptions(options_, context_.environment);
+    if (read && !read->Value("clusters").empty()) {
+      context_.environment.push_back("SLURM_CLUSTERS=" +
+                                     read->Value("clusters"));
     }
   }
 
   [[nodiscard]] Result<CheckedOptions> Check() const override {
-    SSI_ASSIGN(auto options, ReadSlurmOptions(options_, context_.environment));
+    SSI_ASSIGN(auto options, ReadPoolOptions(options_, context_.environment));
     // With --wrap, sbatch rejects any word that it would take for the script.
     auto words = Sbatch("ssi");
     words.insert(words.begin() + 1, {"--test-only", "--wrap=true"});
@@ -98,8 +100,8 @@ class Slurm final : public BatchSystem {
       return Fail(ErrorCode::kInvalid,
                   "a worker has one node, but these options ask for {}", nodes);
     }
-    if (options["partition"].empty()) {
-      options["partition"] = WordAfter(test.err, " in partition ");
+    if (options.Value("partition").empty()) {
+      options.Set("partition", {WordAfter(test.err, " in partition "), ""});
     }
     return CheckTimeLimit(options);
   }
@@ -149,12 +151,12 @@ class Slurm final : public BatchSystem {
 
   // sbatch accepts a time above the partition's limit, and the job then waits
   // for ever.
-  Result<CheckedOptions> CheckTimeLimit(SlurmOptions& options) const {
-    const auto wanted = RequestedTime(options["time"]);
-    const std::string& least =
-        options[options["time-min"].empty() ? "time" : "time-min"];
+  Result<CheckedOptions> CheckTimeLimit(const slurm::Options& options) const {
+    const auto wanted = RequestedTime(options.Value("time"));
+    const std::string least =
+        options.Value(options.Value("time-min").empty() ? "time" : "time-min");
     std::string problem;
-    for (const auto& name : SplitAt(options["partition"], ',')) {
+    for (const auto& name : SplitAt(options.Value("partition"), ',')) {
       const auto shown = RunCommand(
           {"scontrol", "--all", "show", "partition", name}, context_);
       const std::string limit = WordAfter(shown.out, " MaxTime=");
@@ -187,9 +189,10 @@ class Slurm final : public BatchSystem {
 
   // Without --qos, a job gets the default of the user's association, or its
   // only QOS, or "normal". Without --account, any association may apply.
-  [[nodiscard]] std::vector<std::string> QosOfJob(SlurmOptions& options) const {
-    if (!options["qos"].empty()) {
-      return SplitAt(options["qos"], ',');
+  [[nodiscard]] std::vector<std::string> QosOfJob(
+      const slurm::Options& options) const {
+    if (!options.Value("qos").empty()) {
+      return SplitAt(options.Value("qos"), ',');
     }
     const std::string user =
         QuoteOutput(RunCommand({"id", "-un"}, context_).out);
@@ -200,8 +203,8 @@ class Slurm final : public BatchSystem {
     std::vector<std::string> names;
     for (const auto& line : SplitAt(shown.out, '\n')) {
       const auto fields = SplitAt(line + "|", '|');
-      if (fields.size() == 3 &&
-          (options["account"].empty() || options["account"] == fields[0])) {
+      if (fields.size() == 3 && (options.Value("account").empty() ||
+                                 options.Value("account") == fields[0])) {
         names.push_back(!fields[1].empty()        ? fields[1]
                         : fields[2].contains(',') ? "normal"
                                                   : fields[2]);

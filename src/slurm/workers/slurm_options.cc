@@ -2,20 +2,19 @@
 
 #include <algorithm>
 #include <array>
-#include <string_view>
 
+#include "base/environment.h"
 #include "base/files.h"
+#include "slurm/sbatch_options.h"
 #include "slurm/workers/batch_system.h"
 
 namespace ssi::workers {
 
 namespace {
 
-struct SbatchOption {
-  std::string_view name;
-  char letter;
-  const char* variable;
-  const char* objection;  // null if it is allowed
+struct Objection {
+  const char* option;
+  const char* reason;
 };
 
 constexpr const char* kOwnLog =
@@ -24,101 +23,51 @@ constexpr const char* kNoJobId = "sbatch would not answer with a job id";
 constexpr const char* kOneNode =
     "a worker is one job on one node, and --max sets their number";
 
-constexpr auto kSbatchOptions = std::to_array<SbatchOption>({
-    {"time", 't', "SBATCH_TIMELIMIT", nullptr},
-    {"time-min", 0, "", nullptr},
-    {"partition", 'p', "SBATCH_PARTITION", nullptr},
-    {"qos", 'q', "SBATCH_QOS", nullptr},
-    {"account", 'A', "SBATCH_ACCOUNT", nullptr},
-    {"nodes", 'N', "", nullptr},
-    {"clusters", 'M', "SLURM_CLUSTERS", nullptr},
-    {"clusters", 'M', "SBATCH_CLUSTERS", nullptr},
-    {"array", 'a', "SBATCH_ARRAY_INX", kOneNode},
-    {"job-name", 'J', "SBATCH_JOB_NAME", "ssi finds its jobs by their names"},
-    {"output", 'o', "SBATCH_OUTPUT", kOwnLog},
-    {"error", 'e', "SBATCH_ERROR", kOwnLog},
-    {"chdir", 'D', "", "a worker runs in the pool's directory (--dir)"},
-    {"wrap", 0, "", "ssi writes the job script"},
-    {"requeue", 0, "SBATCH_REQUEUE", "ssi replaces a preempted worker itself"},
-    {"uid", 0, "", "workers must be your own jobs"},
-    {"wait", 'W', "SBATCH_WAIT", kNoJobId},
-    {"quiet", 'Q', "", kNoJobId},
-    {"test-only", 0, "", kNoJobId},
-    {"help", 'h', "", kNoJobId},
-    {"usage", 0, "", kNoJobId},
-    {"version", 'V', "", kNoJobId},
+constexpr auto kObjections = std::to_array<Objection>({
+    {"array", kOneNode},
+    {"job-name", "ssi finds its jobs by their names"},
+    {"output", kOwnLog},
+    {"error", kOwnLog},
+    {"chdir", "a worker runs in the pool's directory (--dir)"},
+    {"wrap", "ssi writes the job script"},
+    {"requeue", "ssi replaces a preempted worker itself"},
+    {"uid", "workers must be your own jobs"},
+    {"wait", kNoJobId},
+    {"quiet", kNoJobId},
+    {"test-only", kNoJobId},
+    {"help", kNoJobId},
+    {"usage", kNoJobId},
+    {"version", kNoJobId},
 });
-
-// Returns the option that `word` names, or the end of the table, and the
-// position of a value within the word.
-std::pair<const SbatchOption*, std::size_t> FindSbatchOption(
-    const std::string& word) {
-  if (word.starts_with("--")) {
-    const auto end = std::min(word.find('='), word.size());
-    const auto name = word.substr(2, end - 2);  // may be abbreviated
-    return {std::ranges::find_if(kSbatchOptions,
-                                 [&name](const SbatchOption& option) {
-                                   return option.name.starts_with(name);
-                                 }),
-            end + 1};
-  }
-  const auto at = word.find_first_not_of("HOsv", 1);  // these take no value
-  if (!word.starts_with('-') || at == std::string::npos) {
-    return {kSbatchOptions.end(), 0};
-  }
-  return {std::ranges::find(kSbatchOptions, word[at], &SbatchOption::letter),
-          at + 1};
-}
-
-Result<SlurmOptions> ReadSbatchVariables(
-    const std::vector<std::string>& environment) {
-  SlurmOptions options;
-  for (const auto& option : kSbatchOptions) {
-    const std::string prefix = std::string(option.variable) + "=";
-    if (std::ranges::none_of(environment, [&prefix](const auto& entry) {
-          return entry.starts_with(prefix);
-        })) {
-      continue;
-    }
-    if (option.objection != nullptr) {
-      return Fail(ErrorCode::kInvalid, "unset {} (--{}): {}", option.variable,
-                  option.name, option.objection);
-    }
-    options[std::string(option.name)] = ValueIn(environment, option.variable);
-  }
-  return options;
-}
 
 }  // namespace
 
-Result<SlurmOptions> ReadSlurmOptions(
-    const std::vector<std::string>& words,
-    const std::vector<std::string>& environment) {
-  SSI_ASSIGN(SlurmOptions options, ReadSbatchVariables(environment));
-  for (std::size_t i = 0; i < words.size(); ++i) {
-    const std::string& word = words[i];
+Result<slurm::Options> ReadPoolOptions(const slurm::Words& words,
+                                       const slurm::Words& environment) {
+  for (const std::string& word : words) {
     if (word == ":" || word == "--") {
       return Fail(ErrorCode::kInvalid, "omit \"{}\": {}", word, kOneNode);
     }
-    const auto [option, value_at] = FindSbatchOption(word);
-    if (option == kSbatchOptions.end()) {
-      continue;
-    }
-    if (option->objection != nullptr) {
-      return Fail(ErrorCode::kInvalid, "omit {} (--{}): {}", word, option->name,
-                  option->objection);
-    }
-    if (value_at < word.size()) {
-      options[std::string(option->name)] = word.substr(value_at);
-    } else if (i + 1 < words.size()) {
-      options[std::string(option->name)] = words[++i];
+  }
+  slurm::Options options;
+  options.Set("clusters", {ValueIn(environment, "SLURM_CLUSTERS"), ""});
+  options.Override(slurm::ReadVariables(environment));
+  options.Override(slurm::SkimCommandLine(words));
+  for (const auto& [name, reason] : kObjections) {
+    if (options.Has(name)) {
+      const std::string& variable = options.by_name.at(name).source;
+      return variable.empty()
+                 ? Fail(ErrorCode::kInvalid, "omit --{}: {}", name, reason)
+                 : Fail(ErrorCode::kInvalid, "unset {} (--{}): {}", variable,
+                        name, reason);
     }
   }
-  if (const auto& nodes = options["nodes"];
+  if (const auto nodes = options.Value("nodes");
       !nodes.empty() && nodes != "1" && nodes != "1-1") {
     return Fail(ErrorCode::kInvalid, "omit --nodes={}: {}", nodes, kOneNode);
   }
-  if (options["clusters"].contains(',') || options["clusters"] == "all") {
+  if (const auto clusters = options.Value("clusters");
+      clusters.contains(',') || clusters == "all") {
     return Fail(ErrorCode::kInvalid, "--clusters: add a pool for each cluster");
   }
   return options;

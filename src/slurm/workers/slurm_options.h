@@ -4,20 +4,15 @@
 #define SSI_SLURM_WORKERS_SLURM_OPTIONS_H_
 
 #include <limits>
-#include <map>
 #include <optional>
 #include <string>
-#include <vector>
 
-#include "base/result.h"
+#include "slurm/options.h"
 
 namespace ssi::workers {
 
-// Values by long option name, such as "time".
-using SlurmOptions = std::map<std::string, std::string>;
-Result<SlurmOptions> ReadSlurmOptions(
-    const std::vector<std::string>& words,
-    const std::vector<std::string>& environment);
+Result<slurm::Options> ReadPoolOptions(const slurm::Words& words,
+                                       const slurm::Words& environment);
 
 inline constexpr unsigned kUnlimited = std::numeric_limits<unsigned>::max();
 // Returns seconds, for any format of `sbatch --time`.

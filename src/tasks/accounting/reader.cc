@@ -1,7 +1,5 @@
 #include "tasks/accounting/reader.h"
 
-#include <sys/utsname.h>
-
 #include <algorithm>
 #include <csignal>
 #include <filesystem>
@@ -14,7 +12,9 @@
 #include "base/clock.h"
 #include "base/files.h"
 #include "base/state_dirs.h"
+#include "base/this_machine.h"
 #include "tasks/accounting/files.h"
+#include "tasks/accounting/states.h"
 
 namespace ssi::accounting {
 
@@ -23,18 +23,12 @@ namespace {
 bool IsOwnerGone(const Batch& batch) {
   constexpr double kSilenceSeconds = 600;
   return batch.pid() > 0 &&
-         ((batch.host() == ThisHost() && ::kill(batch.pid(), 0) != 0) ||
+         ((batch.host() == HostName() && ::kill(batch.pid(), 0) != 0) ||
           InSeconds(SystemClock().Real()) - batch.updated_at() >
               kSilenceSeconds);
 }
 
 }  // namespace
-
-std::string ThisHost() {
-  utsname names{};
-  ::uname(&names);
-  return ValidUtf8(names.nodename);
-}
 
 std::optional<StoredBatch> ReadSummary(const std::string& path) {
   StoredBatch stored{path, {}};
@@ -43,8 +37,8 @@ std::optional<StoredBatch> ReadSummary(const std::string& path) {
       batch.state().empty()) {
     return std::nullopt;
   }
-  if (batch.state() == "active" && IsOwnerGone(batch)) {
-    batch.set_state("stopped");
+  if (GetState(batch) == BatchState::kActive && IsOwnerGone(batch)) {
+    PutState(batch, BatchState::kStopped);
     batch.clear_waits_for();
   }
   return stored;
@@ -64,11 +58,12 @@ void ForEachTask(const StoredBatch& stored,
   }
   const double now = InSeconds(SystemClock().Real());
   for (Task task : live.tasks()) {
-    if (task.state() == "running" && stored.batch.state() == "active") {
+    if (GetState(task) == TaskState::kRunning &&
+        GetState(stored.batch) == BatchState::kActive) {
       task.set_run_seconds(task.run_seconds() +
                            std::max(0.0, now - task.as_of()));
-    } else if (task.state() == "running") {
-      task.set_state("stopped");
+    } else if (GetState(task) == TaskState::kRunning) {
+      PutState(task, TaskState::kStopped);
       task.set_cause("its ssirun is gone; a direct task may still run");
     }
     visit(std::move(task));
@@ -102,7 +97,8 @@ void ForgetOldBatches() {
   std::map<std::string, int> seen;
   for (const auto& [path, batch] : batches) {
     std::error_code error;
-    if (batch.state() != "active" && ++seen[batch.state()] > kRemembered) {
+    if (GetState(batch) != BatchState::kActive &&
+        ++seen[batch.state()] > kRemembered) {
       std::filesystem::remove_all(path, error);
     }
   }

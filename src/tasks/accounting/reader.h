@@ -27,8 +27,6 @@ std::vector<StoredBatch> ListBatches();
 // Keeps the active ones, and the newest of those that have ended or stopped.
 void ForgetOldBatches();
 
-std::string ThisHost();
-
 }  // namespace ssi::accounting
 
 #endif  // SSI_TASKS_ACCOUNTING_READER_H_

@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/files.h"
 #include "base/text_format.h"
+#include "tasks/accounting/states.h"
 
 namespace ssi::accounting {
 
@@ -42,15 +43,17 @@ std::string Headline(const Batch& batch, double now) {
       batch.id().empty()
           ? fmt::format("{} in {}", batch.name(), batch.directory())
           : fmt::format("{} {}", batch.id(), batch.name());
-  return Printable(fmt::format(
-      "{}: {}{}", what, CountsText(batch.counts()),
-      batch.state() == "active" ? ""
-                                : fmt::format("; {} {}", batch.state(),
-                                              Ago(batch.updated_at(), now))));
+  return Printable(
+      fmt::format("{}: {}{}", what, CountsText(batch.counts()),
+                  GetState(batch) == BatchState::kActive
+                      ? ""
+                      : fmt::format("; {} {}", batch.state(),
+                                    Ago(batch.updated_at(), now))));
 }
 
 std::string Advice(const Batch& batch) {
-  if (batch.state() == "stopped" && !batch.resume_command().empty()) {
+  if (GetState(batch) == BatchState::kStopped &&
+      !batch.resume_command().empty()) {
     return "continue with: " + batch.resume_command();
   }
   if (!batch.waits_for().empty()) {
@@ -64,7 +67,8 @@ std::string Advice(const Batch& batch) {
 using TaskRow = std::array<std::string, 9>;
 
 TaskRow RowOf(const Task& task, double now) {
-  const bool has_cause = !task.cause().empty() && task.state() != "waiting";
+  const bool has_cause =
+      !task.cause().empty() && GetState(task) != TaskState::kWaiting;
   return {
       OrDash(task.id()),
       task.state(),
@@ -103,8 +107,8 @@ std::string StatusText(const Batches& batches, double now) {
   int omitted = 0;
   for (const Batch& batch : batches.batches() | std::views::reverse) {
     const Counts& counts = batch.counts();
-    const bool has_begun =
-        batch.state() == "active" && counts.running() + counts.saved() > 0;
+    const bool has_begun = GetState(batch) == BatchState::kActive &&
+                           counts.running() + counts.saved() > 0;
     if (++seen[has_begun ? "begun" : batch.state()] <= kShownOfEachState) {
       const std::string advice = Printable(Advice(batch));
       text.insert(
@@ -156,7 +160,8 @@ std::string TasksTable(const Batches& batches, double now) {
 std::string ExplainTask(const Batch& batch, const Task& task, double now) {
   const TaskRow row = RowOf(task, now);
   std::string text = Printable(
-      fmt::format("task {} ({}): {}{}{}", task.id(), task.name(), task.state(),
+      fmt::format("{} {} ({}): {}{}{}", batch.id().empty() ? "task" : "job",
+                  task.id(), task.name(), task.state(),
                   task.cause().empty() ? "" : ": ", task.cause()));
   text += fmt::format("\nof {}\n", Headline(batch, now));
   if (task.starts() > 0) {

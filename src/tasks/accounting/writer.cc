@@ -65,9 +65,9 @@ void Writer::Write(Batch batch) {
   written_hash_ = ReplaceRecord(directory_ + kSummaryFile, batch) ? hash : 0;
 }
 
-std::uint32_t CountTasks(const Batch& batch, const char* state) {
+std::uint32_t CountTasks(const Batch& batch, TaskState state) {
   return static_cast<std::uint32_t>(
-      std::ranges::count(batch.tasks(), state, &Task::state));
+      std::ranges::count(batch.tasks(), state, GetState<Task>));
 }
 
 void AddEvent(Task& task, const std::string& kind, const std::string& node,

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "tasks/accounting/accounting.pb.h"
+#include "tasks/accounting/states.h"
 
 namespace ssi::accounting {
 
@@ -25,7 +26,7 @@ class Writer {
   double written_at_ = 0;
 };
 
-std::uint32_t CountTasks(const Batch& batch, const char* state);
+std::uint32_t CountTasks(const Batch& batch, TaskState state);
 
 // Appends an event, and drops old ones, checkpoints first.
 void AddEvent(Task& task, const std::string& kind, const std::string& node,

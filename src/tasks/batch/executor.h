@@ -27,6 +27,7 @@ struct Task {
   std::uint32_t attempt = 0;  // the number of results recorded for `id` so far
   std::uint64_t line_number = 0;  // in the task file; 0 for a single command
   std::string line;
+  std::string name{};  // for messages, if it is not "line N"
 };
 
 // Output that an executor has collected: bytes `begin` to `end` of the file

@@ -6,6 +6,7 @@
 
 #include "base/exit_status.h"
 #include "base/utf8.h"
+#include "tasks/accounting/states.h"
 #include "tasks/batch/user_signals.h"
 
 namespace ssi::batch {
@@ -36,12 +37,17 @@ void DescribeResult(const TaskResult& result, accounting::Task& record) {
   const int status = WaitStatusOfCommand(result);
   record.set_exit_status(WIFSIGNALED(status) ? kBySignal + WTERMSIG(status)
                                              : WEXITSTATUS(status));
+  record.set_exited(result.outcome == TaskResult::Outcome::kExited &&
+                    result.error.empty() && WIFEXITED(status));
   record.set_run_seconds(InSeconds(result.run_time));
   if (result.outcome == TaskResult::Outcome::kCancelled) {
-    record.set_state(record.checkpointed_at() > 0 ? "saved" : "stopped");
+    PutState(record, record.checkpointed_at() > 0
+                         ? accounting::TaskState::kSaved
+                         : accounting::TaskState::kStopped);
     record.set_cause("its batch was stopped");
   } else {
-    record.set_state(Succeeded(result) ? "done" : "failed");
+    PutState(record, Succeeded(result) ? accounting::TaskState::kDone
+                                       : accounting::TaskState::kFailed);
     record.set_cause(Succeeded(result) ? "" : ValidUtf8(OutcomeText(result)));
   }
 }

@@ -8,8 +8,10 @@
 #include "base/paths.h"
 #include "base/shell_quote.h"
 #include "base/state_dirs.h"
+#include "base/this_machine.h"
 #include "tasks/accounting/files.h"
 #include "tasks/accounting/reader.h"
+#include "tasks/accounting/states.h"
 #include "tasks/batch/journal/journal_file.h"
 #include "tasks/batch/outcome.h"
 #include "tasks/batch/script.h"
@@ -25,12 +27,12 @@ constexpr std::uint32_t kRecordedLines = 10'000;
 constexpr double kShortestRecordedCommand = 10;
 constexpr Nanos kRecordInterval = std::chrono::milliseconds(900);
 
-accounting::Task RecordOf(const Task& task, const char* state) {
+accounting::Task RecordOf(const Task& task, accounting::TaskState state) {
   accounting::Task record;
   record.set_key(static_cast<std::uint32_t>(task.id));
   record.set_line(static_cast<std::uint32_t>(task.line_number));
   record.set_name(ValidUtf8(Shortened(task.line)));
-  record.set_state(state);
+  PutState(record, state);
   record.set_starts(task.attempt);
   return record;
 }
@@ -44,7 +46,7 @@ accounting::Batch RecordOf(const Options& options) {
                                : Shortened(LineOfCommand(options.command))));
   batch.set_directory(ValidUtf8(directory));
   batch.set_started_at(InSeconds(SystemClock().Real()));
-  batch.set_host(accounting::ThisHost());
+  batch.set_host(HostName());
   batch.set_pid(::getpid());
   if (batch.name() != "-") {
     batch.set_resume_command(ValidUtf8(fmt::format(
@@ -77,13 +79,15 @@ Recorder::Recorder(const Options& options, const Queue& queue)
       writer_(path_) {}
 
 void Recorder::OnTaken(const Task& task) {
-  accounting::Task& record = live_[task.id] = RecordOf(task, "running");
+  accounting::Task& record = live_[task.id] =
+      RecordOf(task, accounting::TaskState::kRunning);
   record.set_starts(task.attempt + 1);
   record.set_as_of(InSeconds(SystemClock().Real()));
 }
 
 void Recorder::Add(const accounting::Task& task) {
-  if ((++added_[task.state()] <= kRecordedLines && task.state() != "done") ||
+  if ((++added_[GetState(task)] <= kRecordedLines &&
+       GetState(task) != accounting::TaskState::kDone) ||
       task.key() <= kRecordedLines) {
     writer_.Add(task);
   }
@@ -96,7 +100,7 @@ void Recorder::OnEnded(std::uint64_t id, const TaskResult& result,
     executor.DescribeTask(record);
     DescribeResult(result, record);
     if (will_retry) {
-      record.set_state("waiting");
+      PutState(record, accounting::TaskState::kWaiting);
     }
     Add(record);
   }
@@ -111,7 +115,7 @@ void Recorder::Open(Executor& executor) {
   queue_.ForEachUndone([&](const Task& task, Queue::State state) {
     if (task.id <= kRecordedLines &&
         (state == Queue::State::kWaiting || state == Queue::State::kNotRun)) {
-      accounting::Task record = RecordOf(task, "waiting");
+      accounting::Task record = RecordOf(task, accounting::TaskState::kWaiting);
       executor.DescribeTask(record);
       writer_.Add(record);
     }
@@ -120,7 +124,7 @@ void Recorder::Open(Executor& executor) {
 
 void Recorder::Write(const Counts& counts, Executor& executor, bool is_final) {
   const Nanos now = SystemClock().Real();
-  const std::uint32_t saved = added_["saved"];
+  const std::uint32_t saved = added_[accounting::TaskState::kSaved];
   const bool is_short =
       !options_.command.empty() && !options_.resume && saved == 0 &&
       InSeconds(now) - batch_.started_at() < kShortestRecordedCommand;
@@ -136,18 +140,20 @@ void Recorder::Write(const Counts& counts, Executor& executor, bool is_final) {
     executor.DescribeTask(*batch.add_tasks() = record);
   }
   // The queue takes a line that was stopped for a failed one.
-  const std::size_t stopped =
-      std::min<std::size_t>(counts.failed, saved + added_["stopped"]);
+  const std::size_t stopped = std::min<std::size_t>(
+      counts.failed, saved + added_[accounting::TaskState::kStopped]);
   accounting::Counts& shown = *batch.mutable_counts();
   shown.set_done(static_cast<std::uint32_t>(counts.done));
   shown.set_failed(static_cast<std::uint32_t>(counts.failed - stopped));
-  shown.set_running(CountTasks(batch, "running"));
-  shown.set_saved(CountTasks(batch, "saved") + saved);
+  shown.set_running(CountTasks(batch, accounting::TaskState::kRunning));
+  shown.set_saved(CountTasks(batch, accounting::TaskState::kSaved) + saved);
   const std::size_t unfinished = counts.all() - shown.done() - shown.failed();
   shown.set_waiting(static_cast<std::uint32_t>(
       unfinished -
       std::min<std::size_t>(unfinished, shown.running() + shown.saved())));
-  batch.set_state(!is_final ? "active" : unfinished > 0 ? "stopped" : "ended");
+  PutState(batch, !is_final        ? accounting::BatchState::kActive
+                  : unfinished > 0 ? accounting::BatchState::kStopped
+                                   : accounting::BatchState::kEnded);
   writer_.Write(std::move(batch));
 }
 

@@ -36,7 +36,7 @@ class Recorder {
   std::string path_;
   accounting::Writer writer_;
   std::map<std::uint64_t, accounting::Task> live_;
-  std::map<std::string, std::uint32_t> added_;  // by state
+  std::map<accounting::TaskState, std::uint32_t> added_;
   std::optional<Nanos> written_at_;
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "balancer/switches.h"
+#include "proto/states.h"
 
 namespace ssi::batch {
 
@@ -13,7 +14,7 @@ std::size_t SlotsOfOther(const wire::NodeStatus& node, std::size_t cpus_each) {
       static_cast<std::size_t>(std::max(1, node.info().cpus_size())) /
       cpus_each;
   std::uint32_t switches = node.load().switches();
-  if (node.state() != "up") {
+  if (GetState(node) != NodeState::kUp) {
     return 0;
   }
   // The guests that fill the node may be jobs of this batch.

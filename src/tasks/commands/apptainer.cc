@@ -129,7 +129,7 @@ Result<int> RunApptainer(const std::string& name, Words arguments,
   constexpr int kNotFound = 127;
   ::prctl(PR_SET_NAME, checkpoint::kContainerClientName);
   environment = WithRealContainers(std::move(environment));
-  const std::string program = FindProgram(name, environment);
+  const std::string program = FindProgram(name, SearchPathOf(environment));
   if (program.empty()) {
     PrintTo(STDERR_FILENO, name + ": command not found\n");
     return kNotFound;

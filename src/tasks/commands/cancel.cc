@@ -9,9 +9,9 @@
 #include <thread>
 
 #include "base/files.h"
+#include "base/strings.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
-#include "slurm/workers/command.h"
 #include "tasks/job/signal_names.h"
 
 namespace ssi::tasks {
@@ -28,8 +28,7 @@ struct TaskProcess {
 // on when its program dies.
 std::vector<TaskProcess> ProcessesOfTask(const OwnJob& job) {
   const auto read = [](pid_t pid) {
-    return workers::SplitAt(ReadProc(HostPid{pid}, "environ").value_or(""),
-                            '\0');
+    return SplitAt(ReadProc(HostPid{pid}, "environ").value_or(""), '\0');
   };
   const std::string mark = job.Get(kStepsVariable);
   std::vector<TaskProcess> found;
@@ -67,9 +66,9 @@ void KillAfterGracePeriod(const OwnJob& job) {
 }
 
 // `step` is empty for the whole job.
-Status SignalTask(const OwnJob& job, const ParsedOptions& options,
+Status SignalTask(const OwnJob& job, const slurm::Options& options,
                   const std::string& step) {
-  SSI_ASSIGN(const int signal, SignalNamed(options.Get(
+  SSI_ASSIGN(const int signal, SignalNamed(options.Value(
                                    "signal", step.empty() ? "TERM" : "KILL")));
   const bool cancels =
       step.empty() && (!options.Has("signal") || signal == SIGKILL);
@@ -98,10 +97,11 @@ Result<int> RunCancel(const OwnJob& job, const std::string& name,
   if (std::ranges::none_of(arguments, is_own)) {
     return ExecuteRealCommand(job, name, arguments);
   }
-  SSI_ASSIGN(const auto options,
-             ParseOptions("s,signal= b,batch f,full H,hurry Q,quiet v,verbose "
-                          "u,user= me M,clusters= W,wait=",
-                          arguments));
+  SSI_ASSIGN(
+      const auto options,
+      ParseArguments("s,signal= b,batch f,full H,hurry Q,quiet v,verbose "
+                     "u,user= me M,clusters= W,wait=",
+                     arguments));
   int status = 0;
   if (!std::ranges::all_of(options.operands, is_own)) {
     std::erase_if(arguments, is_own);

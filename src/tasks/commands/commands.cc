@@ -8,6 +8,7 @@
 #include <fstream>
 
 #include "base/clock.h"
+#include "base/wording.h"
 #include "tasks/commands/apptainer.h"
 #include "tasks/commands/cancel.h"
 #include "tasks/commands/job_queries.h"
@@ -49,9 +50,8 @@ Result<int> RequeueTask(const OwnJob& job) {
   const auto host = static_cast<pid_t>(job.Number(kRequeueVariable));
   if (host == 0) {
     return Fail(ErrorCode::kUnsupported,
-                "job {} is a task of ssi, which can be requeued only under "
-                "`ssirun --requeue`",
-                job.id());
+                "job {} runs under ssi, and can be requeued only if you {}",
+                job.id(), AdviceFor(Remedy::kSaveItself));
   }
   if (::sigqueue(host, RequeueSignal(),
                  {.sival_int = static_cast<int>(job.Number("SSI_TASK"))}) !=
@@ -65,6 +65,9 @@ Result<int> RequeueTask(const OwnJob& job) {
 
 Result<int> DispatchCommand(const std::string& name, const Words& arguments) {
   const OwnJob job{OwnEnvironment()};
+  SetTypedCommand(job.Get(kOriginalVariable).empty()
+                      ? TypedCommand::kSsirunDirect
+                      : TypedCommand::kSsibatch);
   if (std::ranges::count(kContainerCommands, name) > 0) {
     return RunApptainer(name, arguments, job.environment);
   }

@@ -3,24 +3,17 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cctype>
 #include <cstdlib>
 #include <ctime>
 
 #include <fmt/ranges.h>
 
 #include "base/files.h"
-#include "slurm/workers/command.h"
+#include "base/strings.h"
 
 namespace ssi::tasks {
 
 namespace {
-
-std::string LowerCase(std::string text) {
-  std::ranges::transform(text, text.begin(),
-                         [](unsigned char c) { return std::tolower(c); });
-  return text;
-}
 
 // squeue omits the leading zeros that scontrol prints.
 std::string SlurmDuration(std::int64_t seconds, bool is_padded) {
@@ -129,12 +122,11 @@ std::string FormatFields(const std::string& format,
   return line + "\n";
 }
 
-std::string SqueueFormat(const OwnJob& job, const ParsedOptions& options,
+std::string SqueueFormat(const OwnJob& job, const slurm::Options& options,
                          const std::vector<JobField>& fields) {
-  std::string format = options.Get("format");
+  std::string format = options.Value("format");
   // Each is NAME[:[.][WIDTH][SUFFIX]].
-  for (const std::string& column :
-       workers::SplitAt(options.Get("Format"), ',')) {
+  for (const std::string& column : SplitAt(options.Value("Format"), ',')) {
     const auto field = std::ranges::find(
         fields, LowerCase(column.substr(0, column.find(':'))), &JobField::name);
     std::string shape =
@@ -180,7 +172,7 @@ bool OnlyLabelsJob(const Words& words) {
 Result<std::optional<QueryAnswer>> AnswerScontrol(const OwnJob& job,
                                                   const Words& arguments,
                                                   QueryTime now) {
-  const auto options = ParseOptions(
+  const auto options = ParseArguments(
       "a,all d,details o,oneliner Q,quiet v,verbose M,clusters= local",
       arguments);
   const auto names_job = [&job](const std::string& word) {
@@ -237,11 +229,11 @@ Result<std::optional<QueryAnswer>> AnswerSqueue(const OwnJob& job,
   }
   SSI_ASSIGN(
       const auto options,
-      ParseOptions("j,jobs= h,noheader o,format= O,Format= l,long t,states= "
-                   "a,all r,array u,user= me p,partition= A,account= "
-                   "M,clusters= S,sort= n,name= local noconvert v,verbose",
-                   arguments));
-  Words ids = workers::SplitAt(options.Get("jobs"), ',');
+      ParseArguments("j,jobs= h,noheader o,format= O,Format= l,long t,states= "
+                     "a,all r,array u,user= me p,partition= A,account= "
+                     "M,clusters= S,sort= n,name= local noconvert v,verbose",
+                     arguments));
+  Words ids = SplitAt(options.Value("jobs"), ',');
   if (std::erase(ids, job.id()) == 0) {
     return std::nullopt;
   }
@@ -251,7 +243,7 @@ Result<std::optional<QueryAnswer>> AnswerSqueue(const OwnJob& job,
                          ? ""
                          : FormatFields(format, fields, &JobField::title)};
   if (std::ranges::any_of(
-          workers::SplitAt(LowerCase(options.Get("states", "all")), ','),
+          SplitAt(LowerCase(options.Value("states", "all")), ','),
           [](const std::string& state) {
             return state == "all" || state == "r" || state == "running";
           })) {
@@ -259,9 +251,9 @@ Result<std::optional<QueryAnswer>> AnswerSqueue(const OwnJob& job,
   }
   if (!ids.empty()) {
     answer.rest = {"--noheader", fmt::format("--jobs={}", fmt::join(ids, ","))};
-    for (const auto& [name, value] : options.values) {
+    for (const auto& [name, given] : options.by_name) {
       if (name != "jobs") {
-        answer.rest.push_back("--" + name + (value.empty() ? "" : "=") + value);
+        answer.rest.push_back(options.Word(name));
       }
     }
   }

@@ -9,9 +9,9 @@
 
 #include "base/files.h"
 #include "base/program_output.h"
+#include "base/strings.h"
 #include "fs/shared/file_stat.h"
 #include "fs/shared/same_file.h"
-#include "slurm/workers/command.h"
 #include "tasks/job/job_script.h"
 
 namespace ssi::tasks {
@@ -40,7 +40,7 @@ std::string LibrariesOf(const std::string& program) {
 }
 
 std::optional<MpiUse> LinkedMpi(const std::string& program) {
-  for (const std::string& line : workers::SplitAt(LibrariesOf(program), '\n')) {
+  for (const std::string& line : SplitAt(LibrariesOf(program), '\n')) {
     std::string name;
     std::string arrow;
     std::string path;
@@ -68,7 +68,7 @@ std::optional<MpiUse> FindMpiUse(const Step& step) {
   const Environment& environment = step.job.environment;
   std::optional<MpiUse> use;
   for (const std::string& word : ExpandWords(step.script.words, environment)) {
-    const std::string program = FindProgram(word, environment);
+    const std::string program = FindProgram(word, SearchPathOf(environment));
     const bool is_elf =
         !program.empty() && IsElf(Open(program, O_RDONLY).value_or(UniqueFd()));
     if (auto linked = is_elf ? LinkedMpi(program) : std::nullopt) {
@@ -100,7 +100,7 @@ MpiFamily FamilyOfLauncher(const std::string& path) {
 
 Result<Words> MpiLauncherFor(const Step& step) {
   const std::string type =
-      step.options.Get("mpi", step.job.Get("SLURM_MPI_TYPE"));
+      step.options.Value("mpi", step.job.Get("SLURM_MPI_TYPE"));
   if (step.ranks == 1 || type == "none") {
     return Words();
   }
@@ -114,7 +114,8 @@ Result<Words> MpiLauncherFor(const Step& step) {
     names.insert(names.begin(), DirectoryOf(use.library) + "/../bin/mpirun");
   }
   for (const std::string& name : names) {
-    const std::string path = FindProgram(name, step.job.environment);
+    const std::string path =
+        FindProgram(name, SearchPathOf(step.job.environment));
     const MpiFamily family = FamilyOfLauncher(path);
     if (family != MpiFamily::kNone &&
         (use.family == MpiFamily::kNone || use.family == family)) {

@@ -7,9 +7,10 @@
 
 #include "base/files.h"
 #include "base/spawn.h"
+#include "base/strings.h"
 #include "base/unique_fd.h"
+#include "base/wording.h"
 #include "fs/shared/file_stat.h"
-#include "slurm/workers/command.h"
 
 namespace ssi::tasks {
 
@@ -27,19 +28,17 @@ bool OwnJob::IsNamedBy(const std::string& word) const {
   return !word.empty() && word.substr(0, word.find('.')) == id();
 }
 
-std::string FindProgram(const std::string& name,
-                        const Environment& environment) {
-  for (const std::string& directory :
-       workers::SplitAt(ValueIn(environment, "PATH") + ":/usr/bin", ':')) {
-    std::string path = name.contains('/')
-                           ? name
-                           : (directory.empty() ? "." : directory) + "/" + name;
-    if (::access(path.c_str(), X_OK) == 0 &&
-        S_ISREG(StatFile(path).value_or(FileStat()).mode)) {
-      return path;
+Result<slurm::Options> ParseArguments(std::string_view table, Words arguments) {
+  const auto refuse = [](const slurm::BadOption& bad,
+                         slurm::Options&) -> Status {
+    if (bad.fault == slurm::BadOption::Fault::kLacksValue) {
+      return Fail(ErrorCode::kInvalid, "option {} needs a value", bad.word);
     }
-  }
-  return "";
+    return Fail(ErrorCode::kInvalid,
+                "option {} is not available in a {} of ssi{}", bad.word,
+                JobWord(), AdviceFor(Remedy::kRealCommands));
+  };
+  return slurm::ParseOptions(table, std::move(arguments), {}, refuse);
 }
 
 Result<int> Execute(const Words& command, const Environment& environment) {
@@ -51,14 +50,14 @@ Result<int> Execute(const Words& command, const Environment& environment) {
 Result<int> ExecuteRealCommand(const OwnJob& job, const std::string& name,
                                Words arguments) {
   const Environment environment = WithoutJobVariables(job.environment);
-  Environment search = environment;
   // The task may have cleared the variable that names our directory.
-  Words directories = workers::SplitAt(ValueIn(environment, "PATH"), ':');
+  Words directories = SplitAt(ValueIn(environment, "PATH"), ':');
   std::erase_if(directories, [](const std::string& directory) {
     return StatFile(directory + "/" + kWorkerFile).has_value();
   });
-  SetVariable(search, "PATH", fmt::to_string(fmt::join(directories, ":")));
-  arguments.insert(arguments.begin(), FindProgram(name, search));
+  arguments.insert(arguments.begin(),
+                   FindProgram(name, fmt::format("{}:/usr/bin",
+                                                 fmt::join(directories, ":"))));
   if (arguments.front().empty()) {
     return Fail(ErrorCode::kUnsupported, "this node has no {} in PATH", name);
   }

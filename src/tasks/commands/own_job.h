@@ -11,6 +11,8 @@
 
 namespace ssi::tasks {
 
+using slurm::Words;
+
 struct OwnJob {
   [[nodiscard]] std::string Get(std::string_view name) const {
     return ValueIn(environment, name);
@@ -24,9 +26,12 @@ struct OwnJob {
   Environment environment;
 };
 
-// Returns "" if there is no such program.
-std::string FindProgram(const std::string& name,
-                        const Environment& environment);
+inline std::string SearchPathOf(const Environment& environment) {
+  return ValueIn(environment, "PATH") + ":/usr/bin";
+}
+
+// For the commands that ssi emulates. slurm/options.h describes `table`.
+Result<slurm::Options> ParseArguments(std::string_view table, Words arguments);
 
 // These return only on an error.
 Result<int> Execute(const Words& command, const Environment& environment);

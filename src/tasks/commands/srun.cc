@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "base/files.h"
+#include "base/wording.h"
 #include "tasks/batch/script.h"
 #include "tasks/commands/mpi_launcher.h"
 #include "tasks/commands/ranks.h"
@@ -28,8 +29,8 @@ constexpr const char* kSrunHelp =
 
 // Slurm also finds a program in the working directory.
 void ResolveProgram(Words& command, const Environment& environment) {
-  if (FindProgram(command[0], environment).empty() &&
-      !FindProgram("./" + command[0], environment).empty()) {
+  if (FindProgram(command[0], SearchPathOf(environment)).empty() &&
+      !FindProgram("./" + command[0], SearchPathOf(environment)).empty()) {
     command[0].insert(0, "./");
   }
 }
@@ -50,7 +51,7 @@ Result<Rank> RankOf(const Step& step, unsigned number, const Environment& base,
     rank.label =
         fmt::format("{:>{}}: ", number, std::to_string(step.ranks - 1).size());
   }
-  if (step.ranks > 1 && step.options.Get("mpi") != "none") {
+  if (step.ranks > 1 && step.options.Value("mpi") != "none") {
     ForbidOtherMpi(launcher, rank.environment);
   }
   return rank;
@@ -106,13 +107,13 @@ Status TruncateOutputs(const Rank& rank) {
 }
 
 Result<int> RunStep(Step step, const Words& arguments) {
-  const ParsedOptions& options = step.options;
+  const slurm::Options& options = step.options;
   if (options.Has("chdir")) {
     std::error_code unused;
     SetVariable(step.job.environment, kOriginVariable,
                 std::filesystem::current_path(unused));
-    if (::chdir(options.Get("chdir").c_str()) != 0) {
-      return FailErrno(errno, "enter {}", options.Get("chdir"));
+    if (::chdir(options.Value("chdir").c_str()) != 0) {
+      return FailErrno(errno, "enter {}", options.Value("chdir"));
     }
     SetVariable(step.job.environment, "PWD",
                 std::filesystem::current_path(unused));
@@ -126,10 +127,12 @@ Result<int> RunStep(Step step, const Words& arguments) {
   SSI_ASSIGN(Words launcher, MpiLauncherFor(step));
   const unsigned wanted = step.ranks * step.cpus_per_rank;
   if (wanted > step.job_cpus && !options.Has("overcommit")) {
-    PrintTo(STDERR_FILENO,
-            fmt::format("srun: warning: the step needs {} CPUs, but its task "
-                        "has {}; give ssirun --ntasks {} --cpus {}\n",
-                        wanted, step.job_cpus, step.ranks, step.cpus_per_rank));
+    PrintTo(
+        STDERR_FILENO,
+        fmt::format(
+            "srun: warning: the step needs {} CPUs, but its {} has {}; {}\n",
+            wanted, JobWord(), step.job_cpus,
+            AdviceForSize(step.ranks, step.cpus_per_rank)));
   }
   const bool overlaps =
       options.Has("overlap") || options.Has("overcommit") ||
@@ -143,14 +146,15 @@ Result<int> RunStep(Step step, const Words& arguments) {
   std::vector<Rank> ranks(step.ranks);
   for (unsigned number = 0; Rank & rank : ranks) {
     SSI_ASSIGN(rank, RankOf(step, number++, common, MpiFamily::kNone));
-    SSI_TRY(options.Get("open-mode").starts_with('a') ? Status()
-                                                      : TruncateOutputs(rank));
+    SSI_TRY(options.Value("open-mode").starts_with('a')
+                ? Status()
+                : TruncateOutputs(rank));
   }
   if (!launcher.empty()) {
     ranks = {LauncherRank(step, std::move(launcher), arguments)};
   }
   return RunRanks(
-      ranks, {options.Get("kill-on-bad-exit", "0") != "0", step.time_limit});
+      ranks, {options.Value("kill-on-bad-exit", "0") != "0", step.time_limit});
 }
 
 }  // namespace
@@ -168,7 +172,7 @@ Result<int> RunSrun(const OwnJob& job, Words arguments) {
     return ExecuteRealCommand(job, "squeue",
                               {"--version"});  // the real srun may be hidden
   }
-  if (step.options.Has("help") || step.options.Get("mpi") == "list") {
+  if (step.options.Has("help") || step.options.Value("mpi") == "list") {
     PrintTo(STDOUT_FILENO,
             step.options.Has("help") ? kSrunHelp : "none\npmi2\npmix\n");
     return 0;

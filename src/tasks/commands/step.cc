@@ -5,6 +5,8 @@
 #include <algorithm>
 
 #include "base/files.h"
+#include "base/strings.h"
+#include "base/wording.h"
 #include "slurm/workers/command.h"
 #include "slurm/workers/slurm_options.h"
 #include "tasks/batch/shell_words.h"
@@ -35,24 +37,24 @@ constexpr std::string_view kSrunOptions =
     "sockets-per-node= threads-per-core= time-min= tmp= wckey= whole";
 
 // Returns `fallback` if the option is not given.
-Result<unsigned> CountOf(const ParsedOptions& options, const std::string& name,
+Result<unsigned> CountOf(const slurm::Options& options, const std::string& name,
                          unsigned fallback) {
   constexpr unsigned kLargest = 65535;
-  const unsigned count = ParseNumber<unsigned>(options.Get(name)).value_or(0);
+  const unsigned count = ParseNumber<unsigned>(options.Value(name)).value_or(0);
   if (options.Has(name) && (count == 0 || count > kLargest)) {
     return Fail(ErrorCode::kInvalid, "Invalid numeric value \"{}\" for --{}",
-                options.Get(name), name);
+                options.Value(name), name);
   }
   return count == 0 ? fallback : count;
 }
 
 Status SizeStep(Step& step) {
   const OwnJob& job = step.job;
-  const ParsedOptions& options = step.options;
+  const slurm::Options& options = step.options;
   const bool has_ranks = job.Number(kRanksVariable) != 0;
   step.job_cpus = std::max(job.Number("SLURM_JOB_CPUS_PER_NODE"), 1U);
   step.ranks = std::max(job.Number("SLURM_NTASKS"), 1U);
-  for (const char* name : {"tasks-per-node", "ntasks-per-node", "ntasks"}) {
+  for (const char* name : {"ntasks-per-node", "ntasks"}) {
     SSI_ASSIGN(step.ranks, CountOf(options, name, step.ranks));
   }
   // Such steps are meant to run side by side.
@@ -69,45 +71,17 @@ Status SizeStep(Step& step) {
       !options.Has("overcommit")) {
     return Fail(ErrorCode::kInvalid,
                 "Unable to create step for job {}: More processors requested "
-                "than permitted; give ssirun --ntasks {} --cpus {}",
-                job.id(), step.ranks, step.cpus_per_rank);
+                "than permitted; {}",
+                job.id(), AdviceForSize(step.ranks, step.cpus_per_rank));
   }
   return {};
-}
-
-// A field is %[WIDTH]LETTER; see "filename pattern" in srun(1).
-std::string ExpandPattern(std::string pattern,
-                          const std::map<char, std::string>& fields) {
-  if (std::erase(pattern, '\\') > 0) {
-    return pattern;
-  }
-  for (auto at = pattern.find('%'); at != std::string::npos;
-       at = pattern.find('%', at)) {
-    const auto letter = std::min(
-        pattern.find_first_not_of("0123456789", at + 1), pattern.size());
-    const auto field = fields.find(pattern[letter]);
-    if (field == fields.end()) {
-      ++at;
-      continue;
-    }
-    const unsigned width =
-        ParseNumber<unsigned>(field->second)
-            ? ParseNumber<unsigned>(pattern.substr(at + 1, letter - at - 1))
-                  .value_or(0)
-            : 0;
-    const std::string text =
-        fmt::format("{:0>{}}", field->second, std::min(width, 10U));
-    pattern.replace(at, letter + 1 - at, text);
-    at += text.size();
-  }
-  return pattern;
 }
 
 // Returns the position of `rank` in a list such as "0,2-5" or "*".
 std::optional<unsigned> OffsetInRanks(const std::string& list, unsigned rank) {
   unsigned offset = 0;
   for (const std::string& range :
-       workers::SplitAt(list == "*" ? "0-65535" : list, ',')) {
+       SplitAt(list == "*" ? "0-65535" : list, ',')) {
     const auto first = ParseNumber<unsigned>(range.substr(0, range.find('-')));
     const auto last = ParseNumber<unsigned>(range.substr(range.find('-') + 1));
     if (!first || !last) {
@@ -122,7 +96,7 @@ std::optional<unsigned> OffsetInRanks(const std::string& list, unsigned rank) {
 }
 
 Environment ExportedVariables(const Environment& all, const std::string& list) {
-  const Words items = workers::SplitAt(list, ',');
+  const Words items = SplitAt(list, ',');
   const bool has_all =
       items.empty() ||
       std::ranges::count(items, "ALL") + std::ranges::count(items, "all") > 0;
@@ -150,19 +124,19 @@ Environment ExportedVariables(const Environment& all, const std::string& list) {
 Result<Step> Step::Parse(const OwnJob& job, const Words& arguments) {
   Step step;
   step.job = job;
-  SSI_ASSIGN(step.options, ParseOptions(kSrunOptions, arguments));
-  const ParsedOptions& options = step.options;
-  if (const std::string nodes = options.Get("nodes", "1");
+  SSI_ASSIGN(step.options, ParseArguments(kSrunOptions, arguments));
+  const slurm::Options& options = step.options;
+  if (const std::string nodes = options.Value("nodes", "1");
       nodes != "1" && !nodes.starts_with("1-")) {
-    return Fail(ErrorCode::kInvalid, "a task of ssi has one node, not {}",
-                nodes);
+    return Fail(ErrorCode::kInvalid, "a {} of ssi has one node, not {}",
+                JobWord(), nodes);
   }
-  if (options.Get("jobid", job.id()) != job.id() ||
+  if (options.Value("jobid", job.id()) != job.id() ||
       std::ranges::count(options.operands, ":") > 0) {
     return Fail(ErrorCode::kUnsupported,
                 "a task of ssi can start only plain steps of its own job");
   }
-  const auto limit = workers::ParseSlurmTime(options.Get("time", "0"));
+  const auto limit = workers::ParseSlurmTime(options.Value("time", "0"));
   if (!limit) {
     return Fail(ErrorCode::kInvalid, "Invalid --time specification");
   }
@@ -173,7 +147,7 @@ Result<Step> Step::Parse(const OwnJob& job, const Words& arguments) {
 
 Environment Step::CommonEnvironment() const {
   Environment environment = ExportedVariables(
-      job.environment, options.Get("export", job.Get("SLURM_EXPORT_ENV")));
+      job.environment, options.Value("export", job.Get("SLURM_EXPORT_ENV")));
   const auto set = [&environment](std::initializer_list<const char*> names,
                                   const auto& value) {
     for (const char* name : names) {
@@ -199,7 +173,7 @@ Environment Step::CommonEnvironment() const {
   set({"SLURM_STEP_NUM_NODES"}, 1);
   set({"SLURM_STEP_NODELIST"}, "localhost");
   set({"SLURM_LAUNCH_NODE_IPADDR"}, "127.0.0.1");
-  set({"SLURM_JOB_NAME"}, options.Get("job-name", job.Get("SLURM_JOB_NAME")));
+  set({"SLURM_JOB_NAME"}, options.Value("job-name", job.Get("SLURM_JOB_NAME")));
   if (options.Has("cpus-per-task") || job.Number("SLURM_CPUS_PER_TASK") != 0) {
     set({"SLURM_CPUS_PER_TASK"}, cpus_per_rank);
   }
@@ -213,11 +187,11 @@ Environment Step::EnvironmentOf(unsigned rank, Environment base) const {
 }
 
 std::string Step::FileOf(unsigned rank, int fd) const {
-  const std::string output = options.Get("output");
-  const std::string pattern = fd == STDIN_FILENO ? options.Get("input")
+  const std::string output = options.Value("output");
+  const std::string pattern = fd == STDIN_FILENO ? options.Value("input")
                               : fd == STDOUT_FILENO
                                   ? output
-                                  : options.Get("error", output);
+                                  : options.Value("error", output);
   const auto only = ParseNumber<unsigned>(pattern);
   if (pattern == "all" || only == rank) {
     return "";
@@ -230,11 +204,12 @@ std::string Step::FileOf(unsigned rank, int fd) const {
   };
   // In Slurm the ranks open only their own files, and srun the common ones.
   const bool is_common =
-      ExpandPattern(pattern, {{'t', ""}, {'n', ""}, {'N', ""}}) == pattern;
+      slurm::ExpandPattern(pattern, {{'t', ""}, {'n', ""}, {'N', ""}}) ==
+      pattern;
   const bool ignores_chdir = options.Has("chdir") && is_common &&
                              !pattern.empty() && !pattern.starts_with('/');
   return (ignores_chdir ? job.Get(kOriginVariable) + "/" : "") +
-         ExpandPattern(
+         slurm::ExpandPattern(
              pattern,
              {{'%', "%"},
               {'j', job.id()},
@@ -244,7 +219,7 @@ std::string Step::FileOf(unsigned rank, int fd) const {
               {'n', "0"},
               {'N', "localhost"},
               {'u', value_or("SLURM_JOB_USER", job.Get("USER"))},
-              {'x', options.Get("job-name", job.Get("SLURM_JOB_NAME"))},
+              {'x', options.Value("job-name", job.Get("SLURM_JOB_NAME"))},
               {'A', value_or("SLURM_ARRAY_JOB_ID", job.id())},
               {'a', value_or("SLURM_ARRAY_TASK_ID", "4294967294")}});
 }
@@ -254,14 +229,14 @@ Result<Words> Step::CommandOf(unsigned rank,
   if (!options.Has("multi-prog")) {
     return options.operands;
   }
-  for (const std::string& line : workers::SplitAt(programs, '\n')) {
+  for (const std::string& line : SplitAt(programs, '\n')) {
     const auto words = batch::SplitShellWords(line);
     if (const auto offset = words.size() > 1
                                 ? OffsetInRanks(words[0].text, rank)
                                 : std::nullopt) {
       Words command;
       for (std::size_t i = 1; i < words.size(); ++i) {
-        command.push_back(ExpandPattern(
+        command.push_back(slurm::ExpandPattern(
             words[i].text,
             {{'t', std::to_string(rank)}, {'o', std::to_string(*offset)}}));
       }

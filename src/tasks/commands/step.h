@@ -26,7 +26,7 @@ struct Step {
                                         const std::string& programs) const;
 
   OwnJob job;
-  ParsedOptions options;
+  slurm::Options options;
   JobScript script;  // of its command
   unsigned id = 0;
   unsigned ranks = 1;

@@ -8,6 +8,7 @@
 #include "base/files.h"
 #include "base/shell_quote.h"
 #include "base/standard_streams.h"
+#include "base/this_machine.h"
 #include "checkpoint/restart/restarted_job.h"
 #include "fs/shared/file_stat.h"
 #include "tasks/batch/script.h"
@@ -90,7 +91,7 @@ BatchSetup DescribeBatch(const Options& options, const CallerPaths& caller,
   job.set_is_wanted(!options.keeps_worker_job);
   job.set_ranks(options.request.ranks);
   job.set_cpus_per_rank(options.request.cpus_per_rank);
-  job.set_submit_host(NodeName());
+  job.set_submit_host(HostName());
   setup.mutable_limits()->Add(options.limits.begin(), options.limits.end());
   if (options.submission) {
     DescribeSubmission(*options.submission, setup);

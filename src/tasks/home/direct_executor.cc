@@ -8,6 +8,7 @@
 
 #include "base/paths.h"
 #include "base/routine_timer.h"
+#include "base/wording.h"
 #include "fs/shared/same_file.h"
 #include "tasks/batch/outcome.h"
 #include "tasks/home/batch_setup.h"
@@ -277,11 +278,12 @@ bool DirectExecutor::FailIfPurged(DirectTask& task) {
     return false;
   }
   if (!options_.start_over) {
-    EndHere(task, TaskEvent::FAILED, 0,
-            fmt::format("it cannot resume: its checkpoints are gone from {}, "
-                        "as after a purge. Repeat the command with "
-                        "--start-over to begin again over its old files",
-                        DirectoryOf(context_.run.path())));
+    EndHere(
+        task, TaskEvent::FAILED, 0,
+        fmt::format("it cannot resume: its checkpoints are gone from {}, "
+                    "as after a purge. To begin again over its old files, {}",
+                    DirectoryOf(context_.run.path()),
+                    AdviceFor(Remedy::kStartOver)));
     return true;
   }
   record_.Forget(task.task.id);
@@ -566,6 +568,9 @@ void DirectExecutor::OnMessage(const Worker& worker, const ToHome& message) {
     task->usage = message.usage();
   } else if (notice.kind() == TaskNotice::WARNING) {
     reporter_.Warn(*task, notice.text());
+    if (notice.is_unsavable()) {
+      reporter_.SuggestRequeue();
+    }
   } else if (notice.kind() == TaskNotice::DETAIL) {
     reporter_.Note(*task, notice.text());
   } else if (!requests_.OnNotice(*task, notice) &&

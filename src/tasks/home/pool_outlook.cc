@@ -6,6 +6,8 @@
 #include <fmt/ranges.h>
 
 #include "base/files.h"
+#include "base/wording.h"
+#include "proto/states.h"
 
 namespace ssi::tasks {
 
@@ -19,7 +21,7 @@ constexpr Nanos kShortestFreshTime = std::chrono::seconds(10);
 std::string WhyTooSmall(const wire::WorkerPool& pool,
                         const TaskRequest& request) {
   const auto lacks = [&pool](const std::string& need, const auto& size,
-                             const char* option) {
+                             std::string_view option) {
     return fmt::format(
         "a task needs {}, and the workers of pool {} have {}: lower {}, or add "
         "larger ones with ssictl workers add",
@@ -31,7 +33,8 @@ std::string WhyTooSmall(const wire::WorkerPool& pool,
         pool.gpus(), "--gpus");
   }
   if (pool.cpus() != 0 && pool.cpus() < request.cpus()) {
-    return lacks(fmt::format("{} CPUs", request.cpus()), pool.cpus(), "--cpus");
+    return lacks(fmt::format("{} CPUs", request.cpus()), pool.cpus(),
+                 AdviceFor(Remedy::kCpus));
   }
   if (pool.memory() != 0 && pool.memory() < request.memory) {
     return lacks(FormatSize(request.memory), FormatSize(pool.memory()),
@@ -41,18 +44,19 @@ std::string WhyTooSmall(const wire::WorkerPool& pool,
 }
 
 std::string StateOfPool(const wire::WorkerPool& pool) {
-  if (pool.state() == "paused") {
+  if (GetState(pool) == PoolState::kPaused) {
     return fmt::format("pool {} is {}", pool.name(),
-                       pool.reason().starts_with("paused")
-                           ? pool.reason()
-                           : "paused (see ssictl workers resume)");
+                       pool.reason().empty()
+                           ? "paused (see ssictl workers resume)"
+                           : pool.reason());
   }
-  for (const char* state : {"starting", "queued", "suspended"}) {
+  for (const WorkerState state : {WorkerState::kStarting, WorkerState::kQueued,
+                                  WorkerState::kSuspended}) {
     const auto job =
-        std::ranges::find(pool.workers(), state, &wire::WorkerJob::state);
+        std::ranges::find(pool.workers(), state, GetState<wire::WorkerJob>);
     if (job != pool.workers().end()) {
       return fmt::format(
-          "job {} of pool {} is {}{}", job->job(), pool.name(), state,
+          "job {} of pool {} is {}{}", job->job(), pool.name(), job->state(),
           job->reason().empty() ? "" : " (" + job->reason() + ")");
     }
   }
@@ -62,7 +66,7 @@ std::string StateOfPool(const wire::WorkerPool& pool) {
 std::set<std::string> SuspendedWorkersOf(const wire::WorkerPool& pool) {
   std::set<std::string> nodes;
   for (const wire::WorkerJob& job : pool.workers()) {
-    if (job.state() == "suspended" && !job.node().empty()) {
+    if (GetState(job) == WorkerState::kSuspended && !job.node().empty()) {
       nodes.insert(job.node());
     }
   }
@@ -78,7 +82,7 @@ void PoolOutlook::OnNodes(const wire::NodesResponse& nodes, Nanos now) {
     if (pool.is_automatic()) {
       automatic_.insert(pool.tag());
     }
-    if (pool.state() != "removing" && options_.near.empty() &&
+    if (GetState(pool) != PoolState::kRemoving && options_.near.empty() &&
         MayUse(pool.tag())) {
       pools_.push_back(pool);
     }
@@ -158,7 +162,7 @@ bool PoolOutlook::Fits(const wire::WorkerPool& pool) const {
 bool PoolOutlook::ExpectsWorkerSoon() const {
   return !refusals_.AreUsedUp() &&
          std::ranges::any_of(pools_, [this](const wire::WorkerPool& pool) {
-           return pool.state() == "active" && Fits(pool);
+           return GetState(pool) == PoolState::kActive && Fits(pool);
          });
 }
 
@@ -173,8 +177,9 @@ std::string PoolOutlook::WhyUseless() const {
   return refusals_.AreUsedUp()
              ? fmt::format(
                    "{} tries in a row have failed on workers, the last on {}; "
-                   "change that, and add --resume",
-                   FailureRounds::kLimit, refusals_.reason())
+                   "change that, and {}",
+                   FailureRounds::kLimit, refusals_.reason(),
+                   AdviceFor(Remedy::kResume))
              : "";
 }
 

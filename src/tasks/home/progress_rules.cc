@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/text_format.h"
+#include "base/wording.h"
 
 namespace ssi::tasks {
 
@@ -143,8 +144,10 @@ bool TaskProgress::Fits(const NodeTerms& terms) const {
 
 std::string TaskProgress::WhyHopeless(unsigned allocations) const {
   if (runs_in_vain_ >= 2) {
-    return "two runs in a row have changed no file, so it does not save "
-           "itself: check the signal and the time in --requeue=SIGNAL@SECONDS";
+    return fmt::format(
+        "two runs in a row have changed no file, so it does not save itself: "
+        "check the signal and the time in {}=SIGNAL@SECONDS",
+        AdviceFor(Remedy::kRequeue));
   }
   if (unsaved_.outlasted >= allocations) {
     return fmt::format(

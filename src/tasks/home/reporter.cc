@@ -7,6 +7,7 @@
 
 #include "base/files.h"
 #include "base/text_format.h"
+#include "base/wording.h"
 
 namespace ssi::tasks {
 
@@ -53,17 +54,14 @@ void Reporter::Warn(DirectTask& task, const std::string& text) {
         "{}: {}{}", task.Name(), text,
         count == kMaxRepeats ? " (only -v reports this again)" : ""));
   }
-  if (text.starts_with("the task cannot be saved") ||
-      text.starts_with("not saved on")) {
-    SuggestRequeue();
-  }
 }
 
 void Reporter::SuggestRequeue() {
-  const std::string advice =
+  const std::string advice = fmt::format(
       "if the program writes checkpoints of its own, as most do that use a "
-      "GPU, run it with --requeue: it then gets a signal in time, and its "
-      "files are never rolled back";
+      "GPU, {}: it then gets a signal in time, and its files are never rolled "
+      "back",
+      AdviceFor(Remedy::kSaveItself));
   if (++repeats_[advice] == 1) {
     client_.Say(advice);
   }
@@ -77,7 +75,8 @@ void Reporter::OnStartedOver(DirectTask& task) {
 }
 
 void Reporter::Conclude() {
-  if (!started_again_.empty() && options_.command.empty()) {
+  if (!started_again_.empty() && options_.command.empty() &&
+      !options_.submission) {
     client_.Say(fmt::format(
         "{} started again from the beginning, and may have found the files of "
         "an earlier start",
@@ -118,6 +117,7 @@ void Reporter::OnRequeued(DirectTask& task, const TaskEvent& end) {
 void Reporter::OnNotSaved(DirectTask& task, const std::string& reason) {
   if (std::exchange(task.not_saved, reason) != reason) {
     Warn(task, fmt::format("not saved on {}: {}", task.node, reason));
+    SuggestRequeue();
   }
 }
 
@@ -174,7 +174,9 @@ void Reporter::Look(const std::string& shortage) {
     return;
   }
   if (report_after_ == kReportDelay) {
-    SayRarely("waiting for " + shortage);
+    if (!options_.submission) {  // a submitted job's summary has that
+      SayRarely("waiting for " + shortage);
+    }
     report_after_ = kFirstReminder;
   } else {
     client_.Say("still waiting for " + shortage);

@@ -31,6 +31,7 @@ class Reporter {
   void OnStartedOver(DirectTask& task);
   void OnRequeued(DirectTask& task, const TaskEvent& end);
   void OnNotSaved(DirectTask& task, const std::string& reason);
+  void SuggestRequeue();
   void OnRefused(const std::string& node, const std::string& reason);
   void OnReady(const Worker& worker, const Welcome& welcome,
                const CallerPaths& caller);
@@ -48,7 +49,6 @@ class Reporter {
   [[nodiscard]] std::string WaitsFor(const DirectTask* task) const;
 
  private:
-  void SuggestRequeue();
   // Returns what `text` has in common with the same news of another worker.
   [[nodiscard]] std::string KindOf(std::string text,
                                    const std::string& node) const;

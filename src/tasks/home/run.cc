@@ -8,6 +8,7 @@
 #include "base/files.h"
 #include "base/paths.h"
 #include "base/shell_quote.h"
+#include "base/wording.h"
 #include "fs/shared/same_file.h"
 #include "tasks/batch/ended_run.h"
 
@@ -20,10 +21,11 @@ void EndRun(batch::Executor::Client& client, const RunDirectory& run,
             std::size_t zeros) {
   const bool has_checkpoints = run.Remove(zeros > 0);
   if (zeros > 0) {
-    client.Say(fmt::format(
-        "{} changed files: --resume undoes that before a new start",
-        zeros == 1 ? "1 unfinished task has"
-                   : fmt::format("{} unfinished tasks have", zeros)));
+    client.Say(
+        fmt::format("{} changed files: {} to undo that before a new start",
+                    zeros == 1 ? "1 unfinished task has"
+                               : fmt::format("{} unfinished tasks have", zeros),
+                    AdviceFor(Remedy::kResume)));
   }
   if (std::ranges::any_of(
           NamesIn(run.Saved()).value_or(std::vector<std::string>()),
@@ -120,33 +122,32 @@ void CloseRun(batch::Executor::Client& client, const RunDirectory& run,
   const auto saved = run.CountSaved();
   if (may_be_running) {
     client.Say(
-        "tasks on unreachable nodes may run for up to a minute more; --resume "
-        "waits for their end");
+        "tasks on unreachable nodes may run for up to a minute more; the next "
+        "run waits for their end");
   } else if (requeued > 0) {
     client.Say(fmt::format(
-        "{} requeued, with the output so far in {}: add --resume to go on",
+        "{} requeued, with the output so far in {}: {} to go on",
         requeued == 1 ? "1 task is" : fmt::format("{} tasks are", requeued),
-        run.path()));
+        run.path(), AdviceFor(Remedy::kResume)));
   } else if (!saved) {
     client.Say(saved.error().message);
   } else if (saved->checkpoints > 0) {
     const std::size_t count = saved->checkpoints + saved->zeros;
     client.Say(fmt::format(
-        "{} saved in {}: add --resume to go on from there",
+        "{} saved in {}: {} to go on from there",
         count == 1 ? "1 task is" : fmt::format("{} tasks are", count),
-        run.path()));
+        run.path(), AdviceFor(Remedy::kResume)));
   } else {
     EndRun(client, run, options.only_collects ? 0 : saved->zeros);
   }
   if (const auto failed = NamesIn(run.Failed()); failed && !failed->empty()) {
     client.Say(fmt::format(
-        "the last checkpoint of {} is kept ({}): --resume starts afresh, "
-        "--from-checkpoint goes on from there, and `ssictl clean {}` frees the "
-        "space",
+        "the last checkpoint of {} is kept ({}): {} to go on from there, or {} "
+        "to start afresh; `ssictl clean {}` frees the space",
         failed->size() == 1 ? "1 failed task"
                             : fmt::format("{} failed tasks", failed->size()),
-        FormatSize(DiskUsageOf(run.Failed())),
-        ShellQuote(DirectoryOf(run.path()))));
+        FormatSize(DiskUsageOf(run.Failed())), AdviceFor(Remedy::kResumeFailed),
+        AdviceFor(Remedy::kResume), ShellQuote(DirectoryOf(run.path()))));
   }
 }
 

@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "base/paths.h"
+#include "base/wording.h"
 #include "checkpoint/files/local_files.h"
 #include "fs/shared/same_file.h"
 #include "proto/message.h"
@@ -116,14 +117,15 @@ Result<SharingCheck::Verdict> SharingCheck::Judge(
     const auto found =
         std::ranges::find(unseen, path, &FileInquiry::Unseen::path);
     if (found != unseen.end()) {
-      return Fail(
-          ErrorCode::kDenied, "it {} {} ({})",
-          found->state == SeenFile::NO_ACCESS ? "cannot write to"
-                                              : "does not share",
-          path,
-          path == required_.front()
-              ? "work in a shared directory, or leave out --direct"
-              : "name a shared directory with --checkpoint or SSI_STATE_DIR");
+      return Fail(ErrorCode::kDenied, "it {} {} ({})",
+                  found->state == SeenFile::NO_ACCESS ? "cannot write to"
+                                                      : "does not share",
+                  path,
+                  path == required_.front()
+                      ? fmt::format("work in a shared directory{}",
+                                    AdviceFor(Remedy::kRunAtHome))
+                      : fmt::format("name a shared directory with {}",
+                                    AdviceFor(Remedy::kStateDirectory)));
     }
   }
   Verdict verdict{{}, !tmpdir_.empty()};

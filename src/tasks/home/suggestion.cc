@@ -11,6 +11,7 @@
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
 #include "proto/control_link.h"
+#include "proto/states.h"
 #include "tasks/home/worker.h"
 
 namespace ssi::tasks {
@@ -117,7 +118,7 @@ std::vector<std::string> IdleOtherNodes(const wire::NodesResponse& nodes) {
   std::vector<std::string> idle;
   for (int i = 1; i < nodes.nodes_size(); ++i) {
     const wire::NodeStatus& node = nodes.nodes(i);
-    if (node.state() == "up" &&
+    if (GetState(node) == NodeState::kUp &&
         balancer::WhyClosed(node.load().switches()).empty() &&
         std::max<double>(node.load().runnable(), node.load().guests()) <
             0.5 * node.info().cpus_size()) {

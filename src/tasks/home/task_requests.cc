@@ -10,7 +10,9 @@
 #include "job/whole/open_host.h"
 #include "migration/limits.h"
 #include "process/procfs/processes.h"
+#include "proto/states.h"
 #include "proto/task_numbers.h"
+#include "tasks/accounting/states.h"
 #include "tasks/ended_output.h"
 
 namespace ssi::tasks {
@@ -417,10 +419,10 @@ void TaskRequests::DescribeTask(accounting::Task& record) const {
   }
   record.MergeFrom(task->record);
   const bool waits = task->HasNoNode();
-  record.set_state(!waits ? "running"
+  PutState(record, !waits ? accounting::TaskState::kRunning
                    : record.checkpointed_at() > 0 || task->has_checkpoint
-                       ? "saved"
-                       : "waiting");
+                       ? accounting::TaskState::kSaved
+                       : accounting::TaskState::kWaiting);
   record.set_node(waits ? "" : task->node);
   record.set_starts(task->id.attempt() + task->id.start() +
                     (waits || task->node.empty() ? 0 : 1));
@@ -440,16 +442,18 @@ wire::ProcessStatus TaskRequests::Describe(const DirectTask& task) const {
   process.set_cpu_away(task.earlier_cpu_seconds + task.usage.cpu_seconds());
   process.set_last(task.history.empty() ? "" : task.history.back().text());
   if (task.HasNoNode()) {
-    process.set_state(task.has_checkpoint ? "saved" : "waiting");
+    PutState(process, task.has_checkpoint ? ProcessState::kSaved
+                                          : ProcessState::kWaiting);
   } else {
     const Worker* worker = workers_.Find(task.host);
     const bool is_leaving = !task.target.empty() && task.target != task.node;
-    process.set_state(
-        worker != nullptr && worker->state() != Worker::State::kReady
-            ? (workers_.pools().IsSuspended(task.node) ? "suspended"
-                                                       : "unreachable")
-        : is_leaving ? "saving"
-                     : "direct");
+    PutState(process,
+             worker != nullptr && worker->state() != Worker::State::kReady
+                 ? (workers_.pools().IsSuspended(task.node)
+                        ? ProcessState::kSuspended
+                        : ProcessState::kUnreachable)
+             : is_leaving ? ProcessState::kSaving
+                          : ProcessState::kDirect);
     process.set_where(task.node);
     process.set_host_pid(static_cast<std::uint32_t>(task.usage.pid()));
     process.set_memory(task.usage.memory());

@@ -31,7 +31,7 @@ struct DirectTask {
     return (target.empty() || target == name) && !unfit.nodes().contains(name);
   }
   [[nodiscard]] bool HasNoNode() const { return state <= State::kWaiting; }
-  // "line 3" or "the command".
+  // "line 3", "the command" or "job 12_3".
   [[nodiscard]] std::string Name() const;
   // Whether `other`, from a log, is a later start of this attempt.
   [[nodiscard]] bool IsSupersededBy(const StartId& other) const;

@@ -2,24 +2,27 @@
 
 #include <algorithm>
 
+#include "base/wording.h"
+
 namespace ssi::tasks {
 
 namespace {
 
 std::string WhyNotResumed(const DirectTask& task) {
   const TaskEvent::Obstacle obstacle = task.unfit.obstacle();
+  const std::string as_is = fmt::format("To try the files as they are, {}. ",
+                                        AdviceFor(Remedy::kResumeAsIs));
+  const std::string resume = fmt::format(
+      "When {}, {}. ",
+      obstacle == TaskEvent::NODE ? "there is a node like the one that saved it"
+                                  : "you have put that right",
+      AdviceFor(Remedy::kResume));
   return fmt::format(
-      "it cannot resume ({}: {}). Its checkpoints are kept. {}, or with "
-      "--start-over to begin again",
+      "it cannot resume ({}: {}). Its checkpoints are kept. {}{}To begin "
+      "again, {}",
       task.node, task.unfit.reason(),
-      obstacle == TaskEvent::NODE
-          ? "Repeat the command with --resume when there is a node like the "
-            "one that saved it"
-      : obstacle == TaskEvent::SURROUNDINGS
-          ? "Put that right and repeat the command with --resume, or with "
-            "--as-is to accept the files as they are"
-          : "Repeat the command with --as-is to try them with the files as "
-            "they are");
+      obstacle == TaskEvent::DAMAGE ? "" : resume,
+      obstacle == TaskEvent::NODE ? "" : as_is, AdviceFor(Remedy::kStartOver));
 }
 
 }  // namespace
@@ -141,9 +144,9 @@ std::string Triage::Review(DirectTask& task) {
   if (options_.max_runs != 0 &&
       task.runs >= task.inherited_runs + options_.max_runs) {
     return fmt::format(
-        "it has not finished in {} runs: --resume goes on, and --max-runs or "
-        "--timeout allows more",
-        options_.max_runs);
+        "it has not finished in {} runs: {} to go on; {} allows more",
+        options_.max_runs, AdviceFor(Remedy::kResume),
+        AdviceFor(Remedy::kMoreRuns));
   }
   std::string reason = task.progress.WhyHopeless(allocations_per_task_);
   if (reason.empty()) {
@@ -196,8 +199,8 @@ std::string Triage::WhyBatchFails() const {
   if (!AdmitsLines() && tasks_.all().empty()) {
     return fmt::format(
         "no more lines are started, since one after another makes no progress "
-        "({}); --resume goes on",
-        failures_.reason());
+        "({}); {} to go on",
+        failures_.reason(), AdviceFor(Remedy::kResume));
   }
   return workers_.WhyAllUseless();
 }

@@ -7,6 +7,7 @@
 
 #include "balancer/switches.h"
 #include "balancer/task_nodes.h"
+#include "proto/states.h"
 #include "slurm/workers/future_workers.h"
 
 namespace ssi::tasks {
@@ -43,7 +44,7 @@ void WorkerSet::OnNodes(const Result<wire::NodesResponse>& nodes) {
         options_.near.empty()
             ? &status != &nodes->nodes(0)
             : std::ranges::count(options_.near, info.name()) > 0;
-    if (!is_allowed || status.state() != "up" ||
+    if (!is_allowed || GetState(status) != NodeState::kUp ||
         !pools_.MayUse(info.pool_tag())) {
       continue;
     }
@@ -87,7 +88,7 @@ void WorkerSet::OnNodes(const Result<wire::NodesResponse>& nodes) {
   PreferLasting();
   const auto names = Names();
   future_slots_ = options_.near.empty()
-                      ? batch::FutureSlotsOf(
+                      ? workers::FutureSlotsOf(
                             *nodes, std::max(options_.request.size().cpus, 1U),
                             {names.begin(), names.end()})
                             .count

@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "base/paths.h"
+#include "base/wording.h"
 #include "fs/shared/same_file.h"
 #include "tasks/batch/script.h"
 #include "tasks/job/variables.h"
@@ -49,6 +50,8 @@ void RaiseLimits(const BatchSetup& setup) {
 
 Status HostContext::Adopt(const BatchSetup& given) {
   setup = given;
+  SetTypedCommand(setup.job().is_submitted() ? TypedCommand::kSsibatch
+                                             : TypedCommand::kSsirunDirect);
   run = RunDirectory(setup.run_directory());
   // A submitted job's script is beside its run directory.
   SSI_TRY(CheckTrusted(run.path()));
@@ -67,7 +70,8 @@ Status HostContext::Adopt(const BatchSetup& given) {
   can_save =
       Fail(ErrorCode::kUnsupported, "it was started without --checkpoint");
   if (setup.has_requeue()) {
-    can_save = Fail(ErrorCode::kUnsupported, "it saves itself (--requeue)");
+    can_save = Fail(ErrorCode::kUnsupported, "it saves itself ({})",
+                    AdviceFor(Remedy::kRequeue));
   } else if (setup.has_saving() && setup.gpus() > 0) {
     // Even before it opens them: its variables would name another task's.
     can_save = Fail(ErrorCode::kUnsupported, "they have GPUs");

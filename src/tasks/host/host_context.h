@@ -76,6 +76,14 @@ struct HostContext {
     notice.set_pause(pause.count());
     send(message);
   }
+  void WarnOfObstacle(std::uint64_t task, const std::string& text) const {
+    ToHome message;
+    TaskNotice& notice = *message.mutable_notice();
+    notice.set_task(task);
+    notice.set_text(text);
+    notice.set_is_unsavable(true);
+    send(message);
+  }
 };
 
 }  // namespace ssi::tasks

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/cpus.h"
+#include "base/wording.h"
 #include "checkpoint/space/containers.h"
 #include "process/procfs/private_memory.h"
 #include "process/procfs/processes.h"
@@ -184,6 +185,9 @@ TaskRelay::Hooks HostedTask::RelayHooks() {
     context_.save_rates.Learn(relay_->cost());
     context_.record(Event(TaskEvent::CHECKPOINTED));
   };
+  hooks.on_unsavable = [this](const std::string& text) {
+    context_.WarnOfObstacle(start_.id().task(), text);
+  };
   hooks.on_notice = [this](const std::string& text) {
     context_.Notify(TaskNotice::WARNING, start_.id().task(), text);
   };
@@ -339,9 +343,8 @@ void HostedTask::Tick() {
     if (const auto why = pipe.WhyBlockedFor(kFullDiskLimit); !why.empty()) {
       SetVerdict(
           TaskEvent::FAILED,
-          fmt::format(
-              "its output cannot be stored ({}): make room, and add --resume",
-              why));
+          fmt::format("its output cannot be stored ({}): make room, and {}",
+                      why, AdviceFor(Remedy::kResume)));
       Signal(SIGKILL);
       return;
     }
@@ -371,9 +374,10 @@ void HostedTask::CheckpointEarly() {
     awaits_early_checkpoint_ = false;
     if (!number && number.error().message != checkpoint::kContainerStarts &&
         saves_.OnFailed(Age(), number.error().message)) {
-      context_.Notify(
-          TaskNotice::WARNING, start_.id().task(),
-          "the task cannot be saved at present: " + number.error().message);
+      context_.WarnOfObstacle(
+          start_.id().task(),
+          fmt::format("the {} cannot be saved at present: {}", JobWord(),
+                      number.error().message));
     }
   };
   relay_->Checkpoint(on_done, TaskRelay::When::kInTurn);

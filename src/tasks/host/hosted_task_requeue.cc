@@ -1,6 +1,7 @@
 // HostedTask: a run of a task that saves itself (ssirun --requeue).
 #include <csignal>
 
+#include "base/wording.h"
 #include "fs/shared/file_stat.h"
 #include "process/procfs/threads.h"
 #include "tasks/host/hosted_task.h"
@@ -64,9 +65,11 @@ void HostedTask::SignalPrograms() {
     }
   }
   if (plan.signalled.empty() && !context_.WasSignalled()) {
-    context_.Notify(TaskNotice::WARNING, start_.id().task(),
-                    "none of its processes catches the signal of --requeue, so "
-                    "it is killed with its files as they are");
+    context_.Notify(
+        TaskNotice::WARNING, start_.id().task(),
+        fmt::format("none of its processes catches the signal of {}, so it is "
+                    "killed with its files as they are",
+                    AdviceFor(Remedy::kRequeue)));
   }
   KillAfter(Nanos(settings.notice()));
   AwaitPrograms(plan.signalled);

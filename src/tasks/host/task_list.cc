@@ -4,6 +4,7 @@
 
 #include "base/message_socket.h"
 #include "process/procfs/processes.h"
+#include "proto/states.h"
 
 namespace ssi::tasks {
 
@@ -22,7 +23,7 @@ wire::GuestMessage TaskListOf(const HostedTasks& tasks,
     process.set_job(node.job());
     process.set_home(node.home());
     process.set_where(node.node());
-    process.set_state("direct");
+    PutState(process, ProcessState::kDirect);
     process.set_guest(true);
     process.set_host_pid(static_cast<std::uint32_t>(task->child()));
     process.set_memory(context.in_allocation ? task->BytesToSave() : 0);

@@ -7,8 +7,8 @@
 
 #include "base/files.h"
 #include "base/paths.h"
+#include "base/strings.h"
 #include "fs/shared/file_stat.h"
-#include "slurm/workers/command.h"
 #include "tasks/job/variables.h"
 #include "tasks/relay/private_directories.h"
 
@@ -83,7 +83,7 @@ Status InterceptContainers(const std::string& runtime, bool may_reset_path,
       return FailErrno(errno, "create {}", link);
     }
     if (std::ranges::any_of(
-            workers::SplitAt(path, ':'), [&name](const std::string& one) {
+            SplitAt(path, ':'), [&name](const std::string& one) {
               return ::access((one + "/" + name).c_str(), X_OK) == 0;
             })) {
       SetVariable(
@@ -105,7 +105,7 @@ Environment WithRealContainers(Environment environment) {
     return text.contains(
         fmt::format("{}{}", kNodeRuntime, kContainerCommandDirectory));
   };
-  auto directories = workers::SplitAt(ValueIn(environment, "PATH"), ':');
+  auto directories = SplitAt(ValueIn(environment, "PATH"), ':');
   std::erase_if(directories, is_ours);
   SetVariable(environment, "PATH", fmt::to_string(fmt::join(directories, ":")));
   std::erase_if(environment, [&](const std::string& variable) {
@@ -118,8 +118,7 @@ std::map<std::string, std::string> SrunReplacements(
     const std::string& runtime, const std::string& search_path) {
   const std::string script = runtime + kCommandDirectory + kSrunScript;
   std::map<std::string, std::string> replacements;
-  for (const std::string& directory :
-       workers::SplitAt(search_path + ":/usr/bin", ':')) {
+  for (const std::string& directory : SplitAt(search_path + ":/usr/bin", ':')) {
     std::error_code missing;
     // A link to a file of another name may serve other commands too.
     const auto path = std::filesystem::canonical(directory + "/srun", missing);

@@ -115,7 +115,7 @@ Result<std::vector<std::string>> JobBuilder::Build(
   }
   job.script = ReadJobScript(start.script(), caller_);
   if (is_submitted_) {
-    job.script.options.clear();
+    job.script.options = {};
   }
   std::vector<std::string> warnings;
   if (gives_own_jobs()) {

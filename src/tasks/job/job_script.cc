@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <deque>
 #include <filesystem>
-#include <sstream>
 
 #include "base/files.h"
 #include "fs/shared/file_stat.h"
@@ -121,44 +120,11 @@ std::vector<ScriptText> FindScripts(const std::string& line,
   return found;
 }
 
-void ReadSbatchLine(const std::string& line,
-                    std::map<std::string, std::string>& options) {
-  const std::map<std::string, std::string> long_names = {
-      {"-a", "--array"},
-      {"-c", "--cpus-per-task"},
-      {"-G", "--gpus"},
-      {"-J", "--job-name"},
-      {"-n", "--ntasks"},
-      {"-N", "--nodes"},
-      {"--tasks-per-node", "--ntasks-per-node"}};
-  const auto words = batch::SplitShellWords(line);
-  for (std::size_t i = 0; i < words.size(); ++i) {
-    const std::string& word = words[i].text;
-    const bool is_long = word.starts_with("--");
-    std::string name = word.substr(0, is_long ? word.find('=') : 2);
-    std::string value =
-        word.substr(std::min(name.size() + (is_long ? 1 : 0), word.size()));
-    if (value.empty() && i + 1 < words.size() &&
-        !words[i + 1].text.starts_with('-')) {
-      value = words[++i].text;
-    }
-    name = long_names.contains(name) ? long_names.at(name) : name;
-    if (name.starts_with("--")) {
-      options[name.substr(2)] = value.substr(0, value.find('#'));
-    }
-  }
-}
-
 }  // namespace
 
 bool JobScript::Mentions(std::string_view word) const {
   return std::ranges::any_of(
       words, [word](const std::string& one) { return one.contains(word); });
-}
-
-std::string JobScript::Option(const std::string& name) const {
-  const auto found = options.find(name);
-  return found == options.end() ? "" : found->second;
 }
 
 JobScript ReadJobScript(const std::string& line,
@@ -167,8 +133,9 @@ JobScript ReadJobScript(const std::string& line,
                                       "profile", "bashrc",  "PATH="};
   JobScript script;
   for (const ScriptText& found : FindScripts(line, environment)) {
-    if (auto options = SbatchOptionsIn(found.text);
-        script.file.empty() || (script.options.empty() && !options.empty())) {
+    if (auto options = slurm::SkimScript(found.text);
+        script.file.empty() ||
+        (script.options.by_name.empty() && !options.by_name.empty())) {
       script.file = found.name;
       script.options = std::move(options);
     }
@@ -179,19 +146,6 @@ JobScript ReadJobScript(const std::string& line,
         [&found](const char* text) { return found.text.contains(text); });
   }
   return script;
-}
-
-std::map<std::string, std::string> SbatchOptionsIn(const std::string& text) {
-  constexpr std::string_view kDirective = "#SBATCH";
-  std::map<std::string, std::string> options;
-  std::istringstream lines(text);
-  for (std::string line;
-       std::getline(lines, line) && batch::SplitShellWords(line).empty();) {
-    if (line.starts_with(kDirective)) {
-      ReadSbatchLine(line.substr(kDirective.size()), options);
-    }
-  }
-  return options;
 }
 
 std::set<std::string> ExpandWords(const std::vector<std::string>& words,

@@ -13,11 +13,12 @@ namespace {
 
 // The minimum of a range such as "1-4"; at least 1.
 std::uint64_t CountOption(const JobScript& script, const char* name) {
-  return std::max(std::strtoul(script.Option(name).c_str(), nullptr, 10), 1UL);
+  return std::max(std::strtoul(script.options.Value(name).c_str(), nullptr, 10),
+                  1UL);
 }
 
 std::uint64_t ScriptedRanks(const JobScript& script) {
-  return script.options.contains("ntasks")
+  return script.options.Has("ntasks")
              ? CountOption(script, "ntasks")
              : CountOption(script, "nodes") *
                    CountOption(script, "ntasks-per-node");
@@ -25,7 +26,7 @@ std::uint64_t ScriptedRanks(const JobScript& script) {
 
 // In MiB, which is also sbatch's default unit.
 std::uint64_t MemoryOption(const JobScript& script, const char* name) {
-  const std::string text = script.Option(name) + "M";
+  const std::string text = script.options.Value(name) + "M";
   const auto unit = text.find_first_not_of("0123456789");
   return ParseSize(text.substr(0, unit) +
                    static_cast<char>(
@@ -35,8 +36,9 @@ std::uint64_t MemoryOption(const JobScript& script, const char* name) {
 }
 
 bool AsksForGpus(const JobScript& script) {
-  return std::ranges::any_of(script.options, [](const auto& option) {
-    const auto& [name, value] = option;
+  return std::ranges::any_of(script.options.by_name, [](const auto& option) {
+    const std::string& name = option.first;
+    const std::string& value = option.second.value;
     return (name.starts_with("gpus") ||
             (name == "gres" && value.contains("gpu"))) &&
            !(":" + value).ends_with(":0");
@@ -60,7 +62,7 @@ TaskRequest RequestAsScripted(const TaskJob& job) {
 std::string UnmetOptions(const TaskJob& job, std::uint64_t memory,
                          const Environment& environment) {
   const JobScript& script = job.script;
-  if (script.options.empty()) {
+  if (script.options.by_name.empty()) {
     return "";
   }
   const std::uint64_t nodes = CountOption(script, "nodes");
@@ -98,8 +100,7 @@ std::string UnmetOptions(const TaskJob& job, std::uint64_t memory,
   } else if (AsksForGpus(script) && job.request.gpus == 0) {
     advice.emplace_back("without --gpus, tasks share their node's GPUs");
   }
-  if (script.options.contains("array") &&
-      !script.Mentions("SLURM_ARRAY_TASK_ID=") &&
+  if (script.options.Has("array") && !script.Mentions("SLURM_ARRAY_TASK_ID=") &&
       ValueIn(environment, "SLURM_ARRAY_TASK_ID").empty()) {
     advice.emplace_back(
         "for its array, write a line for each index, with "

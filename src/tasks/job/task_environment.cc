@@ -271,7 +271,7 @@ class EnvironmentBuilder {
   }
 
   [[nodiscard]] std::string JobName() const {
-    const std::string name = job_.script.Option("job-name");
+    const std::string name = job_.script.options.Value("job-name");
     return !name.empty() ? name
            : job_.script.file.empty()
                ? "wrap"
@@ -281,7 +281,7 @@ class EnvironmentBuilder {
   void DescribeSlurmJob() {
     const TaskRequest& request = job_.request;
     const auto asks_for = [this](const char* option) {
-      return job_.script.options.contains(option);
+      return job_.script.options.Has(option);
     };
     Set({"SLURM_JOB_ID", "SLURM_JOBID"}, job_.id);
     Set({"SLURM_JOB_NAME"}, JobName());

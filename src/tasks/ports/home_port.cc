@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "base/fd_reserve.h"
+#include "base/this_machine.h"
 #include "checkpoint/restart/restarted_job.h"
 #include "proto/address.h"
 #include "proto/socket.h"
@@ -19,7 +20,7 @@ Status HomePort::Listen(Loop& loop) {
       listener.error().message = fmt::format(
           "port {} is in use on {}: choose another with --port HOME_PORT:{}, "
           "or any free one with 0:{}",
-          port, NodeName(), option_.task_port, option_.task_port);
+          port, HostName(), option_.task_port, option_.task_port);
     }
     return listener;
   };
@@ -40,7 +41,7 @@ Status HomePort::Listen(Loop& loop) {
   say_(fmt::format(
       "listening on localhost:{0}; from another computer, use ssh -L "
       "{0}:localhost:{0} {1}",
-      bound.port, NodeName()));
+      bound.port, HostName()));
   return {};
 }
 

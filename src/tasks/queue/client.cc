@@ -11,6 +11,7 @@
 #include "node/control/control_client.h"
 #include "node/up/pool_setup.h"
 #include "process/owner_lease.h"
+#include "tasks/accounting/states.h"
 #include "tasks/named_paths.h"
 #include "tasks/queue/queued_job.h"
 
@@ -64,7 +65,7 @@ accounting::Batch DescribeJob(const FoundJob& found) {
   const auto job = QueuedJob::Load(found.store, found.job.id());
   accounting::Batch batch = stored.batch;
   if (!job) {
-    batch.set_state("blocked");
+    PutState(batch, accounting::BatchState::kBlocked);
     batch.set_waits_for(job.error().message);
     return batch;
   }
@@ -78,14 +79,15 @@ accounting::Batch DescribeJob(const FoundJob& found) {
       accounting::Task& shown = *batch.mutable_tasks(static_cast<int>(at));
       const std::string state = (*job)->RecordOf(task.key() - 1).state();
       if (task.state() == state ||
-          (stored.batch.state() == "active" &&
-           (task.state() == "running" || task.state() == "saved"))) {
+          (GetState(stored.batch) == accounting::BatchState::kActive &&
+           (GetState(task) == accounting::TaskState::kRunning ||
+            GetState(task) == accounting::TaskState::kSaved))) {
         shown = std::move(task);
       }
     }
   });
   for (accounting::Task& task : *batch.mutable_tasks()) {
-    if (task.state() == "waiting") {
+    if (GetState(task) == accounting::TaskState::kWaiting) {
       task.set_cause(batch.waits_for());
     }
   }
@@ -135,20 +137,22 @@ Result<bool> SendRequest(const Store& store, const std::string& text) {
 }
 
 bool IsSettled(const accounting::Batch& job) {
-  return job.state() == "blocked" ||
+  return GetState(job) == accounting::BatchState::kBlocked ||
          std::ranges::all_of(job.tasks(), [](const accounting::Task& task) {
-           return task.state() == "done" || task.state() == "failed" ||
-                  task.state() == "cancelled";
+           return GetState(task) == accounting::TaskState::kDone ||
+                  GetState(task) == accounting::TaskState::kFailed ||
+                  GetState(task) == accounting::TaskState::kCancelled;
          });
 }
 
 int ExitStatusOf(const accounting::Batch& job) {
   int highest = job.tasks().empty() ? 1 : 0;
   for (const accounting::Task& task : job.tasks()) {
-    if (task.state() != "done") {
-      highest = std::max(
-          {highest, 1,
-           task.cause().starts_with("exit ") ? task.exit_status() : 0});
+    if (GetState(task) != accounting::TaskState::kDone) {
+      // In the records of release 0.8, only the cause tells.
+      const bool exited =
+          task.has_exited() ? task.exited() : task.cause().starts_with("exit ");
+      highest = std::max({highest, 1, exited ? task.exit_status() : 0});
     }
   }
   return highest;
@@ -163,7 +167,8 @@ accounting::Batch AwaitJob(const FoundJob& found) {
     tasks::RefreshPath(directory);
     // The summary is cheaper than a large array.
     if (const auto summary = accounting::ReadSummary(directory);
-        found.name.index || !summary || summary->batch.state() != "active") {
+        found.name.index || !summary ||
+        GetState(summary->batch) != accounting::BatchState::kActive) {
       if (accounting::Batch job = DescribeJob(found); IsSettled(job)) {
         tasks::RefreshPath(found.job.directory());
         return job;

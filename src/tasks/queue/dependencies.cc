@@ -5,7 +5,7 @@
 
 #include <fmt/ranges.h>
 
-#include "slurm/workers/command.h"
+#include "base/strings.h"
 
 namespace ssi::queue {
 
@@ -18,7 +18,7 @@ Status AddTerms(const std::string& text, Dependencies& dependencies) {
     dependencies.terms.push_back({text, {}});
     return {};
   }
-  auto parts = workers::SplitAt(text, ':');
+  auto parts = SplitAt(text, ':');
   if (JobName::Parse(text)) {  // as in "afterok:1,2"
     parts.insert(parts.begin(), dependencies.terms.empty() ||
                                         dependencies.terms.back().job.id == 0
@@ -73,7 +73,7 @@ Result<Dependencies> Dependencies::Parse(const std::string& text) {
   Dependencies dependencies;
   dependencies.needs_only_one = text.contains('?');
   for (const std::string& part :
-       workers::SplitAt(text, dependencies.needs_only_one ? '?' : ',')) {
+       SplitAt(text, dependencies.needs_only_one ? '?' : ',')) {
     SSI_TRY(AddTerms(part, dependencies));
   }
   return dependencies;

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/files.h"
-#include "slurm/workers/command.h"
+#include "base/strings.h"
 #include "tasks/home/job_ids.h"
 
 namespace ssi::queue {
@@ -50,7 +50,7 @@ Result<JobArray> JobArray::Parse(const std::string& text) {
   std::string ranges = text.substr(0, percent);
   std::erase_if(ranges, [](char c) { return c == '[' || c == ']'; });
   array.indexes.clear();
-  for (const std::string& range : workers::SplitAt(ranges, ',')) {
+  for (const std::string& range : SplitAt(ranges, ',')) {
     SSI_TRY(AddIndexRange(range, array));
   }
   if (!limit || array.indexes.empty()) {

@@ -2,13 +2,13 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <map>
 #include <regex>
 
 #include "base/files.h"
 #include "base/shell_quote.h"
 #include "checkpoint/files/own_logs.h"
 #include "fs/shared/same_file.h"
+#include "slurm/options.h"
 #include "slurm/workers/command.h"
 #include "tasks/job/variables.h"
 
@@ -19,52 +19,31 @@ namespace {
 // Stands for %N until a path has been quoted.
 constexpr char kHostMark = '\1';
 
-// sbatch(1), "filename pattern".
-std::string ExpandPattern(std::string pattern, const Element& element,
-                          const std::string& host) {
+std::string FileNameFor(const std::string& pattern, const Element& element,
+                        const std::string& host) {
   constexpr std::uint32_t kNoIndex = 4294967294;
-  constexpr unsigned kMaxWidth = 10;
-  if (std::erase(pattern, '\\') > 0) {
-    return pattern;
-  }
   const Job& job = element.job;
   const std::uint32_t index = element.name().index.value_or(kNoIndex);
-  const std::map<char, std::uint32_t> numbers = {{'A', job.id()},
-                                                 {'a', index},
-                                                 {'b', index % 10},
-                                                 {'j', element.job_id()},
-                                                 {'J', element.job_id()},
-                                                 {'n', 0},
-                                                 {'t', 0},
-                                                 {'r', 0}};
-  const std::map<char, std::string> texts = {{'%', "%"},
-                                             {'N', host},
-                                             {'s', "batch"},
-                                             {'u', job.user()},
-                                             {'x', job.name()}};
-  for (auto at = pattern.find('%'); at != std::string::npos;
-       at = pattern.find('%', at)) {
-    const auto end = std::min(pattern.find_first_not_of("0123456789", at + 1),
-                              pattern.size());
-    const auto width =
-        ParseNumber<unsigned>(pattern.substr(at + 1, end - at - 1)).value_or(1);
-    const char letter = pattern[end];
-    const std::string value =
-        numbers.contains(letter) ? fmt::format("{:0{}}", numbers.at(letter),
-                                               std::clamp(width, 1U, kMaxWidth))
-        : texts.contains(letter) ? texts.at(letter)
-                                 : pattern.substr(at, end - at + 1);
-    pattern.replace(at, end - at + 1, value);
-    at += value.size();
-  }
-  return pattern;
+  return slurm::ExpandPattern(pattern, {{'%', "%"},
+                                        {'A', std::to_string(job.id())},
+                                        {'a', std::to_string(index)},
+                                        {'b', std::to_string(index % 10)},
+                                        {'j', std::to_string(element.job_id())},
+                                        {'J', std::to_string(element.job_id())},
+                                        {'n', "0"},
+                                        {'t', "0"},
+                                        {'r', "0"},
+                                        {'N', host},
+                                        {'s', "batch"},
+                                        {'u', job.user()},
+                                        {'x', job.name()}});
 }
 
 std::string PathFor(const std::string& pattern, const Element& element,
                     const std::string& host) {
   return pattern == "none" ? "/dev/null"
                            : std::filesystem::path(element.job.directory()) /
-                                 ExpandPattern(pattern, element, host);
+                                 FileNameFor(pattern, element, host);
 }
 
 std::string QuotePath(const std::string& path) {

@@ -4,31 +4,12 @@
 #include <filesystem>
 
 #include "slurm/workers/command.h"
+#include "tasks/accounting/states.h"
 #include "tasks/batch/outcome.h"
 #include "tasks/home/direct_executor.h"
 #include "tasks/run_directory.h"
 
 namespace ssi::queue {
-
-namespace {
-
-// The executor speaks to the user of ssirun.
-std::string WordedForJob(std::string text) {
-  for (const auto& [from, to] : {std::pair<std::string_view, std::string_view>(
-                                     "add --resume", "run `ssictl retry`"),
-                                 {"--resume", "`ssictl retry`"},
-                                 {"--requeue", "--ssi-requeue"},
-                                 {"--reconnect", "--ssi-reconnect"},
-                                 {"--no-io-uring", "--ssi-no-io-uring"}}) {
-    for (auto at = text.find(from); at != std::string::npos;
-         at = text.find(from, at + to.size())) {
-      text.replace(at, from.size(), to);
-    }
-  }
-  return text;
-}
-
-}  // namespace
 
 JobRun::JobRun(Loop& loop, const Store& store, std::shared_ptr<QueuedJob> job,
                tasks::Options options, std::function<void()> on_change)
@@ -86,7 +67,8 @@ batch::Task JobRun::TakeAt(std::size_t position) {
   taken_[position];
   on_change_();
   return {position + 1, job_->elements().AttemptOf(position), position + 1,
-          job_->At(position).Line(script_)};
+          job_->At(position).Line(script_),
+          "job " + job_->At(position).name().Text()};
 }
 
 std::optional<batch::Task> JobRun::Take() {
@@ -119,18 +101,19 @@ void JobRun::OnEnded(std::uint64_t id, batch::TaskResult result) {
   executor_->DescribeTask(record);
   DescribeResult(result, record);
   if (taken_[id - 1]) {
-    record.set_state("cancelled");
+    PutState(record, accounting::TaskState::kCancelled);
     record.clear_cause();
+    record.set_exited(false);
     const tasks::RunDirectory run(run_directory());
     obsolete_.insert(obsolete_.end(), {run.Checkpoints(id), run.Failed(id)});
   } else if (!Succeeded(result)) {
     // Only the shell writes there, if it cannot open a log.
     const std::string said = workers::QuoteOutput(result.output[1].tail);
-    record.set_state("failed");
-    record.set_cause(WordedForJob(
-        failure_.empty() ? fmt::format("{}{}{}", record.cause(),
+    PutState(record, accounting::TaskState::kFailed);
+    record.set_cause(failure_.empty()
+                         ? fmt::format("{}{}{}", record.cause(),
                                        said.empty() ? "" : ": ", said)
-                         : failure_));
+                         : failure_);
   }
   taken_.erase(id - 1);
   job_->End(record);
@@ -139,15 +122,13 @@ void JobRun::OnEnded(std::uint64_t id, batch::TaskResult result) {
 }
 
 void JobRun::Say(const std::string& text) {
-  if (!text.starts_with(
-          "waiting for")) {  // the summary has that while it lasts
-    job_->AddMessage(WordedForJob(text));
-  }
+  job_->AddMessage(text);
 }
 
 void JobRun::Conclude(int /*status*/, const std::string& text) {
   if (std::exchange(failure_, ValidUtf8(text)).empty()) {
-    job_->EndWaiting(job_->PositionsOf({}), "failed", text);
+    job_->EndWaiting(job_->PositionsOf({}), accounting::TaskState::kFailed,
+                     text);
     later_.Call([this] { executor_->Cancel(SIGTERM); });
     on_change_();
   }

@@ -5,6 +5,7 @@
 
 #include "base/environment.h"
 #include "base/files.h"
+#include "base/strings.h"
 #include "slurm/workers/command.h"
 #include "slurm/workers/slurm_options.h"
 #include "tasks/home/requeue_option.h"
@@ -38,7 +39,7 @@ constexpr auto kUnsupportedOptions =
     });
 
 // Returns 0 if the option is not given.
-Result<std::uint32_t> CountIn(const SbatchOptions& options, const char* name) {
+Result<std::uint32_t> CountIn(const slurm::Options& options, const char* name) {
   const auto count =
       ParseNumber<std::uint16_t>(options.Value(name)).value_or(0);
   if (options.Has(name) && count == 0) {
@@ -53,13 +54,12 @@ std::uint32_t GpusIn(const std::string& entry) {
       .value_or(1);
 }
 
-std::uint32_t CountGpus(const SbatchOptions& options, std::uint32_t ranks) {
+std::uint32_t CountGpus(const slurm::Options& options, std::uint32_t ranks) {
   std::uint32_t most = 0;
   for (const std::string name :
        {"gres", "gpus", "gpus-per-node", "gpus-per-socket", "gpus-per-task"}) {
     std::uint32_t sum = 0;
-    for (const std::string& entry :
-         workers::SplitAt(options.Value(name), ',')) {
+    for (const std::string& entry : SplitAt(options.Value(name), ',')) {
       sum += name != "gres" || entry.substr(0, entry.find(':')).ends_with("gpu")
                  ? GpusIn(entry)
                  : 0;
@@ -69,7 +69,7 @@ std::uint32_t CountGpus(const SbatchOptions& options, std::uint32_t ranks) {
   return most;
 }
 
-Status ReadSize(const SbatchOptions& options, Job& job) {
+Status ReadSize(const slurm::Options& options, Job& job) {
   constexpr const char* kOneNode =
       "ssibatch runs a job on one node; use sbatch for several";
   if (const auto nodes = options.Value("nodes");
@@ -113,7 +113,7 @@ std::optional<std::uint64_t> ParseMib(std::string text) {
       [](std::uint64_t size) { return (size + (1U << 20) - 1) >> 20; });
 }
 
-Status ReadMemorySize(const SbatchOptions& options, Job& job) {
+Status ReadMemorySize(const slurm::Options& options, Job& job) {
   bool is_given = false;
   for (const auto& [name, count] : {std::pair("mem", 1U),
                                     {"mem-per-cpu", RequestOf(job).cpus()},
@@ -139,7 +139,7 @@ Status ReadMemorySize(const SbatchOptions& options, Job& job) {
   return {};
 }
 
-Status ReadSchedule(const SbatchOptions& options, Job& job) {
+Status ReadSchedule(const slurm::Options& options, Job& job) {
   if (options.Has("time")) {
     const auto time = workers::ParseSlurmTime(options.Value("time"));
     if (!time) {
@@ -169,7 +169,7 @@ Status ReadSchedule(const SbatchOptions& options, Job& job) {
   return {};
 }
 
-Status ReadSignal(const SbatchOptions& options, Job& job) {
+Status ReadSignal(const slurm::Options& options, Job& job) {
   if (!options.Has("signal")) {
     return {};
   }
@@ -182,7 +182,7 @@ Status ReadSignal(const SbatchOptions& options, Job& job) {
   return parsed ? Status() : options.Reject("signal", parsed.error().message);
 }
 
-Status ReadOwnOptions(const SbatchOptions& options, Job& job) {
+Status ReadOwnOptions(const slurm::Options& options, Job& job) {
   if (options.Has("ssi-requeue")) {
     const std::string usual = job.signal().empty() ? "TERM" : job.signal();
     job.set_requeue(options.Value("ssi-requeue").empty()
@@ -218,7 +218,7 @@ tasks::TaskRequest RequestOf(const Job& job) {
           job.gpus()};
 }
 
-Result<Job> JobOf(const SbatchOptions& options) {
+Result<Job> JobOf(const slurm::Options& options) {
   for (const auto& [name, what] : kUnsupportedOptions) {
     if (options.Has(name)) {
       return options.Reject(name, fmt::format("ssibatch cannot {}", what));
@@ -248,7 +248,7 @@ Result<Job> JobOf(const SbatchOptions& options) {
 }
 
 void ExportVariables(const std::string& list, const Words& caller, Job& job) {
-  Words entries = workers::SplitAt(list, ',');
+  Words entries = SplitAt(list, ',');
   const bool exports_all =
       list.empty() ||
       std::erase(entries, "ALL") + std::erase(entries, "all") > 0;
@@ -256,10 +256,9 @@ void ExportVariables(const std::string& list, const Words& caller, Job& job) {
   entries.insert(entries.begin(), {"HOME", "USER", "LOGNAME", "SHELL"});
   for (const std::string& entry : entries) {
     if (entry.contains('=')) {
-      tasks::OverrideVariables(environment, {entry});
-    } else if (const auto value = tasks::ValueIn(caller, entry);
-               !value.empty()) {
-      tasks::SetVariable(environment, entry, value);
+      OverrideVariables(environment, {entry});
+    } else if (const auto value = ValueIn(caller, entry); !value.empty()) {
+      SetVariable(environment, entry, value);
     }
   }
   // Those of a job that submits this one.

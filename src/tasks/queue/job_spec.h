@@ -8,8 +8,10 @@
 
 namespace ssi::queue {
 
+using slurm::Words;
+
 // Sets the fields that follow from the options alone.
-Result<Job> JobOf(const SbatchOptions& options);
+Result<Job> JobOf(const slurm::Options& options);
 tasks::TaskRequest RequestOf(const Job& job);
 
 // Sets the job's environment, as --export=`list` selects it from the caller's.

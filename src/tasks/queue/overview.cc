@@ -8,7 +8,9 @@
 
 #include "base/clock.h"
 #include "base/files.h"
+#include "base/this_machine.h"
 #include "tasks/accounting/report.h"
+#include "tasks/accounting/states.h"
 #include "tasks/home/job_ids.h"
 #include "tasks/queue/client.h"
 
@@ -88,9 +90,11 @@ Result<std::vector<accounting::Batch>> Collect(const TaskFilter& filter) {
 }
 
 int Urgency(const accounting::Task& task) {
-  return task.state() == "running" || task.state() == "saved" ? 0
-         : task.state() == "failed"                           ? 1
-                                                              : 2;
+  return GetState(task) == accounting::TaskState::kRunning ||
+                 GetState(task) == accounting::TaskState::kSaved
+             ? 0
+         : GetState(task) == accounting::TaskState::kFailed ? 1
+                                                            : 2;
 }
 
 // This host's ssid describes its own pools, in more detail.
@@ -100,8 +104,7 @@ std::string QueueStatus(const Store& store) {
       fmt::format("queue:      {}\n", !owner           ? owner.error().message
                                       : owner->empty() ? "looking for an owner"
                                                        : "served by " + *owner);
-  const bool is_here =
-      owner && owner->ends_with(" on " + accounting::ThisHost());
+  const bool is_here = owner && owner->ends_with(" on " + HostName());
   std::istringstream lines(ReadFile(store.File("status")).value_or(""));
   for (std::string line; std::getline(lines, line);) {
     if (!is_here || !line.starts_with("workers:")) {
@@ -112,7 +115,9 @@ std::string QueueStatus(const Store& store) {
 }
 
 double TimeOfNews(const accounting::Batch& batch) {
-  return batch.state() == "active" ? batch.started_at() : batch.updated_at();
+  return GetState(batch) == accounting::BatchState::kActive
+             ? batch.started_at()
+             : batch.updated_at();
 }
 
 }  // namespace
@@ -124,13 +129,14 @@ bool IsJobId(const std::string& id) {
 Result<std::int32_t> TaskNumberOfJob(const std::string& id) {
   SSI_ASSIGN(const FoundJob found, FindJob(id));
   const accounting::Batch job = DescribeJob(found);
-  if (job.tasks_size() != 1 || job.tasks(0).state() != "running") {
+  if (job.tasks_size() != 1 ||
+      GetState(job.tasks(0)) != accounting::TaskState::kRunning) {
     return Fail(ErrorCode::kGone, "job {} {} (see ssictl tasks)", id,
                 job.tasks_size() > 1 ? "is an array: name one of its elements"
                                      : "is not running");
   }
   SSI_ASSIGN(const std::string owner, EnsureServed(found.store));
-  if (!owner.ends_with(" on " + accounting::ThisHost())) {
+  if (!owner.ends_with(" on " + HostName())) {
     return Fail(ErrorCode::kUnsupported,
                 "job {} can be reached only from the home of its queue ({})",
                 id, owner.empty() ? "none at present" : owner);

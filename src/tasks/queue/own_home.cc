@@ -8,6 +8,7 @@
 
 #include "base/environment.h"
 #include "base/state_dirs.h"
+#include "base/this_machine.h"
 #include "fs/shared/same_file.h"
 #include "node/up/start_ssid.h"
 #include "process/owner_lease.h"
@@ -23,8 +24,7 @@ namespace {
 void LeaveAutomaticPools() {
   auto stored = workers::LoadPools(AllStateDirs());
   for (workers::PoolRecord& pool : stored.pools) {
-    if (!pool.settings().is_automatic() ||
-        pool.host() != accounting::ThisHost()) {
+    if (!pool.settings().is_automatic() || pool.host() != HostName()) {
       continue;
     }
     const std::string& directory = stored.directories[pool.tag()];
@@ -50,8 +50,8 @@ Result<std::unique_ptr<OwnHome>> OwnHome::Start(const Store& store,
   }
   auto home = std::make_unique<OwnHome>(directory);
   // With Slurm's, the daemon would take itself for a worker.
-  for (const std::string& variable : tasks::OwnEnvironment()) {
-    if (const auto name = tasks::NameOfVariable(variable);
+  for (const std::string& variable : OwnEnvironment()) {
+    if (const auto name = NameOfVariable(variable);
         !workers::IsKeptByPools(name)) {
       ::unsetenv(name.c_str());
     }

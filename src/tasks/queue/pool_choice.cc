@@ -107,7 +107,7 @@ Result<Store::Template> MakeTemplate(const Job& job, const std::string& shape) {
   environment.erase(
       std::remove_if(environment.begin(), environment.end(),
                      [](const std::string& one) {
-                       return !ReadVariables({one}).by_name.empty();
+                       return !slurm::ReadVariables({one}).by_name.empty();
                      }),
       environment.end());
   settings.set_is_automatic(true);
@@ -154,11 +154,11 @@ std::optional<Store::Template> FindTemplate(const Store& store, const Job& job,
 // The same partition, account and so on, and room for the job.
 bool Suits(const workers::PoolRecord& pool, const Job& job) {
   const workers::Settings& settings = pool.settings();
-  SbatchOptions options = ReadVariables(
+  slurm::Options options = slurm::ReadVariables(
       {settings.environment().begin(), settings.environment().end()});
-  const auto given =
-      ReadCommandLine({settings.options().begin(), settings.options().end()});
-  options.Override(given.value_or(SbatchOptions()));
+  const auto given = slurm::ReadCommandLine(
+      {settings.options().begin(), settings.options().end()});
+  options.Override(given.value_or(slurm::Options()));
   const auto worker = JobOf(options);
   return given && worker && !settings.is_automatic() &&
          settings.system() == "slurm" &&

@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "tasks/accounting/reader.h"
+#include "tasks/accounting/states.h"
 
 namespace ssi::queue {
 
@@ -159,7 +160,8 @@ void QueuedJob::Review(const Dependencies::Facts& facts) {
     verdict_ = kMet;
   }
   if (IsBlocked() && job_.dies_if_blocked()) {
-    EndWaiting(PositionsOf({}), "cancelled", "its dependency cannot be met");
+    EndWaiting(PositionsOf({}), accounting::TaskState::kCancelled,
+               "its dependency cannot be met");
     verdict_ = kMet;
   }
 }
@@ -182,13 +184,13 @@ void QueuedJob::End(const accounting::Task& record) {
   writer_.Add(record);
 }
 
-void QueuedJob::EndWaiting(Positions positions, const std::string& state,
+void QueuedJob::EndWaiting(Positions positions, accounting::TaskState state,
                            const std::string& cause) {
   ready_.clear();
   for (const std::size_t position : positions) {
     if (elements_.StateOf(position) == Elements::State::kWaiting) {
       accounting::Task record = RecordOf(position);
-      record.set_state(state);
+      PutState(record, state);
       record.set_cause(ValidUtf8(cause));
       End(record);
     }
@@ -237,16 +239,18 @@ void QueuedJob::WriteSummary(accounting::Batch summary) {
   summary.set_name(ValidUtf8(job_.name()));
   summary.set_directory(ValidUtf8(job_.directory()));
   summary.set_started_at(job_.submitted_at());
-  summary.set_state(elements_.IsOver() ? "ended"
-                    : IsBlocked()      ? "blocked"
-                                       : "active");
+  PutState(summary, elements_.IsOver() ? accounting::BatchState::kEnded
+                    : IsBlocked()      ? accounting::BatchState::kBlocked
+                                       : accounting::BatchState::kActive);
   summary.mutable_messages()->Add(messages_.begin(), messages_.end());
   accounting::Counts& counts = *summary.mutable_counts();
   counts.set_done(elements_.Count(kDone));
   counts.set_failed(elements_.Count(kFailed));
   counts.set_cancelled(elements_.Count(kCancelled));
-  counts.set_running(accounting::CountTasks(summary, "running"));
-  counts.set_saved(accounting::CountTasks(summary, "saved"));
+  counts.set_running(
+      accounting::CountTasks(summary, accounting::TaskState::kRunning));
+  counts.set_saved(
+      accounting::CountTasks(summary, accounting::TaskState::kSaved));
   counts.set_waiting(elements_.Count(kWaiting) + elements_.Count(kTaken) -
                      counts.running() - counts.saved());
   if (verdict_ != Dependencies::Verdict::kMet) {

@@ -8,6 +8,7 @@
 #include <ranges>
 #include <string>
 
+#include "tasks/accounting/states.h"
 #include "tasks/accounting/writer.h"
 #include "tasks/batch/checkpoint_states.h"
 #include "tasks/batch/journal/journal_file.h"
@@ -58,7 +59,7 @@ class QueuedJob {
   void PutBack(std::size_t position);
   // `record` has the state "done", "failed" or "cancelled".
   void End(const accounting::Task& record);
-  void EndWaiting(Positions positions, const std::string& state,
+  void EndWaiting(Positions positions, accounting::TaskState state,
                   const std::string& cause);
   // For an element that runs: a later owner must not go on with it.
   void NoteCancellation(std::size_t position);

@@ -178,7 +178,7 @@ Status Scheduler::CarryOut(const std::string& request) {
     if (verb == "retry") {
       entry->job->Retry(positions, mode == "-" ? "" : mode);
     } else if (verb == "cancel") {
-      entry->job->EndWaiting(positions, "cancelled", "");
+      entry->job->EndWaiting(positions, accounting::TaskState::kCancelled, "");
       CancelTaken(*entry, positions);
     }
   }

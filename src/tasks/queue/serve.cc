@@ -15,6 +15,8 @@
 #include "base/files.h"
 #include "base/log.h"
 #include "base/state_dirs.h"
+#include "base/this_machine.h"
+#include "base/wording.h"
 #include "fs/shared/same_file.h"
 #include "node/up/cluster_up.h"
 #include "node/up/pool_setup.h"
@@ -70,7 +72,7 @@ void TakePoolsOver(const Store& store) {
   auto stored = PoolsOf(store);
   for (workers::PoolRecord& pool : stored.pools) {
     if (const Status taken =
-            pool.host() == accounting::ThisHost()
+            pool.host() == HostName()
                 ? Status()
                 : up::TakePoolOver(stored.directories[pool.tag()], pool,
                                    report);
@@ -228,6 +230,7 @@ Result<bool> ServeUnderLease(Role role, const Store& store,
 
 Status Serve(Role role, const std::string& path) {
   LogToStderr("ssi queue", LogLevel::kInfo);
+  SetTypedCommand(TypedCommand::kSsibatch);
   BlockSignals({SIGTERM, SIGHUP, SIGPIPE, SIGXFSZ, SIGUSR1, SIGUSR2});
   RaiseFileLimit();
   (void)!::chdir("/");

@@ -14,6 +14,7 @@
 #include "base/environment.h"
 #include "base/files.h"
 #include "base/state_dirs.h"
+#include "base/this_machine.h"
 #include "slurm/workers/worker_directory.h"
 #include "tasks/home/job_ids.h"
 #include "tasks/job/variables.h"
@@ -37,7 +38,7 @@ struct Script {
   std::string text;
 };
 
-Result<Script> LoadScript(const SbatchOptions& line) {
+Result<Script> LoadScript(const slurm::Options& line) {
   if (line.Has("wrap")) {
     if (!line.operands.empty()) {
       return line.Reject("wrap", "it takes no script and no arguments");
@@ -63,7 +64,7 @@ Result<Script> LoadScript(const SbatchOptions& line) {
   return script;
 }
 
-Status DescribeCaller(const SbatchOptions& options, Job& job) {
+Status DescribeCaller(const slurm::Options& options, Job& job) {
   std::error_code error;
   job.set_submit_directory(std::filesystem::current_path(error));
   job.set_directory(std::filesystem::canonical(
@@ -71,11 +72,11 @@ Status DescribeCaller(const SbatchOptions& options, Job& job) {
   if (error) {
     return options.Reject("chdir", error.message());
   }
-  const Words environment = tasks::WithoutJobVariables(tasks::OwnEnvironment());
+  const Words environment = tasks::WithoutJobVariables(OwnEnvironment());
   ExportVariables(options.Value("export"), environment, job);
-  job.set_submit_host(accounting::ThisHost());
-  const std::string user = tasks::ValueIn(environment, "USER");
-  job.set_user(user.empty() ? tasks::ValueIn(environment, "LOGNAME") : user);
+  job.set_submit_host(HostName());
+  const std::string user = ValueIn(environment, "USER");
+  job.set_user(user.empty() ? ValueIn(environment, "LOGNAME") : user);
   job.set_submitted_at(InSeconds(SystemClock().Real()));
   job.set_umask(::umask(0077));
   ::umask(job.umask());
@@ -87,7 +88,7 @@ Status DescribeCaller(const SbatchOptions& options, Job& job) {
   return {};
 }
 
-Status ResolveDependencies(const Store& store, const SbatchOptions& options,
+Status ResolveDependencies(const Store& store, const slurm::Options& options,
                            Job& job) {
   SSI_ASSIGN(auto dependencies, Dependencies::Parse(job.dependency()));
   for (Dependencies::Term& term : dependencies.terms) {
@@ -176,7 +177,7 @@ Status Record(const Store& store, const PoolChoice& pool, const Job& job,
   return store.List(Store::kActive, job.id());
 }
 
-Result<int> Enqueue(const Store& store, const SbatchOptions& options, Job job,
+Result<int> Enqueue(const Store& store, const slurm::Options& options, Job job,
                     const std::string& script) {
   const auto pools = workers::LoadPools(AllStateDirs());
   SSI_ASSIGN(const PoolChoice pool, ChoosePool(store, pools, job));
@@ -216,18 +217,19 @@ Result<int> Enqueue(const Store& store, const SbatchOptions& options, Job job,
 
 }  // namespace
 
-Result<int> Submit(const SbatchOptions& command_line) {
+Result<int> Submit(const slurm::Options& command_line) {
   SSI_ASSIGN(const Script script, LoadScript(command_line));
-  auto options = command_line.Has("wrap")
-                     ? SbatchOptions()
-                     : ReadScript(script.text, command_line.Has("ignore-pbs"));
+  auto options =
+      command_line.Has("wrap")
+          ? slurm::Options()
+          : slurm::ReadScript(script.text, command_line.Has("ignore-pbs"));
   if (!options) {
     return std::unexpected(options.error().WithContext(script.name));
   }
   for (auto& [name, given] : options->by_name) {
     given.source = fmt::format("{}: {}", script.name, given.source);
   }
-  options->Override(ReadVariables(tasks::OwnEnvironment()));
+  options->Override(slurm::ReadVariables(OwnEnvironment()));
   options->Override(command_line);
   SSI_ASSIGN(Job job, JobOf(*options));
   if (job.name().empty()) {

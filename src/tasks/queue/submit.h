@@ -7,7 +7,7 @@
 namespace ssi::queue {
 
 // Returns the exit status.
-Result<int> Submit(const SbatchOptions& command_line);
+Result<int> Submit(const slurm::Options& command_line);
 
 }  // namespace ssi::queue
 

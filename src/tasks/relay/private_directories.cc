@@ -14,6 +14,7 @@
 
 #include <fmt/ranges.h>
 
+#include "base/environment.h"
 #include "base/paths.h"
 #include "checkpoint/files/client_caches.h"
 #include "checkpoint/files/find_files.h"
@@ -210,13 +211,13 @@ checkpoint::TaskState PlanDirectories(const TaskRelay::Spec& spec,
   RealDirectories wanted{
       {working_directory, DirectoryOf(spec.checkpoints.directory),
        spec.programs, DirectoryOf(criu)},
-      {VariableOf(spec, "HOME"), VariableOf(spec, "PWD")}};
+      {ValueIn(spec.environment, "HOME"), ValueIn(spec.environment, "PWD")}};
   wanted.required.insert(spec.real_directories.begin(),
                          spec.real_directories.end());
   if (spec.command.front().starts_with('/')) {
     wanted.optional.insert(DirectoryOf(spec.command.front()));
   }
-  std::istringstream search_path(VariableOf(spec, "PATH"));
+  std::istringstream search_path(ValueIn(spec.environment, "PATH"));
   for (std::string path; std::getline(search_path, path, ':');) {
     wanted.optional.insert(path);
   }
@@ -256,16 +257,6 @@ Status MountDirectories(const checkpoint::TaskState& plan) {
     }
   }
   return {};
-}
-
-std::string VariableOf(const TaskRelay::Spec& spec, const std::string& name) {
-  const std::string prefix = name + "=";
-  for (const std::string& variable : spec.environment) {
-    if (variable.starts_with(prefix)) {
-      return variable.substr(prefix.size());
-    }
-  }
-  return "";
 }
 
 }  // namespace ssi

@@ -50,9 +50,6 @@ Status MountDirectories(const checkpoint::TaskState& plan);
 // Removes those that the task's init had to create on the node.
 void RemoveMountPoints(const std::string& storage);
 
-// Returns the value of a variable in the task's environment, or "".
-std::string VariableOf(const TaskRelay::Spec& spec, const std::string& name);
-
 }  // namespace ssi
 
 #endif  // SSI_TASKS_RELAY_PRIVATE_DIRECTORIES_H_

@@ -15,9 +15,11 @@
 #include <spdlog/spdlog.h>
 
 #include "base/cpus.h"
+#include "base/environment.h"
 #include "base/exit_status.h"
 #include "base/paths.h"
 #include "base/spawn.h"
+#include "base/this_machine.h"
 #include "checkpoint/criu/kerndat_cache.h"
 #include "checkpoint/files/own_logs.h"
 #include "checkpoint/files/task_files.h"
@@ -62,7 +64,7 @@ Result<pid_t> SpawnTaskCommand(const TaskPlan& plan, bool is_stopped) {
         fmt::format("{}={}", checkpoint::kLogNoticeVariable, plan.log_notice));
   }
   if (const auto& own = plan.directories.private_directories();
-      !own.empty() && VariableOf(plan.spec, "TMPDIR").empty()) {
+      !own.empty() && ValueIn(plan.spec.environment, "TMPDIR").empty()) {
     environment.push_back("TMPDIR=" + own[0]);
   }
   for (std::string& variable : environment) {
@@ -304,7 +306,7 @@ Result<JobOptions> SetUpTask(
       options.checkpoints.save_limit.value_or(UINT64_MAX));
   TaskOptions& task = options.task.emplace();
   task.state = plan.directories;
-  task.node = NodeName();
+  task.node = HostName();
   task.criu = plan.criu;
   for (int stream = 0; std::string & key : task.stream_keys) {
     SSI_ASSIGN(key, AdoptTaskStream(stream++));

@@ -37,24 +37,11 @@ Result<TaskMessage> ReceiveTaskMessage(int socket) {
   return message;
 }
 
-std::string WordedForTask(std::string_view message) {
-  constexpr std::string_view kProgram = "ssirun: ";
-  message.remove_prefix(message.starts_with(kProgram) ? kProgram.size() : 0);
+std::string OnOneLine(std::string_view message) {
   std::istringstream lines{std::string(message)};
   std::string text;
   for (std::string line; std::getline(lines >> std::ws, line);) {
-    for (const char* advice :
-         {": use --rollback", ": put it back", "; `--restart"}) {
-      line = line.substr(0, line.find(advice));
-    }
-    if (!line.contains("--as-is")) {
-      text += (text.empty() ? "" : text.ends_with(':') ? " " : "; ") + line;
-    }
-  }
-  constexpr std::string_view kJob = "he job";
-  for (auto at = text.find(kJob); at != std::string::npos;
-       at = text.find(kJob, at)) {
-    text.replace(at, kJob.size(), "he task");
+    text += (text.empty() ? "" : text.ends_with(':') ? " " : "; ") + line;
   }
   return text;
 }

@@ -1,5 +1,5 @@
 // Sends and receives FrontMessage on the socket between TaskRelay and the
-// processes that it forks, and words their reasons for the user of a task.
+// processes that it forks.
 #ifndef SSI_TASKS_RELAY_TASK_MESSAGES_H_
 #define SSI_TASKS_RELAY_TASK_MESSAGES_H_
 
@@ -23,9 +23,8 @@ void SendTaskMessage(int socket, FrontMessage head, std::string_view text = {});
 // Fails with kRetry if a non-blocking socket has no message.
 Result<TaskMessage> ReceiveTaskMessage(int socket);
 
-// Turns a message about a job into one line about a task, without advice on the
-// options of `ssirun --restart`. Pure.
-std::string WordedForTask(std::string_view message);
+// Joins the lines of a message. Pure.
+std::string OnOneLine(std::string_view message);
 
 }  // namespace ssi
 

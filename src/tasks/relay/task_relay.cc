@@ -13,12 +13,14 @@
 
 #include "base/disabled_features.h"
 #include "base/unix_socket.h"
+#include "base/wording.h"
 #include "checkpoint/criu/find_criu.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/space/io_uring_filter.h"
 #include "checkpoint/space/job_namespaces.h"
 #include "checkpoint/space/setup_report.h"
 #include "fs/shared/same_file.h"
+#include "job/front/front_log.h"
 #include "process/procfs/process_handle.h"
 #include "process/procfs/processes.h"
 #include "process/procfs/threads.h"
@@ -245,9 +247,9 @@ class ForkedTask final : public TaskRelay {
   void OnMessage(const FrontMessage& head, const std::string& text) {
     if (head.kind == Kind::kLog) {
       Call(head.value == kOnlyIfVerbose ? hooks_.on_detail : hooks_.on_notice,
-           WordedForTask(text));
+           OnOneLine(WithoutProgramName(text)));
     } else if (head.kind == Kind::kNotStarted) {
-      Conclude({End::Kind::kError, 0, WordedForTask(text)});
+      Conclude({End::Kind::kError, 0, OnOneLine(WithoutProgramName(text))});
       KillProcesses();
     } else if (head.kind == Kind::kStopped) {
       SendTaskMessage(socket_.get(), {Kind::kAwake});
@@ -259,8 +261,9 @@ class ForkedTask final : public TaskRelay {
       grace_.Start(is_only_server_left ? Nanos(0) : kBackgroundGrace, [this] {
         if (!Processes().empty()) {
           Call(hooks_.on_notice,
-               std::string("its background processes were killed: under "
-                           "--checkpoint a task must wait for them"));
+               fmt::format("its background processes were killed: a {} with "
+                           "checkpoints must wait for them",
+                           JobWord()));
         }
         KillProcesses();
       });
@@ -310,7 +313,7 @@ class ForkedTask final : public TaskRelay {
       SendRequest();
       Call(hooks_.on_started, offsets_);
     } else if (head.kind == Kind::kUnfit) {
-      Conclude({End::Kind::kUnfit, 0, WordedForTask(text),
+      Conclude({End::Kind::kUnfit, 0, OnOneLine(text),
                 static_cast<RestartVerdict>(head.value)});
     }
   }
@@ -328,16 +331,16 @@ class ForkedTask final : public TaskRelay {
     } else if (head.kind == Kind::kTaken) {
       Answer(static_cast<unsigned>(head.value));
     } else if (head.kind == Kind::kNotTaken) {
-      Answer(Fail(ErrorCode::kUnsupported, "{}", WordedForTask(text)));
+      Answer(Fail(ErrorCode::kUnsupported, "{}", OnOneLine(text)));
     }
   }
 
   void OnUnsavable(const std::string& reason) {
     if (state_ < State::kEnding && !std::exchange(told_unsavable_, true)) {
-      Call(hooks_.on_notice,
-           "the task cannot be saved at present, and repeats its work if its "
-           "node ends: " +
-               WordedForTask(reason));
+      Call(hooks_.on_unsavable,
+           fmt::format("the {} cannot be saved at present, and repeats its "
+                       "work if its node ends: {}",
+                       JobWord(), OnOneLine(reason)));
     }
   }
 

@@ -99,7 +99,8 @@ class TaskRelay {
     // The task runs on after settle_streams.
     std::function<void()> on_thawed;
     std::function<void(unsigned number)> on_checkpoint;
-    // For the user: that it cannot be saved, or why it starts afresh.
+    // For the user: that it cannot be saved, and other warnings.
+    std::function<void(const std::string&)> on_unsavable;
     std::function<void(const std::string&)> on_notice;
     std::function<void(const std::string&)> on_detail;  // for -v
     // Once and last, when no process of the task is left.

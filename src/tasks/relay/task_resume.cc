@@ -13,6 +13,7 @@
 #include "base/exit_status.h"
 #include "base/paths.h"
 #include "base/unix_socket.h"
+#include "base/wording.h"
 #include "checkpoint/files/compare_files.h"
 #include "checkpoint/files/local_files.h"
 #include "checkpoint/files/open_paths.h"
@@ -45,7 +46,7 @@ void NotifyTaskUser(const std::string& text) {
 }
 
 std::string LogNotice(const TaskPlan& plan, const std::string& text) {
-  return plan.spec.logs.empty() ? "" : "ssibatch: " + WordedForTask(text);
+  return plan.spec.logs.empty() ? "" : "ssibatch: " + OnOneLine(text);
 }
 
 // Whether the node has signalled all its processes, which CRIU may not survive.
@@ -212,9 +213,8 @@ Planned<HostPid> ForkRestored(TaskPlan plan, checkpoint::OtherWriters& others) {
   if (const auto obstacle = checkpoint::ObstacleNote::Read(wanted.directory);
       obstacle && !notices.empty()) {
     plan.log_notice = LogNotice(
-        plan, fmt::format("the task repeats its work since its last "
-                          "checkpoint, after which it could not be saved:\n"
-                          "{}\n{}",
+        plan, fmt::format("the job repeats its work since its last checkpoint, "
+                          "after which it could not be saved:\n{}\n{}",
                           obstacle->reason, notices));
   }
   checkpoint::TaskState state = restart->job.manifest().task();
@@ -249,8 +249,8 @@ Result<HostPid> ForkAfresh(const TaskPlan& plan, bool has_run) {
 }
 
 Result<HostPid> ForkAgain(TaskPlan plan, const std::string& reason) {
-  const std::string notice =
-      "the task starts again from the beginning:\n" + reason;
+  const std::string notice = fmt::format(
+      "the {} starts again from the beginning:\n{}", JobWord(), reason);
   NotifyTaskUser(notice);
   plan.log_notice = LogNotice(plan, notice);
   return ForkAfresh(plan, /*has_run=*/true);

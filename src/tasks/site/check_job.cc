@@ -9,6 +9,7 @@
 
 #include "base/files.h"
 #include "base/paths.h"
+#include "base/strings.h"
 #include "node/pools/home_addresses.h"
 #include "node/up/saved_cluster.h"
 #include "node/up/start_ssid.h"
@@ -137,7 +138,7 @@ class CheckJob {
                      [](UniqueFd) {}));
       home.set_address(listener_->address());
     }
-    const auto lines = workers::SplitAt(HomeFile(home), '\n');
+    const auto lines = SplitAt(HomeFile(home), '\n');
     question_.mutable_addresses()->Add(lines.begin() + 1, lines.end());
     return {};
   }

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "base/strings.h"
 #include "base/text_format.h"
 #include "base/utf8.h"
-#include "slurm/workers/command.h"
 
 namespace ssi::site {
 
@@ -50,8 +50,8 @@ std::string LogLineOf(const Finding& finding) {
 
 Findings FindingsInLog(const std::string& log) {
   Findings findings;
-  for (const std::string& line : workers::SplitAt(log, '\n')) {
-    if (const auto fields = workers::SplitAt(line, '\t');
+  for (const std::string& line : SplitAt(log, '\n')) {
+    if (const auto fields = SplitAt(line, '\t');
         fields.size() == 6 && fields[0] == kFindingMark) {
       *findings.add_checks() =
           MakeFinding(fields[1], fields[2], fields[3], fields[4]);

@@ -37,7 +37,7 @@ ssictl local up -n 1 &&
 )sh";
 
 std::string Variable(std::string_view name) {
-  return tasks::ValueIn(tasks::OwnEnvironment(), name);
+  return ValueIn(OwnEnvironment(), name);
 }
 
 // "ext4, 12.0 GiB free"
@@ -215,7 +215,7 @@ Finding ProbeScratch(Nanos started_at) {
   const std::string job = Variable("SLURM_JOB_ID") + Variable("PBS_JOBID");
   const std::string site = tasks::ChooseStorage(
       tasks::FindSiteScratch({job.substr(0, job.find('.')), started_at.count(),
-                              tasks::SiteVariables(tasks::OwnEnvironment())},
+                              tasks::SiteVariables(OwnEnvironment())},
                              Variable("USER")));
   const std::string path = site.empty() ? "/tmp" : site;
   const std::string disk = DescribeDisk(path);

@@ -9,5 +9,5 @@ ssi_test(ends_soon_test LABEL cluster TIMEOUT 60 ALL_SAMPLE
   SOURCES cluster/slurm/ends_soon_test.cc
   DEPS ssi_test_support)
 foreach(test slurm_test node_file_test ends_soon_test)
-  add_dependencies(${test} ssid ssirun ssictl ssimon)
+  add_dependencies(${test} ssid ssirun ssictl)
 endforeach()

@@ -6,4 +6,4 @@ ssi_test(start_test LABEL cluster TIMEOUT 60 ALL_SAMPLE
           cluster/start/before_main_test.cc cluster/start/warnings_test.cc
           cluster/start/own_pids_test.cc
   DEPS ssi::base ssi_test_support)
-add_dependencies(start_test before_main ssid ssirun ssictl ssimon)
+add_dependencies(start_test before_main ssid ssirun ssictl)

@@ -6,8 +6,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "base/strings.h"
 #include "checkpoint/files/sparse_files.h"
-#include "checkpoint/store/hex.h"
 #include "checkpoint/store/packing.h"
 #include "checkpoint/store/store.h"
 #include "support/child.h"

@@ -2,15 +2,13 @@
 
 #include <catch2/catch.hpp>
 
-#include "slurm/workers/command.h"
+#include "base/strings.h"
 
 namespace ssi::tasks {
 
 TEST_CASE("a container's options end at its image") {
   const auto call = ParseContainerCall(
-      workers::SplitAt("-q run -B run -Ba:/b --env=A=1 -e x.sif --overlay y",
-                       ' '),
-      {});
+      SplitAt("-q run -B run -Ba:/b --env=A=1 -e x.sif --overlay y", ' '), {});
   REQUIRE(call);
   CHECK(call->options ==
         Words{"-q", "exec", "-B", "run", "-Ba:/b", "--env=A=1", "-e"});
@@ -24,7 +22,7 @@ TEST_CASE("other containers are left to Apptainer") {
        {"exec --overlay o x.sif a", "exec -eC x.sif a", "exec instance://x a",
         "exec x.sif", "exec -B", "build x.sif x.def", "--version"}) {
     INFO(line);
-    CHECK_FALSE(ParseContainerCall(workers::SplitAt(line, ' '), {}));
+    CHECK_FALSE(ParseContainerCall(SplitAt(line, ' '), {}));
   }
   CHECK_FALSE(ParseContainerCall({"run", "x.sif"}, {"SINGULARITY_FAKEROOT=1"}));
 }

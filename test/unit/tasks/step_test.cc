@@ -3,7 +3,8 @@
 
 #include <catch2/catch.hpp>
 
-#include "slurm/workers/command.h"
+#include "base/strings.h"
+#include "base/wording.h"
 
 namespace ssi::tasks {
 namespace {
@@ -14,7 +15,7 @@ Result<Step> ParseStep(unsigned ranks, const std::string& arguments) {
                     fmt::format("SSI_JOB_RANKS={}", ranks),
                     fmt::format("SLURM_NTASKS={}", tasks),
                     fmt::format("SLURM_CPUS_PER_TASK={}", 4 / tasks)}};
-  return Step::Parse(job, workers::SplitAt(arguments, ' '));
+  return Step::Parse(job, SplitAt(arguments, ' '));
 }
 
 TEST_CASE("a step is sized by its options and its task") {
@@ -37,6 +38,16 @@ TEST_CASE("a step is sized by its options and its task") {
   CHECK_THAT(step ? fmt::format("{} x {}", step->ranks, step->cpus_per_rank)
                   : step.error().message,
              Catch::Contains(expected));
+}
+
+TEST_CASE("advice on a step's size is for the command that the user typed") {
+  SetTypedCommand(TypedCommand::kSsibatch);
+  const auto submitted = ParseStep(2, "-n4 -c3 prog");
+  SetTypedCommand(TypedCommand::kSsirun);
+  CHECK_THAT(submitted.error().message,
+             Catch::EndsWith("submit it with --ntasks 4 --cpus-per-task 3"));
+  CHECK_THAT(ParseStep(2, "-n4 -c3 prog").error().message,
+             Catch::EndsWith("give ssirun --ntasks 4 --cpus 3"));
 }
 
 TEST_CASE("each rank has its own files and command") {

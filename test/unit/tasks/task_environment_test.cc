@@ -3,7 +3,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "slurm/workers/command.h"
+#include "base/strings.h"
 #include "tasks/job/script_request.h"
 #include "tasks/job/site_scratch.h"
 #include "tasks/job/variables.h"
@@ -12,7 +12,7 @@ namespace ssi::tasks {
 namespace {
 
 Environment VariablesIn(const std::string& text) {
-  return workers::SplitAt(text, ' ');
+  return SplitAt(text, ' ');
 }
 
 const std::string kCaller =
@@ -100,7 +100,8 @@ const std::vector<EnvironmentRow> kEnvironmentRows = {
     {kSlurmWorker,
      [](TaskJob& job) {
        job.request = {2};
-       job.script.options = SbatchOptionsIn("#SBATCH -J a -c1 --mem-per-cpu 1");
+       job.script.options =
+           slurm::SkimScript("#SBATCH -J a -c1 --mem-per-cpu 1");
      },
      "SLURM_JOB_NAME=a SLURM_CPUS_PER_TASK=1 SLURM_MEM_PER_CPU=100 "
      "SLURM_MEM_PER_NODE="},
@@ -128,7 +129,7 @@ const std::vector<EnvironmentRow> kEnvironmentRows = {
     {kSlurmWorker,
      [](TaskJob& job) {
        job.request = {0, 6};
-       job.script.options = SbatchOptionsIn("#SBATCH -n 3 -c 2");
+       job.script.options = slurm::SkimScript("#SBATCH -n 3 -c 2");
        job.request = RequestAsScripted(job);
      },
      "SLURM_NTASKS=3 SLURM_CPUS_PER_TASK=2 OMP_NUM_THREADS=2"},
@@ -195,7 +196,7 @@ TEST_CASE("a script that asks for more than its task gets is named") {
        {"#SBATCH -a 1-9", "before the script"}}));
   TaskJob job = OwnTaskJob();
   job.request = {0, 2};
-  job.script.options = SbatchOptionsIn(header);
+  job.script.options = slurm::SkimScript(header);
   const std::string warning = UnmetOptions(job, 100, {});
   CAPTURE(header, warning);
   CHECK((advice.empty() ? warning.empty() : warning.ends_with(advice)));

@@ -1,10 +1,10 @@
 #include "checkpoint/undo/log/segments.h"
 
-#include <sys/utsname.h>
 #include <unistd.h>
 
 #include "base/files.h"
 #include "base/paths.h"
+#include "base/this_machine.h"
 #include "checkpoint/store/checkpoint_zero.h"
 #include "checkpoint/store/directories.h"
 #include "checkpoint/store/store.h"
@@ -23,12 +23,6 @@ std::unexpected<Error> MissingPart(std::string_view what, const Error& cause) {
 }
 
 }  // namespace
-
-std::string ThisHost() {
-  utsname names{};
-  ::uname(&names);
-  return names.nodename;
-}
 
 Segment Segments::At(unsigned number) const {
   return {number, fmt::format("{}/{}", root_, number), {}};
@@ -125,7 +119,7 @@ Result<std::pair<Segment, RecordWriter>> Segments::Create(
   SSI_TRY(MakeMissingDirectories(segment.directory));
   SSI_ASSIGN(auto writer, RecordWriter::Create(segment.log()));
   start.set_boot(BootId());
-  start.set_host(ThisHost());
+  start.set_host(HostName());
   writer.Append(start.SerializeAsString());
   segment.start = std::move(start);
   return std::pair(std::move(segment), std::move(writer));

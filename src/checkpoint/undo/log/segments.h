@@ -33,8 +33,6 @@ struct Chain {
   std::set<std::string> undone_paths;
 };
 
-std::string ThisHost();
-
 // The caller holds the job's lock.
 class Segments {
  public:

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/this_machine.h"
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/store/directories.h"
 #include "checkpoint/undo/rollback/ownership.h"
@@ -93,7 +94,7 @@ class Planner {
         node.epoch != nullptr && !node.info.is_on_network() &&
         (now == nullptr || now->is_copy) &&
         !IsInOrBelow(path, around_.working_directory) &&
-        (node.epoch->segment.start.host() != ThisHost() ||
+        (node.epoch->segment.start.host() != HostName() ||
          HasLostDirectory(node));
     if (is_out_of_reach) {
       plan_.warnings.push_back(

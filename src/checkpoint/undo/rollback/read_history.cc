@@ -1,5 +1,6 @@
 #include "checkpoint/undo/rollback/read_history.h"
 
+#include "base/this_machine.h"
 #include "checkpoint/files/client_caches.h"
 #include "fs/shared/same_file.h"
 

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include "base/wording.h"
 #include "checkpoint/undo/record/pending_repeats.h"
 #include "checkpoint/undo/rollback/execute.h"
 #include "checkpoint/undo/rollback/restore_file.h"
@@ -117,11 +118,13 @@ Result<Rollback> Rollback::Prepare(
   SSI_ASSIGN(const Chain chain, segments.ChainFrom(manifest.undo_segment()));
   if (IsUndoingOther(chain, manifest.undo_segment()) ||
       HasUndoneTooMuch(chain, around)) {
-    return Fail(ErrorCode::kInvalid,
-                "the files have since been rolled back, at least in part, to "
-                "another checkpoint; "
-                "`--restart {}` resumes from that one",
-                store);
+    return Fail(
+        ErrorCode::kInvalid,
+        "the files have since been rolled back, at least in part, to another "
+        "checkpoint{}",
+        GetTypedCommand() == TypedCommand::kSsirun
+            ? fmt::format("; `--restart {}` resumes from that one", store)
+            : "");
   }
   SSI_ASSIGN(auto history, ReadHistory(chain, real_path));
   SSI_ASSIGN(Plan plan, MakePlan(std::move(history), around));

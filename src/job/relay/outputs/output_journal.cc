@@ -11,6 +11,7 @@
 
 #include "base/files.h"
 #include "base/paths.h"
+#include "base/this_machine.h"
 #include "checkpoint/store/directories.h"
 #include "checkpoint/streams/pump.h"
 #include "checkpoint/undo/log/file_io.h"

@@ -119,7 +119,7 @@ function onPicture(picture) {
 
 function onTrouble(text) {
   const unheard = (view?.unheard ?? []).map(
-    ({ node, reason }) => reason?.startsWith("batch ") ? `${node} (${reason})` : node);
+    ({ node, reason, batch }) => batch ? `${node} (${reason})` : node);
   showTrouble(text || (unheard.length > 0 ? `No answer from ${unheard.join(", ")}.` : ""));
 }
 

@@ -11,6 +11,7 @@
 #include "base/files.h"
 #include "base/paths.h"
 #include "base/state_dirs.h"
+#include "base/this_machine.h"
 #include "tasks/batch/ended_run.h"
 #include "tasks/batch/failed_lines.h"
 #include "tasks/batch/locked_file.h"
@@ -156,18 +157,15 @@ std::string ListName(const JournalFile& journal, const std::string& list) {
                             Resolved(journal.path()).parent_path());
 }
 
-const std::string& BootId() {
-  constexpr std::size_t kUuidLength = 36;
-  static const std::string id = ReadFile("/proc/sys/kernel/random/boot_id")
-                                    .value_or("unknown")
-                                    .substr(0, kUuidLength);
-  return id;
+std::string BootOfJournal() {
+  const std::string id = BootId();
+  return id.empty() ? "unknown" : id.substr(0, id.find('\n'));
 }
 
 Status Replay(JournalFile& file, History& history) {
   SSI_TRY(file.Read(
       [&](std::string_view record) { return history.Apply(record); }));
-  history.OnBoot(BootId());
+  history.OnBoot(BootOfJournal());
   return {};
 }
 

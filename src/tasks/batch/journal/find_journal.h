@@ -26,7 +26,7 @@ std::string JournalPathFor(const std::string& list);
 // Returns the name of `list` in the records of `journal`. It is relative, so
 // that the directory can be moved.
 std::string ListName(const JournalFile& journal, const std::string& list);
-const std::string& BootId();
+std::string BootOfJournal();
 Status Replay(JournalFile& file, History& history);
 // Returns the recorded run directory, or "" if it is gone.
 std::string LiveRunDirectory(const History& history);

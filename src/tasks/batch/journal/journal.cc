@@ -34,7 +34,7 @@ Journal::Journal(FoundJournal& found, const std::string& list,
   }
   file_->SurviveLostLock();
   Append("begin " + ListName(*file_, list));
-  Append("boot " + BootId());
+  Append("boot " + BootOfJournal());
   if (!Flush() && run_ == 1) {
     Remove();
   }

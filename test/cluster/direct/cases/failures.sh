@@ -73,6 +73,20 @@ long_refusal_fails_only_its_line() {
   same "$(sorted out), $(starts)" "3000000 other, 1"
 }
 
+long_refusal_names_the_file_as_it_is() {
+  up
+  seq 3000000 >'the job input'
+  lines '{ hold a; wc -l; } <"the job input"'
+  start --checkpoint saved -q tasks
+  await_starts 1
+  kill -TERM "$JOB"
+  ends 143
+  rm 'the job input'
+  export SSI_DIRECT_TIMEOUT=100
+  exits 1 direct --checkpoint saved --resume -q tasks
+  has err '/the job input, which the task is reading, is gone'
+}
+
 long_start_over_on_request() {
   save_reader
   rm saved/*/saved/1/ssi-changes # as after release 0.7

@@ -7,6 +7,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "base/strings.h"
 #include "slurm/workers/describe.h"
 #include "slurm/workers/policy.h"
 #include "slurm/workers/pool_file.h"

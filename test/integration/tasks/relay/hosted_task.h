@@ -185,6 +185,7 @@ class HostedTask {
     hooks.on_notice = [this](const std::string& text) {
       notices += text + "\n";
     };
+    hooks.on_unsavable = hooks.on_notice;
     hooks.on_ended = [this](const TaskRelay::End& how) {
       end = how;
     };

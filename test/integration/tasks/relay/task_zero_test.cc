@@ -189,7 +189,7 @@ TEST_CASE("a task that has never been savable keeps what it has delivered") {
   CHECK(task.Finish() == "exit 0");
   CHECK(ReadAllOf("results") == "result\nresult\n");
   CHECK_THAT(task.notices, Contains(kStartsAgain) && Contains("first minute"));
-  CHECK_THAT(task.out, Contains("ssibatch: the task starts again"));
+  CHECK_THAT(task.out, Contains("ssibatch: the job starts again"));
 }
 
 TEST_CASE("a task is saved as soon as its obstacle has passed") {
@@ -228,7 +228,7 @@ TEST_CASE("after a late obstacle, the log names the files that are displaced") {
   OpenGate("two");
   CHECK(task.FinishResumed() == "one\ntwo\n");
   CHECK(ReadAllOf("results") == "result\n");
-  CHECK_THAT(ReadAllOf("log"), Contains("begun\nssibatch: the task repeats") &&
+  CHECK_THAT(ReadAllOf("log"), Contains("begun\nssibatch: the job repeats") &&
                                    Contains("task.rolled-back") &&
                                    Contains("/results"));
 }

@@ -13,6 +13,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "base/this_machine.h"
 #include "checkpoint/machine.h"
 #include "checkpoint/manifest.h"
 #include "checkpoint/undo/log/segments.h"
@@ -36,7 +37,7 @@ class SavedProgram {
     std::ofstream(Path("input")) << "data";
     std::ofstream(Path("mount/log")) << "line";
     checkpoint::DescribeMachine(manifest_);
-    manifest_.set_node(NodeName());
+    manifest_.set_node(HostName());
     manifest_.set_knows_inputs(true);
     manifest_.set_working_directory(top_.path());
     manifest_.mutable_directory()->set_inode(StatFile(top_.path())->inode);

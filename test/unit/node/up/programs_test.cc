@@ -52,9 +52,9 @@ TEST_CASE("the programs' directory is named after their contents", "[up]") {
   auto first = Programs::In(from);
   REQUIRE(first);
   CHECK(first->name() == Programs::In(from)->name());
-  Write(from / "ssimon", "is another");
+  Write(from / "ssid", "is another");
   CHECK(first->name() != Programs::In(from)->name());
-  fs::remove(from / "ssimon");
+  fs::remove(from / "ssid");
   CHECK_FALSE(Programs::In(from));
 }
 

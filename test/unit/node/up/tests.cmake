@@ -9,7 +9,7 @@ ssi_test(node_script_test LABEL unit
   SOURCES unit/node/up/node_script_test.cc unit/node/up/programs_test.cc
           unit/node/up/shared_libraries_test.cc
   DEPS ssi::up ssi_test_support)
-add_dependencies(node_script_test ssid ssirun ssictl ssimon)
+add_dependencies(node_script_test ssid ssirun ssictl)
 
 ssi_test(allocation_test LABEL unit
   SOURCES unit/node/up/allocation_test.cc

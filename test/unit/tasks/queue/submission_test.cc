@@ -13,7 +13,7 @@ namespace ssi::queue {
 namespace {
 
 Result<Job> JobOfScript(const std::string& script) {
-  SSI_ASSIGN(const auto options, ReadScript(script));
+  SSI_ASSIGN(const auto options, slurm::ReadScript(script));
   return JobOf(options);
 }
 
@@ -67,8 +67,7 @@ TEST_CASE("a log is a job's own if its name is unique") {
     job.set_error(error);
     job.set_array(indexes);
     const JobArray array = JobArray::Parse(indexes).value();
-    return tasks::ValueIn(Element{job, array, 0}.Variables(),
-                          "SSI_JOB_OWN_LOGS");
+    return ValueIn(Element{job, array, 0}.Variables(), "SSI_JOB_OWN_LOGS");
   };
   CHECK(own_logs("", "", "") == "/w/slurm-7.out");
   CHECK(own_logs("%j.out", "%A.err", "") == "/w/7.out\n/w/7.err");

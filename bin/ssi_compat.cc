@@ -1,5 +1,5 @@
 // Emulates the MOSIX and openMosix commands. mosrun, mosctl, migrate, mon and
-// mps are links to this program, which executes ssirun, ssictl or ssimon.
+// mps are links to ssi-compat, which executes ssirun, ssictl or ssimon.
 #include <unistd.h>
 
 #include <cerrno>
@@ -13,33 +13,35 @@
 #include "base/standard_streams.h"
 #include "command_line.h"
 #include "compat/mosix.h"
+#include "links.h"
 #include "node/control/control_client.h"
+#include "proto/states.h"
 
 namespace {
 
 namespace compat = ssi::compat;
 
-constexpr const char* kUsage =
+constexpr const char* kCompatUsage =
     "ssi-compat: MOSIX and openMosix commands for ssi.\nUsage: ssi-compat "
     "{mosrun|mosctl|migrate|mon|mps} [ARGUMENTS]\nor use the links with these "
     "names: PATH=PREFIX/lib/ssi/compat:$PATH\n";
 
-int Complain(const std::string& name, const std::string& text) {
+int ComplainAs(const std::string& name, const std::string& text) {
   (void)std::fprintf(stderr, "%s: %s\n", name.c_str(), text.c_str());
   return 1;
 }
 
 // Executes another ssi program from this program's directory.
-int Execute(const std::string& name, compat::Command command) {
+int ExecuteAs(const std::string& name, compat::Command command) {
   const std::string path = ssi::ProgramDirectory() + "/" + command[0];
   auto words = ssi::ArgumentsOf(command);
   ::execv(path.c_str(), words.data());
-  return Complain(name, path + ": " + std::strerror(errno));
+  return ComplainAs(name, path + ": " + std::strerror(errno));
 }
 
-int Execute(const std::string& name, ssi::Result<compat::Command> command) {
-  return command ? Execute(name, *std::move(command))
-                 : Complain(name, command.error().message);
+int ExecuteAs(const std::string& name, ssi::Result<compat::Command> command) {
+  return command ? ExecuteAs(name, *std::move(command))
+                 : ComplainAs(name, command.error().message);
 }
 
 ssi::Result<ssi::wire::NodesResponse> AskNodes() {
@@ -53,8 +55,8 @@ ssi::Result<ssi::wire::NodesResponse> AskNodes() {
 compat::Nodes NodesOf(const ssi::wire::NodesResponse& response) {
   std::vector<compat::Node> nodes;
   for (const auto& node : response.nodes()) {
-    nodes.push_back(
-        {node.info().name(), node.info().address(), node.state() == "up"});
+    nodes.push_back({node.info().name(), node.info().address(),
+                     ssi::GetState(node) == ssi::NodeState::kUp});
   }
   return compat::Nodes(std::move(nodes));
 }
@@ -84,7 +86,7 @@ std::optional<std::string> FigureOf(const std::string& what,
                        static_cast<double>(load.memory_free()) / kMegabyte);
   }
   if (what == "isup") {
-    return node.state() == "up" ? "yes" : "no";
+    return ssi::GetState(node) == ssi::NodeState::kUp ? "yes" : "no";
   }
   if (what == "status") {
     return node.state() + (node.reason().empty() ? "" : ": " + node.reason());
@@ -94,21 +96,21 @@ std::optional<std::string> FigureOf(const std::string& what,
 
 int Mosctl(const std::vector<std::string>& words) {
   if (words.empty()) {
-    return Complain("mosctl",
-                    "missing command: stay, block, expel, getload ...");
+    return ComplainAs("mosctl",
+                      "missing command: stay, block, expel, getload ...");
   }
   if (auto command = compat::FromMosctl(words[0])) {
-    return Execute("mosctl", *std::move(command));
+    return ExecuteAs("mosctl", *std::move(command));
   }
   auto response = AskNodes();
   if (!response) {
-    return Complain("mosctl", response.error().message);
+    return ComplainAs("mosctl", response.error().message);
   }
   const compat::Nodes nodes = NodesOf(*response);
   const std::string which = words.size() > 1 ? words[1] : nodes.home();
   const compat::Node* node = nodes.Find(which);
   if (node == nullptr) {
-    return Complain("mosctl", "no node " + which + " (see ssictl nodes)");
+    return ComplainAs("mosctl", "no node " + which + " (see ssictl nodes)");
   }
   if (words[0] == "whois") {
     return ssi::PrintText(
@@ -126,27 +128,28 @@ int Mosctl(const std::vector<std::string>& words) {
       return ssi::PrintText("mosctl", *figure + "\n") ? 0 : 1;
     }
   }
-  return Complain("mosctl", words[0] + " has no counterpart in ssi");
+  return ComplainAs("mosctl", words[0] + " has no counterpart in ssi");
 }
 
-int Run(const std::string& name, const std::vector<std::string>& words) {
+int RunMosixCommand(const std::string& name,
+                    const std::vector<std::string>& words) {
   if (name == "mosctl") {
     return Mosctl(words);
   }
   if (name == "mon") {
-    return Execute(name, compat::Command{"ssimon"});
+    return ExecuteAs(name, compat::Command{"ssimon"});
   }
   if (name == "mps") {
-    return Execute(name, compat::Command{"ssictl", "ps"});
+    return ExecuteAs(name, compat::Command{"ssictl", "ps"});
   }
   if (name != "mosrun" && name != "migrate") {
-    (void)std::fputs(kUsage, stderr);
+    (void)std::fputs(kCompatUsage, stderr);
     return ssi::kUsageStatus;
   }
   // Without a daemon there is only one node; leave it to ssirun to report that.
   const compat::Nodes nodes =
       NodesOf(AskNodes().value_or(ssi::wire::NodesResponse()));
-  return Execute(
+  return ExecuteAs(
       name, name == "migrate"
                 ? compat::FromMigrate(words, nodes)
                 : compat::FromMosrun(words, nodes, std::random_device()()));
@@ -154,8 +157,7 @@ int Run(const std::string& name, const std::vector<std::string>& words) {
 
 }  // namespace
 
-int main(int argc, char** argv) {
-  ssi::HoldClosedStreams();
+int ssi::RunCompat(int argc, char** argv) {
   std::vector<std::string> words(argv, argv + argc);
   std::string name =
       words.empty() ? "" : std::filesystem::path(words[0]).filename().string();
@@ -164,7 +166,7 @@ int main(int argc, char** argv) {
     name = words.empty() ? "" : words[0];
     words.erase(words.begin(), words.begin() + (words.empty() ? 0 : 1));
     if (name == "-h" || name == "--help") {
-      return ssi::PrintText("ssi-compat", kUsage) ? 0 : 1;
+      return ssi::PrintText("ssi-compat", kCompatUsage) ? 0 : 1;
     }
     if (name == "--version") {
       return ssi::PrintText("ssi-compat", ssi::VersionLine("ssi-compat") + "\n")
@@ -172,5 +174,5 @@ int main(int argc, char** argv) {
                  : 1;
     }
   }
-  return Run(name, words);
+  return RunMosixCommand(name, words);
 }

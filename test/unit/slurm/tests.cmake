@@ -1,0 +1,3 @@
+ssi_test(slurm_options_test LABEL unit
+  SOURCES unit/slurm/sbatch_options_test.cc
+  DEPS ssi::slurm)
