@@ -4,6 +4,7 @@
 #include <catch2/catch.hpp>
 
 #include "balancer/switches.h"
+#include "base/strings.h"
 
 namespace ssi::wide {
 namespace {
@@ -46,7 +47,9 @@ TEST_CASE("on a login node the width is that of present and future workers") {
         GENERATE("-c 32", "-n4 --cpus-per-task=8", "--ntasks-per-node 32",
                  "-l select=1:ncpus=32,walltime=1:00");
     pool.set_system(options.starts_with("-l") ? "pbs" : "slurm");
-    pool.add_options(options);
+    for (const std::string& word : SplitAt(options, ' ')) {
+      pool.add_options(word);
+    }
     CHECK(WidthOf(cluster, 1, {}).tasks == 256);
   }
   SECTION("with one") {

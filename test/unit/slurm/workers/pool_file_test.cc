@@ -25,7 +25,7 @@ TEST_CASE("a pool file of version 1 opens with all its fields") {
   CHECK(pool.HandleOf(pool.jobs()[1]).name == "ssi-5eed07a9-5");
   CHECK(proto::PoolSummary(Describe(pool)) ==
         "pool short (paused): 1 starting, 1 submitting, at most 8; 3.0 CPU "
-        "hours, 83 % used");
+        "hours, 83 % used; paused by the user");
 }
 
 TEST_CASE("a pool file may have new fields, but no damage") {
