@@ -12,6 +12,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "base/wording.h"
 #include "support/child.h"
 #include "tasks/relay/task_relay.h"
 
@@ -77,6 +78,8 @@ class HostedTask {
                     pipe.in.get()};
     end.reset();
     started_at.reset();
+    SetTypedCommand(spec.logs.empty() ? TypedCommand::kSsirunDirect
+                                      : TypedCommand::kSsibatch);
     auto started = TaskRelay::Start(loop_, spec, MakeHooks());
     REQUIRE((started ? "" : started.error().message) == "");
     relay = *std::move(started);
