@@ -1,4 +1,4 @@
-"""What ssibatch and its queue cost a login node, beside a real sbatch."""
+"""What ssibatch costs, beside a real sbatch."""
 import os
 import pathlib
 import subprocess
@@ -20,10 +20,16 @@ def measure(bench: Bench) -> None:
         raise ValueError(run.stdout)
     found = {line.split()[1]: float(line.split()[2])
              for line in run.stdout.splitlines() if line.startswith("figure ")}
-    bench.add(Row("A further submission: CPU time", found["ssibatch"], "ms",
-                  "`sbatch`", found["sbatch"], 1))
-    bench.add(Row("Processes at home for 1,000 waiting jobs", found["processes"], "",
-                  "one job", found["processes_of_one"], 1))
-    bench.add(Row("An array of 100,000: the queue's memory", found["memory"], "MB", max_value=100))
-    bench.add(Row("The same: CPU time of `ssictl status`", found["status"], "ms",
-                  "an array of 10", found["status_of_ten"], 2))
+    bench.add(Row("100 elements of one minute, on idle nodes", found["array_ssibatch"], "s",
+                  "`sbatch`", found["array_sbatch"], 1.5))
+    bench.add(Row("The same: CPU time for each element", found["cpu_ssibatch"], "s",
+                  "`sbatch`", found["cpu_sbatch"]))
+    bench.add(Row("A job that fits one allocation: time over that of `sbatch`",
+                  found["one_ssibatch"] - found["one_sbatch"], "s", max_value=2))
+    bench.add(Row("A further submission: CPU time", found["submit_ssibatch"], "ms",
+                  "`sbatch`", found["submit_sbatch"]))
+    bench.add(Row("Processes on the login node for 100 waiting jobs", found["processes"], "",
+                  max_value=0))
+    bench.add(Row("An array of a million: memory to list or cancel it",
+                  max(found[f"memory_{name}"] for name in ("tasks", "json", "cancel")), "MB",
+                  max_value=200))

@@ -71,7 +71,7 @@ ssi_program(ssi-job
   DEPS ssi::relay ssi::batch ssi::tasks ssi::wide)
 add_dependencies(ssirun ssi-job)   # ssirun executes ssi-job
 ssi_program(ssictl
-  SOURCES ssictl_ask.cc ssictl_ends_soon.cc ssictl_jobs.cc ssictl_kill.cc
+  SOURCES ssictl_ask.cc ssictl_ends_soon.cc ssictl_in_job.cc ssictl_jobs.cc ssictl_kill.cc
           ssictl_mount.cc ssictl_steering.cc ssictl_up.cc ssictl_web.cc
           ssictl_cpus.cc ssictl_get_criu.cc ssictl_get_criu_blob.S
           ssictl_workers.cc ssictl_clean.cc ssictl_debug.cc ssictl_logs.cc

@@ -13,33 +13,34 @@ constexpr const char* kSsibatchHelp =
 
 Usage: ssibatch [OPTIONS] SCRIPT [ARGUMENTS]
 
-Options are read as sbatch reads them, also from #SBATCH lines. Common ones:
+It takes all options of sbatch, also from #SBATCH lines. Common ones:
   -t, --time TIME           Total run time; may exceed the partition's limit
-  -p, --partition NAME      Partition of the workers
+  -p, --partition NAME      Partition
   -c, --cpus-per-task N     CPUs for each rank
-  -n, --ntasks N            Ranks, all on one node
+  -n, --ntasks N            Ranks; a job is saved only if they share a node
       --mem SIZE            Memory, like 4G
   -J, --job-name NAME       Name (default: the script's)
   -o, --output FILE         Log (default slurm-%j.out)
   -e, --error FILE          Separate log for standard error
   -a, --array LIST          Indexes, like 1-100%10
-  -d, --dependency LIST     Like afterok:ID, with ids from ssibatch
-      --nice[=N]            Let your other jobs go first
+  -d, --dependency LIST     Like afterok:ID
+      --nice[=N]            Lower the job's priority
+      --signal SPEC         Like B:USR1@60, before the end of the total time
       --no-requeue          Fail rather than start again without a checkpoint
       --requeue             Start again even if a checkpoint cannot be resumed
       --wrap COMMAND        Run a command instead of a script
       --parsable            Print only the job's id
   -W, --wait                Wait for the job, and exit with its status
-      --test-only           Show the job and its pool, and submit nothing
+      --test-only           Let Slurm judge the job, and submit nothing
 
 Options of ssi (on #SSI lines also without "ssi-"):
-      --ssi-max N           Slurm jobs of a new pool (default 8)
+      --ssi-max N           Elements of an array that run at once
       --ssi-every TIME      Interval of checkpoints, written like --time
       --ssi-requeue[=SIGNAL[@SECONDS]]
                             For a program that saves itself
       --ssi-reconnect       Save the job despite outgoing connections
       --ssi-no-io-uring     Deny io_uring, which cannot be saved
-      --ssi-hand-over       Leave no process on the login node
+      --ssi-hand-over       Has no effect
   -h, --help                Print this help
   -V, --version             Print the version
 

@@ -35,6 +35,7 @@
 #include "ssictl_debug.h"
 #include "ssictl_ends_soon.h"
 #include "ssictl_get_criu.h"
+#include "ssictl_in_job.h"
 #include "ssictl_jobs.h"
 #include "ssictl_kill.h"
 #include "ssictl_logs.h"
@@ -45,7 +46,6 @@
 #include "ssictl_web.h"
 #include "ssictl_workers.h"
 #include "tasks/queue/overview.h"
-#include "tasks/queue/store.h"
 
 namespace {
 
@@ -181,8 +181,8 @@ int PrintStatus() {
   std::ranges::for_each(ssi::IgnoredState(), ssi::Complain);
   ssi::StatusFacts facts;
   facts.release = SSI_VERSION;
-  const std::string work = ssi::queue::WorkStatus();
-  facts.has_queue = !ssi::queue::Store::All().empty();
+  const auto work = ssi::queue::DescribeWork();
+  facts.has_submitted_jobs = work.has_submitted_jobs;
   Request request;
   request.mutable_nodes();
   if (ssi::proto::ConnectToDaemon(ssi::ControlSocketPaths())) {
@@ -199,8 +199,9 @@ int PrintStatus() {
     facts.why_no_criu = criu ? "" : criu.error().message;
   }
   return std::max(
-      PrintText(work + ssi::StatusSummary(facts) + ssi::PoolsOfOtherHosts()),
-      facts.nodes.nodes().empty() ? 1 : 0);
+      PrintText(work.text + ssi::StatusSummary(facts) +
+                ssi::PoolsOfOtherHosts()),
+      facts.nodes.nodes().empty() && !work.has_submitted_jobs ? 1 : 0);
 }
 
 void AddProcessList(CLI::App& app, int& status) {
@@ -465,8 +466,11 @@ int main(int argc, char** argv) {
                        word);
     return ssi::kUsageStatus;
   }
-  auto ends = ssi::ParseCommandLine(app, [&app, argc, argv] {
-    auto words = ssi::WithSignalOption({argv + 1, argv + argc});
+  auto words = ssi::WithSignalOption({argv + 1, argv + argc});
+  if (const auto forwarded = ssi::ForwardToJobs(words)) {
+    return *forwarded;
+  }
+  auto ends = ssi::ParseCommandLine(app, [&app, &words] {
     std::ranges::reverse(words);  // CLI11 wants reverse order
     app.parse(std::move(words));
   });

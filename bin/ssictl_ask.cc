@@ -22,13 +22,6 @@ NamedProcess ReadProcess(const std::string& text) {
   if (text == "self") {
     return {::getppid()};
   }
-  if (queue::IsJobId(text)) {
-    const auto number = queue::TaskNumberOfJob(text);
-    if (!number) {
-      throw CLI::ValidationError(number.error().message);
-    }
-    return {*number};
-  }
   const auto at = text.find('@');
   auto pid = ParseNumber<std::int32_t>(text.substr(0, at));
   const std::string node = at == std::string::npos ? "" : text.substr(at + 1);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <csignal>
-#include <map>
 #include <memory>
 
 #include "base/clock.h"
@@ -14,8 +13,10 @@
 #include "tasks/accounting/report.h"
 #include "tasks/accounting/states.h"
 #include "tasks/queue/client.h"
+#include "tasks/queue/feeder.h"
+#include "tasks/queue/job_control.h"
 #include "tasks/queue/overview.h"
-#include "tasks/queue/serve.h"
+#include "tasks/queue/runner/runner.h"
 
 namespace ssi {
 
@@ -29,24 +30,67 @@ struct ListOptions {
   bool verdict = false;
 };
 
+// Passes on what AsJson() would make of a `Batches`, a few tasks at a time.
+void WriteJson(const std::vector<accounting::PackedBatch>& batches,
+               const std::function<void(const std::string&)>& write) {
+  constexpr int kTasksAtOnce = 1000;
+  constexpr std::string_view kTasks = "\n   \"tasks\": [";
+  constexpr std::string_view kEndOfTasks = "\n   ]\n  }\n ]\n}\n";
+  accounting::Batches all;
+  for (const accounting::PackedBatch& batch : batches) {
+    *all.add_batches() = batch.summary();
+  }
+  const std::string frame = AsJson(all);
+  std::size_t written = 0;
+  for (const accounting::PackedBatch& batch : batches) {
+    const std::size_t gap = frame.find(kTasks, written) + kTasks.size();
+    write(frame.substr(written, gap - written));
+    written = gap;
+    accounting::Batches some;
+    auto& tasks = *some.add_batches()->mutable_tasks();
+    std::size_t left = batch.size();
+    batch.ForEach([&](const accounting::Task& task) {
+      *tasks.Add() = task;
+      if (--left == 0 || tasks.size() == kTasksAtOnce) {
+        const std::string text = AsJson(some);
+        const std::size_t begin = text.find(kTasks) + kTasks.size();
+        write(text.substr(begin, text.size() - kEndOfTasks.size() - begin) +
+              (left == 0 ? "\n   " : ","));
+        tasks.Clear();
+      }
+    });
+  }
+  write(frame.substr(written));
+}
+
 int PrintTasks(const ListOptions& options) {
+  constexpr std::size_t kBufferSize = std::size_t{64} << 10;
   std::ranges::for_each(IgnoredState(), Complain);
   const auto listed = queue::ListTasks(options.filter);
   if (!listed) {
     return Complain(listed.error().message);
   }
-  if (options.verdict && listed->batches_size() == 1) {
-    const accounting::Batch& job = listed->batches(0);
+  if (options.verdict && listed->size() == 1) {
+    const accounting::PackedBatch& job = listed->front();
     return PrintLine(!queue::IsSettled(job)          ? "running"
                      : queue::ExitStatusOf(job) == 0 ? "success"
                                                      : "failed");
   }
-  return PrintText("ssictl",
-                   options.json ? AsJson(*listed)
-                                : accounting::TasksTable(
-                                      *listed, InSeconds(SystemClock().Real())))
-             ? 0
-             : 1;
+  std::string buffer;
+  bool is_printed = true;
+  const auto write = [&](const std::string& text) {
+    buffer += text;
+    if (buffer.size() > kBufferSize) {
+      is_printed = is_printed && PrintText("ssictl", buffer);
+      buffer.clear();
+    }
+  };
+  if (options.json) {
+    WriteJson(*listed, write);
+  } else {
+    WriteTasksTable(*listed, InSeconds(SystemClock().Real()), write);
+  }
+  return is_printed && PrintText("ssictl", buffer) ? 0 : 1;
 }
 
 int CancelLine(const std::string& id) {
@@ -54,10 +98,10 @@ int CancelLine(const std::string& id) {
   if (!listed) {
     return Complain(listed.error().message);
   }
-  const accounting::Batch& batch = listed->batches(0);
-  if (queue::IsSettled(batch)) {
+  if (queue::IsSettled(listed->front())) {
     return 0;
   }
+  const accounting::Batch& batch = listed->front().summary();
   if (GetState(batch) != accounting::BatchState::kActive ||
       batch.host() != HostName()) {
     return Complain(fmt::format(
@@ -67,45 +111,40 @@ int CancelLine(const std::string& id) {
         batch.host()));
   }
   wire::Request request;
-  request.mutable_signal()->set_pid(batch.tasks(0).number());
+  request.mutable_signal()->set_pid(listed->front().First().number());
   request.mutable_signal()->set_signal(SIGTERM);
   return Ask(request, [](const wire::Response& /*response*/) { return 0; });
 }
 
-bool HasFailures(const queue::FoundJob& found) {
-  return std::ranges::any_of(
-      DescribeJob(found).tasks(), [](const accounting::Task& task) {
-        return GetState(task) == accounting::TaskState::kFailed ||
-               GetState(task) == accounting::TaskState::kCancelled;
-      });
+int ChangeJob(const std::string& id,
+              const std::function<Status(const queue::FoundJob&)>& change) {
+  const auto found = queue::FindJob(id);
+  const Status changed =
+      found ? change(*found) : std::unexpected(found.error());
+  return changed ? 0 : Complain(changed.error().message);
 }
 
-int SendToQueues(const std::string& verb, const std::string& mode,
-                 const TaskIds& ids) {
+// This may let other jobs start.
+int CancelAll(const TaskIds& ids) {
   int status = 0;
-  std::map<std::string, std::string> names_by_store;
   for (const std::string& id : ids) {
-    if (verb == "cancel" && !id.empty() && !queue::IsJobId(id)) {
-      status = std::max(status, CancelLine(id));
-    } else if (const auto found = queue::FindJob(id); !found) {
-      status = Complain(found.error().message);
-    } else if (verb == "retry" && !HasFailures(*found)) {
-      status = Complain(
-          fmt::format("job {} has neither failed nor been cancelled", id));
-    } else {
-      names_by_store[found->store.path()] +=
-          fmt::format(" {}", found->name.Text());
-    }
+    status = std::max(status, id.empty() || queue::IsJobId(id)
+                                  ? ChangeJob(id, queue::CancelJob)
+                                  : CancelLine(id));
   }
-  for (const auto& [path, names] : names_by_store) {
-    const auto sent = SendRequest(queue::Store(path),
-                                  fmt::format("{} {}{}", verb, mode, names));
-    if (!sent || !*sent) {
-      status = Complain(sent ? "the request is recorded, but the queue has not "
-                               "carried it out yet (see ssictl status)"
-                             : sent.error().message);
-    }
+  queue::EnsureFeeder();
+  return status;
+}
+
+int RetryAll(const TaskIds& ids, const std::string& mode) {
+  int status = 0;
+  for (const std::string& id : ids) {
+    status =
+        std::max(status, ChangeJob(id, [&mode](const queue::FoundJob& found) {
+                   return RetryJob(found, mode);
+                 }));
   }
+  queue::EnsureFeeder();
   return status;
 }
 
@@ -164,19 +203,27 @@ void AddTaskList(CLI::App& app, int& status) {
   tasks->callback([options, &status] { status = PrintTasks(*options); });
 }
 
-void AddQueueProcess(CLI::App& app, int& status) {
-  auto role = std::make_shared<queue::Role>(queue::Role::kHome);
-  auto path = std::make_shared<std::string>();
-  auto* command = app.add_subcommand("queue", "Serve a queue")->group("");
-  command->add_flag_callback("--worker",
-                             [role] { *role = queue::Role::kWorker; });
-  command->add_flag_callback("--hand-over",
-                             [role] { *role = queue::Role::kHandOver; });
-  command->add_option("PATH", *path)->required();
-  command->callback([role, path, &status] {
-    const Status served = queue::Serve(*role, *path);
-    // QueueKeeper sees the output, but not the exit status.
-    status = served ? PrintLine("done") : Complain(served.error().message);
+void AddFeeder(CLI::App& app, int& status) {
+  auto* command =
+      app.add_subcommand("queue", "Submit the jobs that await that")->group("");
+  // An ssid of release 0.8.0 gives it a path, and repeats it until it prints.
+  command->allow_extras();
+  command->callback([&status] {
+    queue::RunFeeder();
+    status = PrintLine("done");
+  });
+}
+
+void AddRunner(CLI::App& app, int& status) {
+  auto generation = std::make_shared<int>();
+  auto directories = std::make_shared<std::vector<std::string>>();
+  auto* command =
+      app.add_subcommand("run-job", "Run a job of ssibatch in its allocation")
+          ->group("");
+  command->add_option("GENERATION", *generation)->required();
+  command->add_option("DIRECTORY", *directories)->required();
+  command->callback([generation, directories, &status] {
+    status = queue::RunJob(*generation, *directories);
   });
 }
 
@@ -184,7 +231,8 @@ void AddQueueProcess(CLI::App& app, int& status) {
 
 void AddTasks(CLI::App& app, int& status) {
   AddTaskList(app, status);
-  AddQueueProcess(app, status);
+  AddFeeder(app, status);
+  AddRunner(app, status);
   auto ids = std::make_shared<TaskIds>();
   const auto add = [&](const char* name, const char* summary) {
     auto* command = app.add_subcommand(name, summary);
@@ -196,11 +244,10 @@ void AddTasks(CLI::App& app, int& status) {
     return command;
   };
   add("cancel", "Cancel submitted jobs or direct tasks")
-      ->callback(
-          [ids, &status] { status = SendToQueues("cancel", "-", *ids); });
+      ->callback([ids, &status] { status = CancelAll(*ids); });
   add("wait", "Wait for submitted jobs, and exit with their status")
       ->callback([ids, &status] { status = AwaitJobs(*ids); });
-  auto mode = std::make_shared<std::string>("-");
+  auto mode = std::make_shared<std::string>();
   auto* retry = add("retry", "Run failed or cancelled jobs again");
   const auto add_mode = [&](const char* name, const char* help) {
     return retry->add_flag_callback(
@@ -213,18 +260,21 @@ void AddTasks(CLI::App& app, int& status) {
           ->excludes(resumes);
   add_mode("as-is", "Resume although files have changed")
       ->excludes(resumes, starts);
-  retry->callback(
-      [ids, mode, &status] { status = SendToQueues("retry", *mode, *ids); });
+  retry->callback([ids, mode, &status] { status = RetryAll(*ids, *mode); });
 }
 
 Result<std::string> ExplainRecordedTask(const std::string& id, bool json) {
   SSI_ASSIGN(const auto listed, queue::ListTasks({.id = id, .limit = 1}));
-  const accounting::Batch& batch = listed.batches(0);
-  if (batch.tasks().empty()) {
-    return Fail(ErrorCode::kInvalid, "{}", batch.waits_for());
+  const accounting::PackedBatch& batch = listed.front();
+  if (batch.size() == 0) {
+    return Fail(ErrorCode::kInvalid, "{}", batch.summary().waits_for());
   }
-  return json ? AsJson(listed)
-              : accounting::ExplainTask(batch, batch.tasks(0),
+  std::string text;
+  if (json) {
+    WriteJson(listed, [&text](const std::string& more) { text += more; });
+  }
+  return json ? text
+              : accounting::ExplainTask(batch.summary(), batch.First(),
                                         InSeconds(SystemClock().Real()));
 }
 

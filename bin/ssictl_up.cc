@@ -83,20 +83,6 @@ int WithHosts(const NamedHosts& named, const Command& command) {
   return !all ? Complain(all.error().message) : *all ? 0 : 1;
 }
 
-// The process that serves ssibatch's jobs has ended with the previous ssid.
-void ServeQueues(up::Report& report) {
-  if (const auto allocation = up::FindAllocation(up::CurrentBatchEnvironment());
-      !allocation || *allocation) {
-    return;
-  }
-  for (const queue::Store& store : queue::Store::All()) {
-    if (const auto owner = queue::EnsureServed(store); !owner) {
-      report.Failure("warning: the jobs of ssibatch wait: " +
-                     owner.error().message);
-    }
-  }
-}
-
 void AddClusterUp(CLI::App& app, int& status) {
   auto* command = app.add_subcommand(
       "up",
@@ -148,11 +134,8 @@ void AddClusterUp(CLI::App& app, int& status) {
             " only to the other hosts; for this machine, use `ssictl up " +
             role + "`");
       }
-      const auto all = up::BringUpHere(*options, report);
-      if (all) {
-        ServeQueues(report);
-      }
-      return all;
+      queue::CatchUp();
+      return up::BringUpHere(*options, report);
     });
   });
 }

@@ -180,9 +180,9 @@ Status ResumePools(workers::StoredPools& stored, up::Report& report,
                    std::vector<std::string>& notes) {
   for (auto& pool : stored.pools) {
     if (pool.settings().is_automatic() && pool.host() != HostName()) {
-      notes.push_back(fmt::format(
-          "pool {} goes with the queue of ssibatch (see ssictl status)",
-          pool.settings().name()));
+      notes.push_back(
+          fmt::format("pool {} is left over from the ssibatch of release 0.8.0",
+                      pool.settings().name()));
       continue;
     }
     const Status is_ours =

@@ -30,7 +30,7 @@ ssi_library(node COLD
           adopting/supervisor_launcher.cc adopting/adoptions.cc
           adopting/process_origin.cc adopting/active_processes.cc
           pools/daemon_pools.cc pools/demand_meter.cc pools/drain.cc
-          pools/home_addresses.cc pools/pools.cc pools/queue_keeper.cc pools/work_survey.cc
+          pools/home_addresses.cc pools/pools.cc pools/work_survey.cc
           allocation/allocation_clock.cc allocation/allocation_watch.cc
           allocation/home_finder.cc allocation/slurm_job_query.cc
           allocation/suspension_announcer.cc hosting/node_work.cc

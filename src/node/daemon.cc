@@ -379,7 +379,7 @@ void Daemon::StartSteering() {
       peers_->AnnounceDown();
       spdlog::info("left the cluster");
       // Stop only after the messages just queued.
-      allocation_->StopQueue([this] { loop_.Post([this] { loop_.stop(); }); });
+      loop_.Post([this] { loop_.stop(); });
     });
   };
   steering_ = std::make_unique<Steering>(
@@ -430,6 +430,9 @@ void Daemon::OnSignal(const signalfd_siginfo& info) {
       preemption_->Begin([](const auto&) {});
       return;
     case SIGTERM:
+      if (options_.allocation.has_runner) {
+        return;
+      }
       if (options_.allocation.exists()) {
         allocation_->OnNotice();
         return;

@@ -48,16 +48,26 @@ foreach(name IN ITEMS read_only_home tmp_in_memory no_user_namespaces firewall t
 endforeach()
 
 set(run_case ${CMAKE_CURRENT_LIST_DIR}/direct/run-case)
-foreach(name IN ITEMS headers kept-work queue-commands snakemake submitted-scripts)
-  add_test(NAME ssibatch.${name} COMMAND ${run_case} ../slurm/${name} linuxproc)
+function(ssibatch_test name runner case)
+  add_test(NAME ssibatch.${name}
+    COMMAND ${CMAKE_CURRENT_LIST_DIR}/direct/${runner} ../slurm/${case} linuxproc ${ARGN})
+  set_tests_properties(ssibatch.${name} PROPERTIES
+    LABELS long TIMEOUT 1500 SKIP_RETURN_CODE 77
+    ENVIRONMENT SSI_BUILD=${PROJECT_BINARY_DIR})
+endfunction()
+foreach(name IN ITEMS headers kept-work snakemake submitted-scripts)
+  ssibatch_test(${name} run-case ${name})
 endforeach()
-foreach(name IN ITEMS at-home powered-off)
-  add_test(NAME ssibatch.${name} COMMAND ${run_case} ../slurm/submitted linuxproc ${name})
+# On this system's Slurm, and on that of Debian 13.
+foreach(runner IN ITEMS run-case in-debian-13)
+  foreach(name IN ITEMS stories limits out-of-memory random-faults)
+    ssibatch_test(${runner}.${name} ${runner} ${name})
+  endforeach()
+  foreach(fault IN ITEMS cancel cancel_after_grace requeue requeue_after_grace power_cut
+                         late_power_cut requeue_is_forbidden controller_outage)
+    ssibatch_test(${runner}.${fault} ${runner} faults ${fault})
+  endforeach()
 endforeach()
-set_tests_properties(ssibatch.headers ssibatch.at-home ssibatch.powered-off
-  ssibatch.kept-work ssibatch.queue-commands ssibatch.snakemake ssibatch.submitted-scripts PROPERTIES
-  LABELS long TIMEOUT 1500 SKIP_RETURN_CODE 77
-  ENVIRONMENT SSI_BUILD=${PROJECT_BINARY_DIR})
 
 foreach(name IN ITEMS many-tasks long-job wide ssh)
   add_test(NAME guides.${name} COMMAND ${run_case} ../slurm/guide linuxproc ${name})

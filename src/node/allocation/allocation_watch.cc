@@ -48,8 +48,6 @@ Status AllocationWatch::Start() {
                            std::bind_front(&AllocationWatch::OnSignal, this)));
   if (options_.allocation.is_worker()) {
     home_.emplace(loop_, peers_, options_.allocation.pool + "/home");
-    queue_.emplace(
-        loop_, std::vector<std::string>{"--worker", options_.allocation.pool});
   }
   Tick();
   return {};
@@ -71,6 +69,9 @@ void AllocationWatch::Tick() {
     time_.SetSaveTime(work_.TimeToSaveTasks());
   }
   work_.SetAllocationLength(time_.length());
+  if (options_.allocation.has_runner) {
+    return;
+  }
   QueryIfDue();
   if (time_.phase() != AllocationClock::Phase::kLeaving &&
       time_.UpdatePhase() == AllocationClock::Phase::kLeaving) {
@@ -205,27 +206,11 @@ void AllocationWatch::RepeatEviction() {
   work_.EvictTasks(leave, outlasts);
 }
 
-// The pause lets a worker that can neither reach nor replace home become idle.
-void AllocationWatch::KeepQueue() {
-  constexpr Nanos kPause = std::chrono::seconds(20);
-  if (home_->IsHomeUp() || queue_->is_running()) {
-    next_takeover_ = time_.uptime() + (home_->IsHomeUp() ? Nanos(0) : kPause);
-  } else if (home_->has_queue() && time_.uptime() >= next_takeover_) {
-    queue_->Start();
-  }
-}
-
-void AllocationWatch::StopQueue(const std::function<void()>& then) {
-  queue_ ? queue_->Stop(then) : then();
-}
-
 void AllocationWatch::TickWorker() {
   using enum WorkerLifetime::Verdict;
   const auto before = lifetime_.verdict();
-  KeepQueue();
-  const bool takes_over = queue_->is_running() && !home_->IsHomeUp();
-  const auto verdict = lifetime_.Update(time_.uptime(), home_->IsHomeUp(),
-                                        work_.WasBusy() || takes_over);
+  const auto verdict =
+      lifetime_.Update(time_.uptime(), home_->IsHomeUp(), work_.WasBusy());
   if (verdict == kExitIdle) {
     spdlog::info("this worker is idle, and gives its allocation back");
     hooks_.leave();

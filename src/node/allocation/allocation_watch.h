@@ -18,7 +18,6 @@
 #include "node/hosting/node_work.h"
 #include "node/log_deduplicator.h"
 #include "node/options.h"
-#include "node/pools/queue_keeper.h"
 
 namespace ssi {
 
@@ -47,9 +46,6 @@ class AllocationWatch {
   // applies unless the allocation is the cause.
   void Evacuate(const std::string& reason);
 
-  // Lets a queue that this worker has taken over pass on to the next one.
-  void StopQueue(const std::function<void()>& then);
-
   // Returns why this node takes no such work from `home`, or "". `seconds` is
   // the expected transfer time, or 0 if that is not known.
   [[nodiscard]] std::string WhyRefused(const std::string& home,
@@ -66,7 +62,6 @@ class AllocationWatch {
   void OnStatus(const Result<SlurmJobStatus>& status);
   void OnLeaveTime();
   void TickWorker();
-  void KeepQueue();
   void RepeatEviction();
   void OnSignal(const signalfd_siginfo& info);
   void Continue();
@@ -89,8 +84,6 @@ class AllocationWatch {
   SuspensionAnnouncer announcer_;
   LogDeduplicator repeats_;
   std::unique_ptr<SignalSource> signals_;
-  std::optional<QueueKeeper> queue_;
-  Nanos next_takeover_ = std::chrono::seconds(2);  // as uptime
   Timer timer_;
 };
 

@@ -11,7 +11,6 @@
 #include <spdlog/spdlog.h>
 
 #include "base/files.h"
-#include "slurm/workers/worker_directory.h"
 
 namespace ssi {
 
@@ -28,12 +27,10 @@ void HomeFinder::Tick(Nanos now) {
   } else if (now - pause >= read_at_) {
     read_at_ = Nanos::max();
     reader_.Run<Result<std::string>>(
-        [path = path_, has_queue = has_queue_] {
+        [path = path_] {
           // Opening the directory makes NFS notice that the file was replaced.
           const std::string directory = path.substr(0, path.rfind('/'));
           (void)Open(directory, O_RDONLY | O_DIRECTORY);
-          *has_queue =
-              ::access(workers::QueueMarkerPath(directory).c_str(), F_OK) == 0;
           return ReadFile(path, std::size_t{1} << 16);
         },
         std::bind_front(&HomeFinder::OnFile, this));

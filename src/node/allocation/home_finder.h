@@ -3,7 +3,6 @@
 #ifndef SSI_NODE_ALLOCATION_HOME_FINDER_H_
 #define SSI_NODE_ALLOCATION_HOME_FINDER_H_
 
-#include <atomic>
 #include <deque>
 #include <map>
 #include <memory>
@@ -31,8 +30,6 @@ class HomeFinder {
   // earlier ones are preferred, and one that drops packets delays no other.
   void Tick(Nanos now);
   [[nodiscard]] bool IsHomeUp() const { return peers_.IsUp(home_); }
-  // Whether the queue of ssibatch uses the pool.
-  [[nodiscard]] bool has_queue() const { return *has_queue_; }
   // Returns why home has not been reached.
   [[nodiscard]] std::string Trouble() const;
 
@@ -49,8 +46,6 @@ class HomeFinder {
   std::deque<std::string> untried_;
   std::set<std::string> trying_;
   std::map<std::string, std::string> failures_;  // by address, or path_
-  std::shared_ptr<std::atomic<bool>> has_queue_ =
-      std::make_shared<std::atomic<bool>>();
   WorkerThreads reader_;
 };
 

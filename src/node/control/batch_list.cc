@@ -39,21 +39,10 @@ bool BatchList::IsNews(const wire::BatchStatus& status) const {
          known->second.status.startable() != status.startable();
 }
 
-bool BatchList::HasQueue() const {
-  return std::ranges::any_of(batches_, [](const auto& entry) {
-    return entry.second.status.is_queue();
-  });
-}
-
 void BatchList::AddTo(wire::JobsResponse& jobs) {
   DropEnded();
   for (const auto& [pid, batch] : batches_) {
-    if (!batch.status.is_queue()) {
-      *jobs.add_batches() = batch.status;
-    }
-    for (const wire::BatchStatus& part : batch.status.parts()) {
-      (*jobs.add_batches() = part).set_home(node_);
-    }
+    *jobs.add_batches() = batch.status;
   }
 }
 

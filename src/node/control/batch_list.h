@@ -22,8 +22,6 @@ class BatchList {
   [[nodiscard]] bool IsNews(const wire::BatchStatus& status) const;
   // Adds the batches that are still running.
   void AddTo(wire::JobsResponse& jobs);
-  // Whether the queue of ssibatch was among them at the last AddTo().
-  [[nodiscard]] bool HasQueue() const;
 
  private:
   struct Batch {

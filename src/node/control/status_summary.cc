@@ -65,7 +65,7 @@ const char* NextStep(const StatusFacts& facts, int nodes_up, bool has_work) {
     return "`ssirun --direct CMD` runs on a worker; `ssictl workers log` has "
            "the decisions.";
   }
-  if (facts.has_queue && (nodes_up < 2 || !pools.empty())) {
+  if (facts.has_submitted_jobs && nodes_up < 2) {
     return "`ssictl tasks` lists the jobs of ssibatch, and `ssictl why ID` "
            "explains one.";
   }

@@ -13,7 +13,7 @@ struct StatusFacts {
   std::string release;        // of this ssictl
   wire::NodesResponse nodes;  // this one first; empty if no ssid runs here
   wire::JobsResponse jobs;
-  bool has_queue = false;   // of ssibatch
+  bool has_submitted_jobs = false;
   std::string why_no_criu;  // empty if there is one
 };
 

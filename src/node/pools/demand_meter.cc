@@ -31,8 +31,7 @@ void AddDirectBatch(const wire::BatchStatus& batch,
   const auto add = [&](Kind kind, std::uint64_t count) {
     if (count > 0) {
       demand.needs.push_back({kind, count, std::max(1U, direct.cpus()),
-                              direct.memory(), refused, direct.gpus(),
-                              direct.pool()});
+                              direct.memory(), refused, direct.gpus()});
     }
   };
   const std::uint64_t unfit = std::min(direct.unfit(), direct.ready());

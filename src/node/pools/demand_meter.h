@@ -16,7 +16,6 @@ namespace ssi {
 
 // The work of this node's jobs.
 struct Workload {
-  bool has_queue = false;  // `batches` includes the jobs of ssibatch
   std::vector<wire::BatchStatus> batches{};
   // Those that run on another node, or compute here and could migrate.
   std::vector<wire::ProcessStatus> processes{};

@@ -209,10 +209,7 @@ void Pools::Tick() {
                                         : std::move(plans[i]));
     }
   }
-  // The next ssid must find the queues without an owner.
-  if (std::ranges::all_of(runners_, &workers::PoolRunner::IsSettled) &&
-      std::ranges::none_of(queues_ | std::views::values,
-                           &QueueKeeper::is_running)) {
+  if (std::ranges::all_of(runners_, &workers::PoolRunner::IsSettled)) {
     FinishStop();
   }
 }
@@ -226,11 +223,8 @@ std::vector<workers::Plan> Pools::MakePlans() {
   for (const auto& runner : runners_) {
     workers::Pool& pool = runner->Current();
     pool.Observe(WorkersOf(pool.record().tag(), work, nodes, pool.now()));
-    if (work.has_queue) {
-      pool.set_serves_queue(
-          std::ranges::any_of(work.batches, [&pool](const auto& batch) {
-            return batch.direct().pool() == pool.record().tag();
-          }));
+    if (pool.settings().is_automatic() && !pool.IsBeingRemoved()) {
+      pool.SetState(PoolRecord::REMOVING, "ssibatch no longer uses pools");
     }
     if (!is_stopping_) {  // a shutdown of the machine ends the work too
       pool.SetWork(resumables);
@@ -257,9 +251,6 @@ void Pools::Stop() {
     runner->Current().SetWork(survey_.Resumables(survey_.Look()));
   }
   is_stopping_ = true;
-  for (auto& [path, queue] : queues_) {
-    queue.Stop([this] { Tick(); });
-  }
   tick_.Start({}, [this] { Tick(); });
 }
 
@@ -293,10 +284,8 @@ void Pools::AddTo(wire::NodesResponse& nodes) const {
 
 void Pools::OnRequest(const wire::WorkersRequest& request,
                       const Respond& respond) {
-  if (request.action() == wire::WorkersRequest::SERVE_QUEUE && !is_stopping_) {
-    const std::string& path = request.settings();
-    queues_.try_emplace(path, loop_, std::vector{path}).first->second.Start();
-    respond(Answer("", false));
+  if (request.action() == wire::WorkersRequest::SERVE_QUEUE) {
+    respond(ErrorResponse("it is of a later release; use that one's ssibatch"));
     return;
   }
   const auto changed = Apply(request);

@@ -11,7 +11,6 @@
 
 #include "base/loop.h"
 #include "base/routine_timer.h"
-#include "node/pools/queue_keeper.h"
 #include "node/pools/work_survey.h"
 #include "proto/key.h"
 #include "slurm/workers/pool_runner.h"
@@ -76,7 +75,6 @@ class Pools {
   WorkSurvey survey_;
   UniqueFd lock_;
   std::vector<std::unique_ptr<workers::PoolRunner>> runners_;
-  std::map<std::string, QueueKeeper> queues_;  // by path
   bool is_stopping_ = false;
   bool has_lost_pool_ = false;
   std::function<void()> on_stopped_;

@@ -25,8 +25,7 @@ std::optional<workers::Resumable> ResumableBatch(
   const HostPid pid{batch.pid()};
   auto words = SplitAt(ReadProc(pid, "cmdline").value_or(""), '\0');
   const std::string directory = ProcLink(pid, "cwd");
-  if (words.empty() || directory.empty() || batch.name() == "-" ||
-      !batch.direct().pool().empty()) {
+  if (words.empty() || directory.empty() || batch.name() == "-") {
     return std::nullopt;
   }
   std::string command = fmt::format("cd {} && ssirun", ShellQuote(directory));
@@ -52,7 +51,6 @@ Workload WorkSurvey::Look() {
   Workload work;
   wire::JobsResponse listed;
   batches_.AddTo(listed);
-  work.has_queue = batches_.HasQueue();
   for (auto& batch : *listed.mutable_batches()) {
     const auto stat = StatFields::Read(HostPid{batch.pid()});
     if (stat && stat->state() != 'T') {

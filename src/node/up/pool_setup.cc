@@ -98,8 +98,11 @@ Result<std::string> TrustedProgramsIn(const std::string& directory) {
   return programs;
 }
 
-Status SharePrograms(workers::Settings& settings, const std::string& criu,
-                     const workers::CommandContext& context) {
+}  // namespace
+
+Status SharePrograms(workers::Settings& settings, const std::string& criu) {
+  const workers::CommandContext context{workers::PoolEnvironment(environ), "/",
+                                        std::chrono::minutes(10)};
   SSI_ASSIGN(const auto parent, TrustedProgramsIn(settings.directory()));
   SSI_ASSIGN(const auto copies, CopyPrograms(parent, context));
   workers::Program& ssid = *settings.mutable_ssid();
@@ -123,8 +126,6 @@ Status SharePrograms(workers::Settings& settings, const std::string& criu,
              : WriteFileAtomically(copy, bytes, 0700);
 }
 
-}  // namespace
-
 Status FillPoolDefaults(workers::Settings& settings) {
   const auto environment = workers::PoolEnvironment(environ);
   settings.mutable_environment()->Add(environment.begin(), environment.end());
@@ -147,9 +148,7 @@ Result<std::string> PreparePool(workers::Settings& settings,
   SSI_ASSIGN(const auto checked,
              MakeBatchSystem(settings, settings.directory())->Check());
   settings.set_time_limit(checked.time_limit);
-  SSI_TRY(SharePrograms(
-      settings, criu,
-      {workers::PoolEnvironment(environ), "/", std::chrono::minutes(10)}));
+  SSI_TRY(SharePrograms(settings, criu));
   return checked.warning;
 }
 

@@ -14,6 +14,10 @@ namespace ssi::up {
 // Sets the environment, and the batch system and directory unless given.
 Status FillPoolDefaults(workers::Settings& settings);
 
+// Copies ssi and `criu` below the settings' directory, for nodes that lack
+// them, and notes where they are.
+Status SharePrograms(workers::Settings& settings, const std::string& criu);
+
 // Checks the user's `settings`, and fills in the other fields. `criu` is the
 // path of this machine's CRIU, if any. Returns a warning, or "".
 Result<std::string> PreparePool(workers::Settings& settings,

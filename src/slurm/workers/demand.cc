@@ -16,7 +16,6 @@ unsigned CpusOfSlot(const Capacity& capacity, const Need& need) {
 
 std::uint64_t SlotsIn(const Capacity& capacity, const Need& need) {
   if (need.refused.contains(capacity.node) ||
-      (need.pool.empty() ? capacity.is_reserved : need.pool != capacity.pool) ||
       (need.kind != Need::Kind::kProcess && !capacity.takes_tasks)) {
     return 0;
   }

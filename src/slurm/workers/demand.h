@@ -23,7 +23,6 @@ struct Need {
   std::uint64_t memory = 0;
   std::set<std::string> refused{};  // nodes that are of no use to it
   unsigned gpus = 0;
-  std::string pool{};  // the tag of the only pool that it may use
 };
 using Needs = std::vector<Need>;
 
@@ -33,8 +32,6 @@ struct Capacity {
   std::uint64_t memory = 0;
   bool takes_tasks = true;
   unsigned gpus = 0;
-  std::string pool{};
-  bool is_reserved = false;  // for the needs that name its pool
 };
 
 struct Demand {

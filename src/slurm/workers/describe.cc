@@ -35,8 +35,7 @@ wire::WorkerJob DescribeJob(const Job& job, double now) {
   worker.set_job(job.record.id());
   PutState(worker, PublicState(job.state));
   worker.set_reason(job.reason);
-  worker.set_stands_by(job.state == Job::State::kQueued &&
-                       !job.record.after().empty());
+
   worker.set_node(job.record.node());
   worker.set_cpus(job.record.cpus());
   worker.set_memory(job.record.memory());

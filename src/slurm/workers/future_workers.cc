@@ -55,8 +55,7 @@ std::uint64_t FutureWorkers(const wire::WorkerPool& pool,
   const auto present = std::ranges::count_if(
       pool.workers(),
       [&](const auto& worker) { return counted.contains(worker.node()); });
-  return GetState(pool) == PoolState::kActive && !pool.is_automatic() &&
-                 present < pool.max()
+  return GetState(pool) == PoolState::kActive && present < pool.max()
              ? static_cast<std::uint64_t>(pool.max() - present)
              : 0;
 }

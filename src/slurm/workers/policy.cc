@@ -7,7 +7,6 @@
 
 #include "base/files.h"
 #include "base/text_format.h"
-#include "slurm/workers/standby.h"
 
 namespace ssi::workers {
 
@@ -40,12 +39,10 @@ bool IsExpiring(const Pool& pool, const Job& job) {
 }
 
 // A worker that takes no more work still accounts for the work that it holds.
-Capacity CapacityOf(const Pool& pool, const Job& job) {
+Capacity CapacityOf(const Job& job) {
   Capacity capacity{.node = job.record.node(),
                     .memory = job.record.memory(),
-                    .gpus = job.record.gpus(),
-                    .pool = pool.record().tag(),
-                    .is_reserved = pool.settings().is_automatic()};
+                    .gpus = job.record.gpus()};
   if (job.state == JobState::kRejoining ||
       (job.state == JobState::kRunning && job.node.is_open)) {
     capacity.cpus = job.record.cpus();
@@ -63,9 +60,7 @@ Capacity CapacityOfNext(const Pool& pool) {
   const PoolRecord& record = pool.record();
   return {.cpus = record.cpus() == 0 ? kAny : record.cpus(),
           .memory = record.cpus() == 0 ? UINT64_MAX : record.memory(),
-          .gpus = record.has_gpus() ? record.gpus() : kAny,
-          .pool = record.tag(),
-          .is_reserved = pool.settings().is_automatic()};
+          .gpus = record.has_gpus() ? record.gpus() : kAny};
 }
 
 bool RefusesPool(const Need& need, const Pool& pool) {
@@ -100,7 +95,7 @@ Needs UnmetNeeds(const PoolList& pools, const Demand& demand) {
   Needs needs = demand.needs;
   std::vector<Capacity> lasting = demand.other_nodes;
   ForEachJob(pools, [&](const Pool& pool, const Job& job) {
-    Capacity capacity = CapacityOf(pool, job);
+    Capacity capacity = CapacityOf(job);
     if (!IsExpiring(pool, job)) {
       lasting.push_back(capacity);
       return;
@@ -129,21 +124,6 @@ void OrderCancel(const Pool& pool, const Job& job, const std::string& reason,
   }
 }
 
-// The queue's demand is unknown while its process restarts or is gone.
-bool IsSurplus(const Pool& pool, const Job& job, Needs& needs,
-               const Plan& plan) {
-  if (pool.serves_queue() && (IsStandby(pool, job) || !plan.has_demand)) {
-    return false;
-  }
-  return IsStandby(pool, job) || !PlaceOnNext(pool, needs);
-}
-
-bool IsFor(const Pool& pool, const Need& need) {
-  return need.count > 0 &&
-         (need.pool.empty() ? !pool.settings().is_automatic()
-                            : need.pool == pool.record().tag());
-}
-
 // Assigns needs to the jobs that have yet to join, and cancels the others.
 void PlanAwaited(const Pool& pool, Needs& needs, Plan& plan) {
   auto count = std::ranges::count_if(pool.jobs(), [](const Job& job) {
@@ -160,10 +140,9 @@ void PlanAwaited(const Pool& pool, Needs& needs, Plan& plan) {
     } else if (job.state == JobState::kStarting &&
                pool.now() - job.since >= kJoinLimit) {
       OrderCancel(pool, job, "its ssid has not joined", plan);
-    } else if (IsSurplus(pool, job, needs, plan)) {
+    } else if (!PlaceOnNext(pool, needs)) {
       plan.surplus.insert(job.record.serial());
-      if (pool.now() - job.needed_at >= pool.settings().idle_seconds() ||
-          !job.record.after().empty()) {
+      if (pool.now() - job.needed_at >= pool.settings().idle_seconds()) {
         OrderCancel(pool, job, "no work waits for it", plan);
       }
     }
@@ -178,7 +157,7 @@ void PlanIdle(const Pool& pool, const Needs& needs, Plan& plan) {
     }
     // Work that fits gets some more time to arrive.
     if (Needs trial = needs;
-        PlaceAll(trial, CapacityOf(pool, job)) &&
+        PlaceAll(trial, CapacityOf(job)) &&
         idle < pool.settings().idle_seconds() + kDrainRetry) {
       continue;
     }
@@ -211,7 +190,7 @@ void PlanRemoval(const Pool& pool, Plan& plan) {
 
 // Returns a worker that would idle unless it took over from `old`, or null.
 const Job* FindSuccessor(const PoolList& pools, const Demand& demand,
-                         const Pool& old_pool, const Job& old) {
+                         const Job& old) {
   Needs needs = demand.needs;
   for (const Capacity& capacity : demand.other_nodes) {
     PlaceAll(needs, capacity);
@@ -228,11 +207,10 @@ const Job* FindSuccessor(const PoolList& pools, const Demand& demand,
     if (&job == &old) {
       return;
     }
-    const Capacity capacity = CapacityOf(pool, job);
+    const Capacity capacity = CapacityOf(job);
     PlaceAll(needs, capacity);
     const auto suits = [&](const Need& need) {
-      return SlotsIn(capacity, need) > 0 ||
-             SlotsIn(CapacityOf(old_pool, old), need) == 0;
+      return SlotsIn(capacity, need) > 0 || SlotsIn(CapacityOf(old), need) == 0;
     };
     if (job.state == JobState::kRunning && !IsExpiring(pool, job) &&
         pool.now() - job.since >= kSettleTime &&
@@ -264,7 +242,7 @@ void PlanHandovers(const PoolList& pools, const Demand& demand,
         plans[i].drain.push_back({job.record.serial(), job.reason});
       }
       const Job* next = IsExpiring(pool, job) && !pool.IsBeingRemoved()
-                            ? FindSuccessor(pools, demand, pool, job)
+                            ? FindSuccessor(pools, demand, job)
                             : nullptr;
       if (next != nullptr) {
         plans[i].drain.push_back(
@@ -283,8 +261,7 @@ void PlanHandovers(const PoolList& pools, const Demand& demand,
 std::string WhyNotNeeded(const Pool& pool, const Demand& demand,
                          const Needs& unmet, const Plan& plan) {
   for (const Job& job : pool.jobs()) {
-    if (job.IsAwaited() && !IsStandby(pool, job) &&
-        !plan.surplus.contains(job.record.serial())) {
+    if (job.IsAwaited() && !plan.surplus.contains(job.record.serial())) {
       return job.record.id().empty()
                  ? "waiting for the answer to a submission"
                  : fmt::format("waiting for job {} to start{}", job.record.id(),
@@ -292,7 +269,7 @@ std::string WhyNotNeeded(const Pool& pool, const Demand& demand,
     }
   }
   for (const Need& need : unmet) {
-    if (!IsFor(pool, need)) {
+    if (need.count == 0) {
       continue;
     }
     if (need.gpus > CapacityOfNext(pool).gpus) {
@@ -319,8 +296,7 @@ std::string WhyNotNeeded(const Pool& pool, const Demand& demand,
 std::string WhyNotAllowed(const Pool& pool, const Demand& demand,
                           std::size_t planned) {
   const PoolRecord& record = pool.record();
-  const std::size_t count =
-      pool.jobs().size() + planned + (LacksStandby(pool) ? 1 : 0);
+  const std::size_t count = pool.jobs().size() + planned;
   const unsigned max = pool.settings().max();
   if (count >= max) {
     return fmt::format("--max {} is reached{}", max,
@@ -411,7 +387,7 @@ std::vector<Plan> Decide(const std::vector<const Pool*>& pools, Demand demand) {
   std::vector<Plan> plans(pools.size());
   for (std::size_t i = 0; i < pools.size(); ++i) {
     plans[i].has_demand = std::ranges::any_of(
-        demand.needs, std::bind_front(IsFor, std::cref(*pools[i])));
+        demand.needs, [](const Need& need) { return need.count > 0; });
     if (pools[i]->IsBeingRemoved()) {
       PlanRemoval(*pools[i], plans[i]);
     } else {
@@ -421,7 +397,6 @@ std::vector<Plan> Decide(const std::vector<const Pool*>& pools, Demand demand) {
   }
   for (std::size_t i = 0; i < pools.size(); ++i) {
     PlanSubmissions(*pools[i], demand, unmet, plans[i]);
-    PlanStandby(*pools[i], plans[i]);
   }
   PlanHandovers(pools, demand, plans);
   return plans;
@@ -429,9 +404,6 @@ std::vector<Plan> Decide(const std::vector<const Pool*>& pools, Demand demand) {
 
 Plan DecideAtShutdown(const Pool& pool) {
   Plan plan{.reason = "ssid is stopping", .is_urgent = true};
-  if (pool.serves_queue() && pool.record().state() == PoolRecord::ACTIVE) {
-    return plan;  // a worker will take over
-  }
   for (const Job& job : pool.jobs()) {
     if (job.IsAwaited()) {
       OrderCancel(pool, job, plan.reason, plan);

@@ -236,9 +236,7 @@ void Pool::OnJoined(Job& job, const WorkerNode& node) {
   record_.set_cpus(std::max(record_.cpus(), node.cpus));
   record_.set_memory(std::max(record_.memory(), node.memory));
   record_.set_gpus(std::max(record_.gpus(), node.gpus));
-  if (job.record.after().empty()) {
-    record_.add_queue_waits(waited);
-  }
+  record_.add_queue_waits(waited);
   KeepNewest(record_.mutable_queue_waits(), kQueueWaits);
   record_.clear_failed_starts();
   Enter(job, kRunning, "");
@@ -311,7 +309,6 @@ std::string Pool::BeginSubmit() {
   JobRecord job;
   job.set_serial(record_.last_serial());
   job.set_submitted_at(now_);
-  job.set_after(plan_.after);
   AddJob(job, kSubmitting).reason = plan_.reason;
   ++revision_;
   return NameOf(job.serial());
@@ -498,7 +495,7 @@ void Pool::OnOver(const Job& job, const ListedJob& listed,
                            "job {}: {}",
                            kMaxFailedStarts, id, quote));
     }
-  } else if (plan_.has_demand && job.record.after().empty()) {
+  } else if (plan_.has_demand) {
     BackOff(fmt::format("job {} got no work", id));
   }
 }

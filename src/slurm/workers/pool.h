@@ -27,8 +27,7 @@ struct Plan {
   bool submits = false;
   std::string reason{};  // why it does or does not
   bool has_demand = false;
-  std::string after{};     // the job for whose end the submission waits
-  bool is_urgent = false;  // no query may delay its orders
+  bool is_urgent = false;             // no query may delay its orders
   std::set<std::uint64_t> surplus{};  // serials of queued jobs
   std::vector<Order> cancel{};
   std::vector<Order> drain{};
@@ -73,8 +72,6 @@ class Pool {
   void SetWork(const std::vector<Resumable>& running);
   void Log(const std::string& text);
   // Then its workers take the queue of ssibatch over if home is lost.
-  [[nodiscard]] bool serves_queue() const { return serves_queue_; }
-  void set_serves_queue(bool serves) { serves_queue_ = serves; }
 
   // Events happen at the time of the latest call.
   void AdvanceTo(double now);
@@ -118,7 +115,6 @@ class Pool {
   std::string query_error_;
   double epilog_seconds_ = 3;
   std::uint64_t revision_ = 0;
-  bool serves_queue_ = record_.settings().is_automatic();
 };
 
 }  // namespace ssi::workers

@@ -161,12 +161,8 @@ void PoolRunner::Prepare() {
 
 void PoolRunner::Submit() {
   activity_ = Activity::kCommand;
-  Settings settings = pool_.settings();
-  if (!pool_.plan().after.empty()) {
-    settings.add_options("--dependency=afterany:" + pool_.plan().after);
-  }
-  const auto system = MakeBatchSystem(settings, WorkerDirectory(pool_.record()),
-                                      context_.timeout);
+  const auto system = MakeBatchSystem(
+      pool_.settings(), WorkerDirectory(pool_.record()), context_.timeout);
   Save([this, system, name = pool_.BeginSubmit()](const Status& saved) {
     Start<Result<std::string>>(
         [saved, name, prepare = Preparation(), system] {

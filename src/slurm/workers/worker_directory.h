@@ -24,7 +24,7 @@ inline std::string WorkerDirectory(const PoolRecord& pool) {
 inline std::string ScriptPath(const std::string& directory) {
   return directory + "/job.sh";
 }
-// The queue of ssibatch writes its own path there while it uses the pool.
+// Only release 0.8.0 writes it.
 inline std::string QueueMarkerPath(const std::string& directory) {
   return directory + "/queue";
 }

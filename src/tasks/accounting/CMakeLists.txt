@@ -1,5 +1,5 @@
 ssi_messages(accounting_messages accounting.proto)
 
 ssi_library(accounting COLD
-  SOURCES reader.cc report.cc writer.cc
+  SOURCES packed_batch.cc reader.cc report.cc writer.cc
   DEPS ssi::base ssi::accounting_messages)

@@ -132,29 +132,29 @@ std::string StatusText(const Batches& batches, double now) {
                            fmt::format("{} more:", omitted), CountsText(sum));
 }
 
-std::string TasksTable(const Batches& batches, double now) {
-  std::vector<TaskRow> rows = {{"ID", "STATE", "NODE", "TIME", "CPU", "MEMORY",
-                                "CHECKPOINT", "STARTS", "NAME"}};
-  for (const Batch& batch : batches.batches()) {
-    for (const Task& task : batch.tasks()) {
-      rows.push_back(RowOf(task, now));
+void WriteTasksTable(const std::vector<PackedBatch>& batches, double now,
+                     const std::function<void(const std::string&)>& write) {
+  const auto for_each_row = [&](const auto& visit) {
+    visit(TaskRow{"ID", "STATE", "NODE", "TIME", "CPU", "MEMORY", "CHECKPOINT",
+                  "STARTS", "NAME"});
+    for (const PackedBatch& batch : batches) {
+      batch.ForEach([&](const Task& task) { visit(RowOf(task, now)); });
     }
-  }
+  };
   std::array<std::size_t, std::tuple_size_v<TaskRow> - 1> widths{};
-  for (const TaskRow& row : rows) {
+  for_each_row([&widths](const TaskRow& row) {
     std::ranges::transform(widths, row, widths.begin(),
                            [](std::size_t width, const std::string& cell) {
                              return std::max(width, cell.size());
                            });
-  }
-  std::string text;
-  for (const TaskRow& row : rows) {
+  });
+  for_each_row([&](const TaskRow& row) {
+    std::string line;
     for (std::size_t i = 0; i < widths.size(); ++i) {
-      text += fmt::format("{:{}}  ", row.at(i), widths.at(i));
+      line += fmt::format("{:{}}  ", row.at(i), widths.at(i));
     }
-    text += row.back() + "\n";
-  }
-  return text;
+    write(line + row.back() + "\n");
+  });
 }
 
 std::string ExplainTask(const Batch& batch, const Task& task, double now) {

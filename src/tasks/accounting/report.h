@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "tasks/accounting/accounting.pb.h"
+#include "tasks/accounting/packed_batch.h"
 
 namespace ssi::accounting {
 
@@ -12,7 +12,9 @@ namespace ssi::accounting {
 std::string CountsText(const Counts& counts);
 // The lines of `ssictl status`. `batches` are oldest first.
 std::string StatusText(const Batches& batches, double now);
-std::string TasksTable(const Batches& batches, double now);
+// Passes the table on line by line.
+void WriteTasksTable(const std::vector<PackedBatch>& batches, double now,
+                     const std::function<void(const std::string&)>& write);
 // For `ssictl why`.
 std::string ExplainTask(const Batch& batch, const Task& task, double now);
 

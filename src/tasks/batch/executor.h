@@ -19,6 +19,10 @@
 #include "tasks/accounting/accounting.pb.h"
 #include "tasks/batch/checkpoint_states.h"
 
+namespace ssi::tasks {
+class TaskCommand;
+}
+
 namespace ssi::batch {
 
 // One attempt at a line.
@@ -124,6 +128,11 @@ class Executor {
   virtual void DescribeTask(accounting::Task& /*record*/) {}
   // Sends a signal to one task, if it can be reached.
   virtual void SignalTask(std::uint64_t /*id*/, int /*signal*/) {}
+  // Returns false if the task does not run, and so will report no end.
+  virtual bool CommandTask(std::uint64_t /*id*/,
+                           const tasks::TaskCommand& /*command*/) {
+    return false;
+  }
   // Returns whether nothing is left to wait for.
   [[nodiscard]] virtual bool Idle() = 0;
   // Called after the loop has stopped, if all results are durable in the

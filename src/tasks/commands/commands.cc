@@ -1,6 +1,7 @@
 #include "tasks/commands/commands.h"
 
 #include <sys/prctl.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -8,6 +9,7 @@
 #include <fstream>
 
 #include "base/clock.h"
+#include "base/files.h"
 #include "base/wording.h"
 #include "tasks/commands/apptainer.h"
 #include "tasks/commands/cancel.h"
@@ -30,13 +32,15 @@ Words AskAboutWorker(const OwnJob& job, const std::string& name,
     const bool is_dependency = (name == "sbatch" || name == "qsub") &&
                                word.contains("after") &&
                                HasJobId(word, ":" + job.id());
-    if (is_dependency) {
+    if (is_dependency && job.Get(kRecordVariable).empty()) {
       PrintTo(STDERR_FILENO, name +
                                  ": warning: the new job waits for the current "
                                  "worker of ssi, not for this task\n");
     }
     if (!id.empty() && (is_dependency || name == "sacct" || name == "sstat" ||
-                        name == "qstat")) {
+                        name == "qstat" || name == "scancel" ||
+                        (name == "scontrol" && word != "localhost" &&
+                         !job.Get(kRecordVariable).empty()))) {
       word = ReplaceJobId(word, job.id(), id);
     } else if (!node.empty() && name == "scontrol" && word == "localhost") {
       word = node;
@@ -63,6 +67,57 @@ Result<int> RequeueTask(const OwnJob& job) {
   }
 }
 
+// The runner must know that this requeue asks for a fresh start.
+Result<int> RequeueOwnJob(const OwnJob& job, const Words& arguments) {
+  const std::string marker = job.Get(kRecordVariable) + kOwnRequeueFile;
+  SSI_TRY(WriteFileAtomically(marker, "", 0600));
+  const pid_t child = ::fork();
+  if (child == 0) {
+    return ExecuteRealCommand(job, "scontrol",
+                              AskAboutWorker(job, "scontrol", arguments));
+  }
+  int status = 0;
+  if (child < 0 || ::waitpid(child, &status, 0) < 0 || status != 0) {
+    ::unlink(marker.c_str());
+    return 1;
+  }
+  return 0;
+}
+
+// What Slurm does for a task that is a job of its own. ssi still signals the
+// task's steps, and describes the job, since Slurm would show only one run.
+std::optional<Result<int>> PassToSlurm(const OwnJob& job,
+                                       const std::string& name,
+                                       const Words& arguments) {
+  const auto has = [&arguments](const auto& is_one) {
+    return std::ranges::any_of(arguments, is_one);
+  };
+  const std::string element =
+      job.Get("SLURM_ARRAY_JOB_ID") + "_" + job.Get("SLURM_ARRAY_TASK_ID");
+  if (name == "scontrol" && has([](const std::string& word) {
+        return word.starts_with("requeue");
+      })) {
+    const std::string subject =
+        arguments.back().substr(arguments.back().find('=') + 1);
+    if (job.IsNamedBy(subject) || subject == element ||
+        subject == job.Get("SLURM_ARRAY_JOB_ID")) {
+      return RequeueOwnJob(job, arguments);
+    }
+  }
+  const bool is_slurms =
+      name == "scancel"
+          ? !has([](const std::string& word) {
+              return word.starts_with("-s") || word.starts_with("--si") ||
+                     word.contains('.');
+            })
+          : name == "scontrol" && !has([](const std::string& word) {
+              return word.starts_with("sho") || word == "write";
+            });
+  return is_slurms ? std::optional(ExecuteRealCommand(
+                         job, name, AskAboutWorker(job, name, arguments)))
+                   : std::nullopt;
+}
+
 Result<int> DispatchCommand(const std::string& name, const Words& arguments) {
   const OwnJob job{OwnEnvironment()};
   SetTypedCommand(job.Get(kOriginalVariable).empty()
@@ -70,6 +125,11 @@ Result<int> DispatchCommand(const std::string& name, const Words& arguments) {
                       : TypedCommand::kSsibatch);
   if (std::ranges::count(kContainerCommands, name) > 0) {
     return RunApptainer(name, arguments, job.environment);
+  }
+  if (auto status = job.Get(kRecordVariable).empty()
+                        ? std::nullopt
+                        : PassToSlurm(job, name, arguments)) {
+    return *std::move(status);
   }
   if (name == "srun") {
     return RunSrun(job, arguments);

@@ -46,6 +46,7 @@ static void DescribeSubmission(const Submission& submission,
   setup.set_shell("/bin/bash");  // it passes on the functions of `module`
   setup.set_needed_revision(2);
   setup.mutable_job()->set_is_submitted(true);
+  setup.mutable_job()->set_programs(submission.programs);
   if (submission.warning) {
     *setup.mutable_warning() = SignalSettingsOf(*submission.warning);
   }

@@ -55,6 +55,11 @@ class DirectExecutor final : public batch::Executor {
       (void)requests_.Signal(*task, signal);
     }
   }
+  bool CommandTask(std::uint64_t id, const TaskCommand& command) override {
+    const DirectTask* task = tasks_.Find(id);
+    return task != nullptr && (task->state == DirectTask::State::kFinishing ||
+                               Command(workers_, *task, command));
+  }
   [[nodiscard]] bool Idle() override;
   void Close() override;
 
@@ -228,7 +233,8 @@ void DirectExecutor::StartMore() {
 bool DirectExecutor::MayStart() const {
   return phase_ == Phase::kWorking && !options_.only_collects &&
          workers_.AreTasksKnown() && !triage_.HasStrayTasks() &&
-         !(rehearsal_ && rehearsal_->is_over());
+         !(rehearsal_ && rehearsal_->is_over()) &&
+         (options_.runner() == nullptr || options_.runner()->may_start());
 }
 
 std::size_t DirectExecutor::Startable() const {
@@ -505,6 +511,9 @@ void DirectExecutor::OnEvent(Worker& worker, const TaskEvent& event) {
   if (rehearsal_) {
     rehearsal_->OnEvent(event, context_.run);
   }
+  if (options_.runner() != nullptr && !worker.is_inherited()) {
+    options_.runner()->on_event(event);
+  }
   // What an earlier ssirun has cancelled is not done.
   const bool is_result =
       EndsAttempt(event.kind()) &&
@@ -576,6 +585,9 @@ void DirectExecutor::OnMessage(const Worker& worker, const ToHome& message) {
   } else if (!requests_.OnNotice(*task, notice) &&
              notice.kind() == TaskNotice::NOT_SAVED) {
     reporter_.OnNotSaved(*task, notice.text());
+    if (options_.runner() != nullptr) {
+      options_.runner()->on_not_saved(notice.text());
+    }
     if (rehearsal_) {
       rehearsal_->OnNotSaved(notice.text());
     }

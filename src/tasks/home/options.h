@@ -17,15 +17,23 @@
 
 namespace ssi::tasks {
 
+// For a caller that shares the task's allocation, and decides itself what the
+// batch system's signals and limits mean for the task.
+struct RunnerHooks {
+  std::function<bool()> may_start;
+  std::function<void(const TaskEvent&)> on_event;
+  std::function<void(const std::string& reason)> on_not_saved;
+};
+
 // A job of ssibatch. Its caller is not the process that runs its tasks.
 struct Submission {
   std::string directory;
   std::vector<std::string> environment;
   unsigned umask = 0;
-  std::function<std::string()> pool;  // the tag of the only one that it may use
-  Nanos uninterrupted{};  // the time that a task needs of one worker
   std::optional<RequeueOption> warning;      // before the timeout
   std::function<void(StartTask&)> identify;  // sets its job id and variables
+  RunnerHooks runner;
+  std::string programs;  // the directory that its elements share
 };
 
 struct Options {
@@ -50,6 +58,10 @@ struct Options {
   bool verbose = false;
   // Starts nothing, and only collects the tasks of an earlier ssirun.
   bool only_collects = false;
+
+  [[nodiscard]] const RunnerHooks* runner() const {
+    return submission ? &submission->runner : nullptr;
+  }
 };
 
 }  // namespace ssi::tasks

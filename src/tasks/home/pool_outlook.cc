@@ -79,11 +79,7 @@ void PoolOutlook::OnNodes(const wire::NodesResponse& nodes, Nanos now) {
   pools_.clear();
   suspended_.clear();
   for (const wire::WorkerPool& pool : nodes.pools()) {
-    if (pool.is_automatic()) {
-      automatic_.insert(pool.tag());
-    }
-    if (GetState(pool) != PoolState::kRemoving && options_.near.empty() &&
-        MayUse(pool.tag())) {
+    if (GetState(pool) != PoolState::kRemoving && options_.near.empty()) {
       pools_.push_back(pool);
     }
     suspended_.merge(SuspendedWorkersOf(pool));

@@ -23,11 +23,6 @@ class PoolOutlook {
   void OnRefused(const std::string& node, const std::string& reason, Nanos now);
   void OnUsable(const std::string& node);
 
-  // Whether the batch may use the workers with this tag, or nodes without one.
-  [[nodiscard]] bool MayUse(const std::string& tag) const {
-    return options_.submission ? tag == options_.submission->pool()
-                               : !automatic_.contains(tag);
-  }
   [[nodiscard]] NodeTerms TermsOf(const std::string& node) const;
   [[nodiscard]] bool IsSuspended(const std::string& node) const {
     return suspended_.contains(node);
@@ -61,7 +56,6 @@ class PoolOutlook {
   std::vector<wire::WorkerPool> pools_;  // that work for this batch
   std::map<std::string, Node> nodes_;
   std::set<std::string> suspended_;
-  std::set<std::string> automatic_;  // tags
   FailureRounds refusals_;
   std::set<std::string> refused_;
   bool has_had_worker_ = false;

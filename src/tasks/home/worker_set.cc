@@ -44,8 +44,7 @@ void WorkerSet::OnNodes(const Result<wire::NodesResponse>& nodes) {
         options_.near.empty()
             ? &status != &nodes->nodes(0)
             : std::ranges::count(options_.near, info.name()) > 0;
-    if (!is_allowed || GetState(status) != NodeState::kUp ||
-        !pools_.MayUse(info.pool_tag())) {
+    if (!is_allowed || GetState(status) != NodeState::kUp) {
       continue;
     }
     Node& node = nodes_[info.name()];
@@ -67,7 +66,8 @@ void WorkerSet::OnNodes(const Result<wire::NodesResponse>& nodes) {
     node.in_pool = !info.pool_tag().empty();
     if (status.suspended()) {
       node.closed = "it is suspended";
-    } else if (TimeLeftOn(info.name()) < std::chrono::seconds(1)) {
+    } else if (TimeLeftOn(info.name()) < std::chrono::seconds(1) &&
+               options_.runner() == nullptr) {
       node.closed = "its allocation is ending";
     }
     // Only waiting tasks would find out that a failure has passed.
@@ -111,9 +111,7 @@ void WorkerSet::GiveUp(const std::string& node, const std::string& reason) {
 
 bool WorkerSet::IsGivenUp(const std::string& node) const {
   const auto found = nodes_.find(node);
-  return (found != nodes_.end() && !found->second.given_up.empty()) ||
-         (options_.submission &&
-          TimeLeftOn(node) < options_.submission->uninterrupted);
+  return found != nodes_.end() && !found->second.given_up.empty();
 }
 
 Nanos WorkerSet::TimeLeftOn(const std::string& node) const {

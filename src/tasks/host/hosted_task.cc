@@ -114,7 +114,8 @@ TaskRelay::Spec HostedTask::SpecFor(const wire::Slot& slot) const {
         setup.job().is_submitted() || !setup.command().empty() ||
         start_.id().start() > 0 || !context_.lines.AreShort();
     spec.logs.assign(start_.logs().begin(), start_.logs().end());
-    spec.programs = context_.run.Programs();
+    spec.programs = setup.job().programs().empty() ? context_.run.Programs()
+                                                   : setup.job().programs();
     spec.real_directories = context_.real_directories;
     spec.is_shielded = context_.in_allocation;
     spec.hold = &context_.lease.holds_tasks();
@@ -265,6 +266,13 @@ void HostedTask::OnCommand(const TaskCommand& command) {
       break;
     case TaskCommand::kSaveAndStop:
       SaveAndStop(command.save_and_stop(), [] {});
+      break;
+    case TaskCommand::kInterrupt:
+      Interrupt(command.interrupt());
+      break;
+    case TaskCommand::kTerminate:
+      SetVerdict(TaskEvent::TIMED_OUT, "");
+      Signal(SIGTERM);
       break;
     case TaskCommand::kFollow:
       start_.set_number(command.follow().number());

@@ -50,14 +50,18 @@ std::vector<pid_t> HostedTask::Processes() const {
 void HostedTask::PassOn(int signal) {
   constexpr std::array kForAll = {SIGHUP,  SIGINT,  SIGQUIT, SIGKILL,
                                   SIGTERM, SIGCONT, SIGSTOP, SIGTSTP};
-  if (context_.setup.command().empty() ||
-      std::ranges::count(kForAll, signal) > 0) {
+  if (!context_.setup.job().is_submitted() &&
+      (context_.setup.command().empty() ||
+       std::ranges::count(kForAll, signal) > 0)) {
     // The kernel discards SIGTSTP for an orphaned process group.
     Signal(signal == SIGTSTP ? SIGSTOP : signal);
   } else if (state_ == State::kRunning) {
     const auto processes = relay_ ? relay_->Processes() : std::vector{child_};
     if (!processes.empty()) {
-      ::kill(processes.front(), signal);
+      // The task's shield would take a plain SIGTERM for the batch system's.
+      context_.setup.job().is_submitted()
+          ? ::sigqueue(processes.front(), signal, {})
+          : ::kill(processes.front(), signal);
     }
   }
 }
@@ -119,7 +123,7 @@ void HostedTask::AwaitTimeout() {
   if (left > 0s) {
     limit_.Start(std::max<Nanos>(left - notice, 10ms),
                  [this] { AwaitTimeout(); });
-  } else if (state_ < State::kExited) {
+  } else if (state_ < State::kExited && !context_.setup.job().is_submitted()) {
     SetVerdict(TaskEvent::TIMED_OUT, "");
     if (context_.setup.has_requeue()) {
       SignalPrograms();

@@ -19,6 +19,12 @@ class OomWatch {
   void Sample();
   // Whether there was a kill in the last few seconds.
   [[nodiscard]] bool HasRecentKill() const { return Count() > counts_.front(); }
+  // Whether there has been one in this process's Slurm job, if that is known.
+  [[nodiscard]] bool HasKillInJob() const {
+    return (counter_.contains("/job_") ||
+            counter_.contains("slurmstepd.scope/")) &&
+           Count() > 0;
+  }
 
  private:
   [[nodiscard]] std::uint64_t Count() const;

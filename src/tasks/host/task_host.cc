@@ -471,6 +471,8 @@ void TaskHost::OnSignal(const signalfd_siginfo& info) {
         task != tasks_.end()) {
       task->second->Requeue();
     }
+  } else if (signal == SIGTERM && context_.setup.job().is_submitted()) {
+    context_.got_sigterm = true;
   } else {
     context_.got_sigterm = true;
     for (const auto& [id, task] : tasks_) {

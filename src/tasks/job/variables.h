@@ -31,6 +31,10 @@ inline constexpr const char* kRequeueVariable = "SSI_JOB_REQUEUE";
 inline int RequeueSignal() {
   return SIGRTMIN;
 }
+// Set if the task is a Slurm job of its own: the directory of its record.
+// kOwnRequeueFile there says that the script has requeued the job.
+inline constexpr const char* kRecordVariable = "SSI_JOB_RECORD";
+inline constexpr const char* kOwnRequeueFile = "/own-requeue";
 // The fingerprints of the variables that ssi has set.
 inline constexpr const char* kDefaultsVariable = "SSI_JOB_DEFAULTS";
 

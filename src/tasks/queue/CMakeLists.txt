@@ -1,7 +1,11 @@
 ssi_messages(queue_messages queue.proto)
 
 ssi_library(queue COLD
-  SOURCES client.cc dependencies.cc elements.cc job_line.cc job_run.cc job_spec.cc
-          own_home.cc pool_choice.cc queue_pools.cc queued_job.cc
-          job_logs.cc overview.cc scheduler.cc serve.cc store.cc submit.cc
-  DEPS ssi::queue_messages ssi::tasks ssi::up)
+  SOURCES client.cc dependencies.cc elements.cc feeder.cc job_access.cc job_control.cc job_line.cc
+          job_logs.cc job_record.cc job_spec.cc job_survey.cc ledger.cc old_queue.cc
+          overview.cc sbatch_call.cc site_facts.cc slurm_jobs.cc slurm_listing.cc
+          stored.cc submit.cc
+          runner/end_plan.cc runner/job_log.cc runner/job_variables.cc
+          runner/own_element.cc runner/own_job.cc runner/plain_run.cc
+          runner/private_node.cc runner/runner.cc runner/saved_run.cc
+  DEPS ssi::queue_messages ssi::slurm_jobs ssi::tasks ssi::up)

@@ -1,189 +1,136 @@
 #include "tasks/queue/client.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <algorithm>
+#include <mutex>
+#include <sstream>
 #include <thread>
 
-#include "base/paths.h"
-#include "base/spawn.h"
-#include "node/control/control_client.h"
-#include "node/up/pool_setup.h"
-#include "process/owner_lease.h"
-#include "tasks/accounting/states.h"
 #include "tasks/named_paths.h"
-#include "tasks/queue/queued_job.h"
+#include "tasks/queue/feeder.h"
+#include "tasks/queue/job_control.h"
+#include "tasks/queue/old_queue.h"
 
 namespace ssi::queue {
 
-Result<FoundJob> FindJob(const std::string& text) {
-  const auto name = JobName::Parse(text).value_or(JobName());
-  for (const Store& store : Store::All()) {
-    auto job = store.ReadJob(name.id);
-    if (!job && job.error().sys_errno == ENOENT) {
-      const auto ids = store.Ids(Store::kAll);
-      const auto later = ids.upper_bound(name.id);
-      if (later == ids.begin()) {
-        continue;
-      }
-      job = store.ReadJob(*std::prev(later));
-    }
-    if (!job) {
-      return std::unexpected(job.error());
-    }
-    SSI_ASSIGN(const JobArray array, JobArray::Parse(job->array()));
-    const std::size_t position = name.id - job->id();
-    if (position == 0 && (!name.index || (!job->array().empty() &&
-                                          array.PositionOf(*name.index)))) {
-      return FoundJob{store, *job, name};
-    }
-    if (position < array.indexes.size() && !name.index) {
-      return FoundJob{store, *job, {job->id(), array.indexes[position]}};
+namespace {
+
+// "cancel - NAME..." or "retry MODE NAME...".
+void CarryOutOldRequest(const std::string& request) {
+  std::istringstream words(request);
+  std::string verb;
+  std::string mode;
+  words >> verb >> mode;
+  for (std::string word; words >> word;) {
+    if (const auto found = FindJob(JobName::Parse(word).value_or(JobName()))) {
+      (void)(verb == "retry" ? RetryJob(*found, mode == "-" ? "" : mode)
+                             : CancelJob(*found));
     }
   }
-  return Fail(ErrorCode::kInvalid, "there is no job {} (see ssictl tasks)",
-              text);
 }
 
-std::vector<accounting::StoredBatch> ListJobs(const Store& store) {
-  std::vector<accounting::StoredBatch> jobs;
-  for (const std::uint32_t id : store.Ids(Store::kAll)) {
-    if (auto job = accounting::ReadSummary(store.Directory(id))) {
-      jobs.push_back(*std::move(job));
-    }
+accounting::PackedBatch Describe(const FoundJob& found, JobSurvey& survey,
+                                 bool with_tasks) {
+  accounting::PackedBatch job;
+  const auto add = with_tasks
+                       ? std::bind_front(&accounting::PackedBatch::Add, &job)
+                       : JobSurvey::Visitor();
+  auto view = survey.Look(found.record, found.name.index, add);
+  if (TendJob(found.record, view)) {
+    EnsureFeeder();
+    job = {};
+    survey = {};
+    view = survey.Look(found.record, found.name.index, add);
   }
+  if (!found.name.index) {
+    ForgetIfOld(found.record, view);
+  }
+  job.summary() = std::move(view.summary);
+  if (GetState(job.summary()) == accounting::BatchState::kBlocked) {
+    job.KeepIf([&job](accounting::Task& task) {
+      task.set_cause(HasEnded(task) ? task.cause() : job.summary().waits_for());
+      return true;
+    });
+  }
+  return job;
+}
+
+}  // namespace
+
+void CatchUp() {
+  static std::once_flag once;
+  std::call_once(once, [] {
+    std::ranges::for_each(TakeOverOldQueues(), CarryOutOldRequest);
+    EnsureFeeder();
+  });
+}
+
+Result<FoundJob> FindJob(const std::string& text) {
+  CatchUp();
+  const auto name = JobName::Parse(
+      text.substr(text.starts_with(kJobPrefix) ? kJobPrefix.size() : 0));
+  return name ? FindJob(*name)
+              : Fail(ErrorCode::kInvalid,
+                     "there is no job {} (see ssictl tasks)", text);
+}
+
+accounting::PackedBatch DescribeJob(const FoundJob& found, JobSurvey& survey) {
+  return Describe(found, survey, true);
+}
+
+std::vector<accounting::PackedBatch> DescribeAllJobs(bool with_tasks) {
+  CatchUp();
+  JobSurvey survey;
+  std::vector<accounting::PackedBatch> jobs;
+  for (JobRecord& record : JobRecord::All()) {
+    const JobName name{record.job().id()};
+    jobs.push_back(Describe({std::move(record), name}, survey, with_tasks));
+  }
+  JobRecord::RemoveLeftovers();
   return jobs;
 }
 
-// The journal decides what has ended, since the records are not synced.
-accounting::Batch DescribeJob(const FoundJob& found) {
-  const std::string directory = found.store.Directory(found.job.id());
-  tasks::RefreshPath(directory);
-  const auto stored = accounting::ReadSummary(directory).value_or(
-      accounting::StoredBatch{directory, {}});
-  const auto job = QueuedJob::Load(found.store, found.job.id());
-  accounting::Batch batch = stored.batch;
-  if (!job) {
-    PutState(batch, accounting::BatchState::kBlocked);
-    batch.set_waits_for(job.error().message);
-    return batch;
-  }
-  const auto positions = (*job)->PositionsOf(found.name);
-  for (const std::size_t position : positions) {
-    *batch.add_tasks() = (*job)->RecordOf(position);
-  }
-  ForEachTask(stored, [&](accounting::Task task) {
-    if (const std::size_t at = task.key() - 1 - positions.front();
-        at < positions.size()) {
-      accounting::Task& shown = *batch.mutable_tasks(static_cast<int>(at));
-      const std::string state = (*job)->RecordOf(task.key() - 1).state();
-      if (task.state() == state ||
-          (GetState(stored.batch) == accounting::BatchState::kActive &&
-           (GetState(task) == accounting::TaskState::kRunning ||
-            GetState(task) == accounting::TaskState::kSaved))) {
-        shown = std::move(task);
-      }
-    }
+bool IsSettled(const accounting::PackedBatch& job) {
+  bool is_over = true;
+  job.ForEach([&is_over](const accounting::Task& task) {
+    is_over = is_over && HasEnded(task);
   });
-  for (accounting::Task& task : *batch.mutable_tasks()) {
-    if (GetState(task) == accounting::TaskState::kWaiting) {
-      task.set_cause(batch.waits_for());
-    }
-  }
-  return batch;
+  return is_over || GetState(job.summary()) == accounting::BatchState::kBlocked;
 }
 
-Result<std::string> EnsureServed(const Store& store) {
-  std::string owner = OwnerLease::Peek(store.Lease());
-  // A task's own worker takes over if need be.
-  if (!owner.empty() || !store.HasWork() ||
-      std::getenv("SSI_TASK") != nullptr) {
-    return owner;
-  }
-  SSI_ASSIGN(const UniqueFd null, Open("/dev/null", O_RDWR));
-  if (store.IsHandedOver()) {
-    SSI_TRY(Spawn(
-        {ProgramDirectory() + "/ssictl", "queue", "--hand-over", store.path()},
-        {.streams = {null.get(), null.get(), null.get()},
-         .own_session = true}));
-    return "";
-  }
-  up::Report quiet(false, null.get());
-  SSI_TRY(up::EnsurePoolHome({}, quiet));
-  wire::Request request;
-  request.mutable_workers()->set_action(wire::WorkersRequest::SERVE_QUEUE);
-  request.mutable_workers()->set_settings(store.path());
-  if (const auto asked = AskDaemon(ControlSocketPaths(), request); !asked) {
-    return std::unexpected(
-        asked.error().WithContext("this node's ssid does not serve the queue "
-                                  "(upgrade it with `ssictl up`)"));
-  }
-  return "";
-}
-
-Result<bool> SendRequest(const Store& store, const std::string& text) {
-  constexpr int kLooks = 600;
-  constexpr int kLooksPerOwnerCheck = 200;
-  SSI_ASSIGN(const std::string path, store.AddRequest(text));
-  for (int look = 0; look < kLooks; ++look) {
-    SSI_TRY(look % kLooksPerOwnerCheck == 0 ? EnsureServed(store) : "");
-    std::this_thread::sleep_for(std::chrono::milliseconds(100));
-    if (std::ranges::count(store.Requests(), path) == 0) {
-      return true;
-    }
-  }
-  return false;
-}
-
-bool IsSettled(const accounting::Batch& job) {
-  return GetState(job) == accounting::BatchState::kBlocked ||
-         std::ranges::all_of(job.tasks(), [](const accounting::Task& task) {
-           return GetState(task) == accounting::TaskState::kDone ||
-                  GetState(task) == accounting::TaskState::kFailed ||
-                  GetState(task) == accounting::TaskState::kCancelled;
-         });
-}
-
-int ExitStatusOf(const accounting::Batch& job) {
-  int highest = job.tasks().empty() ? 1 : 0;
-  for (const accounting::Task& task : job.tasks()) {
+int ExitStatusOf(const accounting::PackedBatch& job) {
+  int highest = job.size() == 0 ? 1 : 0;
+  job.ForEach([&highest](const accounting::Task& task) {
     if (GetState(task) != accounting::TaskState::kDone) {
       // In the records of release 0.8, only the cause tells.
       const bool exited =
           task.has_exited() ? task.exited() : task.cause().starts_with("exit ");
       highest = std::max({highest, 1, exited ? task.exit_status() : 0});
     }
-  }
+  });
   return highest;
 }
 
-accounting::Batch AwaitJob(const FoundJob& found) {
+accounting::PackedBatch AwaitJob(const FoundJob& found) {
+  using namespace std::chrono_literals;
   const SystemClock clock;
   const Nanos began = clock.Monotonic();
-  for (Nanos next_owner_check = began;;) {
+  for (Nanos fed_at = began;;) {
     const Nanos now = clock.Monotonic();
-    const std::string directory = found.store.Directory(found.job.id());
-    tasks::RefreshPath(directory);
-    // The summary is cheaper than a large array.
-    if (const auto summary = accounting::ReadSummary(directory);
-        found.name.index || !summary ||
-        GetState(summary->batch) != accounting::BatchState::kActive) {
-      if (accounting::Batch job = DescribeJob(found); IsSettled(job)) {
-        tasks::RefreshPath(found.job.directory());
-        return job;
-      }
+    JobSurvey survey;
+    if (accounting::PackedBatch job = DescribeJob(found, survey);
+        IsSettled(job)) {
+      tasks::RefreshPath(found.record.job().directory());
+      return job;
     }
-    if (now >= next_owner_check) {
-      next_owner_check =
-          now + std::chrono::minutes(found.store.IsHandedOver() ? 30 : 1);
-      (void)(found.store.IsHandedOver() && now - began < std::chrono::minutes(1)
-                 ? ""
-                 : EnsureServed(found.store));
-    }
+    // A large array takes a while to read.
+    const Nanos rest = 10 * (clock.Monotonic() - now);
     std::this_thread::sleep_for(
-        std::clamp<Nanos>((now - began) / 20, std::chrono::milliseconds(100),
-                          std::chrono::seconds(10)));
+        std::max<Nanos>(std::min<Nanos>(rest, 1min),
+                        std::clamp<Nanos>((now - began) / 20, 100ms, 10s)));
+    if (now - fed_at > 30s) {
+      fed_at = now;
+      EnsureFeeder();
+    }
   }
 }
 

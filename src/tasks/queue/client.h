@@ -1,44 +1,34 @@
 // What ssictl and ssibatch do with submitted jobs, from any host: find, show
-// and await them, and send requests.
+// and await them.
 #ifndef SSI_TASKS_QUEUE_CLIENT_H_
 #define SSI_TASKS_QUEUE_CLIENT_H_
 
 #include <string>
-#include <vector>
 
-#include "tasks/accounting/reader.h"
-#include "tasks/queue/elements.h"
-#include "tasks/queue/store.h"
+#include "tasks/accounting/packed_batch.h"
+#include "tasks/queue/job_survey.h"
 
 namespace ssi::queue {
 
-// A whole job, or one element.
-struct FoundJob {
-  Store store;
-  Job job;
-  JobName name;
-};
+// Says that a number is a job's id, and no pid.
+inline constexpr std::string_view kJobPrefix = "job:";
 
-// An element also goes by its own SLURM_JOB_ID.
+// Takes a queue of release 0.8.0 over, and submits what awaits that. Each
+// command does this first.
+void CatchUp();
+
 Result<FoundJob> FindJob(const std::string& text);
 
-// The summaries of all jobs, oldest first.
-std::vector<accounting::StoredBatch> ListJobs(const Store& store);
-// Its summary, with a task for each of the named elements.
-accounting::Batch DescribeJob(const FoundJob& found);
+// Also resumes its elements that Slurm has cut short.
+accounting::PackedBatch DescribeJob(const FoundJob& found, JobSurvey& survey);
+// Likewise, oldest first. Their tasks are left out unless `with_tasks`.
+std::vector<accounting::PackedBatch> DescribeAllJobs(bool with_tasks);
 
-// Starts the queue's process if it has work and seems to have no owner. Returns
-// its owner, or "".
-Result<std::string> EnsureServed(const Store& store);
-
-// Returns false if the request is stored, but has not been carried out in time.
-Result<bool> SendRequest(const Store& store, const std::string& text);
-
-// Whether nothing more will happen to the tasks of DescribeJob().
-bool IsSettled(const accounting::Batch& job);
+// Whether nothing more will happen to its tasks.
+bool IsSettled(const accounting::PackedBatch& job);
 // As of `sbatch --wait`: the highest, and 1 after a signal.
-int ExitStatusOf(const accounting::Batch& job);
-accounting::Batch AwaitJob(const FoundJob& found);
+int ExitStatusOf(const accounting::PackedBatch& job);
+accounting::PackedBatch AwaitJob(const FoundJob& found);
 
 }  // namespace ssi::queue
 

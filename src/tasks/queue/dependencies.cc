@@ -33,8 +33,7 @@ Status AddTerms(const std::string& text, Dependencies& dependencies) {
   for (const std::string& part : std::span(parts).subspan(1)) {
     const auto job = JobName::Parse(part);
     if (!job) {
-      return Fail(ErrorCode::kInvalid,
-                  "\"{}\" is not an id that ssibatch has printed", part);
+      return Fail(ErrorCode::kInvalid, "\"{}\" is not the id of a job", part);
     }
     dependencies.terms.push_back({parts[0], *job});
   }
@@ -57,7 +56,8 @@ Dependencies::Verdict JudgeTerm(const Dependencies::Term& term,
     return position < elements.size() ? elements.StateOf(position) == state
                                       : elements.Count(state) > 0;
   };
-  if (has(kWaiting) || (has(kTaken) && term.type != "after")) {
+  if (has(kWaiting) ||
+      ((has(kRunning) || has(kSaved)) && term.type != "after")) {
     return other.is_blocked ? kBlocked : kPending;
   }
   const bool has_failed = has(kFailed) || has(kCancelled);
@@ -77,16 +77,6 @@ Result<Dependencies> Dependencies::Parse(const std::string& text) {
     SSI_TRY(AddTerms(part, dependencies));
   }
   return dependencies;
-}
-
-std::string Dependencies::Text() const {
-  std::vector<std::string> parts;
-  for (const Term& term : terms) {
-    parts.push_back(term.job.id == 0
-                        ? term.type
-                        : fmt::format("{}:{}", term.type, term.job.Text()));
-  }
-  return fmt::to_string(fmt::join(parts, needs_only_one ? "?" : ","));
 }
 
 bool Dependencies::IsPerElement() const {

@@ -1,5 +1,5 @@
-// sbatch's --dependency: whether an element may start, must wait, or never can.
-// Pure.
+// sbatch's --dependency, where Slurm cannot decide it: whether an element may
+// start, must wait, or never can. Pure.
 #ifndef SSI_TASKS_QUEUE_DEPENDENCIES_H_
 #define SSI_TASKS_QUEUE_DEPENDENCIES_H_
 
@@ -28,7 +28,6 @@ struct Dependencies {
   };
 
   static Result<Dependencies> Parse(const std::string& text);
-  [[nodiscard]] std::string Text() const;
   // Whether the verdict can differ between the elements of an array.
   [[nodiscard]] bool IsPerElement() const;
   [[nodiscard]] Verdict Judge(std::uint32_t index, const Facts& facts) const;

@@ -78,7 +78,7 @@ std::optional<JobName> JobName::Parse(const std::string& text) {
       ParseNumber<std::uint32_t>(text.substr(0, bar)).value_or(0),
       has_index ? ParseNumber<std::uint32_t>(text.substr(bar + 1))
                 : std::nullopt};
-  return name.id >= tasks::JobIds::kFirst && name.index.has_value() == has_index
+  return name.id != 0 && name.index.has_value() == has_index
              ? std::optional(name)
              : std::nullopt;
 }
@@ -87,25 +87,21 @@ std::string JobName::Text() const {
   return index ? fmt::format("{}_{}", id, *index) : std::to_string(id);
 }
 
+bool IsOwnId(std::uint32_t id) {
+  return id >= tasks::JobIds::kFirst;
+}
+
 Elements::Elements(JobArray array)
     : array_(std::move(array)),
-      states_(array_.indexes.size()),
-      attempts_(states_.size()) {
-  counts_[0] = static_cast<std::uint32_t>(states_.size());
+      states_(array_.indexes.size(), State::kWaiting) {
+  counts_.at(static_cast<std::size_t>(State::kWaiting)) =
+      static_cast<std::uint32_t>(states_.size());
 }
 
-std::size_t Elements::NextWaiting(std::size_t from) const {
-  return static_cast<std::size_t>(
-      std::find(states_.begin() + static_cast<std::ptrdiff_t>(from),
-                states_.end(), State::kWaiting) -
-      states_.begin());
-}
-
-void Elements::Set(std::size_t position, State state, std::uint32_t attempt) {
+void Elements::Set(std::size_t position, State state) {
   --counts_.at(
       static_cast<std::size_t>(std::exchange(states_[position], state)));
   ++counts_.at(static_cast<std::size_t>(state));
-  attempts_[position] = attempt;
 }
 
 }  // namespace ssi::queue

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "tasks/accounting/states.h"
 
 namespace ssi::queue {
 
@@ -26,7 +27,7 @@ struct JobArray {
   std::uint32_t limit = UINT32_MAX;  // of those that run at once
 };
 
-// "2000000007", or "2000000007_3" for one element.
+// "12", or "12_3" for one element.
 struct JobName {
   static std::optional<JobName> Parse(const std::string& text);
   [[nodiscard]] std::string Text() const;
@@ -35,15 +36,12 @@ struct JobName {
   std::optional<std::uint32_t> index{};
 };
 
+// Whether ssi has made this id up, so that Slurm does not know it.
+bool IsOwnId(std::uint32_t id);
+
 class Elements {
  public:
-  enum class State : std::uint8_t {
-    kWaiting,
-    kTaken,
-    kDone,
-    kFailed,
-    kCancelled
-  };
+  using State = accounting::TaskState;
 
   explicit Elements(JobArray array);
 
@@ -52,26 +50,27 @@ class Elements {
   [[nodiscard]] State StateOf(std::size_t position) const {
     return states_[position];
   }
-  [[nodiscard]] std::uint32_t AttemptOf(std::size_t position) const {
-    return attempts_[position];
-  }
   [[nodiscard]] std::uint32_t Count(State state) const {
     return counts_.at(static_cast<std::size_t>(state));
   }
   [[nodiscard]] bool IsOver() const {
-    return Count(State::kWaiting) + Count(State::kTaken) == 0;
+    return Count(State::kWaiting) + Count(State::kRunning) +
+               Count(State::kSaved) ==
+           0;
   }
-  // Returns size() if no element from there on waits.
-  [[nodiscard]] std::size_t NextWaiting(std::size_t from) const;
 
-  void Set(std::size_t position, State state, std::uint32_t attempt);
+  void Set(std::size_t position, State state);
 
  private:
   JobArray array_;
   std::vector<State> states_;
-  std::vector<std::uint32_t> attempts_;
-  std::array<std::uint32_t, 5> counts_{};
+  std::array<std::uint32_t, States<accounting::Task>::kNames.size()> counts_{};
 };
+
+constexpr bool HasEnded(accounting::TaskState state) {
+  using enum accounting::TaskState;
+  return state == kDone || state == kFailed || state == kCancelled;
+}
 
 }  // namespace ssi::queue
 

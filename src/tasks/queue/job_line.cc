@@ -11,6 +11,7 @@
 #include "slurm/options.h"
 #include "slurm/workers/command.h"
 #include "tasks/job/variables.h"
+#include "tasks/queue/ledger.h"
 
 namespace ssi::queue {
 
@@ -65,9 +66,10 @@ bool IsUnique(const std::string& pattern, const Job& job) {
          (has("jJ") || (has("A") && (job.array().empty() || has("a"))));
 }
 
-Words OwnLogsOf(const Element& element) {
-  const Job& job = element.job;
-  Words logs = element.Logs("");
+}  // namespace
+
+Words Element::OwnLogs() const {
+  Words logs = Logs("");
   if (logs.size() > 1 && !IsUnique(job.error(), job)) {
     logs.pop_back();
   }
@@ -77,15 +79,14 @@ Words OwnLogsOf(const Element& element) {
   return logs;
 }
 
-}  // namespace
-
 JobName Element::name() const {
-  return {job.id(), job.array().empty()
-                        ? std::nullopt
-                        : std::optional(array.indexes[position])};
+  return NameOf(job, array, position);
 }
 
 Words Element::Logs(const std::string& host) const {
+  if (!opened_logs.empty()) {
+    return opened_logs;
+  }
   const char* usual = job.array().empty() ? "slurm-%j.out" : "slurm-%A_%a.out";
   Words logs = {
       PathFor(job.output().empty() ? usual : job.output(), *this, host)};
@@ -105,10 +106,7 @@ std::string Element::Line(const std::string& script) const {
       line += fmt::format("/bin/mkdir -p {}; ", QuotePath(DirectoryOf(log)));
     }
     if (!job.appends()) {
-      line +=
-          fmt::format("{}: >{} || exit; ",
-                      job.requeue().empty() ? "" : "((SSI_RESTART_COUNT)) || ",
-                      QuotePath(log));
+      line += fmt::format(": >{} || exit; ", QuotePath(log));
     }
   }
   line += fmt::format(R"([[ -z ${{{0}-}} ]] || echo "${0}" >>{1}; unset {0}; )",
@@ -122,62 +120,41 @@ std::string Element::Line(const std::string& script) const {
     line += fmt::format(" {}", ShellQuote(argument));
   }
   if (!job.input().empty()) {
-    line += fmt::format(" <{}",
-                        QuotePath(PathFor(job.input(), *this, {kHostMark})));
+    line += fmt::format(" <{}", QuotePath(Input({kHostMark})));
   }
   return fmt::format("{} >>{} 2>{}{}", line, QuotePath(logs[0]),
                      logs.size() > 1 ? ">" : "",
                      logs.size() > 1 ? QuotePath(logs[1]) : "&1");
 }
 
-Words Element::Variables() const {
-  Words variables;
-  const auto set = [&variables](const char* name, const auto& value,
-                                bool is_set = true) {
-    variables.push_back(is_set ? fmt::format("SLURM_{}={}", name, value)
-                               : fmt::format("SLURM_{}", name));
-  };
-  variables.push_back(
-      fmt::format("{}={}", tasks::kOriginalVariable,
-                  job.script_path().empty() ? "(null)" : job.script_path()));
-  variables.push_back(fmt::format("{}={}", checkpoint::kOwnLogsVariable,
-                                  fmt::join(OwnLogsOf(*this), "\n")));
-  set("JOB_NAME", job.name());
-  set("SUBMIT_DIR", job.submit_directory());
-  set("SUBMIT_HOST", job.submit_host());
-  set("NTASKS", job.ntasks(), job.ntasks() > 0);
-  set("NPROCS", job.ntasks(), job.ntasks() > 0);
-  set("NTASKS_PER_NODE", job.ntasks_per_node(), job.ntasks_per_node() > 0);
-  set("CPUS_PER_TASK", job.cpus_per_task(), job.cpus_per_task() > 0);
-  set("JOB_DEPENDENCY", job.dependency(), !job.dependency().empty());
-  if (job.mib() > 0) {
-    set("MEM_PER_CPU", job.mib() / RequestOf(job).cpus(),
-        job.is_memory_per_cpu());
-    set("MEM_PER_NODE", job.mib(), !job.is_memory_per_cpu());
+Words Element::OwnVariables() const {
+  return {fmt::format("{}={}", tasks::kOriginalVariable,
+                      job.script_path().empty() ? "(null)" : job.script_path()),
+          fmt::format("{}={}", checkpoint::kOwnLogsVariable,
+                      fmt::join(OwnLogs(), "\n"))};
+}
+
+Words Element::ArrayVariables() const {
+  if (job.array().empty()) {
+    return {};
   }
-  if (!job.array().empty()) {
-    set("ARRAY_JOB_ID", job.id());
-    set("ARRAY_TASK_ID", array.indexes[position]);
-    set("ARRAY_TASK_MIN", array.indexes.front());
-    set("ARRAY_TASK_MAX", array.indexes.back());
-    set("ARRAY_TASK_STEP", array.step);
-    set("ARRAY_TASK_COUNT", array.indexes.size());
-  }
-  return variables;
+  return {fmt::format("SLURM_ARRAY_JOB_ID={}", job.id()),
+          fmt::format("SLURM_ARRAY_TASK_ID={}", array.indexes[position]),
+          fmt::format("SLURM_ARRAY_TASK_MIN={}", array.indexes.front()),
+          fmt::format("SLURM_ARRAY_TASK_MAX={}", array.indexes.back()),
+          fmt::format("SLURM_ARRAY_TASK_STEP={}", array.step),
+          fmt::format("SLURM_ARRAY_TASK_COUNT={}", array.indexes.size())};
+}
+
+std::string Element::Input(const std::string& host) const {
+  return PathFor(job.input().empty() ? "none" : job.input(), *this, host);
 }
 
 tasks::Options TaskOptionsOf(const Job& job) {
   tasks::Options options;
-  options.request = RequestOf(job);
-  options.limits.assign(job.limits().begin(), job.limits().end());
   options.timeout = std::chrono::seconds(job.time());
   options.start_over = job.may_start_over();
   options.runs_once = job.runs_once();
-  if (const auto requeue = tasks::ParseRequeueOption(job.requeue())) {
-    constexpr unsigned kMaxRunsWithoutTime = 20;
-    options.requeue = *requeue;
-    options.max_runs = job.time() == 0 ? kMaxRunsWithoutTime : 0;
-  }
   if (job.has_every()) {
     options.checkpoints.every = std::chrono::seconds(job.every());
   }
@@ -187,10 +164,6 @@ tasks::Options TaskOptionsOf(const Job& job) {
   }
   tasks::Submission& submission = options.submission.emplace();
   submission.directory = job.directory();
-  submission.environment.assign(job.environment().begin(),
-                                job.environment().end());
-  submission.umask = job.umask();
-  submission.uninterrupted = std::chrono::seconds(job.uninterrupted());
   if (const auto warning = tasks::ParseRequeueOption(job.signal())) {
     submission.warning = *warning;
   }

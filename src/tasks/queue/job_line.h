@@ -13,7 +13,8 @@ namespace ssi::queue {
 
 struct Element {
   [[nodiscard]] std::uint32_t job_id() const {
-    return job.id() + static_cast<std::uint32_t>(position);
+    return own_id != 0 ? own_id
+                       : job.id() + static_cast<std::uint32_t>(position);
   }
   [[nodiscard]] JobName name() const;
   // The absolute paths of its stdout and, if that differs, its stderr. `host`
@@ -22,15 +23,24 @@ struct Element {
   // The task opens its logs itself, so they grow without home, and a rollback
   // covers them.
   [[nodiscard]] std::string Line(const std::string& script) const;
-  // See StartTask.variables.
-  [[nodiscard]] Words Variables() const;
+  // These are as in StartTask.variables. The second are for an element whose
+  // Slurm job is not its first.
+  [[nodiscard]] Words OwnVariables() const;
+  [[nodiscard]] Words ArrayVariables() const;
+  // The absolute path of its stdin.
+  [[nodiscard]] std::string Input(const std::string& host) const;
+  // Those of its logs that no other job or element has.
+  [[nodiscard]] Words OwnLogs() const;
 
   const Job& job;
   const JobArray& array;
   std::size_t position = 0;
+  // If Slurm has chosen them.
+  std::uint32_t own_id = 0;
+  Words opened_logs{};
 };
 
-// Without the pool, the checkpoint directory and `identify`.
+// Sets what follows from the job alone.
 tasks::Options TaskOptionsOf(const Job& job);
 
 }  // namespace ssi::queue

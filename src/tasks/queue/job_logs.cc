@@ -51,20 +51,33 @@ Status PrintFrom(const std::string& path, off_t& offset, int out) {
 
 Status PrintJobLogs(const std::string& id, bool follows) {
   SSI_ASSIGN(const FoundJob found, FindJob(id));
-  SSI_ASSIGN(const JobArray array, JobArray::Parse(found.job.array()));
+  const JobArray array = found.record.Array();
   if (!found.name.index && array.indexes.size() > 1) {
     return Fail(ErrorCode::kInvalid,
                 "{0} is an array; name an element, such as {0}_{1}", id,
                 array.indexes.front());
   }
-  const Words logs =
-      Element{found.job, array,
-              array.PositionOf(found.name.index.value_or(0)).value_or(0)}
-          .Logs({kAnyHost});
+  const std::uint32_t index = found.name.index.value_or(array.indexes.front());
+  const auto logs_now = [&] {
+    const auto begun =
+        found.record.ReadElement(index).value_or(ElementRecord());
+    const Job& job = found.record.job();
+    // Slurm gives an element its id when it starts.
+    return begun.logs().empty() && !IsOwnId(job.id()) && !job.array().empty()
+               ? Words()
+               : Element{job,
+                         array,
+                         array.PositionOf(index).value_or(0),
+                         0,
+                         {begun.logs().begin(), begun.logs().end()}}
+                     .Logs({kAnyHost});
+  };
   std::array<off_t, 2> offsets{};
   for (bool exists = false;;
        std::this_thread::sleep_for(std::chrono::seconds(1))) {
-    const bool is_last = !follows || IsSettled(DescribeJob(found));
+    JobSurvey survey;
+    const bool is_last = !follows || IsSettled(DescribeJob(found, survey));
+    const Words logs = logs_now();
     for (std::size_t i = 0; i < logs.size(); ++i) {
       if (const std::string path = FindLog(logs[i]); !path.empty()) {
         exists = true;

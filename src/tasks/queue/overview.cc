@@ -3,15 +3,14 @@
 #include <algorithm>
 #include <map>
 #include <ranges>
-#include <sstream>
-#include <tuple>
 
 #include "base/clock.h"
 #include "base/files.h"
-#include "base/this_machine.h"
+#include "base/paths.h"
+#include "node/control/control_client.h"
+#include "tasks/accounting/reader.h"
 #include "tasks/accounting/report.h"
 #include "tasks/accounting/states.h"
-#include "tasks/home/job_ids.h"
 #include "tasks/queue/client.h"
 
 namespace ssi::queue {
@@ -26,55 +25,36 @@ bool Passes(const accounting::Task& task, const TaskFilter& filter) {
               .contains(filter.text));
 }
 
-accounting::Batch WithTasks(const accounting::StoredBatch& stored,
-                            const std::string& id) {
-  std::map<std::uint32_t, accounting::Task> by_key;
+accounting::PackedBatch WithTasks(const accounting::StoredBatch& stored,
+                                  const std::string& id) {
+  std::map<std::uint32_t, std::string> by_key;
   ForEachTask(stored, [&](const accounting::Task& task) {
     if (id.empty() || task.id() == id) {
-      by_key[task.key()] = task;
+      by_key[task.key()] = task.SerializeAsString();
     }
   });
-  accounting::Batch batch = stored.batch;
-  for (auto& [key, task] : by_key) {
-    *batch.add_tasks() = std::move(task);
+  accounting::PackedBatch batch;
+  batch.summary() = stored.batch;
+  for (const auto& [key, bytes] : by_key) {
+    if (accounting::Task task; task.ParseFromString(bytes)) {
+      batch.Add(task);
+    }
   }
   return batch;
 }
 
-// Reads no records of the jobs that the limit is sure to leave out.
-void AddSubmittedJobs(const Store& store, const TaskFilter& filter,
-                      std::vector<accounting::Batch>& all) {
-  const auto jobs = ListJobs(store);
-  std::size_t listed = 0;
-  for (const auto& stored : jobs | std::views::reverse) {
-    const accounting::Counts& counts = stored.batch.counts();
-    const auto job =
-        listed < filter.limit ||
-                counts.running() + counts.saved() + counts.failed() > 0
-            ? store
-                  .ReadJob(
-                      ParseNumber<std::uint32_t>(stored.batch.id()).value_or(0))
-                  .value_or(Job())
-            : Job();
-    all.push_back(job.id() != 0 ? DescribeJob({store, job, {job.id()}})
-                                : stored.batch);
-    listed += static_cast<std::size_t>(std::ranges::count_if(
-        all.back().tasks(),
-        [&filter](const auto& task) { return Passes(task, filter); }));
-  }
-}
-
-Result<std::vector<accounting::Batch>> Collect(const TaskFilter& filter) {
-  const std::string& id = filter.id;
+Result<std::vector<accounting::PackedBatch>> Collect(const std::string& id) {
+  std::vector<accounting::PackedBatch> all;
   if (IsJobId(id)) {
     SSI_ASSIGN(const FoundJob found, FindJob(id));
-    return std::vector{DescribeJob(found)};
+    JobSurvey survey;
+    all.push_back(DescribeJob(found, survey));
+    return all;
   }
-  std::vector<accounting::Batch> all;
   const auto batches = accounting::ListBatches();
   for (const auto& stored : batches | std::views::reverse) {
     all.push_back(WithTasks(stored, id));
-    if (!id.empty() && !all.back().tasks().empty()) {
+    if (!id.empty() && all.back().size() > 0) {
       return std::vector{all.back()};
     }
   }
@@ -82,14 +62,14 @@ Result<std::vector<accounting::Batch>> Collect(const TaskFilter& filter) {
     return Fail(ErrorCode::kInvalid, "there is no task {} (see ssictl tasks)",
                 id);
   }
-  for (const Store& store : Store::All()) {
-    AddSubmittedJobs(store, filter, all);
-  }
-  std::ranges::stable_sort(all, {}, &accounting::Batch::started_at);
+  std::ranges::move(DescribeAllJobs(true), std::back_inserter(all));
+  std::ranges::stable_sort(all, {}, [](const accounting::PackedBatch& one) {
+    return one.summary().started_at();
+  });
   return all;
 }
 
-int Urgency(const accounting::Task& task) {
+std::size_t Urgency(const accounting::Task& task) {
   return GetState(task) == accounting::TaskState::kRunning ||
                  GetState(task) == accounting::TaskState::kSaved
              ? 0
@@ -97,21 +77,10 @@ int Urgency(const accounting::Task& task) {
                                                             : 2;
 }
 
-// This host's ssid describes its own pools, in more detail.
-std::string QueueStatus(const Store& store) {
-  const auto owner = EnsureServed(store);
-  std::string text =
-      fmt::format("queue:      {}\n", !owner           ? owner.error().message
-                                      : owner->empty() ? "looking for an owner"
-                                                       : "served by " + *owner);
-  const bool is_here = owner && owner->ends_with(" on " + HostName());
-  std::istringstream lines(ReadFile(store.File("status")).value_or(""));
-  for (std::string line; std::getline(lines, line);) {
-    if (!is_here || !line.starts_with("workers:")) {
-      text += line + "\n";
-    }
-  }
-  return text;
+bool IsProcessOfSsi(std::uint32_t pid) {
+  wire::Request request;
+  request.mutable_why()->set_pid(static_cast<std::int32_t>(pid));
+  return AskDaemon(ControlSocketPaths(), request).has_value();
 }
 
 double TimeOfNews(const accounting::Batch& batch) {
@@ -122,71 +91,46 @@ double TimeOfNews(const accounting::Batch& batch) {
 
 }  // namespace
 
+// Slurm's ids overlap with pids, and a process that ssi knows keeps its number.
 bool IsJobId(const std::string& id) {
-  return JobName::Parse(id).value_or(JobName()).id >= tasks::JobIds::kFirst;
+  const JobName name = JobName::Parse(id).value_or(JobName());
+  return id.starts_with(kJobPrefix) || IsOwnId(name.id) ||
+         (name.id != 0 && (name.index || (JobRecord::Find(name.id) &&
+                                          !IsProcessOfSsi(name.id))));
 }
 
-Result<std::int32_t> TaskNumberOfJob(const std::string& id) {
-  SSI_ASSIGN(const FoundJob found, FindJob(id));
-  const accounting::Batch job = DescribeJob(found);
-  if (job.tasks_size() != 1 ||
-      GetState(job.tasks(0)) != accounting::TaskState::kRunning) {
-    return Fail(ErrorCode::kGone, "job {} {} (see ssictl tasks)", id,
-                job.tasks_size() > 1 ? "is an array: name one of its elements"
-                                     : "is not running");
+Result<std::vector<accounting::PackedBatch>> ListTasks(
+    const TaskFilter& filter) {
+  SSI_ASSIGN(auto all, Collect(filter.id));
+  std::array<std::size_t, 3> places{};  // by urgency
+  for (const accounting::PackedBatch& batch : all) {
+    batch.ForEach([&](const accounting::Task& task) {
+      places.at(Urgency(task)) += Passes(task, filter) ? 1U : 0U;
+    });
   }
-  SSI_ASSIGN(const std::string owner, EnsureServed(found.store));
-  if (!owner.ends_with(" on " + HostName())) {
-    return Fail(ErrorCode::kUnsupported,
-                "job {} can be reached only from the home of its queue ({})",
-                id, owner.empty() ? "none at present" : owner);
+  for (std::size_t left = filter.limit; std::size_t & count : places) {
+    count = std::min(count, left);
+    left -= count;
   }
-  return job.tasks(0).number();
+  for (accounting::PackedBatch& batch : all | std::views::reverse) {
+    batch.KeepIf([&](const accounting::Task& task) {
+      std::size_t& left = places.at(Urgency(task));
+      const bool is_kept = left > 0 && Passes(task, filter);
+      left -= is_kept ? 1 : 0;
+      return is_kept;
+    });
+  }
+  return all;
 }
 
-Result<accounting::Batches> ListTasks(const TaskFilter& filter) {
-  SSI_ASSIGN(auto all, Collect(filter));
-  struct Choice {
-    accounting::Batch* batch = nullptr;
-    accounting::Task task;
-  };
-  std::vector<Choice> chosen;
-  for (accounting::Batch& batch : all | std::views::reverse) {
-    for (accounting::Task& task : *batch.mutable_tasks()) {
-      if (Passes(task, filter)) {
-        chosen.push_back({&batch, std::move(task)});
-      }
-    }
-    batch.clear_tasks();
-  }
-  if (chosen.size() > filter.limit) {
-    std::ranges::stable_sort(
-        chosen, {}, [](const Choice& one) { return Urgency(one.task); });
-    chosen.resize(filter.limit);
-  }
-  for (auto& [batch, task] : chosen) {
-    *batch->add_tasks() = std::move(task);
-  }
-  accounting::Batches listed;
-  for (accounting::Batch& batch : all) {
-    *listed.add_batches() = std::move(batch);
-  }
-  return listed;
-}
-
-std::string WorkStatus() {
+WorkStatus DescribeWork() {
   accounting::Batches all;
   for (const auto& stored : accounting::ListBatches()) {
     *all.add_batches() = stored.batch;
   }
-  std::string queues;
-  for (const Store& store : Store::All()) {
-    for (const auto& stored : ListJobs(store)) {
-      *all.add_batches() = stored.batch;
-    }
-    if (store.HasWork()) {
-      queues += QueueStatus(store);
-    }
+  const auto jobs = DescribeAllJobs(false);
+  for (const accounting::PackedBatch& job : jobs) {
+    *all.add_batches() = job.summary();
   }
   // The last ones are shown, so a long job must come by the time of its end.
   std::stable_sort(all.mutable_batches()->pointer_begin(),
@@ -194,7 +138,8 @@ std::string WorkStatus() {
                    [](const auto* one, const auto* other) {
                      return TimeOfNews(*one) < TimeOfNews(*other);
                    });
-  return accounting::StatusText(all, InSeconds(SystemClock().Real())) + queues;
+  return {accounting::StatusText(all, InSeconds(SystemClock().Real())),
+          !jobs.empty()};
 }
 
 }  // namespace ssi::queue

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "tasks/accounting/accounting.pb.h"
+#include "tasks/accounting/packed_batch.h"
 
 namespace ssi::queue {
 
@@ -21,14 +21,16 @@ struct TaskFilter {
 
 // Whether `id` names a submitted job or an element, rather than a process.
 bool IsJobId(const std::string& id);
-// The number under which this node's ssid knows a running job's task.
-Result<std::int32_t> TaskNumberOfJob(const std::string& id);
 
 // Fails if `filter.id` is unknown.
-Result<accounting::Batches> ListTasks(const TaskFilter& filter);
+Result<std::vector<accounting::PackedBatch>> ListTasks(
+    const TaskFilter& filter);
 
-// The lines of `ssictl status`. Also restarts a queue that has lost its owner.
-std::string WorkStatus();
+struct WorkStatus {
+  std::string text;  // the lines of `ssictl status`
+  bool has_submitted_jobs = false;
+};
+WorkStatus DescribeWork();
 
 }  // namespace ssi::queue
 

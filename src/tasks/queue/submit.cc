@@ -7,21 +7,19 @@
 #include <algorithm>
 #include <filesystem>
 #include <iostream>
-#include <thread>
-
-#include <fmt/ranges.h>
 
 #include "base/environment.h"
 #include "base/files.h"
 #include "base/state_dirs.h"
-#include "base/this_machine.h"
-#include "slurm/workers/worker_directory.h"
+#include "base/text_format.h"
+#include "fs/shared/same_file.h"
 #include "tasks/home/job_ids.h"
 #include "tasks/job/variables.h"
 #include "tasks/queue/client.h"
-#include "tasks/queue/job_line.h"
-#include "tasks/queue/pool_choice.h"
-#include "tasks/queue/queued_job.h"
+#include "tasks/queue/feeder.h"
+#include "tasks/queue/job_spec.h"
+#include "tasks/queue/site_facts.h"
+#include "tasks/queue/slurm_jobs.h"
 
 namespace ssi::queue {
 
@@ -73,8 +71,7 @@ Status DescribeCaller(const slurm::Options& options, Job& job) {
     return options.Reject("chdir", error.message());
   }
   const Words environment = tasks::WithoutJobVariables(OwnEnvironment());
-  ExportVariables(options.Value("export"), environment, job);
-  job.set_submit_host(HostName());
+  job.mutable_environment()->Assign(environment.begin(), environment.end());
   const std::string user = ValueIn(environment, "USER");
   job.set_user(user.empty() ? ValueIn(environment, "LOGNAME") : user);
   job.set_submitted_at(InSeconds(SystemClock().Real()));
@@ -88,131 +85,177 @@ Status DescribeCaller(const slurm::Options& options, Job& job) {
   return {};
 }
 
-Status ResolveDependencies(const Store& store, const slurm::Options& options,
-                           Job& job) {
-  SSI_ASSIGN(auto dependencies, Dependencies::Parse(job.dependency()));
-  for (Dependencies::Term& term : dependencies.terms) {
-    if (term.job.id != 0) {
-      const auto other = FindJob(term.job.Text());
-      if (!other || other->store.path() != store.path()) {
-        return options.Reject(
-            "dependency",
-            other ? "that job was submitted under another SSI_STATE_DIR"
-                  : other.error().message);
-      }
-      term.job = other->name;
+void PrintId(const slurm::Options& options, const std::string& line) {
+  const auto cluster = line.find(';');
+  if (options.Has("parsable")) {
+    std::cout << line << '\n';
+  } else if (!options.Has("quiet")) {
+    std::cout << "Submitted batch job " << line.substr(0, cluster)
+              << (cluster == std::string::npos
+                      ? ""
+                      : " on cluster " + line.substr(cluster + 1))
+              << '\n';
+  }
+  std::cout.flush();
+}
+
+// Older releases of Slurm fail a job whose log has no directory.
+void MakeLogDirectories(const Job& job) {
+  for (const std::string& pattern : {job.output(), job.error()}) {
+    const std::string directory =
+        DirectoryOf(std::filesystem::path(job.directory()) / pattern);
+    if (!pattern.empty() && !directory.contains('%')) {
+      std::error_code ignored;
+      std::filesystem::create_directories(directory, ignored);
     }
   }
-  job.set_dependency(dependencies.Text());
-  return {};
 }
 
-std::string PoolText(const workers::Settings& pool) {
-  return fmt::format("pool {} submits up to {} Slurm job{}{}: sbatch {}",
-                     pool.name(), pool.max(), pool.max() == 1 ? "" : "s",
-                     pool.is_automatic() ? " (--ssi-max)" : "",
-                     fmt::join(pool.options(), " "));
+// Slurm would drop a dependency on a job that it does not have under that id.
+bool IsKnownToSlurm(const JobName& name, JobSurvey& survey) {
+  const auto found = FindJob(name);
+  if (!found) {
+    return !IsOwnId(name.id);
+  }
+  const auto ledger = found->record.ReadLedger();
+  return ledger && ledger->version() == 0 &&
+         (GetState(survey.Look(found->record, found->name.index).summary) !=
+              accounting::BatchState::kEnded ||
+          ClientFor(found->record.job()).ShowJob(name.Text()));
 }
 
-// For --test-only, in the words of `scontrol show job`.
-std::string JobText(const Job& job, const JobArray& array) {
-  const Words logs = Element{job, array}.Logs("%N");
-  return fmt::format(
-      "JobName={}\nNumCPUs={}\nNumTasks={}\nMemory={}M\nGPUs={}\nTimeLimit={}"
-      "\nElements={}\nStdOut={}\nStdErr={}\n",
-      job.name(), RequestOf(job).cpus(), RequestOf(job).ranks, job.mib(),
-      job.gpus(), job.time() / 60, array.indexes.size(), logs.front(),
-      logs.back());
-}
+enum class Waiting : std::uint8_t { kInSlurm, kNotAtAll, kHere };
 
-// Whether Slurm has jobs of the pool that can take the queue over.
-bool CanTakeOver(const workers::PoolRecord& pool) {
-  return pool.state() == workers::PoolRecord::ACTIVE &&
-         ::access(workers::QueueMarkerPath(WorkerDirectory(pool)).c_str(),
-                  F_OK) == 0 &&
-         std::ranges::any_of(pool.jobs(), [&pool](const auto& job) {
-           return !job.id().empty() &&
-                  (!job.after().empty() ||
-                   std::cmp_greater_equal(pool.jobs_size(),
-                                          pool.settings().max()));
-         });
-}
-
-Status AwaitWorker(const Store& store, const Job& job) {
-  constexpr int kLooks = 900;
-  constexpr int kQuietLooks = 50;
-  for (int look = 0; look < kLooks; ++look) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(100));
-    const auto pools = workers::LoadPools(AllStateDirs()).pools;
-    if (std::ranges::any_of(pools, CanTakeOver) ||
-        !store.Ids(Store::kActive).contains(job.id())) {
-      return {};
-    }
-    for (const auto& pool : pools) {
-      const std::string trouble = pool.pause_reason().empty()
-                                      ? pool.backoff_reason()
-                                      : pool.pause_reason();
-      if ((pool.settings().name() == job.pool() ||
-           pool.tag() == job.user_pool()) &&
-          !trouble.empty()) {
-        return Fail(ErrorCode::kRetry, "{}", trouble);
-      }
-    }
-    if (look == kQuietLooks) {
-      Remark("the job is recorded; waiting until Slurm has a worker for it");
+// Returns where a job waits for its dependencies.
+Result<Waiting> PlaceOfWaiting(const slurm::Options& options, const Job& job) {
+  JobSurvey survey;
+  const auto given =
+      Dependencies::Parse(job.dependency()).value_or(Dependencies());
+  const bool has_namesake =
+      job.dependency().contains("singleton") &&
+      std::ranges::any_of(JobRecord::Unsubmitted(),
+                          [&job](const JobRecord& other) {
+                            return other.job().name() == job.name();
+                          });
+  if (!has_namesake &&
+      std::ranges::all_of(
+          given.terms, [&survey](const Dependencies::Term& term) {
+            return term.job.id == 0 || IsKnownToSlurm(term.job, survey);
+          })) {
+    return Waiting::kInSlurm;
+  }
+  for (const Dependencies::Term& term : given.terms) {
+    if (const auto found = FindJob(term.job); term.job.id != 0 && !found) {
+      return options.Reject("dependency",
+                            IsOwnId(term.job.id)
+                                ? found.error().message
+                                : fmt::format("only Slurm knows job {}, and it "
+                                              "does not know all the others",
+                                              term.job.Text()));
     }
   }
-  return Fail(ErrorCode::kRetry, "see ssictl status");
+  const auto dependencies = survey.DependenciesOf(job);
+  return dependencies && !dependencies->IsPerElement() &&
+                 !job.dependency().contains("singleton") &&
+                 survey.Judge(*dependencies, 0) == Dependencies::Verdict::kMet
+             ? Waiting::kNotAtAll
+             : Waiting::kHere;
 }
 
-Status Record(const Store& store, const PoolChoice& pool, const Job& job,
-              const std::string& script) {
-  SSI_TRY(pool.is_new ? store.WriteTemplate(pool.automatic) : Status());
-  SSI_TRY(job.hands_over()
-              ? WriteFileAtomically(store.File("handed-over"), "", 0600)
-              : Status());
-  SSI_TRY(store.WriteJob(job, script));
-  SSI_ASSIGN(const auto queued, QueuedJob::Load(store, job.id()));
-  queued->WriteSummary({});
-  return store.List(Store::kActive, job.id());
+// Gives the job an id of ssi's own. `why` completes "since".
+Result<int> Defer(const slurm::Options& options, JobRecord& record,
+                  const std::string& why) {
+  // Slurm judges all other options now.
+  SlurmSubmission trial = record.job().slurm();
+  RemoveOptions(trial, {"array", "dependency", "wait"});
+  trial.add_options("--test-only");
+  SSI_ASSIGN(const SbatchEnd tested, SubmitWhole(record, trial, {}));
+  const bool is_refused =
+      tested.status != 0 && RefusalIn(tested.error) != Refusal::kNoRoom;
+  if (is_refused || options.Has("test-only")) {
+    std::cerr << (tested.status == 0 || is_refused ? tested.error : "");
+    record.Remove();
+    return is_refused ? tested.status : 0;
+  }
+  const std::uint32_t id = tasks::JobIds::Reserve(
+      static_cast<std::uint32_t>(record.Array().indexes.size()));
+  Ledger ledger = NewLedger(Span::WAITING, 0, record.job().submitted_at());
+  SSI_TRY(record.WriteLedger(ledger));
+  SSI_TRY(record.MarkUnsubmitted());
+  SSI_TRY(record.Name(id));
+  PrintId(options, std::to_string(id));
+  if (!options.Has("quiet")) {
+    Remark(fmt::format(
+        "warning: Slurm does not know this id, since {}. ssi submits the job "
+        "when it can; use it only with ssictl and ssibatch",
+        why));
+  }
+  EnsureFeeder();
+  return options.Has("wait") ? ExitStatusOf(AwaitJob({record, {id}})) : 0;
 }
 
-Result<int> Enqueue(const Store& store, const slurm::Options& options, Job job,
-                    const std::string& script) {
-  const auto pools = workers::LoadPools(AllStateDirs());
-  SSI_ASSIGN(const PoolChoice pool, ChoosePool(store, pools, job));
-  SSI_ASSIGN(const JobArray array, JobArray::Parse(job.array()));
-  const bool exists =
-      std::ranges::any_of(pools.pools, [&pool](const auto& one) {
-        return one.settings().name() == pool.used.name();
-      });
-  if (options.Has("test-only") || (!exists && !options.Has("quiet"))) {
-    Remark(PoolText(pool.used));
+Result<int> SubmitRecord(const slurm::Options& options,
+                         const slurm::SiteRules& site, JobRecord& record,
+                         Waiting waiting) {
+  if (waiting == Waiting::kHere) {
+    return Defer(options, record, "it cannot decide the job's dependency");
   }
-  if (options.Has("test-only")) {
-    std::cout << JobText(job, array);
-    return 0;
+  SlurmSubmission slurm = record.job().slurm();
+  RemoveOptions(slurm,
+                waiting == Waiting::kNotAtAll ? Words{"dependency"} : Words());
+  const auto on_id = [&](const std::string& line) {
+    if (const auto cluster = line.find(';'); cluster != std::string::npos) {
+      Job placed = record.job();
+      placed.mutable_slurm()->set_cluster(line.substr(cluster + 1));
+      (void)record.Update(std::move(placed));
+    }
+    (void)record.Name(IdIn(line));  // or else its runner does
+    PrintId(options, line);
+    ReviewTimeLimit(site, record);
+  };
+  SSI_ASSIGN(const SbatchEnd end, SubmitWhole(record, slurm, on_id));
+  const bool has_id = record.job().id() != 0;
+  const Refusal refusal = RefusalIn(end.error);
+  if (!has_id && end.status != 0 && refusal == Refusal::kNoRoom &&
+      JobSurvey().DependenciesOf(record.job())) {
+    return Defer(options, record, "it has no room for so many jobs");
   }
-  job.set_id(
-      tasks::JobIds::Reserve(static_cast<std::uint32_t>(array.indexes.size())));
-  SSI_TRY(Record(store, pool, job, script));
-  if (!options.Has("quiet") || options.Has("parsable")) {
-    std::cout << (options.Has("parsable") ? "" : "Submitted batch job ")
-              << job.id() << '\n'
-              << std::flush;
+  std::cerr << end.error;
+  if (options.Has("test-only") || (!has_id && refusal != Refusal::kUnclear)) {
+    record.Remove();
   }
-  const auto owner = EnsureServed(store);
-  const bool is_safe =
-      owner && !owner->empty() && std::ranges::any_of(pools.pools, CanTakeOver);
-  if (const Status safe = !owner    ? std::unexpected(owner.error())
-                          : is_safe ? Status()
-                                    : AwaitWorker(store, job);
-      !safe) {
-    Remark("the job is recorded, but Slurm has no worker for it yet: " +
-           safe.error().message);
+  // The job may have gone on in another Slurm job.
+  if (has_id && options.Has("wait") && end.status != 0) {
+    JobSurvey::ForgetListing(record);
+    return ExitStatusOf(AwaitJob({record, {record.job().id()}}));
   }
-  return options.Has("wait") ? ExitStatusOf(AwaitJob({store, job, {job.id()}}))
-                             : 0;
+  return end.status;
+}
+
+Result<int> SubmitJob(const GivenOptions& given, Job job,
+                      const std::string& script) {
+  if (std::getenv(kSubmittingVariable) != nullptr) {
+    return Fail(ErrorCode::kInvalid,
+                "the sbatch in PATH leads back to ssibatch; make it a link to "
+                "ssibatch");
+  }
+  SSI_ASSIGN(const std::string state, UseStateDir());
+  job.mutable_slurm()->set_state_directory(state);
+  job.mutable_slurm()->set_cluster(given.all.Value("clusters"));
+  job.mutable_slurm()->set_requeues_itself(CallsRequeue(script));
+  SSI_ASSIGN(const slurm::SiteRules site, LearnSite(job));
+  SSI_TRY(PlanSubmission(given, site, job));
+  CatchUp();
+  SSI_ASSIGN(const Waiting waiting, PlaceOfWaiting(given.all, job));
+  if (!given.all.Has("test-only")) {
+    MakeLogDirectories(job);
+  } else if (job.has_time() && job.time() != job.slurm().allocation()) {
+    Remark(fmt::format(
+        "the job would run in allocations of {}",
+        FormatDuration(std::chrono::seconds(job.slurm().allocation()))));
+  }
+  SSI_ASSIGN(JobRecord record, JobRecord::Create(std::move(job), script));
+  return SubmitRecord(given.all, site, record, waiting);
 }
 
 }  // namespace
@@ -229,6 +272,7 @@ Result<int> Submit(const slurm::Options& command_line) {
   for (auto& [name, given] : options->by_name) {
     given.source = fmt::format("{}: {}", script.name, given.source);
   }
+  const slurm::Options header = *options;
   options->Override(slurm::ReadVariables(OwnEnvironment()));
   options->Override(command_line);
   SSI_ASSIGN(Job job, JobOf(*options));
@@ -243,14 +287,8 @@ Result<int> Submit(const slurm::Options& command_line) {
                                  command_line.operands.end());
   }
   std::ranges::for_each(IgnoredState(), Remark);
-  SSI_ASSIGN(const Store store, Store::Current());
-  SSI_TRY(ResolveDependencies(store, *options, job));
-  if (options->Has("mail-type") && options->Value("mail-type") != "NONE" &&
-      !options->Has("quiet")) {
-    Remark(
-        options->Reject("mail-type", "ssibatch sends no mail").error().message);
-  }
-  return Enqueue(store, *options, std::move(job), script.text);
+  return SubmitJob({header, command_line, *options}, std::move(job),
+                   script.text);
 }
 
 }  // namespace ssi::queue

@@ -1,6 +1,6 @@
 ssi_test(slurm_test LABEL cluster TIMEOUT 300 WAITS
   SOURCES cluster/slurm/slurm_test.cc cluster/slurm/shapes_test.cc
-          cluster/slurm/slurm.cc
+          cluster/slurm/slurm.cc cluster/slurm/ssibatch_test.cc
   DEPS ssi_test_support)
 ssi_test(node_file_test LABEL cluster TIMEOUT 120 WAITS ALL_SAMPLE
   SOURCES cluster/slurm/node_file_test.cc cluster/up/servers.cc

@@ -46,23 +46,6 @@ TEST_CASE("status counts a batch's lines, also after it has stopped",
   CHECK(RunCase("progress") == "exit 0");
 }
 
-TEST_CASE("submitted jobs depend on each other, are retried and cancelled",
-          "[sample]") {
-  (void)CriuOrSkip();
-  CHECK(RunCase("submitted") == "exit 0");
-}
-
-TEST_CASE("submitted jobs go on after ssictl up", "[sample]") {
-  (void)CriuOrSkip();
-  CHECK(RunCase("submitted_before_restart") == "exit 0");
-}
-
-TEST_CASE("a job in a group's directory is not retried after a purge",
-          "[sample]") {
-  (void)CriuOrSkip();
-  CHECK(RunCase("submitted_and_purged") == "exit 0");
-}
-
 TEST_CASE("a worker does not run another user's programs", "[sample]") {
   if (::geteuid() != 0) {
     SkipTest("only root can give a file away");

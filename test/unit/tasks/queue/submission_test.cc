@@ -19,10 +19,10 @@ Result<Job> JobOfScript(const std::string& script) {
 
 TEST_CASE("a header ends at the first command") {
   const auto job = JobOfScript(
-      "#!/bin/sh\n#SBATCH\t-c4 --time=30-0 # long\n\n#SBATCH -J 'a "
-      "b'\nls\n#SBATCH -c 8");
+      "#!/bin/sh\n#SBATCH\t-n4 --time=30-0 # long\n\n#SBATCH -J 'a "
+      "b'\nls\n#SBATCH -n 8");
   REQUIRE(job);
-  CHECK(job->cpus_per_task() == 4);
+  CHECK(job->ntasks() == 4);
   CHECK(job->time() == 30 * 86400);
   CHECK(job->name() == "a b");
 }
@@ -30,7 +30,7 @@ TEST_CASE("a header ends at the first command") {
 TEST_CASE("a refused option is named with its line") {
   const auto job = JobOfScript(
       fmt::format("#!/bin/sh\n\n#SBATCH {}\n",
-                  GENERATE(as<std::string>(), "-N 2", "--hold", "-a 0-1000000",
+                  GENERATE(as<std::string>(), "--ssi-max 0", "-a 0-1000000",
                            "-t soon", "--ssi-nonsense")));
   REQUIRE(!job);
   CHECK_THAT(job.error().message, Catch::Contains("line 3"));
@@ -50,9 +50,7 @@ TEST_CASE("a damaged header is refused or gives a usable job") {
     }
     INFO(script);
     if (const auto job = JobOfScript(script)) {
-      REQUIRE(RequestOf(*job).cpus() > 0);
       REQUIRE(JobArray::Parse(job->array()));
-      REQUIRE(Dependencies::Parse(job->dependency()));
     }
   }
 }
@@ -67,7 +65,7 @@ TEST_CASE("a log is a job's own if its name is unique") {
     job.set_error(error);
     job.set_array(indexes);
     const JobArray array = JobArray::Parse(indexes).value();
-    return ValueIn(Element{job, array, 0}.Variables(), "SSI_JOB_OWN_LOGS");
+    return ValueIn(Element{job, array, 0}.OwnVariables(), "SSI_JOB_OWN_LOGS");
   };
   CHECK(own_logs("", "", "") == "/w/slurm-7.out");
   CHECK(own_logs("%j.out", "%A.err", "") == "/w/7.out\n/w/7.err");
@@ -79,8 +77,8 @@ TEST_CASE("a log is a job's own if its name is unique") {
 TEST_CASE("dependencies follow the elements of an array") {
   using enum Dependencies::Verdict;
   Elements other(JobArray::Parse("1-3").value());
-  other.Set(0, Elements::State::kDone, 0);
-  other.Set(1, Elements::State::kFailed, 0);
+  other.Set(0, Elements::State::kDone);
+  other.Set(1, Elements::State::kFailed);
   const auto judge = [&other](const char* type, std::uint32_t index) {
     return Dependencies::Parse(fmt::format("{}:2000000001", type))
         .value()
@@ -92,7 +90,7 @@ TEST_CASE("dependencies follow the elements of an array") {
   CHECK(judge("aftercorr", 2) == kBlocked);
   CHECK(judge("aftercorr", 3) == kPending);
   CHECK(judge("afterany", 0) == kPending);
-  other.Set(2, Elements::State::kDone, 0);
+  other.Set(2, Elements::State::kDone);
   CHECK(judge("afterany", 0) == kMet);
   CHECK(judge("afternotok", 0) == kMet);
   CHECK(judge("afterok", 0) == kBlocked);

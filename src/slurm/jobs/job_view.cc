@@ -1,0 +1,68 @@
+#include "slurm/jobs/job_view.h"
+
+#include "base/files.h"
+#include "base/strings.h"
+#include "slurm/workers/slurm_options.h"
+
+namespace ssi::slurm {
+
+Fields::Fields(const std::string& line) {
+  for (const std::string& word :
+       SplitAt(line.substr(0, line.find('\n')), ' ')) {
+    if (const auto sign = word.find('='); sign != std::string::npos) {
+      values_.emplace(word.substr(0, sign), word.substr(sign + 1));
+    }
+  }
+}
+
+std::string Fields::Text(const std::string& name) const {
+  const auto found = values_.find(name);
+  return found == values_.end() || found->second == "(null)" ? ""
+                                                             : found->second;
+}
+
+unsigned Fields::Seconds(const std::string& name) const {
+  const unsigned time = workers::ParseSlurmTime(Text(name)).value_or(0);
+  return time == workers::kUnlimited ? 0 : time;
+}
+
+std::optional<JobView> JobView::Parse(const std::string& line) {
+  const Fields fields(line);
+  const auto restarts = ParseNumber<unsigned>(fields.Text("Restarts"));
+  const std::string state = fields.Text("JobState");
+  if (!restarts || state.empty()) {
+    return std::nullopt;
+  }
+  const auto time = [&fields](const char* name) {
+    return ParseNumber<std::int64_t>(fields.Text(name))
+        .transform([](std::int64_t seconds) {
+          return Nanos(std::chrono::seconds(seconds));
+        });
+  };
+  JobView view;
+  const bool runs = state == "RUNNING" || state == "SUSPENDED" ||
+                    state == "STOPPED" || state == "SIGNALING" ||
+                    state == "RESIZING" || state == "CONFIGURING";
+  view.state = runs ? State::kRunning : State::kEnding;
+  view.time_limit = fields.Seconds("TimeLimit");
+  // Without a limit, Slurm shows an end in a year.
+  view.end = view.time_limit == 0 ? std::nullopt : time("EndTime");
+  if (time("PreemptTime")) {
+    view.preemption = !runs && time("PreemptTime") == time("EndTime")
+                          ? Preemption::kCarriedOut
+                          : Preemption::kAnnounced;
+  }
+  view.has_hit_limit = fields.Text("Reason") == "TimeLimit";
+  view.may_requeue = fields.Text("Requeue") != "0";
+  view.restarts = *restarts;
+  view.has_time_min = fields.Seconds("TimeMin") != 0;
+  view.array_throttle =
+      ParseNumber<unsigned>(fields.Text("ArrayTaskThrottle")).value_or(0);
+  view.partition = fields.Text("Partition");
+  view.qos = fields.Text("QOS");
+  view.account = fields.Text("Account");
+  view.excluded_nodes = fields.Text("ExcNodeList");
+  return view;
+}
+
+}  // namespace ssi::slurm

@@ -1,0 +1,55 @@
+// What Slurm says of one job. Pure.
+#ifndef SSI_SLURM_JOBS_JOB_VIEW_H_
+#define SSI_SLURM_JOBS_JOB_VIEW_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "base/clock.h"
+
+namespace ssi::slurm {
+
+// The words NAME=VALUE of one line of `scontrol --oneliner`.
+class Fields {
+ public:
+  explicit Fields(const std::string& line);
+  // Returns "" if the field is missing, or is "(null)".
+  [[nodiscard]] std::string Text(const std::string& name) const;
+  // Returns 0 if there is no limit.
+  [[nodiscard]] unsigned Seconds(const std::string& name) const;
+
+ private:
+  std::map<std::string, std::string> values_;
+};
+
+struct JobView {
+  enum class State : std::uint8_t { kRunning, kEnding };
+  enum class Preemption : std::uint8_t {
+    kNone,
+    kAnnounced,  // its grace time runs, or was cut short by scancel
+    kCarriedOut,
+  };
+
+  // From `scontrol --oneliner show job` under SLURM_TIME_FORMAT=%s.
+  static std::optional<JobView> Parse(const std::string& line);
+
+  State state = State::kRunning;
+  Preemption preemption = Preemption::kNone;
+  bool has_hit_limit = false;
+  bool may_requeue = true;
+  unsigned restarts = 0;
+  std::optional<Nanos> end{};  // since the epoch
+  unsigned time_limit = 0;     // seconds; 0: none
+  bool has_time_min = false;
+  unsigned array_throttle = 0;
+  std::string partition{};
+  std::string qos{};
+  std::string account{};
+  std::string excluded_nodes{};
+};
+
+}  // namespace ssi::slurm
+
+#endif  // SSI_SLURM_JOBS_JOB_VIEW_H_

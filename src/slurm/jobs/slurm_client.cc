@@ -1,0 +1,100 @@
+#include "slurm/jobs/slurm_client.h"
+
+#include <unistd.h>
+
+#include <filesystem>
+
+#include "base/files.h"
+#include "base/paths.h"
+#include "base/strings.h"
+
+namespace ssi::slurm {
+
+namespace {
+
+bool LeadsToSsi(const std::string& program) {
+  constexpr std::size_t kLongestWrapper = std::size_t{64} << 10;
+  std::error_code missing;
+  const std::string name =
+      std::filesystem::canonical(program, missing).filename();
+  return name == "ssictl" || name == "ssid" ||
+         ReadFile(program, kLongestWrapper).value_or("").contains("ssibatch");
+}
+
+}  // namespace
+
+std::string FindSlurmCommand(const std::string& name, const std::string& path) {
+  for (const std::string& directory : SplitAt(path + ":/usr/bin", ':')) {
+    if (std::string program = FindProgram(name, directory);
+        directory.starts_with('/') && !program.empty() &&
+        !LeadsToSsi(program)) {
+      return program;
+    }
+  }
+  return "";
+}
+
+SlurmClient::SlurmClient(std::string path, const std::string& cluster,
+                         Nanos timeout)
+    : path_(std::move(path)), context_{OwnEnvironment(), "/", timeout} {
+  // The user's defaults could hide a job, or change what is done to it.
+  std::erase_if(context_.environment, [](const std::string& variable) {
+    return variable.starts_with("SQUEUE_") ||
+           variable.starts_with("SCANCEL_") ||
+           variable.starts_with("SCONTROL_") ||
+           variable.starts_with("SLURM_CLUSTERS=");
+  });
+  OverrideVariables(context_.environment,
+                    {"SLURM_TIME_FORMAT=%s", "SLURM_BITSTR_LEN=0"});
+  if (!cluster.empty()) {
+    SetVariable(context_.environment, "SLURM_CLUSTERS", cluster);
+  }
+}
+
+workers::CommandOutput SlurmClient::Run(Words words) const {
+  const std::string name =
+      std::exchange(words[0], FindSlurmCommand(words[0], path_));
+  return words[0].empty()
+             ? workers::CommandOutput{.err = name + " is not in PATH"}
+             : RunCommand(words, context_);
+}
+
+Status SlurmClient::Order(Words words) const {
+  const auto output = Run(std::move(words));
+  return output.status == 0 ? Status() : output.Failure(ErrorCode::kDenied);
+}
+
+std::optional<JobView> SlurmClient::ShowJob(const std::string& job) const {
+  return JobView::Parse(
+      Run({"scontrol", "--oneliner", "show", "job", job}).out);
+}
+
+std::string SlurmClient::DescribeSite() const {
+  const std::string user =
+      workers::QuoteOutput(RunCommand({"id", "-un"}, context_).out);
+  const std::string accounting =
+      Run({"scontrol", "--oneliner", "show", "assoc_mgr", "flags=qos,assoc",
+           "users=" + user})
+          .out;
+  std::string text =
+      Run({"scontrol", "--all", "--oneliner", "show", "partition"}).out + '\f' +
+      accounting;
+  if (accounting.contains("\nQOS=")) {
+    text +=
+        '\f' + Run({"sacctmgr", "-nP", "show", "qos", "format=name,flags"}).out;
+    text += '\f' + Run({"sacctmgr", "-nP", "show", "assoc", "user=" + user,
+                        "format=account,defaultqos,qos"})
+                       .out;
+  }
+  return text;
+}
+
+// From "slurm-wlm 24.11.5".
+unsigned SlurmClient::Release() const {
+  const std::string text = Run({"scontrol", "--version"}).out;
+  const auto parts = SplitAt(text.substr(text.rfind(' ') + 1) + "..", '.');
+  return 100 * ParseNumber<unsigned>(parts[0]).value_or(0) +
+         ParseNumber<unsigned>(parts[1]).value_or(0);
+}
+
+}  // namespace ssi::slurm

@@ -1,0 +1,47 @@
+// Gives a Slurm job to each unfinished element that lacks one: after a retry or
+// a lost node, at a limit on submissions, and in a queue of release 0.8.0.
+#ifndef SSI_TASKS_QUEUE_FEEDER_H_
+#define SSI_TASKS_QUEUE_FEEDER_H_
+
+#include <memory>
+
+#include "process/owner_lease.h"
+#include "tasks/queue/job_record.h"
+
+namespace ssi::queue {
+
+// The right to change a job's ledger.
+class LedgerLock {
+ public:
+  // Waits for another holder, for up to half a minute.
+  static Result<LedgerLock> Acquire(const JobRecord& record);
+
+  [[nodiscard]] const JobRecord& record() const { return *record_; }
+  [[nodiscard]] Ledger& ledger() { return ledger_; }
+  // Adds spans, and stores the ledger.
+  Status Set(const Positions& positions, Span::State state);
+  Status Commit();
+  // Call at least every 20 seconds.
+  Status Renew() { return lease_->Confirm(); }
+
+ private:
+  const JobRecord* record_ = nullptr;
+  std::unique_ptr<OwnerLease> lease_;
+  Ledger ledger_;
+};
+
+// Gives an element that has run a new Slurm job at once, or leaves it waiting.
+Status Resubmit(LedgerLock& lock, std::uint32_t position);
+
+// Submits what there is room for, oldest first. Returns whether anything is
+// left that may start later.
+bool FeedJobs();
+// Calls FeedJobs(), and if need be starts a process that repeats that, unless
+// this host has one.
+void EnsureFeeder();
+// That process.
+void RunFeeder();
+
+}  // namespace ssi::queue
+
+#endif  // SSI_TASKS_QUEUE_FEEDER_H_

@@ -1,0 +1,221 @@
+#include "tasks/queue/job_control.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <set>
+
+#include "base/files.h"
+#include "base/paths.h"
+#include "tasks/queue/feeder.h"
+#include "tasks/queue/old_queue.h"
+#include "tasks/queue/slurm_jobs.h"
+
+namespace ssi::queue {
+
+namespace {
+
+using accounting::TaskState;
+
+Positions PositionsIn(const FoundJob& found, const Elements& elements,
+                      bool (*is_wanted)(TaskState)) {
+  const std::size_t first =
+      found.name.index
+          ? elements.array().PositionOf(*found.name.index).value_or(0)
+          : 0;
+  Positions positions;
+  for (std::size_t at = first;
+       at < (found.name.index ? first + 1 : elements.size()); ++at) {
+    if (is_wanted(elements.StateOf(at))) {
+      positions.push_back(static_cast<std::uint32_t>(at));
+    }
+  }
+  return positions;
+}
+
+// Changes the record of an element while no runner has it.
+Status ChangeElement(const JobRecord& record, std::uint32_t index,
+                     const std::function<void(ElementRecord&)>& change) {
+  const auto lease = OwnerLease::Acquire(
+      record.ElementDirectory(index) + "/owner", {[](const std::string&) {
+        return true;
+      }});
+  if (!lease) {
+    return std::unexpected(lease.error().WithContext(
+        fmt::format("job {} is still ending", record.job().id())));
+  }
+  SSI_ASSIGN(ElementRecord element, record.ReadElement(index));
+  change(element);
+  return record.WriteElement(index, std::move(element));
+}
+
+Status CancelInSlurm(const FoundJob& found, const Ledger& ledger,
+                     const Positions& positions) {
+  const JobArray array = found.record.Array();
+  const auto generations = GenerationsOf(ledger, array.indexes.size());
+  std::set<std::string> names;
+  for (const std::uint32_t position : positions) {
+    const int generation = generations[position];
+    if (ledger.spans(generation).state() == Span::SUBMITTED) {
+      JobName name =
+          SlurmNameOf(ledger, generation,
+                      NameOf(found.record.job(), array, position), position);
+      name.index = found.name.index ? name.index : std::nullopt;
+      names.insert(name.Text());
+    }
+  }
+  slurm::Words words = {"scancel", "--quiet"};
+  words.insert(words.end(), names.begin(), names.end());
+  return names.empty() ? Status()
+                       : ClientFor(found.record.job(), std::chrono::seconds(20))
+                             .Order(std::move(words));
+}
+
+// Slurm forgets a job after five minutes, but its accounting does not.
+bool WasCutShort(const JobRecord& record, JobSurvey& survey,
+                 const JobName& name) {
+  if (const SlurmListing::Entry* entry = survey.ListingFor(record).Find(name)) {
+    return entry->state == SlurmListing::State::kCutShort;
+  }
+  const auto answer =
+      ClientFor(record.job(), std::chrono::seconds(10))
+          .Run({"sacct", "-nXP", "--jobs=" + name.Text(), "--format=state"});
+  return SlurmListing::StateNamed(answer.out.substr(
+             0, answer.out.find('\n'))) == SlurmListing::State::kCutShort;
+}
+
+// Looks again under the lock, since another command may have done this. The new
+// run waits for the lease of the lost one.
+Status ResumeLost(const JobRecord& record) {
+  SSI_ASSIGN(LedgerLock lock, LedgerLock::Acquire(record));
+  JobSurvey::ForgetListing(record);
+  JobSurvey survey;
+  const auto view = survey.Look(record);
+  for (const std::uint32_t position : view.lost) {
+    const JobArray& array = view.elements.array();
+    const JobName name =
+        SlurmNameOf(lock.ledger(), GenerationOf(lock.ledger(), position),
+                    NameOf(record.job(), array, position), position);
+    if (WasCutShort(record, survey, name)) {
+      (void)Resubmit(lock, position);
+    } else {
+      SSI_ASSIGN(ElementRecord element,
+                 record.ReadElement(array.indexes[position]));
+      element.clear_may_resume();
+      SSI_TRY(record.WriteElement(array.indexes[position], element,
+                                  element.updated_at()));
+    }
+  }
+  return {};
+}
+
+void RecordCancellation(ElementRecord& element) {
+  accounting::Task task = TaskOf(element);
+  if (!HasEnded(task)) {
+    PutState(task, TaskState::kCancelled);
+    task.clear_cause();
+    element.set_task(task.SerializeAsString());
+    ForgetCheckpoints(element);
+  }
+}
+
+}  // namespace
+
+Status CancelJob(const FoundJob& found) {
+  const JobRecord& record = found.record;
+  // With a full disk, Slurm at least must end it.
+  auto lock = LedgerLock::Acquire(record);
+  SSI_ASSIGN(const Ledger ledger, lock ? lock->ledger() : record.ReadLedger());
+  auto view = JobSurvey().Look(record, found.name.index);
+  for (const std::uint32_t position : view.lost) {
+    view.elements.Set(position, TaskState::kSaved);
+  }
+  const Positions positions = PositionsIn(
+      found, view.elements, [](TaskState state) { return !HasEnded(state); });
+  if (ledger.spans(0).state() == Span::ON_OLD_WORKERS &&
+      view.summary.counts().running() > 0) {
+    if (found.name.index) {
+      return Fail(ErrorCode::kRetry,
+                  "job {} runs on a worker of release 0.8.0: cancel its whole "
+                  "array, or wait until that worker ends",
+                  found.name.Text());
+    }
+    CancelOnOldWorkers(record.job());
+  }
+  SSI_TRY(CancelInSlurm(found, ledger, positions));
+  JobSurvey::ForgetListing(record);
+  const Status marked = lock ? lock->Set(positions, Span::CANCELLED)
+                             : std::unexpected(lock.error());
+  return ledger.version() == 0 ? Status() : marked;
+}
+
+Status RetryJob(const FoundJob& found, const std::string& mode) {
+  const JobRecord& record = found.record;
+  JobSurvey::ForgetListing(record);
+  SSI_ASSIGN(LedgerLock lock, LedgerLock::Acquire(record));
+  const Positions positions = PositionsIn(
+      found, JobSurvey().Look(record, found.name.index).elements,
+      [](TaskState state) {
+        return state == TaskState::kFailed || state == TaskState::kCancelled;
+      });
+  if (positions.empty()) {
+    return Fail(ErrorCode::kInvalid,
+                "job {} has neither failed nor been cancelled",
+                found.name.Text());
+  }
+  SSI_ASSIGN(const bool is_ours, FinishTakeover(lock));
+  if (!is_ours) {
+    return Fail(ErrorCode::kRetry,
+                "job {} still has a worker of release 0.8.0; try again when "
+                "that has ended",
+                found.name.Text());
+  }
+  const JobArray array = record.Array();
+  const auto begun = record.Indexes();
+  for (const std::uint32_t position : positions) {
+    if (std::ranges::binary_search(begun, array.indexes[position])) {
+      SSI_TRY(ChangeElement(
+          record, array.indexes[position],
+          [&mode](ElementRecord& element) { PrepareRetry(element, mode); }));
+      SSI_TRY(lock.Renew());
+    }
+  }
+  lock.ledger().clear_refused_at();
+  return lock.Set(positions, Span::WAITING);
+}
+
+bool TendJob(const JobRecord& record, const JobSurvey::View& view) {
+  const JobArray& array = view.elements.array();
+  for (const std::uint32_t position : view.abandoned) {
+    const std::uint32_t index = array.indexes[position];
+    std::error_code ignored;
+    if (OwnerLease::Peek(record.ElementDirectory(index) + "/owner").empty() &&
+        ChangeElement(record, index, RecordCancellation)) {
+      std::filesystem::remove_all(record.CheckpointDirectory(index), ignored);
+    }
+  }
+  return !view.lost.empty() && ResumeLost(record);
+}
+
+void ForgetIfOld(const JobRecord& record, const JobSurvey::View& view) {
+  constexpr double kRetention = 30 * 86400;
+  const Job& job = record.job();
+  const auto ledger = record.ReadLedger();
+  if (GetState(view.summary) != accounting::BatchState::kEnded || !ledger ||
+      ledger->spans(0).state() == Span::ON_OLD_WORKERS ||
+      !record.ReleasePrograms()) {
+    return;
+  }
+  RemoveOldRunDirectory(job);
+  // A job that awaits its submission may depend on this one.
+  if (InSeconds(SystemClock().Real()) >
+          view.summary.updated_at() + kRetention &&
+      JobRecord::Unsubmitted().empty()) {
+    std::error_code ignored;
+    if (!job.old_directory().empty()) {
+      std::filesystem::remove_all(job.old_directory(), ignored);
+    }
+    record.Remove();
+  }
+}
+
+}  // namespace ssi::queue

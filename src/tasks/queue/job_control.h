@@ -1,0 +1,24 @@
+// Cancels, retries, resumes and forgets submitted jobs.
+#ifndef SSI_TASKS_QUEUE_JOB_CONTROL_H_
+#define SSI_TASKS_QUEUE_JOB_CONTROL_H_
+
+#include <string>
+
+#include "tasks/queue/job_survey.h"
+
+namespace ssi::queue {
+
+Status CancelJob(const FoundJob& found);
+// For its elements that have failed or were cancelled. `mode` is the option of
+// `ssictl retry`, or "".
+Status RetryJob(const FoundJob& found, const std::string& mode);
+
+// Resumes the elements that Slurm has cut short, and removes the checkpoints of
+// those that it has cancelled. Returns whether `view` is now out of date.
+bool TendJob(const JobRecord& record, const JobSurvey::View& view);
+// Frees the space of a whole job that is over, and forgets it after 30 days.
+void ForgetIfOld(const JobRecord& record, const JobSurvey::View& view);
+
+}  // namespace ssi::queue
+
+#endif  // SSI_TASKS_QUEUE_JOB_CONTROL_H_

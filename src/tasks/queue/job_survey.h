@@ -1,0 +1,63 @@
+// One look at the user's jobs. Their records say how far they are, and Slurm
+// whether they still go on. It changes no job.
+#ifndef SSI_TASKS_QUEUE_JOB_SURVEY_H_
+#define SSI_TASKS_QUEUE_JOB_SURVEY_H_
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "tasks/queue/dependencies.h"
+#include "tasks/queue/job_record.h"
+#include "tasks/queue/slurm_listing.h"
+
+namespace ssi::queue {
+
+class JobSurvey {
+ public:
+  using Visitor = std::function<void(const accounting::Task&)>;
+  struct View {
+    accounting::Batch summary;  // without tasks
+    Elements elements;
+    // Those that could go on, but that Slurm has cut short or forgotten.
+    Positions lost{};
+    // Those with a record of an unfinished run, which Slurm has cancelled.
+    Positions abandoned{};
+  };
+
+  // Makes the next survey ask Slurm.
+  static void ForgetListing(const JobRecord& record);
+
+  // `index` selects one element; all others then count as waiting.
+  View Look(const JobRecord& record, std::optional<std::uint32_t> index = {},
+            const Visitor& visit = {});
+  // Asks Slurm at most twice a minute, among all processes.
+  const SlurmListing& ListingFor(const JobRecord& record);
+
+  // Returns nullopt if only Slurm knows one of the jobs that `job` waits for.
+  std::optional<Dependencies> DependenciesOf(const Job& job);
+  Dependencies::Verdict Judge(const Dependencies& dependencies,
+                              std::uint32_t index,
+                              bool has_earlier_namesake = false);
+
+ private:
+  Dependencies::Other FindOther(std::uint32_t id);
+  bool IsBlocked(const Job& job, const Elements& elements);
+
+  std::map<std::string, SlurmListing> listings_;  // by their files
+  std::map<std::uint32_t, std::optional<View>> others_;
+};
+
+// A whole job, or one element.
+struct FoundJob {
+  JobRecord record;
+  JobName name;
+};
+
+// An element also goes by its own SLURM_JOB_ID.
+Result<FoundJob> FindJob(JobName name);
+
+}  // namespace ssi::queue
+
+#endif  // SSI_TASKS_QUEUE_JOB_SURVEY_H_

@@ -1,0 +1,112 @@
+#include "tasks/queue/runner/own_job.h"
+
+#include <fcntl.h>
+
+#include "base/spawn.h"
+#include "base/strings.h"
+#include "tasks/queue/feeder.h"
+
+namespace ssi::queue {
+
+OwnSlurmJob::OwnSlurmJob(OwnElement& own)
+    : own_(own),
+      slurm_(own.job().slurm().path(), "", std::chrono::seconds(4)) {}
+
+bool OwnSlurmJob::IsGraceFinal(const slurm::JobView& job) const {
+  constexpr unsigned kFirstRelease = 2405;
+  return job.preemption == slurm::JobView::Preemption::kAnnounced &&
+         slurm_.Release() >= kFirstRelease &&
+         slurm::SiteRules::Parse(slurm_.DescribeSite())
+             .PreemptsByCancelling({job.partition, job.qos, job.account});
+}
+
+// Users' signals to all steps end it too, so it is replaced a few times.
+void OwnSlurmJob::Listen() {
+  constexpr unsigned kMaxListeners = 5;
+  const auto null = Open("/dev/null", O_RDWR);
+  if (is_listening_ || !null || ++listeners_ > kMaxListeners) {
+    return;
+  }
+  const auto pid =
+      Spawn({slurm::FindSlurmCommand("srun", own_.job().slurm().path()),
+             "--quiet", "--overlap", "--nodes=1", "--ntasks=1", "--mem=0",
+             "--mpi=none", "--job-name=ssi", "/bin/sleep", "infinity"},
+            {.streams = {null->get(), null->get(), null->get()},
+             .own_session = true});
+  if (auto handle =
+          pid ? ProcessHandle::Open(*pid) : std::unexpected(pid.error())) {
+    listener_ = *std::move(handle);
+    is_listening_ = true;
+  }
+}
+
+bool OwnSlurmJob::HasHeard() {
+  return is_listening_ && listener_.HasExited() &&
+         std::exchange(is_listening_, false);
+}
+
+Status OwnSlurmJob::Requeue() const {
+  return slurm_.Order({"scontrol", "requeue", "Incomplete", own_.slurm_job()});
+}
+
+Status OwnSlurmJob::Revive() const {
+  return slurm_.Order({"scontrol", "requeue", own_.slurm_job()});
+}
+
+Status OwnSlurmJob::Update(const std::string& job, slurm::Words changes) const {
+  changes.insert(changes.begin(), {"scontrol", "update", "JobId=" + job});
+  return slurm_.Order(std::move(changes));
+}
+
+// If Slurm refuses, a later command submits it.
+Result<std::string> OwnSlurmJob::Resubmit() {
+  SSI_TRY(own_.Commit());
+  SSI_ASSIGN(LedgerLock lock, LedgerLock::Acquire(own_.record()));
+  if (own_.IsCancelled()) {
+    return Fail(ErrorCode::kGone, "it was cancelled");
+  }
+  SSI_TRY(queue::Resubmit(lock, own_.position()));
+  return std::to_string(lock.ledger().spans().rbegin()->slurm_id());
+}
+
+Status OwnSlurmJob::ExcludeThisNode(const slurm::JobView& job) const {
+  return Update(own_.slurm_job(),
+                {fmt::format("ExcNodeList={}{}{}", job.excluded_nodes,
+                             job.excluded_nodes.empty() ? "" : ",",
+                             ValueIn(OwnEnvironment(), "SLURMD_NODENAME"))});
+}
+
+// Slurm refuses a limit below the user's minimum.
+Status OwnSlurmJob::SetTimeLimit(const slurm::JobView& job,
+                                 unsigned minutes) const {
+  const std::string limit = fmt::format("TimeLimit={}", minutes);
+  const Status set = Update(own_.slurm_job(), {limit});
+  return set || !job.has_time_min
+             ? set
+             : Update(own_.slurm_job(),
+                      {fmt::format("TimeMin={}", minutes), limit});
+}
+
+void OwnSlurmJob::RequireOneNode() const {
+  (void)Update(own_.slurm_job(), {"NumNodes=1-1"});
+}
+
+// Any other dependency of the array was met when this element began.
+void OwnSlurmJob::ChainLaterElements() const {
+  const Element element = own_.element();
+  const std::string& given = own_.job().dependency();
+  if (own_.generation() == 0 &&
+      element.position + 1 < element.array.indexes.size()) {
+    (void)Update(
+        fmt::format("{}_[{}-{}]", own_.job().id(),
+                    element.array.indexes[element.position + 1],
+                    element.array.indexes.back()),
+        {fmt::format("Dependency={}afterany:{}",
+                     given.contains("aftercorr") && !given.contains('?')
+                         ? given + ","
+                         : "",
+                     own_.slurm_job())});
+  }
+}
+
+}  // namespace ssi::queue

@@ -1,0 +1,60 @@
+// What a runner asks of Slurm for its own job.
+#ifndef SSI_TASKS_QUEUE_RUNNER_OWN_JOB_H_
+#define SSI_TASKS_QUEUE_RUNNER_OWN_JOB_H_
+
+#include <optional>
+#include <string>
+
+#include "process/procfs/process_handle.h"
+#include "slurm/jobs/slurm_client.h"
+#include "tasks/queue/runner/own_element.h"
+
+namespace ssi::queue {
+
+// Each method blocks for a few seconds if the controller is silent.
+class OwnSlurmJob {
+ public:
+  explicit OwnSlurmJob(OwnElement& own);
+  ~OwnSlurmJob() { (void)listener_.Kill(); }
+  OwnSlurmJob(const OwnSlurmJob&) = delete;
+  OwnSlurmJob& operator=(const OwnSlurmJob&) = delete;
+
+  [[nodiscard]] std::optional<slurm::JobView> Show() const {
+    return slurm_.ShowJob(own_.slurm_job());
+  }
+  [[nodiscard]] bool IsGraceFinal(const slurm::JobView& job) const;
+
+  // Only steps hear that a grace time begins, so this starts one.
+  void Listen();
+  // Returns whether that step has ended since the last call.
+  bool HasHeard();
+
+  // Unlike Revive(), this does not bring a cancelled job back.
+  [[nodiscard]] Status Requeue() const;
+  [[nodiscard]] Status Revive() const;
+  // Goes on in a new job, on which the waiting dependents then depend.
+  // Returns its id.
+  Result<std::string> Resubmit();
+  [[nodiscard]] Status ExcludeThisNode(const slurm::JobView& job) const;
+  [[nodiscard]] Status SetTimeLimit(const slurm::JobView& job,
+                                    unsigned minutes) const;
+  // Keeps the next run's ranks together.
+  void RequireOneNode() const;
+  // Under --array=...%1, Slurm would start the next element while this one
+  // waits for its next allocation.
+  void ChainLaterElements() const;
+
+ private:
+  [[nodiscard]] Status Update(const std::string& job,
+                              slurm::Words changes) const;
+
+  OwnElement& own_;
+  slurm::SlurmClient slurm_;
+  ProcessHandle listener_;
+  unsigned listeners_ = 0;  // so far
+  bool is_listening_ = false;
+};
+
+}  // namespace ssi::queue
+
+#endif  // SSI_TASKS_QUEUE_RUNNER_OWN_JOB_H_

@@ -1,0 +1,71 @@
+// A job's script during one allocation.
+#ifndef SSI_TASKS_QUEUE_RUNNER_SCRIPT_RUN_H_
+#define SSI_TASKS_QUEUE_RUNNER_SCRIPT_RUN_H_
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "base/loop.h"
+#include "tasks/queue/runner/end_plan.h"
+#include "tasks/queue/runner/own_element.h"
+
+namespace ssi::queue {
+
+// Owner:   the Runner, which outlives it.
+// Threads: event loop thread only.
+class ScriptRun {
+ public:
+  struct End {
+    enum class Kind : std::uint8_t {
+      kExited,
+      kFailed,  // ssi cannot run or resume it
+      kSaved,
+      kLost,   // what it has done since its last checkpoint
+      kUnfit,  // this node cannot resume it
+    };
+
+    Kind kind = Kind::kExited;
+    int wait_status = 0;
+    std::string reason{};
+  };
+  struct Hooks {
+    // `is_repeat`: it begins again, although it has run before.
+    std::function<void(bool is_repeat)> on_running;
+    std::function<void()> on_checkpoint;
+    std::function<void(const std::string& reason)> on_not_saved;
+    std::function<void(const End&)> on_end;  // once
+  };
+
+  virtual ~ScriptRun() = default;
+
+  // `time_limit` is that of the allocation in seconds, or 0.
+  virtual Status Start(unsigned time_limit) = 0;
+  // Call twice a second. `time_left` is that of its total.
+  virtual void Tick(Nanos time_left) = 0;
+  // Whether it must begin to save now, in an allocation of this `length`.
+  [[nodiscard]] virtual bool IsTimeToSave(Nanos left, Nanos length) const = 0;
+  // Whether the next run would begin further on than this one has.
+  [[nodiscard]] virtual bool HasAdvanced() const = 0;
+
+  // `is_signalled`: Slurm has sent SIGTERM to all processes.
+  virtual void SaveAndStop(bool is_signalled) = 0;
+  virtual void Terminate(bool is_signalled) = 0;
+  virtual void Kill() = 0;
+  // To the script's own process.
+  virtual void Signal(int signal) = 0;
+  // After its end has been recorded.
+  virtual void Close() = 0;
+};
+
+// As a direct task of an ssid of its own.
+std::unique_ptr<ScriptRun> MakeSavedRun(Loop& loop, OwnElement& own,
+                                        ScriptRun::Hooks hooks);
+// As a child, with all that Slurm has set up.
+std::unique_ptr<ScriptRun> MakePlainRun(OwnElement& own,
+                                        ScriptRun::Hooks hooks);
+
+}  // namespace ssi::queue
+
+#endif  // SSI_TASKS_QUEUE_RUNNER_SCRIPT_RUN_H_

@@ -1,0 +1,56 @@
+// What squeue says of the user's jobs. Pure.
+#ifndef SSI_TASKS_QUEUE_SLURM_LISTING_H_
+#define SSI_TASKS_QUEUE_SLURM_LISTING_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "tasks/queue/elements.h"
+
+namespace ssi::queue {
+
+class SlurmListing {
+ public:
+  static constexpr const char* kFormat = "--format=%i|%T|%r|";
+
+  enum class State : std::uint8_t {
+    kPending,
+    kActive,
+    kCancelled,
+    kCutShort,  // by its limit, a preemption or its node's failure
+    kFailed,
+  };
+  struct Entry {
+    State state = State::kActive;
+    std::string name{};  // Slurm's, for that state
+    std::string reason{};
+  };
+
+  static State StateNamed(const std::string& name);
+
+  SlurmListing() = default;  // Slurm has not answered
+  SlurmListing(const std::string& text, double asked_at);
+
+  [[nodiscard]] double asked_at() const { return asked_at_; }
+  // Returns null if Slurm does not have it.
+  [[nodiscard]] const Entry* Find(const JobName& name) const;
+  // Of the elements of one Slurm job.
+  [[nodiscard]] std::size_t CountUnfinished(std::uint32_t id) const;
+
+ private:
+  struct Range {
+    JobArray indexes;
+    Entry entry;
+  };
+
+  double asked_at_ = 0;
+  std::map<std::pair<std::uint32_t, std::uint32_t>, Entry>
+      single_;  // by id and index
+  std::multimap<std::uint32_t, Range> ranges_;
+};
+
+}  // namespace ssi::queue
+
+#endif  // SSI_TASKS_QUEUE_SLURM_LISTING_H_
