@@ -17,9 +17,11 @@
 #include "command_line.h"
 #include "node/control/control_client.h"
 #include "node/membership/self.h"
+#include "node/up/pool_setup.h"
 #include "node/web/metrics.h"
 #include "node/web/picture.h"
 #include "ssictl_ask.h"
+#include "tasks/queue/job_record.h"
 
 namespace ssi {
 
@@ -126,6 +128,15 @@ void AddWeb(CLI::App& app, int& status) {
   web->add_flag("--metrics", *metrics, "Print the secret for /metrics instead")
       ->excludes(opens);
   web->callback([port, open, metrics, &status] {
+    // Jobs of ssibatch need no ssid, but their page does.
+    if (!proto::ConnectToDaemon(ControlSocketPaths()) &&
+        !queue::JobRecord::All().empty()) {
+      up::Report report(false, STDERR_FILENO);
+      if (const Status started = up::EnsurePoolHome({}, report); !started) {
+        status = Complain(started.error().message);
+        return;
+      }
+    }
     wire::Request request;
     request.mutable_web()->set_port(*port);
     request.mutable_web()->set_metrics(*metrics);

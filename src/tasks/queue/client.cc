@@ -5,6 +5,9 @@
 #include <sstream>
 #include <thread>
 
+#include "base/files.h"
+#include "base/paths.h"
+#include "fs/shared/file_stat.h"
 #include "tasks/named_paths.h"
 #include "tasks/queue/feeder.h"
 #include "tasks/queue/job_control.h"
@@ -87,6 +90,16 @@ std::vector<accounting::PackedBatch> DescribeAllJobs(bool with_tasks) {
   }
   JobRecord::RemoveLeftovers();
   return jobs;
+}
+
+void TendJobsIfDue() {
+  const std::string stamp = StateDir().value_or("") + "/submitted/tended";
+  const auto last = StatFile(stamp);
+  const bool is_due = !last || SystemClock().Real() - Nanos(last->modified_at) >
+                                   std::chrono::days(1);
+  if (is_due && WriteFileAtomically(stamp, "", 0600) && last) {
+    (void)DescribeAllJobs(false);
+  }
 }
 
 bool IsSettled(const accounting::PackedBatch& job) {

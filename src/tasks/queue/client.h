@@ -24,6 +24,9 @@ accounting::PackedBatch DescribeJob(const FoundJob& found, JobSurvey& survey);
 // Likewise, oldest first. Their tasks are left out unless `with_tasks`.
 std::vector<accounting::PackedBatch> DescribeAllJobs(bool with_tasks);
 
+// Does that once a day, for users who never type ssictl.
+void TendJobsIfDue();
+
 // Whether nothing more will happen to its tasks.
 bool IsSettled(const accounting::PackedBatch& job);
 // As of `sbatch --wait`: the highest, and 1 after a signal.

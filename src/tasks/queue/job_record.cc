@@ -330,7 +330,8 @@ bool JobRecord::ReleasePrograms() const {
     return false;
   }
   std::error_code ignored;
-  std::filesystem::remove_all(Checkpoints(), ignored);
+  std::filesystem::remove_all(Programs(), ignored);
+  ::rmdir(Checkpoints().c_str());
   return true;
 }
 

@@ -246,6 +246,7 @@ Result<int> SubmitJob(const GivenOptions& given, Job job,
   SSI_ASSIGN(const slurm::SiteRules site, LearnSite(job));
   SSI_TRY(PlanSubmission(given, site, job));
   CatchUp();
+  TendJobsIfDue();
   SSI_ASSIGN(const Waiting waiting, PlaceOfWaiting(given.all, job));
   if (!given.all.Has("test-only")) {
     MakeLogDirectories(job);

@@ -2,7 +2,9 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
+#include <ranges>
 #include <thread>
 
 #include "base/environment.h"
@@ -183,8 +185,12 @@ void OwnElement::CleanUp() {
   if (GetState(task_) != accounting::TaskState::kFailed) {
     ::unlink((directory_ + "/ssid.log").c_str());
   }
-  // The elements of an array may still begin; ssictl frees their programs.
-  if (array_.indexes.size() == 1) {
+  // Where an element has never begun, ssictl frees the programs.
+  const auto has_ended = [this](std::uint32_t index) {
+    return HasEnded(
+        TaskOf(record_.ReadElement(index).value_or(ElementRecord())));
+  };
+  if (std::ranges::all_of(array_.indexes | std::views::reverse, has_ended)) {
     (void)record_.ReleasePrograms();
   }
 }

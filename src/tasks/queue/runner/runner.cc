@@ -11,6 +11,7 @@
 #include "base/text_format.h"
 #include "base/this_machine.h"
 #include "base/wording.h"
+#include "tasks/accounting/writer.h"
 #include "tasks/batch/checkpoint_states.h"
 #include "tasks/batch/outcome.h"
 #include "tasks/host/oom_watch.h"
@@ -247,15 +248,7 @@ Status Runner::Begin() {
 }
 
 void Runner::AddEvent(const char* kind) {
-  constexpr int kKeptEvents = 20;
-  auto& events = *own_.task().mutable_events();
-  if (events.size() == kKeptEvents) {
-    events.erase(events.begin());
-  }
-  accounting::Event& event = *events.Add();
-  event.set_time(InSeconds(clock_.Real()));
-  event.set_kind(kind);
-  event.set_node(HostName());
+  accounting::AddEvent(own_.task(), kind, HostName(), InSeconds(clock_.Real()));
 }
 
 void Runner::OnRunning(bool is_repeat) {
@@ -275,6 +268,7 @@ void Runner::OnCheckpoint() {
   own_.state().set_penalty(0);
   own_.state().set_used_seconds(InSeconds(used_));
   own_.task().set_checkpointed_at(InSeconds(clock_.Real()));
+  AddEvent("checkpoint");
   (void)own_.Commit();
 }
 
