@@ -1,6 +1,6 @@
-# ALONE confines libfuse's high-level API to the one file that includes it.
+# ALONE confines libfuse's API to the one file that includes it.
 ssi_library(fs_mount COLD
-  SOURCES control_tree.cc file_host_client.cc file_calls.cc file_host.cc
-          mount.cc mount_state.cc
+  SOURCES control_tree.cc file_host_client.cc file_calls.cc file_host.cc inode_table.cc
+          mount.cc mount_calls.cc mount_state.cc served_files.cc
   ALONE mount.cc
-  DEPS ssi::base ssi::proto PkgConfig::fuse3)
+  DEPS ssi::base ssi::fs_shared ssi::proto PkgConfig::fuse3)

@@ -2,25 +2,33 @@
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <limits.h>
+#include <linux/magic.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/uio.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdio>
-#include <string>
+#include <cstring>
 #include <string_view>
 #include <utility>
+#include <vector>
+
+#include <climits>
 
 #include "fs/mount/inode_numbers.h"
+#include "fs/shared/file_stat.h"
 
 namespace ssi::mfs {
 
 namespace {
+
+using wire::FileAnswer;
+using wire::FileCall;
 
 constexpr std::size_t kMaxReadSize = std::size_t{512} << 10;
 constexpr int kMaxListEntries = 1000;
@@ -47,11 +55,31 @@ void FactsToWire(const struct stat& info, wire::FileFacts& out) {
   TimeToWire(info.st_ctim, *out.mutable_changed());
 }
 
-// Stores errno in `answer` if the syscall failed.
-void StoreErrno(long result, wire::FileAnswer& answer) {
-  if (result < 0) {
-    answer.set_error(errno);
+Status Checked(long result) {
+  return result < 0 ? FailErrno(errno, "serve a file") : Status();
+}
+
+std::string PathOfFd(int fd) {
+  return fmt::format("/proc/self/fd/{}", fd);
+}
+
+// Times advance by the kernel's tick, or on some file systems by seconds.
+bool IsRacy(const timespec& changed) {
+  using namespace std::chrono_literals;
+  return SystemClock().Real() - InNanos(changed) <
+         (changed.tv_nsec == 0 ? Nanos(2s) : Nanos(20ms));
+}
+
+Status Describe(int fd, FileAnswer& answer) {
+  struct stat info {};
+  SSI_TRY(Checked(::fstat(fd, &info)));
+  wire::FileFacts& facts = *answer.mutable_facts();
+  FactsToWire(info, facts);
+  facts.set_is_racy(IsRacy(info.st_ctim));
+  if (S_ISDIR(info.st_mode)) {
+    facts.set_mount(StatFile(fd).value_or(FileStat()).mount);
   }
+  return {};
 }
 
 void List(const wire::FileCall& call, wire::FileAnswer& answer) {
@@ -81,9 +109,31 @@ void List(const wire::FileCall& call, wire::FileAnswer& answer) {
   }
 }
 
-void StatFileSystem(const wire::FileCall& call, wire::FileAnswer& answer) {
+Status ReadDirectory(int fd, const FileCall& call, FileAnswer& answer) {
+  constexpr std::size_t kSmallestBuffer = 4096;
+  std::vector<char> buffer(
+      std::clamp<std::size_t>(call.size(), kSmallestBuffer, kMaxReadSize / 8));
+  struct stat info {};
+  SSI_TRY(Checked(::fstat(fd, &info)));
+  SSI_TRY(Checked(::lseek(fd, static_cast<off_t>(call.offset()), SEEK_SET)));
+  const ssize_t size = ::getdents64(fd, buffer.data(), buffer.size());
+  SSI_TRY(Checked(size));
+  for (std::size_t at = 0; at < static_cast<std::size_t>(size);) {
+    dirent64 head{};
+    std::memcpy(&head, &buffer[at], offsetof(dirent64, d_name));
+    wire::ListedFile& file = *answer.add_files();
+    file.set_name(&buffer[at + offsetof(dirent64, d_name)]);
+    file.set_next(static_cast<std::uint64_t>(head.d_off));
+    file.mutable_facts()->set_inode(UniqueInode(info.st_dev, head.d_ino));
+    file.mutable_facts()->set_mode(DTTOIF(head.d_type));
+    at += head.d_reclen;
+  }
+  return {};
+}
+
+Status StatFileSystem(int fd, FileAnswer& answer) {
   struct statvfs system {};
-  StoreErrno(::statvfs(call.path().c_str(), &system), answer);
+  SSI_TRY(Checked(::fstatvfs(fd, &system)));
   auto& space = *answer.mutable_space();
   space.set_block(system.f_frsize);
   space.set_blocks(system.f_blocks);
@@ -92,176 +142,245 @@ void StatFileSystem(const wire::FileCall& call, wire::FileAnswer& answer) {
   space.set_files(system.f_files);
   space.set_files_free(system.f_ffree);
   space.set_longest_name(static_cast<std::uint32_t>(system.f_namemax));
+  return {};
 }
 
-void ReadLink(const wire::FileCall& call, wire::FileAnswer& answer) {
+Status ReadLink(int fd, FileAnswer& answer) {
   std::array<char, PATH_MAX> text{};
-  const ssize_t size =
-      ::readlink(call.path().c_str(), text.data(), text.size());
-  StoreErrno(size, answer);
-  if (size > 0) {
-    answer.set_data(text.data(), static_cast<std::size_t>(size));
-  }
+  const ssize_t size = ::readlinkat(fd, "", text.data(), text.size());
+  SSI_TRY(Checked(size));
+  answer.set_data(text.data(), static_cast<std::size_t>(size));
+  return {};
 }
 
-void ReadFrom(int file, const wire::FileCall& call, wire::FileAnswer& answer) {
+Status ReadFrom(int file, const FileCall& call, FileAnswer& answer) {
   std::string& data = *answer.mutable_data();
   data.resize(std::min<std::size_t>(call.size(), kMaxReadSize));
   const ssize_t size = ::pread(file, data.data(), data.size(),
                                static_cast<off_t>(call.offset()));
-  StoreErrno(size, answer);
-  data.resize(static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
+  SSI_TRY(Checked(size));
+  data.resize(static_cast<std::size_t>(size));
+  return {};
 }
 
-void WriteTo(int file, const wire::FileCall& call, wire::FileAnswer& answer) {
+Status WriteTo(int file, const FileCall& call, FileAnswer& answer) {
   // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast): only read
   iovec part{const_cast<char*>(call.data().data()), call.data().size()};
   const bool appends = (call.flags() & O_APPEND) != 0;
   const ssize_t size =
       ::pwritev2(file, &part, 1, static_cast<off_t>(call.offset()),
                  appends ? RWF_APPEND : 0);
-  StoreErrno(size, answer);
-  answer.set_size(static_cast<std::uint32_t>(std::max<ssize_t>(size, 0)));
+  SSI_TRY(Checked(size));
+  answer.set_size(static_cast<std::uint32_t>(size));
+  return {};
 }
 
-void UseOpen(int file, const wire::FileCall& call, wire::FileAnswer& answer) {
+Status UseOpen(int file, const FileCall& call, FileAnswer& answer) {
+  const auto offset = static_cast<off_t>(call.offset());
   switch (call.what()) {
-    case wire::FileCall::READ:
-      ReadFrom(file, call, answer);
-      return;
-    case wire::FileCall::WRITE:
-      WriteTo(file, call, answer);
-      return;
-    case wire::FileCall::SYNC:
-      StoreErrno(::fsync(file), answer);
-      return;
-    case wire::FileCall::SET_SIZE:
-      StoreErrno(::ftruncate(file, static_cast<off_t>(call.offset())), answer);
-      return;
-    case wire::FileCall::ALLOCATE:
-      StoreErrno(::fallocate(file, static_cast<int>(call.mode()),
-                             static_cast<off_t>(call.offset()),
-                             static_cast<off_t>(call.length())),
-                 answer);
-      return;
+    case FileCall::LOOK:
+      return Describe(file, answer);
+    case FileCall::READ:
+      return ReadFrom(file, call, answer);
+    case FileCall::READ_DIRECTORY:
+      return ReadDirectory(file, call, answer);
+    case FileCall::WRITE:
+      return WriteTo(file, call, answer);
+    case FileCall::SYNC:
+      return Checked(::fsync(file));
+    case FileCall::SET_SIZE:
+      return Checked(::ftruncate(file, offset));
+    case FileCall::ALLOCATE:
+      return Checked(::fallocate(file, static_cast<int>(call.mode()), offset,
+                                 static_cast<off_t>(call.length())));
     default:
-      answer.set_error(ENOSYS);
-      return;
+      return FailErrno(ENOSYS, "serve a file");
   }
 }
 
-int SetTimes(const wire::FileCall& call) {
+// `fd` may have O_PATH. Its name in /proc leads to a symbolic link itself.
+Status UseInode(int fd, const FileCall& call, FileAnswer& answer) {
+  const std::string path = PathOfFd(fd);
   const std::array times = {TimeFrom(call.accessed()),
                             TimeFrom(call.modified())};
-  return ::utimensat(AT_FDCWD, call.path().c_str(), times.data(),
-                     AT_SYMLINK_NOFOLLOW);
-}
-
-// Executes the calls that return only a status.
-int Do(const wire::FileCall& call) {
-  const char* path = call.path().c_str();
-  const char* other = call.other().c_str();
   switch (call.what()) {
-    case wire::FileCall::MAY_USE:
-      return ::access(path, static_cast<int>(call.mode()));
-    case wire::FileCall::MAKE_DIRECTORY:
-      return ::mkdir(path, call.mode());
-    case wire::FileCall::REMOVE:
-      return ::unlink(path);
-    case wire::FileCall::REMOVE_DIRECTORY:
-      return ::rmdir(path);
-    case wire::FileCall::RENAME:
-      return ::renameat2(AT_FDCWD, path, AT_FDCWD, other, call.flags());
-    case wire::FileCall::LINK:
-      return ::link(path, other);
-    case wire::FileCall::MAKE_LINK:
-      return ::symlink(other, path);
-    case wire::FileCall::SET_MODE:
-      return ::chmod(path, call.mode());
-    case wire::FileCall::SET_OWNER:
-      return ::lchown(path, call.user(), call.group());
-    case wire::FileCall::SET_TIMES:
-      return SetTimes(call);
-    case wire::FileCall::SET_SIZE:
-      return ::truncate(path, static_cast<off_t>(call.offset()));
+    case FileCall::LOOK:
+      return Describe(fd, answer);
+    case FileCall::SPACE:
+      return StatFileSystem(fd, answer);
+    case FileCall::READ_LINK:
+      return ReadLink(fd, answer);
+    case FileCall::MAY_USE:
+      return Checked(::access(path.c_str(), static_cast<int>(call.mode())));
+    case FileCall::SET_MODE:
+      return Checked(::chmod(path.c_str(), call.mode()));
+    case FileCall::SET_OWNER:
+      return Checked(
+          ::fchownat(fd, "", call.user(), call.group(), AT_EMPTY_PATH));
+    case FileCall::SET_TIMES:
+      return Checked(::utimensat(AT_FDCWD, path.c_str(), times.data(), 0));
+    case FileCall::SET_SIZE:
+      return Checked(
+          ::truncate(path.c_str(), static_cast<off_t>(call.offset())));
     default:
-      errno = ENOSYS;
-      return -1;
+      return FailErrno(ENOSYS, "serve a file");
   }
 }
 
 }  // namespace
 
-FileCalls::File FileCalls::Find(std::uint64_t file) {
-  const std::scoped_lock lock(mutex_);
-  auto found = files_.find(file);
-  return found == files_.end() ? nullptr : found->second;
+// The client of an earlier release knows no inodes.
+Result<FileCalls::File> FileCalls::Resolve(const std::string& path,
+                                           const wire::KnownInode& known,
+                                           int flags) {
+  for (const File& file :
+       {files_.Find(known.file()), files_.FindHeld(known.number())}) {
+    if (file) {
+      return file;
+    }
+  }
+  auto opened = ssi::Open(path, O_PATH | flags);
+  struct stat info {};
+  const bool is_gone =
+      opened ? ::fstat(opened->get(), &info) != 0 ||
+                   UniqueInode(info.st_dev, info.st_ino) != known.number()
+             : opened.error().sys_errno == ENOENT ||
+                   opened.error().sys_errno == ENOTDIR;
+  if (known.number() != 0 && is_gone) {
+    return FailErrno(ESTALE, "find {}", path);
+  }
+  SSI_ASSIGN(UniqueFd fd, std::move(opened));
+  return std::make_shared<const UniqueFd>(std::move(fd));
 }
 
-// O_NONBLOCK keeps a FIFO from blocking the connection. Only regular files are
-// served: a FIFO's data belongs to this node.
-void FileCalls::Open(const wire::FileCall& call, wire::FileAnswer& answer) {
-  auto opened = ssi::Open(
-      call.path(), static_cast<int>(call.flags()) | O_NONBLOCK | O_NOCTTY,
-      call.mode());
-  struct stat info {};
-  if (!opened) {
-    answer.set_error(opened.error().sys_errno);
-  } else if (::fstat(opened->get(), &info) != 0 || !S_ISREG(info.st_mode)) {
-    answer.set_error(ENXIO);
+Result<FileCalls::Entry> FileCalls::ResolveEntry(
+    const std::string& path, const wire::KnownInode& directory) {
+  const std::size_t name = path.rfind('/') + 1;
+  SSI_ASSIGN(File file, Resolve(path.substr(0, name), directory, O_DIRECTORY));
+  return Entry{std::move(file), path.substr(name)};
+}
+
+Status FileCalls::LookUp(const FileCall& call, FileAnswer& answer) {
+  SSI_ASSIGN(const Entry entry, ResolveEntry(call.path(), call.inode()));
+  UniqueFd fd(::openat(entry.directory->get(), entry.name.c_str(),
+                       O_PATH | O_NOFOLLOW | O_CLOEXEC));
+  SSI_TRY(Checked(fd.get()));
+  SSI_TRY(Describe(fd.get(), answer));
+  // A directory is rarely replaced, and a held one could not be unmounted.
+  if (!S_ISDIR(answer.facts().mode())) {
+    files_.Hold(answer.facts().inode(),
+                std::make_shared<const UniqueFd>(std::move(fd)),
+                SystemClock().Monotonic());
+  }
+  return {};
+}
+
+// O_NONBLOCK keeps a FIFO from blocking the connection. Only regular files and
+// directories are served: a FIFO's data belongs to this node.
+Status FileCalls::Open(const FileCall& call, FileAnswer& answer) {
+  const int flags =
+      static_cast<int>(call.flags()) | O_NONBLOCK | O_NOCTTY | O_CLOEXEC;
+  Entry entry;
+  if ((flags & O_CREAT) != 0) {
+    SSI_ASSIGN(entry, ResolveEntry(call.path(), call.inode()));
   } else {
-    const std::scoped_lock lock(mutex_);
-    FactsToWire(info, *answer.mutable_facts());
-    answer.set_file(++last_);
-    files_[last_] = std::make_shared<const UniqueFd>(*std::move(opened));
+    SSI_ASSIGN(entry.directory, Resolve(call.path(), call.inode(), O_NOFOLLOW));
   }
+  UniqueFd file(entry.name.empty()
+                    ? ::open(PathOfFd(entry.directory->get()).c_str(),
+                             flags & ~(O_NOFOLLOW | O_CREAT))
+                    : ::openat(entry.directory->get(), entry.name.c_str(),
+                               flags, call.mode()));
+  SSI_TRY(Checked(file.get()));
+  SSI_TRY(Describe(file.get(), answer));
+  if (!S_ISREG(answer.facts().mode()) && (flags & O_DIRECTORY) == 0) {
+    return FailErrno(ENXIO, "open {}", call.path());
+  }
+  answer.set_file(files_.Add(std::move(file)));
+  return {};
 }
 
-void FileCalls::Close(std::uint64_t file, wire::FileAnswer& answer) {
-  const std::scoped_lock lock(mutex_);
-  if (files_.erase(file) == 0) {
-    answer.set_error(EBADF);
-  }
-}
-
-wire::FileAnswer FileCalls::Make(const wire::FileCall& call) {
-  wire::FileAnswer answer;
+// NFS would keep a removed file under another name for as long as it is held.
+void FileCalls::ReleaseOnNfs(const Entry& entry) {
+  struct statfs system {};
   struct stat info {};
-  const bool of_open = call.file() != 0 && call.what() != wire::FileCall::CLOSE;
-  const File file = of_open ? Find(call.file()) : nullptr;
-  if (of_open && !file) {
-    answer.set_error(EBADF);
-    return answer;
+  if (::fstatfs(entry.directory->get(), &system) == 0 &&
+      system.f_type == NFS_SUPER_MAGIC &&
+      ::fstatat(entry.directory->get(), entry.name.c_str(), &info,
+                AT_SYMLINK_NOFOLLOW) == 0) {
+    files_.Release(UniqueInode(info.st_dev, info.st_ino));
+  }
+}
+
+Status FileCalls::ChangeEntry(const FileCall& call) {
+  SSI_ASSIGN(const Entry entry, ResolveEntry(call.path(), call.inode()));
+  const int at = entry.directory->get();
+  const char* name = entry.name.c_str();
+  if (call.what() == FileCall::MAKE_DIRECTORY) {
+    return Checked(::mkdirat(at, name, call.mode()));
+  }
+  if (call.what() == FileCall::MAKE_LINK) {
+    return Checked(::symlinkat(call.other().c_str(), at, name));
+  }
+  if (call.what() != FileCall::RENAME) {
+    ReleaseOnNfs(entry);
+    return Checked(::unlinkat(
+        at, name, call.what() == FileCall::REMOVE ? 0 : AT_REMOVEDIR));
+  }
+  SSI_ASSIGN(const Entry other, ResolveEntry(call.other(), call.other_inode()));
+  ReleaseOnNfs(other);
+  return Checked(::renameat2(at, name, other.directory->get(),
+                             other.name.c_str(), call.flags()));
+}
+
+Status FileCalls::Link(const FileCall& call) {
+  SSI_ASSIGN(const File file, Resolve(call.path(), call.inode(), O_NOFOLLOW));
+  SSI_ASSIGN(const Entry other, ResolveEntry(call.other(), call.other_inode()));
+  return Checked(::linkat(AT_FDCWD, PathOfFd(file->get()).c_str(),
+                          other.directory->get(), other.name.c_str(),
+                          AT_SYMLINK_FOLLOW));
+}
+
+Status FileCalls::Dispatch(const FileCall& call, FileAnswer& answer) {
+  if (call.what() == FileCall::CLOSE) {
+    return files_.Close(call.file()) ? Status()
+                                     : FailErrno(EBADF, "close a file");
+  }
+  if (call.file() != 0) {
+    const File file = files_.Find(call.file());
+    return file ? UseOpen(file->get(), call, answer)
+                : FailErrno(EBADF, "serve a file");
+  }
+  if (call.names_entry()) {
+    return LookUp(call, answer);
   }
   switch (call.what()) {
-    case wire::FileCall::LOOK:
-      StoreErrno(file ? ::fstat(file->get(), &info)
-                      : ::lstat(call.path().c_str(), &info),
-                 answer);
-      FactsToWire(info, *answer.mutable_facts());
-      break;
-    case wire::FileCall::LIST:
+    case FileCall::LIST:
       List(call, answer);
-      break;
-    case wire::FileCall::SPACE:
-      StatFileSystem(call, answer);
-      break;
-    case wire::FileCall::READ_LINK:
-      ReadLink(call, answer);
-      break;
-    case wire::FileCall::OPEN:
-      Open(call, answer);
-      break;
-    case wire::FileCall::CLOSE:
-      Close(call.file(), answer);
-      break;
+      return {};
+    case FileCall::OPEN:
+      return Open(call, answer);
+    case FileCall::LINK:
+      return Link(call);
+    case FileCall::MAKE_DIRECTORY:
+    case FileCall::MAKE_LINK:
+    case FileCall::REMOVE:
+    case FileCall::REMOVE_DIRECTORY:
+    case FileCall::RENAME:
+      return ChangeEntry(call);
     default:
-      if (file) {
-        UseOpen(file->get(), call, answer);
-      } else {
-        StoreErrno(Do(call), answer);
-      }
       break;
+  }
+  SSI_ASSIGN(const File file, Resolve(call.path(), call.inode(), O_NOFOLLOW));
+  return UseInode(file->get(), call, answer);
+}
+
+FileAnswer FileCalls::Make(const FileCall& call) {
+  FileAnswer answer;
+  if (const Status made = Dispatch(call, answer); !made) {
+    answer.Clear();
+    answer.set_error(made.error().sys_errno != 0 ? made.error().sys_errno
+                                                 : EIO);
   }
   return answer;
 }

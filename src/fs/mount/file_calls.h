@@ -1,38 +1,46 @@
 // Server side of `ssictl mount`: executes a wire::FileCall from another node as
-// a local syscall, with this process's credentials, and keeps the table of open
-// files. Called by the file host (file_host.cc).
+// local syscalls, with this process's credentials. Called by the file host
+// (file_host.cc).
 #ifndef SSI_FS_MOUNT_FILE_CALLS_H_
 #define SSI_FS_MOUNT_FILE_CALLS_H_
 
-#include <cstdint>
-#include <map>
-#include <memory>
-#include <mutex>
+#include <string>
 
-#include "base/clock.h"
-#include "base/unique_fd.h"
+#include "base/result.h"
+#include "fs/mount/served_files.h"
 #include "proto/files.pb.h"
 
 namespace ssi::mfs {
 
+// Each call first gets a descriptor for its inode, and then works on that, so
+// that no rename can lead it to another file.
+//
 // Owner:   FileHost.
 // Threads: any.
 class FileCalls {
  public:
   wire::FileAnswer Make(const wire::FileCall& call);
+  [[nodiscard]] ServedFiles& files() { return files_; }
 
  private:
-  using File = std::shared_ptr<const UniqueFd>;
-  void Open(const wire::FileCall& call, wire::FileAnswer& answer);
-  void Close(std::uint64_t file, wire::FileAnswer& answer);
-  // Returns null for an unknown handle.
-  File Find(std::uint64_t file);
+  using File = ServedFiles::File;
+  struct Entry {
+    File directory;
+    std::string name;
+  };
 
-  std::mutex mutex_;
-  std::map<std::uint64_t, File> files_;  // guarded by mutex_
-  // Starts at random, so that a handle from a previous file host fails with
-  // EBADF instead of naming another file. Guarded by mutex_.
-  std::uint64_t last_ = RandomId() / 2;
+  Result<File> Resolve(const std::string& path, const wire::KnownInode& known,
+                       int flags);
+  Result<Entry> ResolveEntry(const std::string& path,
+                             const wire::KnownInode& directory);
+  Status Dispatch(const wire::FileCall& call, wire::FileAnswer& answer);
+  Status LookUp(const wire::FileCall& call, wire::FileAnswer& answer);
+  Status Open(const wire::FileCall& call, wire::FileAnswer& answer);
+  void ReleaseOnNfs(const Entry& entry);
+  Status ChangeEntry(const wire::FileCall& call);
+  Status Link(const wire::FileCall& call);
+
+  ServedFiles files_;
 };
 
 }  // namespace ssi::mfs

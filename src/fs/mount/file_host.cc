@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <cstddef>
 #include <memory>
 #include <optional>
@@ -12,6 +13,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "base/fd_reserve.h"
 #include "base/loop.h"
 #include "base/message_socket.h"
 #include "base/worker_threads.h"
@@ -89,6 +91,19 @@ class FileHost {
     auto status = stream.Handshake();
     while (status && proto::ReceiveMessage(stream, call)) {
       status = proto::SendMessage(stream, calls_.Make(call));
+      if (call.names_entry() && !is_releasing_.exchange(true)) {
+        loop_.Post([this] { ReleaseHeldFiles(); });
+      }
+    }
+  }
+
+  void ReleaseHeldFiles() {
+    is_releasing_ = false;
+    if (calls_.files().ReleaseHeld(SystemClock().Monotonic() -
+                                   ServedFiles::kHoldingTime)) {
+      is_releasing_ = true;
+      release_timer_.Start(ServedFiles::kHoldingTime,
+                           [this] { ReleaseHeldFiles(); });
     }
   }
 
@@ -101,6 +116,8 @@ class FileHost {
   Loop loop_;
   MessageSocket daemon_;
   Timer idle_timer_;
+  Timer release_timer_{loop_};
+  std::atomic<bool> is_releasing_ = false;
   std::optional<proto::Key> key_;
   int connections_ = 0;
   FileCalls calls_;
@@ -113,6 +130,7 @@ int RunFileHost(int socket) {
   ::fcntl(own.get(), F_SETFD, FD_CLOEXEC);
   ::umask(0);  // the creator's umask is already applied
   RetainFreedMemory();
+  RaiseFileLimit();
   FileHost host(std::move(own));
   host.Run();
   // Threads may still wait for a disk.

@@ -48,7 +48,8 @@ Result<std::unique_ptr<proto::BulkStream>> ConnectTo(
 }
 
 bool ChangesNothing(const wire::FileCall& call) {
-  return call.what() <= wire::FileCall::READ;
+  return call.what() <= wire::FileCall::READ ||
+         call.what() == wire::FileCall::READ_DIRECTORY;
 }
 
 wire::FileAnswer Failed(int error) {
@@ -99,19 +100,6 @@ Result<wire::SessionOpened> FileHostClient::Session() {
   return session_;
 }
 
-// Inode numbers of different nodes would collide.
-void FileHostClient::Renumber(wire::FileAnswer& answer) const {
-  auto renumber = [this](wire::FileFacts& facts) {
-    facts.set_inode(UniqueInode(number_, facts.inode()));
-  };
-  if (answer.has_facts()) {
-    renumber(*answer.mutable_facts());
-  }
-  for (auto& file : *answer.mutable_files()) {
-    renumber(*file.mutable_facts());
-  }
-}
-
 wire::FileAnswer FileHostClient::Make(const wire::FileCall& call) {
   for (const bool again : {true, false}) {
     // What broke one idle connection has probably broken the others.
@@ -131,7 +119,6 @@ wire::FileAnswer FileHostClient::Make(const wire::FileCall& call) {
       if (idle_.size() < kMaxIdleConnections) {
         idle_.push_back(std::move(connection));
       }
-      Renumber(answer);
       return answer;
     }
     if (!again || !ChangesNothing(call)) {

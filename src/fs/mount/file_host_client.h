@@ -20,7 +20,7 @@ namespace ssi::mfs {
 
 // A call blocks until its reply arrives, and has a connection to itself.
 //
-// Owner:   `Mounted`.
+// Owner:   MountState.
 // Threads: any.
 // Errors:  the node's errno; EHOSTDOWN if the node is unreachable; EIO if it is
 //          unknown whether the call was executed.
@@ -32,6 +32,10 @@ class FileHostClient {
       : number_(HashOfName(node)), open_(std::move(open)) {}
 
   wire::FileAnswer Make(const wire::FileCall& call);
+  // Returns the mount's number for an inode of this node.
+  [[nodiscard]] std::uint64_t NumberOf(std::uint64_t inode) const {
+    return UniqueInode(number_, inode);
+  }
 
  private:
   using Connection = std::unique_ptr<proto::BulkStream>;
@@ -39,7 +43,6 @@ class FileHostClient {
   Result<wire::SessionOpened> Session();
   // Returns null if no connection is idle.
   Connection TakeIdle();
-  void Renumber(wire::FileAnswer& answer) const;
 
   std::uint64_t number_;
   OpenSession open_;

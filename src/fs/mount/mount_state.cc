@@ -24,11 +24,4 @@ std::shared_ptr<FileHostClient> MountState::FilesOf(const std::string& node) {
   return nodes_[node] = std::make_shared<FileHostClient>(node, std::move(open));
 }
 
-Place SplitMountPath(std::string_view path) {
-  path.remove_prefix(std::min<std::size_t>(path.size(), 1));
-  const auto slash = std::min(path.find('/'), path.size());
-  return {std::string(path.substr(0, slash)),
-          std::string(path.substr(std::min(slash + 1, path.size())))};
-}
-
 }  // namespace ssi::mfs

@@ -1,6 +1,5 @@
 // State of one `ssictl mount`: the client for each node's top-level directory,
-// and the control tree. The FUSE handlers in mount.cc reach it through their
-// private data.
+// the control tree, and the inodes.
 #ifndef SSI_FS_MOUNT_MOUNT_STATE_H_
 #define SSI_FS_MOUNT_MOUNT_STATE_H_
 
@@ -8,12 +7,12 @@
 #include <memory>
 #include <mutex>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "base/result.h"
 #include "fs/mount/control_tree.h"
 #include "fs/mount/file_host_client.h"
+#include "fs/mount/inode_table.h"
 
 namespace ssi::mfs {
 
@@ -32,23 +31,16 @@ class MountState {
     return control_.List("nodes");
   }
   [[nodiscard]] const ControlTree& control() const { return control_; }
+  [[nodiscard]] InodeTable& inodes() { return inodes_; }
 
  private:
   ControlTree::Ask ask_;
   ControlTree control_;
+  InodeTable inodes_;
   std::mutex mutex_;
   std::map<std::string, std::shared_ptr<FileHostClient>>
       nodes_;  // guarded by mutex_
 };
-
-// A path within the mount: "/n2/home/u" is {"n2", "home/u"}.
-struct Place {
-  std::string top;
-  std::string rest;
-  [[nodiscard]] bool IsRoot() const { return top.empty(); }
-  [[nodiscard]] bool IsControl() const { return top == MountState::kControl; }
-};
-Place SplitMountPath(std::string_view path);
 
 }  // namespace ssi::mfs
 

@@ -106,6 +106,25 @@ TEST_CASE("files of another node are used like others", "[sample]") {
   CHECK(std::filesystem::is_empty(nodes.mfs()));
 }
 
+TEST_CASE("the mount follows files that are changed on their node",
+          "[sample]") {
+  if (!MayMount()) {
+    SkipTest("this user may not open /dev/fuse");
+  }
+  const Mounted nodes;
+  const auto run = [&nodes](const std::string& through,
+                            const std::string& name) {
+    std::filesystem::create_directory(nodes.directory() + name);
+    return RunIn("/", {"python3",
+                       std::string(SSI_SOURCE_DIR) +
+                           "/test/cluster/mfs/same_as_native.py",
+                       through + name, nodes.directory() + name});
+  };
+  const std::string native = run(nodes.directory(), "/native");
+  CHECK_THAT(native, Catch::StartsWith("exit 0") && !Catch::Contains("failed"));
+  CHECK(run(nodes.there(), "/mounted") == native);
+}
+
 // Programs know files by device and inode, and take two that have both alike
 // for one.
 TEST_CASE("files of different nodes are told apart", "[sample]") {
