@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <filesystem>
+#include <ranges>
 
 #include "base/files.h"
 #include "base/gpus.h"
@@ -35,6 +36,25 @@ std::vector<std::string> OwnPathsOf(const TaskJob& job,
                                });
   });
   return paths;
+}
+
+// A submitted job has Slurm's own id, so the user, Slurm or an earlier run may
+// have made a directory with it.
+void KeepOnlyOfSite(const TaskRelay::Spec& spec, SiteScratch& scratch) {
+  std::erase_if(scratch.by_job_id, [&](const std::string& path) {
+    const auto is_inside = [&path](const std::string& own) {
+      return checkpoint::LeadsInto(own, path);
+    };
+    const std::string parent = DirectoryOf(path);
+    const bool is_like_scratch =
+        parent == "/tmp" || parent == "/dev/shm" ||
+        ::access(parent.c_str(), W_OK) != 0 ||
+        checkpoint::IsOnOtherLocalDisk(path) ||
+        std::ranges::count(scratch.by_variable | std::views::values, path) > 0;
+    return !is_like_scratch ||
+           std::ranges::any_of(spec.real_directories, is_inside) ||
+           std::ranges::any_of(spec.logs, is_inside);
+  });
 }
 
 }  // namespace
@@ -124,7 +144,11 @@ Result<std::vector<std::string>> JobBuilder::Build(
     job.steps = StepsFile(start);
     job.start = SystemClock().Monotonic() / std::chrono::seconds(1);
     if (job.is_movable) {
-      MakeScratchPrivate(ScratchFor(job.script), job, spec);
+      SiteScratch scratch = ScratchFor(job.script);
+      if (is_submitted_) {
+        KeepOnlyOfSite(spec, scratch);
+      }
+      MakeScratchPrivate(scratch, job, spec);
     } else {
       warnings.push_back(ShareScratch(ScratchFor(job.script), job));
     }
