@@ -15,9 +15,13 @@
 #include <optional>
 
 #include "base/clock.h"
+#include "base/loop.h"
+#include "base/paths.h"
 #include "base/unique_fd.h"
 #include "job/debug/run_beside.h"
+#include "node/control/control_client.h"
 #include "process/procfs/processes.h"
+#include "process/procfs/stat_fields.h"
 #include "ssictl_ask.h"
 #include "tasks/inspect.pb.h"
 
@@ -107,32 +111,92 @@ Result<int> DebugTask(const NamedProcess& task,
   }
 }
 
-Result<int> DebugJob(const NamedProcess& process,
-                     const wire::ProcessStatus& status,
-                     const std::vector<std::string>& command, Beside kind) {
-  if (!process.node.empty()) {
-    return Fail(ErrorCode::kInvalid, "run this command on {}, the job's home",
-                process.node);
-  }
-  if (status.where() != status.home()) {
-    return Fail(ErrorCode::kInvalid,
-                "process {0} is on {1}: bring it back with ssictl home {0}",
-                process.pid, status.where());
-  }
-  std::vector<pid_t> processes = {process.pid};
-  if (IsOurs(process.pid)) {
+Result<wire::ProcessStatus> BusiestProcessOf(pid_t named) {
+  std::vector<pid_t> processes = {named};
+  if (IsOurs(named)) {
     processes = WithDescendants(std::move(processes));
     // The init of the namespaces is known only by its command line.
     std::erase_if(processes, [](pid_t pid) {
       return IsOurs(pid) || CommandOf(pid) == "ssi-space";
     });
   }
-  const pid_t target = BusiestOf(processes);
-  if (target == 0) {
-    return Fail(ErrorCode::kGone, "{} has no process on this node",
-                process.pid);
+  wire::Request request;
+  request.mutable_processes();
+  SSI_ASSIGN(const wire::Response listed,
+             AskDaemon(ControlSocketPaths(), request));
+  wire::ProcessStatus busiest;
+  busiest.set_pid(BusiestOf(processes));
+  const auto stat = StatFields::Read(HostPid{busiest.pid()});
+  busiest.set_cpu_home(stat ? InSeconds(stat->user_time() + stat->system_time())
+                            : 0);
+  // The kernel does not know what a process has used elsewhere.
+  for (const wire::ProcessStatus& one : listed.processes().processes()) {
+    if (!one.guest() && std::ranges::count(processes, one.pid()) > 0 &&
+        (one.pid() == busiest.pid() ||
+         one.cpu_home() + one.cpu_away() >
+             busiest.cpu_home() + busiest.cpu_away())) {
+      busiest = one;
+    }
   }
-  return RunBeside(HostPid{target}, command, kind);
+  return busiest.pid() != 0
+             ? Result<wire::ProcessStatus>(busiest)
+             : Fail(ErrorCode::kGone, "{} has no process on this node", named);
+}
+
+// `node` is empty for home. The balancer then leaves the process alone.
+Status MoveAndPin(pid_t pid, const std::string& node) {
+  wire::Request request = RequestAbout({pid});
+  request.mutable_move()->set_pid(pid);
+  request.mutable_move()->set_node(node);
+  request.mutable_move()->set_wait(true);
+  SSI_ASSIGN(const wire::Response response,
+             AskDaemon(ControlSocketPaths(), request, kSlowRequestTimeout));
+  return response.move().outcome() == wire::MoveResponse::MOVED ||
+                 response.code() == EALREADY
+             ? Status()
+             : Fail(ErrorCode::kRetry, "process {} was not moved: {}", pid,
+                    response.move().reason());
+}
+
+// The command runs below a child, since this process must stay out of the job's
+// namespaces to send the process back.
+Result<int> DebugAtHome(const wire::ProcessStatus& process,
+                        const std::vector<std::string>& command, Beside kind) {
+  Complain(fmt::format("process {} comes home from {} for this command",
+                       process.pid(), process.where()));
+  SSI_TRY(MoveAndPin(process.pid(), ""));
+  const sigset_t before =
+      BlockSignals({SIGCHLD, SIGINT, SIGQUIT, SIGTERM, SIGHUP});
+  const pid_t child = ::fork();
+  if (child == 0) {
+    const auto status = RunBeside(HostPid{process.pid()}, command, kind);
+    ::_exit(status ? *status : Complain(status.error().message));
+  }
+  const Result<int> status =
+      child < 0 ? FailErrno(errno, "fork")
+                : Result<int>(AwaitDebugger(child, BlockSignals({})));
+  ::sigprocmask(SIG_SETMASK, &before, nullptr);
+  // It may have ended meanwhile.
+  if (process.steered()) {
+    (void)MoveAndPin(process.pid(), process.where());
+  } else {
+    wire::Request request = RequestAbout({process.pid()});
+    request.mutable_steer()->set_pid(process.pid());
+    (void)AskDaemon(ControlSocketPaths(), request);
+  }
+  return status;
+}
+
+Result<int> DebugJob(const NamedProcess& process,
+                     const std::vector<std::string>& command, Beside kind) {
+  if (!process.node.empty()) {
+    return Fail(ErrorCode::kInvalid, "run this command on {}, the job's home",
+                process.node);
+  }
+  SSI_ASSIGN(const wire::ProcessStatus target, BusiestProcessOf(process.pid));
+  return target.where() != target.home()
+             ? DebugAtHome(target, command, kind)
+             : RunBeside(HostPid{target.pid()}, command, kind);
 }
 
 int Debug(const NamedProcess& process, const std::vector<std::string>& command,
@@ -148,7 +212,7 @@ int Debug(const NamedProcess& process, const std::vector<std::string>& command,
   }
   const auto status =
       found.has_direct() ? DebugTask({found.pid(), process.node}, command, kind)
-                         : DebugJob(process, found, command, kind);
+                         : DebugJob(process, command, kind);
   return status ? *status : Complain(status.error().message);
 }
 

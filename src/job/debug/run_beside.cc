@@ -114,6 +114,8 @@ Status EnterNamespacesOf(HostPid process) {
   return {};
 }
 
+}  // namespace
+
 // A terminal sends its signals to the child too.
 int AwaitDebugger(pid_t child, const sigset_t& blocked) {
   int status = 0;
@@ -128,8 +130,6 @@ int AwaitDebugger(pid_t child, const sigset_t& blocked) {
   return WIFSIGNALED(status) ? kBySignal + WTERMSIG(status)
                              : WEXITSTATUS(status);
 }
-
-}  // namespace
 
 pid_t BusiestOf(const std::vector<pid_t>& processes) {
   std::pair<Nanos, pid_t> busiest{Nanos(-1), 0};

@@ -6,6 +6,7 @@
 
 #include <sys/types.h>
 
+#include <csignal>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -26,6 +27,10 @@ enum class Beside : std::uint8_t {
   kCommand,
   kDebugger,  // for which ssi's tracer makes way
 };
+
+// Passes the `blocked` signals on to `child`, and returns its exit status as a
+// shell would.
+int AwaitDebugger(pid_t child, const sigset_t& blocked);
 
 // Waits for the command, and returns its exit status as a shell would. The
 // caller must have one thread, and stays in those namespaces.

@@ -1,10 +1,20 @@
 #include "remote/calls/away_signals.h"
 
+#include <algorithm>
+#include <array>
 #include <cstring>
+#include <utility>
 
 namespace ssi {
 
 namespace {
+
+// By default, as signal(7) has it.
+bool DumpsCore(int signal) {
+  constexpr std::array kDumping = {SIGQUIT, SIGILL,  SIGTRAP, SIGABRT, SIGBUS,
+                                   SIGFPE,  SIGSEGV, SIGXCPU, SIGXFSZ, SIGSYS};
+  return std::ranges::count(kDumping, signal) > 0;
+}
 
 std::optional<siginfo_t> InfoOf(const wire::SignalOffer& offer) {
   siginfo_t info{};
@@ -249,12 +259,12 @@ void AwaySignals::BeforeHandler() {
   }
 }
 
-bool AwaySignals::OnDeliveryStop(int signal) {
+AwaySignals::Delivery AwaySignals::OnDeliveryStop(int signal) {
   if (temporary_ && temporary_->step == Temporary::Step::kWaitFrame &&
       signal == SIGTRAP) {
     FinishTemporaryStep();
     JudgeWaiting();
-    return true;
+    return Delivery::kDone;
   }
   bool of_home = RestoreSiginfo(signal);
   DropLost();
@@ -263,8 +273,11 @@ bool AwaySignals::OnDeliveryStop(int signal) {
     DeliverToHandler(signal);
   } else if (of_node || signals_.process.Ignored(signal)) {
     DropIgnored();
-  } else if (of_home && signals_.process.Stops(signal) && KeepForHome()) {
-    return false;
+  } else if (of_home && signals_.process.Stops(signal) && KeepForHome(false)) {
+    return Delivery::kStopsAtHome;
+  } else if (DumpsCore(signal) && hooks_.may_dump_core() &&
+             !std::exchange(has_tried_to_dump_, true) && KeepForHome(true)) {
+    return Delivery::kDumpsAtHome;
   } else {
     // Either the signal is fatal, and must be delivered under the mask that
     // admitted it, since a blocked signal is requeued (ptrace_signal,
@@ -273,16 +286,28 @@ bool AwaySignals::OnDeliveryStop(int signal) {
     thread_.LeaveStop(signal);
   }
   JudgeWaiting();
-  return true;
+  return Delivery::kDone;
 }
 
-// Saves a stop signal whose handler was removed after it was accepted.
-bool AwaySignals::KeepForHome() {
+void AwaySignals::OnMoveFailed() {
+  const auto is_fatal = [](const QueuedSignal& signal) {
+    return DumpsCore(signal.info.si_signo);
+  };
+  if (const auto fatal = std::ranges::find_if(for_home_, is_fatal);
+      fatal != for_home_.end()) {
+    SendToThread(*fatal);
+    for_home_.erase(fatal);
+  }
+}
+
+// Saves a signal that dumps core, or a stop signal whose handler was removed
+// after it was accepted.
+bool AwaySignals::KeepForHome(bool of_thread) {
   auto info = thread_.Info();
   if (!info) {
     return false;  // the thread is dying
   }
-  stops_.push_back({*info, false});
+  for_home_.push_back({*info, of_thread});
   if (temporary_) {
     thread_.SetMask(temporary_->old_mask);
     temporary_.reset();
@@ -323,7 +348,7 @@ void AwaySignals::FinishTemporaryStep() {
 
 std::vector<QueuedSignal> AwaySignals::Undelivered() const {
   auto left = accepted_.All();
-  left.insert(left.end(), stops_.begin(), stops_.end());
+  left.insert(left.end(), for_home_.begin(), for_home_.end());
   return left;
 }
 

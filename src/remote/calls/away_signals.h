@@ -43,6 +43,8 @@ class AwaySignals {
     // The thread is about to enter a handler. Moves it out of code whose
     // address must not appear in the signal frame.
     std::function<void()> before_handler;
+    // Whether its limit on core files allows one.
+    std::function<bool()> may_dump_core;
   };
 
   struct Parts {
@@ -67,10 +69,12 @@ class AwaySignals {
   // requested stop arrives only after the syscall's reply, and home may not
   // reply until the offers are answered.
   void OnCallTaken();
-  // Handles the signal-delivery stop and resumes the thread. Returns false and
-  // leaves it stopped if the signal would cause a group-stop, which must happen
-  // at home.
-  [[nodiscard]] bool OnDeliveryStop(int signal);
+  // Handles the signal-delivery stop and resumes the thread, or leaves it
+  // stopped for what must happen at home.
+  enum class Delivery : std::uint8_t { kDone, kStopsAtHome, kDumpsAtHome };
+  [[nodiscard]] Delivery OnDeliveryStop(int signal);
+  // The process stays here, so it dies without a core file.
+  void OnMoveFailed();
   // Call before answering a syscall: applying a temporary mask requires a stop
   // before the program continues.
   void BeforeAnswer();
@@ -117,7 +121,7 @@ class AwaySignals {
   void ReportMask();
   void DeliverToHandler(int signal);
   void DropIgnored();
-  bool KeepForHome();
+  bool KeepForHome(bool of_thread);
   [[nodiscard]] std::uint64_t MaskWhenDelivered() const;
   void GoToDelivery();
   void FinishTemporaryStep();
@@ -136,7 +140,8 @@ class AwaySignals {
   Hooks hooks_;
   std::deque<Offer> waiting_;
   AcceptedSignals accepted_;
-  std::vector<QueuedSignal> stops_;  // to be delivered at home
+  std::vector<QueuedSignal> for_home_;  // to be delivered there
+  bool has_tried_to_dump_ = false;
   std::optional<std::uint64_t> awaited_mask_;
   std::optional<Temporary> temporary_;
   bool started_ = false;

@@ -338,6 +338,7 @@ void Guest::Resume() {
     if (task->in_seccomp_stop) {
       (void)LeaveSeccompStop(*task);  // it will request the return again
     }
+    task->away_signals.OnMoveFailed();
   }
   body_->UndoCapture();
   Drop(GuestThread::kHoldHome);

@@ -133,6 +133,8 @@ void Guest::OnStopStatus(GuestTask& task, const Stop& stop) {
   }
 }
 
+constexpr const char* kDumpsCore = "it dumps core";
+
 void Guest::OnSignalStop(GuestTask& task, int signal) {
   const Tracee& tracee = task.thread.tracee();
   const bool was_at_fast_path = files_.fast_path().Leave(tracee);
@@ -152,8 +154,11 @@ void Guest::OnSignalStop(GuestTask& task, int signal) {
   } else {
     task.calls.BeforeSignal();
     task.calls.files().BeforeSignal();
-    if (!task.away_signals.OnDeliveryStop(signal)) {
-      ComeHomeForSignal(task, "a signal stops it");
+    using enum AwaySignals::Delivery;
+    if (const auto delivery = task.away_signals.OnDeliveryStop(signal);
+        delivery != kDone) {
+      ComeHomeForSignal(
+          task, delivery == kStopsAtHome ? "a signal stops it" : kDumpsCore);
     }
   }
   CheckFrozen();
@@ -168,7 +173,7 @@ void Guest::ComeHomeForSignal(GuestTask& task, const std::string& reason) {
   come.set_number(-1);
   come.set_thread(Raw(task.tid));
   come.set_reason(reason);
-  come.set_returns(reason != kLacksInstruction);
+  come.set_returns(reason != kLacksInstruction && reason != kDumpsCore);
   hooks_.come_home(come);
   CheckFrozen();
 }

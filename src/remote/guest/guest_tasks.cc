@@ -52,6 +52,9 @@ AwayCalls::Hooks Guest::CallHooks(HomePid tid, HostPid here) {
 
 AwaySignals::Hooks Guest::SignalHooks(HomePid tid, HostPid here) {
   AwaySignals::Hooks hooks;
+  hooks.may_dump_core = [this] {
+    return tracked_image_.limits[RLIMIT_CORE].soft != 0;
+  };
   hooks.answer = [this](const wire::SignalAnswer& answer) {
     if (auto bytes = proto::EncodeMessage(answer)) {
       places_.channel.Send(proto::session::kSignalAnswer, 0, 0, *bytes);

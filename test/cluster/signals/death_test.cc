@@ -78,6 +78,62 @@ TEST_CASE("death by each signal of its own") {
   CheckKillsItself(kEnding);
 }
 
+TEST_CASE("a program that crashes leaves its core file at home", "[sample]") {
+  SkipTestWithout("gdb");
+  if (rlimit limit{}; ReadAllOf("/proc/sys/kernel/core_pattern") != "core\n" ||
+                      ::getrlimit(RLIMIT_CORE, &limit) != 0 ||
+                      limit.rlim_max != RLIM_INFINITY) {
+    SkipTest("this machine writes no core files to the working directory");
+  }
+  const auto [crash, function] = GENERATE(
+      std::pair("ctypes.CDLL(None).atoi(8)", "strtol"),
+      std::pair("threading.Thread(target=os.abort).start(); time.sleep(60)",
+                "abort"));
+  const Cluster cluster;
+  std::vector<std::optional<int>> statuses;
+  for (const Mode mode : {Mode::kNative, Mode::kAway}) {
+    const TemporaryDirectory directory;
+    Spawn spawn;
+    spawn.directory = directory.path();
+    Subject subject(
+        &cluster, mode,
+        {"/usr/bin/python3", "-c",
+         std::string(
+             "import ctypes, os, resource, signal, threading, time\n"
+             "resource.setrlimit(resource.RLIMIT_CORE, (-1, -1))\n"
+             "signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])\n"
+             "print('ready', flush=True); signal.sigwait([signal.SIGUSR1])\n") +
+             crash},
+        spawn);
+    REQUIRE(subject.Await("ready"));
+    subject.Signal(SIGUSR1);
+    statuses.push_back(subject.End());
+    spawn.command = {"sh", "-c", "gdb -batch -ex bt /usr/bin/python3 core*"};
+    CHECK_THAT(RunToEnd(spawn).out,
+               Catch::Contains(function) &&
+                   Catch::Contains("_PyEval_EvalFrameDefault"));
+  }
+  // ssirun passes the signal on, but has dumped no core itself.
+  CHECK(WTERMSIG(statuses[1].value_or(0)) ==
+        WTERMSIG(statuses[0].value_or(-1)));
+}
+
+TEST_CASE("ssictl debug brings a process home, and sends it back", "[sample]") {
+  Cluster cluster;
+  Subject subject(&cluster, Mode::kAway,
+                  {"perl", "-e", R"($| = 1; print "ready\n"; sleep 100)"});
+  REQUIRE(subject.Await("ready"));
+  const auto debugged =
+      RunToEnd(cluster.Ours({std::string(SSI_BIN_DIR) + "/ssictl", "debug",
+                             std::to_string(subject.pid()), "--", "sh", "-c",
+                             "grep -c libc.so /proc/$SSI_PID/maps; grep "
+                             "TracerPid /proc/$SSI_PID/status; exit 7"}));
+  INFO(debugged.err);
+  CHECK(Describe(debugged.status) == "exit 7");
+  CHECK_THAT(debugged.out, !Catch::StartsWith("0") && Catch::EndsWith("\t0\n"));
+  CHECK(subject.IsAway());
+}
+
 void CheckExits(int step) {
   Cluster cluster;
   for (int code = 0; code < 256; code += step) {
