@@ -363,11 +363,11 @@ void DirectExecutor::StartOn(Worker& worker, DirectTask& task) {
     task.job_id = job_ids_.Next();
   }
   StartTask start = task.NextStart();
+  start.set_shares_tmpdir(worker.shares_tmpdir());
   if (options_.submission) {
     options_.submission->identify(start);
   }
   start.set_as_is(options_.as_is && !task.has_run);
-  start.set_shares_tmpdir(worker.shares_tmpdir());
   start.set_number(requests_.NumberOf(task));
   if (LiveOutput* output = streams_.OutputOf(task.task.id)) {
     output->Restart();

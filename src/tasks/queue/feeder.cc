@@ -154,6 +154,23 @@ void RedirectDependents(const JobRecord& record, const Ledger& ledger,
   }
 }
 
+// Under `singleton`, Slurm would let them go before the job's new id.
+void KeepNamesakesWaiting(const Job& job, std::uint32_t slurm_id) {
+  const slurm::SlurmClient slurm = ClientFor(job, std::chrono::seconds(5));
+  const auto waiting =
+      slurm.Run({"squeue", "--noheader", "--me", "--states=PENDING",
+                 "--name=" + job.name(), "--format=%F %E"});
+  for (const std::string& line : SplitAt(waiting.out, '\n')) {
+    if (line.contains("singleton") && !line.contains('?')) {
+      const std::string terms = std::regex_replace(
+          line.substr(line.find(' ') + 1), std::regex(R"(\([a-z]*\)|_\*)"), "");
+      (void)slurm.Order(
+          {"scontrol", "update", "JobId=" + line.substr(0, line.find(' ')),
+           fmt::format("Dependency={},afterany:{}", terms, slurm_id)});
+    }
+  }
+}
+
 // Submits the waiting elements of one job.
 class JobFeed {
  public:
@@ -359,6 +376,8 @@ Status Resubmit(LedgerLock& lock, std::uint32_t position) {
     return Fail(ErrorCode::kRetry, "{}", lock.ledger().refusal());
   }
   RedirectDependents(lock.record(), lock.ledger(), {position});
+  KeepNamesakesWaiting(lock.record().job(),
+                       lock.ledger().spans().rbegin()->slurm_id());
   return {};
 }
 

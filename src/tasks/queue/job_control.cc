@@ -71,16 +71,15 @@ Status CancelInSlurm(const FoundJob& found, const Ledger& ledger,
 }
 
 // Slurm forgets a job after five minutes, but its accounting does not.
-bool WasCutShort(const JobRecord& record, JobSurvey& survey,
-                 const JobName& name) {
+SlurmListing::State EndOf(const JobRecord& record, JobSurvey& survey,
+                          const JobName& name) {
   if (const SlurmListing::Entry* entry = survey.ListingFor(record).Find(name)) {
-    return entry->state == SlurmListing::State::kCutShort;
+    return entry->state;
   }
   const auto answer =
       ClientFor(record.job(), std::chrono::seconds(10))
           .Run({"sacct", "-nXP", "--jobs=" + name.Text(), "--format=state"});
-  return SlurmListing::StateNamed(answer.out.substr(
-             0, answer.out.find('\n'))) == SlurmListing::State::kCutShort;
+  return SlurmListing::StateNamed(answer.out.substr(0, answer.out.find('\n')));
 }
 
 // Looks again under the lock, since another command may have done this. The new
@@ -95,8 +94,12 @@ Status ResumeLost(const JobRecord& record) {
     const JobName name =
         SlurmNameOf(lock.ledger(), GenerationOf(lock.ledger(), position),
                     NameOf(record.job(), array, position), position);
-    if (WasCutShort(record, survey, name)) {
+    SSI_TRY(lock.Renew());
+    if (const auto end = EndOf(record, survey, name);
+        end == SlurmListing::State::kCutShort) {
       (void)Resubmit(lock, position);
+    } else if (end == SlurmListing::State::kCancelled) {
+      SSI_TRY(lock.Set({position}, Span::CANCELLED));
     } else {
       SSI_ASSIGN(ElementRecord element,
                  record.ReadElement(array.indexes[position]));

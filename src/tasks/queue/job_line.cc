@@ -152,7 +152,6 @@ std::string Element::Input(const std::string& host) const {
 
 tasks::Options TaskOptionsOf(const Job& job) {
   tasks::Options options;
-  options.timeout = std::chrono::seconds(job.time());
   options.start_over = job.may_start_over();
   options.runs_once = job.runs_once();
   if (job.has_every()) {

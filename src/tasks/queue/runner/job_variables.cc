@@ -27,9 +27,16 @@ Environment VariablesOfScript(const Environment& real, unsigned own_requeues) {
   Environment changes(kOnRequest.begin(), kOnRequest.end());
   changes.insert(changes.end(), kPoolVariables.begin(), kPoolVariables.end());
   for (const std::string& variable : real) {
-    const bool is_stale = std::ranges::any_of(
-        kOfOneRun,
-        [&variable](const char* start) { return variable.starts_with(start); });
+    // A path, as in SLURM_TMPDIR, may be the site's scratch, which the task
+    // replaces.
+    const bool is_path = variable.contains("=/") &&
+                         !variable.starts_with("SLURM_SUBMIT_DIR=") &&
+                         !variable.starts_with("SLURM_JOB_NAME=");
+    const bool is_stale =
+        is_path ||
+        std::ranges::any_of(kOfOneRun, [&variable](const char* start) {
+          return variable.starts_with(start);
+        });
     if (variable.starts_with("SLURM")
             ? !is_stale
             : std::ranges::count(kPoolVariables, NameOfVariable(variable)) >

@@ -37,7 +37,7 @@ class PlainRun final : public ScriptRun {
     }
   }
 
-  Status Start(unsigned /*time_limit*/) override {
+  Status Start(unsigned /*time_limit*/, Nanos /*total*/) override {
     const Job& job = own_.job();
     const bool is_repeat = own_.state().used_seconds() > 0;
     Environment environment = OwnEnvironment();

@@ -204,7 +204,11 @@ Status Runner::Begin() {
     shown = slurm_.Show();
   }
   job_ = shown.value_or(slurm::JobView());
-  total_ = std::chrono::seconds(job.has_time() ? job.time() : job_.time_limit);
+  // Without --time it has Slurm's default, and an administrator may have given
+  // it more.
+  const bool is_unlimited = job.has_time() && job.time() == 0;
+  total_ = std::chrono::seconds(
+      is_unlimited ? 0 : std::max(job.time(), job_.time_limit));
   used_ = InNanos(own_.state().used_seconds());
   penalty_ = own_.state().penalty();
   // In case this run gets no chance to say how it has ended.
@@ -240,7 +244,7 @@ Status Runner::Begin() {
   }
   auto run = kind_ == RunKind::kSavedBySsi ? MakeSavedRun(loop_, own_, hooks)
                                            : MakePlainRun(own_, hooks);
-  SSI_TRY(run->Start(job_.time_limit));
+  SSI_TRY(run->Start(job_.time_limit, total_));
   run_ = std::move(run);
   ticked_at_ = reviewed_at_ = stored_at_ = clock_.Monotonic();
   Tick();

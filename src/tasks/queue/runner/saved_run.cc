@@ -9,7 +9,9 @@
 #include "base/files.h"
 #include "base/paths.h"
 #include "base/this_machine.h"
+#include "checkpoint/files/local_files.h"
 #include "checkpoint/restart/saved_task.h"
+#include "fs/shared/same_file.h"
 #include "node/allocation/allocation_clock.h"
 #include "proto/control_link.h"
 #include "slurm/workers/command.h"
@@ -27,6 +29,16 @@ namespace ssi::queue {
 
 namespace {
 
+// Any other is the site's or the node's, and the task gets one that is saved.
+bool IsTmpdirShared(const Job& job) {
+  const std::string path = ValueIn(OwnEnvironment(), "TMPDIR");
+  return path == ValueIn({job.environment().begin(), job.environment().end()},
+                         "TMPDIR") &&
+         !IsInOrBelow(path, "/tmp") && !IsInOrBelow(path, "/var/tmp") &&
+         ::access(path.c_str(), W_OK) == 0 &&
+         !checkpoint::IsOnOtherLocalDisk(path);
+}
+
 class SavedRun final : public ScriptRun, private batch::Executor::Client {
  public:
   SavedRun(Loop& loop, OwnElement& own, ScriptRun::Hooks hooks)
@@ -37,8 +49,9 @@ class SavedRun final : public ScriptRun, private batch::Executor::Client {
         directory_(own.record().CheckpointDirectory(own.index())),
         later_(loop) {}
 
-  Status Start(unsigned time_limit) override {
+  Status Start(unsigned time_limit, Nanos total) override {
     tasks::Options options = OptionsOfTask();
+    options.timeout = total;
     // The task sees this directory wherever it is.
     SSI_TRY(MakePrivateDir(directory_));
     if (::access(Script().c_str(), F_OK) != 0) {
@@ -150,6 +163,7 @@ class SavedRun final : public ScriptRun, private batch::Executor::Client {
         fmt::format("{}={}", tasks::kRecordVariable, own_.directory()));
     submission.identify = [this, variables](tasks::StartTask& start) {
       start.set_job_id(own_.element().job_id());
+      start.set_shares_tmpdir(IsTmpdirShared(own_.job()));
       *start.mutable_logs() = own_.state().logs();
       start.mutable_variables()->Add(variables.begin(), variables.end());
     };

@@ -40,8 +40,8 @@ class ScriptRun {
 
   virtual ~ScriptRun() = default;
 
-  // `time_limit` is that of the allocation in seconds, or 0.
-  virtual Status Start(unsigned time_limit) = 0;
+  // `time_limit` is that of the allocation, in seconds. 0 is no limit.
+  virtual Status Start(unsigned time_limit, Nanos total) = 0;
   // Call twice a second. `time_left` is that of its total.
   virtual void Tick(Nanos time_left) = 0;
   // Whether it must begin to save now, in an allocation of this `length`.
