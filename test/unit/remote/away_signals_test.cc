@@ -65,8 +65,10 @@ struct Rig {
            },
        .tell = [this](const Change& change) { told.push_back(change); },
        .interrupt_local = [this] { ++interrupted; },
-       .before_handler =
+       .before_handler = [] {},
+       .may_dump_core =
            [] {
+             return false;
            }}};
 };
 

@@ -104,7 +104,7 @@ class FakeGuest final : public SignalledGuest {
     }
     if (std::exchange(stepped_, false)) {
       place_ = Place::kStopped;
-      return signals.OnDeliveryStop(SIGTRAP);
+      return signals.OnDeliveryStop(SIGTRAP) == AwaySignals::Delivery::kDone;
     }
     if (std::exchange(stop_requested_, false)) {
       place_ = Place::kStopped;
@@ -121,7 +121,8 @@ class FakeGuest final : public SignalledGuest {
         info_.si_code = code;
         pending_.erase(signal);
         place_ = Place::kStopped;
-        kept = !signals.OnDeliveryStop(info_.si_signo);
+        kept = signals.OnDeliveryStop(info_.si_signo) !=
+               AwaySignals::Delivery::kDone;
         return true;
       }
     }

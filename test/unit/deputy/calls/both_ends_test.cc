@@ -220,8 +220,10 @@ class AwayEnd {
                             },
                         .tell = [this](const Change& change) { Tell(change); },
                         .interrupt_local = [] {},
-                        .before_handler =
+                        .before_handler = [] {},
+                        .may_dump_core =
                             [] {
+                              return false;
                             }}};
   std::uint64_t calls_ = 0;
   int begun_ = 0;
