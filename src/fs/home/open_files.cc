@@ -206,9 +206,16 @@ std::vector<SharedFile> FindExclusiveFiles(
     return {};
   }
   if (HasRelay()) {
-    return AskRelayForExclusive(pid, files);
+    files = AskRelayForExclusive(pid, files);
+  } else {
+    ExcludeShared(pid, front, AllProcesses(), files);
   }
-  ExcludeShared(pid, front, AllProcesses(), files);
+  // Another process may have used a file, and closed it before the scan.
+  for (SharedFile& file : files) {
+    const FdInfo info = FdInfo::Read(pid, file.fds[0]);
+    file.position = info.position;
+    file.flags = info.flags & ~O_CLOEXEC;
+  }
   return files;
 }
 
