@@ -1,5 +1,5 @@
 ssi_library(balancer
-  SOURCES arrivals.cc costs.cc cpu_credit.cc departures.cc events.cc
+  SOURCES arrivals.cc costs.cc cpu_credit.cc data_affinity.cc departures.cc events.cc
           call_rates.cc history.cc load_board.cc member_table.cc
           membership.cc gossip_queue.cc owner_priority.cc policy.cc probing.cc
           program_stats.cc rater.cc decide_several.cc slot_ledger.cc

@@ -41,6 +41,10 @@ std::size_t Draw(const Random& random) {
   return random(kMany);
 }
 
+bool WaitsForData(const ProcessView& process) {
+  return process.data && process.data->name != process.where;
+}
+
 // Evaluates the processes in turn and keeps the best migration.
 class Chooser {
  public:
@@ -94,6 +98,9 @@ class Chooser {
   // Returns whether it has proposed to move the process off its node.
   bool LeaveLoginNode(const ProcessView& process, Finding& finding);
   void JudgeBySpeed(const ProcessView& process, Finding& finding);
+  [[nodiscard]] std::string WhyThere(const ProcessView& process,
+                                     const Candidate& here,
+                                     const Candidate& there) const;
   [[nodiscard]] std::string WhyHere(const ProcessView& process,
                                     const Candidate& here,
                                     const Candidate* fastest) const;
@@ -127,8 +134,9 @@ double Chooser::SecondsSaved(const ProcessView& process, const Candidate& here,
   // A process that has mostly waited has used little CPU time, but will use
   // more.
   Nanos left = process.expected.value_or(process.used);
-  double expected = InSeconds(
-      WaitsForHome(process) ? std::max(left, settings_.min_cpu_time) : left);
+  double expected = InSeconds(WaitsForHome(process) || WaitsForData(process)
+                                  ? std::max(left, settings_.min_cpu_time)
+                                  : left);
   // The processes left behind gain as much again. For a known program, they
   // belong to the same job.
   const double gainers = process.expected ? 2 : 1;
@@ -258,14 +266,24 @@ void Chooser::JudgeBySpeed(const ProcessView& process, Finding& finding) {
   }
   // Outranks the migrations that only gain speed.
   constexpr double kUrgencyBonus = 1e6;
-  Propose(finding, process, *there,
-          waits
-              ? fmt::format(
-                    "it spends {:.0f} % of its time waiting for its home node",
-                    100 * std::min(1.0, process.waiting))
-              : fmt::format("balance: {:.2f} of a CPU there, {:.2f} here",
-                            there->speed, here.speed),
+  Propose(finding, process, *there, WhyThere(process, here, *there),
           SecondsSaved(process, here, *there) + (waits ? kUrgencyBonus : 0));
+}
+
+std::string Chooser::WhyThere(const ProcessView& process, const Candidate& here,
+                              const Candidate& there) const {
+  if (process.data && process.data->name == there.node) {
+    return fmt::format(
+        "its files are on {}, and it spends {:.0f} % of its time waiting for "
+        "them",
+        there.node, 100 * process.data->wait / (1 + process.data->wait));
+  }
+  return WaitsForHome(process)
+             ? fmt::format(
+                   "it spends {:.0f} % of its time waiting for its home node",
+                   100 * std::min(1.0, process.waiting))
+             : fmt::format("balance: {:.2f} of a CPU there, {:.2f} here",
+                           there.speed, here.speed);
 }
 
 std::string Chooser::WhyHere(const ProcessView& process, const Candidate& here,
@@ -321,12 +339,13 @@ Finding Chooser::Judge(const ProcessView& process, const NodeView& here) {
     finding.why = fmt::format("it has just arrived on {}", here.name);
     return finding;
   }
-  if (!crowded && !waits && process.work < settings_.min_work) {
+  const bool is_pressed = crowded || waits || WaitsForData(process);
+  if (!is_pressed && process.work < settings_.min_work) {
     finding.kind = Kind::kIdle;
     finding.why = "it is mostly idle";
     return finding;
   }
-  if (!crowded && !waits && !process.expected &&
+  if (!is_pressed && !process.expected &&
       process.used < settings_.min_cpu_time) {
     finding.kind = Kind::kYoung;
     finding.why = "it has used too little CPU time so far";
@@ -377,8 +396,8 @@ double Chooser::SpeedBound(const ProcessView& process) {
 // An upper bound on the value of migrating the process to any node.
 double Chooser::ValueBound(const ProcessView& process, const NodeView& here,
                            const Costs& best_link) {
-  if (WaitsForHome(process) || process.expected || here.is_login ||
-      rater_.IsShortOfMemory(process, here)) {
+  if (WaitsForHome(process) || process.data || process.expected ||
+      here.is_login || rater_.IsShortOfMemory(process, here)) {
     return std::numeric_limits<double>::infinity();
   }
   const double speed = rater_.Speed(process, here);

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "balancer/costs.h"
+#include "balancer/data_affinity.h"
 #include "base/clock.h"
 
 namespace ssi::balancer {
@@ -73,6 +74,7 @@ struct ProcessView {
   double returns = 0;
   // If remote, the fraction of its time spent on round trips to home.
   double waiting = 0;
+  std::optional<DataNode> data{};
   Nanos settled{};  // time on its current node
   // Nodes allowed besides home; empty allows all.
   std::vector<std::string> near{};

@@ -20,9 +20,17 @@ double LoadWithout(const ProcessView& process, const NodeView& node) {
   return std::max(0.0, node.runnable - own);
 }
 
-// Time now spent waiting for home would be CPU load on another node.
+bool IsDataNode(const ProcessView& process, const NodeView& node) {
+  return process.data && process.data->name == node.name;
+}
+
+// Time now spent waiting would be CPU load on another node.
 double WorkOn(const ProcessView& process, const NodeView& node) {
   constexpr double kMaxWaitingShare = 0.9;
+  if (process.data && IsDataNode(process, node) && process.where != node.name) {
+    return std::max(process.work,
+                    std::min(1.0, process.work * (1 + process.data->wait)));
+  }
   return process.where == node.name
              ? process.work
              : process.work / (1 - std::min(kMaxWaitingShare, process.waiting));
@@ -55,17 +63,22 @@ Rater::Rater(const std::vector<NodeView>& nodes, const std::string& home,
 
 Rater::Link Rater::LinkOverhead(const ProcessView& process,
                                 const NodeView& node) const {
+  const DataNode data = process.data.value_or(DataNode());
   if (node.name == home_) {
-    return {};
+    return {.data = data.wait};
   }
   const Costs& costs = node.costs;
   // A return home takes two hops. A hop never costs less than between idle
   // nodes: the process needs a CPU at home, and it left because those were
   // contended.
   Nanos hop = std::max(costs.MigrationTime(process.memory), Costs().move);
+  const double returns = process.returns * 2 * InSeconds(hop);
+  // Elsewhere nobody can tell which of its calls are on that node's files.
+  if (IsDataNode(process, node)) {
+    return {.returns = returns, .data = data.wait_there};
+  }
   return {process.home_calls * InSeconds(costs.call),
-          process.home_bytes / costs.bytes_per_second,
-          process.returns * 2 * InSeconds(hop)};
+          process.home_bytes / costs.bytes_per_second, returns, data.wait};
 }
 
 std::string Rater::Obstacle(const ProcessView& process,
@@ -76,6 +89,13 @@ std::string Rater::Obstacle(const ProcessView& process,
     return "";
   }
   double most = std::max({link.calls, link.bytes, link.returns});
+  if (process.data && IsDataNode(process, node) && link.data > most) {
+    return "its files are there, but its calls still went home (ssirun "
+           "--stats)";
+  }
+  if (process.data && process.data->name == process.where) {
+    return "its files are on " + process.where;
+  }
   return most == link.returns ? "it would return home too often, as for "
                                 "children or shared memory"
          : most == link.calls ? "its system calls need the home node"

@@ -47,7 +47,7 @@ class Rater {
   // Returns the expected speed on `node`; 1 is a dedicated reference CPU.
   [[nodiscard]] double Speed(const ProcessView& process,
                              const NodeView& node) const;
-  // Seconds of waiting for home per second of CPU time on `node`.
+  // Seconds of waiting for other nodes per second of CPU time on `node`.
   [[nodiscard]] double Overhead(const ProcessView& process,
                                 const NodeView& node) const {
     return LinkOverhead(process, node).Sum();
@@ -63,7 +63,8 @@ class Rater {
     double calls = 0;
     double bytes = 0;
     double returns = 0;
-    [[nodiscard]] double Sum() const { return calls + bytes + returns; }
+    double data = 0;  // under `ssictl mount`
+    [[nodiscard]] double Sum() const { return calls + bytes + returns + data; }
   };
   [[nodiscard]] Link LinkOverhead(const ProcessView& process,
                                   const NodeView& node) const;

@@ -35,7 +35,8 @@ Result<ReceivedMessage> ReceiveWithFds(int socket, std::size_t limit);
 // Takes ownership of the fds that recvmsg(2) has put into `message`.
 std::vector<UniqueFd> TakePassedFds(msghdr& message);
 
-// Pathname sockets preserve message boundaries (SOCK_SEQPACKET).
+// These sockets preserve message boundaries (SOCK_SEQPACKET). A path that
+// begins with a null byte is an abstract name.
 //
 // ListenUnix binds to `path` with mode 0600. It replaces a stale socket, and
 // fails with kDenied if another process is listening there.

@@ -36,8 +36,14 @@ Deputy::Deputy(HomeContext& context, HostPid pid, std::string command,
       [this](const auto& file, auto is_right, auto done) {
         if (auto* thread = process_.threads.Find(process_.pid)) {
           thread->calls.Open({file.number(), file.path(), file.flags(),
+                              file.has_copy_of() ? std::optional(file.copy_of())
+                                                 : std::nullopt,
                               std::move(is_right), std::move(done)});
         }
+      },
+      [this](auto then) {
+        auto* thread = process_.threads.Find(process_.pid);
+        thread != nullptr ? thread->calls.AfterCloses(std::move(then)) : then();
       },
       context.recorder});
 }

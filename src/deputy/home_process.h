@@ -105,7 +105,7 @@ struct HomeProcess {
   // Returns the file capabilities of the primary link's node.
   [[nodiscard]] HomeFiles::Node NodeForFiles(const HomeContext& context) const {
     return {session->KnowsDirectories(), session->HasFuse(),
-            context.directories->RefusedBy(session->node())};
+            context.directories->RefusedBy(session->node()), session->node()};
   }
   [[nodiscard]] bool HasTracedThreads() const {
     return found.stopped || !found.running.empty();

@@ -24,7 +24,8 @@ set_source_files_properties(fast_path/handler_blob.S PROPERTIES
 
 ssi_library(fs_away
   SOURCES file_table.cc away/remote_files.cc cache/node_cache.cc
-          away/file_calls.cc away/file_calls_fds.cc away/file_server.cc
+          away/file_calls.cc away/file_calls_control.cc
+          away/file_calls_fds.cc away/file_server.cc
           away/local_files.cc away/path_operations.cc away/path_calls.cc
           away/open_locally.cc away/file_data_client.cc away/readahead_buffer.cc
           away/served_file.cc away/home_file_fetcher.cc away/file_mapper.cc

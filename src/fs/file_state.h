@@ -17,6 +17,14 @@ enum class FileState : uint8_t {
   kDevice,       // a device that every node has; no file offset
 };
 
+// The kind of shared directory that a local file or path is in.
+enum class Area : uint8_t {
+  kNone,
+  kChannel,  // others may change it, so home must open its files at once
+  kStatic,
+  kMount,  // this node's own files, which home reaches through `ssictl mount`
+};
+
 }  // namespace ssi
 
 #endif  // SSI_FS_FILE_STATE_H_

@@ -1,5 +1,7 @@
 #include "fs/file_table.h"
 
+#include <fcntl.h>
+
 #include <algorithm>
 #include <atomic>
 #include <utility>
@@ -8,8 +10,8 @@ namespace ssi {
 
 // ---- fd states --------------------------------------------------------------
 
-void FileTable::MirrorTo(std::span<State> shown, std::span<bool> is_static) {
-  shown_static_ = is_static;
+void FileTable::MirrorTo(std::span<State> shown, std::span<Area> areas) {
+  shown_areas_ = areas;
   shown_ = shown;
   for (const auto& [fd, entry] : entries_) {
     Set(fd, entry.state);
@@ -18,13 +20,13 @@ void FileTable::MirrorTo(std::span<State> shown, std::span<bool> is_static) {
 
 FileTable::Entry& FileTable::Set(int fd, State state) {
   const auto at = static_cast<std::size_t>(fd);
-  if (at < shown_static_.size()) {
-    shown_static_[at] = IsStatic(fd);
+  Entry& entry = entries_[fd];
+  if (at < shown_areas_.size() && state == State::kShared) {
+    shown_areas_[at] = entry.here->area;
   }
   if (at < shown_.size()) {
     std::atomic_ref(shown_[at]).store(state);
   }
-  Entry& entry = entries_[fd];
   entry.state = state;
   return entry;
 }
@@ -43,10 +45,12 @@ bool FileTable::HasPosition(int fd) const {
   return state == State::kShared || state == State::kCached;
 }
 
-bool FileTable::IsStatic(int fd) const {
-  const auto found = entries_.find(fd);
-  return found != entries_.end() && found->second.here &&
-         found->second.here->contents == Contents::kStatic;
+Area FileTable::AreaOf(int fd) const {
+  return IsHere(fd) ? entries_.at(fd).here->area : Area::kNone;
+}
+
+bool FileTable::IsDirectory(int fd) const {
+  return IsHere(fd) && entries_.at(fd).here->type == Type::kDirectory;
 }
 
 bool FileTable::HasChannel() const {
@@ -101,15 +105,33 @@ FileTable::Entry& FileTable::Clear(int fd) {
   return entry = {.filter = entry.filter};
 }
 
-void FileTable::Add(const SharedFile& file, Opened opened, Contents contents) {
+void FileTable::Add(const SharedFile& file, Opened opened, Area area,
+                    Type type) {
   const auto here =
-      std::make_shared<Here>(Here{file, std::move(opened), contents});
+      std::make_shared<Here>(Here{file, std::move(opened), area, type});
   const State state = file.device != Device::kNone ? State::kDevice
                       : file.version != 0          ? State::kCached
                                                    : State::kShared;
   for (int fd : file.fds) {
     Clear(fd).here = here;
     Set(fd, state);
+  }
+}
+
+void FileTable::SetStatusFlags(int fd, int flags) {
+  constexpr int kSettable = O_APPEND | O_NONBLOCK | O_DIRECT | O_NOATIME;
+  std::int32_t& known = entries_.at(fd).here->file.flags;
+  known = (known & ~kSettable) | (flags & kSettable);
+}
+
+std::optional<bool> FileTable::CloseOnExec(int fd) const {
+  return IsHere(fd) ? entries_.at(fd).close_on_exec : std::nullopt;
+}
+
+void FileTable::SetCloseOnExec(int first, int last,
+                               std::optional<bool> closes) {
+  for (int fd : Between(first, last)) {
+    entries_.at(fd).close_on_exec = closes;
   }
 }
 

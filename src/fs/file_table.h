@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -54,14 +55,18 @@ class FileTable {
     return {Selection::Kind::kFile, fd};
   }
 
-  // Mirrors the states of the lowest fds into `shown` from now on, and
-  // IsStatic into `is_static`.
-  void MirrorTo(std::span<State> shown, std::span<bool> is_static = {});
+  // Mirrors the states of the lowest fds into `shown` from now on, and the
+  // areas of the local ones into `areas`.
+  void MirrorTo(std::span<State> shown, std::span<Area> areas = {});
 
   [[nodiscard]] State StateOf(int fd) const;
   [[nodiscard]] bool IsHere(int fd) const;
   [[nodiscard]] bool HasPosition(int fd) const;
-  [[nodiscard]] bool IsStatic(int fd) const;
+  [[nodiscard]] Area AreaOf(int fd) const;
+  [[nodiscard]] bool IsStatic(int fd) const {
+    return AreaOf(fd) == Area::kStatic;
+  }
+  [[nodiscard]] bool IsDirectory(int fd) const;
   // Whether any local file is shared and not static.
   [[nodiscard]] bool HasChannel() const;
   [[nodiscard]] std::vector<int> FdsOf(Selection some) const;
@@ -79,9 +84,14 @@ class FileTable {
 
   // ---- fds open in the guest's kernel ----
   // Records that the guest has `opened` under the fds of `file`.
-  enum class Contents : std::uint8_t { kMayChange, kStatic };
-  void Add(const SharedFile& file, Opened opened,
-           Contents contents = Contents::kMayChange);
+  enum class Type : std::uint8_t { kFile, kDirectory };
+  void Add(const SharedFile& file, Opened opened, Area area = Area::kChannel,
+           Type type = Type::kFile);
+  // Records that home has executed F_SETFL with `flags`.
+  void SetStatusFlags(int fd, int flags);
+  // The FD_CLOEXEC of a local fd at home, if it is known.
+  [[nodiscard]] std::optional<bool> CloseOnExec(int fd) const;
+  void SetCloseOnExec(int first, int last, std::optional<bool> closes);
   // Records that `copy` is a duplicate of `fd`.
   void Copy(int fd, int copy);
   // Hands these fds back to home. They stay open in the guest, hidden from the
@@ -143,7 +153,8 @@ class FileTable {
   struct Here {
     SharedFile file;
     Opened opened;
-    Contents contents = Contents::kMayChange;
+    Area area = Area::kChannel;
+    Type type = Type::kFile;
     std::uint64_t notified = 0;
   };
   struct Entry {
@@ -152,6 +163,7 @@ class FileTable {
     Filter filter = Filter::kStops;
     std::shared_ptr<Here> here{};
     std::uint64_t inode = 0;  // for kWriteBehind
+    std::optional<bool> close_on_exec{};
   };
   struct Closing {
     int first;
@@ -165,7 +177,7 @@ class FileTable {
 
   std::map<int, Entry> entries_;  // fds without an entry are at home
   std::span<State> shown_;
-  std::span<bool> shown_static_;
+  std::span<Area> shown_areas_;
   std::vector<Closing> closing_;
   std::size_t stops_ = 0;  // number of additional filters
   std::uint64_t write_behind_bytes_ =

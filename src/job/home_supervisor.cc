@@ -121,7 +121,8 @@ std::unique_ptr<JobDirectories> HomeSupervisor::MakeDirectories() {
   static_ones.insert(static_ones.end(),
                      registered_.static_directories().begin(),
                      registered_.static_directories().end());
-  return std::make_unique<JobDirectories>(job_.loop, declared, static_ones);
+  return std::make_unique<JobDirectories>(job_.loop, declared, static_ones,
+                                          registered_.mount_source());
 }
 
 void HomeSupervisor::OnDaemon(const wire::Registered& registered) const {

@@ -77,6 +77,7 @@ class Daemon {
   void OnNodeRequest(const wire::Request& request, Respond respond);
   [[nodiscard]] wire::Response SendSignal(const wire::Request& request) const;
   void OnMoveMade(const wire::MoveMade& made);
+  void OnMountWaits(const wire::MountWaits& report);
   void OnPeerRequest(const wire::Request& request, const Respond& respond);
   wire::Registered OnRegister(const wire::RegisterJob& job);
   void OpenSession(const wire::OpenSession& open, const Respond& respond);

@@ -7,10 +7,14 @@
 #include <spdlog/spdlog.h>
 
 #include "balancer/switches.h"
+#include "base/paths.h"
+#include "fs/shared/mount_directories.h"
 #include "node/balancing/job_hints.h"
 #include "node/daemon.h"
 #include "node/hosting/releases.h"
 #include "node/pools/pools.h"
+#include "process/procfs/proc_files.h"
+#include "process/procfs/status_text.h"
 
 namespace ssi {
 
@@ -28,6 +32,7 @@ wire::Response UpResponse(const wire::NodeInfo& self) {
 wire::Registered Daemon::OnRegister(const wire::RegisterJob& job) {
   wire::Registered registered;
   registered.set_node(options_.name);
+  registered.set_mount_source(MountSourceOf(ControlSocketPath()));
   registered.set_login_node(IsLoginNode() && options_.balance &&
                             !balancer::KeepsOwnJobs(steering_->switches()));
   registered.set_grace_seconds(
@@ -150,6 +155,18 @@ void Daemon::OnMoveMade(const wire::MoveMade& made) {
                 made.hop().from(), made.hop().to(), made.hop().reason());
 }
 
+void Daemon::OnMountWaits(const wire::MountWaits& report) {
+  for (const auto& wait : report.waits()) {
+    if (const auto process =
+            StatusNumber(ReadStatus(HostPid{wait.thread()}), "Tgid")) {
+      const auto pid = static_cast<pid_t>(*process);
+      const Nanos waited(wait.nanoseconds());
+      balancing_->OnWaited(pid, wait.node(), {waited, wait.requests()});
+      adoptions_->OnWaited(pid, waited);
+    }
+  }
+}
+
 // Handles queries.
 void Daemon::OnListRequest(const wire::Request& request, Respond respond) {
   wire::Response response;
@@ -171,6 +188,8 @@ void Daemon::OnListRequest(const wire::Request& request, Respond respond) {
       return;
     case wire::Request::kNodes:
       *response.mutable_nodes() = Nodes();
+      response.mutable_nodes()->set_mount_source(
+          MountSourceOf(ControlSocketPath()));
       break;
     case wire::Request::kMoves:
       *response.mutable_moves() = moves_.Last();
@@ -258,6 +277,10 @@ void Daemon::OnRequest(const wire::Request& request, Respond respond) {
       return;
     case wire::Request::kProcessEnded:
       balancing_->OnEnded(request.process_ended());
+      respond(wire::Response());
+      return;
+    case wire::Request::kMountWaits:
+      OnMountWaits(request.mount_waits());
       respond(wire::Response());
       return;
     case wire::Request::kParting:

@@ -18,6 +18,7 @@ struct Change {
     kAction = 2,    // rt_sigaction(signal, action)
     kPosition = 3,  // lseek(descriptor, position, SEEK_SET)
     kClose = 4,     // close(descriptor)
+    kFdFlags = 5,   // fcntl(descriptor, F_SETFD, mask)
   };
   Kind kind{};
   std::int32_t signal = 0;

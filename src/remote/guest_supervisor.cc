@@ -147,6 +147,7 @@ Status GuestSupervisor::OnSetup(const wire::GuestSetup& setup) {
   policy_.node = setup.node();
   policy_.memory_limit = setup.memory_limit();
   policy_.equal_shares = setup.equal_shares();
+  policy_.exports_files = setup.exports_files();
   policy_.refuse = setup.refuse();
   policy_.cpus.assign(setup.cpus().begin(), setup.cpus().end());
   policy_.grace = std::chrono::duration_cast<Nanos>(

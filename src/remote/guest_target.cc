@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
+#include <iterator>
 #include <map>
 #include <memory>
 
@@ -11,6 +12,7 @@
 #include "fs/away/home_file_fetcher.h"
 #include "fs/away/open_locally.h"
 #include "fs/shared/answer_question.h"
+#include "fs/shared/mount_directories.h"
 #include "migration/image_wire.h"
 #include "proto/session_frames.h"
 #include "remote/admission.h"
@@ -111,11 +113,17 @@ void GuestTarget::Check(const migration::Ask& ask) {
   directory_probe_.emplace(process_.context.loop);
   using Found = std::pair<SharedDirectories, FileAnswer>;
   directory_probe_->Run<Found>(
-      [question] {
+      [question, policy = context.policy] {
         const auto answer = AnswerFileQuestion(question, kDirectoriesLimit)
                                 .value_or(FileAnswer());
-        return Found(FindDirectories(question, answer, kDirectoriesLimit),
-                     answer);
+        auto directories = FindDirectories(question, answer, kDirectoriesLimit);
+        if (policy.exports_files && question.mount_point().starts_with('/')) {
+          std::ranges::copy(
+              InspectLocalFileSystems(question.mount_point(), policy.node,
+                                      kDirectoriesLimit),
+              std::back_inserter(directories));
+        }
+        return Found(std::move(directories), answer);
       },
       [this, question](const Found& found) {
         process_.context.directories = found.first;

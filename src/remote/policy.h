@@ -19,6 +19,7 @@ struct GuestPolicy {
   std::string refuse;              // if set, why all guests are refused
   std::vector<unsigned> cpus;      // CPUs of this node; empty: all
   bool equal_shares = false;       // else guests get 1/10 of the owner's weight
+  bool exports_files = false;      // to `ssictl mount`
   SandboxKind sandbox = SandboxKind::kNamespaces;
   std::chrono::nanoseconds grace = migration::kGracePeriod;
 };

@@ -130,6 +130,8 @@ std::string_view NameOf(FileUse use) {
       return "changes";
     case FileUse::kResizes:
       return "resizes";
+    case FileUse::kLists:
+      return "lists";
     case FileUse::kMoves:
       return "moves";
     case FileUse::kMaps:

@@ -28,6 +28,7 @@ enum class FileUse : std::uint8_t {
   kChanges,
   kResizes,
 
+  kLists,     // reads a directory
   kMoves,     // copies data between two fds
   kMaps,      // maps a file into memory
   kControls,  // runs a command that may depend on the file offset

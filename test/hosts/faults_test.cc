@@ -120,6 +120,24 @@ TEST_CASE("files of an unreachable machine are accessible when it returns",
   CHECK(hosts.Must("a", read) == whole);
 }
 
+TEST_CASE("the node of a process's files loses power", "[hosts]") {
+  const HostCluster hosts({"a", "b"});
+  hosts.Must("a", "mkdir mfs && ssictl mount mfs");
+  hosts.Must("a", R"sh(
+    (ssirun --on b python3 -c 'if True:
+      import itertools, sys
+      for n in itertools.count():
+        with open(sys.argv[1], "a") as file: print(n, file=file)
+      ' mfs/b$HOME/lines; echo $? >status) </dev/null >log 2>&1 &
+    until grep -qsx 5000 mfs/b$HOME/lines; do sleep 0.1; done)sh");
+  hosts.Do({"kill", "b"});
+  CHECK(hosts.Run("a", "until grep -s . status; do sleep 1; done", kLongLimit)
+            .out == "125\n");
+  CHECK_THAT(hosts.Must("a", "cat log"), Catch::Contains("ssirun: "));
+  hosts.Do({"boot", "b"});
+  CHECK(hosts.Must("b", "mawk '$0 != NR - 1' lines").empty());
+}
+
 TEST_CASE("jobs migrate on a slow network that loses packets", "[hosts]") {
   (void)CriuOrSkip();
   const HostCluster hosts({"a", "b"});

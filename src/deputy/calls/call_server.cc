@@ -1,5 +1,6 @@
 #include "deputy/calls/call_server.h"
 
+#include <fcntl.h>
 #include <signal.h>
 #include <sys/syscall.h>
 
@@ -345,6 +346,16 @@ void CallServer::Open(OpenJob::Wanted wanted) {
   agent_.Submit(*open_);
 }
 
+void CallServer::AfterCloses(std::function<void()> then) {
+  if (std::ranges::any_of(changes_, [](const auto& job) {
+        return job->change.kind == Change::Kind::kClose;
+      })) {
+    after_closes_.push_back(std::move(then));
+  } else {
+    then();
+  }
+}
+
 Status CallServer::OnChange(std::uint64_t id, bool answer,
                             std::span<const std::byte> payload) {
   Change change;
@@ -361,6 +372,7 @@ Status CallServer::OnChange(std::uint64_t id, bool answer,
   }
   bool known = change.kind == Change::Kind::kMask ||
                change.kind == Change::Kind::kClose ||
+               change.kind == Change::Kind::kFdFlags ||
                (change.kind == Change::Kind::kAction && change.signal >= 1 &&
                 change.signal <= kSignalCount);
   if (!known) {
@@ -397,6 +409,13 @@ std::size_t CallServer::ChangeJob::Prepare(AgentWindow& window) {
         SYS_close, {static_cast<std::uint64_t>(change.descriptor)}, 0};
     return 1;
   }
+  if (change.kind == Change::Kind::kFdFlags) {
+    window.calls()[0] = {
+        SYS_fcntl,
+        {static_cast<std::uint64_t>(change.descriptor), F_SETFD, change.mask},
+        0};
+    return 1;
+  }
   if (!server.signals_.process.SetAction(change.signal, change.action)) {
     return 0;
   }
@@ -417,6 +436,9 @@ void CallServer::ChangeJob::Finished(AgentWindow&) {
   }
   std::erase_if(owner.changes_,
                 [this](const auto& job) { return job.get() == this; });
+  for (auto& then : std::exchange(owner.after_closes_, {})) {
+    owner.AfterCloses(std::move(then));
+  }
   if (awaited) {
     owner.hooks_.mask_set();
   }

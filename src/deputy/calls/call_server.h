@@ -80,6 +80,8 @@ class CallServer {
   Status OnCall(std::uint64_t id, bool following,
                 std::span<const std::byte> payload);
   void Open(OpenJob::Wanted wanted);
+  // Calls `then`, possibly at once, when no asynchronous close is pending.
+  void AfterCloses(std::function<void()> then);
   // A remote access never blocks, so it is served even during Hold().
   Status OnRemoteAccess(std::uint64_t id, std::span<const std::byte> payload);
   // Call when the thread has stopped for `signal`. If a remote access caused
@@ -192,6 +194,7 @@ class CallServer {
   CallJob call_;
   RemoteAccessJob remote_access_;
   std::vector<std::unique_ptr<ChangeJob>> changes_;
+  std::vector<std::function<void()>> after_closes_;
   std::unique_ptr<OpenJob> open_;
   bool held_ = false;
   bool call_deferred_ = false;  // call_ arrived during Hold()

@@ -18,6 +18,14 @@ std::size_t OpenJob::Prepare(AgentWindow& window) {
     return AgentCall{
         SYS_open, {Raw(window.remote_data()), static_cast<unsigned>(flags)}, 0};
   };
+  if (step_ == Step::kFill && wanted_.copy_of) {
+    window.calls()[0] = {SYS_dup3,
+                         {static_cast<unsigned>(*wanted_.copy_of),
+                          static_cast<unsigned>(wanted_.number),
+                          static_cast<unsigned>(wanted_.flags)},
+                         0};
+    return 1;
+  }
   if (step_ == Step::kFill) {
     window.calls()[0] = open("/", O_PATH | O_CLOEXEC);
     return 1;
@@ -33,13 +41,13 @@ std::size_t OpenJob::Prepare(AgentWindow& window) {
 
 void OpenJob::Finished(AgentWindow& window) {
   const std::int64_t made = window.calls()[step_ == Step::kOpen ? 1 : 0].result;
-  if (step_ == Step::kOpen) {
+  if (step_ == Step::kOpen || wanted_.copy_of) {
     opened_ = made == wanted_.number && wanted_.is_right();
   }
   if (step_ != Step::kClose && made >= 0 && !opened_) {
     to_close_.push_back(static_cast<std::uint64_t>(made));
   }
-  if (step_ != Step::kFill || made < 0 || made > wanted_.number) {
+  if (step_ != Step::kFill || opened_ || made < 0 || made > wanted_.number) {
     step_ = to_close_.empty() ? Step::kOver : Step::kClose;
   } else if (made == wanted_.number) {
     step_ = Step::kOpen;

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,7 @@ class OpenJob final : public AgentJob {
     int number = -1;
     std::string path;
     int flags = 0;
+    std::optional<int> copy_of;  // an fd to duplicate instead
     // Verifies the opened file; false closes it again.
     std::function<bool()> is_right;
     std::function<void(bool opened)> done;

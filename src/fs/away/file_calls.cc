@@ -16,6 +16,7 @@
 #include <fmt/format.h>
 
 #include "base/files.h"
+#include "fs/shared/file_stat.h"
 #include "process/descriptors/async_write.h"
 #include "process/kernel.h"
 #include "process/memory/memory.h"
@@ -82,19 +83,39 @@ bool FileCalls::OnDeferred() {
   if (made == CallClass::kLocal || made == CallClass::kLocalTold) {
     return false;
   }
-  const bool is_data = supervisor::IsDataCall(file_call_.use);
-  if (is_data && files_.deferred().IsFile(file_call_.number)) {
-    ExecuteLocally();
+  const int fd = file_call_.number;
+  const FileUse use = file_call_.use;
+  if (supervisor::IsDataCall(use) && files_.deferred().Has(fd)) {
+    ExecuteInOrder();
     return true;
   }
-  if (is_data &&
-      table_.StateOf(file_call_.number) >= FileTable::State::kWriteBehind) {
+  if (supervisor::IsDataCall(use) &&
+      table_.StateOf(fd) >= FileTable::State::kWriteBehind) {
     return false;
   }
-  if (file_call_.use != FileUse::kLooks || !OnPathCall()) {
+  const bool may_stay = supervisor::IsPathCall(use) || use == FileUse::kLists ||
+                        (use == FileUse::kMoves && MayMoveLocally());
+  if (!(may_stay ? Route() : OnControl())) {
     RestartWhenAllStopped(call_.thread);
   }
   return true;
+}
+
+bool FileCalls::IsLocal(int fd) const {
+  return table_.IsHere(fd) || files_.deferred().Has(fd);
+}
+
+bool FileCalls::IsInMount(int fd) const {
+  return table_.AreaOf(fd) == Area::kMount ||
+         files_.deferred().AreaOf(fd) == Area::kMount;
+}
+
+FileTable::Opened FileCalls::OpenedOf(int fd) const {
+  const auto deferred = files_.deferred().Find(fd);
+  if (deferred) {
+    return deferred->opened;
+  }
+  return table_.IsHere(fd) ? table_.OpenedOf(fd) : nullptr;
 }
 
 void FileCalls::SendHome() {
@@ -144,6 +165,7 @@ void FileCalls::Follow(const Notification& call) {
   }
   auto forget = [&](int first, int last) {
     table_.ForgetWrites(first, last);
+    table_.SetCloseOnExec(first, last, std::nullopt);
     names.Forget(first, last);
     files_.deferred().Forget(first, last);
   };
@@ -169,6 +191,10 @@ void FileCalls::Follow(const Notification& call) {
 std::optional<FileTable::Selection> FileCalls::FilesToReturn() const {
   if (table_.StateOf(file_call_.itself) == FileTable::State::kCached) {
     return FileTable::File(file_call_.itself);
+  }
+  if (file_call_.use == FileUse::kMoves && table_.IsHere(file_call_.number) &&
+      table_.IsHere(file_call_.other) && !MayMoveLocally()) {
+    return FileTable::kAll;
   }
   if (file_call_.use == FileUse::kTakes &&
       table_.HasPosition(file_call_.number)) {
@@ -201,7 +227,14 @@ bool FileCalls::Route() {
       return OnClose();
     case FileUse::kCopies:
       return OnCopy();
+    case FileUse::kLists:
+      return OnList();
+    case FileUse::kAtHome:
+      return OnControl();
     case FileUse::kControls:
+      if (OnControl()) {
+        return true;
+      }
       SendOffset(file_call_.number);
       return false;
     case FileUse::kOpens:
@@ -363,10 +396,29 @@ bool FileCalls::TryWriteBehind() {
   return true;
 }
 
+// The mount is one file system, whatever this node has.
+bool FileCalls::MayMoveLocally() const {
+  const int one = file_call_.number;
+  const int other = file_call_.other;
+  if (!IsLocal(one) || !IsLocal(other) ||
+      table_.StateOf(file_call_.itself) == FileTable::State::kCached) {
+    return false;
+  }
+  const auto device_of = [this](int fd) {
+    const FileTable::Opened opened = OpenedOf(fd);
+    return StatFile(opened ? opened->get() : -1)
+        .value_or(FileStat())
+        .file_system;
+  };
+  return call_.number != SYS_copy_file_range ||
+         (IsInMount(one) == IsInMount(other) &&
+          (!IsInMount(one) || device_of(one) == device_of(other)));
+}
+
 // If either of the two files is at home, home copies the data and then reports
 // the new offset of the local file.
 bool FileCalls::OnMove() {
-  if (table_.IsHere(file_call_.number) && table_.IsHere(file_call_.other)) {
+  if (MayMoveLocally()) {
     ExecuteInOrder();
     return true;
   }
@@ -393,20 +445,6 @@ void FileCalls::FetchOffset(int fd, std::int64_t result) {
   }
 }
 
-bool FileCalls::OnFlags() {
-  if (!table_.HasPosition(file_call_.number)) {
-    return false;
-  }
-  Ask([this](std::int64_t result) {
-    if (result == 0 && table_.IsHere(file_call_.number)) {
-      ::fcntl(table_.OpenedOf(file_call_.number)->get(), F_SETFL,
-              call_.args[2]);
-    }
-    thread_.Answer(result);
-  });
-  return true;
-}
-
 // ---- paths ------------------------------------------------------------------
 
 bool FileCalls::RequestPathState() {
@@ -417,10 +455,16 @@ bool FileCalls::RequestPathState() {
   return question.has_value();
 }
 
+// A directory in the table is installed already, and has a position.
+void FileCalls::InstallDirectories() {
+  files_.fast_path_directories().InstallDirectories(
+      thread_, IsLocal(file_call_.directory) ? -1 : file_call_.directory);
+}
+
 void FileCalls::BeforeOpen() {
+  before_open_ = files_.order().BeginFence();
   if (files_.fast_path().page() != nullptr && !RequestPathState()) {
-    files_.fast_path_directories().InstallDirectories(thread_,
-                                                      file_call_.directory);
+    InstallDirectories();
     files_.deferred().BeforeOpen();
   }
 }
@@ -435,10 +479,11 @@ bool FileCalls::OnPathCall() {
   if (RequestPathState()) {
     return false;
   }
-  files_.fast_path_directories().InstallDirectories(thread_,
-                                                    file_call_.directory);
+  InstallDirectories();
   auto found = DecodePathCall(call_, files_.names(), table_, files_.deferred());
-  if (!found) {
+  // Only in the mount can home open a file that has lost its name or mode.
+  if (!found || (file_call_.use != FileUse::kLooks && !found->is_in_mount &&
+                 files_.deferred().Any())) {
     return false;
   }
   const AccessEffects effects = EffectsOfPathCall(*found);

@@ -56,6 +56,10 @@ class FileCalls {
   [[nodiscard]] std::optional<FileTable::Selection> FilesToReturn() const;
   bool Route();
   bool OnDeferred();
+  // These hold for deferred opens too.
+  [[nodiscard]] bool IsLocal(int fd) const;
+  [[nodiscard]] bool IsInMount(int fd) const;
+  [[nodiscard]] FileTable::Opened OpenedOf(int fd) const;
   void RestartWhenAllStopped(HostPid thread);
   void SendHome();
   void ExecuteLocally();
@@ -67,15 +71,23 @@ class FileCalls {
 
   bool WaitsForOrder(AccessEffects effects);
   void ExecuteInOrder();
+  [[nodiscard]] AccessEffects EffectsOfDataCall(const Notification& call) const;
   [[nodiscard]] AccessEffects EffectsOfPathCall(const PathCall& call) const;
   void AnswerAfterFence(std::int64_t result);
 
   bool OnData();
   [[nodiscard]] bool IsWorthReturningHome() const;
   bool TryWriteBehind();
+  [[nodiscard]] bool MayMoveLocally() const;
   bool OnMove();
   void FetchOffset(int fd, std::int64_t result);
+
+  void AnswerHere(std::int64_t result);
+  bool OnList();
   bool OnFlags();
+  bool OnControl();
+  bool OnFdFlags();
+  bool OnClone();
 
   [[nodiscard]] bool WaitsForFilter(int first, int last);
   [[nodiscard]] bool CanCloseAsync() const;
@@ -85,8 +97,11 @@ class FileCalls {
   void OnCopied(int copy);
   [[nodiscard]] bool Put(const FileTable::Opened& opened, int fd);
   void OnOpened(std::int64_t result);
+  void OpenOffered(const SharedFile& file,
+                   std::function<void(FileTable::Opened)> then);
 
   bool RequestPathState();
+  void InstallDirectories();
   void BeforeOpen();
   bool OnPathCall();
   bool DeliverPathResult(RemoteAddr to, AccessEffects effects,
@@ -100,6 +115,7 @@ class FileCalls {
   supervisor::FileCall file_call_;
   Traced traced_ = Traced::kNo;
   bool is_fenced_ = false;          // a fence has been made for this call
+  AccessOrder::Fence before_open_;  // the accesses that precede an open at home
   bool has_pending_close_ = false;  // home may not have executed it yet
   WorkerThreads workers_;           // for work that may block on a file server
 };

@@ -4,12 +4,38 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <optional>
+#include <utility>
+
 #include "fs/away/file_calls.h"
 #include "fs/away/open_locally.h"
+#include "fs/order/call_effects.h"
 #include "process/kernel.h"
 #include "process/procfs/fd_info.h"
 
 namespace ssi {
+
+namespace {
+
+// Whether the fd that a call returns has FD_CLOEXEC, if the registers tell.
+std::optional<bool> SetsCloseOnExec(const Notification& call) {
+  switch (call.number) {
+    case SYS_open:
+      return (call.args[1] & O_CLOEXEC) != 0;
+    case SYS_openat:
+    case SYS_dup3:
+      return (call.args[2] & O_CLOEXEC) != 0;
+    case SYS_fcntl:
+      return static_cast<int>(call.args[1]) == F_DUPFD_CLOEXEC;
+    case SYS_dup:
+    case SYS_dup2:
+      return false;
+    default:
+      return std::nullopt;
+  }
+}
+
+}  // namespace
 
 // If the filter lets one of these fds through, the thread stops, the filter is
 // tightened, and the call restarts.
@@ -23,15 +49,24 @@ bool FileCalls::WaitsForFilter(int first, int last) {
 
 // Whether home may close the fd after the process has resumed. This is unsafe
 // if another thread could be given the fd first, or if other processes could
-// notice a lingering lock or writer (ETXTBSY).
+// notice a lingering lock. A lingering writer (ETXTBSY) is hidden like
+// write-behind, but an undo log must see the file as it was closed, and
+// in the mount that would send the next open home too.
 bool FileCalls::CanCloseAsync() const {
-  return call_.number == SYS_close && table_.IsHere(file_call_.number) &&
-         table_.StateOf(file_call_.number) != FileTable::State::kCached &&
-         (table_.StateOf(file_call_.number) == FileTable::State::kDevice ||
-          (files_.deferred().HoldsNoLocks() &&
-           (table_.FileOf(file_call_.number).flags & O_ACCMODE) == O_RDONLY)) &&
-         !table_.FileOf(file_call_.number).awaited && !thread_.IsTorn() &&
-         files_.guest().HasOneThread();
+  const int fd = file_call_.number;
+  if (call_.number != SYS_close || !table_.IsHere(fd) ||
+      table_.FileOf(fd).awaited || thread_.IsTorn() ||
+      !files_.guest().HasOneThread()) {
+    return false;
+  }
+  if (table_.StateOf(fd) != FileTable::State::kShared) {
+    return table_.StateOf(fd) == FileTable::State::kDevice;
+  }
+  const auto place = files_.names().FindOpen(table_.FileOf(fd).path, nullptr);
+  return files_.deferred().HoldsNoLocks() &&
+         (!PossibleEffects(table_, fd).releases ||
+          (place && !place->in.lookups_only && !place->in.IsInMount() &&
+           !files_.order().untrapped().releases));
 }
 
 // The home supervisor inspects the fd without waiting for the agent, so a call
@@ -65,6 +100,9 @@ bool FileCalls::OnClose() {
     change.descriptor = file_call_.number;
     thread_.Tell(change);
     has_pending_close_ = true;
+    if (PossibleEffects(table_, file_call_.number).releases) {
+      files_.order().OnWriteBehind();
+    }
     files_.deferred().OnMade(call_, file_call_, 0);
     table_.Close(file_call_.number, file_call_.other, call_.thread);
     ExecuteLocally();
@@ -128,6 +166,10 @@ void FileCalls::OnCopied(int copy) {
   table_.Leave(copy, copy);
   if (table_.IsHere(fd) && Put(table_.OpenedOf(fd), copy)) {
     table_.Copy(fd, copy);
+    table_.SetCloseOnExec(copy, copy, SetsCloseOnExec(call_));
+    if (table_.IsDirectory(copy)) {
+      files_.deferred().OnDirectory(copy);
+    }
   } else if (table_.HasPosition(fd)) {
     Leave(FileTable::File(fd), copy);  // two nodes cannot share an offset
     return;
@@ -147,13 +189,20 @@ bool FileCalls::Put(const FileTable::Opened& opened, int fd) {
 }
 
 void FileCalls::OnOpened(std::int64_t result) {
+  if (!IsRestart(result)) {
+    files_.order().EndFence(before_open_, AccessOrder::Cache::kStale);
+  }
   const auto file = files_.TakeOffer(result);
   const bool is_shared =
       file && file->version == 0 && file->device == Device::kNone;
   auto take = [this, file, is_shared, result](const FileTable::Opened& opened) {
-    if ((!is_shared || files_.MayUseDirectly(*file)) &&
-        Put(opened, static_cast<int>(result))) {
+    const auto fd = static_cast<int>(result);
+    if ((!is_shared || files_.MayUseDirectly(*file)) && Put(opened, fd)) {
       files_.Add(*file, opened);
+      table_.SetCloseOnExec(fd, fd, SetsCloseOnExec(call_));
+      if (table_.IsDirectory(fd)) {
+        files_.deferred().OnDirectory(fd);
+      }
     }
     // Another thread may have written the file and begun to close it.
     if (is_shared && !files_.guest().HasOneThread() &&
@@ -168,16 +217,39 @@ void FileCalls::OnOpened(std::int64_t result) {
   files_.fast_path().CountMissed(is_shared ? kCostOfOpen : 0);
   if (!file || (is_shared && files_.guest().IsSizeLimited())) {
     thread_.Answer(result);
-  } else if (file->version != 0) {
-    take(files_.OpenCached(*file));
-  } else if (!is_shared || !AnyMayBlock(files_.directories())) {
-    take(OpenLocally(files_.directories(), *file));
+  } else {
+    OpenOffered(*file, take);
+  }
+}
+
+// The guest can resolve paths from a directory, so that must be confined.
+void FileCalls::OpenOffered(const SharedFile& file,
+                            std::function<void(FileTable::Opened)> then) {
+  const SharedDirectories& directories = files_.directories();
+  const bool may_block =
+      file.device == Device::kNone && AnyMayBlock(directories);
+  if (file.version != 0) {
+    then(files_.OpenCached(file));
+  } else if ((file.flags & O_DIRECTORY) != 0) {
+    const FastPathDirectories& confined = files_.fast_path_directories();
+    if (!confined.AreInstalled()) {
+      then(nullptr);
+      return;
+    }
+    RunMaybeBlocking<FileTable::Opened>(
+        may_block, workers_,
+        [tree = confined.confined_tree(), file] {
+          return AtPosition(tree->Open(file.path, file.inode), file);
+        },
+        std::move(then));
+  } else if (!may_block) {
+    then(OpenLocally(directories, file));
   } else {
     workers_.Run<FileTable::Opened>(
-        [directories = files_.directories(), file] {
-          return OpenAllLocally(directories, {&*file, 1})[0];
+        [directories, file] {
+          return OpenAllLocally(directories, {&file, 1})[0];
         },
-        take);
+        std::move(then));
   }
 }
 

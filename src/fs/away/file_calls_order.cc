@@ -36,9 +36,24 @@ bool FileCalls::WaitsForOrder(AccessEffects effects) {
   return true;
 }
 
+// The table knows neither deferred opens nor the source of FICLONE.
+AccessEffects FileCalls::EffectsOfDataCall(const Notification& call) const {
+  using supervisor::FileUse;
+  const auto does = supervisor::FileCallOf(call.number, call.args);
+  const DeferredOpens& deferred = files_.deferred();
+  const bool is_unknown = call.number == SYS_ioctl ||
+                          deferred.AreaOf(does.number) == Area::kMount ||
+                          deferred.AreaOf(does.other) == Area::kMount;
+  const bool only_reads =
+      does.use == FileUse::kReads || does.use == FileUse::kSeeks;
+  return EffectsOf(table_, call.number, call.args) |
+         AccessEffects{.acquires = is_unknown && does.use != FileUse::kWrites,
+                       .releases = is_unknown && !only_reads};
+}
+
 // Executes a call on local fds.
 void FileCalls::ExecuteInOrder() {
-  const AccessEffects effects = EffectsOf(table_, call_.number, call_.args);
+  const AccessEffects effects = EffectsOfDataCall(call_);
   if (WaitsForOrder(effects)) {
     return;
   }
@@ -60,12 +75,12 @@ bool FileCalls::MayRunTraced(const Notification& call) {
   const bool is_cleared =
       std::exchange(traced_, Traced::kNo) == Traced::kCleared &&
       call.number == call_.number && call.args == call_.args;
-  if (files_.deferred().IsFile(fd)) {
+  if (files_.deferred().AreaOf(fd) == Area::kStatic) {
     return true;
   }
-  const AccessEffects effects = EffectsOf(table_, call.number, call.args);
+  const AccessEffects effects = EffectsOfDataCall(call);
   const AccessOrder& order = files_.order();
-  if (!table_.IsHere(fd) ||
+  if (!IsLocal(fd) ||
       (!is_cleared && (order.NeedsFence(effects) ||
                        (effects.acquires && order.untrapped().reads_cache) ||
                        files_.fast_path().WantsToSee(call)))) {

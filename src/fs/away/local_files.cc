@@ -81,7 +81,9 @@ Result<LocalFiles::Entry> LocalFiles::MakeEntry(const MappedFile& file) {
     if (itself) {
       return Entry{Source::kSameFile, *std::move(itself)};
     }
-    if (file.check != FileCheck::kTimes) {
+    // The mount also shows file systems that this node does not offer.
+    if (file.check != FileCheck::kTimes &&
+        !InnermostDirectory(coherent, file.path)->IsInMount()) {
       // Home relies on this node mapping the file itself, not a copy.
       return Fail(itself.error().code,
                   "cannot open a mapped file in a shared directory: {}",

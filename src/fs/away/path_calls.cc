@@ -46,6 +46,8 @@ class PathCallDecoder {
   }
   [[nodiscard]] std::optional<Place> Name(int directory,
                                           std::size_t path) const;
+  [[nodiscard]] std::optional<Place> Resolve(int directory,
+                                             std::string path) const;
   // For an *at call, whose directory fd argument precedes the path.
   [[nodiscard]] std::optional<Place> PathAt(std::size_t directory) const {
     return Name(static_cast<int>(Arg(directory)), directory + 1);
@@ -64,6 +66,7 @@ class PathCallDecoder {
     call.waits = place->in.waits;
     call.lookups_only = place->in.lookups_only;
     call.is_static = place->in.is_static;
+    call.is_in_mount = place->in.IsInMount();
     call.has_path = !place->at.path.empty();
     call.to = RemoteAddr{to};
     call.make = [place = *std::move(place), make = std::move(make)] {
@@ -96,15 +99,27 @@ class PathCallDecoder {
 std::optional<Place> PathCallDecoder::Name(int directory,
                                            std::size_t path) const {
   auto text = Text(path);
-  return text ? names_.Find(directory, *std::move(text)) : std::nullopt;
+  return text ? Resolve(directory, *std::move(text)) : std::nullopt;
+}
+
+std::optional<Place> PathCallDecoder::Resolve(int directory,
+                                              std::string path) const {
+  if (path.empty() || path[0] == '/' ||
+      deferred_.AreaOf(directory) == Area::kNone) {
+    return names_.Find(directory, std::move(path));
+  }
+  auto place = File(directory);
+  if (place) {
+    place->at.path = std::move(path);
+  }
+  return place;
 }
 
 std::optional<Place> PathCallDecoder::File(int fd) const {
   if (fd < 0) {
     return std::nullopt;  // AT_FDCWD is no fd for fstat, fchmod and the like
   }
-  if (const auto found =
-          deferred_.IsFile(fd) ? deferred_.Find(fd) : std::nullopt) {
+  if (const auto found = deferred_.Find(fd)) {
     return names_.FindOpen(found->file.path, found->opened);
   }
   if (!files_.IsHere(fd)) {
@@ -120,7 +135,7 @@ std::optional<Place> PathCallDecoder::PathOrFd(std::uint64_t flags) const {
   if (path && path->empty() && (flags & AT_EMPTY_PATH) != 0) {
     return File(static_cast<int>(Arg(0)));
   }
-  return path ? names_.Find(static_cast<int>(Arg(0)), *std::move(path))
+  return path ? Resolve(static_cast<int>(Arg(0)), *std::move(path))
               : std::nullopt;
 }
 
@@ -290,10 +305,11 @@ std::optional<PathCall> PathCallDecoder::Find() const {
     case SYS_symlinkat:
       return FindSymlink();
     case SYS_ftruncate:
-      return Use(files_.IsHere(fd) ? File(fd) : std::nullopt,
-                 [size = Arg(1)](const Place& at) {
-                   return names::ChangeSize(at, static_cast<off_t>(size));
-                 });
+      return Use(
+          files_.IsHere(fd) || deferred_.IsFile(fd) ? File(fd) : std::nullopt,
+          [size = Arg(1)](const Place& at) {
+            return names::ChangeSize(at, static_cast<off_t>(size));
+          });
     default:
       return std::nullopt;
   }

@@ -34,6 +34,7 @@ struct PathCall {
   bool waits = true;
   bool lookups_only = false;  // see SharedFileSystem::lookups_only
   bool is_static = false;
+  bool is_in_mount = false;
   bool has_path = true;  // otherwise it is about an open file
 };
 

@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdio>
 #include <span>
 #include <utility>
 
@@ -59,6 +60,11 @@ Made In(const Place& place, Change change) {
               : Refused(name.error());
 }
 
+// A subvolume has a device of its own, except in the mount.
+bool HasKnownDevice(const Place& place, dev_t device) {
+  return device == place.in.device || place.in.IsInMount();
+}
+
 // Gives a file's owner as the process sees it. Returns false if it is unknown.
 bool TranslateOwner(const Place& place, uid_t& user, gid_t& group) {
   if (!place.in.hides_other_ids) {
@@ -74,10 +80,12 @@ bool TranslateOwner(const Place& place, uid_t& user, gid_t& group) {
 Made Stat(const Place& place, int how) {
   return With(place, how, [&place](int file) -> Made {
     struct stat info {};
-    // A subvolume has a device of its own.
-    if (::fstat(file, &info) != 0 || info.st_dev != place.in.device ||
+    if (::fstat(file, &info) != 0 || !HasKnownDevice(place, info.st_dev) ||
         !TranslateOwner(place, info.st_uid, info.st_gid)) {
       return std::nullopt;
+    }
+    if (place.in.IsInMount()) {
+      place.in.view.Show(info);
     }
     info.st_dev = place.in.home_device;
     return Made({0, BytesOf(info)});
@@ -87,10 +95,18 @@ Made Stat(const Place& place, int how) {
 Made Statx(const Place& place, int how, int flags, unsigned mask) {
   return With(place, how, [&](int file) -> Made {
     struct statx info {};
-    if (::statx(file, "", AT_EMPTY_PATH | flags, mask, &info) != 0 ||
-        ::makedev(info.stx_dev_major, info.stx_dev_minor) != place.in.device ||
+    if (::statx(file, "", AT_EMPTY_PATH | flags, mask, &info) != 0) {
+      return std::nullopt;
+    }
+    const dev_t device = ::makedev(info.stx_dev_major, info.stx_dev_minor);
+    // In a ConfinedTree each shared directory is the root of a mount.
+    const bool is_root = (info.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+    if (!HasKnownDevice(place, device) || (is_root && !place.in.IsInMount()) ||
         !TranslateOwner(place, info.stx_uid, info.stx_gid)) {
       return std::nullopt;
+    }
+    if (place.in.IsInMount()) {
+      place.in.view.Show(info, device);
     }
     info.stx_dev_major = ::major(place.in.home_device);
     info.stx_dev_minor = ::minor(place.in.home_device);
@@ -107,7 +123,7 @@ Made CheckAccess(const Place& place, int how, int mode, int flags) {
 }
 
 Made ReadLink(const Place& place, std::size_t most) {
-  return With(place, O_NOFOLLOW, [most](int file) -> Made {
+  return With(place, O_NOFOLLOW, [&place, most](int file) -> Made {
     struct stat info {};
     if (::fstat(file, &info) != 0) {
       return std::nullopt;
@@ -118,7 +134,8 @@ Made ReadLink(const Place& place, std::size_t most) {
     std::vector<std::byte> text(std::min<std::size_t>(most, PATH_MAX));
     const ssize_t size = ::readlinkat(
         file, "", reinterpret_cast<char*>(text.data()), text.size());
-    if (size < 0) {
+    // The mount rewrites an absolute target.
+    if (size <= 0 || (place.in.IsInMount() && text[0] == std::byte{'/'})) {
       return std::nullopt;
     }
     text.resize(static_cast<std::size_t>(size));
@@ -134,6 +151,10 @@ Made GetAttribute(const Place& place, int how, const std::string& name,
     struct stat info {};
     if (::fstat(file, &info) != 0 || S_ISLNK(info.st_mode)) {
       return std::nullopt;
+    }
+    if (place.in.IsInMount()) {  // it has none, but home may label its files
+      return name.starts_with("security.") ? std::nullopt
+                                           : Made({-EOPNOTSUPP, {}});
     }
     std::vector<std::byte> value(std::min<std::size_t>(size, XATTR_SIZE_MAX));
     const ssize_t found =
@@ -181,6 +202,8 @@ Made ChangeSize(const Place& place, off_t size) {
 
 Made MakeDirectory(const Place& place, mode_t mode, mode_t mask) {
   // Not mode & ~mask: a directory's default ACL overrides the umask (acl(5)).
+  // The mount applies the umask first.
+  mode = place.in.IsInMount() ? mode & ~mask : mode;
   return In(place, [=](int directory, const char* name) {
     const mode_t mine = ::umask(mask);
     const int result = ::mkdirat(directory, name, mode);
@@ -204,6 +227,18 @@ Made MakeLink(const Place& place, const std::string& target) {
 }
 
 Made Rename(const Place& from, const Place& to, unsigned flags) {
+  // The mount must see a directory's new name, since it finds files by their
+  // paths.
+  const auto is_no_directory = [](int file) -> Made {
+    struct stat info {};
+    return ::fstat(file, &info) == 0 && !S_ISDIR(info.st_mode) ? Made({0, {}})
+                                                               : std::nullopt;
+  };
+  if (from.in.mount_prefix != to.in.mount_prefix ||
+      (from.in.IsInMount() && ((flags & ~unsigned{RENAME_NOREPLACE}) != 0 ||
+                               !With(from, O_NOFOLLOW, is_no_directory)))) {
+    return std::nullopt;
+  }
   auto target = OpenParent(to.at);
   if (!target) {
     // The kernel would report an error in the source path first.

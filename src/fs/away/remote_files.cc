@@ -41,7 +41,7 @@ RemoteFiles::RemoteFiles(Loop& loop, GuestProcessInterface& guest,
       mapper_(guest, table_),
       fast_path_(guest,
                  [this](fast_path::Page& page) {
-                   table_.MirrorTo(page.files, page.is_static);
+                   table_.MirrorTo(page.files, page.areas);
                    order_.MirrorTo(page.order);
                    fast_path_directories_.OnOpen(page);
                    deferred_.OnOpen(page);
@@ -129,10 +129,9 @@ void RemoteFiles::Add(const SharedFile& file, FileTable::Opened opened) {
       guest_.sandbox().written_directories().insert(directory.path);
     }
   }
-  table_.Add(file, std::move(opened),
-             IsInChannel(directories_, file.path)
-                 ? FileTable::Contents::kMayChange
-                 : FileTable::Contents::kStatic);
+  table_.Add(file, std::move(opened), AreaOf(directories_, file.path),
+             (file.flags & O_DIRECTORY) != 0 ? FileTable::Type::kDirectory
+                                             : FileTable::Type::kFile);
   fences_.Update();
 }
 
@@ -198,7 +197,6 @@ std::vector<SharedFile> RemoteFiles::Describe() const {
   std::vector<SharedFile> files;
   for (int fd : table_.Files()) {
     SharedFile& file = files.emplace_back(table_.FileOf(fd));
-    file.flags = ::fcntl(table_.OpenedOf(fd)->get(), F_GETFL);
     file.position = table_.HasPosition(fd) ? PositionOf(fd).position : 0;
   }
   return files;

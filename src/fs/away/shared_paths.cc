@@ -47,18 +47,19 @@ std::optional<SharedPaths::Place> SharedPaths::FindFromRoot(
 
 std::optional<SharedPaths::Place> SharedPaths::FindFrom(
     const Directory& directory, std::string path) const {
-  auto root = std::ranges::find_if(roots_, [&directory](const Root& one) {
-    return one.directory.mount == directory.mount;
-  });
+  const auto may_contain = [&directory](const Root& one) {
+    return one.directory.mount == directory.mount &&
+           one.directory.is_in_mount == directory.is_in_mount;
+  };
+  auto root = std::ranges::find_if(roots_, may_contain);
   if (root == roots_.end()) {
     return std::nullopt;
   }
   Place place{{directory.opened, std::move(path)}, root->in};
   // The directory may be in any root of that mount.
-  place.in.is_static =
-      std::ranges::all_of(roots_, [&directory](const Root& one) {
-        return one.directory.mount != directory.mount || one.in.is_static;
-      });
+  place.in.is_static = std::ranges::all_of(roots_, [&](const Root& one) {
+    return !may_contain(one) || one.in.is_static;
+  });
   return place;
 }
 
@@ -83,7 +84,7 @@ std::optional<SharedPaths::Place> SharedPaths::Find(int directory,
     return FindFrom(from->second, std::move(path));
   }
   const std::string base_path = NameOf(*from->second.opened);
-  auto place = base_path.ends_with(" (deleted)")
+  auto place = base_path.ends_with(" (deleted)") || from->second.is_in_mount
                    ? std::nullopt
                    : FindFromRoot(base_path + "/" + path);
   if (place) {
@@ -101,13 +102,16 @@ std::optional<SharedPaths::Place> SharedPaths::FindOpen(
              : std::optional(Place{{std::move(file), ""}, root->in});
 }
 
-bool SharedPaths::IsWorkingDirectoryStatic() const {
-  const auto working = directories_.find(AT_FDCWD);
-  return working != directories_.end() &&
-         std::ranges::any_of(roots_, [path = NameOf(*working->second.opened)](
-                                         const Root& root) {
-           return root.in.is_static && IsInOrBelow(path, root.path);
-         });
+Area SharedPaths::AreaOfDirectory(int fd) const {
+  const Directory& directory = directories_.at(fd);
+  if (directory.is_in_mount) {
+    return Area::kMount;
+  }
+  const bool is_static = std::ranges::any_of(
+      roots_, [path = NameOf(*directory.opened)](const Root& root) {
+        return root.in.is_static && IsInOrBelow(path, root.path);
+      });
+  return is_static ? Area::kStatic : Area::kChannel;
 }
 
 const SharedPaths::Root* SharedPaths::RootAt(const std::string& path) const {
@@ -137,52 +141,55 @@ std::optional<std::uint64_t> SharedPaths::BeginQuery(
 std::optional<SharedPaths::Directory> SharedPaths::Open(
     const SharedDirectories& directories,
     const wire::OpenDirectory& directory) {
-  if (!MayBeShared(directories, directory.path())) {
+  const SharedDirectory* innermost =
+      InnermostDirectory(directories, directory.path());
+  if (innermost == nullptr) {
     return std::nullopt;
   }
-  auto opened = ssi::Open(directory.path(), O_PATH | O_DIRECTORY | O_NOFOLLOW);
+  auto opened = ssi::Open(innermost->LocalPathOf(directory.path()),
+                          O_PATH | O_DIRECTORY | O_NOFOLLOW);
   auto look = opened ? StatFile(opened->get())
                      : Result<FileStat>(std::unexpected(opened.error()));
   const SharedDirectory* in =
       look ? FindDirectory(directories, directory.path(), look->mount)
            : nullptr;
-  if (in == nullptr || look->inode != directory.inode()) {
+  if (in == nullptr || in->InodeAtHome(*look) != directory.inode()) {
     return std::nullopt;
   }
   return Directory{std::make_shared<const UniqueFd>(*std::move(opened)),
-                   look->mount};
+                   look->mount, in->IsInMount()};
 }
 
 std::optional<SharedPaths::Opened> SharedPaths::Open(
     const SharedDirectories& directories, const wire::Names& names) {
+  // In the mount it is this node's credentials that count, also for home.
   const auto status = ReadFile("/proc/self/status");
-  if (!status || !HasSameFileAccess(*status, names.rights())) {
-    return std::nullopt;
-  }
+  const bool has_same_access =
+      status && HasSameFileAccess(*status, names.rights());
   Opened opened;
   opened.umask = names.umask();
   opened.working = names.working();
   for (const auto& there : names.roots()) {
-    auto here =
-        std::ranges::find_if(directories, [&there](const auto& directory) {
-          const bool is_static =
-              there.is_static() || (there.read_only() && directory.read_only);
-          return directory.path == there.path() &&
-                 (!directory.shows_late || is_static);
-        });
-    auto directory = here == directories.end()
-                         ? Result<UniqueFd>(Fail(ErrorCode::kUnsupported, ""))
-                         : ssi::Open(here->path, O_PATH | O_DIRECTORY);
-    if (directory) {
-      opened.roots.push_back(
-          {here->path,
-           {std::make_shared<const UniqueFd>(*std::move(directory)),
-            here->mount},
-           {here->device, there.device(), there.mount(), here->waits,
-            here->shows_late || names.lookups_only(),
-            there.is_static() || (there.read_only() && here->read_only),
-            names.hides_other_ids()},
-           there.has_fixed_path()});
+    for (const SharedDirectory& here : directories) {
+      const bool is_static =
+          there.is_static() || (there.read_only() && here.read_only);
+      const bool is_usable =
+          here.IsInMount() ? DirectoryOf(here.mount_prefix) == there.path()
+                           : has_same_access && here.path == there.path() &&
+                                 (!here.shows_late || is_static);
+      auto directory = is_usable ? ssi::Open(here.LocalPathOf(here.path),
+                                             O_PATH | O_DIRECTORY)
+                                 : Fail(ErrorCode::kUnsupported, "");
+      if (directory) {
+        opened.roots.push_back(
+            {here.path,
+             {std::make_shared<const UniqueFd>(*std::move(directory)),
+              here.mount, here.IsInMount()},
+             {here.device, there.device(), there.mount(), here.waits,
+              here.shows_late || names.lookups_only(), is_static,
+              names.hides_other_ids(), here.mount_prefix, here.view()},
+             there.has_fixed_path()});
+      }
     }
   }
   for (const auto& directory : names.directories()) {

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "base/unique_fd.h"
+#include "fs/file_state.h"
 #include "fs/shared/beneath.h"
 #include "fs/shared/shared_directories.h"
 #include "proto/session.pb.h"
@@ -34,6 +35,11 @@ struct SharedFileSystem {
   bool is_static = false;
   // The process sees only its own user and group.
   bool hides_other_ids = false;
+  // As in SharedDirectory.
+  std::string mount_prefix{};
+  mfs::MountView view{};
+
+  [[nodiscard]] bool IsInMount() const { return !mount_prefix.empty(); }
 };
 
 // The home side is fs/home/path_state.h. Lookups are confined to the
@@ -60,7 +66,10 @@ class SharedPaths {
     return state_ == State::kKnown && changes_ == 0;
   }
   [[nodiscard]] mode_t umask() const { return umask_; }
-  [[nodiscard]] bool IsWorkingDirectoryStatic() const;
+  // The working directory's path if it is outside all roots, else "".
+  [[nodiscard]] const std::string& working_outside() const { return working_; }
+  // For a directory that FindOpenDirectory finds.
+  [[nodiscard]] Area AreaOfDirectory(int fd) const;
 
   // ---- state reported by home ----
   // Returns a request id if the state should be requested from home now.
@@ -68,6 +77,7 @@ class SharedPaths {
   struct Directory {
     std::shared_ptr<const UniqueFd> opened;
     std::uint64_t mount = 0;  // mount id on this node
+    bool is_in_mount = false;
   };
   struct Root {
     std::string path;

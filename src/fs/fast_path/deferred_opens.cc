@@ -1,6 +1,7 @@
 #include "fs/fast_path/deferred_opens.h"
 
 #include <fcntl.h>
+#include <linux/fs.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
@@ -10,9 +11,12 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <ranges>
 
 #include <spdlog/spdlog.h>
 
+#include "fs/order/channels.h"
+#include "process/descriptors/file_descriptions.h"
 #include "process/kernel.h"
 #include "process/procfs/fd_info.h"
 #include "proto/message.h"
@@ -34,10 +38,11 @@ bool IsFollowed(const Notification& made, supervisor::FileUse use) {
          use == FileUse::kOpens || use == FileUse::kCopies ||
          use == FileUse::kMaps || use == FileUse::kMoves ||
          use == FileUse::kSetsFlags || call == SYS_close ||
-         call == SYS_getdents64 || call == SYS_getcwd ||
+         use == FileUse::kLists || call == SYS_getcwd ||
          (call == SYS_fcntl && use == FileUse::kAtHome) ||
          (call == SYS_ioctl &&
-          (made.args[1] == TCGETS || made.args[1] == FIOCLEX));
+          (made.args[1] == TCGETS || made.args[1] == FIOCLEX ||
+           made.args[1] == FICLONE));
 }
 
 }  // namespace
@@ -99,10 +104,18 @@ void DeferredOpens::OnTick(std::uint32_t opened) {
     timer_.Start(kLongestDeferral,
                  [this, now = page_->opened] { OnTick(now); });
   }
-  // A process that keeps opening files is likely to close them soon.
+  // A process that keeps opening files is likely to close them soon. In the
+  // mount only /proc/PID/fd at home waits for the replay, which is slow.
+  constexpr int kMaxBusyTicks = 2;
+  constexpr int kMaxBusyTicksInMount = 50;
+  const bool has_static = std::ranges::any_of(
+      std::views::iota(0, fast_path::kFirstReservedFd),
+      [this](int fd) { return AreaOf(fd) == Area::kStatic; });
   const bool is_busy = page_->opened != opened;
   busy_ticks_ = is_busy && Any() ? busy_ticks_ + 1 : 0;
-  if (!IsReplaying() && Any() && (!is_busy || busy_ticks_ > 2)) {
+  if (!IsReplaying() && Any() &&
+      (!is_busy ||
+       busy_ticks_ > (has_static ? kMaxBusyTicks : kMaxBusyTicksInMount))) {
     busy_ticks_ = 0;
     hooks_.is_due();
   }
@@ -150,9 +163,22 @@ void DeferredOpens::InvalidateFds() {
 
 // ---- files ------------------------------------------------------------------
 
+void DeferredOpens::OnDirectory(int fd) {
+  if (page_ != nullptr && fd < fast_path::kFirstReservedFd) {
+    page_->fd_slots[fd] = FdSlot::kDirectory;
+  }
+}
+
+Area DeferredOpens::AreaOf(int fd) const {
+  if (!MayBeAny() || fd < 0 || fd >= fast_path::kFirstReservedFd ||
+      !fast_path::IsDeferred(page_->fd_slots[fd])) {
+    return Area::kNone;
+  }
+  return page_->areas[fd] == Area::kMount ? Area::kMount : Area::kStatic;
+}
+
 bool DeferredOpens::IsFile(int fd) const {
-  return MayBeAny() && 0 <= fd && fd < fast_path::kFirstReservedFd &&
-         page_->fd_slots[fd] == FdSlot::kDeferredFile;
+  return Has(fd) && page_->fd_slots[fd] == FdSlot::kDeferredFile;
 }
 
 bool DeferredOpens::Any() const {
@@ -161,6 +187,10 @@ bool DeferredOpens::Any() const {
 }
 
 std::optional<DeferredOpens::Found> DeferredOpens::Find(int fd) const {
+  return Has(fd) ? Inspect(fd) : std::nullopt;
+}
+
+std::optional<DeferredOpens::Found> DeferredOpens::Inspect(int fd) const {
   const FdInfo info = FdInfo::Read(guest_.pid(), fd);
   const auto process = PidFdOpen(Raw(guest_.pid()));
   auto file = info.IsOpen() && process
@@ -173,13 +203,28 @@ std::optional<DeferredOpens::Found> DeferredOpens::Find(int fd) const {
   if (!named) {
     return std::nullopt;
   }
-  Found found{std::make_shared<const UniqueFd>(*std::move(file)), {}};
+  const SharedDirectory& directory = named->root->directory;
+  Found found{
+      std::make_shared<const UniqueFd>(*std::move(file)), {}, &directory};
   found.file.fds = {fd};
   found.file.path = std::move(named->path);
-  found.file.inode = info.inode.value_or(0);
+  found.file.inode =
+      directory.IsInMount()
+          ? directory.InodeAtHome(
+                StatFile(found.opened->get()).value_or(FileStat()))
+          : info.inode.value_or(0);
   found.file.flags = info.flags;
   found.file.position = info.position;
   return found;
+}
+
+std::optional<int> DeferredOpens::OriginalOf(int fd) const {
+  const auto original = std::ranges::find_if(replaying_, [&](const auto&
+                                                                 entry) {
+    return MayShareDescription({guest_.pid(), entry.first}, {guest_.pid(), fd});
+  });
+  return original != replaying_.end() ? std::optional(original->first)
+                                      : std::nullopt;
 }
 
 void DeferredOpens::Tell() {
@@ -189,8 +234,10 @@ void DeferredOpens::Tell() {
       continue;
     }
     page_->fd_slots[at] = FdSlot::kTaken;
-    if (auto found = Find(at)) {
-      replaying_[at] = {*std::move(found), slot == FdSlot::kDeferredDirectory};
+    if (auto found = Inspect(at)) {
+      PendingOpen pending{*std::move(found), slot == FdSlot::kDeferredDirectory,
+                          OriginalOf(at)};
+      replaying_[at] = std::move(pending);
     }
   }
   if (IsReplaying()) {
@@ -203,14 +250,20 @@ void DeferredOpens::Send() {
   for (const auto& [fd, one] : replaying_) {
     auto& file = *opened.add_files();
     file.set_number(fd);
-    if (one.how == Try::kNothing) {
+    const SharedFile& found = one.found.file;
+    if (one.copy_of) {
+      file.set_copy_of(*one.copy_of);
+      file.set_flags(found.flags & O_CLOEXEC);
+    } else if (one.how == Try::kNothing) {
       file.set_path("/");
-      file.set_flags(O_PATH | (one.found.file.flags & O_CLOEXEC));
+      file.set_flags(O_PATH | (found.flags & O_CLOEXEC));
     } else {
-      file.set_path(one.found.file.path);
-      file.set_flags(one.found.file.flags);
-      file.set_inode(one.found.file.inode);
-      file.set_position(one.found.file.position);
+      file.set_path(one.parked
+                        ? one.parked->PathIn(one.found.directory->mount_prefix)
+                        : found.path);
+      file.set_flags(found.flags);
+      file.set_inode(found.inode);
+      file.set_position(found.position);
     }
   }
   if (const auto bytes = proto::EncodeMessage(opened)) {
@@ -226,10 +279,20 @@ void DeferredOpens::Take(int fd, const PendingOpen& told) {
         "guest: descriptor {} is lost: {} disappeared before the home node "
         "could open it",
         fd, file.path);
-  } else if (told.is_directory) {
-    page_->fd_slots[fd] = FdSlot::kDirectory;
+    return;
+  }
+  if (told.copy_of && table_.IsHere(*told.copy_of)) {
+    table_.Copy(*told.copy_of, fd);
+  } else if (told.copy_of || (told.parked && (file.flags & O_APPEND) != 0)) {
+    return;  // the file host may have taken the description, and changes it
   } else {
-    table_.Add(file, told.found.opened, FileTable::Contents::kStatic);
+    table_.Add(file, told.found.opened, ssi::AreaOf(*told.found.directory),
+               told.is_directory ? FileTable::Type::kDirectory
+                                 : FileTable::Type::kFile);
+  }
+  table_.SetCloseOnExec(fd, fd, (told.found.file.flags & O_CLOEXEC) != 0);
+  if (told.is_directory) {
+    OnDirectory(fd);
   }
 }
 
@@ -246,22 +309,30 @@ void DeferredOpens::OnReplayed(const wire::OpenedThere& failed) {
     }
     return is_over;
   });
-  if (IsReplaying()) {
-    TryAgain();
-  } else {
+  if (!IsReplaying()) {
     hooks_.told();
+    return;
   }
-}
-
-void DeferredOpens::TryAgain() {
   for (auto& [fd, one] : replaying_) {
-    auto now = one.how == Try::kByPath ? Find(fd) : std::nullopt;
-    const bool is_renamed = now && now->file.path != one.found.file.path &&
-                            !now->file.path.ends_with(" (deleted)");
-    one.how = is_renamed ? Try::kByNewPath : Try::kNothing;
-    one.found = is_renamed ? *std::move(now) : one.found;
+    ChooseNextTry(fd, one);
   }
   Send();
+}
+
+void DeferredOpens::ChooseNextTry(int fd, PendingOpen& one) {
+  auto now = one.how == Try::kByPath ? Inspect(fd) : std::nullopt;
+  if (now && now->file.path != one.found.file.path &&
+      !now->file.path.ends_with(" (deleted)")) {
+    one.how = Try::kByNewPath;
+    one.found = *std::move(now);
+    return;
+  }
+  const bool may_park =
+      one.how < Try::kByToken && one.found.directory->IsInMount();
+  one.parked = may_park
+                   ? ParkedFile::Park(loop_, one.found.opened).value_or(nullptr)
+                   : nullptr;
+  one.how = one.parked ? Try::kByToken : Try::kNothing;
 }
 
 }  // namespace ssi

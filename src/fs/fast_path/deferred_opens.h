@@ -14,6 +14,7 @@
 #include "fs/away/guest_interfaces.h"
 #include "fs/fast_path/fast_path_directories.h"
 #include "fs/file_table.h"
+#include "fs/shared/parked_file.h"
 #include "proto/session.pb.h"
 #include "supervisor/file_use.h"
 
@@ -28,8 +29,9 @@ namespace ssi {
 // the tracking. The guest must be single-threaded, since another thread could
 // be given the same fd.
 //
-// Only files in static directories are opened this way. If such a file is
-// removed anyway, its fd fails with EBADF; it never refers to another file.
+// Two kinds of files are opened this way. If one in a static directory is
+// removed anyway, its fd fails with EBADF; it never refers to another file. One
+// of this node's own under `ssictl mount` needs no name (ParkedFile).
 //
 // Owner:   the guest's RemoteFiles.
 // Threads: event loop thread only.
@@ -42,7 +44,8 @@ class DeferredOpens {
   };
   DeferredOpens(Loop& loop, GuestProcessInterface& guest, FileTable& table,
                 const FastPathDirectories& names, Hooks hooks)
-      : guest_(guest),
+      : loop_(loop),
+        guest_(guest),
         table_(table),
         names_(names),
         hooks_(std::move(hooks)),
@@ -60,6 +63,8 @@ class DeferredOpens {
   void OnMade(const Notification& call, const supervisor::FileCall& does,
               std::int64_t result);
   void InvalidateFds();
+  // Called when the table has a new directory, after OnMade.
+  void OnDirectory(int fd);
   // True if home reported no file locks, and the process has made no call since
   // that could take one.
   [[nodiscard]] bool HoldsNoLocks() const {
@@ -67,6 +72,9 @@ class DeferredOpens {
   }
 
   // ---- files ----
+  // Area::kNone unless the fd is that of a deferred open.
+  [[nodiscard]] Area AreaOf(int fd) const;
+  [[nodiscard]] bool Has(int fd) const { return AreaOf(fd) != Area::kNone; }
   [[nodiscard]] bool IsFile(int fd) const;
   // Whether deferred opens may exist now or by the time all threads are
   // stopped.
@@ -77,6 +85,7 @@ class DeferredOpens {
   struct Found {
     FileTable::Opened opened;
     SharedFile file;
+    const SharedDirectory* directory = nullptr;
   };
   // These two require that no thread is running.
   [[nodiscard]] std::optional<Found> Find(int fd) const;
@@ -87,18 +96,23 @@ class DeferredOpens {
  private:
   enum class UsedFdsState : std::uint8_t { kUnknown, kAsked, kRefused, kKnown };
   // How home is asked to open the file. kNothing only occupies the fd.
-  enum class Try : std::uint8_t { kByPath, kByNewPath, kNothing };
+  enum class Try : std::uint8_t { kByPath, kByNewPath, kByToken, kNothing };
   struct PendingOpen {
     Found found;
     bool is_directory = false;
+    std::optional<int> copy_of{};  // a lower fd with the same description
     Try how = Try::kByPath;
+    std::unique_ptr<ParkedFile> parked{};  // for kByToken
   };
   void Allow();
   void OnTick(std::uint32_t opened);
+  [[nodiscard]] std::optional<Found> Inspect(int fd) const;
+  [[nodiscard]] std::optional<int> OriginalOf(int fd) const;
   void Send();
   void Take(int fd, const PendingOpen& told);
-  void TryAgain();
+  void ChooseNextTry(int fd, PendingOpen& one);
 
+  Loop& loop_;
   GuestProcessInterface& guest_;
   FileTable& table_;
   const FastPathDirectories& names_;

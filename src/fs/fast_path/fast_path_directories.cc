@@ -13,6 +13,7 @@
 #include <spdlog/spdlog.h>
 
 #include "fs/away/path_calls.h"
+#include "fs/order/channels.h"
 #include "process/memory/memory.h"
 
 namespace ssi {
@@ -59,8 +60,11 @@ void FastPathDirectories::CreateTree() {
     return;
   }
   state_ = State::kMaking;
+  // Covering a mount point may block on its file server.
   RunMaybeBlocking<Made>(
-      AnyMayBlock(directories_), workers_,
+      AnyMayBlock(directories_) ||
+          std::ranges::any_of(directories_, &SharedDirectory::IsInMount),
+      workers_,
       [directories = directories_]() -> Made {
         auto made = ConfinedTree::Make(directories);
         if (!made) {
@@ -93,12 +97,16 @@ bool FastPathDirectories::InstallRoots(GuestThreadInterface& thread) {
              place->in.home_device,
              place->in.home_mount,
              static_cast<std::uint32_t>(path.size()),
+             0,
              place->has_fixed_path,
-             place->in.is_static,
+             AreaOf(root.directory),
              {}};
+    if (root.directory.IsInMount()) {
+      page_->node = root.directory.view().node;
+    }
     std::ranges::copy(path, std::begin(shown.path));
     for (fast_path::Root& other : roots.first(roots_++)) {
-      if (other.device == shown.device &&
+      if (other.home_device == shown.home_device &&
           other.home_mount != shown.home_mount) {
         other.home_mount = 0;
       }
@@ -119,8 +127,9 @@ bool FastPathDirectories::Give(GuestThreadInterface& thread, int directory,
     confined_[directory] = {outside, nullptr};
     RunMaybeBlocking<Opened>(
         place->in.waits, workers_,
-        [confined_tree = confined_tree_, outside]() -> Opened {
-          auto opened = confined_tree->Open(*outside);
+        [confined_tree = confined_tree_, outside,
+         prefix = place->in.mount_prefix]() -> Opened {
+          auto opened = confined_tree->Open(*outside, prefix);
           return opened ? std::make_shared<const UniqueFd>(*std::move(opened))
                         : nullptr;
         },
@@ -138,6 +147,19 @@ bool FastPathDirectories::Give(GuestThreadInterface& thread, int directory,
   return given;
 }
 
+void FastPathDirectories::ShowWayFromWorkingDirectory() {
+  const std::string& working = names_.working_outside();
+  const std::string above = working == "/" ? working : working + "/";
+  for (fast_path::Root& root : std::span(page_->roots).first(roots_)) {
+    const std::string_view path(
+        std::data(root.path),
+        std::min<std::size_t>(root.size, sizeof root.path));
+    root.relative_start = !working.empty() && path.starts_with(above)
+                              ? static_cast<std::uint32_t>(above.size())
+                              : 0;
+  }
+}
+
 void FastPathDirectories::InstallDirectories(GuestThreadInterface& thread,
                                              int directory) {
   if (page_ == nullptr || !names_.AreKnown() || !guest_.AllowsPathCalls()) {
@@ -153,15 +175,15 @@ void FastPathDirectories::InstallDirectories(GuestThreadInterface& thread,
     return;
   }
   page_->umask = names_.umask();
-  if (page_->working == fast_path::Working::kNone &&
+  ShowWayFromWorkingDirectory();
+  if (page_->working == Area::kNone &&
       Give(thread, AT_FDCWD, fast_path::kWorkingDirectory)) {
-    page_->working = names_.IsWorkingDirectoryStatic()
-                         ? fast_path::Working::kStatic
-                         : fast_path::Working::kShared;
+    page_->working = names_.AreaOfDirectory(AT_FDCWD);
   }
   if (0 <= directory && directory < fast_path::kFirstReservedFd &&
       page_->fd_slots[directory] != fast_path::FdSlot::kDirectory &&
       Give(thread, directory, directory)) {
+    page_->areas[directory] = names_.AreaOfDirectory(directory);
     page_->fd_slots[directory] = fast_path::FdSlot::kDirectory;
   }
   std::atomic_ref(page_->root_count).store(roots_);
@@ -170,7 +192,7 @@ void FastPathDirectories::InstallDirectories(GuestThreadInterface& thread,
 void FastPathDirectories::Follow() {
   if (page_ != nullptr && !names_.AreKnown()) {
     page_->root_count = 0;
-    page_->working = fast_path::Working::kNone;
+    page_->working = Area::kNone;
   }
 }
 
@@ -178,7 +200,7 @@ void FastPathDirectories::OnLost() {
   if (state_ == State::kGiven) {
     state_ = State::kMade;
     page_->root_count = 0;
-    page_->working = fast_path::Working::kNone;
+    page_->working = Area::kNone;
   }
 }
 

@@ -61,6 +61,7 @@ class FastPathDirectories {
   };
   void CreateTree();
   bool InstallRoots(GuestThreadInterface& thread);
+  void ShowWayFromWorkingDirectory();
   bool Give(GuestThreadInterface& thread, int directory, int at);
 
   GuestProcessInterface& guest_;

@@ -8,6 +8,7 @@
 // program's own `syscall`.
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -72,7 +73,10 @@ class Call : private PageView {
     return mode != AcquireMode::kTrap;
   }
   [[nodiscard]] bool LookAt(PathArg at) {
-    return at.path != 0 && (at.is_static || Acquire());
+    return at.path != 0 && (at.area == Area::kStatic || Acquire());
+  }
+  [[nodiscard]] bool MayRead(uint64_t fd) {
+    return AreaOf(fd) == Area::kStatic || Acquire();
   }
   [[nodiscard]] bool MayStat(PathArg at) {
     return LookAt(at) && (page().order.may_always_stat ||
@@ -81,10 +85,23 @@ class Call : private PageView {
   int64_t OnData();
   int64_t Write();
   int64_t QueueWrite();
+  int64_t List();
+  int64_t Control();
   int64_t Close();
-  [[nodiscard]] int64_t NextFd() const;
-  int64_t Open(PathArg path_arg, uint64_t flags);
-  [[nodiscard]] int64_t StatBeforeOpen(PathArg path_arg, uint64_t flags) const;
+  [[nodiscard]] int64_t NextFd(uint64_t lowest) const;
+  // Executes a call that is to return `fd`, which home then does not know.
+  struct Deferred {
+    uint64_t fd;
+    FdSlot slot;
+    Area area;
+  };
+  int64_t Defer(Deferred made, uint64_t nr, const uint64_t (&args)[4]);
+  int64_t Duplicate(uint64_t flags);
+  int64_t Open(PathArg at, uint32_t flags);
+  int64_t Create(PathArg at, uint32_t flags, uint64_t fd);
+  [[nodiscard]] bool MayOpen(PathArg at, uint32_t flags);
+  [[nodiscard]] bool IsNextInKernel(uint64_t fd) const;
+  [[nodiscard]] int64_t TypeOf(PathArg at, uint64_t flags) const;
 
   [[nodiscard]] PathArg PathAt(size_t at) const {
     return Find(Arg(at), Arg(at + 1));
@@ -98,14 +115,19 @@ class Call : private PageView {
 
   int64_t OnChange();
   int64_t OnRemoval();
+  int64_t Rename(PathArg from);
+  int64_t ReadLink();
+  // In the mount the umask applies even below a default ACL.
+  [[nodiscard]] uint64_t ModeFor(PathArg at, uint64_t mode) const {
+    return at.area == Area::kMount ? mode & ~uint64_t{page().umask} : mode;
+  }
   // Executes an *at call, with `c` and `d` as the arguments after the path.
-  int64_t Change(uint64_t c, uint64_t d) {
-    const PathArg at = PathAt(0);
+  int64_t Change(PathArg at, uint64_t c, uint64_t d) {
     return at.path == 0
                ? kFallBack
                : IfConclusive(Effect(nr_, at.directory, at.path, c, d, Arg(4)));
   }
-  int64_t Change() { return Change(Arg(2), Arg(3)); }
+  int64_t Change(PathArg at) { return Change(at, Arg(2), Arg(3)); }
 
   Frame& frame_;
   uint64_t nr_ = frame_.number;  // the program's call, or its *at form
@@ -125,9 +147,8 @@ int64_t Call::OnData() {
   const bool reads =
       nr_ != SYS_fadvise64 && (nr_ != SYS_lseek || Arg(2) != SEEK_SET);
   if (reads &&
-      (file == FileState::kCached
-           ? !MayReadCache()
-           : file == FileState::kShared && !IsStatic(Arg(0)) && !Acquire())) {
+      (file == FileState::kCached ? !MayReadCache()
+                                  : IsShared(Arg(0)) && !MayRead(Arg(0)))) {
     return kFallBack;
   }
   const bool is_here = IsShared(Arg(0)) || file == FileState::kCached ||
@@ -179,6 +200,26 @@ int64_t Call::QueueWrite() {
   return result;
 }
 
+// The supervisor translates the inode numbers of a listing in the mount.
+int64_t Call::List() {
+  const bool has_position =
+      IsDeferred(SlotOf(Arg(0))) || FileOf(Arg(0)) == FileState::kShared;
+  return has_position && AreaOf(Arg(0)) != Area::kMount && MayRead(Arg(0))
+             ? Pass()
+             : kFallBack;
+}
+
+int64_t Call::Control() {
+  const auto command = static_cast<uint32_t>(Arg(1));
+  if (!IsDeferred(SlotOf(Arg(0)))) {
+    return kFallBack;
+  }
+  if (command == F_DUPFD || command == F_DUPFD_CLOEXEC) {
+    return Duplicate(command == F_DUPFD ? 0 : O_CLOEXEC);
+  }
+  return command <= F_GETFL ? Pass() : kFallBack;
+}
+
 // Closes a deferred open, which home then never learns of.
 int64_t Call::Close() {
   if (!IsDeferred(SlotOf(Arg(0)))) {
@@ -193,8 +234,8 @@ int64_t Call::Close() {
 
 // Returns the fd that home would allocate next, and prepares the local fd table
 // so that this kernel allocates the same one.
-int64_t Call::NextFd() const {
-  for (uint32_t at = 0; at < page().opens_below; ++at) {
+int64_t Call::NextFd(uint64_t lowest) const {
+  for (auto at = static_cast<uint32_t>(lowest); at < page().opens_below; ++at) {
     volatile FdSlot& slot = page().fd_slots[at];
     if (slot == FdSlot::kFreed) {
       Query(SYS_close, at);
@@ -214,52 +255,114 @@ int64_t Call::NextFd() const {
   return kFallBack;
 }
 
-// Returns the file type. Opening a FIFO or a device would have side effects.
-int64_t Call::StatBeforeOpen(PathArg path_arg, uint64_t flags) const {
-  struct stat info;  // NOLINT: the kernel fills it
-  const int64_t result =
-      Query(SYS_newfstatat, path_arg.directory, path_arg.path, AddressOf(&info),
-            (flags & O_NOFOLLOW) != 0 ? AT_SYMLINK_NOFOLLOW : 0);
-  if (result < 0) {
-    return IfConclusive(result);
-  }
-  const bool is_known = S_ISREG(info.st_mode) || S_ISDIR(info.st_mode);
-  return is_known && RootOn(info.st_dev) != nullptr ? info.st_mode & S_IFMT
-                                                    : kFallBack;
-}
-
-// Home replays the open later, when the path may refer to another file or to
-// none. So outside static directories only a failing open is answered here.
-int64_t Call::Open(PathArg path_arg, uint64_t flags) {
-  constexpr uint32_t kLargeFile = 0100000;
-  constexpr uint32_t kKnown =
-      O_NOCTTY | O_NONBLOCK | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC | kLargeFile;
-  const auto how = static_cast<uint32_t>(flags);
-  if ((how & ~kKnown) != 0 || !LookAt(path_arg)) {
-    return kFallBack;
-  }
-  const int64_t fd = NextFd();
-  const int64_t kind = fd < 0 ? kFallBack : StatBeforeOpen(path_arg, how);
-  if (kind < 0) {
-    return kind;
-  }
-  if (!path_arg.is_static) {
-    return kFallBack;
-  }
-  const FdSlot deferred =
-      kind == S_IFDIR ? FdSlot::kDeferredDirectory : FdSlot::kDeferredFile;
-  frame_.marked = static_cast<uint64_t>(fd);
-  frame_.mark = static_cast<uint64_t>(deferred);
+int64_t Call::Defer(Deferred made, uint64_t nr, const uint64_t (&args)[4]) {
+  frame_.marked = made.fd;
+  frame_.mark = static_cast<uint64_t>(made.slot);
+  page().areas[made.fd] = made.area;
   page().opened = page().opened + 1;
-  const int64_t result =
-      Effect(SYS_openat, path_arg.directory, path_arg.path, how);
-  if (result == fd) {
-    page().fd_slots[fd] = deferred;
+  const int64_t result = Effect(nr, args[0], args[1], args[2], args[3]);
+  if (result == static_cast<int64_t>(made.fd)) {
+    page().fd_slots[made.fd] = made.slot;
   } else if (result >= 0) {
     Query(SYS_close, static_cast<uint64_t>(result));
     return kFallBack;
   }
   return IfConclusive(result);
+}
+
+int64_t Call::Duplicate(uint64_t flags) {
+  const int64_t next = NextFd(Arg(2));
+  const auto fd = static_cast<uint64_t>(next);
+  return next < 0 ? kFallBack
+                  : Defer({fd, SlotOf(Arg(0)), AreaOf(Arg(0))}, SYS_dup3,
+                          {Arg(0), fd, flags});
+}
+
+// Returns the file type. Opening a FIFO or a device would have side effects.
+int64_t Call::TypeOf(PathArg at, uint64_t flags) const {
+  struct stat info;  // NOLINT: the kernel fills it
+  const int64_t result =
+      Query(SYS_newfstatat, at.directory, at.path, AddressOf(&info), flags);
+  if (result < 0) {
+    return IfConclusive(result);
+  }
+  return RootOn(info.st_dev, at.area) != nullptr ? info.st_mode & S_IFMT
+                                                 : kFallBack;
+}
+
+bool Call::MayOpen(PathArg at, uint32_t flags) {
+  constexpr uint32_t kLargeFile = 0100000;
+  constexpr uint32_t kToRead =
+      O_NOCTTY | O_NONBLOCK | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC | kLargeFile;
+  constexpr uint32_t kToWrite =
+      O_ACCMODE | O_APPEND | O_TRUNC | O_CREAT | O_EXCL;
+  if ((flags & ~kToRead) == 0) {
+    return LookAt(at);
+  }
+  return (flags & ~(kToRead | kToWrite)) == 0 && (flags & O_DIRECTORY) == 0 &&
+         at.area == Area::kMount && page().may_change && MayChange() &&
+         LookAt(at);
+}
+
+// An open that gets another fd is repeated at home, which for some creations
+// would fail.
+bool Call::IsNextInKernel(uint64_t fd) const {
+  page().fd_slots[fd] = FdSlot::kFreed;
+  const int64_t probe =
+      Query(SYS_openat, kFirstReservedFd, AddressOf("."), O_PATH);
+  if (probe >= 0) {
+    Query(SYS_close, static_cast<uint64_t>(probe));
+  }
+  page().fd_slots[fd] = FdSlot::kFree;
+  return probe == static_cast<int64_t>(fd);
+}
+
+int64_t Call::Create(PathArg at, uint32_t flags, uint64_t fd) {
+  const uint64_t mode = ModeFor(at, Arg(3));
+  const bool is_repeatable = (flags & O_EXCL) == 0 && (mode & 0600) == 0600;
+  if ((mode & 07000) != 0 || !(is_repeatable || IsNextInKernel(fd))) {
+    return kFallBack;
+  }
+  SetUmask();
+  return Defer({fd, FdSlot::kDeferredFile, at.area}, SYS_openat,
+               {at.directory, at.path, flags | O_EXCL, mode});
+}
+
+// Home replays the open later, when in a channel the path may refer to another
+// file or to none. There only a failing open is answered here.
+int64_t Call::Open(PathArg at, uint32_t flags) {
+  constexpr uint32_t kCreateNew = O_CREAT | O_EXCL;
+  const int64_t next = MayOpen(at, flags) ? NextFd(0) : kFallBack;
+  if (next < 0) {
+    return kFallBack;
+  }
+  const auto fd = static_cast<uint64_t>(next);
+  const bool must_be_new = (flags & kCreateNew) == kCreateNew;
+  const uint64_t how = (flags & O_NOFOLLOW) != 0 ? AT_SYMLINK_NOFOLLOW : 0;
+  // A file to append to most likely exists, and any other is most likely new.
+  const bool creates_first =
+      must_be_new || (flags & (O_CREAT | O_APPEND)) == O_CREAT;
+  int64_t type = creates_first ? -ENOENT : TypeOf(at, how);
+  if (type == -ENOENT && (flags & O_CREAT) != 0) {
+    const int64_t result = Create(at, flags, fd);
+    if (result != -EEXIST || must_be_new) {
+      return result;
+    }
+    type = TypeOf(at, how);
+  }
+  const bool is_plain = (flags & O_CREAT) == 0;
+  if (type < 0) {
+    return is_plain ? type : kFallBack;
+  }
+  if (at.area == Area::kChannel ||
+      !(type == S_IFREG || (type == S_IFDIR && is_plain))) {
+    return kFallBack;
+  }
+  const FdSlot slot =
+      type == S_IFDIR ? FdSlot::kDeferredDirectory : FdSlot::kDeferredFile;
+  const int64_t result = Defer({fd, slot, at.area}, SYS_openat,
+                               {at.directory, at.path, flags & ~kCreateNew});
+  return result >= 0 || is_plain ? result : kFallBack;
 }
 
 // ---- path resolution --------------------------------------------------------
@@ -290,9 +393,12 @@ int64_t Call::Stat(PathArg path_arg, uint64_t to, uint64_t flags) {
     return IfConclusive(result);
   }
   auto& info = *At<struct stat>(to);
-  const volatile Root* root = RootOn(info.st_dev);
+  const volatile Root* root = RootOn(info.st_dev, path_arg.area);
   if (root == nullptr) {
     return kFallBack;
+  }
+  if (path_arg.area == Area::kMount) {
+    mount_view().Show(info);
   }
   info.st_dev = root->home_device;
   return FindOwner(KeyOf(info.st_dev, info.st_ino, info.st_ctim.tv_sec,
@@ -317,10 +423,14 @@ int64_t Call::Statx() {
   // Like makedev(3), for the range of device numbers that Linux uses.
   const volatile Root* root =
       RootOn((info.stx_dev_minor & 0xff) | info.stx_dev_major << 8 |
-             uint64_t{info.stx_dev_minor & ~0xffU} << 12);
+                 uint64_t{info.stx_dev_minor & ~0xffU} << 12,
+             path_arg.area);
   if (root == nullptr || root->home_mount == 0 ||
       (info.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0) {
     return kFallBack;
+  }
+  if (path_arg.area == Area::kMount) {
+    mount_view().Show(info, root->device);
   }
   const uint64_t device = root->home_device;
   info.stx_dev_major = device >> 8 & 0xfff;
@@ -333,24 +443,35 @@ int64_t Call::Statx() {
              : kFallBack;
 }
 
+// The mount rewrites an absolute target.
+int64_t Call::ReadLink() {
+  const PathArg at = PathAt(0);
+  const int64_t result =
+      !LookAt(at) ? kFallBack
+                  : Query(nr_, at.directory, at.path, Arg(2), Arg(3));
+  if (result > 0 && at.area == Area::kMount && *At<char>(Arg(2)) == '/') {
+    return kFallBack;
+  }
+  return result == -EINVAL ? result : IfConclusive(result);
+}
+
 int64_t Call::OnLookup() {
   switch (nr_) {
     case SYS_openat:
-      return Open(PathAt(0), Arg(2));
+      return Open(PathAt(0), static_cast<uint32_t>(Arg(2)));
     case SYS_fstat:
       return Stat(File(Arg(0)), Arg(1), AT_EMPTY_PATH);
     case SYS_newfstatat:
       return Stat(PathOrFd(Arg(3)), Arg(2), Arg(3));
     case SYS_statx:
       return Statx();
-    case SYS_faccessat2:
-    case SYS_readlinkat: {
+    case SYS_readlinkat:
+      return ReadLink();
+    case SYS_faccessat2: {
       const PathArg at = PathAt(0);
-      const int64_t result =
-          !LookAt(at) ? kFallBack
-                      : Query(nr_, at.directory, at.path, Arg(2), Arg(3));
-      return nr_ == SYS_readlinkat && result == -EINVAL ? result
-                                                        : IfConclusive(result);
+      return !LookAt(at) ? kFallBack
+                         : IfConclusive(Query(nr_, at.directory, at.path,
+                                              Arg(2), Arg(3)));
     }
     default:
       return MayChange() && Acquire() ? OnChange() : kFallBack;
@@ -364,23 +485,29 @@ int64_t Call::OnChange() {
   if (!page().may_change) {
     return kFallBack;
   }
-  const bool is_file = File(Arg(0)).path != 0;
+  const PathArg file = File(Arg(0));
+  const bool is_file = file.path != 0;
   switch (nr_) {
     case SYS_ftruncate:
     case SYS_fchown:
       return is_file ? Pass() : kFallBack;
     case SYS_fchmod:
-      return is_file && (Arg(1) & 07600) == 0600 ? Pass() : kFallBack;
+      return is_file && (Arg(1) & 07000) == 0 &&
+                     (file.area == Area::kMount || (Arg(1) & 0600) == 0600)
+                 ? Pass()
+                 : kFallBack;
     case SYS_utimensat:
       if (Arg(1) == 0) {
         return is_file ? Pass() : kFallBack;
       }
-      return Change();
+      return Change(PathAt(0));
     case SYS_fchownat:
-      return Change();
-    case SYS_mkdirat:
+      return Change(PathAt(0));
+    case SYS_mkdirat: {
+      const PathArg at = PathAt(0);
       SetUmask();
-      return Change();
+      return Change(at, ModeFor(at, Arg(2)), 0);
+    }
     case SYS_symlinkat: {
       const PathArg at = PathAt(1);
       return at.path == 0
@@ -388,27 +515,44 @@ int64_t Call::OnChange() {
                  : IfConclusive(Effect(nr_, Arg(0), at.directory, at.path));
     }
     default:
-      return MayRemove() ? OnRemoval() : kFallBack;
+      return OnRemoval();
   }
 }
 
+// The mount must see a directory's new name, since it finds files by their
+// paths.
+int64_t Call::Rename(PathArg from) {
+  const PathArg to = PathAt(2);
+  if (from.area == Area::kMount) {
+    const int64_t type =
+        from.path == 0 ? kFallBack : TypeOf(from, AT_SYMLINK_NOFOLLOW);
+    if (type < 0 || type == S_IFDIR ||
+        (Arg(4) & ~uint64_t{RENAME_NOREPLACE}) != 0) {
+      return kFallBack;
+    }
+  }
+  return to.path == 0 ? kFallBack : Change(from, to.directory, to.path);
+}
+
 int64_t Call::OnRemoval() {
+  if (nr_ != SYS_fchmodat && nr_ != SYS_unlinkat && nr_ != SYS_renameat2) {
+    return kFallBack;
+  }
+  const PathArg at = PathAt(0);
+  if (at.area != Area::kMount && !MayRemove()) {
+    return kFallBack;
+  }
   switch (nr_) {
     case SYS_fchmodat:
-      return Arg(2) > 0777 ? kFallBack : Change();
-    case SYS_unlinkat:
-      return Change();
-    case SYS_renameat2: {
-      const PathArg to = PathAt(2);
-      return to.path == 0 ? kFallBack : Change(to.directory, to.path);
-    }
+      return Arg(2) > 0777 ? kFallBack : Change(at);
+    case SYS_unlinkat:  // a directory may be a mount point (confined_tree.h)
+      return Arg(2) != 0 && at.area == Area::kMount ? kFallBack : Change(at);
     default:
-      return kFallBack;
+      return Rename(at);
   }
 }
 
 int64_t Call::Make() {
-  const bool is_deferred = IsDeferred(SlotOf(Arg(0)));
   const auto command = static_cast<uint32_t>(Arg(1));
   switch (nr_) {
     case SYS_read:
@@ -422,11 +566,9 @@ int64_t Call::Make() {
     case SYS_writev:
       return Write();
     case SYS_getdents64:
-      return is_deferred ? Pass() : kFallBack;
+      return List();
     case SYS_fcntl:
-      return is_deferred && F_GETFD <= command && command <= F_GETFL
-                 ? Pass()
-                 : kFallBack;
+      return Control();
     case SYS_ioctl:  // isatty(3)
       return command == TCGETS &&
                      (IsShared(Arg(0)) || FileOf(Arg(0)) == FileState::kCached)

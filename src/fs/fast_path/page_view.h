@@ -7,6 +7,7 @@
 #include <linux/limits.h>
 
 #include "fs/fast_path/shared_page.h"
+#include "fs/shared/mount_view.h"
 
 namespace ssi::fast_path {
 
@@ -25,7 +26,7 @@ inline uint64_t AddressOf(const volatile void* pointer) {
 struct PathArg {
   uint64_t directory = 0;
   uint64_t path = 0;  // 0 if it cannot be resolved locally
-  bool is_static = false;
+  Area area = Area::kNone;
 };
 
 class PageView {
@@ -57,19 +58,19 @@ class PageView {
     return page_.order.may_read_cache &&
            page_.order.acquires == page_.order.fenced_acquires;
   }
-  [[nodiscard]] bool IsStatic(uint64_t fd) const {
-    return IsDeferred(SlotOf(fd)) ||
-           (FileOf(fd) == FileState::kShared &&
-            page_.is_static[static_cast<uint32_t>(fd)]);
+  // Only for an fd that IsShared or IsDirectory.
+  [[nodiscard]] Area AreaOf(uint64_t fd) const {
+    return page_.areas[static_cast<uint32_t>(fd)];
   }
+  [[nodiscard]] mfs::MountView mount_view() const { return {page_.node}; }
   // False while there are deferred opens, which home must still be able to
-  // replay.
+  // replay. In the mount it can do without their names.
   [[nodiscard]] bool MayRemove() const;
 
   [[nodiscard]] PathArg Find(uint64_t directory, uint64_t path) const;
   [[nodiscard]] PathArg FindFromRoot(const char* path) const;
   [[nodiscard]] PathArg File(uint64_t fd) const;
-  [[nodiscard]] const volatile Root* RootOn(uint64_t device) const;
+  [[nodiscard]] const volatile Root* RootOn(uint64_t device, Area area) const;
   bool FindOwner(uint64_t key, uint32_t& user, uint32_t& group) const;
 
  private:
@@ -89,27 +90,42 @@ inline bool PageView::MayRemove() const {
   return true;
 }
 
-inline PathArg PageView::FindFromRoot(const char* path) const {
-  for (uint32_t i = 0; i < page_.root_count; ++i) {
-    const volatile Root& root = page_.roots[i];
-    const uint32_t size = root.size;
-    uint32_t at = 0;
-    while (at < size && path[at] == root.path[at]) {
-      ++at;
+// From the end, where the roots differ, and eight bytes at a time.
+inline bool AreEqual(const char* one, const char* other, uint32_t size) {
+  for (; size >= 8; size -= 8) {
+    uint64_t left = 0;
+    uint64_t right = 0;
+    __builtin_memcpy(&left, one + size - 8, 8);
+    __builtin_memcpy(&right, other + size - 8, 8);
+    if (left != right) {
+      return false;
     }
-    if (!root.has_fixed_path || at < size ||
-        (path[at] != '/' && path[at] != 0)) {
+  }
+  while (size > 0 && one[size - 1] == other[size - 1]) {
+    --size;
+  }
+  return size == 0;
+}
+
+inline PathArg PageView::FindFromRoot(const char* path) const {
+  uint32_t length = 0;
+  while (length < PATH_MAX && path[length] != 0) {
+    ++length;
+  }
+  for (uint32_t i = 0; length < PATH_MAX && i < page_.root_count; ++i) {
+    const volatile Root& root = page_.roots[i];
+    const uint32_t start = *path == '/' ? 0 : root.relative_start;
+    uint32_t at = root.size - start;
+    if (at > length || (at < length && path[at] != '/') ||
+        !root.has_fixed_path ||
+        !AreEqual(path, At<char>(AddressOf(root.path + start)), at)) {
       continue;
     }
     while (path[at] == '/') {
       ++at;
     }
-    const char* rest = path[at] == 0 ? "." : path + at;
-    while (path[at] != 0) {
-      ++at;
-    }
-    return {kFirstReservedFd + i, at < PATH_MAX ? AddressOf(rest) : 0,
-            root.is_static};
+    return {kFirstReservedFd + i, AddressOf(at == length ? "." : path + at),
+            root.area};
   }
   return {};
 }
@@ -118,26 +134,28 @@ inline PathArg PageView::Find(uint64_t directory, uint64_t path) const {
   if (page_.root_count == 0 || path == 0 || *At<char>(path) == 0) {
     return {};
   }
-  if (*At<char>(path) == '/') {
+  const bool is_from_working = static_cast<int>(directory) == AT_FDCWD;
+  if (*At<char>(path) == '/' ||
+      (is_from_working && page_.working == Area::kNone)) {
     return FindFromRoot(At<char>(path));
   }
-  if (static_cast<int>(directory) == AT_FDCWD) {
-    return {kWorkingDirectory, page_.working != Working::kNone ? path : 0,
-            page_.working == Working::kStatic};
+  if (is_from_working) {
+    return {kWorkingDirectory, path, page_.working};
   }
-  return {directory, IsDirectory(directory) ? path : 0,
-          SlotOf(directory) == FdSlot::kDeferredDirectory};
+  return IsDirectory(directory) ? PathArg{directory, path, AreaOf(directory)}
+                                : PathArg{};
 }
 
 inline PathArg PageView::File(uint64_t fd) const {
-  const bool is_here =
-      page_.root_count != 0 && (IsShared(fd) || IsDirectory(fd));
-  return {fd, is_here ? AddressOf("") : 0, IsStatic(fd)};
+  return page_.root_count != 0 && (IsShared(fd) || IsDirectory(fd))
+             ? PathArg{fd, AddressOf(""), AreaOf(fd)}
+             : PathArg{};
 }
 
-inline const volatile Root* PageView::RootOn(uint64_t device) const {
+inline const volatile Root* PageView::RootOn(uint64_t device, Area area) const {
   for (uint32_t i = 0; i < page_.root_count; ++i) {
-    if (page_.roots[i].device == device) {
+    if (page_.roots[i].device == device &&
+        (page_.roots[i].area == Area::kMount) == (area == Area::kMount)) {
       return &page_.roots[i];
     }
   }

@@ -47,7 +47,7 @@ struct Frame {
   uint64_t call;     // address of the program's own `syscall`
   int64_t made;      // kNotExecuted, or the result of the one side effect
   uint64_t self;     // complement of the frame's address while in use
-  // For an open or close: the fd, and its state afterwards.
+  // For an open, dup or close: the fd, and its state afterwards.
   uint64_t marked;
   uint64_t mark;
 };
@@ -79,13 +79,13 @@ struct Root {
   uint64_t home_device;
   uint64_t home_mount;  // 0 if home has several mounts of the device
   uint32_t size;        // length of `path`; longer paths come first
+  // If the working directory is above it: where a relative path begins in
+  // `path`. Otherwise 0.
+  uint32_t relative_start;
   bool has_fixed_path;  // if false, not used for absolute paths
-  bool is_static;       // opens may be deferred
-  char path[226];
+  Area area;
+  char path[222];
 };
-
-// The kind of directory that is open as kWorkingDirectory.
-enum class Working : uint32_t { kNone, kShared, kStatic };
 
 // Cached owner of a file whose uid or gid is unmapped in the sandbox. The key
 // includes the ctime, which any change of owner updates.
@@ -129,16 +129,18 @@ constexpr size_t kCalls = 456;  // above every syscall number handled
 struct Page {
   FileState files[kFirstReservedFd];
   FdSlot fd_slots[kFirstReservedFd];
-  bool is_static[kFirstReservedFd];  // for FileState::kShared
+  Area areas[kFirstReservedFd];  // of shared files, directories and deferred
+                                 // opens
   OrderState order;
   uint32_t opens_below;  // a deferred open may return fds below this
   uint32_t opened;       // deferred opens so far
   uint32_t root_count;   // 0 while paths cannot be resolved locally
-  Working working;
-  bool may_change;  // names and attributes, in at least one root
+  Area working;          // of the directory that is open as kWorkingDirectory
+  bool may_change;       // names and attributes, in at least one root
   uint32_t umask;
   uint32_t umask_set;  // the umask in the guest's kernel, plus 1
   Root roots[kMaxRoots];
+  uint64_t node;  // for mfs::MountView
   supervisor::AtForm at_forms[supervisor::AtForm::kCount];
   uint64_t answers[112];       // results of calls without arguments, plus 1
   uint64_t made[kCalls];       // calls handled, by syscall number

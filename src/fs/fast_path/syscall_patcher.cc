@@ -90,10 +90,12 @@ std::optional<PatchPattern> MatchPattern(std::span<const std::uint8_t> code,
   const bool is_part = (code[at - 6] & 0xf1) == 0x41 || code[at - 7] == 0xc7 ||
                        (code[at - 8] == 0xc7 && code[at - 7] == 0x44);
   const std::string_view head = before.substr(at - kJumpSize, 4);
-  // mov $number,%eax; mov N(%rsp),%rax; mov %r11,N(%rsp)
-  if ((std::ranges::equal(code.subspan(at - kJumpSize, kJumpSize), load) &&
-       !is_part) ||
-      head == "\x48\x8b\x44\x24" || head == "\x4c\x89\x5c\x24") {
+  const bool loads =
+      std::ranges::equal(code.subspan(at - kJumpSize, kJumpSize), load) ||
+      (nr == SYS_openat && before.ends_with("\xbf\x9c\xff\xff\xff"));
+  // mov $number,%eax; mov $AT_FDCWD,%edi; mov N(%rsp),%rax; mov %r11,N(%rsp)
+  if ((loads && !is_part) || head == "\x48\x8b\x44\x24" ||
+      head == "\x4c\x89\x5c\x24") {
     return PatchPattern{kJumpSize};
   }
   const bool clears = nr == SYS_read && before.ends_with("\x31\xc0") &&

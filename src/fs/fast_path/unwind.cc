@@ -7,6 +7,7 @@
 #include <cstring>
 
 #include "process/memory/memory.h"
+#include "supervisor/file_use.h"
 
 extern "C" {
 // handler_blob.S
@@ -50,7 +51,11 @@ Registers Before(user_regs_struct raw, const Frame& frame, std::uint64_t at) {
 // Completes the handler's bookkeeping after its side effect. Returns false if
 // the call has not taken effect.
 bool Finish(const Frame& frame, Page& page) {
-  const bool opens = frame.number == SYS_open || frame.number == SYS_openat;
+  using supervisor::FileUse;
+  const FileUse use = supervisor::FileCallOf(static_cast<int>(frame.number),
+                                             std::to_array(frame.args))
+                          .use;
+  const bool opens = use == FileUse::kOpens || use == FileUse::kCopies;
   if (!opens && frame.number != SYS_close) {
     return frame.made >= 0;
   }

@@ -70,6 +70,7 @@ bool HomeFiles::HasRenamedMapping() const {
     struct stat now {};
     return file->check != FileCheck::kTimes && file->inode != 0 &&
            MayBeShared(coherent, file->path) &&
+           AreaOf(coherent, file->path) != Area::kMount &&
            !file->path.ends_with(" (deleted)") &&
            (::stat(file->path.c_str(), &now) != 0 || now.st_ino != file->inode);
   });
@@ -119,7 +120,7 @@ void HomeFiles::OnGuestGone() const {
 }
 
 std::vector<SharedFile> HomeFiles::FilesToMigrate(Node node) {
-  router_.OnDeparture();
+  router_.OnDeparture(node);
   const HostPid pid = parts_.pid;
   std::map<int, FileSystemType> to_cache;
   auto look = [&](int fd) {
@@ -167,8 +168,23 @@ void HomeFiles::OnFdCreated(int call, int fd, Node node) {
                      ? InspectOpenDirectory(parts_.pid, fd,
                                             router_.UsableDirectories())
                      : std::nullopt) {
-    Transmit(session::kOpenDirectory, *directory);
+    OfferDirectory(*directory);
     SendUsedFds();
+  }
+}
+
+// The node may resolve paths from it, and list it.
+void HomeFiles::OfferDirectory(const wire::OpenDirectory& directory) const {
+  Transmit(session::kOpenDirectory, directory);
+  const int flags = FdInfo::Read(parts_.pid, directory.number()).flags;
+  if ((flags & (O_PATH | O_DIRECTORY)) == O_DIRECTORY) {
+    wire::SharedFile out;
+    migration::SharedFileToWire({.fds = {directory.number()},
+                                 .path = directory.path(),
+                                 .inode = directory.inode(),
+                                 .flags = flags & ~O_CLOEXEC},
+                                out);
+    Transmit(session::kSharedFile, out);
   }
 }
 
@@ -311,7 +327,8 @@ void HomeFiles::OnFence(std::uint64_t call) {
     parts_.made(row->nr);
   }
   router_.forwarded().OnFence();
-  parts_.send(session::kFence, call, {{}});
+  parts_.after_closes(
+      [this, call] { parts_.send(session::kFence, call, {{}}); });
   parts_.loop.Expect();
 }
 

@@ -54,6 +54,9 @@ class HomeFiles {
                        std::function<bool()> is_right,
                        std::function<void(bool)> done)>
         open;
+    // Calls its argument once the stand-in has executed the asynchronous
+    // closes.
+    std::function<void(std::function<void()>)> after_closes;
     ChangeRecorder* recorder = nullptr;
   };
   using Node = FileRouter::Node;
@@ -102,6 +105,7 @@ class HomeFiles {
  private:
   // Returns the file behind a newly opened fd if `node` can use it directly.
   std::optional<SharedFile> Offer(int fd, Node node);
+  void OfferDirectory(const wire::OpenDirectory& directory) const;
   void OnFence(std::uint64_t call);
   void OnAskWriteBehind(int fd);
   bool Cache(SharedFile& file, const FileSystemType& type);

@@ -6,6 +6,8 @@
 
 #include <spdlog/spdlog.h>
 
+#include "fs/shared/mount_directories.h"
+
 namespace ssi {
 
 namespace {
@@ -30,25 +32,28 @@ const char* WhyRefused(std::uint64_t state) {
 }  // namespace
 
 JobDirectories::JobDirectories(Loop& loop, std::vector<std::string> declared,
-                               const std::vector<std::string>& static_ones)
+                               const std::vector<std::string>& static_ones,
+                               const std::string& mount_source)
     : static_(static_ones), workers_(loop) {
   declared.insert(declared.end(), static_ones.begin(), static_ones.end());
-  paths_ = DirectoriesToShare(declared, ReadMounts().value_or(Mounts()));
+  const Mounts mounts = ReadMounts().value_or(Mounts());
+  paths_ = DirectoriesToShare(declared, mounts);
+  mount_point_ = FindMountPoint(mounts, mount_source);
 }
 
 JobDirectories::Asker JobDirectories::Ask(std::function<void(Question)> then) {
   auto asker = std::make_shared<std::function<void(Question)>>(std::move(then));
   auto known = question_.lock();
-  if (paths_.empty() || known) {
+  if ((paths_.empty() && mount_point_.empty()) || known) {
     (*asker)(std::move(known));
     return asker;
   }
   waiting_.emplace_back(asker);
   if (waiting_.size() == 1) {
     workers_.Run<std::shared_ptr<Result<DirectoryQuestion>>>(
-        [paths = paths_, static_paths = static_] {
+        [paths = paths_, static_paths = static_, mount_point = mount_point_] {
           return std::make_shared<Result<DirectoryQuestion>>(
-              AskForDirectories(paths, kLimit, static_paths));
+              AskForDirectories(paths, kLimit, static_paths, mount_point));
         },
         [this](const auto& made) { OnQuestion(std::move(*made)); });
   }

@@ -31,9 +31,11 @@ class JobDirectories {
   using Asker = std::shared_ptr<std::function<void(Question)>>;
 
   // Offers the `declared` directories and any that are detected automatically.
-  // The `static_ones` are offered too, and are promised not to change.
+  // The `static_ones` are offered too, and are promised not to change. So is
+  // the `ssictl mount` that has `mount_source` in the mount table.
   JobDirectories(Loop& loop, std::vector<std::string> declared,
-                 const std::vector<std::string>& static_ones);
+                 const std::vector<std::string>& static_ones,
+                 const std::string& mount_source);
   // Offers no directories.
   explicit JobDirectories(Loop& loop) : workers_(loop) {}
 
@@ -57,6 +59,7 @@ class JobDirectories {
 
   std::vector<std::string> paths_;
   std::vector<std::string> static_;
+  std::string mount_point_;
   SharedDirectories directories_;
   std::map<std::string, std::vector<std::string>> refused_;  // by node
   std::set<std::string> warned_of_;

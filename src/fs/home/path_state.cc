@@ -137,7 +137,13 @@ std::optional<wire::OpenDirectory> InspectOpenDirectory(
     return std::nullopt;
   }
   const FdInfo info = FdInfo::Read(pid, fd);
-  if (!info.inode || (info.flags & O_DIRECTORY) == 0) {
+  // Python's shutil.rmtree opens directories without O_DIRECTORY. Only in the
+  // mount is that worth a stat.
+  const bool is_directory =
+      (info.flags & O_DIRECTORY) != 0 ||
+      (InnermostDirectory(directories, path)->IsInMount() &&
+       S_ISDIR(StatFile(FdPath(pid, fd)).value_or(FileStat()).mode));
+  if (!info.inode || !is_directory) {
     return std::nullopt;
   }
   wire::OpenDirectory directory;
@@ -162,14 +168,20 @@ wire::Names DescribePathState(HostPid pid,
       HasRelay() ? AskRelayAbout(pid, RelayQuery::kCredentials).value_or("")
                  : FileCredentialsIn(status));
   names.set_hides_other_ids(MapsOnlyOwnIds(pid));
+  // Only the mount's owner may use it.
+  const bool has_own_ids = FileCredentialsIn(status) ==
+                           FileCredentialsIn(ReadStatus(HostPid{::getpid()}));
   for (const auto& directory : WithoutMountsBelow(directories)) {
+    if (directory.IsInMount() && !has_own_ids) {
+      continue;
+    }
     auto* root = names.add_roots();
     root->set_path(directory.path);
     root->set_device(directory.device);
     root->set_mount(directory.mount);
     root->set_read_only(directory.read_only);
     root->set_is_static(directory.is_static);
-    root->set_has_fixed_path(directory.is_static ||
+    root->set_has_fixed_path(directory.is_static || directory.IsInMount() ||
                              HasFixedPath(directory.path));
   }
   const std::string working = ProcLink(pid, "cwd");

@@ -20,8 +20,9 @@
 
 #include <climits>
 
-#include "fs/mount/inode_numbers.h"
 #include "fs/shared/file_stat.h"
+#include "fs/shared/inode_numbers.h"
+#include "fs/shared/parked_file.h"
 
 namespace ssi::mfs {
 
@@ -30,7 +31,6 @@ namespace {
 using wire::FileAnswer;
 using wire::FileCall;
 
-constexpr std::size_t kMaxReadSize = std::size_t{512} << 10;
 constexpr int kMaxListEntries = 1000;
 
 void TimeToWire(const timespec& time, wire::FileTime& out) {
@@ -262,17 +262,38 @@ Result<FileCalls::Entry> FileCalls::ResolveEntry(
 
 Status FileCalls::LookUp(const FileCall& call, FileAnswer& answer) {
   SSI_ASSIGN(const Entry entry, ResolveEntry(call.path(), call.inode()));
-  UniqueFd fd(::openat(entry.directory->get(), entry.name.c_str(),
-                       O_PATH | O_NOFOLLOW | O_CLOEXEC));
+  const bool is_parked =
+      call.path().starts_with(fmt::format("/{}", ParkedFile::kNamePrefix));
+  SSI_ASSIGN(
+      UniqueFd fd,
+      is_parked
+          ? ParkedFile::Fetch(entry.name.substr(ParkedFile::kNamePrefix.size()))
+          : UniqueFd(::openat(entry.directory->get(), entry.name.c_str(),
+                              O_PATH | O_NOFOLLOW | O_CLOEXEC)));
   SSI_TRY(Checked(fd.get()));
   SSI_TRY(Describe(fd.get(), answer));
   // A directory is rarely replaced, and a held one could not be unmounted.
-  if (!S_ISDIR(answer.facts().mode())) {
+  if (is_parked || !S_ISDIR(answer.facts().mode())) {
     files_.Hold(answer.facts().inode(),
                 std::make_shared<const UniqueFd>(std::move(fd)),
                 SystemClock().Monotonic());
   }
   return {};
+}
+
+// A guest's description may allow what the file's mode does not. Of the held
+// files, only a parked one lacks O_PATH.
+UniqueFd FileCalls::ShareParked(const FileCall& call, int flags) {
+  const File parked = files_.FindHeld(call.inode().number());
+  const int has = parked ? ::fcntl(parked->get(), F_GETFL) : O_PATH;
+  if ((has & (O_PATH | O_ACCMODE)) != (flags & O_ACCMODE) ||
+      (flags & O_TRUNC) != 0) {
+    errno = EACCES;
+    return {};
+  }
+  files_.Release(call.inode().number());
+  ::fcntl(parked->get(), F_SETFL, has & ~O_APPEND);
+  return UniqueFd(::fcntl(parked->get(), F_DUPFD_CLOEXEC, 0));
 }
 
 // O_NONBLOCK keeps a FIFO from blocking the connection. Only regular files and
@@ -291,6 +312,9 @@ Status FileCalls::Open(const FileCall& call, FileAnswer& answer) {
                              flags & ~(O_NOFOLLOW | O_CREAT))
                     : ::openat(entry.directory->get(), entry.name.c_str(),
                                flags, call.mode()));
+  if (!file.valid() && errno == EACCES && entry.name.empty()) {
+    file = ShareParked(call, flags);
+  }
   SSI_TRY(Checked(file.get()));
   SSI_TRY(Describe(file.get(), answer));
   if (!S_ISREG(answer.facts().mode()) && (flags & O_DIRECTORY) == 0) {

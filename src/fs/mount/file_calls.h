@@ -12,6 +12,9 @@
 
 namespace ssi::mfs {
 
+// A file host answers a longer read only in part.
+inline constexpr std::size_t kMaxReadSize = std::size_t{512} << 10;
+
 // Each call first gets a descriptor for its inode, and then works on that, so
 // that no rename can lead it to another file.
 //
@@ -35,6 +38,7 @@ class FileCalls {
                              const wire::KnownInode& directory);
   Status Dispatch(const wire::FileCall& call, wire::FileAnswer& answer);
   Status LookUp(const wire::FileCall& call, wire::FileAnswer& answer);
+  UniqueFd ShareParked(const wire::FileCall& call, int flags);
   Status Open(const wire::FileCall& call, wire::FileAnswer& answer);
   void ReleaseOnNfs(const Entry& entry);
   Status ChangeEntry(const wire::FileCall& call);

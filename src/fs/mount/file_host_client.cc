@@ -101,6 +101,13 @@ Result<wire::SessionOpened> FileHostClient::Session() {
 }
 
 wire::FileAnswer FileHostClient::Make(const wire::FileCall& call) {
+  const Nanos start = SystemClock().Monotonic();
+  wire::FileAnswer answer = Exchange(call);
+  on_waited_(SystemClock().Monotonic() - start);
+  return answer;
+}
+
+wire::FileAnswer FileHostClient::Exchange(const wire::FileCall& call) {
   for (const bool again : {true, false}) {
     // What broke one idle connection has probably broken the others.
     Connection connection = again ? TakeIdle() : nullptr;

@@ -10,8 +10,9 @@
 #include <string_view>
 #include <vector>
 
+#include "base/clock.h"
 #include "base/result.h"
-#include "fs/mount/inode_numbers.h"
+#include "fs/shared/inode_numbers.h"
 #include "proto/bulk_stream.h"
 #include "proto/control.pb.h"
 #include "proto/files.pb.h"
@@ -28,8 +29,12 @@ class FileHostClient {
  public:
   // Opens a new session with a file host on the node.
   using OpenSession = std::function<Result<wire::SessionOpened>()>;
-  FileHostClient(std::string_view node, OpenSession open)
-      : number_(HashOfName(node)), open_(std::move(open)) {}
+  // Is told how long each call took.
+  using OnWaited = std::function<void(Nanos)>;
+  FileHostClient(std::string_view node, OpenSession open, OnWaited on_waited)
+      : number_(HashOfName(node)),
+        open_(std::move(open)),
+        on_waited_(std::move(on_waited)) {}
 
   wire::FileAnswer Make(const wire::FileCall& call);
   // Returns the mount's number for an inode of this node.
@@ -39,6 +44,7 @@ class FileHostClient {
 
  private:
   using Connection = std::unique_ptr<proto::BulkStream>;
+  wire::FileAnswer Exchange(const wire::FileCall& call);
   Result<Connection> Connect();
   Result<wire::SessionOpened> Session();
   // Returns null if no connection is idle.
@@ -46,6 +52,7 @@ class FileHostClient {
 
   std::uint64_t number_;
   OpenSession open_;
+  OnWaited on_waited_;
   std::mutex mutex_;
   std::vector<Connection> idle_;   // guarded by mutex_
   wire::SessionOpened session_;    // guarded by mutex_; no key: none

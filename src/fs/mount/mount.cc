@@ -3,11 +3,13 @@
 
 #include <fcntl.h>
 #include <fuse3/fuse_lowlevel.h>
+#include <signal.h>
 
 #include <array>
 #include <cerrno>
 #include <memory>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -25,7 +27,12 @@ using Name = MountCalls::Name;
 // attribute.
 constexpr double kNoCaching = 0;
 
+void BeginServing(fuse_req_t request) {
+  WaitReporter::SetRequester(::fuse_req_ctx(request)->pid);
+}
+
 MountCalls& CallsOf(fuse_req_t request) {
+  BeginServing(request);
   return *static_cast<MountCalls*>(::fuse_req_userdata(request));
 }
 
@@ -295,6 +302,7 @@ void AddFileOperations(fuse_lowlevel_ops& operations) {
   operations.readdir = ListDirectory;
   operations.read = [](fuse_req_t request, fuse_ino_t, std::size_t size,
                        off_t offset, fuse_file_info* info) {
+    BeginServing(request);
     if (const auto bytes = MountCalls::Read(*FileOf(info), size, offset);
         !HasFailed(request, bytes)) {
       ::fuse_reply_buf(request, bytes->data(), bytes->size());
@@ -310,6 +318,7 @@ void AddFileOperations(fuse_lowlevel_ops& operations) {
   };
   operations.fallocate = [](fuse_req_t request, fuse_ino_t, int mode,
                             off_t offset, off_t length, fuse_file_info* info) {
+    BeginServing(request);
     FileCall call = CallWithMode(FileCall::ALLOCATE, static_cast<mode_t>(mode));
     call.set_offset(static_cast<std::uint64_t>(offset));
     call.set_length(static_cast<std::uint64_t>(length));
@@ -317,6 +326,7 @@ void AddFileOperations(fuse_lowlevel_ops& operations) {
   };
   operations.fsync = [](fuse_req_t request, fuse_ino_t, int,
                         fuse_file_info* info) {
+    BeginServing(request);
     ReplyWithStatus(request,
                     MountCalls::CallOn(*FileOf(info), CallOf(FileCall::SYNC)));
   };
@@ -338,9 +348,13 @@ void AddFileOperations(fuse_lowlevel_ops& operations) {
 Status Mount(MountOptions options) {
   RetainFreedMemory();
   MountState mounted(options.ask, options.explain);
-  SSI_TRY(mounted.NodeNames());
+  wire::Request request;
+  request.mutable_nodes();
+  SSI_ASSIGN(const wire::Response answer, options.ask(request));
+  const std::string& source = answer.nodes().mount_source();
   MountCalls calls(mounted);
-  std::array<std::string, 3> words = {"ssi", "-o", "fsname=ssi,subtype=ssi"};
+  std::array<std::string, 3> words = {
+      "ssi", "-o", "subtype=ssi,fsname=" + (source.empty() ? "ssi" : source)};
   std::array<char*, 4> arguments = {words[0].data(), words[1].data(),
                                     words[2].data(), nullptr};
   fuse_args args = FUSE_ARGS_INIT(3, arguments.data());
@@ -365,6 +379,13 @@ Status Mount(MountOptions options) {
                 options.directory);
   }
   if (::fuse_daemonize(options.foreground ? 1 : 0) == 0) {
+    // Signals must interrupt libfuse's loop, so the reporter blocks them.
+    const std::jthread reporter([&](const std::stop_token& stop) {
+      sigset_t all;
+      sigfillset(&all);
+      ::pthread_sigmask(SIG_BLOCK, &all, nullptr);
+      mounted.waits().Run(stop, options.ask);
+    });
     ::fuse_set_signal_handlers(session.get());
     (void)::fuse_session_loop_mt(session.get(), nullptr);
     ::fuse_remove_signal_handlers(session.get());

@@ -8,7 +8,8 @@
 #include <cstdio>
 #include <ctime>
 
-#include "fs/mount/inode_numbers.h"
+#include "fs/mount/file_calls.h"
+#include "fs/shared/inode_numbers.h"
 
 namespace ssi::mfs {
 
@@ -297,11 +298,19 @@ Result<std::string> MountCalls::Read(const OpenFile& file, std::size_t size,
     return file.text.substr(
         std::min(static_cast<std::size_t>(offset), file.text.size()), size);
   }
-  FileCall call = CallOf(FileCall::READ);
-  call.set_offset(static_cast<std::uint64_t>(offset));
-  call.set_size(static_cast<std::uint32_t>(size));
-  SSI_ASSIGN(FileAnswer answer, CallOn(file, std::move(call)));
-  return std::move(*answer.mutable_data());
+  // The kernel takes a short answer for the end of the file.
+  std::string data;
+  for (bool is_whole = true; is_whole && data.size() < size;) {
+    const std::size_t part = std::min(size - data.size(), kMaxReadSize);
+    FileCall call = CallOf(FileCall::READ);
+    call.set_offset(static_cast<std::uint64_t>(offset) + data.size());
+    call.set_size(static_cast<std::uint32_t>(part));
+    SSI_ASSIGN(FileAnswer answer, CallOn(file, std::move(call)));
+    is_whole = answer.data().size() == part;
+    data = data.empty() ? std::move(*answer.mutable_data())
+                        : std::move(data) + answer.data();
+  }
+  return data;
 }
 
 Result<std::size_t> MountCalls::Write(Id id, const OpenFile& file,

@@ -21,7 +21,9 @@ std::shared_ptr<FileHostClient> MountState::FilesOf(const std::string& node) {
     SSI_ASSIGN(auto response, ask(request));
     return response.session();
   };
-  return nodes_[node] = std::make_shared<FileHostClient>(node, std::move(open));
+  return nodes_[node] = std::make_shared<FileHostClient>(
+             node, std::move(open),
+             std::bind_front(&WaitReporter::Add, &waits_, node));
 }
 
 }  // namespace ssi::mfs

@@ -13,6 +13,7 @@
 #include "fs/mount/control_tree.h"
 #include "fs/mount/file_host_client.h"
 #include "fs/mount/inode_table.h"
+#include "fs/mount/wait_reporter.h"
 
 namespace ssi::mfs {
 
@@ -32,11 +33,13 @@ class MountState {
   }
   [[nodiscard]] const ControlTree& control() const { return control_; }
   [[nodiscard]] InodeTable& inodes() { return inodes_; }
+  [[nodiscard]] WaitReporter& waits() { return waits_; }
 
  private:
   ControlTree::Ask ask_;
   ControlTree control_;
   InodeTable inodes_;
+  WaitReporter waits_;
   std::mutex mutex_;
   std::map<std::string, std::shared_ptr<FileHostClient>>
       nodes_;  // guarded by mutex_

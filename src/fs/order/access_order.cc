@@ -1,5 +1,6 @@
 #include "fs/order/access_order.h"
 
+#include <algorithm>
 #include <atomic>
 
 namespace ssi {
@@ -46,7 +47,7 @@ bool AccessOrder::NeedsFence(AccessEffects next) const {
 }
 
 void AccessOrder::EndFence(Fence fence, Cache cache) {
-  fenced_writes_ = fence.writes;
+  fenced_writes_ = std::max(fenced_writes_, fence.writes);
   std::atomic_ref(state_->may_release).store(writes_ == fenced_writes_);
   if (cache == Cache::kCurrent) {
     std::atomic_ref(state_->fenced_acquires).store(fence.acquires);

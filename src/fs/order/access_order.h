@@ -58,6 +58,7 @@ class AccessOrder {
     return has_reachable_writes_;
   }
 
+  // The close of a written file counts too, if nobody waits for it.
   void OnWriteBehind();
   // Call after the access: an earlier fence does not cover it.
   void OnAcquired();
@@ -68,6 +69,7 @@ class AccessOrder {
   // Fences end in order. With kStale, the process can still read a file that
   // has been invalidated.
   enum class Cache : std::uint8_t { kCurrent, kStale };
+  // So does a forwarded call, with kStale: home executes it after the writes.
   void EndFence(Fence fence, Cache cache);
 
  private:

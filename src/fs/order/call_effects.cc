@@ -22,6 +22,7 @@ AccessEffects EffectsOf(const FileTable& table, int nr, const CallArgs& args) {
                            .acquires = possible.acquires};
   switch (call.use) {
     case FileUse::kReads:
+    case FileUse::kLists:
       return read;
     case FileUse::kSeeks:
       return args[2] == SEEK_SET ? AccessEffects() : read;

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "fs/file_state.h"
 #include "fs/shared/same_file.h"
 #include "fs/shared/shared_directories.h"
 
@@ -13,18 +14,24 @@ inline bool IsChannel(const SharedDirectory& directory) {
   return !directory.shows_late && !directory.is_static;
 }
 
+inline Area AreaOf(const SharedDirectory& directory) {
+  if (directory.IsInMount()) {
+    return Area::kMount;
+  }
+  return IsChannel(directory) ? Area::kChannel : Area::kStatic;
+}
+
 // The innermost directory decides.
+inline Area AreaOf(const SharedDirectories& directories,
+                   const std::string& path) {
+  const SharedDirectory* innermost = InnermostDirectory(directories, path);
+  return innermost != nullptr ? AreaOf(*innermost) : Area::kNone;
+}
+
 inline bool IsInChannel(const SharedDirectories& directories,
                         const std::string& path) {
-  const SharedDirectory* innermost = nullptr;
-  for (const SharedDirectory& directory : directories) {
-    if (IsInOrBelow(path, directory.path) &&
-        (innermost == nullptr ||
-         directory.path.size() > innermost->path.size())) {
-      innermost = &directory;
-    }
-  }
-  return innermost != nullptr && IsChannel(*innermost);
+  const Area area = AreaOf(directories, path);
+  return area == Area::kChannel || area == Area::kMount;
 }
 
 }  // namespace ssi

@@ -40,7 +40,7 @@ SlowCause WhyNotDirect(const FileFacts& file, const RouteContext& context) {
       {std::ranges::count(context.refused_directories, file.directory->path) !=
            0,
        SlowCause::kNotOnNode},
-
+      {file.is_of_other_node, SlowCause::kOfOtherNode},
       {context.no_coherent_dfsa != SlowCause::kNone &&
            IsChannel(*file.directory),
        context.no_coherent_dfsa},
@@ -57,7 +57,7 @@ SlowCause WhyResolvedAtHome(FileAccess access, const FileFacts& file,
                             const RouteContext& context) {
   const bool changes = access == FileAccess::kChange;
   return FirstThatHolds({
-      {access == FileAccess::kOpen && IsChannel(*file.directory),
+      {access == FileAccess::kOpen && AreaOf(*file.directory) == Area::kChannel,
        SlowCause::kOpens},
       {changes && file.directory->shows_late, SlowCause::kWeaklyCoherent},
       {changes && context.records_writes, SlowCause::kUndoLog},
@@ -131,6 +131,9 @@ FileRoute RouteOf(FileAccess access, const FileFacts& file,
     const bool is_cached =
         file.is_recent && WhyNotCached(file, context) == SlowCause::kNone;
     return {is_cached ? Kind::kCached : Kind::kDirect};
+  }
+  if (file.directory && file.directory->IsInMount()) {
+    return {Kind::kForwarded, not_direct};
   }
   if (access == FileAccess::kWrite) {
     return unless(WhyNoWriteBehind(file, context), Kind::kWriteBehind);

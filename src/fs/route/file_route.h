@@ -8,6 +8,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 
 #include "base/file_system_types.h"
 #include "fs/shared/shared_directories.h"
@@ -29,6 +30,7 @@ enum class SlowCause : std::uint8_t {
   kNoFuse,
   kNotShared,
   kNotOnNode,
+  kOfOtherNode,
   kUndoLog,
   // The process.
   kSizeLimit,
@@ -82,6 +84,7 @@ struct RouteContext {
   bool records_writes = false;
   // The shared directories that the node does not see as home does.
   std::span<const std::string> refused_directories{};
+  std::string_view node{};
 };
 
 struct FileFacts {
@@ -94,6 +97,7 @@ struct FileFacts {
   Kind kind = Kind::kRegular;
   int flags = 0;                               // of open(2)
   std::optional<SharedDirectory> directory{};  // that contains it
+  bool is_of_other_node = false;               // in the mount
   bool is_recent = false;  // another NFS client may not see it yet
   // For calls on paths.
   bool needs_path_state_of_home = false;

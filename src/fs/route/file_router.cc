@@ -7,6 +7,7 @@
 
 #include "fs/home/directory_watchers.h"
 #include "fs/order/channels.h"
+#include "fs/shared/mount_directories.h"
 #include "fs/shared/same_file.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
@@ -18,6 +19,7 @@ RouteContext FileRouter::ContextOn(Node node) const {
   RouteContext context = parts_.options;
   context.node_has_fuse = node.has_fuse;
   context.refused_directories = node.refused_directories;
+  context.node = node.name;
   context.records_writes = MayRollBack(parts_.recorder);
   if (!node.knows_directories) {
     context.no_dfsa = SlowCause::kNotOnNode;
@@ -32,6 +34,7 @@ RouteContext FileRouter::ContextOn(Node node) const {
 RoutedFile FileRouter::Route(int fd, FileAccess access, Node node) const {
   RouteContext context = ContextOn(node);
   if (IsRecording(parts_.recorder) &&
+      AreaOf(parts_.directories, FdTarget(parts_.pid, fd)) != Area::kMount &&
       parts_.recorder->AllowsDirectWrites(parts_.pid, fd)) {
     context.records_writes = false;
   }
@@ -65,13 +68,19 @@ bool FileRouter::CanOvertakeInvalidation(const MappedFile& file) const {
   auto is_static = [&file](const SharedDirectory& directory) {
     return directory.is_static && IsInOrBelow(file.path, directory.path);
   };
+  // The pages of a shared mapping in the mount are in home's cache.
+  const SharedDirectory* directory = InnermostDirectory(coherent, file.path);
+  if (directory != nullptr && directory->IsInMount() && file.at_home) {
+    return true;
+  }
+  const bool is_on_node =
+      directory != nullptr && !IsOfOtherNode(*directory, file.path, node_);
   return !coherent.empty() &&
          std::ranges::none_of(parts_.directories, is_static) &&
          file.check != FileCheck::kTimes &&
          (file.inode == 0 || file.path.ends_with(" (deleted)") ||
-          (!MayBeShared(coherent, file.path) &&
-           (::access(file.path.c_str(), W_OK) == 0 ||
-            FileView(LivingThread(parts_.pid)).is_separate())));
+          (!is_on_node && (::access(file.path.c_str(), W_OK) == 0 ||
+                           FileView(LivingThread(parts_.pid)).is_separate())));
 }
 
 void FileRouter::RouteSharedMemory(std::span<MappedFile> files) const {
@@ -102,7 +111,8 @@ SharedDirectories FileRouter::UsableDirectories() const {
   return directories;
 }
 
-void FileRouter::OnDeparture() {
+void FileRouter::OnDeparture(Node node) {
+  node_ = node.name;
   const SharedDirectories coherent = CoherentDirectories(parts_.directories);
   is_watched_ = !coherent.empty() && AreWatched(coherent);
   OnMappingsChanged();
@@ -111,6 +121,7 @@ void FileRouter::OnDeparture() {
 }
 
 void FileRouter::InheritFrom(const FileRouter& parent) {
+  node_ = parent.node_;
   why_no_dfsa_ = parent.why_no_dfsa_;
   is_watched_ = parent.is_watched_;
   path_state_ = parent.path_state_;
@@ -136,6 +147,7 @@ FileRoute FileRouter::RouteTaken(int fd, FileAccess access, Node node) const {
 }
 
 void FileRouter::OnCall(std::span<const std::byte> payload, Node node) {
+  node_ = node.name;
   const auto of_fd = [&](int fd, FileAccess access) {
     return RouteTaken(fd, access, node);
   };

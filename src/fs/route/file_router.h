@@ -32,6 +32,7 @@ class FileRouter {
     bool knows_directories = false;
     bool has_fuse = false;
     std::span<const std::string> refused_directories{};
+    std::string_view name{};
   };
 
   explicit FileRouter(const Parts& parts)
@@ -48,7 +49,7 @@ class FileRouter {
   // Keeps the shared memory among a departing process's `files` at home if
   // one of them rules out DFSA.
   void RouteSharedMemory(std::span<MappedFile> files) const;
-  void OnDeparture();
+  void OnDeparture(Node node);
   void OnMappingsChanged() { why_no_dfsa_ = WhyNoDfsa(); }
   void InheritFrom(const FileRouter& parent);
 
@@ -67,6 +68,7 @@ class FileRouter {
   [[nodiscard]] bool IsMappedOnNode(int fd) const;
 
   Parts parts_;
+  std::string node_;  // of the last departure or call
   std::string why_no_dfsa_;
   bool is_watched_ = false;  // a coherent directory, at the last departure
   wire::Names path_state_;   // as last sent

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "fs/shared/mount_directories.h"
 #include "fs/shared/same_file.h"
 #include "process/descriptors/async_write.h"
 #include "process/procfs/fd_info.h"
@@ -62,6 +63,7 @@ RoutedPath RoutePath(const PathArgument& argument, FileAccess access,
           state.roots().begin(), state.roots().end(),
           [&](const auto& one) { return one.path() == directory.path; });
       facts.directory = directory;
+      facts.is_of_other_node = IsOfOtherNode(directory, path, context.node);
       facts.needs_path_state_of_home = root == state.roots().end();
       facts.may_be_renamed = !facts.needs_path_state_of_home &&
                              !root->has_fixed_path() &&

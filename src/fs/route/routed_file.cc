@@ -10,6 +10,7 @@
 
 #include "fs/home/open_files.h"
 #include "fs/shared/file_stat.h"
+#include "fs/shared/mount_directories.h"
 #include "process/descriptors/file_descriptions.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
@@ -98,11 +99,15 @@ RoutedFile RouteOpenFile(HostPid pid, int fd, FileAccess access,
                  FindDirectoryByIdentity(directories, routed.file.path, link)) {
     facts.directory = *same;
   }
+  facts.is_of_other_node =
+      facts.directory &&
+      IsOfOtherNode(*facts.directory, routed.file.path, context.node);
   if (facts.directory && facts.directory->shows_late) {
     const auto status = StatFile(link);
     facts.is_recent = !status || !IsSeenByAllClients(*status);
   }
-  if (decide().kind == FileRoute::Kind::kDirect && !facts.is_recent) {
+  if (decide().kind == FileRoute::Kind::kDirect && !facts.is_recent &&
+      !facts.directory.value_or(SharedDirectory()).IsInMount()) {
     return routed;
   }
   AddFileStatus(link, routed);

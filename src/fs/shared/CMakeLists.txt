@@ -11,6 +11,8 @@ ssi_library(fs_shared
     hash_cache.cc
     file_stat.cc
     marker_files.cc
+    mount_directories.cc
+    parked_file.cc
     same_file.cc
     shared_directories.cc
     with_timeout.cc

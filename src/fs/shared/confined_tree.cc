@@ -13,6 +13,7 @@
 
 #include <fmt/format.h>
 
+#include "base/mounts.h"
 #include "base/user_namespace.h"
 #include "base/worker_threads.h"
 #include "fs/shared/beneath.h"
@@ -28,7 +29,9 @@ namespace {
 struct MountPlan {
   struct Part {
     const SharedDirectory* directory = nullptr;
+    std::string source;
     std::string point;
+    std::vector<std::string> to_cover{};  // the mount points below `point`
     int opened = -1;
   };
   IdMaps id_maps;
@@ -37,16 +40,46 @@ struct MountPlan {
   int error = 0;
 };
 
-// The kernel refuses the bind mount if there are mounts below the directory.
+constexpr const char* kCoverDirectory = "/proc/directory";
+constexpr const char* kCoverFile = "/proc/file";
+
+// What the helper cannot reach, no guest can.
+bool Cover(const std::string& point) {
+  const auto bind = [&point](const char* cover) {
+    return ::mount(cover, point.c_str(), nullptr, MS_BIND, nullptr) == 0;
+  };
+  return bind(kCoverDirectory) || errno == ENOENT || errno == EACCES ||
+         bind(kCoverFile);
+}
+
+// Without MS_REC, the kernel refuses if there are mounts below the directory.
 bool Bind(const MountPlan::Part& part) {
   const char* point = part.point.c_str();
   mount_attr limits{};
   limits.attr_set = MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV;
   limits.attr_set |= part.directory->shows_late ? MOUNT_ATTR_RDONLY : 0;
   return ::mkdir(point, 0) == 0 &&
-         ::mount(part.directory->path.c_str(), point, nullptr, MS_BIND,
+         ::mount(part.source.c_str(), point, nullptr,
+                 MS_BIND | (part.to_cover.empty() ? 0 : MS_REC),
                  nullptr) == 0 &&
-         ::mount_setattr(AT_FDCWD, point, 0, &limits, sizeof limits) == 0;
+         ::mount_setattr(AT_FDCWD, point, 0, &limits, sizeof limits) == 0 &&
+         std::ranges::all_of(part.to_cover, Cover);
+}
+
+MountPlan::Part PartFor(const SharedDirectory& directory, std::size_t number,
+                        const Mounts& mounts) {
+  MountPlan::Part part{&directory, directory.LocalPathOf(directory.path),
+                       "/proc/" + std::to_string(number)};
+  for (const auto& [id, mount] : mounts) {
+    if (directory.IsInMount() && mount.point != part.source &&
+        IsInOrBelow(mount.point, part.source)) {
+      part.to_cover.push_back(
+          part.point +
+          mount.point.substr(part.source == "/" ? 0 : part.source.size()));
+    }
+  }
+  std::ranges::sort(part.to_cover);  // the outer ones hide the others
+  return part;
 }
 
 // Builds the tree on /proc, a mount point that every machine has.
@@ -55,14 +88,13 @@ int Build(void* argument) {
   bool good =
       plan.id_maps.Write() &&
       ::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0 &&
-      ::mount("none", "/proc", "tmpfs", 0, "size=4k,mode=0") == 0;
+      ::mount("none", "/proc", "tmpfs", 0, "size=4k,mode=0") == 0 &&
+      ::mkdir(kCoverDirectory, 0) == 0 && ::mknod(kCoverFile, S_IFREG, 0) == 0;
   for (MountPlan::Part& part : plan.parts) {
     part.opened = good && Bind(part) ? 0 : -1;
   }
-  mount_attr fixed{};
-  fixed.attr_set = MOUNT_ATTR_RDONLY;
-  good =
-      good && ::mount_setattr(AT_FDCWD, "/proc", 0, &fixed, sizeof fixed) == 0;
+  good = good && ::mount(nullptr, "/proc", nullptr, MS_REMOUNT | MS_RDONLY,
+                         nullptr) == 0;
   plan.tree =
       good ? ::open_tree(AT_FDCWD, "/proc",
                          OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE)
@@ -107,9 +139,9 @@ std::string ProcPathOf(const UniqueFd& file) {
 
 Result<ConfinedTree> ConfinedTree::Make(const SharedDirectories& directories) {
   MountPlan plan;
+  SSI_ASSIGN(const Mounts mounts, ReadMounts());
   for (const SharedDirectory& directory : directories) {
-    plan.parts.push_back(
-        {&directory, "/proc/" + std::to_string(plan.parts.size())});
+    plan.parts.push_back(PartFor(directory, plan.parts.size(), mounts));
   }
   SSI_TRY(BuildInHelper(plan));
   ConfinedTree made;
@@ -130,28 +162,42 @@ Result<ConfinedTree> ConfinedTree::Make(const SharedDirectories& directories) {
   return made;
 }
 
-Result<UniqueFd> ConfinedTree::Open(const UniqueFd& outside) const {
-  SSI_ASSIGN(const FileStat wanted, StatFile(outside.get()));
-  const std::string path = ProcPathOf(outside);
-  const auto root = std::ranges::find_if(roots_, [&](const Root& one) {
-    return one.directory.mount == wanted.mount &&
-           IsInOrBelow(path, one.directory.path);
-  });
-  if (root == roots_.end()) {
-    return Fail(ErrorCode::kUnsupported, "{} is not in a shared directory",
-                path);
-  }
-  const std::shared_ptr<const UniqueFd> from(&root->opened, [](auto*) {});
-  SSI_ASSIGN(
-      UniqueFd opened,
-      OpenBeneath({from, "./" + path.substr(root->directory.path.size())},
-                  O_RDONLY | O_DIRECTORY));
+Result<UniqueFd> ConfinedTree::OpenIn(const Root& root, const std::string& path,
+                                      std::uint64_t inode) {
+  const std::shared_ptr<const UniqueFd> from(&root.opened, [](auto*) {});
+  SSI_ASSIGN(UniqueFd opened,
+             OpenBeneath({from, "./" + path.substr(root.directory.path.size())},
+                         O_RDONLY | O_DIRECTORY));
   SSI_ASSIGN(const FileStat found, StatFile(opened.get()));
-  if (found.inode != wanted.inode) {
+  if (root.directory.InodeAtHome(found) != inode) {
     return Fail(ErrorCode::kUnsupported, "directory {} has been replaced",
                 path);
   }
   return opened;
+}
+
+Result<UniqueFd> ConfinedTree::Open(const std::string& path,
+                                    std::uint64_t inode) const {
+  const auto root = std::ranges::find_if(roots_, [&path](const Root& one) {
+    return IsInOrBelow(path, one.directory.path);
+  });
+  return root != roots_.end() ? OpenIn(*root, path, inode)
+                              : Fail(ErrorCode::kUnsupported,
+                                     "{} is not in a shared directory", path);
+}
+
+Result<UniqueFd> ConfinedTree::Open(const UniqueFd& outside,
+                                    const std::string& mount_prefix) const {
+  SSI_ASSIGN(const FileStat wanted, StatFile(outside.get()));
+  const std::string path = mount_prefix + ProcPathOf(outside);
+  const auto root = std::ranges::find_if(roots_, [&](const Root& one) {
+    return one.directory.mount == wanted.mount &&
+           IsInOrBelow(path, one.directory.path);
+  });
+  return root != roots_.end()
+             ? OpenIn(*root, path, root->directory.InodeAtHome(wanted))
+             : Fail(ErrorCode::kUnsupported, "{} is not in a shared directory",
+                    path);
 }
 
 std::optional<ConfinedTree::Named> ConfinedTree::NameOf(

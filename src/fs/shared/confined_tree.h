@@ -22,8 +22,9 @@ namespace ssi {
 // tree.
 //
 // A directory with mounts below it is left out, because their mount points
-// could be removed from here. A directory that shows changes late is mounted
-// read-only.
+// could be removed from here. Only a node's own file system under `ssictl
+// mount` may have some. They are covered, and removing directories is left to
+// the supervisor. A directory that shows changes late is mounted read-only.
 //
 // Threads: any. Make() and Open() may block on a file server.
 class ConfinedTree {
@@ -42,9 +43,14 @@ class ConfinedTree {
   }
   // Sorted by path length, longest first.
   [[nodiscard]] const std::vector<Root>& roots() const { return roots_; }
-  // Reopens the directory `outside` inside this tree.
-  [[nodiscard]] Result<UniqueFd> Open(const UniqueFd& outside) const;
-  // The ordinary path on this node of a file that was opened inside this tree.
+  // Reopens the directory `outside` inside this tree. `mount_prefix` is that of
+  // its SharedDirectory.
+  [[nodiscard]] Result<UniqueFd> Open(const UniqueFd& outside,
+                                      const std::string& mount_prefix) const;
+  // Opens the directory that home has open as `path`.
+  [[nodiscard]] Result<UniqueFd> Open(const std::string& path,
+                                      std::uint64_t inode) const;
+  // The path at home of a file that was opened inside this tree.
   // For a removed file, its last path followed by " (deleted)".
   struct Named {
     const Root* root = nullptr;
@@ -55,6 +61,8 @@ class ConfinedTree {
 
  private:
   ConfinedTree() = default;
+  static Result<UniqueFd> OpenIn(const Root& root, const std::string& path,
+                                 std::uint64_t inode);
 
   SharedDirectories directories_;
   UniqueFd tree_;  // without it ".." would stay at each root

@@ -48,6 +48,10 @@ class FileInquiry {
 
   [[nodiscard]] const FileQuestion& question() const { return question_; }
 
+  void AddMountPoint(const std::string& path) {
+    question_.set_mount_point(path);
+  }
+
   struct Unseen {
     std::string path;
     SeenFile::State state{};

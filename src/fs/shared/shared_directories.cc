@@ -14,16 +14,13 @@
 #include "base/file_system_types.h"
 #include "fs/shared/answer_question.h"
 #include "fs/shared/file_stat.h"
+#include "fs/shared/mount_directories.h"
 #include "fs/shared/same_file.h"
 #include "fs/shared/with_timeout.h"
 
 namespace ssi {
 
 namespace {
-
-// The access mode and status flags, without the creation flags.
-constexpr int kReopenFlags =
-    O_ACCMODE | O_APPEND | O_NONBLOCK | O_SYNC | O_DSYNC | O_DIRECT | O_NOATIME;
 
 // A file unchanged for this many seconds is the same on all nodes: NFS caches
 // attributes for at most a minute (nfs(5), acregmax).
@@ -57,6 +54,20 @@ Result<SharedDirectory> InspectDirectory(const std::string& given_path,
 
 }  // namespace
 
+std::string SharedDirectory::LocalPathOf(const std::string& of) const {
+  return of == mount_prefix ? "/" : of.substr(mount_prefix.size());
+}
+
+mfs::MountView SharedDirectory::view() const {
+  return {mfs::HashOfName(
+      std::string_view(mount_prefix).substr(mount_prefix.rfind('/') + 1))};
+}
+
+std::uint64_t SharedDirectory::InodeAtHome(const FileStat& file) const {
+  return IsInMount() ? view().InodeOf(file.file_system, file.inode)
+                     : file.inode;
+}
+
 bool IsSeenByAllClients(const FileStat& file) {
   constexpr std::int64_t kSecond = 1'000'000'000;
   const std::int64_t last = std::max(file.modified_at, file.changed_at);
@@ -69,6 +80,19 @@ bool MayBeShared(const SharedDirectories& directories,
                              [&path](const SharedDirectory& directory) {
                                return IsInOrBelow(path, directory.path);
                              });
+}
+
+const SharedDirectory* InnermostDirectory(const SharedDirectories& directories,
+                                          const std::string& path) {
+  const SharedDirectory* innermost = nullptr;
+  for (const SharedDirectory& directory : directories) {
+    if (IsInOrBelow(path, directory.path) &&
+        (innermost == nullptr ||
+         directory.path.size() > innermost->path.size())) {
+      innermost = &directory;
+    }
+  }
+  return innermost;
 }
 
 const SharedDirectory* FindDirectory(const SharedDirectories& directories,
@@ -136,7 +160,8 @@ Result<InspectedDirectories> InspectDirectories(
 
 Result<DirectoryQuestion> AskForDirectories(
     const std::vector<std::string>& paths, std::chrono::milliseconds limit,
-    const std::vector<std::string>& static_paths) {
+    const std::vector<std::string>& static_paths,
+    const std::string& mount_point) {
   SSI_ASSIGN(InspectedDirectories found,
              InspectDirectories(paths, limit, static_paths));
   FileInquiry::Needs needs;
@@ -152,6 +177,10 @@ Result<DirectoryQuestion> AskForDirectories(
                              directory.is_static};
   }
   SSI_ASSIGN(FileInquiry inquiry, FileInquiry::Begin(needs, limit));
+  if (auto mount = InspectMount(mount_point, limit)) {
+    inquiry.AddMountPoint(mount_point);
+    found.directories.push_back(*std::move(mount));
+  }
   return DirectoryQuestion{std::move(found.directories),
                            std::move(found.missing), std::move(inquiry)};
 }
@@ -200,14 +229,18 @@ Result<UniqueFd> OpenShared(const SharedDirectories& directories,
   auto is_same = [&](const FileStat& look) {
     const SharedDirectory* directory =
         FindDirectory(directories, path, look.mount);
-    return directory != nullptr && S_ISREG(look.mode) && look.inode == inode &&
+    return directory != nullptr && S_ISREG(look.mode) &&
+           directory->InodeAtHome(look) == inode &&
            (!directory->shows_late || IsSeenByAllClients(look));
   };
+  const SharedDirectory* innermost = InnermostDirectory(directories, path);
+  const std::string local =
+      innermost != nullptr ? innermost->LocalPathOf(path) : path;
   // Check by path first: opening a device can have side effects.
-  SSI_ASSIGN(FileStat named, StatFile(path));
+  SSI_ASSIGN(FileStat named, StatFile(local));
   if (is_same(named)) {
     SSI_ASSIGN(UniqueFd file,
-               Open(path, (flags & kReopenFlags) | O_NOFOLLOW | O_NOCTTY));
+               Open(local, (flags & kReopenFlags) | O_NOFOLLOW | O_NOCTTY));
     SSI_ASSIGN(FileStat opened, StatFile(file.get()));
     if (is_same(opened)) {
       return file;

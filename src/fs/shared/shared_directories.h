@@ -5,6 +5,8 @@
 #ifndef SSI_FS_SHARED_SHARED_DIRECTORIES_H_
 #define SSI_FS_SHARED_SHARED_DIRECTORIES_H_
 
+#include <fcntl.h>
+
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -16,6 +18,7 @@
 #include "base/unique_fd.h"
 #include "fs/shared/file_inquiry.h"
 #include "fs/shared/file_stat.h"
+#include "fs/shared/mount_view.h"
 
 namespace ssi {
 
@@ -31,6 +34,17 @@ struct SharedDirectory {
   bool read_only = false;     // mounted read-only
   bool is_static = false;     // at home: the user declared it unchanging
   bool appends_race = false;  // O_APPEND from two nodes can overwrite (CephFS)
+  // Set below `ssictl mount`. Home has one such directory, the mount point,
+  // which is its own prefix. A node has one for each of its local file systems,
+  // and its own path follows the prefix MOUNT/NODE.
+  std::string mount_prefix{};
+
+  [[nodiscard]] bool IsInMount() const { return !mount_prefix.empty(); }
+  // On a node: its own name for a path in this directory.
+  [[nodiscard]] std::string LocalPathOf(const std::string& of) const;
+  // On a node: the inode number that home sees for a file in this directory.
+  [[nodiscard]] std::uint64_t InodeAtHome(const FileStat& file) const;
+  [[nodiscard]] mfs::MountView view() const;
 
   bool operator==(const SharedDirectory&) const = default;
 };
@@ -38,6 +52,9 @@ using SharedDirectories = std::vector<SharedDirectory>;
 
 // Whether `path` is lexically inside one of the directories.
 bool MayBeShared(const SharedDirectories& directories, const std::string& path);
+// Returns the directory with the longest path that contains `path`, or null.
+const SharedDirectory* InnermostDirectory(const SharedDirectories& directories,
+                                          const std::string& path);
 // Returns the directory that contains `path` on the same mount, or null.
 const SharedDirectory* FindDirectory(const SharedDirectories& directories,
                                      const std::string& path,
@@ -74,7 +91,8 @@ struct DirectoryQuestion {
 };
 Result<DirectoryQuestion> AskForDirectories(
     const std::vector<std::string>& paths, std::chrono::milliseconds limit,
-    const std::vector<std::string>& static_paths = {});
+    const std::vector<std::string>& static_paths = {},
+    const std::string& mount_point = "");
 // On the responding node, returns the query's directories that are the same
 // there.
 SharedDirectories FindDirectories(const FileQuestion& question,
@@ -86,6 +104,11 @@ SharedDirectories FindDirectories(const FileQuestion& question,
 
 // Whether the file's last change is too old for an NFS client to have missed.
 bool IsSeenByAllClients(const FileStat& file);
+
+// The flags of open(2) that a second open of the same file must have too: the
+// access mode and the status flags.
+inline constexpr int kReopenFlags =
+    O_ACCMODE | O_APPEND | O_NONBLOCK | O_SYNC | O_DSYNC | O_DIRECT | O_NOATIME;
 
 // Opens a regular file that another node has open in a shared directory, with
 // the same flags. Fails with kUnsupported if the path leads to another file, or

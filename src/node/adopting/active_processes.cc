@@ -74,14 +74,23 @@ std::vector<balancer::CpuCredit::Sample> ActiveProcesses::Look() {
       return;
     }
     const Nanos used = stat->user_time() + stat->system_time();
-    used_[pid] = used;
-    if (used != before[pid] || stat->state() == 'R') {
+    const Nanos waited = waited_.contains(pid) ? waited_.at(pid) : Nanos(0);
+    used_[pid] = used + waited;
+    if (used + waited != before[pid] || stat->state() == 'R') {
       // Exited threads are counted only in `used`.
       samples.push_back({pid, stat->started().value_or(Nanos(0)),
-                         std::max(BusyTimeOf(HostPid{pid}), used)});
+                         std::max(BusyTimeOf(HostPid{pid}), used) + waited});
     }
   });
+  std::erase_if(waited_,
+                [this](const auto& one) { return !used_.contains(one.first); });
   return samples;
+}
+
+void ActiveProcesses::OnWaited(pid_t pid, Nanos waited) {
+  if (used_.contains(pid)) {
+    waited_[pid] += waited;
+  }
 }
 
 std::optional<std::string> WhyNotAutoMigrated(pid_t pid) {

@@ -23,9 +23,12 @@ class ActiveProcesses {
  public:
   // Returns the processes that have been active since the last call.
   std::vector<balancer::CpuCredit::Sample> Look();
+  // Waiting under `ssictl mount` counts as being busy: a migration can end it.
+  void OnWaited(pid_t pid, Nanos waited);
 
  private:
   std::map<pid_t, Nanos> used_;
+  std::map<pid_t, Nanos> waited_;
 };
 
 // Returns why a process migrates only on explicit request, or nullopt. The user

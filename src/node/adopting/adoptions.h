@@ -59,6 +59,7 @@ class Adoptions {
   // reason for rejecting it, or an empty string.
   std::string OnRegister(const wire::RegisterJob& job);
   void OnParting(const wire::Parting& parting);
+  void OnWaited(pid_t pid, Nanos waited) { active_.OnWaited(pid, waited); }
 
   // Returns the root pids, keyed by the job ids that the trees have in
   // listings.

@@ -72,6 +72,10 @@ class Balancing {
   void Measure(wire::ProcessesResponse& processes);
   // Adds the balancer's findings on a process, with figures.
   void Explain(wire::WhyResponse& why) const;
+  void OnWaited(std::int32_t pid, const std::string& node,
+                balancer::MountWait waited) {
+    meter_.OnWaited(pid, node, waited);
+  }
   // Handles the exit of a process that has run remotely.
   void OnEnded(const wire::ProcessEnded& ended);
   // Returns the decision behind a migration that the balancer has in progress;

@@ -79,6 +79,31 @@ void ProcessMeter::OnSentHome(std::int32_t pid) {
   }
 }
 
+void ProcessMeter::OnWaited(std::int32_t pid, const std::string& node,
+                            balancer::MountWait waited) {
+  for (auto& [key, known] : known_) {
+    if (key.second == pid) {
+      known.mount_waits[node].time += waited.time;
+      known.mount_waits[node].requests += waited.requests;
+    }
+  }
+}
+
+void ProcessMeter::SampleMountWaits(const wire::ProcessStatus& process,
+                                    Nanos now, Known& known) {
+  if (process.guest() || now - known.mount_sampled_at < kMinTime) {
+    return;
+  }
+  const Nanos before = std::exchange(known.mount_sampled_at, now);
+  Rates& rates = known.rates;
+  rates.data.Add({.time = before == Nanos(0) ? Nanos(0) : now - before,
+                  .where = rates.place,
+                  .is_at_home = rates.place == process.home(),
+                  .cpus = rates.cpu,
+                  .waiting = rates.call_rates.waiting(),
+                  .waits = std::exchange(known.mount_waits, {})});
+}
+
 ProcessMeter::Counted ProcessMeter::Count(const wire::ProcessStatus& process,
                                           Nanos now) const {
   bool home = IsVisibleInProc(process);
@@ -195,6 +220,7 @@ void ProcessMeter::SampleProcess(const wire::ProcessStatus& process,
     known.rates.call_rates.Arrive();
     known.asked = {};
   }
+  SampleMountWaits(process, now, known);
   if (!process.guest() && place != process.home()) {
     CountForwarded(process, now, node(place).costs, known);
     if (place != process.where()) {

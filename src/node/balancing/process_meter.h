@@ -12,6 +12,7 @@
 
 #include "balancer/call_rates.h"
 #include "balancer/costs.h"
+#include "balancer/data_affinity.h"
 #include "base/clock.h"
 #include "node/balancing/home_counters.h"
 #include "proto/control.pb.h"
@@ -36,6 +37,7 @@ class ProcessMeter {
     Nanos came{};  // arrival time; 0 if it started there
     bool measured = false;
     balancer::CallRates call_rates{};
+    balancer::DataAffinity data{};
   };
   struct Node {
     double crowd = 1;  // guest threads per available CPU; at least 1
@@ -52,6 +54,9 @@ class ProcessMeter {
   void Look(wire::ProcessesResponse& processes, const FindNode& node);
   // Records that the process has migrated home, and not just for a syscall.
   void OnSentHome(std::int32_t pid);
+  // Records that the process has waited for `node` under `ssictl mount`.
+  void OnWaited(std::int32_t pid, const std::string& node,
+                balancer::MountWait waited);
   // Returns nullptr if the process has not been listed yet.
   [[nodiscard]] const Rates* Find(const wire::ProcessStatus& process) const;
 
@@ -80,6 +85,9 @@ class ProcessMeter {
     std::uint64_t children = 0;  // new since the last measurement
     Counted counted;
     ForwardingCounters asked;
+    std::map<std::string, balancer::MountWait>
+        mount_waits;  // since mount_sampled_at
+    Nanos mount_sampled_at{};
     Rates rates;
     Nanos left{};  // when it last returned home for a syscall
     unsigned look = 0;
@@ -95,6 +103,8 @@ class ProcessMeter {
                       double crowd, Known& known);
   static void CountForwarded(const wire::ProcessStatus& process, Nanos now,
                              const balancer::Costs& costs, Known& known);
+  static void SampleMountWaits(const wire::ProcessStatus& process, Nanos now,
+                               Known& known);
   static bool IsNewProgram(const wire::ProcessStatus& process, Known& known);
   void CountChild(const wire::ProcessStatus& process);
   void SampleProcess(const wire::ProcessStatus& process, const FindNode& node);

@@ -87,6 +87,7 @@ balancer::ProcessView ViewOf(const wire::ProcessStatus& process,
   view.home_calls = asks.calls;
   view.home_bytes = asks.bytes;
   view.returns = asks.returns;
+  view.data = rates.data.Find(process.home());
   view.waiting = away ? rates.call_rates.waiting() : 0;
   return view;
 }

@@ -125,6 +125,7 @@ void GuestHosts::SetUp(const Host& host) {
                                               : options_.memory_size);
   setup.set_sandbox(options_.sandbox);
   setup.set_equal_shares(options_.owner == OwnerRule::kShare);
+  setup.set_exports_files(options_.accept_jobs);
   setup.set_grace_seconds(host.grace_seconds);
   if (!limits_.closed.empty()) {
     setup.set_refuse(Sentence(options_.name, limits_.closed));

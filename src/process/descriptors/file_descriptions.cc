@@ -1,6 +1,7 @@
 #include "process/descriptors/file_descriptions.h"
 
 #include <linux/kcmp.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -9,6 +10,8 @@
 #include <vector>
 
 #include "base/unique_fd.h"
+#include "process/procfs/fd_info.h"
+#include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
 
@@ -46,6 +49,11 @@ bool HasPrivateFdTable(HostPid process) {
 }
 
 void SetPosition(HeldDescriptor file, std::int64_t position) {
+  // FUSE appends and maps by the size that it last saw, and another node may
+  // have changed that.
+  const std::string link = FdPath(file.process, file.number);
+  struct stat info {};
+  (void)::stat(link.c_str(), &info);
   SeekIn(file, position, SEEK_SET);
 }
 

@@ -82,7 +82,7 @@ inline constexpr CallRow kDescriptorCalls[] = {
     Home(213, "epoll_create", {kInt}).With(kCreatesFd),
     Fast(217, "getdents64",
          {kFd, BytesOut(2, kMaxBulk, LengthType::kInt), kLength})
-        .With(Does::kAtHome),
+        .With(Does::kLists),
     Fast(221, "fadvise64", {kFd, kInt, kInt, kFlags}).With(Does::kAdvises),
     Home(232, "epoll_wait", {kFd, kEpollEvents, kLength, kInt})
         .With(kEintrAtFreeze)

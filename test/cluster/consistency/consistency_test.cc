@@ -43,10 +43,12 @@ bool Caches(const JobSetting& setting) {
 
 // The seeds would also pass with every fast path turned off.
 void CheckCoverage(const JobSetting& setting, const Coverage& coverage) {
-  if (Caches(setting)) {
+  const bool has_home_files = setting.files == FileLayout::kAtHome ||
+                              setting.files == FileLayout::kMixed;
+  if (has_home_files && Caches(setting)) {
     CHECK(coverage.cached_reads > 0);
   }
-  if (setting.files != FileLayout::kShared) {
+  if (has_home_files) {
     CHECK(coverage.writes_behind > 0);
   }
   if (setting.files != FileLayout::kAtHome) {
@@ -113,6 +115,14 @@ TEST_CASE("consistency with mounts that only home has") {
 
 TEST_CASE("consistency of mixed files") {
   CheckSetting({.files = FileLayout::kMixed});
+}
+
+TEST_CASE("consistency of the mount") {
+  CheckSetting({.files = FileLayout::kInMount}, Seeds(54));
+}
+
+TEST_CASE("a sample of seeds in the mount", "[sample]") {
+  CheckSetting({.files = FileLayout::kInMount}, {2, 4, 15});
 }
 
 TEST_CASE("consistency with checkpoints") {

@@ -72,7 +72,15 @@ SeedPlan PlanSeed(std::uint64_t seed, const JobSetting& setting) {
     plan.features =
         hands_over ? HandoverFeatures(seed / 2) : GeneralFeatures(seed / 2);
     plan.slow_link = hands_over ? seed / 2 % 8 != 7 : seed / 2 % 17 == 16;
+    // Each call at home on a file of the mount crosses the link several times.
+    plan.slow_link &= setting.files != FileLayout::kInMount || seed % 16 == 1;
     plan.features += hands_over || plan.slow_link ? ",short" : "";
+  }
+  // A mapping in the mount does not follow the node's changes, and an absolute
+  // link resolves within its node (docs/migration/files.md).
+  if (setting.files == FileLayout::kInMount) {
+    plan.features +=
+        ",-maprw,-mapro,-mapprivate,-follow,-filemap,-fileview,filedata";
   }
   if (setting.static_tree) {
     plan.features += ",static";

@@ -9,8 +9,9 @@
 namespace ssi::test {
 
 // Where the guest's directories are. kMixed: "top" is at home, and "tree",
-// which has the channels, is shared.
-enum class FileLayout : std::uint8_t { kAtHome, kShared, kMixed };
+// which has the channels, is shared. kInMount: all are on n2, and are reached
+// through `ssictl mount`.
+enum class FileLayout : std::uint8_t { kAtHome, kShared, kMixed, kInMount };
 
 struct JobSetting {
   FileLayout files = FileLayout::kAtHome;

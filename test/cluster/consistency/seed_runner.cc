@@ -15,6 +15,7 @@
 #include <catch2/catch.hpp>
 
 #include "cluster/descriptors/shared.h"
+#include "cluster/mfs/mounted.h"
 #include "support/child.h"
 #include "support/cluster.h"
 #include "support/environment.h"
@@ -41,7 +42,11 @@ Placement SomePlacement(std::mt19937_64& random) {
 class Testbed {
  public:
   explicit Testbed(const JobSetting& setting)
-      : setting_(setting), cluster_(3, CreateSharedDirectories()) {}
+      : setting_(setting), cluster_(3, CreateSharedDirectories()) {
+    if (setting.files == FileLayout::kInMount) {
+      mount_.emplace(cluster_, directory_.path() + "/mfs");
+    }
+  }
 
   [[nodiscard]] const Cluster& cluster() const { return cluster_; }
   [[nodiscard]] std::string Path(const std::string& name) const {
@@ -61,7 +66,7 @@ class Testbed {
     if (setting_.static_tree) {
       words.insert(words.end(), {"--dfsa-static", StaticTree()});
     }
-    spawn.directory = Path("");
+    spawn.directory = (mount_ ? mount_->point() + "/n2" : "") + Path("");
     spawn.out = Path("out");
     spawn.err = Path("err");
     spawn.new_session = true;
@@ -89,9 +94,12 @@ class Testbed {
   // Returns the cluster's options for them.
   [[nodiscard]] std::vector<std::string> CreateSharedDirectories() const {
     std::vector<std::string> options;
+    const bool in_mount = setting_.files == FileLayout::kInMount;
     for (const auto& [path, is_shared] :
          {std::pair(Path("top"), setting_.files == FileLayout::kShared),
-          std::pair(Path("tree"), setting_.files != FileLayout::kAtHome),
+          std::pair(Path("tree"),
+                    !in_mount && setting_.files != FileLayout::kAtHome),
+          std::pair(Path(""), in_mount),  // so that this process sees them
           std::pair(StaticTree(), setting_.static_tree)}) {
       fs::create_directories(path);
       if (is_shared) {
@@ -104,6 +112,7 @@ class Testbed {
   const JobSetting& setting_;
   TemporaryDirectory directory_;
   Cluster cluster_;
+  std::optional<Mount> mount_;
 };
 
 // Steers one run from outside, and judges it.

@@ -11,6 +11,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "cluster/mfs/mounted.h"
 #include "support/cluster.h"
 
 namespace ssi::test {
@@ -18,28 +19,14 @@ namespace {
 
 using namespace std::chrono_literals;
 
-const std::string kSsictl = std::string(SSI_BIN_DIR) + "/ssictl";
-
 // A cluster with one directory that both nodes see, and its nodes mounted.
 class Mounted {
  public:
   explicit Mounted(unsigned nodes = 2)
-      : cluster_(nodes, {"--shared", directory_.path()}) {
-    std::filesystem::create_directory(directory_.path() + "/mfs");
-    const auto mounted = RunToEnd(cluster_.Ours({kSsictl, "mount", mfs()}));
-    INFO(mounted.err);
-    REQUIRE(Describe(mounted.status) == "exit 0");
-  }
-  ~Mounted() { Unmount(); }
-  Mounted(const Mounted&) = delete;
-  Mounted& operator=(const Mounted&) = delete;
-  Mounted(Mounted&&) = delete;
-  Mounted& operator=(Mounted&&) = delete;
+      : cluster_(nodes, {"--shared", directory_.path()}),
+        mount_(cluster_, mfs()) {}
 
-  std::string Unmount() {
-    return Describe(
-        RunToEnd(cluster_.Ours({kSsictl, "unmount", mfs()})).status);
-  }
+  [[nodiscard]] std::string Unmount() const { return mount_.Unmount(); }
   Cluster& cluster() { return cluster_; }
   // Which n2 sees under the same name.
   [[nodiscard]] const std::string& directory() const {
@@ -53,11 +40,8 @@ class Mounted {
  private:
   TemporaryDirectory directory_;
   Cluster cluster_;
+  Mount mount_;
 };
-
-bool MayMount() {
-  return ::access("/dev/fuse", R_OK | W_OK) == 0;
-}
 
 std::string RunIn(const std::string& directory,
                   std::vector<std::string> command) {
@@ -69,9 +53,7 @@ std::string RunIn(const std::string& directory,
 }
 
 TEST_CASE("files of another node are used like others", "[sample]") {
-  if (!MayMount()) {
-    SkipTest("this user may not open /dev/fuse");
-  }
+  SkipWithoutFuse();
   Mounted nodes;
   const std::string steps = std::string(SSI_GUEST_DIR) + "/file_steps";
   const auto native = RunIn(nodes.directory(), {steps, "1", "1000"});
@@ -108,9 +90,7 @@ TEST_CASE("files of another node are used like others", "[sample]") {
 
 TEST_CASE("the mount follows files that are changed on their node",
           "[sample]") {
-  if (!MayMount()) {
-    SkipTest("this user may not open /dev/fuse");
-  }
+  SkipWithoutFuse();
   const Mounted nodes;
   const auto run = [&nodes](const std::string& through,
                             const std::string& name) {
@@ -128,9 +108,7 @@ TEST_CASE("the mount follows files that are changed on their node",
 // Programs know files by device and inode, and take two that have both alike
 // for one.
 TEST_CASE("files of different nodes are told apart", "[sample]") {
-  if (!MayMount()) {
-    SkipTest("this user may not open /dev/fuse");
-  }
+  SkipWithoutFuse();
   const Mounted nodes(3);
   // The first files of two file systems.
   const std::string archive =
@@ -157,9 +135,7 @@ TEST_CASE("files of different nodes are told apart", "[sample]") {
 }
 
 TEST_CASE("a process is migrated by writing a file", "[sample]") {
-  if (!MayMount()) {
-    SkipTest("this user may not open /dev/fuse");
-  }
+  SkipWithoutFuse();
   Mounted nodes;
   const std::string control = nodes.mfs() + "/.ssi/";
   CHECK(ReadAllOf(control + "nodes/n2/state") == "up\n");

@@ -126,6 +126,13 @@ def renamed_working_directory():
                                            for name in ("link", "file")]
 
 
+def large_transfers():
+    text = bytes(range(251)) * 20_000
+    put(here + "large", text)
+    with open(here + "large", "rb", buffering=0) as file:
+        return get(there + "large") == text, file.read(len(text) + 1) == text
+
+
 def database():
     with sqlite3.connect(here + "db") as first, sqlite3.connect(here + "db") as second:
         first.execute("pragma journal_mode=wal")
@@ -139,7 +146,7 @@ def database():
 
 for step in (renamed_and_replaced, removed_while_open, locks_through_two_links,
              changes_that_keep_size_and_time, stores_to_a_mapping, replaced_all_the_time,
-             removal_during_a_listing, renamed_working_directory, database):
+             removal_during_a_listing, renamed_working_directory, large_transfers, database):
     try:
         print(step.__name__, step())
     except OSError as error:

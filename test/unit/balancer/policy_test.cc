@@ -50,6 +50,31 @@ std::string Chosen(const std::vector<NodeView>& nodes,
                 : "";
 }
 
+TEST_CASE("a process that waits for files migrates to their node") {
+  std::vector nodes = {Node("n1", 0), Node("n2", 0), Node("n3", 1)};
+  ProcessView process = Loop(1, "n1");
+  process.work = 0.1;
+  process.used = 50ms;
+  process.home_calls = 100'000;
+  process.data = {.name = "n3", .wait = 8};
+  REQUIRE(Chosen(nodes, {process}) == "1 n1 -> n3");
+  SECTION("it is there, and shares the CPU") {
+    process = Loop(1, "n3");
+    process.data = {.name = "n3", .wait = 8};
+    nodes[2].runnable = 3;
+  }
+  SECTION("it waited there too") {
+    process.data = {.name = "n3", .wait = 8, .wait_there = 9};
+  }
+  SECTION("it has just arrived") {
+    process.settled = 1s;
+  }
+  SECTION("the node is closed") {
+    nodes[2].closed = "it is blocked";
+  }
+  CHECK(Chosen(nodes, {process}).empty());
+}
+
 TEST_CASE("a computation leaves an idle login node") {
   std::vector nodes = {Node("n1", 1), Node("n2", 0)};
   nodes[0].is_login = true;

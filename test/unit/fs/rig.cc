@@ -51,7 +51,10 @@ FilesRig::FilesRig(Directory directory)
       [this](auto type, auto id, auto parts) {
         REQUIRE(away_->OnFrame({.type = type, .id = id}, Joined(parts)));
       },
-      [](int /*call*/) {}, nullptr});
+      [](int /*call*/) {}, nullptr,
+      [](const auto& then) {
+        then();
+      }});
 }
 
 FilesRig::~FilesRig() {

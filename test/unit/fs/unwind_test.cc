@@ -51,7 +51,7 @@ class SteppedFastPath {
     page().order.acquire_mode = AcquireMode::kCount;
     page().order.may_release = true;
     std::ranges::copy(supervisor::AllAtForms(), std::begin(page().at_forms));
-    page().working = Working::kStatic;
+    page().working = Area::kStatic;
     child_.emplace(sigset_t{}, test::TracedChild::Compute);
   }
   ~SteppedFastPath() { ::munmap(code_, kSize); }
@@ -177,6 +177,28 @@ TEST_CASE("a thread leaves the fast path with its open recorded") {
         auto closer = fast_path.child().Inject();
         const bool is_made = closer.Call(SYS_close, {0}) == 0;
         REQUIRE(closer.End());
+        REQUIRE(IsDeferred(std::exchange(first, FdSlot::kFreed)) == is_made);
+        return is_made;
+      });
+}
+
+TEST_CASE("a thread leaves the fast path with its file created at most once") {
+  SteppedFastPath fast_path;
+  auto injector = fast_path.child().Inject();
+  REQUIRE(injector.Call(SYS_close, {0}));
+  REQUIRE(injector.Call(SYS_dup2, {kWorkingDirectory, kFirstReservedFd}));
+  REQUIRE(injector.End());
+  fast_path.page().working = fast_path.page().roots[0].area = Area::kMount;
+  FdSlot& first = fast_path.page().fd_slots[0];
+  first = FdSlot::kFreed;
+  fast_path.page().opens_below = 1;
+  fast_path.CheckEachStop(
+      SYS_open, {AddressOf("new"), O_WRONLY | O_CREAT | O_EXCL, 0400, 4, 5, 6},
+      0, [&] {
+        auto closer = fast_path.child().Inject();
+        (void)closer.Call(SYS_close, {0});
+        REQUIRE(closer.End());
+        const bool is_made = std::filesystem::remove(fast_path.PathOf("new"));
         REQUIRE(IsDeferred(std::exchange(first, FdSlot::kFreed)) == is_made);
         return is_made;
       });

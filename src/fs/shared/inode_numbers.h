@@ -1,7 +1,7 @@
 // Hashes (node, device, inode) into inode numbers that are unique within an
-// `ssictl mount`. Used by FileCalls, FileHostClient and mount.cc.
-#ifndef SSI_FS_MOUNT_INODE_NUMBERS_H_
-#define SSI_FS_MOUNT_INODE_NUMBERS_H_
+// `ssictl mount`. Freestanding, since the fast path computes them too.
+#ifndef SSI_FS_SHARED_INODE_NUMBERS_H_
+#define SSI_FS_SHARED_INODE_NUMBERS_H_
 
 #include <cstdint>
 #include <string_view>
@@ -35,4 +35,4 @@ constexpr std::uint64_t HashOfName(std::string_view name) {
 
 }  // namespace ssi::mfs
 
-#endif  // SSI_FS_MOUNT_INODE_NUMBERS_H_
+#endif  // SSI_FS_SHARED_INODE_NUMBERS_H_
