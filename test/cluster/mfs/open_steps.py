@@ -45,20 +45,17 @@ def inherited(fd, text=b""):
                           stdout=subprocess.PIPE).stdout
 
 
-def after(change):
+def after(*changes):
     put("a", b"first text")
     fd = os.open("a", os.O_RDWR)
     start = os.read(fd, 2)
-    change()
+    for change in changes:
+        change()
     seen = fd, start, inherited(fd), os.lseek(fd, 0, os.SEEK_CUR), os.fstat(fd).st_nlink
     os.write(fd, b"!")
-    seen += os.pread(fd, 99, 0), get("a") if os.access("a", os.R_OK) and change != forbid else None
+    text = os.pread(fd, 99, 0)
     os.close(fd)
-    return seen
-
-
-def forbid():
-    os.chmod("a", 0)
+    return seen, text, get("a") if os.access("a", os.R_OK) else None
 
 
 def removed():
@@ -70,15 +67,15 @@ def renamed():
 
 
 def replaced():
-    return after(lambda: (put("b", b"second"), os.rename("b", "a")))
+    return after(lambda: put("b", b"second"), lambda: os.rename("b", "a"))
 
 
 def made_again():
-    return after(lambda: (os.unlink("a"), put("a", b"second")))
+    return after(lambda: os.unlink("a"), lambda: put("a", b"second"))
 
 
 def made_unreadable():
-    return after(forbid)
+    return after(lambda: os.chmod("a", 0))
 
 
 def created_without_permissions():
@@ -100,10 +97,10 @@ def duplicated():
     fd = os.open("a", os.O_RDONLY)
     copy = fcntl.fcntl(fd, fcntl.F_DUPFD, 20)
     seen = copy, os.read(fd, 2), os.read(copy, 2), inherited(fd), os.read(copy, 2)
-    seen += fcntl.fcntl(fd, fcntl.F_GETFD), fcntl.fcntl(copy, fcntl.F_GETFD), fcntl.fcntl(copy, fcntl.F_GETFL)
+    flags = fcntl.fcntl(fd, fcntl.F_GETFD), fcntl.fcntl(copy, fcntl.F_GETFD), fcntl.fcntl(copy, fcntl.F_GETFL)
     os.close(fd)
     os.close(copy)
-    return seen
+    return seen, flags
 
 
 def errors():
