@@ -78,7 +78,8 @@ def stores_to_a_mapping():
     put(there + "mapped", b"....")
     seen = []
     with open(here + "mapped", "a+b") as file, mmap.mmap(file.fileno(), 4) as memory:
-        for at, publish in enumerate([memory.flush, lambda: os.close(os.dup(file.fileno())), memory.close]):
+        ways: list = [memory.flush, lambda: os.close(os.dup(file.fileno())), memory.close]
+        for at, publish in enumerate(ways):
             memory[at] = ord("x")
             publish()
             seen.append(get(there + "mapped"))
