@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/result.h"
 #include "fs/shared/inode_numbers.h"
+#include "fs/shared/name_hash.h"
 #include "proto/bulk_stream.h"
 #include "proto/control.pb.h"
 #include "proto/files.pb.h"

@@ -10,6 +10,7 @@
 
 #include "fs/mount/file_calls.h"
 #include "fs/shared/inode_numbers.h"
+#include "fs/shared/name_hash.h"
 
 namespace ssi::mfs {
 

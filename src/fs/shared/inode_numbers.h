@@ -4,7 +4,6 @@
 #define SSI_FS_SHARED_INODE_NUMBERS_H_
 
 #include <cstdint>
-#include <string_view>
 
 namespace ssi::mfs {
 
@@ -23,14 +22,6 @@ constexpr std::uint64_t MixBits(std::uint64_t number) {
 // collide within one `space`, and almost never between two.
 constexpr std::uint64_t UniqueInode(std::uint64_t space, std::uint64_t number) {
   return MixBits(MixBits(number) ^ MixBits(~space));
-}
-
-constexpr std::uint64_t HashOfName(std::string_view name) {
-  std::uint64_t number = 0xcbf29ce484222325;
-  for (const char letter : name) {
-    number = (number ^ static_cast<unsigned char>(letter)) * 0x100000001b3;
-  }
-  return number;
 }
 
 }  // namespace ssi::mfs

@@ -7,6 +7,7 @@
 
 #include "base/file_system_types.h"
 #include "fs/shared/file_stat.h"
+#include "fs/shared/name_hash.h"
 #include "fs/shared/same_file.h"
 #include "fs/shared/with_timeout.h"
 

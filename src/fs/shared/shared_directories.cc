@@ -15,6 +15,7 @@
 #include "fs/shared/answer_question.h"
 #include "fs/shared/file_stat.h"
 #include "fs/shared/mount_directories.h"
+#include "fs/shared/name_hash.h"
 #include "fs/shared/same_file.h"
 #include "fs/shared/with_timeout.h"
 

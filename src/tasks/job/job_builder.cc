@@ -8,6 +8,7 @@
 #include "base/files.h"
 #include "base/gpus.h"
 #include "base/paths.h"
+#include "checkpoint/files/local_files.h"
 #include "checkpoint/files/task_files.h"
 #include "fs/shared/same_file.h"
 #include "proto/task_numbers.h"
