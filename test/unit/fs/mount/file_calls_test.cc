@@ -1,6 +1,7 @@
 #include "fs/mount/file_calls.h"
 
 #include <cerrno>
+#include <filesystem>
 
 #include <catch2/catch.hpp>
 
@@ -10,7 +11,7 @@ namespace {
 TEST_CASE("a handle from a previous file host names no file") {
   wire::FileCall opening;
   opening.set_what(wire::FileCall::OPEN);
-  opening.set_path("/proc/self/exe");
+  opening.set_path(std::filesystem::canonical("/proc/self/exe"));
   FileCalls previous;
   FileCalls current;
   wire::FileCall reading;
