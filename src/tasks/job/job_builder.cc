@@ -1,5 +1,6 @@
 #include "tasks/job/job_builder.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -25,13 +26,18 @@ constexpr std::array kJobIdVariables = {"SLURM_JOB_ID", "SLURM_JOBID",
                                         "PBS_JOBID"};
 
 // The directory of a submitted job, with its script and its checkpoints, is
-// named by its id too.
-std::vector<std::string> OwnPathsOf(const TaskJob& job,
+// named by its id too. And with a small id, so is /usr/bin/python3.
+std::vector<std::string> OwnPathsOf(const TaskJob& job, bool has_run,
                                     const TaskRelay::Spec& spec) {
   auto paths =
       LocalPathsWithId(ExpandWords(job.script.words, spec.environment), job.id);
-  std::erase_if(paths, [&spec](const std::string& own) {
-    return std::ranges::any_of(spec.real_directories,
+  std::erase_if(paths, [&spec, has_run](const std::string& own) {
+    struct stat info {};
+    const bool is_foreign =
+        ::lstat(own.c_str(), &info) == 0 &&
+        (info.st_uid != ::geteuid() || (!S_ISDIR(info.st_mode) && !has_run));
+    return is_foreign ||
+           std::ranges::any_of(spec.real_directories,
                                [&own](const std::string& real) {
                                  return checkpoint::LeadsInto(real, own);
                                });
@@ -162,7 +168,7 @@ Result<std::vector<std::string>> JobBuilder::Build(
     SetVariable(spec.environment, kRequeueVariable, std::to_string(::getpid()));
   }
   if (gives_own_jobs() && job.is_movable) {
-    spec.own_paths = OwnPathsOf(job, spec);
+    spec.own_paths = OwnPathsOf(job, start.earlier_runs() > 0, spec);
   }
   spec.serves_containers =
       job.is_movable &&
