@@ -245,6 +245,11 @@ foreach(name mosrun mosctl migrate mon mps)
           DESTINATION lib/ssi/compat)
 endforeach()
 
+# Likewise the sbatch that leads to ssibatch.
+file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/lib/ssi/slurm)
+file(CREATE_LINK ../../../bin/ssictl ${PROJECT_BINARY_DIR}/lib/ssi/slurm/sbatch SYMBOLIC)
+install(FILES ${PROJECT_BINARY_DIR}/lib/ssi/slurm/sbatch DESTINATION lib/ssi/slurm)
+
 # `cpack -G DEB` in the build directory creates ssi_VERSION_amd64.deb.
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME ssi)

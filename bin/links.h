@@ -9,6 +9,7 @@ namespace ssi {
 
 // Each returns the exit status.
 int RunSsibatch(const std::vector<std::string>& arguments);
+int RunSbatch(const std::vector<std::string>& arguments);
 int RunSsimon(int argc, char** argv);
 int RunCompat(int argc, char** argv);  // ssi-compat and the MOSIX commands
 

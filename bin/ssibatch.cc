@@ -1,7 +1,12 @@
+#include <filesystem>
 #include <iostream>
 
+#include "base/files.h"
+#include "base/paths.h"
 #include "command_line.h"
 #include "links.h"
+#include "old_kernel.h"
+#include "tasks/queue/plain_sbatch.h"
 #include "tasks/queue/submit.h"
 
 namespace ssi {
@@ -41,13 +46,28 @@ Options of ssi (on #SSI lines also without "ssi-"):
       --ssi-reconnect       Save the job despite outgoing connections
       --ssi-no-io-uring     Deny io_uring, which cannot be saved
       --ssi-hand-over       Has no effect
+      --ssi-sbatch-dir      Print the directory of an sbatch that leads here
   -h, --help                Print this help
   -V, --version             Print the version
 
 Examples:
   $ ssibatch --time 30-0 job.sh
   $ ssictl tasks
+  $ export PATH=$(ssibatch --ssi-sbatch-dir):$PATH    # for workflow tools
 )";
+
+Result<int> PrintSbatchDirectory() {
+  const std::string directory =
+      (std::filesystem::path(ProgramDirectory()) / "../lib/ssi/slurm")
+          .lexically_normal();
+  if (::access((directory + "/sbatch").c_str(), X_OK) != 0) {
+    return Fail(ErrorCode::kUnsupported,
+                "{} is missing; link sbatch to ssibatch in a directory of your "
+                "own",
+                directory);
+  }
+  return PrintText("ssibatch", directory + "\n") ? 0 : 1;
+}
 
 Result<int> SubmitOrExplain(const std::vector<std::string>& arguments) {
   SSI_ASSIGN(const auto options, slurm::ReadCommandLine(arguments));
@@ -58,7 +78,11 @@ Result<int> SubmitOrExplain(const std::vector<std::string>& arguments) {
                ? 0
                : 1;
   }
-  return queue::Submit(options);
+  if (options.Has("ssi-sbatch-dir")) {
+    return PrintSbatchDirectory();
+  }
+  SSI_ASSIGN(const queue::Script script, queue::LoadScript(options));
+  return queue::Submit(options, script, queue::Caller::kSsibatch);
 }
 
 }  // namespace
@@ -67,6 +91,16 @@ int RunSsibatch(const std::vector<std::string>& arguments) {
   const auto status = SubmitOrExplain(arguments);
   if (!status) {
     std::cerr << "ssibatch: " << status.error().message << '\n';
+  }
+  return status.value_or(1);
+}
+
+int RunSbatch(const std::vector<std::string>& arguments) {
+  const auto status = LacksSystemCall(SYS_close_range)
+                          ? queue::ExecuteSbatch(arguments, std::nullopt)
+                          : queue::SubmitAsSbatch(arguments);
+  if (!status) {
+    std::cerr << "sbatch: error: " << status.error().message << '\n';
   }
   return status.value_or(1);
 }

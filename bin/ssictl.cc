@@ -409,6 +409,9 @@ int main(int argc, char** argv) {
   }
   // An inherited SIG_IGN would discard the exit statuses of children.
   (void)::signal(SIGCHLD, SIG_DFL);
+  if (name == "sbatch") {
+    return ssi::RunSbatch({argv + 1, argv + argc});
+  }
   if (auto answered = ssi::up::AnswerForSsh(argc, argv)) {
     return *answered;
   }

@@ -4,8 +4,12 @@
 #include <memory>
 
 #include "base/files.h"
+#include "base/state_dirs.h"
 #include "ssictl_ask.h"
+#include "tasks/accounting/report.h"
 #include "tasks/batch/ended_run.h"
+#include "tasks/queue/client.h"
+#include "tasks/queue/job_control.h"
 #include "tasks/run_directory.h"
 
 namespace ssi {
@@ -45,16 +49,56 @@ int Clean(const std::string& directory) {
                         count, count == 1 ? "" : "s", FormatSize(freed)));
 }
 
+int CleanSubmitted(const std::string& id) {
+  const auto found = queue::FindJob(id);
+  if (!found) {
+    return Complain(id +
+                    " is neither a directory nor a job (see ssictl clean)");
+  }
+  const auto freed = CleanJob(*found);
+  return freed ? PrintLine(fmt::format("freed {} of job {}", FormatSize(*freed),
+                                       found->name.Text()))
+               : Complain(freed.error().message);
+}
+
+int ListSpace() {
+  std::string text;
+  queue::JobSurvey survey;
+  for (const queue::JobRecord& record : queue::JobRecord::All()) {
+    if (const auto size =
+            DiskUsageOf(queue::FoundJob{record, {record.job().id()}});
+        size > 0) {
+      text += fmt::format(
+          "{:>10}  job {}: {}\n", FormatSize(size), record.job().id(),
+          accounting::CountsText(survey.Look(record).summary.counts()));
+    }
+  }
+  for (const std::string& directory : AllStateDirs()) {
+    text += fmt::format("{:>10}  in all, in {}\n",
+                        FormatSize(tasks::DiskUsageOf(directory)), directory);
+  }
+  return PrintLine(text +
+                   "`ssictl clean ID` removes the checkpoints of an ended job");
+}
+
 }  // namespace
 
 void AddClean(CLI::App& app, int& status) {
-  auto directory = std::make_shared<std::string>();
+  auto subject = std::make_shared<std::string>();
   auto* clean = app.add_subcommand(
-      "clean", "Remove the checkpoints that failed direct tasks have left");
-  clean->add_option("DIR", *directory, "The directory of ssirun --checkpoint")
-      ->required()
-      ->check(CLI::ExistingDirectory);
-  clean->callback([directory, &status] { status = Clean(*directory); });
+      "clean",
+      "List the space in use, or remove the checkpoints of failed work");
+  clean
+      ->add_option("ID|DIR", *subject,
+                   "A job of ssibatch, or the directory of ssirun --checkpoint")
+      ->type_name("");
+  clean->callback([subject, &status] {
+    std::error_code unused;
+    status = subject->empty() ? ListSpace()
+             : std::filesystem::is_directory(*subject, unused)
+                 ? Clean(*subject)
+                 : CleanSubmitted(*subject);
+  });
 }
 
 }  // namespace ssi

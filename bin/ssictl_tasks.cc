@@ -88,7 +88,12 @@ int PrintTasks(const ListOptions& options) {
   if (options.json) {
     WriteJson(*listed, write);
   } else {
-    WriteTasksTable(*listed, InSeconds(SystemClock().Real()), write);
+    const bool lists_each =
+        !options.filter.id.empty() || !options.filter.state.empty();
+    WriteTasksTable(
+        *listed, InSeconds(SystemClock().Real()),
+        lists_each ? accounting::Folding::kNone : accounting::Folding::kWaiting,
+        write);
   }
   return is_printed && PrintText("ssictl", buffer) ? 0 : 1;
 }
@@ -136,13 +141,15 @@ int CancelAll(const TaskIds& ids) {
   return status;
 }
 
-int RetryAll(const TaskIds& ids, const std::string& mode) {
+int RetryAll(const TaskIds& ids, const queue::RetryOptions& options) {
+  const auto retry = [&options](const queue::FoundJob& found) -> Status {
+    SSI_ASSIGN(const std::string text, RetryJob(found, options));
+    (void)PrintLine(text);
+    return {};
+  };
   int status = 0;
   for (const std::string& id : ids) {
-    status =
-        std::max(status, ChangeJob(id, [&mode](const queue::FoundJob& found) {
-                   return RetryJob(found, mode);
-                 }));
+    status = std::max(status, ChangeJob(id, retry));
   }
   queue::EnsureFeeder();
   return status;
@@ -183,6 +190,8 @@ void AddTaskList(CLI::App& app, int& status) {
           ->check(CLI::IsMember({"waiting", "running", "saved", "done",
                                  "failed", "cancelled", "stopped"})
                       .description(""));
+  auto* active = tasks->add_flag("-a,--active", options->filter.only_unfinished,
+                                 "Only tasks that have not ended");
   auto* match =
       tasks
           ->add_option(
@@ -199,7 +208,7 @@ void AddTaskList(CLI::App& app, int& status) {
       ->add_flag("--verdict", options->verdict,
                  "Print running, success or failed, as Snakemake expects")
       ->needs(id)
-      ->excludes(state, match, limit, json);
+      ->excludes(state, active, match, limit, json);
   tasks->callback([options, &status] { status = PrintTasks(*options); });
 }
 
@@ -247,11 +256,12 @@ void AddTasks(CLI::App& app, int& status) {
       ->callback([ids, &status] { status = CancelAll(*ids); });
   add("wait", "Wait for submitted jobs, and exit with their status")
       ->callback([ids, &status] { status = AwaitJobs(*ids); });
-  auto mode = std::make_shared<std::string>();
+  auto options = std::make_shared<queue::RetryOptions>();
   auto* retry = add("retry", "Run failed or cancelled jobs again");
   const auto add_mode = [&](const char* name, const char* help) {
     return retry->add_flag_callback(
-        fmt::format("--{}", name), [mode, name] { *mode = name; }, help);
+        fmt::format("--{}", name), [options, name] { options->mode = name; },
+        help);
   };
   auto* resumes =
       add_mode("from-checkpoint", "Continue from the last checkpoint");
@@ -260,12 +270,26 @@ void AddTasks(CLI::App& app, int& status) {
           ->excludes(resumes);
   add_mode("as-is", "Resume although files have changed")
       ->excludes(resumes, starts);
-  retry->callback([ids, mode, &status] { status = RetryAll(*ids, *mode); });
+  retry
+      ->add_option("-t,--time", options->time,
+                   "A new total run time, as for sbatch")
+      ->type_name("TIME");
+  retry->add_option("--mem", options->memory, "A new amount of memory, like 4G")
+      ->type_name("SIZE");
+  retry->callback(
+      [ids, options, &status] { status = RetryAll(*ids, *options); });
 }
 
 Result<std::string> ExplainRecordedTask(const std::string& id, bool json) {
-  SSI_ASSIGN(const auto listed, queue::ListTasks({.id = id, .limit = 1}));
-  const accounting::PackedBatch& batch = listed.front();
+  SSI_ASSIGN(auto listed, queue::ListTasks({.id = id, .limit = 1}));
+  accounting::PackedBatch& batch = listed.front();
+  if (const auto found = queue::IsJobId(id) ? queue::FindJob(id)
+                                            : Fail(ErrorCode::kGone, "")) {
+    batch.KeepIf([&found](accounting::Task& task) {
+      task.set_disk_bytes(DiskUsageOf(*found));
+      return true;
+    });
+  }
   if (batch.size() == 0) {
     return Fail(ErrorCode::kInvalid, "{}", batch.summary().waits_for());
   }

@@ -11,6 +11,8 @@
 namespace ssi {
 
 inline constexpr const char* kStateDirVariable = "SSI_STATE_DIR";
+// The subdirectory with the records of ssibatch.
+inline constexpr const char* kSubmittedJobs = "/submitted";
 
 // Returns $SSI_STATE_DIR, or "".
 std::string ChosenStateDir();

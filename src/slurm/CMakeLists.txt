@@ -1,1 +1,1 @@
-ssi_library(slurm COLD SOURCES options.cc sbatch_options.cc DEPS ssi::base)
+ssi_library(slurm COLD SOURCES find_command.cc options.cc sbatch_options.cc DEPS ssi::base)

@@ -55,7 +55,8 @@ function(ssibatch_test name runner case)
     LABELS long TIMEOUT 1500 SKIP_RETURN_CODE 77
     ENVIRONMENT SSI_BUILD=${PROJECT_BINARY_DIR})
 endfunction()
-foreach(name IN ITEMS gromacs-chain headers kept-work site-scratch snakemake submitted-scripts)
+foreach(name IN ITEMS driver gromacs-chain headers kept-work site-scratch snakemake submitted-scripts
+                     workflow-tools)
   ssibatch_test(${name} run-case ${name})
 endforeach()
 # On this system's Slurm, and on that of Debian 13.

@@ -1,38 +1,8 @@
 #include "slurm/jobs/slurm_client.h"
 
-#include <unistd.h>
-
-#include <filesystem>
-
-#include "base/files.h"
-#include "base/paths.h"
 #include "base/strings.h"
 
 namespace ssi::slurm {
-
-namespace {
-
-bool LeadsToSsi(const std::string& program) {
-  constexpr std::size_t kLongestWrapper = std::size_t{64} << 10;
-  std::error_code missing;
-  const std::string name =
-      std::filesystem::canonical(program, missing).filename();
-  return name == "ssictl" || name == "ssid" ||
-         ReadFile(program, kLongestWrapper).value_or("").contains("ssibatch");
-}
-
-}  // namespace
-
-std::string FindSlurmCommand(const std::string& name, const std::string& path) {
-  for (const std::string& directory : SplitAt(path + ":/usr/bin", ':')) {
-    if (std::string program = FindProgram(name, directory);
-        directory.starts_with('/') && !program.empty() &&
-        !LeadsToSsi(program)) {
-      return program;
-    }
-  }
-  return "";
-}
 
 SlurmClient::SlurmClient(std::string path, const std::string& cluster,
                          Nanos timeout)

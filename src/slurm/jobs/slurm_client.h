@@ -6,15 +6,12 @@
 #include <string>
 
 #include "base/environment.h"
+#include "slurm/find_command.h"
 #include "slurm/jobs/site_rules.h"
 #include "slurm/options.h"
 #include "slurm/workers/command.h"
 
 namespace ssi::slurm {
-
-// Returns the first `name` in `path` that does not lead back to ssi, or "". A
-// site's own wrapper counts as Slurm's.
-std::string FindSlurmCommand(const std::string& name, const std::string& path);
 
 // Threads: any. Each method blocks for up to the timeout.
 class SlurmClient {

@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <map>
 
+#include "base/environment.h"
 #include "base/files.h"
 #include "base/strings.h"
+#include "slurm/find_command.h"
 #include "slurm/workers/batch_system.h"
 #include "slurm/workers/slurm_options.h"
 #include "slurm/workers/worker_directory.h"
@@ -138,13 +140,17 @@ class Slurm final : public BatchSystem {
 
  private:
   [[nodiscard]] std::vector<std::string> Sbatch(const std::string& name) const {
-    std::vector<std::string> words = {"sbatch",
-                                      "--parsable",
-                                      "--job-name=" + name,
-                                      "--nodes=1",
-                                      "--no-requeue",
-                                      "--propagate=NONE",
-                                      "--output=" + LogPath(".", "%j")};
+    // A worker must not become a job of ssibatch.
+    const std::string path = ValueIn(context_.environment, "PATH");
+    const bool is_ours = slurm::LeadsToSsi(FindProgram("sbatch", path));
+    std::vector<std::string> words = {
+        is_ours ? slurm::FindSlurmCommand("sbatch", path) : "sbatch",
+        "--parsable",
+        "--job-name=" + name,
+        "--nodes=1",
+        "--no-requeue",
+        "--propagate=NONE",
+        "--output=" + LogPath(".", "%j")};
     words.insert(words.end(), options_.begin(), options_.end());
     return words;
   }

@@ -56,6 +56,9 @@ std::string Advice(const Batch& batch) {
       !batch.resume_command().empty()) {
     return "continue with: " + batch.resume_command();
   }
+  if (!batch.warning().empty()) {
+    return "warning: " + batch.warning();
+  }
   if (!batch.waits_for().empty()) {
     return "waits for " + batch.waits_for();
   }
@@ -64,7 +67,7 @@ std::string Advice(const Batch& batch) {
              : "";
 }
 
-using TaskRow = std::array<std::string, 9>;
+using TaskRow = std::array<std::string, 11>;
 
 TaskRow RowOf(const Task& task, double now) {
   const bool has_cause =
@@ -78,8 +81,59 @@ TaskRow RowOf(const Task& task, double now) {
       task.peak_memory() == 0 ? "-" : FormatSize(task.peak_memory()),
       Ago(task.checkpointed_at(), now),
       std::to_string(task.starts()),
+      Seconds(task.time_limit()),
+      Seconds(HasEnded(GetState(task))
+                  ? 0
+                  : task.time_limit() - task.run_seconds()),
       Printable(has_cause ? fmt::format("{} ({})", task.name(), task.cause())
                           : task.name())};
+}
+
+// An element that has never started.
+bool IsFoldable(const Task& task) {
+  return GetState(task) == TaskState::kWaiting && task.starts() == 0 &&
+         task.id().contains('_');
+}
+
+// Folds neighbours as squeue does, into 12_[3-99].
+void ForEachRow(const PackedBatch& batch, double now, Folding folding,
+                const std::function<void(const TaskRow&)>& visit) {
+  TaskRow first;
+  std::string last;
+  std::size_t count = 0;
+  const auto flush = [&] {
+    if (count > 1) {
+      first[0].insert(first[0].find('_') + 1, "[");
+      first[0] += fmt::format("-{}]", last.substr(last.find('_') + 1));
+      first.back() += fmt::format(" ({} elements)", count);
+    }
+    if (std::exchange(count, 0) > 0) {
+      visit(first);
+    }
+  };
+  batch.ForEach([&](const Task& task) {
+    if (folding == Folding::kNone || !IsFoldable(task)) {
+      flush();
+      visit(RowOf(task, now));
+    } else if (last = task.id(); ++count == 1) {
+      first = RowOf(task, now);
+    }
+  });
+  flush();
+}
+
+std::string CostText(const Task& task) {
+  constexpr double kHour = 3600;
+  if (task.allocated_cpu_seconds() <= 0) {
+    return "";
+  }
+  return fmt::format(
+      "in all runs: {:.3f} CPU hours allocated, {:.3f} used ({:.0f} %); "
+      "allocations {}, waiting {}, saving and resuming {}\n",
+      task.allocated_cpu_seconds() / kHour, task.cpu_seconds() / kHour,
+      100 * task.cpu_seconds() / task.allocated_cpu_seconds(),
+      Seconds(task.allocated_seconds()), Seconds(task.waiting_seconds()),
+      Seconds(task.saving_seconds()));
 }
 
 }  // namespace
@@ -133,12 +187,13 @@ std::string StatusText(const Batches& batches, double now) {
 }
 
 void WriteTasksTable(const std::vector<PackedBatch>& batches, double now,
+                     Folding folding,
                      const std::function<void(const std::string&)>& write) {
   const auto for_each_row = [&](const auto& visit) {
     visit(TaskRow{"ID", "STATE", "NODE", "TIME", "CPU", "MEMORY", "CHECKPOINT",
-                  "STARTS", "NAME"});
+                  "STARTS", "LIMIT", "LEFT", "NAME"});
     for (const PackedBatch& batch : batches) {
-      batch.ForEach([&](const Task& task) { visit(RowOf(task, now)); });
+      ForEachRow(batch, now, folding, visit);
     }
   };
   std::array<std::size_t, std::tuple_size_v<TaskRow> - 1> widths{};
@@ -167,6 +222,14 @@ std::string ExplainTask(const Batch& batch, const Task& task, double now) {
   if (task.starts() > 0) {
     text += fmt::format("run time {}, CPU time {}, peak memory {}, starts {}\n",
                         row[3], row[4], row[5], row[7]);
+  }
+  text += CostText(task);
+  if (task.disk_bytes() > 0) {
+    text +=
+        fmt::format("its checkpoints take {}\n", FormatSize(task.disk_bytes()));
+  }
+  if (!task.save_failure().empty()) {
+    text += Printable("its saves keep failing: " + task.save_failure()) + "\n";
   }
   for (const Event& event : task.events()) {
     text +=

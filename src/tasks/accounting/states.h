@@ -27,6 +27,11 @@ enum class BatchState : std::uint8_t {
   kStopped,
   kBlocked
 };
+constexpr bool HasEnded(TaskState state) {
+  using enum TaskState;
+  return state == kDone || state == kFailed || state == kCancelled;
+}
+
 }  // namespace accounting
 
 template <>

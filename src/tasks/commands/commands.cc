@@ -10,12 +10,15 @@
 
 #include "base/clock.h"
 #include "base/files.h"
+#include "base/paths.h"
+#include "base/spawn.h"
 #include "base/wording.h"
 #include "tasks/commands/apptainer.h"
 #include "tasks/commands/cancel.h"
 #include "tasks/commands/job_queries.h"
 #include "tasks/commands/srun.h"
 #include "tasks/job/command_directory.h"
+#include "tasks/job/submissions.h"
 
 namespace ssi::tasks {
 
@@ -130,6 +133,16 @@ Result<int> DispatchCommand(const std::string& name, const Words& arguments) {
                         ? std::nullopt
                         : PassToSlurm(job, name, arguments)) {
     return *std::move(status);
+  }
+  if (name == "sbatch") {
+    NoteSubmission(job.environment);
+  }
+  if (name == "sbatch" && !job.Get(kSbatchVariable).empty()) {
+    Words command = AskAboutWorker(job, name, arguments);
+    command.insert(command.begin(), name);
+    ::execve((ProgramDirectory() + "/ssictl").c_str(),
+             ArgumentsOf(command).data(),
+             ArgumentsOf(WithoutJobVariables(job.environment)).data());
   }
   if (name == "srun") {
     return RunSrun(job, arguments);

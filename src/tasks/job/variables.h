@@ -35,6 +35,8 @@ inline int RequeueSignal() {
 // kOwnRequeueFile there says that the script has requeued the job.
 inline constexpr const char* kRecordVariable = "SSI_JOB_RECORD";
 inline constexpr const char* kOwnRequeueFile = "/own-requeue";
+// Set if its sbatch leads to ssibatch, which the node need not have in PATH.
+inline constexpr const char* kSbatchVariable = "SSI_JOB_SBATCH";
 // The fingerprints of the variables that ssi has set.
 inline constexpr const char* kDefaultsVariable = "SSI_JOB_DEFAULTS";
 

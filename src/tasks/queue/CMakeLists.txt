@@ -3,9 +3,9 @@ ssi_messages(queue_messages queue.proto)
 ssi_library(queue COLD
   SOURCES client.cc dependencies.cc elements.cc feeder.cc job_access.cc job_control.cc job_line.cc
           job_logs.cc job_record.cc job_spec.cc job_survey.cc ledger.cc old_queue.cc
-          overview.cc sbatch_call.cc site_facts.cc slurm_jobs.cc slurm_listing.cc
+          overview.cc plain_sbatch.cc sbatch_call.cc site_facts.cc slurm_jobs.cc slurm_listing.cc
           stored.cc submit.cc
-          runner/end_plan.cc runner/job_log.cc runner/job_variables.cc
+          runner/allocation_meter.cc runner/end_plan.cc runner/job_log.cc runner/job_variables.cc
           runner/own_element.cc runner/own_job.cc runner/plain_run.cc
           runner/private_node.cc runner/runner.cc runner/saved_run.cc
   DEPS ssi::queue_messages ssi::slurm_jobs ssi::tasks ssi::up)

@@ -25,8 +25,9 @@ void CarryOutOldRequest(const std::string& request) {
   words >> verb >> mode;
   for (std::string word; words >> word;) {
     if (const auto found = FindJob(JobName::Parse(word).value_or(JobName()))) {
-      (void)(verb == "retry" ? RetryJob(*found, mode == "-" ? "" : mode)
-                             : CancelJob(*found));
+      (void)(verb == "retry"
+                 ? RetryJob(*found, {mode == "-" ? "" : mode}).has_value()
+                 : CancelJob(*found).has_value());
     }
   }
 }

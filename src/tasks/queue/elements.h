@@ -67,11 +67,6 @@ class Elements {
   std::array<std::uint32_t, States<accounting::Task>::kNames.size()> counts_{};
 };
 
-constexpr bool HasEnded(accounting::TaskState state) {
-  using enum accounting::TaskState;
-  return state == kDone || state == kFailed || state == kCancelled;
-}
-
 }  // namespace ssi::queue
 
 #endif  // SSI_TASKS_QUEUE_ELEMENTS_H_

@@ -2,13 +2,18 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <regex>
 #include <set>
 
 #include "base/files.h"
 #include "base/paths.h"
+#include "slurm/workers/slurm_options.h"
+#include "tasks/batch/checkpoint_states.h"
 #include "tasks/queue/feeder.h"
 #include "tasks/queue/old_queue.h"
+#include "tasks/queue/sbatch_call.h"
 #include "tasks/queue/slurm_jobs.h"
+#include "tasks/run_directory.h"
 
 namespace ssi::queue {
 
@@ -121,6 +126,63 @@ void RecordCancellation(ElementRecord& element) {
   }
 }
 
+Status ChangeResources(const RetryOptions& options, JobRecord& record) {
+  Job job = record.job();
+  if (!options.time.empty()) {
+    const auto time = workers::ParseSlurmTime(options.time);
+    if (!time) {
+      return Fail(ErrorCode::kInvalid,
+                  "--time: write a time like 90, 4:00:00 or 30-0");
+    }
+    SSI_TRY(ChangeTime(
+        *time == workers::kUnlimited ? 0 : (*time + 59) / 60 * 60,
+        slurm::SiteRules::Parse(ClientFor(job).DescribeSite()), job));
+  }
+  if (!options.memory.empty()) {
+    if (!std::regex_match(options.memory,
+                          std::regex("[0-9]+([KMGT]B?)?", std::regex::icase))) {
+      return Fail(ErrorCode::kInvalid, "--mem: write a size like 500M or 4G");
+    }
+    RemoveOptions(*job.mutable_slurm(), {"mem", "mem-per-cpu", "mem-per-gpu"});
+    job.mutable_slurm()->add_options("--mem=" + options.memory);
+  }
+  return options.time.empty() && options.memory.empty()
+             ? Status()
+             : record.Update(std::move(job));
+}
+
+bool WillResume(const ElementRecord& element) {
+  using enum batch::CheckpointState;
+  const auto state =
+      static_cast<batch::CheckpointState>(element.checkpoint_state());
+  return !element.run_directory().empty() &&
+         (state == kSaved ||
+          (state == kSetAside && element.retry_mode() == "from-checkpoint"));
+}
+
+std::string DescribeRetry(const FoundJob& found, std::size_t all,
+                          std::size_t resuming) {
+  const std::string name = found.name.Text();
+  std::string text =
+      resuming == all ? fmt::format("job {} resumes from its checkpoint", name)
+      : resuming == 0 ? fmt::format("job {} starts afresh", name)
+                      : fmt::format(
+                            "of job {}, {} resume from their checkpoints, and "
+                            "{} start afresh",
+                            name, resuming, all - resuming);
+  const std::string& original = found.record.job().script_path();
+  const auto now = original.empty() || original.starts_with("/dev/")
+                       ? Fail(ErrorCode::kGone, "")
+                       : ReadFile(original);
+  if (now && *now != ReadFile(found.record.Script()).value_or(*now)) {
+    text += fmt::format(
+        "\nwarning: {} has changed, but the job runs it as it was "
+        "submitted; use ssibatch for the new version",
+        original);
+  }
+  return text;
+}
+
 }  // namespace
 
 Status CancelJob(const FoundJob& found) {
@@ -151,8 +213,8 @@ Status CancelJob(const FoundJob& found) {
   return ledger.version() == 0 ? Status() : marked;
 }
 
-Status RetryJob(const FoundJob& found, const std::string& mode) {
-  const JobRecord& record = found.record;
+Result<std::string> RetryJob(FoundJob found, const RetryOptions& options) {
+  JobRecord& record = found.record;
   JobSurvey::ForgetListing(record);
   SSI_ASSIGN(LedgerLock lock, LedgerLock::Acquire(record));
   const Positions positions = PositionsIn(
@@ -172,18 +234,66 @@ Status RetryJob(const FoundJob& found, const std::string& mode) {
                 "that has ended",
                 found.name.Text());
   }
+  SSI_TRY(ChangeResources(options, record));
   const JobArray array = record.Array();
   const auto begun = record.Indexes();
+  std::size_t resuming = 0;
   for (const std::uint32_t position : positions) {
     if (std::ranges::binary_search(begun, array.indexes[position])) {
-      SSI_TRY(ChangeElement(
-          record, array.indexes[position],
-          [&mode](ElementRecord& element) { PrepareRetry(element, mode); }));
+      SSI_TRY(ChangeElement(record, array.indexes[position],
+                            [&](ElementRecord& element) {
+                              PrepareRetry(element, options.mode);
+                              resuming += WillResume(element) ? 1U : 0U;
+                            }));
       SSI_TRY(lock.Renew());
     }
   }
   lock.ledger().clear_refused_at();
-  return lock.Set(positions, Span::WAITING);
+  SSI_TRY(lock.Set(positions, Span::WAITING));
+  return DescribeRetry(found, positions.size(), resuming);
+}
+
+std::uint64_t DiskUsageOf(const FoundJob& found) {
+  return tasks::DiskUsageOf(
+      found.name.index ? found.record.CheckpointDirectory(*found.name.index)
+                       : found.record.Checkpoints());
+}
+
+// The lock keeps a retry from starting an element meanwhile.
+Result<std::uint64_t> CleanJob(const FoundJob& found) {
+  const JobRecord& record = found.record;
+  JobSurvey::ForgetListing(record);
+  SSI_ASSIGN(LedgerLock lock, LedgerLock::Acquire(record));
+  auto view = JobSurvey().Look(record, found.name.index);
+  for (const std::uint32_t position : view.lost) {
+    view.elements.Set(position, TaskState::kSaved);
+  }
+  const Positions positions = PositionsIn(
+      found, view.elements, [](TaskState state) { return HasEnded(state); });
+  if (positions.empty()) {
+    return Fail(ErrorCode::kInvalid,
+                "job {} has not ended, and needs its checkpoints",
+                found.name.Text());
+  }
+  const std::uint64_t before = DiskUsageOf(found);
+  for (const std::uint32_t position : positions) {
+    const std::uint32_t index = view.elements.array().indexes[position];
+    std::error_code error;
+    if (std::filesystem::exists(record.CheckpointDirectory(index), error)) {
+      SSI_TRY(ChangeElement(record, index, ForgetCheckpoints));
+      std::filesystem::remove_all(record.CheckpointDirectory(index), error);
+      SSI_TRY(lock.Renew());
+    }
+    if (error) {
+      return FailErrno(error.value(), "remove {}",
+                       record.CheckpointDirectory(index));
+    }
+  }
+  if (GetState(view.summary) == accounting::BatchState::kEnded &&
+      view.lost.empty() && !found.name.index) {
+    (void)record.ReleasePrograms();
+  }
+  return before - std::min(before, DiskUsageOf(found));
 }
 
 bool TendJob(const JobRecord& record, const JobSurvey::View& view) {

@@ -9,9 +9,20 @@
 namespace ssi::queue {
 
 Status CancelJob(const FoundJob& found);
-// For its elements that have failed or were cancelled. `mode` is the option of
-// `ssictl retry`, or "".
-Status RetryJob(const FoundJob& found, const std::string& mode);
+
+struct RetryOptions {
+  std::string mode{};  // the option of `ssictl retry`, or ""
+  std::string time{};  // these two as for sbatch, or "" for no change
+  std::string memory{};
+};
+// For its elements that have failed or were cancelled. Returns lines that say
+// what they will do.
+Result<std::string> RetryJob(FoundJob found, const RetryOptions& options);
+
+// Removes the checkpoints of its ended elements, and returns the bytes freed.
+Result<std::uint64_t> CleanJob(const FoundJob& found);
+// The space of its checkpoints.
+std::uint64_t DiskUsageOf(const FoundJob& found);
 
 // Resumes the elements that Slurm has cut short, and removes the checkpoints of
 // those that it has cancelled. Returns whether `view` is now out of date.

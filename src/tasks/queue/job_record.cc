@@ -21,7 +21,6 @@ namespace ssi::queue {
 
 namespace {
 
-constexpr const char* kRecords = "/submitted";
 constexpr const char* kMarks = "/unsubmitted";
 constexpr const char* kLedgerFile = "/ledger";
 constexpr const char* kJobFile = "/job";
@@ -43,8 +42,8 @@ Result<JobRecord> OpenWithCopy(const std::string& records,
   SSI_ASSIGN(const JobRecord first, JobRecord::Open({records + "/" + token}));
   return JobRecord::Open(
       {first.directories().front(),
-       fmt::format("{}{}/{}", first.job().slurm().state_directory(), kRecords,
-                   token)});
+       fmt::format("{}{}/{}", first.job().slurm().state_directory(),
+                   kSubmittedJobs, token)});
 }
 
 // The home directory's come first, so that a record's first copy is found
@@ -56,7 +55,7 @@ std::vector<std::string> RecordDirectories() {
         return one == home;
       });
   for (std::string& directory : directories) {
-    directory += kRecords;
+    directory += kSubmittedJobs;
   }
   return directories;
 }
@@ -110,7 +109,7 @@ Status WriteNewRecord(const std::string& directory, const Job& job,
 Result<JobRecord> JobRecord::Create(Job job, const std::string& script,
                                     std::string token) {
   const std::string name = fmt::format(
-      "{}/job-{}", kRecords,
+      "{}/job-{}", kSubmittedJobs,
       token.empty() ? fmt::format("{:016x}", RandomId()) : std::move(token));
   JobRecord record;
   record.job_ = std::move(job);
@@ -315,7 +314,7 @@ std::string JobRecord::ElementDirectory(std::uint32_t index) const {
 
 std::string JobRecord::Checkpoints() const {
   return fmt::format("{}{}/checkpoints/{}", job_.slurm().state_directory(),
-                     kRecords, TokenOf(directories_.front()));
+                     kSubmittedJobs, TokenOf(directories_.front()));
 }
 
 std::string JobRecord::CheckpointDirectory(std::uint32_t index) const {

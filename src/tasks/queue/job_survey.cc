@@ -278,6 +278,9 @@ JobSurvey::View JobSurvey::Look(const JobRecord& record,
     view.elements.Set(position, GetState(task));
     CountInto(*summary.mutable_counts(), GetState(task));
     if (!HasEnded(task)) {
+      if (!task.save_failure().empty()) {
+        summary.set_warning("its saves keep failing: " + task.save_failure());
+      }
       hopeless += task.cause().contains(kNeverSatisfied) ? 1U : 0U;
       if (++unfinished == 1) {
         summary.set_waits_for(task.cause());
@@ -287,6 +290,7 @@ JobSurvey::View JobSurvey::Look(const JobRecord& record,
       task.set_id(NameOf(job, array, position).Text());
       task.set_key(position + 1);
       task.set_name(summary.name());
+      task.set_time_limit(job.time());
       visit(task);
     }
   }

@@ -19,6 +19,7 @@ namespace {
 
 bool Passes(const accounting::Task& task, const TaskFilter& filter) {
   return (filter.state.empty() || task.state() == filter.state) &&
+         (!filter.only_unfinished || !HasEnded(task)) &&
          (filter.text.empty() ||
           fmt::format("{} {} {} {} {}", task.id(), task.state(), task.node(),
                       task.name(), task.cause())

@@ -14,6 +14,7 @@ namespace ssi::queue {
 struct TaskFilter {
   std::string id{};
   std::string state{};
+  bool only_unfinished = false;
   std::string text{};  // in its id, state, node, name or cause
   std::size_t limit =
       SIZE_MAX;  // prefers running tasks, then failed ones, then new batches

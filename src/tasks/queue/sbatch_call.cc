@@ -5,6 +5,7 @@
 #include "base/shell_quote.h"
 #include "base/strings.h"
 #include "base/text_format.h"
+#include "slurm/sbatch_options.h"
 
 namespace ssi::queue {
 
@@ -30,6 +31,34 @@ bool Exceeds(unsigned time, unsigned limit) {
 
 bool HasPatternInDirectory(const std::string& path) {
   return path.contains('/') && path.find('%') < path.rfind('/');
+}
+
+// `limits` has those of all partitions that the job may get.
+Status PlanAllocation(std::vector<unsigned> limits, Job& job) {
+  SlurmSubmission& slurm = *job.mutable_slurm();
+  limits.resize(std::max<std::size_t>(limits.size(), 1));
+  std::ranges::sort(
+      limits, [](unsigned one, unsigned other) { return Exceeds(other, one); });
+  slurm.set_allocation(job.time());
+  if (!IsContinued(job) && job.has_time() &&
+      Exceeds(job.time(), limits.back())) {
+    return Fail(ErrorCode::kUnsupported,
+                "the job cannot be saved ({}), and an allocation lasts only "
+                "{}: shorten --time, or add `#SSI --requeue` if the program "
+                "writes its own checkpoints",
+                slurm.cannot_save(),
+                FormatDuration(std::chrono::seconds(limits.back())));
+  }
+  if (IsContinued(job) && job.has_time() &&
+      Exceeds(job.time(), limits.front())) {
+    slurm.set_allocation(limits.front());
+    slurm.add_options(fmt::format("--time={}", limits.front() / 60));
+    // Slurm may spread ranks over nodes, where they could not be saved.
+    if (job.requeue().empty() && job.ntasks() > 1) {
+      slurm.add_options("--nodes=1");
+    }
+  }
+  return {};
 }
 
 // A backslash does not protect a blank from sbatch.
@@ -86,20 +115,8 @@ Status PlanSubmission(const GivenOptions& given, const slurm::SiteRules& site,
                                       given.all.Value("qos"),
                                       given.all.Value("account")};
   slurm.set_may_be_preempted(site.MayPreempt(placement));
-  std::vector<unsigned> limits = site.TimeLimits(placement);
-  limits.resize(std::max<std::size_t>(limits.size(), 1));
-  std::ranges::sort(
-      limits, [](unsigned one, unsigned other) { return Exceeds(other, one); });
-  slurm.set_allocation(job.time());
+  SSI_TRY(PlanAllocation(site.TimeLimits(placement), job));
   if (!IsContinued(job)) {
-    if (job.has_time() && Exceeds(job.time(), limits.back())) {
-      return Fail(ErrorCode::kUnsupported,
-                  "the job cannot be saved ({}), and an allocation lasts only "
-                  "{}: shorten --time, or add `#SSI --requeue` if the program "
-                  "writes its own checkpoints",
-                  slurm.cannot_save(),
-                  FormatDuration(std::chrono::seconds(limits.back())));
-    }
     return {};
   }
   slurm.add_options("--requeue");
@@ -108,15 +125,24 @@ Status PlanSubmission(const GivenOptions& given, const slurm::SiteRules& site,
     // Slurm would send it in each run. The runner takes this one as a hint.
     slurm.add_options("--signal=B:URG@1");
   }
-  if (job.has_time() && Exceeds(job.time(), limits.front())) {
-    slurm.set_allocation(limits.front());
-    slurm.add_options(fmt::format("--time={}", limits.front() / 60));
-    // Slurm may spread ranks over nodes, where they could not be saved.
-    if (job.requeue().empty() && job.ntasks() > 1) {
-      slurm.add_options("--nodes=1");
-    }
-  }
   return {};
+}
+
+Status ChangeTime(unsigned seconds, const slurm::SiteRules& site, Job& job) {
+  SlurmSubmission& slurm = *job.mutable_slurm();
+  slurm::Options all =
+      slurm::SkimCommandLine({slurm.header().begin(), slurm.header().end()});
+  all.Override(slurm::ReadVariables(
+      {job.environment().begin(), job.environment().end()}));
+  all.Override(
+      slurm::SkimCommandLine({slurm.options().begin(), slurm.options().end()}));
+  job.set_time(seconds);
+  RemoveOptions(slurm, {"time"});
+  slurm.add_options(fmt::format("--time={}", seconds / 60));
+  return PlanAllocation(
+      site.TimeLimits(
+          {all.Value("partition"), all.Value("qos"), all.Value("account")}),
+      job);
 }
 
 void RemoveOptions(SlurmSubmission& slurm, const slurm::Words& names) {

@@ -26,6 +26,9 @@ struct GivenOptions {
 Status PlanSubmission(const GivenOptions& given, const slurm::SiteRules& site,
                       Job& job);
 
+// Gives a planned job another total time, in whole minutes; 0 is no limit.
+Status ChangeTime(unsigned seconds, const slurm::SiteRules& site, Job& job);
+
 // Whether the script has a command `scontrol requeue`.
 bool CallsRequeue(const std::string& script);
 

@@ -14,6 +14,7 @@
 #include "base/text_format.h"
 #include "fs/shared/same_file.h"
 #include "tasks/home/job_ids.h"
+#include "tasks/job/submissions.h"
 #include "tasks/job/variables.h"
 #include "tasks/queue/client.h"
 #include "tasks/queue/feeder.h"
@@ -29,37 +30,6 @@ constexpr std::size_t kMaxScriptBytes = std::size_t{4} << 20;  // as in Slurm
 
 void Remark(const std::string& text) {
   std::cerr << "ssibatch: " << text << '\n';
-}
-
-struct Script {
-  std::string name;
-  std::string text;
-};
-
-Result<Script> LoadScript(const slurm::Options& line) {
-  if (line.Has("wrap")) {
-    if (!line.operands.empty()) {
-      return line.Reject("wrap", "it takes no script and no arguments");
-    }
-    return Script{"wrap", fmt::format("#!/bin/sh\n{}\n", line.Value("wrap"))};
-  }
-  if (line.operands.empty() && ::isatty(STDIN_FILENO) != 0) {
-    return Fail(ErrorCode::kInvalid, "name a job script (see ssibatch --help)");
-  }
-  Script script{"sbatch", ""};
-  if (line.operands.empty()) {
-    script.text.resize(kMaxScriptBytes + 1);
-    script.text.resize(
-        std::fread(script.text.data(), 1, script.text.size(), stdin));
-  } else {
-    script.name = line.operands.front();
-    SSI_ASSIGN(script.text, ReadFile(script.name, kMaxScriptBytes));
-  }
-  if (script.text.size() > kMaxScriptBytes) {
-    return Fail(ErrorCode::kInvalid, "a script has at most {}",
-                FormatSize(kMaxScriptBytes));
-  }
-  return script;
 }
 
 Status DescribeCaller(const slurm::Options& options, Job& job) {
@@ -196,7 +166,7 @@ Result<int> Defer(const slurm::Options& options, JobRecord& record,
 
 Result<int> SubmitRecord(const slurm::Options& options,
                          const slurm::SiteRules& site, JobRecord& record,
-                         Waiting waiting) {
+                         Waiting waiting, Caller caller) {
   if (waiting == Waiting::kHere) {
     return Defer(options, record, "it cannot decide the job's dependency");
   }
@@ -216,6 +186,12 @@ Result<int> SubmitRecord(const slurm::Options& options,
   SSI_ASSIGN(const SbatchEnd end, SubmitWhole(record, slurm, on_id));
   const bool has_id = record.job().id() != 0;
   const Refusal refusal = RefusalIn(end.error);
+  // The site may object to what ssi has added.
+  if (!has_id && end.status != 0 && refusal != Refusal::kUnclear &&
+      caller == Caller::kSbatch) {
+    record.Remove();
+    return Fail(ErrorCode::kDenied, "Slurm has refused it as ssi's job");
+  }
   if (!has_id && end.status != 0 && refusal == Refusal::kNoRoom &&
       JobSurvey().DependenciesOf(record.job())) {
     return Defer(options, record, "it has no room for so many jobs");
@@ -233,7 +209,7 @@ Result<int> SubmitRecord(const slurm::Options& options,
 }
 
 Result<int> SubmitJob(const GivenOptions& given, Job job,
-                      const std::string& script) {
+                      const std::string& script, Caller caller) {
   if (std::getenv(kSubmittingVariable) != nullptr) {
     return Fail(ErrorCode::kInvalid,
                 "the sbatch in PATH leads back to ssibatch; make it a link to "
@@ -241,6 +217,7 @@ Result<int> SubmitJob(const GivenOptions& given, Job job,
   }
   SSI_ASSIGN(const std::string state, UseStateDir());
   job.mutable_slurm()->set_state_directory(state);
+  job.mutable_slurm()->set_came_by_sbatch(caller == Caller::kSbatch);
   job.mutable_slurm()->set_cluster(given.all.Value("clusters"));
   job.mutable_slurm()->set_requeues_itself(CallsRequeue(script));
   SSI_ASSIGN(const slurm::SiteRules site, LearnSite(job));
@@ -248,21 +225,52 @@ Result<int> SubmitJob(const GivenOptions& given, Job job,
   CatchUp();
   TendJobsIfDue();
   SSI_ASSIGN(const Waiting waiting, PlaceOfWaiting(given.all, job));
+  if (caller == Caller::kSbatch && !IsContinued(job) &&
+      waiting == Waiting::kInSlurm) {
+    return Fail(ErrorCode::kUnsupported, "it cannot be saved, since {}",
+                job.slurm().cannot_save());
+  }
   if (!given.all.Has("test-only")) {
     MakeLogDirectories(job);
-  } else if (job.has_time() && job.time() != job.slurm().allocation()) {
+  } else if (caller == Caller::kSsibatch && job.has_time() &&
+             job.time() != job.slurm().allocation()) {
     Remark(fmt::format(
         "the job would run in allocations of {}",
         FormatDuration(std::chrono::seconds(job.slurm().allocation()))));
   }
   SSI_ASSIGN(JobRecord record, JobRecord::Create(std::move(job), script));
-  return SubmitRecord(given.all, site, record, waiting);
+  return SubmitRecord(given.all, site, record, waiting, caller);
 }
 
 }  // namespace
 
-Result<int> Submit(const slurm::Options& command_line) {
-  SSI_ASSIGN(const Script script, LoadScript(command_line));
+Result<Script> LoadScript(const slurm::Options& line) {
+  if (line.Has("wrap")) {
+    if (!line.operands.empty()) {
+      return line.Reject("wrap", "it takes no script and no arguments");
+    }
+    return Script{"wrap", fmt::format("#!/bin/sh\n{}\n", line.Value("wrap"))};
+  }
+  if (line.operands.empty() && ::isatty(STDIN_FILENO) != 0) {
+    return Fail(ErrorCode::kInvalid, "name a job script (see ssibatch --help)");
+  }
+  Script script{"sbatch", ""};
+  if (line.operands.empty()) {
+    // A site may allow Slurm more, so nothing may be left unread.
+    script.text.assign(std::istreambuf_iterator<char>(std::cin), {});
+  } else {
+    script.name = line.operands.front();
+    SSI_ASSIGN(script.text, ReadFile(script.name, kMaxScriptBytes));
+  }
+  return script;
+}
+
+Result<int> Submit(const slurm::Options& command_line, const Script& script,
+                   Caller caller) {
+  if (script.text.size() > kMaxScriptBytes) {
+    return Fail(ErrorCode::kInvalid, "a script has at most {}",
+                FormatSize(kMaxScriptBytes));
+  }
   auto options =
       command_line.Has("wrap")
           ? slurm::Options()
@@ -287,9 +295,12 @@ Result<int> Submit(const slurm::Options& command_line) {
     job.mutable_arguments()->Add(command_line.operands.begin() + 1,
                                  command_line.operands.end());
   }
-  std::ranges::for_each(IgnoredState(), Remark);
+  if (caller == Caller::kSsibatch) {
+    std::ranges::for_each(IgnoredState(), Remark);
+  }
+  tasks::NoteSubmission(OwnEnvironment());
   return SubmitJob({header, command_line, *options}, std::move(job),
-                   script.text);
+                   script.text, caller);
 }
 
 }  // namespace ssi::queue

@@ -10,6 +10,7 @@
 
 #include "base/container_paths.h"
 #include "base/paths.h"
+#include "base/state_dirs.h"
 #include "checkpoint/files/silly_name.h"
 #include "checkpoint/files/task_files.h"
 #include "checkpoint/space/containers.h"
@@ -106,6 +107,10 @@ JobPaths::JobPaths(std::vector<std::string> excluded,
   }
   if (const auto home = HomeDir()) {
     excluded.insert(excluded.end(), {*home + "/.cache", *home + "/.ccache"});
+  }
+  // The jobs that it has submitted go on, and need their records.
+  for (const std::string& state : AllStateDirs()) {
+    excluded.push_back(state + kSubmittedJobs);
   }
   excluded.insert(excluded.end(), {"/proc", "/sys", "/dev/pts", "/dev/mqueue"});
   for (const std::string& path : excluded) {

@@ -10,6 +10,7 @@
 #include "base/environment.h"
 #include "base/files.h"
 #include "base/paths.h"
+#include "tasks/job/submissions.h"
 #include "tasks/job/variables.h"
 #include "tasks/named_paths.h"
 #include "tasks/queue/feeder.h"
@@ -173,6 +174,7 @@ Status OwnElement::StartAfresh() {
   PutState(task_, accounting::TaskState::kWaiting);
   SSI_TRY(Commit());
   ForgetOwnRequeue();
+  tasks::ForgetSubmissions(directory_);
   RemoveCheckpoints();
   return {};
 }

@@ -15,7 +15,9 @@
 #include "tasks/batch/checkpoint_states.h"
 #include "tasks/batch/outcome.h"
 #include "tasks/host/oom_watch.h"
+#include "tasks/job/submissions.h"
 #include "tasks/queue/feeder.h"
+#include "tasks/queue/runner/allocation_meter.h"
 #include "tasks/queue/runner/job_log.h"
 #include "tasks/queue/runner/own_job.h"
 #include "tasks/queue/runner/script_run.h"
@@ -75,9 +77,13 @@ class Runner {
   void Tick();
   void OnSignal(int signal);
   void OnRunning(bool is_repeat);
+  void WarnOfRepeatedSubmissions(bool is_repeat);
+  void TellWarning();
   void OnCheckpoint();
   void OnNotSaved(const std::string& reason);
   void AddEvent(const char* kind);
+  void BeginCharging();
+  void Charge();
 
   [[nodiscard]] Nanos TimeLeft() const {
     return total_ == 0s ? Nanos::max() : total_ - used_;
@@ -118,10 +124,14 @@ class Runner {
   Nanos stored_at_{};
   unsigned penalty_ = 0;  // before this run
   std::string not_saved_;
+  std::optional<Nanos> unsaved_since_;  // the first of the failures in a row
+  AllocationMeter meter_;
   std::optional<Nanos> signalled_at_;  // by SIGTERM
   std::optional<Next> verdict_;        // why it is being terminated
   Timer tick_{loop_};
   Timer review_{loop_};
+  std::string warning_;  // for the log
+  Timer warn_{loop_};
 };
 
 int Runner::Run() {
@@ -147,6 +157,7 @@ int Runner::Run() {
   }
   while (!end_ && loop_.run_one() > 0) {
   }
+  TellWarning();
   const int wait_status = Conclude(end_.value_or(RunEnd{RunEnd::Kind::kLost}));
   if (run_) {
     run_->Close();
@@ -204,6 +215,7 @@ Status Runner::Begin() {
     shown = slurm_.Show();
   }
   job_ = shown.value_or(slurm::JobView());
+  BeginCharging();
   // Without --time it has Slurm's default, and an administrator may have given
   // it more.
   const bool is_unlimited = job.has_time() && job.time() == 0;
@@ -251,12 +263,33 @@ Status Runner::Begin() {
   return {};
 }
 
+void Runner::BeginCharging() {
+  const Nanos now = clock_.Real();
+  const Nanos start = job_.end && job_.time_limit > 0
+                          ? *job_.end - std::chrono::seconds(job_.time_limit)
+                          : now;
+  meter_.Begin(
+      {.cpus = CountCpus(ValueIn(OwnEnvironment(), "SLURM_JOB_CPUS_PER_NODE")),
+       .queued_at =
+           std::max(own_.job().submitted_at(), own_.state().updated_at()),
+       .at = InSeconds(std::min(start, now))},
+      own_.task());
+}
+
+void Runner::Charge() {
+  const bool is_resuming = state_ == State::kStarting && used_ > 0s;
+  meter_.Charge(InSeconds(clock_.Real()),
+                is_resuming || state_ == State::kSaving, own_.task());
+}
+
 void Runner::AddEvent(const char* kind) {
+  Charge();
   accounting::AddEvent(own_.task(), kind, HostName(), InSeconds(clock_.Real()));
 }
 
 void Runner::OnRunning(bool is_repeat) {
   state_ = std::max(state_, State::kRunning);
+  WarnOfRepeatedSubmissions(is_repeat);
   own_.state().set_repeats(own_.state().repeats() + (is_repeat ? 1 : 0));
   if (is_repeat && kind_ != RunKind::kSavesItself) {
     used_ = {};
@@ -267,7 +300,39 @@ void Runner::OnRunning(bool is_repeat) {
   (void)own_.Commit();
 }
 
+// A checkpoint shows the job as it was when its save began.
+void Runner::WarnOfRepeatedSubmissions(bool is_repeat) {
+  constexpr double kLongestUsualSave = 60;
+  const double saved_at =
+      is_repeat
+          ? 0
+          : std::max(0.0, own_.task().checkpointed_at() - kLongestUsualSave -
+                              own_.state().move_seconds());
+  const std::size_t count =
+      own_.task().starts() > 1
+          ? tasks::CountSubmissions(own_.directory(), saved_at)
+          : 0;
+  if (count > 0) {
+    const std::string text = fmt::format(
+        "warning: the job goes on from an earlier state, so it may repeat its "
+        "last {}; `squeue --me` shows any duplicates",
+        count == 1 ? "submission" : fmt::format("{} submissions", count));
+    own_.AddMessage(text);
+    // A script that begins again first empties its log.
+    warning_ = text;
+    warn_.Start(3s, [this] { TellWarning(); });
+  }
+}
+
+void Runner::TellWarning() {
+  if (!warning_.empty()) {
+    TellInLog(std::exchange(warning_, ""));
+  }
+}
+
 void Runner::OnCheckpoint() {
+  unsaved_since_.reset();
+  own_.task().clear_save_failure();
   penalty_ = 0;
   own_.state().set_penalty(0);
   own_.state().set_used_seconds(InSeconds(used_));
@@ -278,7 +343,16 @@ void Runner::OnCheckpoint() {
 
 // The obstacle may pass, so Tick() tries again.
 void Runner::OnNotSaved(const std::string& reason) {
+  constexpr Nanos kLasting = 20s;
   not_saved_ = reason;
+  unsaved_since_ = unsaved_since_.value_or(clock_.Monotonic());
+  if (clock_.Monotonic() - *unsaved_since_ > kLasting) {
+    if (own_.task().save_failure().empty()) {
+      TellInLog("warning: the job's saves keep failing: " + reason);
+    }
+    own_.task().set_save_failure(ValidUtf8(reason));
+    (void)own_.Commit();
+  }
   if (state_ == State::kSaving) {
     state_ = State::kRunning;
     reviewed_at_ = clock_.Monotonic();
@@ -297,6 +371,7 @@ void Runner::Tick() {
     return;
   }
   run_->Tick(TimeLeft());
+  Charge();
   own_.task().set_run_seconds(InSeconds(used_));
   own_.task().set_as_of(InSeconds(clock_.Real()));
   if (now - stored_at_ > 30s) {
@@ -515,7 +590,9 @@ Status Runner::RecordStop(const RunEnd& end) {
   if (is_saved) {
     state.set_used_seconds(InSeconds(used_ + 1ms));
     own_.task().set_checkpointed_at(InSeconds(clock_.Real()));
+    own_.task().clear_save_failure();
     NoteLogSizes(own_);
+    tasks::ForgetSubmissions(own_.directory());
   }
   if (run_ && run_->HasAdvanced()) {
     state.set_penalty(0);
@@ -580,6 +657,7 @@ int Runner::HandOver(EndPlan plan) {
 // A shorter last allocation starts sooner, and Slurm's own limit then ends it.
 // A cut by --time-min would outlast the requeue.
 void Runner::PrepareNextRun() {
+  Charge();
   const Nanos longest = std::chrono::seconds(own_.job().slurm().allocation());
   if (GetState(own_.task()) == TaskState::kRunning) {
     PutState(own_.task(), TaskState::kWaiting);

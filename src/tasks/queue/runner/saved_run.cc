@@ -161,6 +161,9 @@ class SavedRun final : public ScriptRun, private batch::Executor::Client {
     }
     variables.push_back(
         fmt::format("{}={}", tasks::kRecordVariable, own_.directory()));
+    if (own_.job().slurm().came_by_sbatch()) {
+      variables.push_back(fmt::format("{}=1", tasks::kSbatchVariable));
+    }
     submission.identify = [this, variables](tasks::StartTask& start) {
       start.set_job_id(own_.element().job_id());
       start.set_shares_tmpdir(IsTmpdirShared(own_.job()));
