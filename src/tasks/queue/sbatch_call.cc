@@ -115,17 +115,15 @@ Status PlanSubmission(const GivenOptions& given, const slurm::SiteRules& site,
                                       given.all.Value("qos"),
                                       given.all.Value("account")};
   slurm.set_may_be_preempted(site.MayPreempt(placement));
-  SSI_TRY(PlanAllocation(site.TimeLimits(placement), job));
-  if (!IsContinued(job)) {
-    return {};
+  if (IsContinued(job)) {
+    slurm.add_options("--requeue");
+    slurm.add_options("--open-mode=append");
   }
-  slurm.add_options("--requeue");
-  slurm.add_options("--open-mode=append");
-  if (given.all.Has("signal")) {
+  if (IsContinued(job) && given.all.Has("signal")) {
     // Slurm would send it in each run. The runner takes this one as a hint.
     slurm.add_options("--signal=B:URG@1");
   }
-  return {};
+  return PlanAllocation(site.TimeLimits(placement), job);
 }
 
 Status ChangeTime(unsigned seconds, const slurm::SiteRules& site, Job& job) {
