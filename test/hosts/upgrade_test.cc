@@ -39,7 +39,7 @@ TEST_CASE("a job survives an upgrade, and can still migrate",
   CHECK_THAT(refused.err, Contains("which b does not have"));
   hosts.Must("b",
              "cd .cache/ssi; for dir in $PWD/programs/*; do "
-             "if $dir/ssid --version | grep -qv 99.9; then ln -sfn $dir "
+             "if $dir/ssid --version | grep -qvF 99.9; then ln -sfn $dir "
              "releases/*; fi; done");
   CHECK(job.MoveTo("b"));
   CHECK(job.MoveTo("a"));
