@@ -12,6 +12,14 @@ OwnSlurmJob::OwnSlurmJob(OwnElement& own)
     : own_(own),
       slurm_(own.job().slurm().path(), "", std::chrono::seconds(4)) {}
 
+// A step whose srun is killed keeps the job COMPLETING for three seconds.
+OwnSlurmJob::~OwnSlurmJob() {
+  listener_input_.Reset();
+  if (is_listening_ && !listener_.AwaitExit(std::chrono::seconds(1))) {
+    (void)listener_.Kill();
+  }
+}
+
 bool OwnSlurmJob::IsGraceFinal(const slurm::JobView& job) const {
   constexpr unsigned kFirstRelease = 2405;
   return job.preemption == slurm::JobView::Preemption::kAnnounced &&
@@ -24,18 +32,20 @@ bool OwnSlurmJob::IsGraceFinal(const slurm::JobView& job) const {
 void OwnSlurmJob::Listen() {
   constexpr unsigned kMaxListeners = 5;
   const auto null = Open("/dev/null", O_RDWR);
-  if (is_listening_ || !null || ++listeners_ > kMaxListeners) {
+  auto input = MakePipe();
+  if (is_listening_ || !null || !input || ++listeners_ > kMaxListeners) {
     return;
   }
   const auto pid =
       Spawn({slurm::FindSlurmCommand("srun", own_.job().slurm().path()),
              "--quiet", "--overlap", "--nodes=1", "--ntasks=1", "--mem=0",
-             "--mpi=none", "--job-name=ssi", "/bin/sleep", "infinity"},
-            {.streams = {null->get(), null->get(), null->get()},
+             "--mpi=none", "--job-name=ssi", "/bin/cat"},
+            {.streams = {input->out.get(), null->get(), null->get()},
              .own_session = true});
   if (auto handle =
           pid ? ProcessHandle::Open(*pid) : std::unexpected(pid.error())) {
     listener_ = *std::move(handle);
+    listener_input_ = std::move(input->in);
     is_listening_ = true;
   }
 }

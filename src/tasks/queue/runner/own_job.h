@@ -15,7 +15,7 @@ namespace ssi::queue {
 class OwnSlurmJob {
  public:
   explicit OwnSlurmJob(OwnElement& own);
-  ~OwnSlurmJob() { (void)listener_.Kill(); }
+  ~OwnSlurmJob();
   OwnSlurmJob(const OwnSlurmJob&) = delete;
   OwnSlurmJob& operator=(const OwnSlurmJob&) = delete;
 
@@ -51,7 +51,8 @@ class OwnSlurmJob {
   OwnElement& own_;
   slurm::SlurmClient slurm_;
   ProcessHandle listener_;
-  unsigned listeners_ = 0;  // so far
+  UniqueFd listener_input_;  // it ends when this is closed
+  unsigned listeners_ = 0;   // so far
   bool is_listening_ = false;
 };
 
