@@ -45,6 +45,12 @@ SlurmListing::SlurmListing(const std::string& text, double asked_at)
     }
     Entry entry{StateNamed(fields[1]), fields[1],
                 fields[2] == "None" ? "" : ValidUtf8(fields[2])};
+    // After a dependency has changed, the old reason stays for a while.
+    if (entry.reason == kNeverSatisfied && fields.size() > 3 &&
+        fields[3].contains("(unfulfilled)") &&
+        !fields[3].contains("(failed)")) {
+      entry.reason = "Dependency";
+    }
     const auto bracket = fields[0].find("_[");
     const auto name = JobName::Parse(fields[0].substr(0, bracket));
     if (name && bracket == std::string::npos) {

@@ -13,7 +13,8 @@ namespace ssi::queue {
 
 class SlurmListing {
  public:
-  static constexpr const char* kFormat = "--format=%i|%T|%r|";
+  static constexpr const char* kNeverSatisfied = "DependencyNeverSatisfied";
+  static constexpr const char* kFormat = "--format=%i|%T|%r|%E|";
 
   enum class State : std::uint8_t {
     kPending,

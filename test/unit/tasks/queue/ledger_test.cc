@@ -44,6 +44,15 @@ TEST_CASE("squeue lists the elements that have not begun on one line") {
   CHECK(listing.CountUnfinished(14) == 0);
 }
 
+TEST_CASE("a dependency that has changed may be met again") {
+  const SlurmListing listing(
+      "5|PENDING|DependencyNeverSatisfied|afterok:3(failed)|\n"
+      "6|PENDING|DependencyNeverSatisfied|afterok:4(unfulfilled)|\n",
+      1);
+  CHECK(listing.Find({5})->reason == "DependencyNeverSatisfied");
+  CHECK(listing.Find({6})->reason == "Dependency");
+}
+
 TEST_CASE("a packed batch keeps the order of its tasks") {
   accounting::PackedBatch batch;
   for (std::uint32_t key = 1; key <= 2500; ++key) {
