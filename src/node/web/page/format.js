@@ -36,6 +36,13 @@ export function duration(seconds) {
   return `${Math.max(0, Math.floor(seconds))} s`;
 }
 
+// "1 d 23 h", "1 h 30 min"
+export function fineDuration(seconds) {
+  const [unit, next] = seconds >= 86400 ? [86400, 3600] : [3600, 60];
+  const rest = seconds >= unit ? seconds % unit : 0;
+  return rest >= next ? `${duration(seconds)} ${duration(rest)}` : duration(seconds);
+}
+
 export function milliseconds(time) {
   return time < 1000 ? `${time < 10 ? time.toFixed(1) : Math.round(time)} ms`
                      : `${(time / 1000).toFixed(1)} s`;

@@ -57,8 +57,12 @@ function readProcess(status) {
   };
 }
 
+// A pool's workers come and go; its own rows tell of those that are ending.
+const isEndedWorker = ({ info, state, suspended }) =>
+  Boolean(info?.pool_tag) && state !== "up" && !suspended;
+
 export function readPicture(picture) {
-  const nodes = (picture.nodes ?? []).map(readNode)
+  const nodes = (picture.nodes ?? []).filter((node) => !isEndedWorker(node)).map(readNode)
     .sort((a, b) => byName(a.name, b.name));
   const byNode = new Map(nodes.map((node) => [node.name, node]));
   const processes = (picture.processes ?? []).map(readProcess);

@@ -1,13 +1,16 @@
 // The tasks of batches and submitted jobs: a table, and a dialog with one task's
 // time line and log.
 import { button, keep, make, setText } from "./dom.js";
-import { bytes, clock, count, duration } from "./format.js";
+import { bytes, clock, count, duration, fineDuration } from "./format.js";
 
 const byId = (id) => document.getElementById(id);
 const kStates = ["done", "failed", "cancelled", "running", "saved", "waiting"];
 const kEvery = 3000;
 
 const isLive = (task) => ["running", "saved", "waiting"].includes(task.state);
+
+const causeOf = (task) =>
+  isLive(task) && task.save_failure ? `its saves keep failing: ${task.save_failure}` : task.cause;
 
 // Returns the periods in which the task ran, each with its checkpoints.
 export function runsOf(events, now) {
@@ -47,9 +50,10 @@ function timeLine(runs) {
 function fillRow(row, task) {
   const memory = Number(task.peak_memory);
   row.classList.toggle("failed", task.state === "failed");
-  [task.name, task.id, task.state, task.node, task.run_seconds && duration(task.run_seconds),
-    task.cpu_seconds && duration(task.cpu_seconds), memory && bytes(memory),
-    task.checkpointed_at && clock(task.checkpointed_at), task.starts, task.cause,
+  [task.name, task.id, task.state, task.node, task.run_seconds && fineDuration(task.run_seconds),
+    isLive(task) && task.time_limit && fineDuration(task.time_limit - (task.run_seconds ?? 0)),
+    task.cpu_seconds && fineDuration(task.cpu_seconds), memory && bytes(memory),
+    task.checkpointed_at && clock(task.checkpointed_at), task.starts, causeOf(task),
   ].forEach((text, index) => {
     const cell = row.children[index];
     setText(cell.firstElementChild ?? cell, String(text || "–"));
@@ -96,7 +100,7 @@ export class Tasks {
       `${this.tasks.length} shown`].join(" · "));
     keep(byId("tasks"), this.tasks, (task) => task.key,
       (task) => make("tr", {}, make("th", { scope: "row" }, button("", () => this.open(task.key))),
-        ...Array.from({ length: 9 }, () => make("td"))), fillRow);
+        ...Array.from({ length: 10 }, () => make("td"))), fillRow);
     if (byId("task").open) {
       this.fillDialog(this.opened.key);
     }
@@ -113,7 +117,7 @@ export class Tasks {
   fillDialog(key) {
     const task = this.opened = this.tasks.find((each) => each.key === key) ?? this.opened;
     setText(byId("task-title"), task.name);
-    setText(byId("task-facts"), [task.id, task.state, task.cause].filter(Boolean).join(" · "));
+    setText(byId("task-facts"), [task.id, task.state, causeOf(task)].filter(Boolean).join(" · "));
     byId("task-runs").replaceChildren(...timeLine(runsOf(task.events, Date.now() / 1000)));
     byId("task-cancel").hidden = !task.id || !isLive(task);
   }

@@ -14,6 +14,7 @@ const kPicture = {
     { info: { name: "n2", cpus: [0, 1, 2, 3], memory_total: "1000" }, state: "up",
       load: { runnable: 6 } },
     { info: { name: "n3" }, state: "down", load: { runnable: 9 } },
+    { info: { name: "c1-812", pool_tag: "7a9" }, state: "left" },
   ],
   processes: [
     { pid: 7, command: "sort", home: "n2", where: "n10", cpu: 0.9, memory: "2048", hops: 2 },
@@ -28,6 +29,8 @@ async function main() {
   const view = model.readPicture(kPicture);
 
   assert.deepEqual(view.nodes.map((node) => node.name), ["n2", "n3", "n10"]);
+  assert.deepEqual([90, 3600, 5400, 172799].map(format.fineDuration),
+    ["1 min", "1 h", "1 h 30 min", "1 d 23 h"]);
   assert.equal(view.nodes[2].used, 0.75);
   assert.deepEqual(view.nodes[2].processes.map((process) => process.pid), [7]);
   assert.equal(view.nodes[1].busy, 0);  // it is down
