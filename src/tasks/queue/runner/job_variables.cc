@@ -44,6 +44,11 @@ Environment VariablesOfScript(const Environment& real, unsigned own_requeues) {
       changes.push_back(variable);
     }
   }
+  // Toil would lock files below /run, which no checkpoint can take along.
+  if (ValueIn(real, "SLURM_JOB_NAME").starts_with("toil_job_") &&
+      ValueIn(real, "TOIL_COORDINATION_DIR").empty()) {
+    changes.emplace_back("TOIL_COORDINATION_DIR=/tmp");
+  }
   const std::string ranks = ValueIn(real, "SLURM_NTASKS");
   changes.push_back(
       fmt::format("{}={}", tasks::kRanksVariable, ranks.empty() ? "1" : ranks));
