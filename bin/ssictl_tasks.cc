@@ -16,7 +16,7 @@
 #include "tasks/queue/feeder.h"
 #include "tasks/queue/job_control.h"
 #include "tasks/queue/overview.h"
-#include "tasks/queue/runner/runner.h"
+#include "tasks/queue/runner/run_job.h"
 
 namespace ssi {
 

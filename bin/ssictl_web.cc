@@ -21,7 +21,9 @@
 #include "node/web/metrics.h"
 #include "node/web/picture.h"
 #include "ssictl_ask.h"
+#include "tasks/accounting/writer.h"
 #include "tasks/queue/job_record.h"
+#include "tasks/queue/overview.h"
 
 namespace ssi {
 
@@ -95,19 +97,46 @@ int PrintMetricsSecret(const wire::WebResponse& web) {
   return PrintLine(web.secret());
 }
 
+bool HasOnlySubmittedJobs() {
+  return !proto::ConnectToDaemon(ControlSocketPaths()) &&
+         !queue::JobRecord::All().empty();
+}
+
+wire::TaskCheckpoints SurveyTaskCheckpoints() {
+  wire::TaskCheckpoints found;
+  const auto add = [&found](const accounting::Task& task) {
+    if (task.takes_checkpoints()) {
+      const double since = accounting::UnsavedSince(task);
+      found.set_oldest(found.has_oldest() ? std::min(found.oldest(), since)
+                                          : since);
+      found.set_failing(found.failing() +
+                        (task.save_failure().empty() ? 0 : 1));
+    }
+  };
+  for (const auto& batch :
+       queue::ListTasks({.state = "running"})
+           .value_or(std::vector<accounting::PackedBatch>())) {
+    batch.ForEach(add);
+  }
+  return found;
+}
+
 // Prints the same output as /metrics, without the HTTP server.
 int PrintMetrics() {
   wire::Picture picture;
   for (const auto& question : web::RequestsFor(web::Scope::kNode)) {
     auto answer = AskDaemon(ControlSocketPaths(), question);
+    if (!answer && HasOnlySubmittedJobs()) {
+      break;
+    }
     if (!answer) {
       return Complain(answer.error().message);
     }
     web::TakeAnswer(*std::move(answer), picture);
   }
   picture.set_time(InSeconds(SystemClock().Real()));
-  return PrintText("ssictl",
-                   web::MetricsText(picture, web::MetricsFormat::kText))
+  return PrintText("ssictl", web::MetricsText(picture, SurveyTaskCheckpoints(),
+                                              web::MetricsFormat::kText))
              ? 0
              : 1;
 }
@@ -129,8 +158,7 @@ void AddWeb(CLI::App& app, int& status) {
       ->excludes(opens);
   web->callback([port, open, metrics, &status] {
     // Jobs of ssibatch need no ssid, but their page does.
-    if (!proto::ConnectToDaemon(ControlSocketPaths()) &&
-        !queue::JobRecord::All().empty()) {
+    if (HasOnlySubmittedJobs()) {
       up::Report report(false, STDERR_FILENO);
       if (const Status started = up::EnsurePoolHome({}, report); !started) {
         status = Complain(started.error().message);
@@ -145,9 +173,14 @@ void AddWeb(CLI::App& app, int& status) {
                       : PrintPageLink(response.web(), *open);
     });
   });
-  app.add_subcommand("metrics",
-                     "Print this node's metrics in Prometheus format")
-      ->callback([&status] { status = PrintMetrics(); });
+  auto* print = app.add_subcommand(
+      "metrics", "Print this node's metrics in Prometheus format");
+  const auto* of_tasks = print->add_flag("--of-tasks")->group("");  // for ssid
+  print->callback([of_tasks, &status] {
+    status = of_tasks->count() > 0
+                 ? PrintLine(web::ShortJson(SurveyTaskCheckpoints()))
+                 : PrintMetrics();
+  });
 }
 
 }  // namespace ssi

@@ -1,1 +1,3 @@
-ssi_library(slurm COLD SOURCES find_command.cc options.cc sbatch_options.cc DEPS ssi::base)
+ssi_library(slurm COLD
+  SOURCES fields.cc find_command.cc options.cc sbatch_options.cc site_rules.cc
+  DEPS ssi::base)

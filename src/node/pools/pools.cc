@@ -189,6 +189,7 @@ workers::PoolRunner& Pools::Run(const std::string& directory,
   };
   context.drain = std::bind_front(DrainWorker, hooks_.work.ask);
   context.on_report = hooks_.on_report;
+  context.queries = queries_;
   return *runners_.emplace_back(std::make_unique<workers::PoolRunner>(
       loop_, clock_, std::move(record), std::move(context)));
 }

@@ -74,6 +74,8 @@ class Pools {
   Hooks hooks_;
   WorkSurvey survey_;
   UniqueFd lock_;
+  std::shared_ptr<workers::SharedQueries> queries_ =
+      std::make_shared<workers::SharedQueries>();
   std::vector<std::unique_ptr<workers::PoolRunner>> runners_;
   bool is_stopping_ = false;
   bool has_lost_pool_ = false;

@@ -1,7 +1,7 @@
 #include "node/web/metrics.h"
 
 #include <algorithm>
-#include <optional>
+#include <vector>
 
 #include "node/web/metrics_writer.h"
 #include "proto/direct_totals.h"
@@ -126,9 +126,13 @@ void AddBatches(const wire::Picture& picture, MetricsWriter& writer) {
   writer.Sample(static_cast<double>(direct.saved), {{"state", "saved"}});
 }
 
-void AddCheckpoints(const wire::Picture& picture, MetricsWriter& writer) {
-  std::optional<double> oldest;
-  std::size_t failing = 0;
+void AddCheckpoints(const wire::Picture& picture,
+                    const wire::TaskCheckpoints& tasks, MetricsWriter& writer) {
+  std::vector<double> times;
+  if (tasks.has_oldest()) {
+    times.push_back(tasks.oldest());
+  }
+  std::size_t failing = tasks.failing();
   for (const auto& job : picture.jobs()) {
     const auto& checkpoints = job.checkpoints();
     if (job.is_replica() || checkpoints.folder().empty()) {
@@ -136,15 +140,14 @@ void AddCheckpoints(const wire::Picture& picture, MetricsWriter& writer) {
     }
     failing += checkpoints.failure().empty() ? 0U : 1U;
     // A job without a checkpoint would restart from the beginning.
-    double since =
-        checkpoints.newest() > 0 ? checkpoints.taken_at() : job.started_at();
-    oldest = std::min(oldest.value_or(since), since);
+    times.push_back(checkpoints.newest() > 0 ? checkpoints.taken_at()
+                                             : job.started_at());
   }
   writer.Gauge("ssi_checkpoint_age_seconds",
                "Longest time since any job's latest checkpoint: the work that "
                "a crash would lose.");
-  if (oldest) {
-    writer.Sample(std::max(0.0, picture.time() - *oldest));
+  if (!times.empty()) {
+    writer.Sample(std::max(0.0, picture.time() - std::ranges::min(times)));
   }
   writer.Gauge("ssi_checkpoint_failing_jobs",
                "Jobs whose last checkpoint failed.");
@@ -153,13 +156,15 @@ void AddCheckpoints(const wire::Picture& picture, MetricsWriter& writer) {
 
 }  // namespace
 
-std::string MetricsText(const wire::Picture& picture, MetricsFormat format) {
+std::string MetricsText(const wire::Picture& picture,
+                        const wire::TaskCheckpoints& tasks,
+                        MetricsFormat format) {
   MetricsWriter writer(format);
   AddNodes(picture, writer);
   AddProcesses(picture, writer);
   AddMoves(picture, writer);
   AddBatches(picture, writer);
-  AddCheckpoints(picture, writer);
+  AddCheckpoints(picture, tasks, writer);
   return writer.Take();
 }
 

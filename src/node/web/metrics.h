@@ -15,7 +15,9 @@ enum class MetricsFormat {
 };
 
 // `picture` must have Scope::kNode, and its time must be the current time.
-std::string MetricsText(const wire::Picture& picture, MetricsFormat format);
+std::string MetricsText(const wire::Picture& picture,
+                        const wire::TaskCheckpoints& tasks,
+                        MetricsFormat format);
 
 }  // namespace ssi::web
 

@@ -18,6 +18,8 @@ using namespace std::chrono_literals;
 
 // Lifetime of a cached snapshot. Clients poll once a second.
 constexpr Nanos kSnapshotMaxAge = 700ms;
+// Reading the state of submitted jobs asks Slurm.
+constexpr Nanos kTasksMaxAge = 60s;
 // Response timeout. A migration of many gigabytes takes longer; the page then
 // finds the outcome in the list of migrations, and its few connections stay
 // free.
@@ -27,12 +29,14 @@ HttpAnswer Json(const google::protobuf::Message& message) {
   return {.body = ShortJson(message)};
 }
 
-HttpAnswer MetricsResponse(const wire::Picture& picture, bool open) {
+HttpAnswer MetricsResponse(const wire::Picture& picture,
+                           const wire::TaskCheckpoints& tasks, bool open) {
   return {.type = open ? "application/openmetrics-text; version=1.0.0; "
                          "charset=utf-8"
                        : "text/plain; version=0.0.4; charset=utf-8",
-          .body = MetricsText(picture, open ? MetricsFormat::kOpenMetrics
-                                            : MetricsFormat::kText)};
+          .body = MetricsText(
+              picture, tasks,
+              open ? MetricsFormat::kOpenMetrics : MetricsFormat::kText)};
 }
 
 // Sends only the first response given for a request.
@@ -173,16 +177,30 @@ void Server::ServeMetrics(const HttpRequest& request,
     respond(HttpError(401, "unauthorized: see `ssictl web --metrics`"));
     return;
   }
-  bool open =
-      request.accept.find("application/openmetrics-text") != std::string::npos;
+  const bool open = request.accept.contains("application/openmetrics-text");
+  if (tasks_time_ && clock_.Monotonic() - *tasks_time_ < kTasksMaxAge) {
+    GatherMetrics(open, respond);
+    return;
+  }
+  tasks_time_ = clock_.Monotonic();
+  threads_.Run<wire::TaskCheckpoints>(
+      ReadTaskCheckpoints,
+      [this, open, respond](const wire::TaskCheckpoints& tasks) {
+        tasks_ = tasks;
+        GatherMetrics(open, respond);
+      });
+}
+
+void Server::GatherMetrics(bool open, const HttpRespond& respond) {
   auto answer = std::make_shared<OneAnswer>(loop_, respond);
   answer->limit.Start(kPatience, [answer] {
     answer->Give(HttpError(503, "a job of this node does not answer"));
   });
   Gather(ask_, Scope::kNode,
-         [answer, open, now = clock_.Real()](wire::Picture picture) {
+         [answer, open, tasks = tasks_,
+          now = clock_.Real()](wire::Picture picture) {
            picture.set_time(InSeconds(now));
-           answer->Give(MetricsResponse(picture, open));
+           answer->Give(MetricsResponse(picture, tasks, open));
          });
 }
 

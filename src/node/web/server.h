@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -47,6 +48,7 @@ class Server {
   void HandleData(const HttpRequest& request, const HttpRespond& respond);
   void ServeSession(const HttpRequest& request, const HttpRespond& respond);
   void ServeMetrics(const HttpRequest& request, const HttpRespond& respond);
+  void GatherMetrics(bool open, const HttpRespond& respond);
   void ServePicture(const HttpRespond& respond);
   void Act(const HttpRequest& request, const HttpRespond& respond);
   void Look();
@@ -61,6 +63,8 @@ class Server {
   std::string picture_;  // latest snapshot, as JSON
   Nanos picture_time_{};
   std::vector<HttpRespond> waiting_;  // requests waiting for the next snapshot
+  wire::TaskCheckpoints tasks_;
+  std::optional<Nanos> tasks_time_;
   Connections connections_;
   WorkerThreads threads_{loop_};
   std::map<std::uint16_t, std::unique_ptr<proto::Listener>> listeners_;

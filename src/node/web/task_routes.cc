@@ -1,11 +1,24 @@
 #include "node/web/task_routes.h"
 
-#include <unistd.h>
+#include <google/protobuf/util/json_util.h>
 
+#include "base/environment.h"
 #include "base/paths.h"
 #include "slurm/workers/command.h"
 
 namespace ssi::web {
+
+namespace {
+
+// `command` is for the shell, with ssictl as $0.
+workers::CommandOutput RunSsictl(const char* command,
+                                 const std::string& argument, Nanos timeout) {
+  return workers::RunCommand(
+      {"/bin/sh", "-c", command, ProgramDirectory() + "/ssictl", argument},
+      {OwnEnvironment(), "/", timeout});
+}
+
+}  // namespace
 
 bool IsTaskRoute(const HttpRequest& request) {
   return request.method == "POST" &&
@@ -24,19 +37,23 @@ HttpAnswer AnswerTaskRoute(const HttpRequest& request) {
       lists ? R"("$0" tasks --json --limit 200 ${1:+"--match=$1"})"
       : request.path == "/api/log" ? R"("$0" logs "$1" 2>&1 | tail -c 65536)"
                                    : R"("$0" cancel "$1" && echo {})";
-  workers::CommandContext context{{}, "/", std::chrono::seconds(12)};
-  for (char** variable = environ; *variable != nullptr; ++variable) {
-    context.environment.emplace_back(*variable);
-  }
-  const auto output = workers::RunCommand(
-      {"/bin/sh", "-c", command, ProgramDirectory() + "/ssictl", request.body},
-      context);
+  const auto output =
+      RunSsictl(command, request.body, std::chrono::seconds(12));
   if (output.status != 0) {
     return HttpError(500, workers::QuoteOutput(output.err));
   }
   return {.type = request.path == "/api/log" ? "text/plain; charset=utf-8"
                                              : "application/json",
           .body = output.out};
+}
+
+// Prometheus waits for 10 s.
+wire::TaskCheckpoints ReadTaskCheckpoints() {
+  wire::TaskCheckpoints tasks;
+  (void)google::protobuf::util::JsonStringToMessage(
+      RunSsictl(R"("$0" metrics --of-tasks)", "", std::chrono::seconds(7)).out,
+      &tasks);
+  return tasks;
 }
 
 }  // namespace ssi::web

@@ -4,6 +4,7 @@
 #define SSI_NODE_WEB_TASK_ROUTES_H_
 
 #include "node/web/http.h"
+#include "proto/page.pb.h"
 
 namespace ssi::web {
 
@@ -11,6 +12,8 @@ bool IsTaskRoute(const HttpRequest& request);
 // Blocks. The body is a filter for /api/tasks, and an id for /api/log and
 // /api/cancel.
 HttpAnswer AnswerTaskRoute(const HttpRequest& request);
+// Blocks. Returns none if the records cannot be read.
+wire::TaskCheckpoints ReadTaskCheckpoints();
 
 }  // namespace ssi::web
 

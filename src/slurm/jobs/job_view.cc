@@ -1,30 +1,9 @@
 #include "slurm/jobs/job_view.h"
 
 #include "base/files.h"
-#include "base/strings.h"
-#include "slurm/workers/slurm_options.h"
+#include "slurm/fields.h"
 
 namespace ssi::slurm {
-
-Fields::Fields(const std::string& line) {
-  for (const std::string& word :
-       SplitAt(line.substr(0, line.find('\n')), ' ')) {
-    if (const auto sign = word.find('='); sign != std::string::npos) {
-      values_.emplace(word.substr(0, sign), word.substr(sign + 1));
-    }
-  }
-}
-
-std::string Fields::Text(const std::string& name) const {
-  const auto found = values_.find(name);
-  return found == values_.end() || found->second == "(null)" ? ""
-                                                             : found->second;
-}
-
-unsigned Fields::Seconds(const std::string& name) const {
-  const unsigned time = workers::ParseSlurmTime(Text(name)).value_or(0);
-  return time == workers::kUnlimited ? 0 : time;
-}
 
 std::optional<JobView> JobView::Parse(const std::string& line) {
   const Fields fields(line);

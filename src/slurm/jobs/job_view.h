@@ -3,26 +3,12 @@
 #define SSI_SLURM_JOBS_JOB_VIEW_H_
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 
 #include "base/clock.h"
 
 namespace ssi::slurm {
-
-// The words NAME=VALUE of one line of `scontrol --oneliner`.
-class Fields {
- public:
-  explicit Fields(const std::string& line);
-  // Returns "" if the field is missing, or is "(null)".
-  [[nodiscard]] std::string Text(const std::string& name) const;
-  // Returns 0 if there is no limit.
-  [[nodiscard]] unsigned Seconds(const std::string& name) const;
-
- private:
-  std::map<std::string, std::string> values_;
-};
 
 struct JobView {
   enum class State : std::uint8_t { kRunning, kEnding };

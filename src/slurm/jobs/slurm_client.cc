@@ -40,23 +40,9 @@ std::optional<JobView> SlurmClient::ShowJob(const std::string& job) const {
 }
 
 std::string SlurmClient::DescribeSite() const {
-  const std::string user =
-      workers::QuoteOutput(RunCommand({"id", "-un"}, context_).out);
-  const std::string accounting =
-      Run({"scontrol", "--oneliner", "show", "assoc_mgr", "flags=qos,assoc",
-           "users=" + user})
-          .out;
-  std::string text =
-      Run({"scontrol", "--all", "--oneliner", "show", "partition"}).out + '\f' +
-      accounting;
-  if (accounting.contains("\nQOS=")) {
-    text +=
-        '\f' + Run({"sacctmgr", "-nP", "show", "qos", "format=name,flags"}).out;
-    text += '\f' + Run({"sacctmgr", "-nP", "show", "assoc", "user=" + user,
-                        "format=account,defaultqos,qos"})
-                       .out;
-  }
-  return text;
+  return slurm::DescribeSite(
+      workers::QuoteOutput(RunCommand({"id", "-un"}, context_).out),
+      [this](const Words& words) { return Run(words).out; });
 }
 
 // From "slurm-wlm 24.11.5".

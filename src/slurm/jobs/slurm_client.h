@@ -7,8 +7,9 @@
 
 #include "base/environment.h"
 #include "slurm/find_command.h"
-#include "slurm/jobs/site_rules.h"
+#include "slurm/jobs/job_view.h"
 #include "slurm/options.h"
+#include "slurm/site_rules.h"
 #include "slurm/workers/command.h"
 
 namespace ssi::slurm {

@@ -102,16 +102,4 @@ Result<std::string> SubmittedId(const CommandOutput& output) {
   return ids[0];
 }
 
-std::optional<unsigned> ParseClockTime(const std::string& text) {
-  std::optional<unsigned> seconds;
-  for (const auto& field : SplitAt(text, ':')) {
-    const auto number = ParseNumber<unsigned>(field);
-    if (!number) {
-      return std::nullopt;
-    }
-    seconds = 60 * seconds.value_or(0) + *number;
-  }
-  return seconds;
-}
-
 }  // namespace ssi::workers

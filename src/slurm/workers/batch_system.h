@@ -40,6 +40,7 @@ struct ListedJob {
   std::string reason{};  // why it waits, or else its state, verbatim
   double time_left = 0;  // seconds; 0 if not known
   double cpu_seconds = 0;
+  bool is_out_of_memory = false;  // from its log
 
   [[nodiscard]] bool IsOver() const { return phase >= Phase::kExited; }
 };
@@ -47,7 +48,6 @@ struct ListedJob {
 struct CheckedOptions {
   unsigned time_limit = 0;  // seconds; 0 if not known
   std::string warning{};
-  unsigned max_time = 0;  // of the partition; seconds; 0 if not known
 };
 
 // Threads: any. The methods block, and change no member.
@@ -64,6 +64,9 @@ class BatchSystem {
   // Lists this user's jobs: at least those of `jobs` that are not over.
   [[nodiscard]] virtual Result<std::vector<ListedJob>> Query(
       const std::vector<JobHandle>& jobs) const = 0;
+  // Pools with the same text get the same answer from Query(). Returns "" if
+  // that depends on their jobs.
+  [[nodiscard]] virtual std::string SharedQueue() const { return ""; }
   // Spares a job that has the id but not the name.
   [[nodiscard]] virtual Status Cancel(const JobHandle& job) const = 0;
 };
@@ -86,8 +89,6 @@ std::shared_ptr<const BatchSystem> MakePbs(std::vector<std::string> options,
 
 // Interprets the output of a submit command as Submit() does.
 Result<std::string> SubmittedId(const CommandOutput& output);
-// Parses [[HOURS:]MINUTES:]SECONDS.
-std::optional<unsigned> ParseClockTime(const std::string& text);
 
 }  // namespace ssi::workers
 

@@ -91,6 +91,7 @@ wire::WorkerPool Describe(const Pool& pool) {
   }
   shown.set_directory(ValidUtf8(WorkerDirectory(record)));
   *shown.mutable_ended() = record.ended();
+  *shown.mutable_out_of_memory() = record.out_of_memory();
   return shown;
 }
 

@@ -5,6 +5,7 @@
 #include "base/environment.h"
 #include "base/files.h"
 #include "base/strings.h"
+#include "slurm/fields.h"
 #include "slurm/workers/batch_system.h"
 #include "slurm/workers/worker_directory.h"
 
@@ -42,9 +43,9 @@ ListedJob PbsJob(const std::string& id, PbsAttributes& attributes) {
       {"E", kEnding},  {"F", kExited},    {"C", kExited}};
   const auto phase = phases.find(attributes["job_state"]);
   const double limit =
-      ParseClockTime(attributes["Resource_List.walltime"]).value_or(0);
+      slurm::ParseClockTime(attributes["Resource_List.walltime"]).value_or(0);
   const double used =
-      ParseClockTime(attributes["resources_used.walltime"]).value_or(0);
+      slurm::ParseClockTime(attributes["resources_used.walltime"]).value_or(0);
   return {
       id,
       attributes["Job_Name"],
@@ -117,7 +118,7 @@ class Pbs final : public BatchSystem {
     SSI_ASSIGN(const auto id, SubmittedId(RunCommand(words, context_)));
     const Status deleted = Cancel({id, "ssi-check", true});
     return CheckedOptions{
-        ParseClockTime(ValueIn(resources, "walltime")).value_or(0),
+        slurm::ParseClockTime(ValueIn(resources, "walltime")).value_or(0),
         deleted ? ""
                 : fmt::format("delete the held test job with `qdel {}`: {}", id,
                               deleted.error().message)};

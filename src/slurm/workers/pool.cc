@@ -355,8 +355,8 @@ void Pool::OnCancelled(const Order& order, const Status& status) {
   Enter(*job, kCancelled, order.reason);
 }
 
-std::vector<JobHandle> Pool::BeginQuery() {
-  record_.set_queried_at(now_);
+std::vector<JobHandle> Pool::BeginQuery(double age) {
+  record_.set_queried_at(now_ - age);
   ++revision_;
   std::vector<JobHandle> handles;
   for (const Job& job : jobs_) {
@@ -469,6 +469,11 @@ void Pool::OnOver(const Job& job, const ListedJob& listed,
   if (!job.record.node().empty()) {
     record_.add_ended(job.record.node());
     KeepNewest(record_.mutable_ended(), kRemembered);
+  }
+  if (listed.is_out_of_memory && !job.record.node().empty()) {
+    Log(fmt::format("job {} has run out of memory", id));
+    record_.add_out_of_memory(job.record.node());
+    KeepNewest(record_.mutable_out_of_memory(), kRemembered);
   }
   if (job.worked_at > 0) {
     ResetBackoff();  // a limit on the number of jobs now has room

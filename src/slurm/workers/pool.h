@@ -81,7 +81,8 @@ class Pool {
   // Returns the new job's name. Save the pool before submitting it.
   std::string BeginSubmit();
   void OnSubmitted(const Result<std::string>& id);
-  std::vector<JobHandle> BeginQuery();
+  // `age` is the time since another pool has begun this query.
+  std::vector<JobHandle> BeginQuery(double age = 0);
   // Returns for each node whether its job is suspended.
   std::map<std::string, bool> OnListed(const Result<Listing>& listing);
   JobHandle BeginCancel(const Order& order);

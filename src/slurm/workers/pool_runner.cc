@@ -16,17 +16,18 @@ namespace {
 
 constexpr std::size_t kKeptLogs = 50;
 
-Result<Listing> ReadQueue(const BatchSystem& system,
-                          const std::vector<JobHandle>& jobs,
+Result<Listing> ReadQueue(const SharedQuery& query,
                           const std::set<std::string>& unjoined,
                           const std::string& directory) {
   Listing listing;
-  SSI_ASSIGN(listing.jobs, system.Query(jobs));
+  SSI_ASSIGN(listing.jobs, query.answer.get());
   std::set<std::string> live;
-  for (const auto& job : listing.jobs) {
+  for (auto& job : listing.jobs) {
     if (!job.IsOver()) {
       live.insert(job.id);
     }
+    job.is_out_of_memory = job.phase == ListedJob::Phase::kExited &&
+                           LogTellsOfMemoryKill(directory, job.id);
   }
   for (const auto& id : unjoined) {
     if (!live.contains(id)) {
@@ -45,6 +46,7 @@ PoolRunner::PoolRunner(Loop& loop, const Clock& clock, PoolRecord record,
       boot_time_(clock.Real() - clock.Boot()),
       context_(std::move(context)),
       pool_(std::move(record), InSeconds(boot_time_ + clock.Boot())),
+      idle_since_(clock.Boot()),
       threads_(loop) {}
 
 Pool& PoolRunner::Current() {
@@ -104,9 +106,11 @@ void PoolRunner::StartNextCommand() {
     Delete();
   } else if (prepared_directory_ != WorkerDirectory(pool_.record())) {
     Prepare();
-  } else if (IsQueryDue(pool_) && !(has_orders && orders_first)) {
+  } else if (CanJoin(LatestQuery()) && !pool_.plan().is_urgent) {
+    AwaitListing(LatestQuery());
+  } else if (MayQuery(LatestQuery()) && !(has_orders && orders_first)) {
     has_just_queried_ = true;
-    Query();
+    Query(LatestQuery());
   } else if (!pool_.plan().cancel.empty()) {
     const Order order = pool_.plan().cancel.front();
     Start<Status>(std::bind_front(&BatchSystem::Cancel, System(),
@@ -124,6 +128,7 @@ void PoolRunner::Start(std::function<T()> work,
   threads_.Run<T>(std::move(work),
                   [this, then = std::move(then)](const T& result) {
                     activity_ = Activity::kNone;
+                    idle_since_ = clock_.Boot();
                     Current();
                     then(result);
                     context_.on_progress();
@@ -174,7 +179,39 @@ void PoolRunner::Submit() {
   });
 }
 
-void PoolRunner::Query() {
+SharedQuery& PoolRunner::LatestQuery() {
+  if (queue_.empty()) {
+    queue_ = System()->SharedQueue();
+  }
+  if (queue_.empty()) {
+    queue_ = pool_.record().tag();
+  }
+  return (*context_.queries)[queue_];
+}
+
+// An older listing could lack a job that this pool has submitted.
+bool PoolRunner::CanJoin(const SharedQuery& query) const {
+  return query.answer.valid() && !pool_.jobs().empty() &&
+         query.asked_at > std::max(idle_since_, asked_at_);
+}
+
+bool PoolRunner::MayQuery(const SharedQuery& latest) const {
+  return IsQueryDue(pool_) &&
+         (!latest.answer.valid() || latest.asked_at == asked_at_ ||
+          InSeconds(clock_.Boot() - latest.asked_at) >= kQueryInterval);
+}
+
+void PoolRunner::Query(SharedQuery& latest) {
+  // It runs on the first thread that waits for it.
+  latest = {clock_.Boot(),
+            std::async(std::launch::deferred, &BatchSystem::Query, System(),
+                       pool_.BeginQuery())};
+  AwaitListing(latest);
+}
+
+void PoolRunner::AwaitListing(const SharedQuery& query) {
+  asked_at_ = query.asked_at;
+  pool_.BeginQuery(InSeconds(clock_.Boot() - asked_at_));
   std::set<std::string> unjoined;
   for (const Job& job : pool_.jobs()) {
     if (job.record.node().empty()) {
@@ -182,13 +219,12 @@ void PoolRunner::Query() {
     }
   }
   Start<Result<Listing>>(
-      [system = System(), jobs = pool_.BeginQuery(), unjoined,
-       directory = prepared_directory_] {
-        return ReadQueue(*system, jobs, unjoined, directory);
+      [query, unjoined, directory = prepared_directory_] {
+        return ReadQueue(query, unjoined, directory);
       },
-      [this, asked_at = clock_.Boot()](const Result<Listing>& listing) {
+      [this](const Result<Listing>& listing) {
         for (const auto& [node, suspended] : pool_.OnListed(listing)) {
-          context_.on_report(node, suspended, asked_at);
+          context_.on_report(node, suspended, asked_at_);
         }
       });
 }

@@ -4,6 +4,8 @@
 #define SSI_SLURM_WORKERS_POOL_RUNNER_H_
 
 #include <functional>
+#include <future>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -15,6 +17,14 @@
 #include "slurm/workers/worker_directory.h"
 
 namespace ssi::workers {
+
+// The latest query of a queue. Its answer serves all pools.
+struct SharedQuery {
+  Nanos asked_at{};  // on CLOCK_BOOTTIME
+  std::shared_future<Result<std::vector<ListedJob>>> answer;
+};
+// By BatchSystem::SharedQueue().
+using SharedQueries = std::map<std::string, SharedQuery>;
 
 // Owner:      the daemon's Pools.
 // Threads:    event loop thread only.
@@ -34,6 +44,7 @@ class PoolRunner {
     std::function<void(const std::string& node, bool suspended, Nanos asked_at)>
         on_report;
     std::shared_ptr<OwnerLease> lease{};  // null if none could be written
+    std::shared_ptr<SharedQueries> queries = std::make_shared<SharedQueries>();
   };
   using OnDone = std::function<void(const Status&)>;
 
@@ -73,7 +84,11 @@ class PoolRunner {
   void StartNextCommand();
   void Prepare();
   void Submit();
-  void Query();
+  SharedQuery& LatestQuery();
+  [[nodiscard]] bool CanJoin(const SharedQuery& query) const;
+  [[nodiscard]] bool MayQuery(const SharedQuery& latest) const;
+  void Query(SharedQuery& latest);
+  void AwaitListing(const SharedQuery& query);
   void Delete();
   void Write();
 
@@ -85,6 +100,9 @@ class PoolRunner {
   Activity activity_ = Activity::kNone;
   Tenure tenure_ = Tenure::kHeld;
   std::string prepared_directory_;
+  std::string queue_;   // its key in `context_.queries`, once needed
+  Nanos idle_since_{};  // on CLOCK_BOOTTIME
+  Nanos asked_at_{-1};  // its last query, too
   bool has_just_queried_ = false;
   bool is_saving_ = false;
   std::uint64_t saved_revision_ = 0;

@@ -6,7 +6,6 @@ namespace ssi::workers {
 
 namespace {
 
-constexpr double kQueryInterval = 60;
 // Slurm forgets how a job ended after 300 s (MinJobAge).
 constexpr double kRoutineInterval = 180;
 // A job on a free node joins within this time, and needs no query.

@@ -8,6 +8,8 @@
 
 namespace ssi::workers {
 
+inline constexpr double kQueryInterval = 60;
+
 bool IsQueryDue(const Pool& pool);
 
 }  // namespace ssi::workers

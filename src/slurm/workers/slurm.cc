@@ -8,6 +8,7 @@
 #include "base/files.h"
 #include "base/strings.h"
 #include "slurm/find_command.h"
+#include "slurm/site_rules.h"
 #include "slurm/workers/batch_system.h"
 #include "slurm/workers/slurm_options.h"
 #include "slurm/workers/worker_directory.h"
@@ -15,6 +16,9 @@
 namespace ssi::workers {
 
 namespace {
+
+using slurm::kUnlimited;
+using slurm::ParseSlurmTime;
 
 // An unknown state counts as queued, and so against --max.
 ListedJob::Phase SlurmPhase(const std::string& state) {
@@ -77,6 +81,53 @@ std::optional<unsigned> RequestedTime(const std::string& text) {
   return FiniteSeconds(time) == 0 ? kUnlimited : (*time + 59) / 60 * 60;
 }
 
+bool HasSubmitPlugin(const std::string& config) {
+  return std::ranges::any_of(
+      SplitAt(config, '\n'), [](const std::string& line) {
+        return line.starts_with("JobSubmitPlugins") && !line.contains("(null)");
+      });
+}
+
+// sbatch accepts a time above the limit of the partition or QOS, and the job
+// then waits for ever.
+Result<CheckedOptions> CheckTimeLimit(const slurm::Options& options,
+                                      const slurm::SiteRules& site) {
+  const auto wanted = RequestedTime(options.Value("time"));
+  const std::string least =
+      options.Value(options.Value("time-min").empty() ? "time" : "time-min");
+  std::string problem;
+  for (const auto& name : SplitAt(options.Value("partition"), ',')) {
+    const auto partition = std::ranges::find(
+        site.partitions, name,
+        [](const slurm::Fields& one) { return one.Text("PartitionName"); });
+    if (partition == site.partitions.end()) {
+      return CheckedOptions{
+          FiniteSeconds(wanted),
+          fmt::format("the time limit of partition {} is not known", name)};
+    }
+    const unsigned limit = site.TimeLimitOfAnyQos(
+        {name, options.Value("qos"), options.Value("account")}, *partition);
+    const unsigned most = limit == 0 ? kUnlimited : limit;
+    if (RequestedTime(least).value_or(0) <= most) {
+      const auto usual = ParseSlurmTime(partition->Text("DefaultTime"));
+      return CheckedOptions{
+          FiniteSeconds(std::min(most, wanted.value_or(usual.value_or(most))))};
+    }
+    problem = fmt::format(
+        "the time limit {} exceeds {} partition {}, so the job would never "
+        "start; "
+        "use --time={}",
+        least,
+        limit == partition->Seconds("MaxTime")
+            ? fmt::format("MaxTime={} of", partition->Text("MaxTime"))
+            : "the MaxWall of your QOS or account in",
+        name, limit / 60);
+  }
+  return problem.empty()
+             ? Result<CheckedOptions>(CheckedOptions{FiniteSeconds(wanted)})
+             : Fail(ErrorCode::kInvalid, "{}", problem);
+}
+
 class Slurm final : public BatchSystem {
  public:
   Slurm(std::vector<std::string> options, CommandContext context)
@@ -105,7 +156,21 @@ class Slurm final : public BatchSystem {
     if (options.Value("partition").empty()) {
       options.Set("partition", {WordAfter(test.err, " in partition "), ""});
     }
-    return CheckTimeLimit(options);
+    const auto run = [this](const slurm::Words& command) {
+      return RunCommand(command, context_).out;
+    };
+    auto site = slurm::SiteRules::Parse(
+        slurm::DescribeSite(QuoteOutput(run({"id", "-un"})), run));
+    auto checked = CheckTimeLimit(options, site);
+    if (checked || !HasSubmitPlugin(run({"scontrol", "show", "config"}))) {
+      return checked;
+    }
+    // The plugin may choose a QOS that fits.
+    site.ForgetMaxWalls();
+    SSI_ASSIGN(CheckedOptions doubtful, CheckTimeLimit(options, site));
+    doubtful.warning =
+        "unless the site changes the QOS, " + checked.error().message;
+    return doubtful;
   }
 
   [[nodiscard]] Result<std::string> Submit(
@@ -127,6 +192,13 @@ class Slurm final : public BatchSystem {
       return output.Failure(ErrorCode::kSystem);
     }
     return ParseSqueue(output.out);
+  }
+
+  [[nodiscard]] std::string SharedQueue() const override {
+    const auto& variables = context_.environment;
+    return fmt::format(
+        "{}\n{}\n{}", FindProgram("squeue", ValueIn(variables, "PATH")),
+        ValueIn(variables, "SLURM_CONF"), ValueIn(variables, "SLURM_CLUSTERS"));
   }
 
   [[nodiscard]] Status Cancel(const JobHandle& job) const override {
@@ -153,77 +225,6 @@ class Slurm final : public BatchSystem {
         "--output=" + LogPath(".", "%j")};
     words.insert(words.end(), options_.begin(), options_.end());
     return words;
-  }
-
-  // sbatch accepts a time above the partition's limit, and the job then waits
-  // for ever.
-  Result<CheckedOptions> CheckTimeLimit(const slurm::Options& options) const {
-    const auto wanted = RequestedTime(options.Value("time"));
-    const std::string least =
-        options.Value(options.Value("time-min").empty() ? "time" : "time-min");
-    std::string problem;
-    for (const auto& name : SplitAt(options.Value("partition"), ',')) {
-      const auto shown = RunCommand(
-          {"scontrol", "--all", "show", "partition", name}, context_);
-      const std::string limit = WordAfter(shown.out, " MaxTime=");
-      const auto most = ParseSlurmTime(limit);
-      if (!most) {
-        return CheckedOptions{
-            FiniteSeconds(wanted),
-            fmt::format("the time limit of partition {} is not known: {}", name,
-                        QuoteOutput(shown.err))};
-      }
-      if (RequestedTime(least).value_or(0) <= *most) {
-        const auto usual = ParseSlurmTime(WordAfter(shown.out, "DefaultTime="));
-        return CheckedOptions{
-            FiniteSeconds(
-                std::min(*most, wanted.value_or(usual.value_or(*most)))),
-            "", FiniteSeconds(most)};
-      }
-      problem = fmt::format(
-          "the time limit {} exceeds MaxTime={} of partition {}, so the job "
-          "would never start (PartitionTimeLimit)",
-          least, limit, name);
-    }
-    if (!problem.empty() &&
-        !std::ranges::any_of(QosOfJob(options),
-                             std::bind_front(&Slurm::LiftsTimeLimit, this))) {
-      return Fail(ErrorCode::kInvalid, "{}", problem);
-    }
-    return CheckedOptions{FiniteSeconds(wanted)};
-  }
-
-  // Without --qos, a job gets the default of the user's association, or its
-  // only QOS, or "normal". Without --account, any association may apply.
-  [[nodiscard]] std::vector<std::string> QosOfJob(
-      const slurm::Options& options) const {
-    if (!options.Value("qos").empty()) {
-      return SplitAt(options.Value("qos"), ',');
-    }
-    const std::string user =
-        QuoteOutput(RunCommand({"id", "-un"}, context_).out);
-    const auto shown =
-        RunCommand({"sacctmgr", "-nP", "show", "assoc", "user=" + user,
-                    "format=account,defaultqos,qos"},
-                   context_);
-    std::vector<std::string> names;
-    for (const auto& line : SplitAt(shown.out, '\n')) {
-      const auto fields = SplitAt(line + "|", '|');
-      if (fields.size() == 3 && (options.Value("account").empty() ||
-                                 options.Value("account") == fields[0])) {
-        names.push_back(!fields[1].empty()        ? fields[1]
-                        : fields[2].contains(',') ? "normal"
-                                                  : fields[2]);
-      }
-    }
-    return names;
-  }
-
-  [[nodiscard]] bool LiftsTimeLimit(const std::string& qos) const {
-    return !qos.empty() &&
-           RunCommand({"sacctmgr", "-nP", "show", "qos", qos, "format=flags"},
-                      context_)
-               .out.contains("PartitionTimeLimit");
   }
 
   std::vector<std::string> options_;

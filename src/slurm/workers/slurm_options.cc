@@ -73,24 +73,4 @@ Result<slurm::Options> ReadPoolOptions(const slurm::Words& words,
   return options;
 }
 
-std::optional<unsigned> ParseSlurmTime(const std::string& text) {
-  if (text == "UNLIMITED" || text == "INFINITE" || text == "unlimited" ||
-      text == "infinite" || text == "-1") {
-    return kUnlimited;
-  }
-  const auto colons = std::ranges::count(text, ':');
-  const auto dash = text.find('-');
-  if (dash == std::string::npos) {
-    return ParseClockTime(colons == 0 ? text + ":0" : text);
-  }
-  std::string rest = text.substr(dash + 1);  // begins with the hours
-  for (auto have = colons; have < 2; ++have) {
-    rest += ":0";
-  }
-  const auto days = ParseNumber<unsigned>(text.substr(0, dash));
-  const auto seconds = ParseClockTime(rest);
-  return days && seconds ? std::optional(*days * 86400 + *seconds)
-                         : std::nullopt;
-}
-
 }  // namespace ssi::workers

@@ -3,20 +3,12 @@
 #ifndef SSI_SLURM_WORKERS_SLURM_OPTIONS_H_
 #define SSI_SLURM_WORKERS_SLURM_OPTIONS_H_
 
-#include <limits>
-#include <optional>
-#include <string>
-
 #include "slurm/options.h"
 
 namespace ssi::workers {
 
 Result<slurm::Options> ReadPoolOptions(const slurm::Words& words,
                                        const slurm::Words& environment);
-
-inline constexpr unsigned kUnlimited = std::numeric_limits<unsigned>::max();
-// Returns seconds, for any format of `sbatch --time`.
-std::optional<unsigned> ParseSlurmTime(const std::string& text);
 
 }  // namespace ssi::workers
 

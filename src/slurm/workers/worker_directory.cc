@@ -53,6 +53,15 @@ std::string QuoteLog(const std::string& directory, const std::string& job) {
                          directory));
 }
 
+// The first is from OverMemoryKill, which leaves the job merely FAILED. The
+// others are from cgroups, up to Slurm 22.05 and later.
+bool LogTellsOfMemoryKill(const std::string& directory,
+                          const std::string& job) {
+  const std::string text = ReadFile(LogPath(directory, job)).value_or("");
+  return text.contains("Exceeded job memory limit") ||
+         text.contains("oom-kill event") || text.contains("oom_kill event");
+}
+
 void PruneLogs(const std::string& directory, const std::set<std::string>& live,
                std::size_t keep) {
   namespace fs = std::filesystem;

@@ -43,6 +43,7 @@ void RemoveWorkerDirectory(const std::string& directory);
 // Returns a clause with the end of the job's log, or with a remedy if it has
 // none.
 std::string QuoteLog(const std::string& directory, const std::string& job);
+bool LogTellsOfMemoryKill(const std::string& directory, const std::string& job);
 // Keeps the logs of the jobs in `live`, and the newest `keep` of the others.
 void PruneLogs(const std::string& directory, const std::set<std::string>& live,
                std::size_t keep);

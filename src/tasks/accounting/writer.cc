@@ -90,4 +90,18 @@ void AddEvent(Task& task, const std::string& kind, const std::string& node,
                    });
 }
 
+double UnsavedSince(const Task& task) {
+  double since = task.checkpointed_at();
+  for (const Event& event : task.events()) {
+    since = std::max(since, event.kind() == "started" ? event.time() : 0);
+  }
+  return since > 0 ? since : task.as_of() - task.run_seconds();
+}
+
+void WarnOfFailingSaves(const Task& task, Batch& batch) {
+  if (!task.save_failure().empty()) {
+    batch.set_warning("its saves keep failing: " + task.save_failure());
+  }
+}
+
 }  // namespace ssi::accounting

@@ -32,6 +32,11 @@ std::uint32_t CountTasks(const Batch& batch, TaskState state);
 void AddEvent(Task& task, const std::string& kind, const std::string& node,
               double time);
 
+// Returns the time to which a crash would take a running task back.
+double UnsavedSince(const Task& task);
+// `task` has not ended.
+void WarnOfFailingSaves(const Task& task, Batch& batch);
+
 }  // namespace ssi::accounting
 
 #endif  // SSI_TASKS_ACCOUNTING_WRITER_H_

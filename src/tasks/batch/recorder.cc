@@ -137,7 +137,9 @@ void Recorder::Write(const Counts& counts, Executor& executor, bool is_final) {
   }
   accounting::Batch batch = batch_;
   for (const auto& [id, record] : live_) {
-    executor.DescribeTask(*batch.add_tasks() = record);
+    accounting::Task& task = *batch.add_tasks() = record;
+    executor.DescribeTask(task);
+    accounting::WarnOfFailingSaves(task, batch);
   }
   // The queue takes a line that was stopped for a failed one.
   const std::size_t stopped = std::min<std::size_t>(

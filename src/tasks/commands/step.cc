@@ -7,8 +7,8 @@
 #include "base/files.h"
 #include "base/strings.h"
 #include "base/wording.h"
+#include "slurm/fields.h"
 #include "slurm/workers/command.h"
-#include "slurm/workers/slurm_options.h"
 #include "tasks/batch/shell_words.h"
 
 namespace ssi::tasks {
@@ -136,11 +136,11 @@ Result<Step> Step::Parse(const OwnJob& job, const Words& arguments) {
     return Fail(ErrorCode::kUnsupported,
                 "a task of ssi can start only plain steps of its own job");
   }
-  const auto limit = workers::ParseSlurmTime(options.Value("time", "0"));
+  const auto limit = slurm::ParseSlurmTime(options.Value("time", "0"));
   if (!limit) {
     return Fail(ErrorCode::kInvalid, "Invalid --time specification");
   }
-  step.time_limit = *limit == workers::kUnlimited ? 0 : (*limit + 59) / 60 * 60;
+  step.time_limit = *limit == slurm::kUnlimited ? 0 : (*limit + 59) / 60 * 60;
   SSI_TRY(SizeStep(step));
   return step;
 }

@@ -91,6 +91,7 @@ class DirectExecutor final : public batch::Executor {
   void ForecastSpace(const TaskEvent& event);
   void OnInherited(const Worker& worker, const TaskEvent& started);
   void OnMessage(const Worker& worker, const ToHome& message);
+  void OnSaveFailed(DirectTask& task, const std::string& reason) const;
   DirectTask* RunningOn(const Worker& worker, std::uint64_t id);
   void Abandon(const Worker& worker);
   void NoteResult(DirectTask& task, const TaskEvent& end,
@@ -582,15 +583,26 @@ void DirectExecutor::OnMessage(const Worker& worker, const ToHome& message) {
     }
   } else if (notice.kind() == TaskNotice::DETAIL) {
     reporter_.Note(*task, notice.text());
+  } else if (notice.kind() == TaskNotice::CHECKPOINT_FAILED) {
+    OnSaveFailed(*task, notice.text());
   } else if (!requests_.OnNotice(*task, notice) &&
              notice.kind() == TaskNotice::NOT_SAVED) {
     reporter_.OnNotSaved(*task, notice.text());
+    OnSaveFailed(*task, notice.text());
     if (options_.runner() != nullptr) {
       options_.runner()->on_not_saved(notice.text());
     }
     if (rehearsal_) {
       rehearsal_->OnNotSaved(notice.text());
     }
+  }
+}
+
+void DirectExecutor::OnSaveFailed(DirectTask& task,
+                                  const std::string& reason) const {
+  if (task.RecordFailedSave(reason, SystemClock().Monotonic()) &&
+      options_.runner() != nullptr) {
+    options_.runner()->on_saves_failing(reason);
   }
 }
 

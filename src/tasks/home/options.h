@@ -23,6 +23,7 @@ struct RunnerHooks {
   std::function<bool()> may_start;
   std::function<void(const TaskEvent&)> on_event;
   std::function<void(const std::string& reason)> on_not_saved;
+  std::function<void(const std::string& reason)> on_saves_failing;
 };
 
 // A job of ssibatch. Its caller is not the process that runs its tasks.

@@ -146,6 +146,12 @@ void PoolOutlook::OnUsable(const std::string& node) {
   }
 }
 
+bool PoolOutlook::HasRunOutOfMemory(const std::string& node) const {
+  return std::ranges::any_of(pools_, [&node](const wire::WorkerPool& pool) {
+    return std::ranges::count(pool.out_of_memory(), node) > 0;
+  });
+}
+
 NodeTerms PoolOutlook::TermsOf(const std::string& node) const {
   const auto found = nodes_.find(node);
   return found == nodes_.end() ? NodeTerms() : found->second.terms;

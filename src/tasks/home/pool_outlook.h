@@ -27,6 +27,7 @@ class PoolOutlook {
   [[nodiscard]] bool IsSuspended(const std::string& node) const {
     return suspended_.contains(node);
   }
+  [[nodiscard]] bool HasRunOutOfMemory(const std::string& node) const;
   [[nodiscard]] bool has_pools() const { return !pools_.empty(); }
   // Whether a worker of use can come, if only after its pool is resumed.
   [[nodiscard]] bool ExpectsWorker() const {

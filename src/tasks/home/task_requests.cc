@@ -418,6 +418,8 @@ void TaskRequests::DescribeTask(accounting::Task& record) const {
     return;
   }
   record.MergeFrom(task->record);
+  record.set_takes_checkpoints(!options_.checkpoints.directory.empty() &&
+                               !options_.requeue);
   const bool waits = task->HasNoNode();
   PutState(record, !waits ? accounting::TaskState::kRunning
                    : record.checkpointed_at() > 0 || task->has_checkpoint

@@ -60,6 +60,8 @@ void DirectTask::Record(const TaskEvent& event, const std::string& on_node,
   record.set_peak_memory(std::max(record.peak_memory(), event.peak_memory()));
   if (kind == TaskEvent::CHECKPOINTED || kind == TaskEvent::SAVED) {
     record.set_checkpointed_at(std::max(record.checkpointed_at(), time));
+    record.clear_save_failure();
+    unsaved_since.reset();
   }
   if (IsSameStart(id, event.id()) &&
       (kind == TaskEvent::STARTED || !EndsStart(kind) ||
@@ -70,6 +72,17 @@ void DirectTask::Record(const TaskEvent& event, const std::string& on_node,
   if (kind != TaskEvent::RUNNING) {
     accounting::AddEvent(record, EventName(kind), on_node, time);
   }
+}
+
+// An obstacle may pass.
+bool DirectTask::RecordFailedSave(const std::string& reason, Nanos now) {
+  constexpr Nanos kLasting = std::chrono::seconds(20);
+  unsaved_since = unsaved_since.value_or(now);
+  if (now - *unsaved_since <= kLasting) {
+    return false;
+  }
+  record.set_save_failure(ValidUtf8(reason));
+  return true;
 }
 
 StartTask DirectTask::NextStart() const {
@@ -165,6 +178,11 @@ void TaskTable::Requeue(DirectTask& task, const TaskEvent& end) {
   task.earlier_cpu_seconds += end.cpu_seconds();
   task.usage.Clear();
   task.not_saved.clear();
+  if (end.cause() == TaskEvent::NOTICE || end.cause() == TaskEvent::NODE_LOST) {
+    constexpr std::size_t kRemembered = 16;
+    task.cut_short_on.push_front(task.node);
+    task.cut_short_on.resize(std::min(task.cut_short_on.size(), kRemembered));
+  }
   waiting_.push_front(&task);
   if (end.kind() == TaskEvent::UNFIT) {
     task.has_checkpoint = true;

@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -39,6 +40,8 @@ struct DirectTask {
   void Account(const TaskEvent& event);
   // Adds an event to `record`. Those from logs may come in any order.
   void Record(const TaskEvent& event, const std::string& on_node, Nanos now);
+  // Returns whether the failures have lasted, and so are in `record`.
+  bool RecordFailedSave(const std::string& reason, Nanos now);
   // Without its number, script and output.
   [[nodiscard]] StartTask NextStart() const;
   // For an end that no host reports.
@@ -58,8 +61,10 @@ struct DirectTask {
   bool has_checkpoint = false;  // other than checkpoint zero
   bool has_zero = false;        // only that, when it was last interrupted
   TaskProgress progress;
-  std::string lost_on;    // the host that last interrupted it
+  std::string lost_on;                   // the host that last interrupted it
+  std::deque<std::string> cut_short_on;  // the latest nodes that ended early
   std::string not_saved;  // the last reason reported for this start
+  std::optional<Nanos> unsaved_since;  // the first of the failures in a row
   unsigned moves = 0;
   unsigned runs = 0;  // starts that have become RUNNING
   unsigned inherited_runs =

@@ -131,6 +131,19 @@ std::string Triage::Review(DirectTask& task) {
         "it was interrupted on {} without a checkpoint, and has --no-requeue",
         task.node);
   }
+  // Slurm's answer can take a minute, in which the task may have run elsewhere.
+  for (const std::string& node : task.cut_short_on) {
+    if (workers_.pools().HasRunOutOfMemory(node)) {
+      std::string reason = fmt::format(
+          "Slurm has killed its worker {} for lack of memory: reserve more "
+          "with "
+          "--mem, so that fewer tasks share a worker, or add workers with more "
+          "memory",
+          node);
+      OnHopeless(task, reason);
+      return reason;
+    }
+  }
   if (CannotResume(task) && options_.start_over) {
     task.must_start_over = true;
     task.unfit = {};

@@ -186,6 +186,9 @@ TaskRelay::Hooks HostedTask::RelayHooks() {
     context_.save_rates.Learn(relay_->cost());
     context_.record(Event(TaskEvent::CHECKPOINTED));
   };
+  hooks.on_checkpoint_failed = [this](const std::string& reason) {
+    context_.Notify(TaskNotice::CHECKPOINT_FAILED, start_.id().task(), reason);
+  };
   hooks.on_unsavable = [this](const std::string& text) {
     context_.WarnOfObstacle(start_.id().task(), text);
   };
@@ -380,8 +383,12 @@ void HostedTask::CheckpointEarly() {
   }
   const auto on_done = [this](const Result<unsigned>& number) {
     awaits_early_checkpoint_ = false;
-    if (!number && number.error().message != checkpoint::kContainerStarts &&
-        saves_.OnFailed(Age(), number.error().message)) {
+    if (number || number.error().message == checkpoint::kContainerStarts) {
+      return;
+    }
+    context_.Notify(TaskNotice::CHECKPOINT_FAILED, start_.id().task(),
+                    number.error().message);
+    if (saves_.OnFailed(Age(), number.error().message)) {
       context_.WarnOfObstacle(
           start_.id().task(),
           fmt::format("the {} cannot be saved at present: {}", JobWord(),

@@ -7,7 +7,7 @@
 
 #include "base/files.h"
 #include "base/paths.h"
-#include "slurm/workers/slurm_options.h"
+#include "slurm/fields.h"
 #include "tasks/batch/checkpoint_states.h"
 #include "tasks/queue/feeder.h"
 #include "tasks/queue/old_queue.h"
@@ -129,14 +129,14 @@ void RecordCancellation(ElementRecord& element) {
 Status ChangeResources(const RetryOptions& options, JobRecord& record) {
   Job job = record.job();
   if (!options.time.empty()) {
-    const auto time = workers::ParseSlurmTime(options.time);
+    const auto time = slurm::ParseSlurmTime(options.time);
     if (!time) {
       return Fail(ErrorCode::kInvalid,
                   "--time: write a time like 90, 4:00:00 or 30-0");
     }
-    SSI_TRY(ChangeTime(
-        *time == workers::kUnlimited ? 0 : (*time + 59) / 60 * 60,
-        slurm::SiteRules::Parse(ClientFor(job).DescribeSite()), job));
+    SSI_TRY(ChangeTime(*time == slurm::kUnlimited ? 0 : (*time + 59) / 60 * 60,
+                       slurm::SiteRules::Parse(ClientFor(job).DescribeSite()),
+                       job));
   }
   if (!options.memory.empty()) {
     if (!std::regex_match(options.memory,

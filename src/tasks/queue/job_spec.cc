@@ -4,8 +4,8 @@
 
 #include "base/files.h"
 #include "base/strings.h"
+#include "slurm/fields.h"
 #include "slurm/workers/command.h"
-#include "slurm/workers/slurm_options.h"
 #include "tasks/home/requeue_option.h"
 #include "tasks/queue/elements.h"
 
@@ -46,11 +46,11 @@ std::uint32_t CountGpus(const slurm::Options& options, std::uint32_t ranks) {
 
 Status ReadTimeAndArray(const slurm::Options& options, Job& job) {
   if (options.Has("time")) {
-    const auto time = workers::ParseSlurmTime(options.Value("time"));
+    const auto time = slurm::ParseSlurmTime(options.Value("time"));
     if (!time) {
       return options.Reject("time", "write a time like 90, 4:00:00 or 30-0");
     }
-    job.set_time(*time == workers::kUnlimited ? 0 : (*time + 59) / 60 * 60);
+    job.set_time(*time == slurm::kUnlimited ? 0 : (*time + 59) / 60 * 60);
   }
   job.set_array(options.Value("array"));
   if (const auto array = JobArray::Parse(job.array()); !array) {
@@ -85,7 +85,7 @@ Status ReadOwnOptions(const slurm::Options& options, Job& job) {
     }
   }
   if (options.Has("ssi-every")) {
-    const auto every = workers::ParseSlurmTime(options.Value("ssi-every"));
+    const auto every = slurm::ParseSlurmTime(options.Value("ssi-every"));
     if (!every) {
       return options.Reject("ssi-every",
                             "write a time as for --time, like 30 for minutes");

@@ -9,6 +9,7 @@
 #include "fs/shared/same_file.h"
 #include "process/owner_lease.h"
 #include "tasks/accounting/reader.h"
+#include "tasks/accounting/writer.h"
 #include "tasks/queue/slurm_jobs.h"
 
 namespace ssi::queue {
@@ -16,8 +17,6 @@ namespace ssi::queue {
 namespace {
 
 using accounting::TaskState;
-
-constexpr const char* kNeverSatisfied = "DependencyNeverSatisfied";
 
 std::string ListingPath(const JobRecord& record) {
   return fmt::format("{}/squeue-{}", DirectoryOf(record.directories().back()),
@@ -219,7 +218,11 @@ accounting::Batch HeadOf(const Job& job) {
 
 }  // namespace
 
+// Another command may be about to store an older answer.
 void JobSurvey::ForgetListing(const JobRecord& record) {
+  (void)WriteFileAtomically(
+      ListingPath(record) + ".outdated",
+      fmt::format("{:.3f}", InSeconds(SystemClock().Real())), 0600);
   ::unlink(ListingPath(record).c_str());
 }
 
@@ -233,7 +236,11 @@ const SlurmListing& JobSurvey::ListingFor(const JobRecord& record) {
   }
   const double now = InSeconds(SystemClock().Real());
   std::string text = ReadFile(path).value_or("");
-  if (std::abs(now - std::strtod(text.c_str(), nullptr)) > kLifetime) {
+  const double asked_at = std::strtod(text.c_str(), nullptr);
+  const double outdated_at =
+      std::strtod(ReadFile(path + ".outdated").value_or("").c_str(), nullptr);
+  if (std::abs(now - asked_at) > kLifetime ||
+      (asked_at < outdated_at && outdated_at <= now)) {
     const auto answer = ClientFor(record.job(), std::chrono::seconds(10))
                             .Run({"squeue", "--noheader", "--me", "--all",
                                   "--states=all", SlurmListing::kFormat});
@@ -278,10 +285,9 @@ JobSurvey::View JobSurvey::Look(const JobRecord& record,
     view.elements.Set(position, GetState(task));
     CountInto(*summary.mutable_counts(), GetState(task));
     if (!HasEnded(task)) {
-      if (!task.save_failure().empty()) {
-        summary.set_warning("its saves keep failing: " + task.save_failure());
-      }
-      hopeless += task.cause().contains(kNeverSatisfied) ? 1U : 0U;
+      accounting::WarnOfFailingSaves(task, summary);
+      hopeless +=
+          task.cause().contains(SlurmListing::kNeverSatisfied) ? 1U : 0U;
       if (++unfinished == 1) {
         summary.set_waits_for(task.cause());
       }

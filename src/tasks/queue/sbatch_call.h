@@ -5,8 +5,8 @@
 
 #include <string>
 
-#include "slurm/jobs/site_rules.h"
 #include "slurm/options.h"
+#include "slurm/site_rules.h"
 #include "tasks/queue/queue.pb.h"
 
 namespace ssi::queue {

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "slurm/jobs/site_rules.h"
+#include "slurm/site_rules.h"
 #include "tasks/queue/queue.pb.h"
 
 namespace ssi::queue {

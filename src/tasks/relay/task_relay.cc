@@ -336,6 +336,9 @@ class ForkedTask final : public TaskRelay {
   }
 
   void OnUnsavable(const std::string& reason) {
+    if (state_ < State::kEnding) {
+      Call(hooks_.on_checkpoint_failed, OnOneLine(reason));
+    }
     if (state_ < State::kEnding && !std::exchange(told_unsavable_, true)) {
       Call(hooks_.on_unsavable,
            fmt::format("the {} cannot be saved at present, and repeats its "

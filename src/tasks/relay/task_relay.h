@@ -99,6 +99,8 @@ class TaskRelay {
     // The task runs on after settle_streams.
     std::function<void()> on_thawed;
     std::function<void(unsigned number)> on_checkpoint;
+    // A periodic checkpoint has failed, or would.
+    std::function<void(const std::string& reason)> on_checkpoint_failed;
     // For the user: that it cannot be saved, and other warnings.
     std::function<void(const std::string&)> on_unsavable;
     std::function<void(const std::string&)> on_notice;

@@ -1,6 +1,7 @@
 #include "tasks/queue/runner/allocation_meter.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstdlib>
 #include <utility>
 
@@ -22,13 +23,14 @@ unsigned CountCpus(const std::string& per_node) {
 
 void AllocationMeter::Begin(const Start& start, accounting::Task& task) {
   cpus_ = start.cpus;
-  charged_until_ = start.at;
+  charged_until_ = std::floor(start.at);
   task.set_waiting_seconds(task.waiting_seconds() +
                            std::max(0.0, start.at - start.queued_at));
 }
 
 void AllocationMeter::Charge(double now, bool is_saving,
                              accounting::Task& task) {
+  now = std::floor(now);  // as Slurm counts
   const double passed = now - std::exchange(charged_until_, now);
   if (cpus_ == 0 || passed <= 0) {
     return;

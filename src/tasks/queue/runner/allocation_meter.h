@@ -22,6 +22,8 @@ class AllocationMeter {
   void Begin(const Start& start, accounting::Task& task);
   // Charges the time since the last call.
   void Charge(double now, bool is_saving, accounting::Task& task);
+  // Slurm charges nothing while a requeued job cleans up.
+  void Stop() { cpus_ = 0; }
 
  private:
   unsigned cpus_ = 0;

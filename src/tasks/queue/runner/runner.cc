@@ -3,45 +3,24 @@
 #include <sys/wait.h>
 
 #include <csignal>
-#include <thread>
 
 #include "base/exit_status.h"
 #include "base/files.h"
-#include "base/log.h"
-#include "base/text_format.h"
 #include "base/this_machine.h"
 #include "base/wording.h"
 #include "tasks/accounting/writer.h"
-#include "tasks/batch/checkpoint_states.h"
-#include "tasks/batch/outcome.h"
-#include "tasks/host/oom_watch.h"
 #include "tasks/job/submissions.h"
 #include "tasks/queue/feeder.h"
-#include "tasks/queue/runner/allocation_meter.h"
 #include "tasks/queue/runner/job_log.h"
-#include "tasks/queue/runner/own_job.h"
-#include "tasks/queue/runner/script_run.h"
 #include "tasks/queue/sbatch_call.h"
 #include "tasks/relay/task_relay.h"
 
 namespace ssi::queue {
 
-namespace {
-
 using namespace std::chrono_literals;
 using accounting::TaskState;
-using Next = EndPlan::Next;
-using RunEnd = ScriptRun::End;
 
-constexpr int kUnfinishedStatus = 75;  // EX_TEMPFAIL
-// With less of its total left, a job gets no further allocation.
-constexpr Nanos kShortestRest = 15s;
-// A job fails at kMaxPenalty. The others are what a run without progress adds.
-constexpr unsigned kMaxPenalty = 20;
-constexpr unsigned kPreemptionPenalty = 1;
-constexpr unsigned kLossPenalty = 4;
-constexpr unsigned kIdleAllocationPenalty = 7;
-constexpr unsigned kMaxRepeats = 20;
+namespace {
 
 // Slurm may have spread the job over nodes, or have added a GPU.
 RunKind KindOfRun(OwnElement& own) {
@@ -55,84 +34,10 @@ RunKind KindOfRun(OwnElement& own) {
              : RunKind::kPlain;
 }
 
-// Owner: RunJob().
-class Runner {
- public:
-  explicit Runner(OwnElement& own)
-      : own_(own), slurm_(own), kind_(KindOfRun(own)) {}
+}  // namespace
 
-  // Returns the wait status with which to exit.
-  int Run();
-
- private:
-  enum class State : std::uint8_t {
-    kStarting,
-    kRunning,
-    kSaving,
-    kTerminating
-  };
-
-  [[nodiscard]] std::string WhyHopeless();
-  Status Begin();
-  void Tick();
-  void OnSignal(int signal);
-  void OnRunning(bool is_repeat);
-  void WarnOfRepeatedSubmissions(bool is_repeat);
-  void TellWarning();
-  void OnCheckpoint();
-  void OnNotSaved(const std::string& reason);
-  void AddEvent(const char* kind);
-  void BeginCharging();
-  void Charge();
-
-  [[nodiscard]] Nanos TimeLeft() const {
-    return total_ == 0s ? Nanos::max() : total_ - used_;
-  }
-  [[nodiscard]] bool MustMove() const;
-  // Asks Slurm.
-  EndPlan Plan(bool has_stopped);
-  void Review();
-  void EnforceTotal();
-
-  int Conclude(const RunEnd& end);
-  int ConcludeWithResult(const RunEnd& end);
-  int ConcludeUnfinished(const RunEnd& end);
-  Status RecordStop(const RunEnd& end);
-  int HandOver(EndPlan plan);
-  void PrepareNextRun();
-  int Finish(TaskState state, int wait_status, const std::string& cause);
-  int FinishWith(const RunEnd& end);
-  void NoteDelivery();
-  void Terminate(Next verdict, bool is_signalled);
-
-  OwnElement& own_;
-  OwnSlurmJob slurm_;
-  RunKind kind_;
-  Loop loop_;
-  SystemClock clock_;
-  tasks::OomWatch oom_;
-  std::unique_ptr<ScriptRun> run_;
-  State state_ = State::kStarting;
-  std::optional<RunEnd> end_;
-
-  slurm::JobView job_;           // Slurm's last answer
-  bool is_undisturbed_ = false;  // by that answer, if there was one
-  Nanos total_{};                // 0: no limit
-  Nanos used_{};
-  Nanos ticked_at_{};
-  Nanos reviewed_at_{};
-  Nanos stored_at_{};
-  unsigned penalty_ = 0;  // before this run
-  std::string not_saved_;
-  std::optional<Nanos> unsaved_since_;  // the first of the failures in a row
-  AllocationMeter meter_;
-  std::optional<Nanos> signalled_at_;  // by SIGTERM
-  std::optional<Next> verdict_;        // why it is being terminated
-  Timer tick_{loop_};
-  Timer review_{loop_};
-  std::string warning_;  // for the log
-  Timer warn_{loop_};
-};
+Runner::Runner(OwnElement& own)
+    : own_(own), slurm_(own), kind_(KindOfRun(own)) {}
 
 int Runner::Run() {
   if (const std::string why = WhyHopeless(); !why.empty()) {
@@ -230,6 +135,7 @@ Status Runner::Begin() {
   own_.state().clear_runtime_directory();
   PutState(own_.task(), TaskState::kRunning);
   own_.task().set_node(HostName());
+  own_.task().set_takes_checkpoints(kind_ == RunKind::kSavedBySsi);
   own_.task().set_starts(own_.task().starts() + 1);
   own_.task().clear_cause();
   own_.task().clear_as_of();
@@ -248,6 +154,7 @@ Status Runner::Begin() {
   const ScriptRun::Hooks hooks{std::bind_front(&Runner::OnRunning, this),
                                std::bind_front(&Runner::OnCheckpoint, this),
                                std::bind_front(&Runner::OnNotSaved, this),
+                               std::bind_front(&Runner::OnSavesFailing, this),
                                [this](const RunEnd& end) {
                                  end_ = end;
                                }};
@@ -331,7 +238,6 @@ void Runner::TellWarning() {
 }
 
 void Runner::OnCheckpoint() {
-  unsaved_since_.reset();
   own_.task().clear_save_failure();
   penalty_ = 0;
   own_.state().set_penalty(0);
@@ -343,20 +249,19 @@ void Runner::OnCheckpoint() {
 
 // The obstacle may pass, so Tick() tries again.
 void Runner::OnNotSaved(const std::string& reason) {
-  constexpr Nanos kLasting = 20s;
   not_saved_ = reason;
-  unsaved_since_ = unsaved_since_.value_or(clock_.Monotonic());
-  if (clock_.Monotonic() - *unsaved_since_ > kLasting) {
-    if (own_.task().save_failure().empty()) {
-      TellInLog("warning: the job's saves keep failing: " + reason);
-    }
-    own_.task().set_save_failure(ValidUtf8(reason));
-    (void)own_.Commit();
-  }
   if (state_ == State::kSaving) {
     state_ = State::kRunning;
     reviewed_at_ = clock_.Monotonic();
   }
+}
+
+void Runner::OnSavesFailing(const std::string& reason) {
+  if (own_.task().save_failure().empty()) {
+    TellInLog("warning: the job's saves keep failing: " + reason);
+  }
+  own_.task().set_save_failure(ValidUtf8(reason));
+  (void)own_.Commit();
 }
 
 void Runner::Tick() {
@@ -376,7 +281,6 @@ void Runner::Tick() {
   own_.task().set_as_of(InSeconds(clock_.Real()));
   if (now - stored_at_ > 30s) {
     stored_at_ = now;
-
     if (kind_ == RunKind::kSavesItself) {
       own_.state().set_used_seconds(InSeconds(used_));
     }
@@ -516,261 +420,6 @@ void Runner::EnforceTotal() {
     TellInLog("the job has reached its time limit");
     Terminate(Next::kTimeOut, false);
   }
-}
-
-// ---- after the script -------------------------------------------------------
-
-int Runner::Conclude(const RunEnd& end) {
-  if (!own_.Renew()) {
-    return W_EXITCODE(kUnfinishedStatus, 0);
-  }
-  if (oom_.HasKillInJob()) {
-    own_.state().set_has_run_out_of_memory(true);
-  }
-  std::this_thread::sleep_for(review_.running() ? kShutdownSkew : 0s);
-  if (verdict_) {
-    (void)Plan(false);  // for the job's present limit
-    return HandOver({EndPlan::Stop::kTerminate, *verdict_});
-  }
-  return end.kind == RunEnd::Kind::kExited || end.kind == RunEnd::Kind::kFailed
-             ? ConcludeWithResult(end)
-             : ConcludeUnfinished(end);
-}
-
-int Runner::ConcludeWithResult(const RunEnd& end) {
-  const EndPlan plan = Plan(false);
-  const bool would_move =
-      plan.next == Next::kRequeue || plan.next == Next::kResubmit;
-  const bool is_cut_short =
-      job_.state == slurm::JobView::State::kEnding || signalled_at_;
-  if (plan.next == Next::kGoOn || (would_move && !is_cut_short)) {
-    return FinishWith(end);
-  }
-  // Slurm's signal may be what has ended a script that ssi does not shield.
-  if (kind_ == RunKind::kSavedBySsi &&
-      (would_move || plan.next == Next::kLeave || plan.next == Next::kRevive)) {
-    // The next run exits with it, and so Slurm gets the right state.
-    const int wait_status = FinishWith(end);
-    if (plan.next == Next::kRevive) {
-      (void)slurm_.Revive();
-    }
-    return wait_status;
-  }
-  if (kind_ == RunKind::kSavesItself) {
-    (void)RecordStop({RunEnd::Kind::kSaved});
-  }
-  return HandOver(plan);
-}
-
-int Runner::ConcludeUnfinished(const RunEnd& end) {
-  // First, since Slurm may answer late.
-  if (const Status recorded = RecordStop(end); !recorded) {
-    TellInLog(recorded.error().message);
-  }
-  const EndPlan plan = Plan(true);
-  const bool is_unfit = end.kind == RunEnd::Kind::kUnfit;
-  if (is_unfit && plan.next == Next::kRequeue) {
-    own_.AddMessage(
-        fmt::format("cannot run on {}: {}", HostName(), end.reason));
-    if (own_.state().penalty() >= kMaxPenalty) {
-      return Finish(TaskState::kFailed, W_EXITCODE(kOwnFailure, 0),
-                    "no node can run it: " + end.reason);
-    }
-  }
-  const int wait_status = HandOver(plan);
-  if (is_unfit && !HasEnded(own_.task())) {
-    (void)slurm_.ExcludeThisNode(job_);
-  }
-  return wait_status;
-}
-
-Status Runner::RecordStop(const RunEnd& end) {
-  ElementRecord& state = own_.state();
-  const bool is_saved = end.kind == RunEnd::Kind::kSaved;
-  if (is_saved) {
-    state.set_used_seconds(InSeconds(used_ + 1ms));
-    own_.task().set_checkpointed_at(InSeconds(clock_.Real()));
-    own_.task().clear_save_failure();
-    NoteLogSizes(own_);
-    tasks::ForgetSubmissions(own_.directory());
-  }
-  if (run_ && run_->HasAdvanced()) {
-    state.set_penalty(0);
-  } else if (end.kind != RunEnd::Kind::kUnfit) {
-    state.set_penalty(
-        penalty_ + (MustMove() ? kIdleAllocationPenalty : kPreemptionPenalty));
-  }
-  PutState(own_.task(), own_.task().checkpointed_at() > 0
-                            ? TaskState::kSaved
-                            : TaskState::kWaiting);
-  AddEvent(is_saved ? "saved" : "interrupted");
-  own_.task().clear_node();
-  return own_.Commit();
-}
-
-// Tries for as long as Slurm lets this process live.
-int Runner::HandOver(EndPlan plan) {
-  constexpr int kTerminated = W_EXITCODE(128 + SIGTERM, 0);
-  for (int tries = 0;; plan = Plan(true)) {
-    switch (own_.IsCancelled() ? Next::kCancel : plan.next) {
-      case Next::kCancel:
-        return Finish(TaskState::kCancelled, kTerminated, "");
-      case Next::kPreempted:
-        return Finish(TaskState::kFailed, kTerminated, "preempted");
-      case Next::kTimeOut:
-        return Finish(
-            TaskState::kFailed, kTerminated,
-            TimeLeft() > kShortestRest && !not_saved_.empty()
-                ? fmt::format(
-                      "it outlasts a whole allocation, and cannot be saved: {}",
-                      not_saved_)
-                : "timed out");
-      case Next::kStartAfresh:
-        (void)own_.StartAfresh();
-        used_ = {};
-        [[fallthrough]];
-      case Next::kGoOn:
-      case Next::kLeave:
-        PrepareNextRun();
-        return W_EXITCODE(kUnfinishedStatus, 0);
-      case Next::kResubmit:
-        if (const auto id = slurm_.Resubmit()) {
-          TellInLog("Slurm cannot requeue this job, so it goes on as job " +
-                    *id);
-        } else {
-          TellInLog(fmt::format(
-              "the job is saved, but Slurm neither requeues it nor accepts a "
-              "new one from here ({}); `ssictl status` submits it",
-              id.error().message));
-        }
-        return W_EXITCODE(kUnfinishedStatus, 0);
-      case Next::kRequeue:
-      case Next::kRevive:
-        std::this_thread::sleep_for(std::chrono::seconds(std::min(tries++, 2)));
-        (void)(plan.next == Next::kRequeue ? slurm_.Requeue()
-                                           : slurm_.Revive());
-        (void)own_.Renew();
-    }
-  }
-}
-
-// A shorter last allocation starts sooner, and Slurm's own limit then ends it.
-// A cut by --time-min would outlast the requeue.
-void Runner::PrepareNextRun() {
-  Charge();
-  const Nanos longest = std::chrono::seconds(own_.job().slurm().allocation());
-  if (GetState(own_.task()) == TaskState::kRunning) {
-    PutState(own_.task(), TaskState::kWaiting);
-  }
-  (void)own_.Commit();
-  if (kind_ == RunKind::kPlain || own_.IsSuperseded()) {
-    return;
-  }
-  if (own_.job().has_time() && longest > 0s) {
-    const Nanos wanted =
-        std::clamp<Nanos>(TimeLeft(), 1s, longest) +
-        (used_ > 0s ? InNanos(own_.state().move_seconds()) : 0s);
-    const auto minutes = static_cast<unsigned>(
-        std::chrono::ceil<std::chrono::minutes>(std::min(wanted, longest))
-            .count());
-    if (60 * minutes != job_.time_limit) {
-      (void)slurm_.SetTimeLimit(job_, minutes);
-    }
-  }
-  if (kind_ == RunKind::kSavedBySsi && own_.job().ntasks() > 1 && used_ > 0s) {
-    slurm_.RequireOneNode();
-  }
-}
-
-int Runner::FinishWith(const RunEnd& end) {
-  if (end.kind == RunEnd::Kind::kFailed) {
-    return Finish(TaskState::kFailed, W_EXITCODE(kOwnFailure, 0), end.reason);
-  }
-  // Slurm forgets such a kill at a requeue.
-  if (own_.state().has_run_out_of_memory() && end.wait_status == 0) {
-    return Finish(TaskState::kFailed, W_EXITCODE(1, 0),
-                  "a process was killed for lack of memory; raise --mem");
-  }
-  batch::TaskResult result;
-  result.wait_status = end.wait_status;
-  own_.task().set_exited(WIFEXITED(end.wait_status));
-  own_.task().set_cause(
-      end.wait_status == 0
-          ? ""
-          : ValidUtf8(fmt::format("{}{}{}", batch::OutcomeText(result),
-                                  end.reason.empty() ? "" : ": ", end.reason)));
-  return Finish(end.wait_status == 0 ? TaskState::kDone : TaskState::kFailed,
-                end.wait_status, "");
-}
-
-// A `cause` is ssi's own, and goes into the log.
-int Runner::Finish(TaskState state, int wait_status, const std::string& cause) {
-  constexpr int kBySignal = 128;
-  accounting::Task& task = own_.task();
-  if (state == TaskState::kCancelled) {
-    ForgetCheckpoints(own_.state());
-  }
-  PutState(task, state);
-  task.set_exit_status(WIFSIGNALED(wait_status)
-                           ? kBySignal + WTERMSIG(wait_status)
-                           : WEXITSTATUS(wait_status));
-  task.set_exited(task.exited());
-  task.set_run_seconds(InSeconds(used_));
-  if (!cause.empty()) {
-    task.set_cause(ValidUtf8(cause));
-  }
-  if (!cause.empty() && verdict_.value_or(Next::kGoOn) == Next::kGoOn) {
-    TellInLog(cause);
-  }
-  AddEvent("ended");
-  if (const Status recorded = own_.Commit(); !recorded) {
-    TellInLog("the result is not recorded: " + recorded.error().message);
-  }
-  return wait_status;
-}
-
-Result<int> ClaimAndRun(int generation, std::vector<std::string> directories) {
-  SSI_ASSIGN(JobRecord record, JobRecord::Open(std::move(directories)));
-  SSI_ASSIGN(const auto own, OwnElement::Claim(std::move(record), generation));
-  if (own->state().is_delivered()) {
-    own->state().set_task(own->task().SerializeAsString());
-    PrepareRetry(own->state(), "");
-    own->task() = TaskOf(own->state());
-  }
-  // Slurm runs a finished job again if its node failed just then, and from
-  // 24.05 on after a grace time.
-  if (HasEnded(own->task())) {
-    own->AddMessage(
-        "Slurm has started it after its end, so it has only repeated its exit "
-        "status");
-    (void)own->Commit();
-    const bool is_done = GetState(own->task()) == TaskState::kDone;
-    return W_EXITCODE(is_done ? 0 : std::max(own->task().exit_status(), 1), 0);
-  }
-  if (own->IsCancelled()) {
-    return W_EXITCODE(128 + SIGTERM, 0);
-  }
-  SSI_TRY(own->HasScriptRequeued() ? own->StartAfresh() : Status());
-  if (const Status opened = AdoptLogs(*own); !opened) {
-    PutState(own->task(), TaskState::kFailed);
-    own->task().set_cause(ValidUtf8(opened.error().message));
-    SSI_TRY(own->Commit());
-    return std::unexpected(opened.error());
-  }
-  return Runner(*own).Run();
-}
-
-}  // namespace
-
-int RunJob(int generation, std::vector<std::string> directories) {
-  SetTypedCommand(TypedCommand::kSsibatch);
-  LogToStderr("ssibatch", LogLevel::kWarning);
-  (void)BlockSignals({SIGPIPE, SIGXFSZ});
-  const auto wait_status = ClaimAndRun(generation, std::move(directories));
-  if (!wait_status) {
-    TellInLog(wait_status.error().message);
-  }
-  return batch::ExitLike(wait_status.value_or(W_EXITCODE(kOwnFailure, 0)));
 }
 
 }  // namespace ssi::queue

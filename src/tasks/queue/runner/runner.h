@@ -1,16 +1,113 @@
-// The batch script of a job of ssibatch: runs the user's script for one
-// allocation, saves it in time, and has Slurm requeue the job.
+// One run of a submitted job, from the start of its allocation until the job
+// has ended or is handed over to the next one.
 #ifndef SSI_TASKS_QUEUE_RUNNER_RUNNER_H_
 #define SSI_TASKS_QUEUE_RUNNER_RUNNER_H_
 
+#include <memory>
+#include <optional>
 #include <string>
-#include <vector>
+
+#include "base/loop.h"
+#include "tasks/host/oom_watch.h"
+#include "tasks/queue/runner/allocation_meter.h"
+#include "tasks/queue/runner/end_plan.h"
+#include "tasks/queue/runner/own_job.h"
+#include "tasks/queue/runner/script_run.h"
 
 namespace ssi::queue {
 
-// `directories` are those of its JobRecord. Returns the exit status, which is 0
-// only if the script has succeeded.
-int RunJob(int generation, std::vector<std::string> directories);
+// Owner: RunJob().
+class Runner {
+ public:
+  explicit Runner(OwnElement& own);
+
+  // Returns the wait status with which to exit.
+  int Run();
+
+ private:
+  using Next = EndPlan::Next;
+  using RunEnd = ScriptRun::End;
+  enum class State : std::uint8_t {
+    kStarting,
+    kRunning,
+    kSaving,
+    kTerminating
+  };
+
+  static constexpr int kUnfinishedStatus = 75;  // EX_TEMPFAIL
+  // With less of its total left, a job gets no further allocation.
+  static constexpr Nanos kShortestRest = std::chrono::seconds(15);
+  // A job fails at kMaxPenalty. The others are what a run without progress
+  // adds.
+  static constexpr unsigned kMaxPenalty = 20;
+  static constexpr unsigned kPreemptionPenalty = 1;
+  static constexpr unsigned kLossPenalty = 4;
+  static constexpr unsigned kIdleAllocationPenalty = 7;
+  static constexpr unsigned kMaxRepeats = 20;
+
+  [[nodiscard]] std::string WhyHopeless();
+  Status Begin();
+  void Tick();
+  void OnSignal(int signal);
+  void OnRunning(bool is_repeat);
+  void WarnOfRepeatedSubmissions(bool is_repeat);
+  void TellWarning();
+  void OnCheckpoint();
+  void OnNotSaved(const std::string& reason);
+  void OnSavesFailing(const std::string& reason);
+  void AddEvent(const char* kind);
+  void BeginCharging();
+  void Charge();
+
+  [[nodiscard]] Nanos TimeLeft() const {
+    return total_ == Nanos() ? Nanos::max() : total_ - used_;
+  }
+  [[nodiscard]] bool MustMove() const;
+  // Asks Slurm.
+  EndPlan Plan(bool has_stopped);
+  void Review();
+  void EnforceTotal();
+
+  // In runner_end.cc.
+  int Conclude(const RunEnd& end);
+  int ConcludeWithResult(const RunEnd& end);
+  int ConcludeUnfinished(const RunEnd& end);
+  Status RecordStop(const RunEnd& end);
+  int HandOver(EndPlan plan);
+  void PrepareNextRun();
+  int Finish(accounting::TaskState state, int wait_status,
+             const std::string& cause);
+  int FinishWith(const RunEnd& end);
+  void NoteDelivery();
+  void Terminate(Next verdict, bool is_signalled);
+
+  OwnElement& own_;
+  OwnSlurmJob slurm_;
+  RunKind kind_;
+  Loop loop_;
+  SystemClock clock_;
+  tasks::OomWatch oom_;
+  std::unique_ptr<ScriptRun> run_;
+  State state_ = State::kStarting;
+  std::optional<RunEnd> end_;
+
+  slurm::JobView job_;           // Slurm's last answer
+  bool is_undisturbed_ = false;  // by that answer, if there was one
+  Nanos total_{};                // 0: no limit
+  Nanos used_{};
+  Nanos ticked_at_{};
+  Nanos reviewed_at_{};
+  Nanos stored_at_{};
+  unsigned penalty_ = 0;  // before this run
+  std::string not_saved_;
+  AllocationMeter meter_;
+  std::optional<Nanos> signalled_at_;  // by SIGTERM
+  std::optional<Next> verdict_;        // why it is being terminated
+  Timer tick_{loop_};
+  Timer review_{loop_};
+  std::string warning_;  // for the log
+  Timer warn_{loop_};
+};
 
 }  // namespace ssi::queue
 

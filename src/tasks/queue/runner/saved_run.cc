@@ -172,7 +172,7 @@ class SavedRun final : public ScriptRun, private batch::Executor::Client {
     };
     submission.runner = {[this] { return state_ < State::kStopping; },
                          std::bind_front(&SavedRun::OnEvent, this),
-                         hooks_.on_not_saved};
+                         hooks_.on_not_saved, hooks_.on_saves_failing};
     return options;
   }
 

@@ -35,6 +35,8 @@ class ScriptRun {
     std::function<void(bool is_repeat)> on_running;
     std::function<void()> on_checkpoint;
     std::function<void(const std::string& reason)> on_not_saved;
+    // At each failure, once they have lasted for a while.
+    std::function<void(const std::string& reason)> on_saves_failing;
     std::function<void(const End&)> on_end;  // once
   };
 

@@ -34,6 +34,7 @@ struct FakeSite {
   Loop loop;
   Loop::Work work{loop};
   std::optional<PoolRunner> runner;
+  std::shared_ptr<SharedQueries> queries;
 
   explicit FakeSite(const std::string& system) : is_pbs(system == "pbs") {
     record.set_tag("7a9");
@@ -66,16 +67,20 @@ struct FakeSite {
     return std::filesystem::exists(state + "job." + id);
   }
 
+  PoolRunner::Context MakeContext(Nanos timeout) {
+    return {
+        home.path() + "/pools",
+        {"key", "home"},
+        timeout,
+        [] {},
+        [](auto&, auto&) {},
+        [this](auto&, bool suspended, Nanos) { reports.push_back(suspended); },
+        nullptr,
+        queries};
+  }
   void Start(Nanos timeout) {
-    runner.emplace(loop, clock, record,
-                   PoolRunner::Context{home.path() + "/pools",
-                                       {"key", "home"},
-                                       timeout,
-                                       [] {},
-                                       [](auto&, auto&) {},
-                                       [this](auto&, bool suspended, Nanos) {
-                                         reports.push_back(suspended);
-                                       }});
+    queries = std::make_shared<SharedQueries>();
+    runner.emplace(loop, clock, record, MakeContext(timeout));
   }
   void Restart(Nanos timeout = kCommandTimeout) {
     record = LoadPools({home.path()}).pools.at(0);
@@ -84,10 +89,13 @@ struct FakeSite {
 
   wire::WorkerPool After(int seconds) {
     clock.now += std::chrono::seconds(seconds);
+    return Settle(*runner);
+  }
+  wire::WorkerPool Settle(PoolRunner& one) {
     for (;; loop.run_one()) {
-      runner->Execute(Decide({&runner->Current()}, demand)[0]);
-      if (!runner->IsBusy()) {
-        return Describe(runner->pool());
+      one.Execute(Decide({&one.Current()}, demand)[0]);
+      if (!one.IsBusy()) {
+        return Describe(one.pool());
       }
     }
   }
@@ -142,6 +150,23 @@ TEST_CASE("a failed query changes nothing") {
   CHECK_THAT(pool.reason(), Contains("cannot be read"));
   CHECK(pool.workers_size() == 1);
   CHECK(site.Calls(site.submit) == "1");
+}
+
+TEST_CASE("pools share one squeue a minute") {
+  FakeSite site("slurm");
+  site.After(0);
+  site.After(10);
+  // That listing lacks the job which this pool now submits.
+  site.record.set_tag("8b0");
+  PoolRunner other(site.loop, site.clock, site.record,
+                   site.MakeContext(kCommandTimeout));
+  for (int second = 0; second < 590; second += 10) {
+    CHECK(site.Settle(other).workers_size() == 1);
+    site.After(10);
+  }
+  CHECK_THAT(site.Settle(other).reason(), Contains("to start: Priority"));
+  CHECK(site.Calls(site.submit) == "2");
+  CHECK(site.Calls(site.query) == "10");
 }
 
 TEST_CASE("a refusal is quoted, and a failed cancellation is repeated") {
@@ -230,6 +255,18 @@ TEST_CASE("sbatch options are checked in all their spellings") {
   }
   CHECK_THAT(site.Check("SBATCH_ARRAY_INX=1-4"),
              Contains("unset SBATCH_ARRAY_INX"));
+}
+
+TEST_CASE("the time limit of a QOS is found") {
+  const FakeSite site("slurm");
+  CHECK(site.Check("--qos brief") == "1800");
+  CHECK(site.Check("--qos brief,normal -t 60") == "3600");
+  CHECK_THAT(site.Check("--qos brief -t 31"), Contains("use --time=30"));
+  site.Shell("echo brief >qos");
+  CHECK_THAT(site.Check("-t 31"), Contains("MaxWall"));
+  site.Shell("touch plugin");
+  CHECK(site.Check("-t 31") == "1860");
+  CHECK_THAT(site.Check("-t 241"), Contains("MaxTime"));
 }
 
 TEST_CASE("qsub options are checked with a held job") {

@@ -73,7 +73,7 @@ test::Output Promtool(const std::string& text,
 }
 
 TEST_CASE("metrics are printed one per line") {
-  auto text = MetricsText(MakePicture(), MetricsFormat::kText);
+  auto text = MetricsText(MakePicture(), {}, MetricsFormat::kText);
   INFO(text);
   CHECK(HasLine(text, "ssi_node_up{node=\"n1\"} 1"));
   CHECK(HasLine(text, "ssi_node_up{node=\"n3\"} 0"));
@@ -92,10 +92,19 @@ TEST_CASE("metrics are printed one per line") {
   CHECK_FALSE(HasLine(text, "ssi_node_cpus{node=\"n3\"} 0"));  // it is down
 }
 
+TEST_CASE("the age of checkpoints covers tasks") {
+  wire::TaskCheckpoints tasks;
+  tasks.set_oldest(1000);
+  tasks.set_failing(2);
+  const auto text = MetricsText(MakePicture(), tasks, MetricsFormat::kText);
+  CHECK(HasLine(text, "ssi_checkpoint_age_seconds 4000"));
+  CHECK(HasLine(text, "ssi_checkpoint_failing_jobs 2"));
+}
+
 TEST_CASE("promtool accepts the metrics") {
   test::SkipTestWithout("promtool");
   test::TemporaryDirectory directory;
-  auto checked = Promtool(MetricsText(MakePicture(), MetricsFormat::kText),
+  auto checked = Promtool(MetricsText(MakePicture(), {}, MetricsFormat::kText),
                           {"check", "metrics"}, directory);
   CHECK(test::Describe(checked.status) == "exit 0");
   CHECK(checked.out + checked.err == "");
@@ -105,7 +114,7 @@ TEST_CASE("promtool accepts the metrics") {
 TEST_CASE("promtool reads the metrics as OpenMetrics") {
   test::SkipTestWithout("promtool");
   test::TemporaryDirectory directory;
-  auto text = MetricsText(MakePicture(), MetricsFormat::kOpenMetrics);
+  auto text = MetricsText(MakePicture(), {}, MetricsFormat::kOpenMetrics);
   auto timed = std::regex_replace(
       text, std::regex("^(ssi_.*)$", std::regex::multiline), "$1 1700000000");
   auto read =
@@ -134,7 +143,7 @@ TEST_CASE("the dashboard queries only existing metrics") {
   std::ifstream file(std::string(SSI_SOURCE_DIR) + "/share/grafana-ssi.json");
   REQUIRE(file);
   std::string dashboard{std::istreambuf_iterator<char>(file), {}};
-  auto there = NamesIn(MetricsText(MakePicture(), MetricsFormat::kText),
+  auto there = NamesIn(MetricsText(MakePicture(), {}, MetricsFormat::kText),
                        R"(^(ssi_\w+))");
   auto asked = NamesIn(dashboard, R"(\b(ssi_\w+))");
   CHECK(asked.size() > 8);

@@ -1,4 +1,4 @@
-#include "slurm/jobs/site_rules.h"
+#include "slurm/site_rules.h"
 
 #include <algorithm>
 
@@ -119,12 +119,35 @@ void SiteRules::AddAccountingDetails(const std::string& flags,
   }
 }
 
+void SiteRules::ForgetMaxWalls() {
+  for (Qos& one : qos) {
+    one.max_wall = 0;
+  }
+  for (Association& one : associations) {
+    one.max_wall = 0;
+  }
+}
+
 std::vector<unsigned> SiteRules::TimeLimits(const Placement& job) const {
   std::vector<unsigned> limits;
   for (const Fields& partition : PartitionsOf(*this, job)) {
     limits.push_back(TimeLimitIn(*this, job, partition));
   }
   return limits;
+}
+
+unsigned SiteRules::TimeLimitOfAnyQos(Placement job,
+                                      const Fields& partition) const {
+  unsigned longest = 0;
+  for (const std::string& name : SplitAt(job.qos + ",", ',')) {
+    job.qos = name;
+    const unsigned limit = TimeLimitIn(*this, job, partition);
+    if (limit == 0) {
+      return 0;
+    }
+    longest = std::max(longest, limit);
+  }
+  return longest;
 }
 
 bool SiteRules::MayPreempt(const Placement& job) const {
@@ -140,6 +163,22 @@ bool SiteRules::PreemptsByCancelling(const Placement& job) const {
   return of_qos.empty() || of_qos == "OFF"
              ? !own.empty() && own[0].Text("PreemptMode").contains("CANCEL")
              : of_qos.contains("CANCEL");
+}
+
+std::string DescribeSite(const std::string& user,
+                         const std::function<std::string(const Words&)>& run) {
+  const std::string accounting =
+      run({"scontrol", "--oneliner", "show", "assoc_mgr", "flags=qos,assoc",
+           "users=" + user});
+  std::string text =
+      run({"scontrol", "--all", "--oneliner", "show", "partition"}) + '\f' +
+      accounting;
+  if (accounting.contains("\nQOS=")) {
+    text += '\f' + run({"sacctmgr", "-nP", "show", "qos", "format=name,flags"});
+    text += '\f' + run({"sacctmgr", "-nP", "show", "assoc", "user=" + user,
+                        "format=account,defaultqos,qos"});
+  }
+  return text;
 }
 
 }  // namespace ssi::slurm

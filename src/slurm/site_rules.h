@@ -1,11 +1,13 @@
 // A cluster's time limits and preemption, as they apply to one user. Pure.
-#ifndef SSI_SLURM_JOBS_SITE_RULES_H_
-#define SSI_SLURM_JOBS_SITE_RULES_H_
+#ifndef SSI_SLURM_SITE_RULES_H_
+#define SSI_SLURM_SITE_RULES_H_
 
+#include <functional>
 #include <string>
 #include <vector>
 
-#include "slurm/jobs/job_view.h"
+#include "slurm/fields.h"
+#include "slurm/options.h"
 
 namespace ssi::slurm {
 
@@ -43,8 +45,14 @@ struct SiteRules {
   void AddAccountingDetails(const std::string& flags,
                             const std::string& defaults);
 
+  // Leaves only the limits of the partitions.
+  void ForgetMaxWalls();
+
   // Returns the limit in each of the job's partitions that is known.
   [[nodiscard]] std::vector<unsigned> TimeLimits(const Placement& job) const;
+  // From 24.11 on, a job may name several.
+  [[nodiscard]] unsigned TimeLimitOfAnyQos(Placement job,
+                                           const Fields& partition) const;
   [[nodiscard]] bool MayPreempt(const Placement& job) const;
   // For a job that runs.
   [[nodiscard]] bool PreemptsByCancelling(const Placement& job) const;
@@ -54,6 +62,10 @@ struct SiteRules {
   std::vector<Association> associations;
 };
 
+// Returns the text for SiteRules::Parse(). `run` returns a command's output.
+std::string DescribeSite(const std::string& user,
+                         const std::function<std::string(const Words&)>& run);
+
 }  // namespace ssi::slurm
 
-#endif  // SSI_SLURM_JOBS_SITE_RULES_H_
+#endif  // SSI_SLURM_SITE_RULES_H_
