@@ -35,6 +35,9 @@ std::string ReadToEnd(const UniqueFd& socket) {
     if (size < 0 && errno == EAGAIN) {
       FAIL("no answer in time");
     }
+    if (size < 0 && errno == EINTR) {
+      continue;  // a child of the server has exited
+    }
     if (size <= 0) {
       return all;
     }
