@@ -232,7 +232,9 @@ std::optional<std::string> WhyNotMovable(HostPid pid, const Baseline& baseline,
       continue;
     }
     any = true;
-    if (auto why = WhyNamespacesForbid(thread)) {
+    // A thread that is exiting has lost most of its namespaces.
+    if (auto why = WhyNamespacesForbid(thread);
+        why && !ProcLink(thread, "ns/mnt").empty()) {
       return why;
     }
     if (auto why = WhyStatusForbids(thread, *status, baseline, traced_by_us)) {
