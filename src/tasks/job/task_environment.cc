@@ -254,6 +254,11 @@ class EnvironmentBuilder {
     SetUnlessGiven({"OMPI_MCA_hwloc_base_binding_policy",
                     "PRTE_MCA_hwloc_default_binding_policy"},
                    "none");
+    // UCX would watch a directory of the node, which no checkpoint can take
+    // along. Before 1.11 it would warn of the unknown variable.
+    if (job_.is_movable) {
+      SetUnlessGiven({"UCX_VFS_ENABLE", "UCX_WARN_UNUSED_ENV_VARS"}, "n");
+    }
     Set({kCommandsVariable}, job_.commands);
     Set({kStepsVariable}, job_.steps);
     if (const std::string& file = job_.script.file; !file.empty()) {
