@@ -150,6 +150,7 @@ void RedirectDependents(const JobRecord& record, const Ledger& ledger,
           {"scontrol", "update", "JobId=" + job,
            fmt::format("Dependency={}",
                        fmt::join(terms, std::string(1, separator)))});
+      JobSurvey::ForgetListing(record);
     }
   }
 }

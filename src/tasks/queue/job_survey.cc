@@ -206,6 +206,19 @@ void CountInto(accounting::Counts& counts, TaskState state) {
   counts.set_waiting(counts.waiting() + (state == TaskState::kWaiting ? 1 : 0));
 }
 
+// Then Slurm does not yet know that a failed dependency runs again.
+bool AwaitsSubmission(const Job& job) {
+  const auto terms =
+      Dependencies::Parse(job.dependency()).value_or(Dependencies()).terms;
+  return std::ranges::any_of(
+      JobRecord::Unsubmitted(), [&terms](const JobRecord& other) {
+        return std::ranges::any_of(terms,
+                                   [&other](const Dependencies::Term& term) {
+                                     return term.job.id == other.job().id();
+                                   });
+      });
+}
+
 accounting::Batch HeadOf(const Job& job) {
   accounting::Batch summary;
   summary.set_id(std::to_string(job.id()));
@@ -301,9 +314,10 @@ JobSurvey::View JobSurvey::Look(const JobRecord& record,
     }
   }
   const accounting::Counts& counts = summary.counts();
-  const bool is_blocked =
-      unfinished > 0 && counts.running() + counts.saved() == 0 &&
-      (hopeless == unfinished || IsBlocked(job, view.elements));
+  const bool is_blocked = unfinished > 0 &&
+                          counts.running() + counts.saved() == 0 &&
+                          ((hopeless == unfinished && !AwaitsSubmission(job)) ||
+                           IsBlocked(job, view.elements));
   PutState(summary, unfinished == 0 ? accounting::BatchState::kEnded
                                     : accounting::BatchState::kActive);
   if (is_blocked) {

@@ -47,7 +47,7 @@ SlurmListing::SlurmListing(const std::string& text, double asked_at)
                 fields[2] == "None" ? "" : ValidUtf8(fields[2])};
     // After a dependency has changed, the old reason stays for a while.
     if (entry.reason == kNeverSatisfied && fields.size() > 3 &&
-        fields[3].contains("(unfulfilled)") &&
+
         !fields[3].contains("(failed)")) {
       entry.reason = "Dependency";
     }
