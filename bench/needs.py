@@ -10,7 +10,8 @@ PROGRAMS = {"setting": ("mawk",), "files": ("tar",), "balance": ("make", "g++"),
 BUILT = ("bench/forks", "bench/calls", "bench/floors",
          "bench/resident", "bench/rewrite", "bench/spin", "bench/transfer")
 # Instead of BUILT.
-BUILT_FOR = {"builds": (), "postmark": (), "tasks": (), "submissions": (), "scale": ("bench/task",)}
+BUILT_FOR = {"builds": (), "postmark": (), "tasks": (), "sooner": (), "submissions": (),
+             "scale": ("bench/task",)}
 
 
 def python_with_numpy() -> str | None:

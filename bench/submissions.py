@@ -9,17 +9,24 @@ DIRECT = pathlib.Path(__file__).resolve().parents[1] / "test/hosts/direct"
 SKIPPED = 77
 
 
-def measure(bench: Bench) -> None:
-    story = os.path.relpath(pathlib.Path(__file__).with_suffix(".sh"), DIRECT / "cases")
+def run_lab(bench: Bench, script: str, **variables: str) -> str | None:
+    """Returns the output of a script in this directory, or None if it was skipped."""
+    story = os.path.relpath(pathlib.Path(__file__).with_name(script), DIRECT / "cases")
     run = subprocess.run([DIRECT / "run-case", story, "linuxproc"], text=True, check=False,
-                         env=dict(os.environ, SSI_BUILD=str(bench.build)), stdout=subprocess.PIPE)
-    if run.returncode == SKIPPED:
+                         env=dict(os.environ, SSI_BUILD=str(bench.build), **variables),
+                         stdout=subprocess.PIPE)
+    if run.returncode not in (0, SKIPPED):
+        raise ValueError(run.stdout)
+    return None if run.returncode == SKIPPED else run.stdout
+
+
+def measure(bench: Bench) -> None:
+    output = run_lab(bench, "submissions.sh")
+    if output is None:
         bench.skip("ssibatch", "root, Slurm and CRIU")
         return
-    if run.returncode != 0:
-        raise ValueError(run.stdout)
     found = {line.split()[1]: float(line.split()[2])
-             for line in run.stdout.splitlines() if line.startswith("figure ")}
+             for line in output.splitlines() if line.startswith("figure ")}
     bench.add(Row("100 elements of one minute, on idle nodes", found["array_ssibatch"], "s",
                   "`sbatch`", found["array_sbatch"], 1.5))
     bench.add(Row("The same: CPU time for each element", found["cpu_ssibatch"], "s",
