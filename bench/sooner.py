@@ -16,7 +16,6 @@ def measure(bench: Bench) -> None:
         bench.skip("a full cluster", "root, CRIU, and Slurm with slurmdbd and MariaDB")
         return
     found = json.loads(output.partition("figures ")[2].splitlines()[0])
-    print(found)
     chain = found["chain"]
     for lane, way in WAYS.items():
         bench.add(Row(f"{way}: time to the result", found[lane]["median"], "s", "the chain",
@@ -30,3 +29,5 @@ def measure(bench: Bench) -> None:
             f"{way}: {len(times)} jobs of {min(times):.0f} to {max(times):.0f} s, "
             f"in {found[lane]['runs']:.1f} allocations each; "
             f"{found[lane]['full']:.0%} of the CPUs were in use.")
+    bench.notes.append(f"Runs that lack their start time in `sacct`, and so were not charged: "
+                       f"{sum(each['erased'] for each in found.values())}.")

@@ -10,9 +10,9 @@ import sys
 import threading
 import time
 
-WORK = 420  # seconds, which take three allocations
+WORK = 380  # seconds, which take three allocations, with or without time for saving
 CPUS = 8
-STREAMS = 3  # of measured jobs in each lane
+STREAMS = 4  # of measured jobs in each lane
 WAITING = 16  # other people's jobs in each lane
 WARM_UP = 150
 OWNED = ("scavenge", "both")
@@ -76,10 +76,11 @@ def measure_stream(lane: str, stream: int, until: float) -> list[float]:
         name = f"{lane}-{stream}-{len(times)}"
         submit(lane, name)
         while not pathlib.Path(f"{name}.done").exists():
-            if time.time() - began > 5 * WORK:
+            if time.time() - began > 7 * WORK:
                 raise TimeoutError(name)
             time.sleep(1)
         times.append(time.time() - began)
+        print(f"{name} took {times[-1]:.0f} s", file=sys.stderr, flush=True)
         if len(pathlib.Path(name).read_bytes()) != WORK:
             raise ValueError(f"{name} has lost or repeated a step")
     return times
@@ -87,10 +88,11 @@ def measure_stream(lane: str, stream: int, until: float) -> list[float]:
 
 def describe(lane: str, times: list[float], begin: float, end: float) -> dict[str, object]:
     charged = used = 0.0
-    runs = 0
+    runs = erased = 0
     for line in run("sacct", "-DXnP", "-S2000-01-01", "-Enow",
-                    "-oJobName,Partition,Start,ElapsedRaw,AllocCPUS").splitlines():
-        name, partition, start, elapsed, cpus = line.split("|")
+                    "-oJobName,Partition,State,Start,ElapsedRaw,AllocCPUS").splitlines():
+        name, partition, state, start, elapsed, cpus = line.split("|")
+        erased += name.startswith(f"{lane}-") and (state, start) == ("REQUEUED", "None")
         if int(elapsed) == 0:
             continue
         if name.startswith(f"{lane}-"):
@@ -99,7 +101,8 @@ def describe(lane: str, times: list[float], begin: float, end: float) -> dict[st
         if partition == f"normal-{lane}":
             started = datetime.datetime.fromisoformat(start).timestamp()
             used += int(cpus) * max(0.0, min(started + int(elapsed), end) - max(started, begin))
-    return {"times": times, "median": statistics.median(times), "runs": runs / len(times),
+    return {"times": times, "median": statistics.median(times),
+            "runs": (runs + erased) / len(times), "erased": erased,
             "charged": charged / (len(times) * WORK * CPUS), "full": used / (192 * (end - begin))}
 
 
