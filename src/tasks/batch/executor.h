@@ -32,6 +32,12 @@ struct Task {
   std::uint64_t line_number = 0;  // in the task file; 0 for a single command
   std::string line;
   std::string name{};  // for messages, if it is not "line N"
+
+  [[nodiscard]] std::string Name() const {
+    return !name.empty()      ? name
+           : line_number == 0 ? "the command"
+                              : "line " + std::to_string(line_number);
+  }
 };
 
 // Output that an executor has collected: bytes `begin` to `end` of the file

@@ -103,11 +103,7 @@ std::string LineWarnings::CheckPaths(const batch::Task& task) {
                         checked_.insert(DirectoryOf(path)).second;
     if (IsTemporaryPath(path) ||
         (is_new && IsLocalScratch(DirectoryOf(path)))) {
-      return fmt::format("{} names {}, {}",
-                         task.line_number == 0
-                             ? "the command"
-                             : fmt::format("line {}", task.line_number),
-                         path,
+      return fmt::format("{} names {}, {}", task.Name(), path,
                          has_private_tmp_ && IsTemporaryPath(path)
                              ? "which is private to a task under --checkpoint, "
                                "and removed when it ends"

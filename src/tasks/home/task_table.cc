@@ -23,9 +23,7 @@ static const char* EventName(TaskEvent::Kind kind) {
 }
 
 std::string DirectTask::Name() const {
-  return !task.name.empty()      ? task.name
-         : task.line_number == 0 ? "the command"
-                                 : fmt::format("line {}", task.line_number);
+  return task.Name();
 }
 
 bool DirectTask::IsSupersededBy(const StartId& other) const {

@@ -4,5 +4,5 @@ ssi_test(tasks_unit_test LABEL unit
           unit/tasks/task_environment_test.cc unit/tasks/step_test.cc
           unit/tasks/failures_test.cc unit/tasks/notice_test.cc
           unit/tasks/apptainer_test.cc unit/tasks/save_schedule_test.cc
-          unit/tasks/port_option_test.cc
+          unit/tasks/port_option_test.cc unit/tasks/line_warnings_test.cc
   DEPS ssi::task_commands ssi_test_support)
