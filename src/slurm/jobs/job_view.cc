@@ -34,7 +34,8 @@ std::optional<JobView> JobView::Parse(const std::string& line) {
   view.has_hit_limit = fields.Text("Reason") == "TimeLimit";
   view.may_requeue = fields.Text("Requeue") != "0";
   view.restarts = *restarts;
-  view.has_time_min = fields.Seconds("TimeMin") != 0;
+  view.time_min = fields.Seconds("TimeMin");
+  view.has_start_time = time("StartTime").has_value();
   view.array_throttle =
       ParseNumber<unsigned>(fields.Text("ArrayTaskThrottle")).value_or(0);
   view.partition = fields.Text("Partition");

@@ -28,7 +28,8 @@ struct JobView {
   unsigned restarts = 0;
   std::optional<Nanos> end{};  // since the epoch
   unsigned time_limit = 0;     // seconds; 0: none
-  bool has_time_min = false;
+  unsigned time_min = 0;       // likewise
+  bool has_start_time = false;
   unsigned array_throttle = 0;
   std::string partition{};
   std::string qos{};

@@ -158,7 +158,7 @@ void ReviewTimeLimit(const slurm::SiteRules& site, JobRecord& record) {
   const std::string id = std::to_string(job.id());
   const auto view =
       IsContinued(job) && job.has_time() ? slurm.ShowJob(id) : std::nullopt;
-  if (!view || view->has_time_min) {
+  if (!view || view->time_min > 0) {
     return;
   }
   unsigned time = view->time_limit;

@@ -89,12 +89,19 @@ Status OwnSlurmJob::ExcludeThisNode(const slurm::JobView& job) const {
 // Slurm refuses a limit below the user's minimum.
 Status OwnSlurmJob::SetTimeLimit(const slurm::JobView& job,
                                  unsigned minutes) const {
-  const std::string limit = fmt::format("TimeLimit={}", minutes);
-  const Status set = Update(own_.slurm_job(), {limit});
-  return set || !job.has_time_min
-             ? set
-             : Update(own_.slurm_job(),
-                      {fmt::format("TimeMin={}", minutes), limit});
+  slurm::Words changes = {fmt::format("TimeLimit={}", minutes)};
+  if (60 * minutes < job.time_min) {
+    changes.push_back(fmt::format("TimeMin={}", minutes));
+  }
+  return Update(own_.slurm_job(), std::move(changes));
+}
+
+// Slurm copies the change into this run's accounting record. If backfill has
+// cleared the start time since the requeue, that erases the run.
+void OwnSlurmJob::SetNextTimeLimit(unsigned minutes) const {
+  if (const auto job = Show(); job && job->has_start_time) {
+    (void)SetTimeLimit(*job, minutes);
+  }
 }
 
 void OwnSlurmJob::RequireOneNode() const {

@@ -38,6 +38,8 @@ class OwnSlurmJob {
   [[nodiscard]] Status ExcludeThisNode(const slurm::JobView& job) const;
   [[nodiscard]] Status SetTimeLimit(const slurm::JobView& job,
                                     unsigned minutes) const;
+  // For a job that is requeued already. The limit may remain as it is.
+  void SetNextTimeLimit(unsigned minutes) const;
   // Keeps the next run's ranks together.
   void RequireOneNode() const;
   // Under --array=...%1, Slurm would start the next element while this one

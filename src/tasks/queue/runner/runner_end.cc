@@ -145,7 +145,10 @@ int Runner::HandOver(EndPlan plan) {
         return W_EXITCODE(kUnfinishedStatus, 0);
       case Next::kRequeue:
       case Next::kRevive:
-        std::this_thread::sleep_for(std::chrono::seconds(std::min(tries++, 2)));
+        // The requeue's SIGTERM often kills the next query, so a second round
+        // is no sign of trouble.
+        std::this_thread::sleep_for(
+            std::chrono::seconds(std::min(tries++ / 2, 2)));
         Charge();
         meter_.Stop();
         (void)(plan.next == Next::kRequeue ? slurm_.Requeue()
@@ -175,7 +178,7 @@ void Runner::PrepareNextRun() {
         std::chrono::ceil<std::chrono::minutes>(std::min(wanted, longest))
             .count());
     if (60 * minutes != job_.time_limit) {
-      (void)slurm_.SetTimeLimit(job_, minutes);
+      slurm_.SetNextTimeLimit(minutes);
     }
   }
   if (kind_ == RunKind::kSavedBySsi && own_.job().ntasks() > 1 && used_ > 0s) {
