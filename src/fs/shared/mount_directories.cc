@@ -1,7 +1,10 @@
 #include "fs/shared/mount_directories.h"
 
+#include <sys/statvfs.h>
+
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -15,8 +18,30 @@ namespace ssi {
 
 namespace {
 
-// The fast path has room for 16 directories. The shortest paths are kept.
+// The fast path has room for 16 directories.
 constexpr std::size_t kMaxFileSystems = 10;
+
+struct FileSystem {
+  SharedDirectory directory;
+  std::uint64_t bytes = 0;
+};
+
+// Data is on the large ones, not on /boot or /run/user/1000. Returns them with
+// longer paths first.
+SharedDirectories KeepLargest(std::vector<FileSystem> file_systems) {
+  std::ranges::sort(file_systems, [](const auto& one, const auto& other) {
+    return one.bytes != other.bytes ? one.bytes > other.bytes
+                                    : one.directory.path < other.directory.path;
+  });
+  file_systems.resize(std::min(file_systems.size(), kMaxFileSystems));
+  SharedDirectories kept;
+  for (FileSystem& one : file_systems) {
+    kept.push_back(std::move(one.directory));
+  }
+  std::ranges::stable_sort(kept, std::greater(),
+                           [](const auto& one) { return one.path.size(); });
+  return kept;
+}
 
 // The way to such a mount leads through a file server.
 bool IsBelowRemoteMount(const Mounts& mounts, const std::string& point) {
@@ -26,6 +51,26 @@ bool IsBelowRemoteMount(const Mounts& mounts, const std::string& point) {
                FileSystemType::Sharing::kLocal &&
            entry.second.point != "/" && entry.second.point != point;
   });
+}
+
+SharedDirectories LocalFileSystems(const Mounts& mounts,
+                                   const std::string& mount_point,
+                                   const std::string& node) {
+  const std::string prefix = fmt::format("{}/{}", mount_point, node);
+  SharedDirectories directories;
+  for (const auto& [id, mount] : mounts) {
+    if (FindFileSystemType(mount.type).Has(FileSystemType::kReportsChanges) &&
+        !IsInOrBelow(mount.point, "/proc") &&
+        !IsInOrBelow(mount.point, "/sys") &&
+        !IsBelowRemoteMount(mounts, mount.point)) {
+      directories.push_back(
+          {.path = mount.point == "/" ? prefix : prefix + mount.point,
+           .mount = id,
+           .waits = false,
+           .mount_prefix = prefix});
+    }
+  }
+  return directories;
 }
 
 }  // namespace
@@ -58,45 +103,24 @@ std::optional<SharedDirectory> InspectMount(const std::string& mount_point,
                          .mount_prefix = mount_point};
 }
 
-SharedDirectories LocalFileSystems(const Mounts& mounts,
-                                   const std::string& mount_point,
-                                   const std::string& node) {
-  const std::string prefix = fmt::format("{}/{}", mount_point, node);
-  SharedDirectories directories;
-  for (const auto& [id, mount] : mounts) {
-    if (FindFileSystemType(mount.type).Has(FileSystemType::kReportsChanges) &&
-        !IsInOrBelow(mount.point, "/proc") &&
-        !IsInOrBelow(mount.point, "/sys") &&
-        !IsBelowRemoteMount(mounts, mount.point)) {
-      directories.push_back(
-          {.path = mount.point == "/" ? prefix : prefix + mount.point,
-           .mount = id,
-           .waits = false,
-           .mount_prefix = prefix});
-    }
-  }
-  std::ranges::stable_sort(directories, std::greater(),
-                           [](const auto& one) { return one.path.size(); });
-  return directories;
-}
-
 SharedDirectories InspectLocalFileSystems(const std::string& mount_point,
                                           const std::string& node,
                                           std::chrono::milliseconds limit) {
   auto look = [mount_point, node](CurrentPath&) -> Result<SharedDirectories> {
     SSI_ASSIGN(const Mounts mounts, ReadMounts());
-    SharedDirectories reached;
+    std::vector<FileSystem> reached;
     for (SharedDirectory& one : LocalFileSystems(mounts, mount_point, node)) {
-      const auto root = StatFile(one.LocalPathOf(one.path));
-      if (root && S_ISDIR(root->mode) && root->mount == one.mount) {
+      const std::string point = one.LocalPathOf(one.path);
+      const auto root = StatFile(point);
+      struct statvfs space {};
+      if (root && S_ISDIR(root->mode) && root->mount == one.mount &&
+          ::statvfs(point.c_str(), &space) == 0) {
         one.device = root->file_system;
-        reached.push_back(std::move(one));
+        reached.push_back({.directory = std::move(one),
+                           .bytes = space.f_blocks * space.f_frsize});
       }
     }
-    reached.erase(reached.begin(),
-                  reached.end() - static_cast<std::ptrdiff_t>(std::min(
-                                      reached.size(), kMaxFileSystems)));
-    return reached;
+    return KeepLargest(std::move(reached));
   };
   return GetWithTimeout<SharedDirectories>(limit, std::move(look))
       .value_or(SharedDirectories());

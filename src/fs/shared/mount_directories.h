@@ -22,12 +22,9 @@ std::string FindMountPoint(const Mounts& mounts, const std::string& source);
 std::optional<SharedDirectory> InspectMount(const std::string& mount_point,
                                             std::chrono::milliseconds limit);
 
-// The mounts that `node` offers to guests whose home has `mount_point`: its own
-// disks and memory, with longer paths first. Pure.
-SharedDirectories LocalFileSystems(const Mounts& mounts,
-                                   const std::string& mount_point,
-                                   const std::string& node);
-// Those of them that this user can reach.
+// The mounts that `node` offers to guests whose home has `mount_point`: the
+// largest of its own disks and tmpfs mounts that this user can reach, with
+// longer paths first.
 SharedDirectories InspectLocalFileSystems(const std::string& mount_point,
                                           const std::string& node,
                                           std::chrono::milliseconds limit);

@@ -21,7 +21,7 @@
 #include "process/kernel.h"
 #include "support/child.h"
 #include "support/seed.h"
-#include "unit/checkpoint/small_disk.h"
+#include "support/small_disk.h"
 
 namespace ssi::checkpoint {
 namespace {

@@ -16,8 +16,8 @@
 #include "checkpoint/store/packing.h"
 #include "checkpoint/store/scratch_directory.h"
 #include "support/child.h"
+#include "support/small_disk.h"
 #include "support/without_locks.h"
-#include "unit/checkpoint/small_disk.h"
 
 namespace ssi::checkpoint {
 namespace {

@@ -1,7 +1,7 @@
-// Runs code on a small private tmpfs, in new user and mount namespaces.
-// store_test.cc uses it to simulate a full or separate disk.
-#ifndef SSI_TEST_UNIT_CHECKPOINT_SMALL_DISK_H_
-#define SSI_TEST_UNIT_CHECKPOINT_SMALL_DISK_H_
+// Runs code on a small private tmpfs, in new user and mount namespaces, to
+// simulate a full or separate disk.
+#ifndef SSI_TEST_SUPPORT_SMALL_DISK_H_
+#define SSI_TEST_SUPPORT_SMALL_DISK_H_
 
 #include <fcntl.h>
 #include <sched.h>
@@ -56,4 +56,4 @@ inline std::string OnSmallDisk(const std::string& directory,
 
 }  // namespace ssi::test
 
-#endif  // SSI_TEST_UNIT_CHECKPOINT_SMALL_DISK_H_
+#endif  // SSI_TEST_SUPPORT_SMALL_DISK_H_
