@@ -20,6 +20,10 @@ inline constexpr proto::FrameType kTaskFrame{96};
 inline constexpr std::uint32_t kSetupRevision = 3;
 inline constexpr std::uint32_t kRevisionWithPorts = 3;
 
+// A runner is on the node of its task host, and blocks while Slurm or the file
+// server is slow. Ending their connection for that would lose its commands.
+inline constexpr Nanos kRunnerIdleTimeout = std::chrono::hours(24);
+
 inline Status SendTaskMessage(proto::Channel& channel,
                               const google::protobuf::MessageLite& message) {
   SSI_ASSIGN(const auto bytes, proto::EncodeMessage(message));

@@ -14,6 +14,7 @@
 #include "proto/task_numbers.h"
 #include "tasks/accounting/states.h"
 #include "tasks/ended_output.h"
+#include "tasks/messages.h"
 
 namespace ssi::tasks {
 
@@ -114,9 +115,11 @@ void TaskRequests::OnRegistered(const wire::Registered& registered) {
   context_.request.set_home(registered.node());
   // A host may need 4 s to tell that a path is missing on NFS.
   context_.silence =
-      std::max<Nanos>(migration::IdleTimeoutFor(
-                          std::chrono::seconds(registered.grace_seconds())),
-                      std::chrono::seconds(6));
+      options_.runner() != nullptr
+          ? kRunnerIdleTimeout
+          : std::max<Nanos>(migration::IdleTimeoutFor(std::chrono::seconds(
+                                registered.grace_seconds())),
+                            std::chrono::seconds(6));
 }
 
 // ---- requests ---------------------------------------------------------------

@@ -185,7 +185,8 @@ void TaskHost::OnDaemonMessage(std::span<const std::byte> data,
     home_.SetKey(message.session().key());
   } else if (message.has_connection() && fds.size() == 1) {
     home_.Accept(message.connection(), std::move(fds[0]),
-                 migration::IdleTimeoutFor(LeaseTime()));
+                 node_.has_runner() ? kRunnerIdleTimeout
+                                    : migration::IdleTimeoutFor(LeaseTime()));
   } else if (message.has_grant()) {
     slots_.OnGrant(message.grant());
     MakeRoomForTasks(slots_.held());
