@@ -155,23 +155,6 @@ void RedirectDependents(const JobRecord& record, const Ledger& ledger,
   }
 }
 
-// Under `singleton`, Slurm would let them go before the job's new id.
-void KeepNamesakesWaiting(const Job& job, std::uint32_t slurm_id) {
-  const slurm::SlurmClient slurm = ClientFor(job, std::chrono::seconds(5));
-  const auto waiting =
-      slurm.Run({"squeue", "--noheader", "--me", "--states=PENDING",
-                 "--name=" + job.name(), "--format=%F %E"});
-  for (const std::string& line : SplitAt(waiting.out, '\n')) {
-    if (line.contains("singleton") && !line.contains('?')) {
-      const std::string terms = std::regex_replace(
-          line.substr(line.find(' ') + 1), std::regex(R"(\([a-z]*\)|_\*)"), "");
-      (void)slurm.Order(
-          {"scontrol", "update", "JobId=" + line.substr(0, line.find(' ')),
-           fmt::format("Dependency={},afterany:{}", terms, slurm_id)});
-    }
-  }
-}
-
 // Submits the waiting elements of one job.
 class JobFeed {
  public:
@@ -370,6 +353,26 @@ Status LedgerLock::Commit() {
   return record_->WriteLedger(ledger_);
 }
 
+// The later ones wait behind the first.
+void KeepNamesakesWaiting(const Job& job, const std::string& slurm_id) {
+  const slurm::SlurmClient slurm = ClientFor(job, std::chrono::seconds(5));
+  const auto waiting =
+      slurm.Run({"squeue", "--noheader", "--me", "--states=PENDING", "--sort=i",
+                 "--name=" + job.name(), "--format=%F %E"});
+  const auto lines = SplitAt(waiting.out, '\n');
+  const auto first = std::ranges::find_if(lines, [](const std::string& line) {
+    return line.contains("singleton") && !line.contains('?');
+  });
+  if (first == lines.end() || first->contains("afterany:" + slurm_id + "(")) {
+    return;
+  }
+  const std::string terms = std::regex_replace(
+      first->substr(first->find(' ') + 1), std::regex(R"(\([a-z]*\)|_\*)"), "");
+  (void)slurm.Order(
+      {"scontrol", "update", "JobId=" + first->substr(0, first->find(' ')),
+       fmt::format("Dependency={},afterany:{}", terms, slurm_id)});
+}
+
 Status Resubmit(LedgerLock& lock, std::uint32_t position) {
   SSI_TRY(lock.Set({position}, Span::WAITING));
   SSI_ASSIGN(const bool is_accepted, SubmitRun(lock, {position}, ""));
@@ -377,8 +380,9 @@ Status Resubmit(LedgerLock& lock, std::uint32_t position) {
     return Fail(ErrorCode::kRetry, "{}", lock.ledger().refusal());
   }
   RedirectDependents(lock.record(), lock.ledger(), {position});
-  KeepNamesakesWaiting(lock.record().job(),
-                       lock.ledger().spans().rbegin()->slurm_id());
+  KeepNamesakesWaiting(
+      lock.record().job(),
+      std::to_string(lock.ledger().spans().rbegin()->slurm_id()));
   return {};
 }
 

@@ -30,6 +30,11 @@ class LedgerLock {
   Ledger ledger_;
 };
 
+// Makes the jobs that wait for `job` by `singleton` wait for `slurm_id` too.
+// Slurm would let them pass a later id, or a job that it has cancelled and that
+// is about to requeue itself.
+void KeepNamesakesWaiting(const Job& job, const std::string& slurm_id);
+
 // Gives an element that has run a new Slurm job at once, or leaves it waiting.
 Status Resubmit(LedgerLock& lock, std::uint32_t position);
 

@@ -30,7 +30,15 @@ EndPlan PlanWhileEnding(const EndFacts& facts) {
       (facts.is_hopeless && !is_preempted)) {
     return {kTerminate, is_preempted ? kPreempted : kTimeOut};
   }
-  return {kSave, job.may_requeue ? kRevive : kResubmit};
+  if (!job.may_requeue) {
+    return {kSave, kResubmit};
+  }
+  // Until it is revived, Slurm lets `singleton` dependents start, and may kill
+  // the save. But an early requeue could be taken for the script's own.
+  const bool revives_first = is_preempted &&
+                             facts.kind == RunKind::kSavedBySsi &&
+                             !facts.script_may_requeue;
+  return {revives_first ? kReviveAndSave : kSave, kRevive};
 }
 
 }  // namespace

@@ -35,7 +35,7 @@ struct EndFacts {
 };
 
 struct EndPlan {
-  enum class Stop : std::uint8_t { kNo, kSave, kTerminate };
+  enum class Stop : std::uint8_t { kNo, kSave, kReviveAndSave, kTerminate };
   enum class Next : std::uint8_t {
     kGoOn,
     kLeave,        // Slurm runs it again

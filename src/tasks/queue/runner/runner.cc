@@ -160,6 +160,9 @@ Status Runner::Begin() {
                                }};
   if (kind_ != RunKind::kPlain && job.slurm().may_be_preempted()) {
     slurm_.Listen();
+    if (job.array().empty()) {
+      KeepNamesakesWaiting(job, own_.slurm_job());
+    }
   }
   auto run = kind_ == RunKind::kSavedBySsi ? MakeSavedRun(loop_, own_, hooks)
                                            : MakePlainRun(own_, hooks);
@@ -390,6 +393,9 @@ void Runner::Review() {
   } else {
     state_ = State::kSaving;
     own_.ForgetOwnRequeue();  // Slurm has refused that
+    if (plan.stop == EndPlan::Stop::kReviveAndSave) {
+      (void)slurm_.Revive();  // HandOver() tries again
+    }
     run_->SaveAndStop(is_signalled);
   }
 }
