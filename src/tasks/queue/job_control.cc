@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <regex>
 #include <set>
+#include <thread>
 
 #include "base/files.h"
 #include "base/paths.h"
@@ -37,13 +38,27 @@ Positions PositionsIn(const FoundJob& found, const Elements& elements,
   return positions;
 }
 
+// A runner holds the lease for a moment after it has recorded the result.
+Result<std::unique_ptr<OwnerLease>> AwaitLease(const std::string& path) {
+  using namespace std::chrono_literals;
+  const SystemClock clock;
+  const Nanos deadline = clock.Monotonic() + 10s;
+  while (true) {
+    auto lease = OwnerLease::Acquire(path, {[](const std::string&) {
+                                       return true;
+                                     }});
+    if (lease || lease.error().code != ErrorCode::kRetry ||
+        clock.Monotonic() >= deadline) {
+      return lease;
+    }
+    std::this_thread::sleep_for(100ms);
+  }
+}
+
 // Changes the record of an element while no runner has it.
 Status ChangeElement(const JobRecord& record, std::uint32_t index,
                      const std::function<void(ElementRecord&)>& change) {
-  const auto lease = OwnerLease::Acquire(
-      record.ElementDirectory(index) + "/owner", {[](const std::string&) {
-        return true;
-      }});
+  const auto lease = AwaitLease(record.ElementDirectory(index) + "/owner");
   if (!lease) {
     return std::unexpected(lease.error().WithContext(
         fmt::format("job {} is still ending", record.job().id())));
