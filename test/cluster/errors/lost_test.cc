@@ -201,12 +201,18 @@ TEST_CASE("ssid and ssictl work when the caller ignores SIGCHLD",
   plan.under = Ignoring({});
   ExtraNode node(cluster, plan);
   node.AwaitUp();
-  Job job(cluster, {"--on", "n2"}, {"sh", "-c", kLong});
-  REQUIRE(Eventually([&] { return node.Bodies().size() == 1; }, 20s));
+  Spawn spawn;
+  spawn.out = cluster.directory() + "/out";
+  Job job(cluster, {}, {"sh", "-c", "exec " + kLong}, spawn);
+  REQUIRE(Eventually([&] { return ReadAllOf(spawn.out) == "begun\n"; }, 20s));
+  REQUIRE(job.CommandPid() > 0);
+  REQUIRE(job.MoveTo("n2"));
+  REQUIRE(node.Bodies().size() == 1);
   for (pid_t supervisor : ChildrenOf(node.pid())) {
     ::kill(supervisor, SIGKILL);
   }
   CHECK(node.LogSays("was killed (signal 9)"));
+  CHECK(Describe(job.front().Wait(20s)) == "exit 125");
 }
 
 TEST_CASE("a batch line that loses a process is kept for a rerun",

@@ -116,7 +116,8 @@ class Runs {
   }
 
   // Judges it. On a machine that is busy with other things, its time may have
-  // been up before enough hops: then once more, for longer.
+  // been up before it was seen away, or before enough hops: then once more, for
+  // longer.
   std::optional<Waiting> AfterRun(GuestMode mode, GuestInMode& run) {
     const GuestRun& guest = run.guest();
     GuestOutcome outcome = run.Outcome();
@@ -125,9 +126,10 @@ class Runs {
     }
     const bool unseen = !outcome.witnessed && !guest.Is("comes");
     const bool rare = outcome.moves < kLeastHops && !guest.Is("stays");
-    const bool few = mode == GuestMode::kHopping && guest.Is("away") &&
-                     (unseen || rare) &&
-                     outcome.result.status == native_[guest.name].status;
+    const bool few = guest.Is("away") &&
+                     ((mode == GuestMode::kHopping && (unseen || rare)) ||
+                      (mode == GuestMode::kAway && unseen)) &&
+                     Differences(native_[guest.name], outcome.result).empty();
     constexpr double kMostSeconds = 50;
     if (few && run.pace().seconds < kMostSeconds) {
       GuestPace longer = run.pace();
