@@ -49,10 +49,17 @@ TEST_CASE("a rollback cuts a trajectory and spares a common log", "[sample]") {
 }
 
 TEST_CASE("a guest's fast writes are rolled back", "[sample]") {
-  CheckCases("fast_paths", "stdout|lookups|directly|visible");
+  CheckCases("fast_paths", "lookups|(written|changed)_directly|visible");
 }
 
-TEST_CASE("checkpoints leave the fast paths on") {
+// These two run alone: an inherited file stays at home while another test has
+// an fd queued in a socket.
+TEST_CASE("checkpoints leave inherited files on the fast path",
+          "[.][sample-alone]") {
+  CheckCases("fast_paths", "stdout|read_directly");
+}
+
+TEST_CASE("checkpoints leave the fast paths on", "[.][alone]") {
   CheckCases("fast_paths");
   CheckCases("watchers");
 }

@@ -10,6 +10,8 @@ ssi_test(rollback_cases_test LABEL cluster TIMEOUT 300 PROCESSORS 4
   SOURCES cluster/rollback/rollback_cases_test.cc
           cluster/rollback/writeback_test.cc
   DEPS ssi_test_support)
+ssi_discover(rollback_cases_test cluster 300 SPEC "[sample-alone]" ALONE TRUE)
+ssi_discover(rollback_cases_test long 300 SPEC "[alone]" ALONE TRUE)
 add_dependencies(rollback_cases_test ssid ssirun ssictl)
 
 ssi_guest(beside_timer STATIC)
