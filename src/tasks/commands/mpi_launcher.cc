@@ -144,6 +144,8 @@ void ForbidOtherMpi(MpiFamily launcher, Environment& environment) {
           : "ssi:put_the_mpirun_of_this_library_first_in_PATH";
   if (launcher != MpiFamily::kOpenMpi) {
     SetVariable(environment, "OMPI_MCA_pml", advice);
+    // Or the message passes through a daemon, which Open MPI 4.1 may garble.
+    SetVariable(environment, "OMPI_MCA_ess_singleton_isolated", "1");
   }
   if (launcher != MpiFamily::kMpich) {
     SetVariable(environment, "PMI_PORT", advice.substr(advice.find(':') + 1));
