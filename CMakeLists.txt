@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 file(STRINGS src/base/version.h release REGEX "^#define SSI_VERSION ")
 string(REGEX MATCH "[0-9.]+" release "${release}")
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS src/base/version.h)
@@ -28,7 +28,7 @@ set(SSI_SANITIZE "" CACHE STRING "address,undefined | thread | (empty)")
 set_property(CACHE SSI_SANITIZE PROPERTY STRINGS "" "address,undefined" "thread")
 
 if(SSI_CLANG_TIDY)
-  # Older versions cannot parse g++ 12's std::expected and coroutines.
+  # Older versions cannot parse GCC's standard library.
   find_program(SSI_CLANG_TIDY_PROGRAM NAMES clang-tidy-22 REQUIRED)
 endif()
 
@@ -37,6 +37,9 @@ include(CTest)
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none, and a scan prevents unity builds
+set(CMAKE_C_STANDARD 23)
+set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_COMPILE_WARNING_AS_ERROR ${SSI_WERROR})
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
@@ -73,7 +76,7 @@ if(SSI_SANITIZE)
       $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-no-pie>)
   endif()
   if(SSI_SANITIZE STREQUAL "thread")
-    # gcc 12 warns on the atomic_thread_fence inside Asio.
+    # GCC warns on the atomic_thread_fence inside Asio.
     target_compile_options(ssi_sanitize INTERFACE -Wno-tsan)
   endif()
 endif()
@@ -87,8 +90,7 @@ endif()
 # Code outside the syscall and migration paths uses -O1, which compiles in two
 # thirds of the time.
 set(SSI_COLD -O1)
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU"
-   AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # Match the -O2 defaults, or g++ rejects the precompiled header.
   list(APPEND SSI_COLD -munroll-only-small-loops -mvzeroupper)
 endif()

@@ -14,12 +14,13 @@ else()
   add_link_options(LINKER:--as-needed)   # protobuf lists 80 parts of Abseil
 endif()
 
-if(POLICY CMP0167)
-  cmake_policy(SET CMP0167 OLD)   # header-only packages lack BoostConfig.cmake
-endif()
-
 find_package(Threads REQUIRED)
-find_package(Boost 1.74 REQUIRED)    # Asio; compiled once, in src/base
+# Asio, which is compiled once, in src/base. Packages with only Boost's headers lack
+# the file that find_package() needs.
+find_path(Boost_INCLUDE_DIR boost/asio/any_io_executor.hpp PATH_SUFFIXES include
+          HINTS ${Boost_ROOT} ${BOOST_ROOT} ENV BOOST_ROOT REQUIRED)
+add_library(Boost::headers INTERFACE IMPORTED)
+target_include_directories(Boost::headers INTERFACE ${Boost_INCLUDE_DIR})
 # From version 22 on protobuf needs Abseil, and only its own package file says so.
 find_package(Protobuf CONFIG QUIET)
 if(NOT Protobuf_FOUND)

@@ -13,10 +13,10 @@ function(ssi_require variable source)
 endfunction()
 
 ssi_require(SSI_COMPILER_CAN "#include <expected>
-  #include <functional>
-  std::expected<std::move_only_function<void()>, int> both;"
-  "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION} "
-  "cannot build ssi: name g++ 12 or clang 19, or a newer one, in CXX")
+  static_assert(_GLIBCXX_RELEASE >= 16);
+  std::expected<void, int> result;"
+  "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION} cannot build ssi: name "
+  "GCC 16 or newer in CC and CXX, or run SSI_ENVIRONMENT=conda scripts/build")
 
 set(SSI_KERNEL_HEADERS "" CACHE PATH
     "Directory with linux/ and asm/, to use instead of the compiler's")

@@ -5,11 +5,11 @@ channels:
   - nodefaults
 dependencies:
   # Toolchain. Programs built against this sysroot run on glibc 2.28 and newer.
-  - gcc 14.*
-  - gxx 14.*
+  - gcc 16.*
+  - gxx 16.*
   - binutils
   - sysroot_linux-64 2.28.*
-  - cmake >=3.25
+  - cmake >=4.4
   - ninja
   - make
   - pkg-config

@@ -24,10 +24,10 @@ build:
 
 requirements:
   build:
-    - gcc_linux-64 14.*
-    - gxx_linux-64 14.*
+    - gcc_linux-64 16.*
+    - gxx_linux-64 16.*
     - sysroot_linux-64 2.28.*
-    - cmake >=3.25
+    - cmake >=4.4
     - ninja
     - pkg-config
   host:

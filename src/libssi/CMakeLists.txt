@@ -4,7 +4,7 @@ add_library(ssi_c OBJECT ssi.c)
 target_include_directories(ssi_c PRIVATE ${PROJECT_SOURCE_DIR}/src)
 target_compile_definitions(ssi_c PRIVATE _GNU_SOURCE)
 set_target_properties(ssi_c PROPERTIES
-  C_STANDARD 11 C_VISIBILITY_PRESET hidden POSITION_INDEPENDENT_CODE ON)
+  C_STANDARD 23 C_VISIBILITY_PRESET hidden POSITION_INDEPENDENT_CODE ON)
 
 foreach(kind STATIC SHARED)
   string(TOLOWER ssi_${kind} target)

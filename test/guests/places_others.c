@@ -1,6 +1,6 @@
 /* Has a child compute on the node that its argument names, and executes this
-   program there, or fails to: all with libssi. Computing goes on until there is a
-   file "seen". */
+   program there, or fails to: all with libssi. Computing goes on until there is
+   a file "seen". */
 #include <errno.h>
 #include <ssi.h>
 #include <stdio.h>
@@ -8,9 +8,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-extern char **environ;
+extern char** environ;
 
-static void say_where(const char *who) {
+static void say_where(const char* who) {
   char node[64] = "?";
   (void)ssi_where(0, node, sizeof node);
   printf("%s on %s\n", who, node);
@@ -18,7 +18,7 @@ static void say_where(const char *who) {
 }
 
 static void compute(void) {
-  volatile unsigned long sum = 0;
+  [[maybe_unused]] volatile unsigned long sum = 0;
   while (access("seen", F_OK) != 0) {
     for (unsigned long i = 0; i < 10000000; ++i) {
       sum += i;
@@ -26,15 +26,15 @@ static void compute(void) {
   }
 }
 
-static int begin_on(const char *program, const char *node, const char *what) {
-  char *arguments[] = {(char *)program, (char *)node, (char *)what, NULL};
+static int begin_on(const char* program, const char* node, const char* what) {
+  char* arguments[] = {(char*)program, (char*)node, (char*)what, NULL};
   ssi_rexec(node, program, arguments, environ);
   printf("exec: %s\n", strerror(errno));
   say_where("still");
   return 1;
 }
 
-int main(int argc, char **argv) {
+int main(int argc, char** argv) {
   int status = 0;
   if (argc == 3 && strcmp(argv[2], "new") == 0) {
     say_where("the new program");

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-static void say(const char *what, int result) {
+static void say(const char* what, int result) {
   printf("%s: %s\n", what, result == 0 ? "done" : strerror(errno));
 }
 
@@ -19,8 +19,8 @@ static void say_where(void) {
   }
 }
 
-int main(int argc, char **argv) {
-  volatile unsigned long sum = 0;
+int main(int argc, char** argv) {
+  [[maybe_unused]] volatile unsigned long sum = 0;
   char small[2];
   if (argc != 2) {
     return 2;

@@ -88,9 +88,10 @@ std::string Title(const Model& model) {
 }
 
 Line TitleLine(const Model& model, std::size_t width) {
-  return model.trouble.empty()
-             ? Line{{Fit(Title(model), width), Style::kPlain}}
-             : Line{{Fit(Printable(model.trouble), width), Style::kBad}};
+  if (model.trouble.empty()) {
+    return {{Fit(Title(model), width), Style::kPlain}};
+  }
+  return {{Fit(Printable(model.trouble), width), Style::kBad}};
 }
 
 Line BottomLine(const Model& model, std::size_t width) {
