@@ -131,7 +131,7 @@ Result<wire::ProcessStatus> BusiestProcessOf(pid_t named) {
                             : 0);
   // The kernel does not know what a process has used elsewhere.
   for (const wire::ProcessStatus& one : listed.processes().processes()) {
-    if (!one.guest() && std::ranges::count(processes, one.pid()) > 0 &&
+    if (!one.guest() && std::ranges::contains(processes, one.pid()) &&
         (one.pid() == busiest.pid() ||
          one.cpu_home() + one.cpu_away() >
              busiest.cpu_home() + busiest.cpu_away())) {

@@ -80,7 +80,7 @@ std::optional<int> ForwardToJobs(std::vector<std::string>& words) {
   constexpr std::array kSubcommands = {"checkpoint", "debug",  "exec",
                                        "home",       "kill",   "lock",
                                        "migrate",    "unlock", "where"};
-  if (words.empty() || std::ranges::count(kSubcommands, words.front()) == 0) {
+  if (words.empty() || !std::ranges::contains(kSubcommands, words.front())) {
     return std::nullopt;
   }
   auto first = words.begin() + 1;

@@ -103,7 +103,7 @@ Result<std::vector<std::string>> ExpandCheckpoint(
   auto expanded = words;
   expanded[index] += "=";
   const auto [own, rest, names] = SplitArguments(app, expanded);
-  if (std::ranges::count(own, expanded[index]) == 0 ||
+  if (!std::ranges::contains(own, expanded[index]) ||
       !(names.contains("--direct") || names.contains("--rehearse"))) {
     return words;
   }

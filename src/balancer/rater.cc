@@ -161,11 +161,11 @@ std::string WhyClosedTo(const ProcessView& process, const NodeView& node,
   if (!node.closed.empty()) {
     return node.closed;
   }
-  if (std::ranges::find(process.refused, node.name) != process.refused.end()) {
+  if (std::ranges::contains(process.refused, node.name)) {
     return "it could not go there a moment ago";
   }
   if (!process.near.empty() && node.name != home &&
-      std::ranges::find(process.near, node.name) == process.near.end()) {
+      !std::ranges::contains(process.near, node.name)) {
     return "its job is not to be there";
   }
   constexpr int kMinStayPerMove = 10;

@@ -21,7 +21,7 @@ std::vector<std::string> FirstWords(const std::string& text) {
   std::istringstream lines(text);
   for (std::string line; std::getline(lines, line);) {
     std::string word = line.substr(0, line.find(' '));
-    if (!word.empty() && std::ranges::find(words, word) == words.end()) {
+    if (!word.empty() && !std::ranges::contains(words, word)) {
       words.push_back(std::move(word));
     }
   }

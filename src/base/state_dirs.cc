@@ -95,7 +95,7 @@ std::vector<std::string> AllStateDirs() {
   const auto add = [&all](const std::filesystem::path& path) {
     std::error_code error;
     const std::string real = std::filesystem::canonical(path, error);
-    if (path.is_absolute() && !error && std::ranges::count(all, real) == 0) {
+    if (path.is_absolute() && !error && !std::ranges::contains(all, real)) {
       all.push_back(real);
     }
   };

@@ -24,8 +24,8 @@ std::string_view TakeWord(std::string_view& line) {
 // Returns the oldest format whose releases restore this checkpoint correctly.
 unsigned FormatOf(const Manifest& manifest) {
   if (!manifest.segments().empty() || !manifest.containers().empty() ||
-      std::ranges::count(manifest.stored(), StoredFile::PAGED,
-                         &StoredFile::packing) > 0 ||
+      std::ranges::contains(manifest.stored(), StoredFile::PAGED,
+                            &StoredFile::packing) ||
       !manifest.objects().watches().empty() ||
       !manifest.objects().unix_queues().empty() ||
       std::ranges::any_of(manifest.listeners(), [](const auto& listener) {

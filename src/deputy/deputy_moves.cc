@@ -161,8 +161,8 @@ void Deputy::OnMoveFinished(const migration::Finished& finished) {
       by == migration::Role::kTarget && direction != Direction::kReturn;
   const char* hint =
       refused && context_.changes->LacksInotify() &&
-              std::ranges::count(process_.files.All(), FileCheck::kImpossible,
-                                 &MappedFile::check) != 0
+              std::ranges::contains(process_.files.All(),
+                                    FileCheck::kImpossible, &MappedFile::check)
           ? "; too few inotify instances are left to watch it "
             "(fs.inotify.max_user_instances)"
           : "";

@@ -231,7 +231,7 @@ bool FileTable::StopFilter(std::span<const int> fds) {
   const bool all = ++stops_ > kMaxSelectiveFilters;
   for (auto& [fd, entry] : entries_) {
     if (entry.filter == Filter::kLetsThrough &&
-        (all || std::ranges::find(fds, fd) != fds.end())) {
+        (all || std::ranges::contains(fds, fd))) {
       entry.filter = Filter::kStopPending;
     }
   }

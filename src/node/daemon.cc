@@ -400,7 +400,7 @@ void Daemon::StartPreemptionHandler() {
              const std::vector<std::string>& exempt_homes) {
         work_->EvictGuests(LeaveBecause(reason, /*node_ends=*/true),
                            [&](const std::string& home) {
-                             return std::ranges::count(exempt_homes, home) == 0;
+                             return !std::ranges::contains(exempt_homes, home);
                            });
         work_->EvictTasks(LeaveBecause(reason, steering_->leaving()));
       };

@@ -35,7 +35,7 @@ void UseRelay(int socket, std::vector<std::string> file_outputs) {
 }
 
 bool IsRelayedToFile(std::string_view pipe) {
-  return std::ranges::count(PipesRelayedToFiles(), pipe) != 0;
+  return std::ranges::contains(PipesRelayedToFiles(), pipe);
 }
 
 bool HasRelay() {

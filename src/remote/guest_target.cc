@@ -42,8 +42,8 @@ void ReportRefusedDirectories(AwayProcess& process,
                               const FileAnswer& answer) {
   for (int i = 0; i < question.files_size(); ++i) {
     const std::string& path = question.files(i).path();
-    if (std::ranges::count(process.context.directories, path,
-                           &SharedDirectory::path) == 0) {
+    if (!std::ranges::contains(process.context.directories, path,
+                               &SharedDirectory::path)) {
       const auto state = i < answer.files_size() ? answer.files(i).state()
                                                  : SeenFile::NOT_COMPARED;
       process.channel.Send(proto::session::kRefusedDirectory, 0,

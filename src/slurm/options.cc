@@ -82,7 +82,7 @@ void Options::Override(const Options& stronger) {
   const Words memory = {"mem", "mem-per-cpu", "mem-per-gpu"};
   if (std::ranges::any_of(memory, std::bind_front(&Options::Has, &stronger))) {
     std::erase_if(by_name, [&memory](const auto& entry) {
-      return std::ranges::count(memory, entry.first) > 0;
+      return std::ranges::contains(memory, entry.first);
     });
   }
   for (const auto& [name, given] : stronger.by_name) {

@@ -13,9 +13,9 @@ std::vector<Fields> PartitionsOf(const SiteRules& site, const Placement& job) {
   const auto names = SplitAt(job.partitions, ',');
   std::vector<Fields> found = site.partitions;
   std::erase_if(found, [&names](const Fields& partition) {
-    return names.empty() ? partition.Text("Default") != "YES"
-                         : std::ranges::count(
-                               names, partition.Text("PartitionName")) == 0;
+    return names.empty()
+               ? partition.Text("Default") != "YES"
+               : !std::ranges::contains(names, partition.Text("PartitionName"));
   });
   return found;
 }

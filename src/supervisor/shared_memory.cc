@@ -59,7 +59,7 @@ bool TakesFutexList(int nr) {
 }
 
 bool MayUseSharedMemory(int nr) {
-  return std::ranges::count(kOnMemory, static_cast<std::uint32_t>(nr)) != 0 ||
+  return std::ranges::contains(kOnMemory, static_cast<std::uint32_t>(nr)) ||
          TakesFutexList(nr);
 }
 

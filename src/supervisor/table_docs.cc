@@ -59,7 +59,7 @@ std::string Difference(const CallRow& row) {
     add(RulesText(row));
   }
   for (const DocSection& more : AllDocSections()) {
-    if (std::ranges::find(more.calls, row.name) != more.calls.end()) {
+    if (std::ranges::contains(more.calls, row.name)) {
       add(fmt::format("[{}](semantics.md#{})", more.heading,
                       AnchorOf(more.heading)));
     }

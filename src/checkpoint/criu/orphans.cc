@@ -76,7 +76,7 @@ Result<std::optional<HostPid>> AddParentOfOrphans(const std::string& images,
   zombie.clear_threads();
   zombie.add_threads(zombie.pid());
   for (criu::TreeEntry& entry : tree.entries) {
-    if (std::ranges::count(manifest.orphans(), entry.pid()) != 0) {
+    if (std::ranges::contains(manifest.orphans(), entry.pid())) {
       entry.set_parent(zombie.pid());
     }
   }

@@ -40,7 +40,7 @@ PreparedDump::~PreparedDump() {
 Status PreparedDump::JobIsStopped(const std::vector<std::string>& externals) {
   const bool knows_all =
       std::ranges::all_of(externals, [this](const auto& external) {
-        return std::ranges::find(externals_, external) != externals_.end();
+        return std::ranges::contains(externals_, external);
       });
   if (knows_all && !NeedsProcOverlay(HostPid{::getpid()}, root_)) {
     return {};

@@ -83,8 +83,8 @@ bool IsBelowThisProcess(HostPid process) {
 }
 
 bool HasOpen(HostPid process, const std::string& path) {
-  return std::ranges::count(FdLinksOf(process).value_or(FdLinks()), path,
-                            &FdLink::target) != 0;
+  return std::ranges::contains(FdLinksOf(process).value_or(FdLinks()), path,
+                               &FdLink::target);
 }
 
 }  // namespace

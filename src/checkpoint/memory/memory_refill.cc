@@ -73,7 +73,7 @@ Status MemoryRefill::Prepare(const std::string& images) {
   for (auto& [number, image] : images_) {
     SSI_TRY(WriteImageFile(images + "/" + NameOfPagesImage(number), image));
     serves |=
-        std::ranges::count(image.parts, Route::kServed, &RefillPart::route) > 0;
+        std::ranges::contains(image.parts, Route::kServed, &RefillPart::route);
   }
   return serves ? Listen() : Status();
 }

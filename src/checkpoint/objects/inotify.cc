@@ -56,7 +56,7 @@ std::deque<std::string> LikelyWatchedPaths(const JobFds& fds, HostPid pid) {
   }
   for (std::size_t i = 0; i < paths.size(); ++i) {
     if (const std::string parent = DirectoryOf(paths[i]);
-        std::ranges::count(paths, parent) == 0) {
+        !std::ranges::contains(paths, parent)) {
       paths.push_back(parent);
     }
   }

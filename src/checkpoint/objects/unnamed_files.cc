@@ -33,8 +33,9 @@ bool HasOtherUses(const JobFd& fd, const JobFds& fds) {
     processes.insert(other.pid);
   }
   return std::ranges::any_of(processes, [&fd](HostPid pid) {
-    return std::ranges::count(ReadVmaRanges(pid).value_or(std::vector<Vma>()),
-                              fd.file.name, &Vma::name) > 0;
+    return std::ranges::contains(
+        ReadVmaRanges(pid).value_or(std::vector<Vma>()), fd.file.name,
+        &Vma::name);
   });
 }
 

@@ -177,7 +177,7 @@ bool ResumeRestoredJob(HostPid root) {
     return AwaitGroupStop(pid) && IsIn("ShdPnd", SIGSTOP, pid);
   });
   ContinueAll(root, processes);
-  return std::ranges::count(processes, root) > 0;
+  return std::ranges::contains(processes, root);
 }
 
 }  // namespace ssi::checkpoint

@@ -26,7 +26,7 @@ Status CheckMissingFeatures(const CpuFeatureSet& origin,
                 FormatFeatureList(missing));
   }
   std::erase_if(missing, [](const std::string& name) {
-    return std::ranges::count(kMisdecoded, name) == 0;
+    return !std::ranges::contains(kMisdecoded, name);
   });
   if (rule != CpuRule::kAny && !missing.empty()) {
     return Fail(ErrorCode::kUnsupported,
@@ -69,7 +69,7 @@ Result<CpuDifferences> CompareCpus(const checkpoint::Manifest& then,
   std::ranges::copy_if(then.settings().missing_cpu_features(),
                        std::back_inserter(found.missing),
                        [&present](const std::string& name) {
-                         return std::ranges::count(present, name) == 0;
+                         return !std::ranges::contains(present, name);
                        });
   return found;
 }

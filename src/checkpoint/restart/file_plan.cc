@@ -150,7 +150,7 @@ Status PlanRollback(const Manifest& manifest,
         SomeLines(lost));
   }
   for (const Difference& one : differences) {
-    if (std::ranges::count(manifest.watched_directories(), one.path) > 0 &&
+    if (std::ranges::contains(manifest.watched_directories(), one.path) &&
         one.kind == Difference::Kind::kGone) {
       plan.notices.push_back(RecreatedNotice(one.path));
     }

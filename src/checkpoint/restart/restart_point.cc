@@ -28,7 +28,7 @@ Result<RestartPoint> FindRestartPoint(const std::string& path) {
       })) {
     return as_directory;
   }
-  if (std::ranges::count(numbers, *number) == 0) {
+  if (!std::ranges::contains(numbers, *number)) {
     return Fail(ErrorCode::kInvalid, "{} has no checkpoint {}{}",
                 store->directory(), *number,
                 RestartHint(store->directory(), numbers.back()));

@@ -159,7 +159,7 @@ std::vector<Stream> ResumedOutputs(const Manifest& manifest) {
                             (IsUnredirected(stream.fd()) &&
                              checkpoint::CanBeWritten(stream.path()));
     if (stream.fd() != STDIN_FILENO && !stream.path().empty() && is_resumed &&
-        std::ranges::count(outputs, stream.path(), &Stream::path) == 0) {
+        !std::ranges::contains(outputs, stream.path(), &Stream::path)) {
       outputs.push_back(stream);
     }
   }

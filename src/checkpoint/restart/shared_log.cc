@@ -19,12 +19,12 @@ void NoteSharedLogs(const checkpoint::Manifest& last,
   for (const int fd : {STDOUT_FILENO, STDERR_FILENO}) {
     const std::string path = TargetOf(fmt::format("/proc/self/fd/{}", fd));
     if (!checkpoint::Streams::IsFile(fd) ||
-        std::ranges::count(settings.shared_logs(), path) > 0) {
+        std::ranges::contains(settings.shared_logs(), path)) {
       continue;
     }
     // At a restart, >> is merely the way to name the job's own file again.
     const bool is_named_again =
-        std::ranges::count(last.streams(), path, &checkpoint::Stream::path) > 0;
+        std::ranges::contains(last.streams(), path, &checkpoint::Stream::path);
     const bool appends = (::fcntl(fd, F_GETFL) & O_APPEND) != 0;
     if ((appends && !is_named_again) || checkpoint::IsOpenInScript(path)) {
       settings.add_shared_logs(path);

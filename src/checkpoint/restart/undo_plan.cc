@@ -282,10 +282,10 @@ bool UndoPlan::Overrides(const std::string& path) const {
   const checkpoint::Manifest& manifest = request_.manifest;
   const bool is_only_for_a_loss =
       manifest.directory().is_copied() && !IsSavedWhole(path) &&
-      std::ranges::count(manifest.open_paths(), path,
-                         &checkpoint::OpenPath::path) == 0 &&
-      std::ranges::count(manifest.streams(), path, &checkpoint::Stream::path) ==
-          0;
+      !std::ranges::contains(manifest.open_paths(), path,
+                             &checkpoint::OpenPath::path) &&
+      !std::ranges::contains(manifest.streams(), path,
+                             &checkpoint::Stream::path);
   return Undoes() && (is_only_for_a_loss || accepted_.contains(path) ||
                       (rollback_->plan().companions.contains(path) &&
                        !IsSavedWhole(path)) ||

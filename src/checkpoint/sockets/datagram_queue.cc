@@ -103,7 +103,7 @@ Result<DatagramHeaders> PeekHeaders(const UniqueFd& socket) {
   }
   SSI_TRY(UpdateHeaders(socket, RememberedQueues()[cookie]));
   DatagramHeaders headers = RememberedQueues().at(cookie);
-  if (std::ranges::count(headers, 0U, &DatagramHeader::size) == 0) {
+  if (!std::ranges::contains(headers, 0U, &DatagramHeader::size)) {
     RememberedQueues().erase(cookie);
   }
   return headers;

@@ -122,8 +122,8 @@ bool FormerAddresses::MayBeFormer(const TcpAddress& address) const {
   return former_hosts_.contains(address.host) ||
          (IsOwnHost(address) &&
           std::ranges::any_of(moved_from_, [&](const auto& entry) {
-            return std::ranges::count(entry.second, address.port,
-                                      &TcpAddress::port) > 0;
+            return std::ranges::contains(entry.second, address.port,
+                                         &TcpAddress::port);
           }));
 }
 
@@ -150,7 +150,7 @@ std::optional<TcpAddress> FormerAddresses::Redirect(
     auto names =
         moved == moved_from_.end() ? std::vector<TcpAddress>() : moved->second;
     is_former_port |=
-        std::ranges::count(names, address.port, &TcpAddress::port) > 0;
+        std::ranges::contains(names, address.port, &TcpAddress::port);
     names.push_back(listener.own);
     if (std::ranges::any_of(names, [&](const TcpAddress& name) {
           return Accepts(name, address);

@@ -33,8 +33,8 @@ bool MayWaitFor(HostPid thread, int fd) {
       SYS_poll,       SYS_ppoll,       SYS_select,         SYS_pselect6,
       SYS_epoll_wait, SYS_epoll_pwait, SYS_restart_syscall};
   const ThreadCall call = ReadThreadCall(thread).value_or(ThreadCall());
-  return call.number && (std::ranges::count(kPolls, *call.number) > 0 ||
-                         (std::ranges::count(kReads, *call.number) > 0 &&
+  return call.number && (std::ranges::contains(kPolls, *call.number) ||
+                         (std::ranges::contains(kReads, *call.number) &&
                           static_cast<int>(call.args[0]) == fd));
 }
 

@@ -55,8 +55,8 @@ TcpAddress FirstAddressOf(const TcpListener& listener) {
 
 void MoveListener(TcpListener& listener, const TcpAddress& to) {
   const TcpAddress from = AddressOf(listener);
-  if (from != to && std::ranges::count(listener.former_addresses(), from,
-                                       AddressOf<TcpEnd>) == 0) {
+  if (from != to && !std::ranges::contains(listener.former_addresses(), from,
+                                           AddressOf<TcpEnd>)) {
     SetAddress(from, *listener.add_former_addresses());
   }
   SetAddress(to, listener);

@@ -392,7 +392,7 @@ void TcpSenders::OnExit(HostPid thread, Registers& registers) {
     registers.SetInterrupted(call->number,
                              call->TimedOut() ? -EAGAIN : restart);
   } else if (registers.result() == -EINTR &&
-             std::ranges::count(kFailWhenWoken, registers.call_number()) > 0) {
+             std::ranges::contains(kFailWhenWoken, registers.call_number())) {
     registers.SetInterrupted(registers.call_number(), kRestartNoHand);
   }
 }

@@ -97,7 +97,7 @@ Result<bool> TakeAnswer(const char* data, std::size_t size, UnixTable& table) {
 UnixTable::const_iterator FindListenerOf(const UnixTable& table,
                                          std::uint64_t client) {
   return std::ranges::find_if(table, [client](const auto& entry) {
-    return std::ranges::count(entry.second.clients, client) != 0;
+    return std::ranges::contains(entry.second.clients, client);
   });
 }
 
@@ -157,7 +157,7 @@ UnixPeer ClassifyUnixPeer(const UnixTable& table,
   if (own->second.type == SOCK_DGRAM) {
     return name.empty() ? UnixPeer::kOutside : UnixPeer::kNamedReceiver;
   }
-  if (std::ranges::count(ControlSocketPaths(), name) != 0) {
+  if (std::ranges::contains(ControlSocketPaths(), name)) {
     return UnixPeer::kNameService;
   }
   return std::ranges::any_of(

@@ -115,7 +115,7 @@ Status RemoveCheckpoint(const std::string& store, unsigned number) {
   SSI_ASSIGN(const auto names, NamesIn(path));
   const bool is_all_ours =
       std::ranges::all_of(names, [](std::string_view name) {
-        return std::ranges::count(kCheckpointEntries, name) > 0;
+        return std::ranges::contains(kCheckpointEntries, name);
       });
   if (std::error_code unused;
       is_all_ours || std::filesystem::is_symlink(path, unused)) {

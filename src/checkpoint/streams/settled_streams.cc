@@ -60,7 +60,7 @@ std::vector<int> LeaveAtHome(const std::vector<std::string>& relayed,
     return index >= streams.keys.size() ||
            !streams.keys.at(index).starts_with(kFileKey) || file.is_shared ||
            (file.flags & O_APPEND) != 0 ||
-           std::ranges::find(relayed, file.path) != relayed.end();
+           std::ranges::contains(relayed, file.path);
   });
   std::vector<int> rest;
   std::ranges::transform(streams.files, std::back_inserter(rest),

@@ -73,7 +73,7 @@ bool CompletesOnce(const SubmissionEntry& entry) {
   // EPOLL_CTL; RENAMEAT to LINKAT; FTRUNCATE.
   constexpr std::array kOpcodes = {0,  1,  2,  3,  17, 18, 19, 21, 22,
                                    23, 29, 35, 36, 37, 38, 39, 55};
-  return std::ranges::count(kOpcodes, entry.opcode) != 0;
+  return std::ranges::contains(kOpcodes, entry.opcode);
 }
 
 // Also false for a ring in the program's own memory (IORING_SETUP_NO_MMAP).

@@ -332,6 +332,8 @@ std::optional<PathCall> DecodePathCall(const Notification& call,
                                        const SharedPaths& names,
                                        const FileTable& files,
                                        const DeferredOpens& deferred) {
+  // The analyzer loses track of a std::function in a std::optional.
+  // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks)
   auto found = PathCallDecoder(InAtForm(call), names, files, deferred).Find();
   const bool looks =
       supervisor::FileCallOf(call.number).use == supervisor::FileUse::kLooks;

@@ -102,7 +102,7 @@ void JobDirectories::OnRefused(const std::string& node, std::uint64_t state,
       std::string_view(reinterpret_cast<const char*>(path.data()), path.size()),
       &SharedDirectory::path);
   if (directory == directories_.end() ||
-      std::ranges::count(refused_[node], directory->path) != 0) {
+      std::ranges::contains(refused_[node], directory->path)) {
     return;
   }
   refused_[node].push_back(directory->path);

@@ -109,7 +109,7 @@ Result<ControlTree::Kind> ControlTree::Look(const std::string& path) const {
   const auto slash = path.rfind('/');
   SSI_ASSIGN(auto names,
              List(slash == std::string::npos ? "" : path.substr(0, slash)));
-  if (std::ranges::find(names, parts.back()) == names.end()) {
+  if (!std::ranges::contains(names, parts.back())) {
     return None();
   }
   if (parts.size() < 3) {

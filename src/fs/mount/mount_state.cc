@@ -11,7 +11,7 @@ std::shared_ptr<FileHostClient> MountState::FilesOf(const std::string& node) {
     return known->second;
   }
   const auto names = NodeNames();
-  if (!names || std::ranges::find(*names, node) == names->end()) {
+  if (!names || !std::ranges::contains(*names, node)) {
     return nullptr;
   }
   auto open = [ask = ask_, node]() -> Result<wire::SessionOpened> {

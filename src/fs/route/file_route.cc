@@ -37,8 +37,7 @@ SlowCause WhyNotDirect(const FileFacts& file, const RouteContext& context) {
   }
   return FirstThatHolds({
       {context.no_dfsa != SlowCause::kNone, context.no_dfsa},
-      {std::ranges::count(context.refused_directories, file.directory->path) !=
-           0,
+      {std::ranges::contains(context.refused_directories, file.directory->path),
        SlowCause::kNotOnNode},
       {file.is_of_other_node, SlowCause::kOfOtherNode},
       {context.no_coherent_dfsa != SlowCause::kNone &&

@@ -150,7 +150,7 @@ Result<InspectedDirectories> InspectDirectories(
   };
   SSI_ASSIGN(Found found, GetWithTimeout<Found>(limit, std::move(look)));
   for (auto& directory : found.directories) {
-    directory.is_static = std::ranges::count(static_paths, directory.path) != 0;
+    directory.is_static = std::ranges::contains(static_paths, directory.path);
   }
   // A process would not even see its own writes, which are made at home.
   std::erase_if(found.directories, [](const SharedDirectory& directory) {

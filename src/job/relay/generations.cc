@@ -196,7 +196,7 @@ checkpoint::Streams::FdFlags Generations::OwnFiles() const {
     const bool appends = (::fcntl(STDOUT_FILENO, F_GETFL) & O_APPEND) != 0;
     files[STDOUT_FILENO] =
         files[STDOUT_FILENO] && !appends &&
-        std::ranges::count(options_.saving.shared_logs(), output) == 0 &&
+        !std::ranges::contains(options_.saving.shared_logs(), output) &&
         !checkpoint::IsOpenElsewhere(output);
     files[STDERR_FILENO] = files[STDERR_FILENO] && files[STDOUT_FILENO] &&
                            TargetOf("/proc/self/fd/2") == output;
@@ -297,8 +297,7 @@ Result<Generations::Generation> Generations::StartRemote(
   checkpoint::Streams::FdFlags files{};
   for (std::size_t stream = 0; stream < files.size(); ++stream) {
     files.at(stream) =
-        std::ranges::find(moved.files(), static_cast<int>(stream)) !=
-        moved.files().end();
+        std::ranges::contains(moved.files(), static_cast<int>(stream));
   }
   SSI_ASSIGN(auto streams, checkpoint::Streams::Make(files));
   Generation generation{std::nullopt, {}, {}, {}, std::move(streams)};

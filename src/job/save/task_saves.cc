@@ -207,8 +207,8 @@ void TaskSaves::NoteLocalFiles(checkpoint::Manifest& manifest) {
 
 Status TaskSaves::OnDumped(checkpoint::TakenCheckpoint& taken) const {
   checkpoint::Manifest& manifest = taken.manifest;
-  if (std::ranges::count(manifest.files(), checkpoint::JobFile::LEFT_OUT,
-                         &checkpoint::JobFile::copy) > 0) {
+  if (std::ranges::contains(manifest.files(), checkpoint::JobFile::LEFT_OUT,
+                            &checkpoint::JobFile::copy)) {
     return Fail(ErrorCode::kInvalid,
                 "its files in /tmp, /var/tmp and /dev/shm exceed {}: raise or "
                 "omit --save-limit",

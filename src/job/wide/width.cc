@@ -31,7 +31,7 @@ Width WidthOf(const wire::NodesResponse& cluster, unsigned cpus,
   std::set<std::string> counted;
   for (const auto& node : cluster.nodes()) {
     const std::string& name = node.info().name();
-    const bool is_near = near.empty() || std::ranges::count(near, name) > 0;
+    const bool is_near = near.empty() || std::ranges::contains(near, name);
     const bool is_login_node =
         (node.load().switches() & balancer::kLoginNode) != 0 &&
         !balancer::KeepsOwnJobs(node.load().switches());

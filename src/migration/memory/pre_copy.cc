@@ -54,7 +54,7 @@ std::vector<HostPid> PreCopySender::WorthTracking(
     const std::uint64_t size = PrivateMemoryOf(pid);
     total += size;
     if (size >= kMinTrackedBytes &&
-        std::ranges::count(processes_, pid, &Process::pid) == 0) {
+        !std::ranges::contains(processes_, pid, &Process::pid)) {
       large.push_back(pid);
     }
   }
@@ -191,7 +191,7 @@ Result<bool> PreCopySender::SendPages(proto::BulkStream& stream,
 // ---- once a whole job is stopped --------------------------------------------
 
 Result<std::vector<MemoryRun>> PreCopySender::Settle(HostPid pid) {
-  if (std::ranges::count(processes_, pid, &Process::pid) == 0) {
+  if (!std::ranges::contains(processes_, pid, &Process::pid)) {
     Add(HomePid{Raw(pid)}, DirtyPageTracker(pid));
   }
   Process& process = *std::ranges::find(processes_, pid, &Process::pid);

@@ -17,7 +17,7 @@ ProcessOrigin ClassifyProcess(pid_t pid, const std::vector<pid_t>& heads) {
   for (int i = 0; i < kDeepest && pid > 1; ++i) {
     auto stat = StatFields::ReadThread(HostPid{pid});
     if (stat && (stat->name() == kSupervisorName ||
-                 std::ranges::count(heads, pid) > 0)) {
+                 std::ranges::contains(heads, pid))) {
       return {Kind::kJob, pid};
     }
     // With hidepid, /proc lacks ancestors such as sshd, though they exist.

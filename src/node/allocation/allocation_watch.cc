@@ -132,7 +132,7 @@ double AllocationWatch::TimeLeft() const {
 bool AllocationWatch::EndsWithThisNode(const std::string& home) const {
   const wire::NodeInfo* info = peers_.FindInfo(home);
   return home == options_.name ||
-         std::ranges::count(options_.ends_with, home) > 0 ||
+         std::ranges::contains(options_.ends_with, home) ||
          (info != nullptr && !info->batch_job().empty() &&
           info->batch_job() == options_.allocation.job);
 }

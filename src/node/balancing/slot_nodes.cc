@@ -43,7 +43,7 @@ SlotNodes NodesForSlots(const wire::NodesResponse& nodes,
   for (const auto& node : nodes.nodes()) {
     const bool is_allowed =
         job.near().empty() ||
-        std::ranges::count(job.near(), node.info().name()) > 0;
+        std::ranges::contains(job.near(), node.info().name());
     const bool is_ended_worker = GetState(node) == NodeState::kDown &&
                                  !node.suspended() &&
                                  !node.info().pool_tag().empty();

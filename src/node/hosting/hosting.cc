@@ -59,7 +59,7 @@ std::vector<unsigned> CpusToWatch(const DaemonOptions& options) {
 
 std::uint64_t MemoryOfTrees(const std::vector<pid_t>& heads) {
   auto is_head = [&heads](pid_t pid) {
-    return std::ranges::count(heads, pid) > 0;
+    return std::ranges::contains(heads, pid);
   };
   constexpr std::uint64_t kMuch = std::uint64_t{16} << 20;
   std::uint64_t sum = 0;

@@ -62,7 +62,7 @@ LoadMeter::Busy LoadMeter::Count(Nanos passed, bool first,
     // If the node is part of a machine, its jobs may run on any CPU but count
     // only toward its own load.
     bool here = employer.kind == ProcessOrigin::Kind::kJob && !cpus_.empty()
-                    ? std::ranges::count(heads, employer.head) > 0
+                    ? std::ranges::contains(heads, employer.head)
                     : IsHere(thread);
     if (here) {
       busy.Add(employer.kind, part);

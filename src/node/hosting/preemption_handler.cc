@@ -81,9 +81,8 @@ void PreemptionHandler::OnSaved() {
 
 // A direct task is saved by its worker, even if its home ends too.
 bool PreemptionHandler::MustLeave(const wire::ProcessStatus& process) const {
-  return process.guest() &&
-         (process.has_direct() ||
-          std::ranges::find(homes_, process.home()) == homes_.end());
+  return process.guest() && (process.has_direct() ||
+                             !std::ranges::contains(homes_, process.home()));
 }
 
 void PreemptionHandler::PollGuests() {

@@ -289,7 +289,7 @@ std::vector<const wire::ProcessStatus*> Listed(const Model& model) {
 
 void FixSelection(Model& model) {
   auto listed = Listed(model);
-  if (std::ranges::find(listed, SelectedProcess(model)) == listed.end()) {
+  if (!std::ranges::contains(listed, SelectedProcess(model))) {
     model.chosen = listed.empty() ? "" : IdOf(*listed.front());
     // Cancel the choice of a target, which was meant for another process.
     model.mode = model.mode == Mode::kMove ? Mode::kProcesses : model.mode;

@@ -21,7 +21,7 @@ UpOptions ForHosts(const Allocation& allocation, UpOptions options) {
   // A repeated command without --ssid keeps the options of the first.
   const auto saved = LoadCluster();
   if (options.ssid.empty() && saved && saved->is_up &&
-      std::ranges::count(saved->defaults.options, "--ends-with") != 0) {
+      std::ranges::contains(saved->defaults.options, "--ends-with")) {
     return options;
   }
   options.ssid.insert(options.ssid.begin(),

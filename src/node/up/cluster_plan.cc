@@ -64,7 +64,7 @@ bool ClusterPlan::LeavesHomeBehind() const {
   return std::ranges::any_of(
       ClusterWideOptions(given_.options), [this](const std::string& word) {
         return word != "--accept-jobs" &&
-               std::ranges::count(cluster_.home.options, word) == 0;
+               !std::ranges::contains(cluster_.home.options, word);
       });
 }
 

@@ -24,7 +24,7 @@ bool TakesNextWord(const std::string& word) {
        "--foreground", "--no-guests", "--no-balance", "--adopt", "--login-node",
        "--no-login-node"});
   return word.starts_with('-') && !word.contains('=') &&
-         std::ranges::count(kFlags, word) == 0;
+         !std::ranges::contains(kFlags, word);
 }
 
 std::vector<std::string> SplitOutsideQuotes(const std::string& text) {
@@ -65,7 +65,7 @@ std::vector<std::string> ClusterWideOptions(
   for (const std::string& word : options) {
     if (word.starts_with("--")) {
       is_selected =
-          std::ranges::count(kClusterWide, word.substr(0, word.find('='))) != 0;
+          std::ranges::contains(kClusterWide, word.substr(0, word.find('=')));
     }
     if (is_selected) {
       selected.push_back(word);
@@ -108,7 +108,7 @@ std::vector<std::string> WithUserOptionsOf(
   for (const std::string name :
        {"--listen", "--accept-jobs", "--join", "--max-guests"}) {
     if (at != running.end() && *at == name &&
-        std::ranges::count(generated, name) != 0) {
+        std::ranges::contains(generated, name)) {
       std::ranges::advance(at, TakesNextWord(name) ? 2 : 1, running.end());
     }
   }

@@ -63,7 +63,7 @@ void FanOut::BeginAsking() {
     std::vector<std::string> hosts;
     std::deque<Stop*> ordered;
     for (auto& stop : targets_) {
-      if (std::ranges::find(asking_, &stop) != asking_.end()) {
+      if (std::ranges::contains(asking_, &stop)) {
         hosts.push_back(FormatHost(stop.host));
         ordered.push_back(&stop);
       }

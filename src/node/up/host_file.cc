@@ -39,7 +39,7 @@ constexpr std::array kOtherKeys = {"binding",
 
 template <std::size_t N>
 bool IsOneOf(const std::array<const char*, N>& keys, std::string_view key) {
-  return std::ranges::find(keys, key) != keys.end();
+  return std::ranges::contains(keys, key);
 }
 
 // Open MPI allows C++ comments as well as "#". They start only at the beginning
@@ -280,7 +280,7 @@ class HostsOfFile {
   [[nodiscard]] std::vector<Host> All() const {
     std::vector<Host> all = hosts_;
     std::erase_if(all, [this](const Host& host) {
-      return std::ranges::find(left_out_, host.name) != left_out_.end();
+      return std::ranges::contains(left_out_, host.name);
     });
     return all;
   }

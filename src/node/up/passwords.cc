@@ -36,7 +36,7 @@ std::string Passwords::KeyOf(const Question& question) {
 
 bool Passwords::MayShare(const Question& question) const {
   return sharing_.size() > 1 && IsPassword(question.prompt) &&
-         std::ranges::find(sharing_, question.host) != sharing_.end();
+         std::ranges::contains(sharing_, question.host);
 }
 
 Passwords::Step Passwords::Asked(const Question& question) {

@@ -64,7 +64,7 @@ std::string_view BytesOf(const T& value) {
 
 // Whether an archive may hold a file of this name.
 bool IsProgramName(const fs::path& name) {
-  return std::ranges::find(kNames, name) != kNames.end() ||
+  return std::ranges::contains(kNames, name) ||
          (name.parent_path() == kCriuDirectory && name.has_filename() &&
           !name.filename().native().starts_with('.'));
 }

@@ -103,7 +103,7 @@ bool AreSameOptions(const std::vector<std::string>& one,
 }
 
 bool IsStartedAsHost(const RunningSsid& ssid) {
-  return std::ranges::count(OptionsOf(ssid), "--name") != 0;
+  return std::ranges::contains(OptionsOf(ssid), "--name");
 }
 
 bool IsOtherRelease(const wire::NodeInfo& info) {

@@ -42,8 +42,7 @@ std::vector<std::string> EnvironmentOfStep(bool is_home) {
     const std::string_view entry = *at;
     auto name = entry.substr(0, entry.find('='));
     if (IsForStep(name) &&
-        (is_home || std::ranges::find(kHomeOnlyVariables, name) ==
-                        kHomeOnlyVariables.end())) {
+        (is_home || !std::ranges::contains(kHomeOnlyVariables, name))) {
       kept.emplace_back(entry);
     }
   }

@@ -75,7 +75,7 @@ std::vector<unsigned> WorkerCpus(std::vector<unsigned> allowed, unsigned count,
   }
   for (unsigned cpu = CPU_SETSIZE - 1; cpu > 0 && allowed.size() < count;
        --cpu) {
-    if (std::ranges::count(allowed, cpu) == 0) {
+    if (!std::ranges::contains(allowed, cpu)) {
       allowed.push_back(cpu);
     }
   }

@@ -244,7 +244,7 @@ std::vector<std::string> CpuFeatureSet::MissingFrom(
         continue;
       }
       std::string name = NameOf(i, bit);
-      if (std::ranges::find(names, name) == names.end()) {
+      if (!std::ranges::contains(names, name)) {
         names.push_back(std::move(name));
       }
     }
@@ -256,7 +256,7 @@ std::vector<std::string> CpuFeatureSet::RequiredMissingFrom(
     const CpuFeatureSet& node) const {
   auto names = MissingFrom(node);
   std::erase_if(names, [](const std::string& name) {
-    return std::ranges::count(kDispensable, name) > 0;
+    return std::ranges::contains(kDispensable, name);
   });
   return names;
 }

@@ -26,10 +26,10 @@ constexpr std::array<std::uint64_t, 6> kSend = {
     SYS_write, SYS_writev, SYS_sendto, SYS_sendmsg, SYS_sendmmsg, SYS_sendfile};
 
 std::optional<int> OptionOf(std::uint64_t nr) {
-  if (std::ranges::find(kReceive, nr) != kReceive.end()) {
+  if (std::ranges::contains(kReceive, nr)) {
     return SO_RCVTIMEO;
   }
-  bool sends = std::ranges::find(kSend, nr) != kSend.end();
+  bool sends = std::ranges::contains(kSend, nr);
   return sends ? std::optional(SO_SNDTIMEO) : std::nullopt;
 }
 

@@ -31,7 +31,7 @@ std::string_view FileNameOf(std::string_view file) {
 bool IsInterpreter(std::string_view file) {
   std::string_view name = FileNameOf(file);
   name = name.substr(0, name.find_last_not_of("0123456789.-") + 1);
-  return std::ranges::find(kInterpreters, name) != kInterpreters.end();
+  return std::ranges::contains(kInterpreters, name);
 }
 
 std::vector<std::string> ReadCmdline(pid_t pid) {

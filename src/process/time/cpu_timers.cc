@@ -125,7 +125,7 @@ Result<std::optional<CpuTimer>> CpuTimerOf(const TimerLine& line,
                 "it has a CPU-time timer whose thread cannot be determined");
   }
   timer.thread = HostPid{of};
-  bool ours = std::ranges::find(threads, timer.thread) != threads.end();
+  bool ours = std::ranges::contains(threads, timer.thread);
   return ours ? std::optional(timer) : none;
 }
 

@@ -13,7 +13,7 @@ namespace {
 bool DumpsCore(int signal) {
   constexpr std::array kDumping = {SIGQUIT, SIGILL,  SIGTRAP, SIGABRT, SIGBUS,
                                    SIGFPE,  SIGSEGV, SIGXCPU, SIGXFSZ, SIGSYS};
-  return std::ranges::count(kDumping, signal) > 0;
+  return std::ranges::contains(kDumping, signal);
 }
 
 std::optional<siginfo_t> InfoOf(const wire::SignalOffer& offer) {

@@ -135,7 +135,7 @@ class Pbs final : public BatchSystem {
       const std::vector<JobHandle>& jobs) const override {
     std::vector<std::string> words = {"qstat", "-f"};
     // The jobs of all users are listed only to search for a name.
-    if (std::ranges::count(jobs, "", &JobHandle::id) == 0) {
+    if (!std::ranges::contains(jobs, "", &JobHandle::id)) {
       std::ranges::transform(jobs, std::back_inserter(words), &JobHandle::id);
     }
     const auto output = RunCommand(words, context_);
@@ -152,7 +152,7 @@ class Pbs final : public BatchSystem {
         user.status == 0 ? QuoteOutput(user.out) + "@" : "";
     std::vector<ListedJob> listed;
     for (auto& [id, attributes] : all) {
-      if (std::ranges::count(jobs, id, &JobHandle::id) > 0 ||
+      if (std::ranges::contains(jobs, id, &JobHandle::id) ||
           attributes["Job_Owner"].starts_with(owner)) {
         listed.push_back(PbsJob(id, attributes));
       }

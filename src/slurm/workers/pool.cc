@@ -146,7 +146,7 @@ void Pool::SetWork(const std::vector<Resumable>& running) {
   google::protobuf::RepeatedPtrField<Resumable> work;
   for (const auto& old : record_.work()) {
     if (old.lost_at() > 0 && now_ - old.lost_at() < kReminderLifetime &&
-        std::ranges::count(running, old.key(), &Resumable::key) == 0) {
+        !std::ranges::contains(running, old.key(), &Resumable::key)) {
       *work.Add() = old;
     }
   }

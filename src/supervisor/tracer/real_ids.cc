@@ -110,9 +110,9 @@ class FinishedCall {
 
   void GetOwner(std::uint64_t ids_at, std::uint64_t inode_at) const {
     using Ids = std::array<unsigned, 2>;  // the user, then the group
-    if (std::ranges::count(
+    if (!std::ranges::contains(
             ReadObject<Ids>(thread_, RemoteAddr{ids_at}).value_or(Ids()),
-            kOverflowId) == 0) {
+            kOverflowId)) {
       return;
     }
     const UniqueFd file = OpenFile();
@@ -170,8 +170,8 @@ void UseIdProxy(int socket) {
 
 bool ReadsRealIds(HostPid process) {
   return IdProxySocket() >= 0 &&
-         std::ranges::count(kOwnerTools, ReadThreadName(process).value_or("")) >
-             0;
+         std::ranges::contains(kOwnerTools,
+                               ReadThreadName(process).value_or(""));
 }
 
 bool MayNameUnmappedIds(std::uint64_t nr) {

@@ -19,7 +19,7 @@ std::string_view Unindented(std::string_view line) {
 
 bool IsOneOf(std::string_view word,
              std::initializer_list<std::string_view> words) {
-  return std::ranges::find(words, word) != words.end();
+  return std::ranges::contains(words, word);
 }
 
 std::string_view LeadingName(std::string_view text) {
@@ -221,7 +221,7 @@ std::optional<std::string> WarningFor(std::string_view line) {
            "the parts in one line";
   }
   if (line.contains("<<") && !line.contains("((") &&
-      std::ranges::count(words, ShellWord{"<<", true}) > 0) {
+      std::ranges::contains(words, ShellWord{"<<", true})) {
     return "the lines of a here-document run as tasks; put them in a file";
   }
   if (commands[0][0] == "wait") {

@@ -96,10 +96,9 @@ Result<ContainerCall> ParseContainerCall(const Words& arguments,
        ++word) {
     const std::string name =
         word->substr(0, word->starts_with("--") ? word->find('=') : 2);
-    if (std::ranges::count(kContainerOptions, name) > 0) {
+    if (std::ranges::contains(kContainerOptions, name)) {
       word += name == *word && word + 1 != arguments.end() ? 1 : 0;
-    } else if (word != verb &&
-               std::ranges::count(kContainerFlags, *word) == 0) {
+    } else if (word != verb && !std::ranges::contains(kContainerFlags, *word)) {
       return Fail(ErrorCode::kUnsupported, "it has the option {}", *word);
     }
   }

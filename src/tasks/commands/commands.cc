@@ -126,7 +126,7 @@ Result<int> DispatchCommand(const std::string& name, const Words& arguments) {
   SetTypedCommand(job.Get(kOriginalVariable).empty()
                       ? TypedCommand::kSsirunDirect
                       : TypedCommand::kSsibatch);
-  if (std::ranges::count(kContainerCommands, name) > 0) {
+  if (std::ranges::contains(kContainerCommands, name)) {
     return RunApptainer(name, arguments, job.environment);
   }
   if (auto status = job.Get(kRecordVariable).empty()
@@ -150,7 +150,7 @@ Result<int> DispatchCommand(const std::string& name, const Words& arguments) {
   if (name == "scancel" || name == "qdel") {
     return RunCancel(job, name, arguments);
   }
-  if (name == "scontrol" && std::ranges::count(arguments, "requeue") > 0 &&
+  if (name == "scontrol" && std::ranges::contains(arguments, "requeue") &&
       job.IsNamedBy(arguments.back().substr(arguments.back().find('=') + 1))) {
     return RequeueTask(job);
   }

@@ -163,7 +163,7 @@ bool OnlyLabelsJob(const Words& words) {
                                   "jobname", "name", "comment"};
   return std::ranges::all_of(words, [&](const std::string& word) {
     return ParseNumber<unsigned>(word) ||
-           std::ranges::count(kLabels, LowerCase(NameOfVariable(word))) > 0;
+           std::ranges::contains(kLabels, LowerCase(NameOfVariable(word)));
   });
 }
 

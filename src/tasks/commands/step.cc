@@ -106,7 +106,7 @@ Environment ExportedVariables(const Environment& all, const std::string& list) {
     if (has_all || variable.starts_with("SLURM") ||
         variable.starts_with("SSI_") || variable.starts_with("TMPDIR=") ||
         defaults.contains(FingerprintOf(variable)) ||
-        std::ranges::count(items, NameOfVariable(variable)) > 0) {
+        std::ranges::contains(items, NameOfVariable(variable))) {
       exported.push_back(variable);
     }
   }
@@ -132,7 +132,7 @@ Result<Step> Step::Parse(const OwnJob& job, const Words& arguments) {
                 JobWord(), nodes);
   }
   if (options.Value("jobid", job.id()) != job.id() ||
-      std::ranges::count(options.operands, ":") > 0) {
+      std::ranges::contains(options.operands, ":")) {
     return Fail(ErrorCode::kUnsupported,
                 "a task of ssi can start only plain steps of its own job");
   }

@@ -108,8 +108,8 @@ class ContainerHolder {
       if (::poll(waits.data(), waits.size(), kLookEveryMs) <= 0 &&
           std::ranges::none_of(fuse_servers_, &ProcessHandle::HasExited)) {
         const bool is_used =
-            waits[0].fd >= 0 || std::ranges::count(AllProcesses(), root(),
-                                                   checkpoint::ContainerOf) > 0;
+            waits[0].fd >= 0 || std::ranges::contains(AllProcesses(), root(),
+                                                      checkpoint::ContainerOf);
         unused = is_used ? 0 : unused + 1;
       } else if (waits[0].revents != 0) {
         waits[0].fd = -1;

@@ -72,7 +72,7 @@ std::size_t FailedCheckpoints::OnFailed(std::uint64_t task,
 
 Result<bool> FailedCheckpoints::OnAttempt(std::uint64_t task,
                                           bool from_checkpoint) {
-  if (std::ranges::count(kept_, task, &Kept::task) == 0) {
+  if (!std::ranges::contains(kept_, task, &Kept::task)) {
     return false;
   }
   // `ssictl clean` may have removed it.

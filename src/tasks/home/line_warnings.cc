@@ -96,7 +96,7 @@ std::string LineWarnings::CheckPaths(const batch::Task& task) {
     if (!path.starts_with('/') ||
         IsInOrBelow(path, caller_.working_directory) ||
         IsInOrBelow(path, caller_.home) ||
-        std::ranges::count(caller_.programs, DirectoryOf(path)) > 0) {
+        std::ranges::contains(caller_.programs, DirectoryOf(path))) {
       continue;
     }
     const bool is_new = checked_.size() < kMaxRememberedPaths &&

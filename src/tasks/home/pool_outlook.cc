@@ -148,7 +148,7 @@ void PoolOutlook::OnUsable(const std::string& node) {
 
 bool PoolOutlook::HasRunOutOfMemory(const std::string& node) const {
   return std::ranges::any_of(pools_, [&node](const wire::WorkerPool& pool) {
-    return std::ranges::count(pool.out_of_memory(), node) > 0;
+    return std::ranges::contains(pool.out_of_memory(), node);
   });
 }
 

@@ -18,8 +18,7 @@ bool IsMake(const std::string& program) {
 bool PrecedesCommand(const batch::ShellWord& word) {
   constexpr std::array kKeywords = {"do", "then", "else", "if",   "{",
                                     "!",  "exec", "env",  "time", "nice"};
-  return word.text.contains('=') ||
-         std::ranges::count(kKeywords, word.text) > 0;
+  return word.text.contains('=') || std::ranges::contains(kKeywords, word.text);
 }
 
 }  // namespace

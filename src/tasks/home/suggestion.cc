@@ -78,8 +78,8 @@ class Suggestion {
     }
     std::vector<std::string> idle = IdleOtherNodes(nodes);
     std::erase_if(idle, [this](const std::string& node) {
-      return std::ranges::count(probed_, node) > 0 ||
-             (!near_.empty() && std::ranges::count(near_, node) == 0);
+      return std::ranges::contains(probed_, node) ||
+             (!near_.empty() && !std::ranges::contains(near_, node));
     });
     looks_ = idle.empty() ? std::max(looks_ - 1, 0) : looks_ + 1;
     if (!idle.empty() && looks_ >= kLooksBeforeSuggestion && AreLinesBusy()) {

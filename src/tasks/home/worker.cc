@@ -175,7 +175,7 @@ Status Worker::OnWelcome(const Welcome& welcome) {
     SSI_TRY(ReadLog());
     origin_ = is_inherited() ? Origin::kRead : origin_;
     for (const auto& [task, id] : std::map(running_)) {
-      if (std::ranges::count(welcome.running(), task, &StartId::task) == 0) {
+      if (!std::ranges::contains(welcome.running(), task, &StartId::task)) {
         EndStart(id, TaskEvent::DECLINED);  // it never arrived
       }
     }

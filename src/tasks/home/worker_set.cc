@@ -43,7 +43,7 @@ void WorkerSet::OnNodes(const Result<wire::NodesResponse>& nodes) {
     const bool is_allowed =
         options_.near.empty()
             ? &status != &nodes->nodes(0)
-            : std::ranges::count(options_.near, info.name()) > 0;
+            : std::ranges::contains(options_.near, info.name());
     if (!is_allowed || GetState(status) != NodeState::kUp) {
       continue;
     }
@@ -73,7 +73,7 @@ void WorkerSet::OnNodes(const Result<wire::NodesResponse>& nodes) {
     // Only waiting tasks would find out that a failure has passed.
     if (!node.IsRefused() &&
         clock_.Monotonic() > node.retry_at + kPauseAfterFailure &&
-        std::ranges::count(workers_, info.name(), &Worker::node) == 0) {
+        !std::ranges::contains(workers_, info.name(), &Worker::node)) {
       node.failure.reset();
     }
     node.busy =
@@ -260,8 +260,8 @@ bool WorkerSet::HasTasks() const {
 }
 
 bool WorkerSet::HasUnreachable() const {
-  return std::ranges::count(workers_, Worker::State::kUnreachable,
-                            &Worker::state) > 0;
+  return std::ranges::contains(workers_, Worker::State::kUnreachable,
+                               &Worker::state);
 }
 
 std::vector<std::string> WorkerSet::Names() const {
@@ -341,9 +341,8 @@ std::string WorkerSet::Obstacle(const std::string& node) const {
                ? "direct tasks run at home only if --near names it"
                : "it is not up";
   }
-  return std::ranges::count(options_.near, node) > 0
-             ? "it is not up"
-             : "--near does not name it";
+  return std::ranges::contains(options_.near, node) ? "it is not up"
+                                                    : "--near does not name it";
 }
 
 std::string WorkerSet::Shortage() const {

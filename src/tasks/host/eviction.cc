@@ -121,7 +121,7 @@ void Eviction::Proceed() {
   }
   for (const auto& [id, task] : tasks_) {
     if (phase_ == Phase::kOverdue && !saving_.contains(id) &&
-        std::ranges::count(queue_, id, &SaveCandidate::task) == 0) {
+        !std::ranges::contains(queue_, id, &SaveCandidate::task)) {
       task->Interrupt(reason_);
     }
   }

@@ -52,7 +52,7 @@ void HostedTask::PassOn(int signal) {
                                   SIGTERM, SIGCONT, SIGSTOP, SIGTSTP};
   if (!context_.setup.job().is_submitted() &&
       (context_.setup.command().empty() ||
-       std::ranges::count(kForAll, signal) > 0)) {
+       std::ranges::contains(kForAll, signal))) {
     // The kernel discards SIGTSTP for an orphaned process group.
     Signal(signal == SIGTSTP ? SIGSTOP : signal);
   } else if (state_ == State::kRunning) {

@@ -23,8 +23,8 @@ constexpr std::array kLaunchers = {
     "starter-suid", "squashfuse", "squashfuse_ll", "fuse-overlayfs"};
 
 bool IsAmong(const auto& names, const NoticeCandidate& process) {
-  return std::ranges::count(names, process.name) > 0 ||
-         std::ranges::count(names, process.program) > 0;
+  return std::ranges::contains(names, process.name) ||
+         std::ranges::contains(names, process.program);
 }
 
 }  // namespace
@@ -56,8 +56,8 @@ NoticePlan PlanNotice(const std::vector<NoticeCandidate>& processes) {
   std::set<pid_t> saving;  // the chosen ones and their descendants
   NoticePlan to_shell;
   for (const NoticeCandidate& process : processes) {
-    const bool has_children = std::ranges::count(processes, process.pid,
-                                                 &NoticeCandidate::parent) > 0;
+    const bool has_children =
+        std::ranges::contains(processes, process.pid, &NoticeCandidate::parent);
     if (saving.contains(process.parent)) {
       saving.insert(process.pid);
     } else if (IsAmong(kCommandRunners, process)) {

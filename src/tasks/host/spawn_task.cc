@@ -54,7 +54,7 @@ Result<pid_t> SpawnTask(const TaskRelay::Spec& spec) {
 std::vector<unsigned> UsableCpus(const std::vector<unsigned>& slot,
                                  const std::vector<unsigned>& allowed) {
   if (std::ranges::all_of(slot, [&](unsigned cpu) {
-        return std::ranges::count(allowed, cpu) > 0;
+        return std::ranges::contains(allowed, cpu);
       })) {
     return slot;
   }

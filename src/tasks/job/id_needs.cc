@@ -57,7 +57,7 @@ bool IdNeeds::HasOtherIds(const std::string& path) const {
     }
     existing.erase(existing.rfind('/'));
   }
-  return std::ranges::count(other_groups_, info.st_gid) > 0 ||
+  return std::ranges::contains(other_groups_, info.st_gid) ||
          ::getxattr(existing.c_str(), kAccessAcl, nullptr, 0) > 0 ||
          ::getxattr(existing.c_str(), kDefaultAcl, nullptr, 0) > 0;
 }

@@ -57,7 +57,7 @@ void KeepOnlyOfSite(const TaskRelay::Spec& spec, SiteScratch& scratch) {
         parent == "/tmp" || parent == "/dev/shm" ||
         ::access(parent.c_str(), W_OK) != 0 ||
         checkpoint::IsOnOtherLocalDisk(path) ||
-        std::ranges::count(scratch.by_variable | std::views::values, path) > 0;
+        std::ranges::contains(scratch.by_variable | std::views::values, path);
     return !is_like_scratch ||
            std::ranges::any_of(spec.real_directories, is_inside) ||
            std::ranges::any_of(spec.logs, is_inside);

@@ -66,7 +66,7 @@ class WordExpander {
 bool IsShellCommand(const std::string& word) {
   constexpr std::array kShells = {".",   "source", "sh",  "bash",
                                   "ksh", "zsh",    "csh", "tcsh"};
-  return std::ranges::count(kShells, word.substr(word.rfind('/') + 1)) > 0;
+  return std::ranges::contains(kShells, word.substr(word.rfind('/') + 1));
 }
 
 // Returns "" unless it is a shell script. No data file is opened.

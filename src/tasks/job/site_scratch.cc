@@ -73,7 +73,7 @@ SiteScratch FindSiteScratch(const WorkerJob& worker, const std::string& user) {
       continue;
     }
     const bool has_id = HasJobId(path, worker.id) && IsRecent(path, worker);
-    if ((has_id || (std::ranges::count(kLocalScratchVariables, name) > 0 &&
+    if ((has_id || (std::ranges::contains(kLocalScratchVariables, name) &&
                     !checkpoint::IsOnNetworkFileSystem(path))) &&
         IsWritableDirectory(path) && !IsInOrBelow(working_directory, path)) {
       scratch.by_variable[name] = path;

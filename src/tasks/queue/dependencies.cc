@@ -25,7 +25,7 @@ Status AddTerms(const std::string& text, Dependencies& dependencies) {
                                     ? "afterany"
                                     : dependencies.terms.back().type);
   }
-  if (parts.size() < 2 || std::ranges::count(kTypes, parts[0]) == 0) {
+  if (parts.size() < 2 || !std::ranges::contains(kTypes, parts[0])) {
     return Fail(ErrorCode::kInvalid,
                 "write singleton, or TYPE:ID with one of {}",
                 fmt::join(kTypes, ", "));
@@ -80,7 +80,7 @@ Result<Dependencies> Dependencies::Parse(const std::string& text) {
 }
 
 bool Dependencies::IsPerElement() const {
-  return std::ranges::count(terms, "aftercorr", &Term::type) > 0;
+  return std::ranges::contains(terms, "aftercorr", &Term::type);
 }
 
 Dependencies::Verdict Dependencies::Judge(std::uint32_t index,

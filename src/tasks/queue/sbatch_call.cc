@@ -17,7 +17,7 @@ constexpr std::array kOwnOptions = {"wrap", "quiet", "parsable"};
 void AddWords(const slurm::Options& options, auto& words) {
   for (const auto& [name, given] : options.by_name) {
     if (!name.starts_with("ssi-") &&
-        std::ranges::count(kOwnOptions, name) == 0) {
+        !std::ranges::contains(kOwnOptions, name)) {
       words.Add(options.Word(name) +
                 (given.needs_value && given.value.empty() ? "=" : ""));
     }
@@ -145,7 +145,7 @@ Status ChangeTime(unsigned seconds, const slurm::SiteRules& site, Job& job) {
 
 void RemoveOptions(SlurmSubmission& slurm, const slurm::Words& names) {
   const auto is_named = [&names](const std::string& word) {
-    return std::ranges::count(names, word.substr(2, word.find('=') - 2)) > 0;
+    return std::ranges::contains(names, word.substr(2, word.find('=') - 2));
   };
   for (auto* words : {slurm.mutable_header(), slurm.mutable_options()}) {
     words->erase(std::remove_if(words->begin(), words->end(), is_named),

@@ -66,7 +66,7 @@ checkpoint::TaskState PlanAround(const RealDirectories& wanted) {
   }
   for (const std::string& path : real) {  // parents first
     if (IsPrivatePath(plan, path) &&
-        std::ranges::count(plan.private_directories(), path) == 0) {
+        !std::ranges::contains(plan.private_directories(), path)) {
       plan.add_real_directories(path);
     }
   }

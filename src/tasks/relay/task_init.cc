@@ -69,8 +69,8 @@ Result<pid_t> SpawnTaskCommand(const TaskPlan& plan, bool is_stopped) {
   }
   for (std::string& variable : environment) {
     if (variable.starts_with("SSI_CONTROL=/") &&
-        std::ranges::count(plan.directories.real_directories(), kNodeRuntime) >
-            0) {
+        std::ranges::contains(plan.directories.real_directories(),
+                              kNodeRuntime)) {
       variable = fmt::format("SSI_CONTROL={}{}", kNodeRuntime,
                              variable.substr(variable.rfind('/')));
     }
@@ -236,7 +236,7 @@ bool PrepareForZero(const TaskPlan& plan, Nanos now) {
 
 bool TaskPlan::ServesContainers() const {
   return spec.serves_containers &&
-         std::ranges::count(directories.real_directories(), kNodeRuntime) > 0;
+         std::ranges::contains(directories.real_directories(), kNodeRuntime);
 }
 
 void ExecuteTask(char* const* arguments) {

@@ -109,8 +109,7 @@ class CheckJob {
 
  private:
   static bool IsComplete(const Findings& findings) {
-    return std::ranges::count(findings.checks(), kLastFinding, &Finding::id) >
-           0;
+    return std::ranges::contains(findings.checks(), kLastFinding, &Finding::id);
   }
 
   Result<std::string> MakeMarker(const std::string& directory) {

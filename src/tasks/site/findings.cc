@@ -61,7 +61,7 @@ Findings FindingsInLog(const std::string& log) {
 }
 
 bool HasFailed(const Findings& findings) {
-  return std::ranges::count(findings.checks(), "failed", &Finding::state) > 0;
+  return std::ranges::contains(findings.checks(), "failed", &Finding::state);
 }
 
 std::string FormatFindings(const Findings& findings) {

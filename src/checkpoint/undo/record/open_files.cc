@@ -120,8 +120,8 @@ Result<WatchedFds> RecordOpenFiles(Recording& recording,
     if (!file) {
       continue;
     }
-    file->is_stream = std::ranges::count(manifest.streams(), target,
-                                         &checkpoint::Stream::path) > 0;
+    file->is_stream = std::ranges::contains(manifest.streams(), target,
+                                            &checkpoint::Stream::path);
     if (file->is_stream) {
       recording.log.Add(MakeRecord(Record::STREAM, file->id));
     }

@@ -19,7 +19,7 @@ std::pair<std::uint64_t, std::uint64_t> InodeOf(const FileInfo& info) {
 
 void Name(Entry& entry, Node* node) {
   entry.last = node;
-  if (node != nullptr && std::ranges::count(node->entries, &entry) == 0) {
+  if (node != nullptr && !std::ranges::contains(node->entries, &entry)) {
     node->entries.push_back(&entry);
     entry.nodes.push_back(node);
   }

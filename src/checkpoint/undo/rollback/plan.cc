@@ -153,7 +153,7 @@ class Planner {
   Plan::Action ChooseForMissing(const Node& node) {
     const std::string path = PathOf(node);
     const bool has_place =
-        std::ranges::count(node.entries, &node, &Entry::original) > 0;
+        std::ranges::contains(node.entries, &node, &Entry::original);
     if (!has_place || S_ISSOCK(node.info.mode()) ||
         (!HasChangedNames(node) &&
          (!node.contents.IsChanged() || around_.copied.contains(path) ||
@@ -370,8 +370,8 @@ class Planner {
           entry.directory->origin == Node::Origin::kFound &&
           plan_.survey.Of(*entry.directory) == nullptr;
       if (plan_.MustRefill(entry) && (stays || has_no_directory)) {
-        if (stays && std::ranges::count(plan_.conflicts, now->path,
-                                        &Finding::path) == 0) {
+        if (stays && !std::ranges::contains(plan_.conflicts, now->path,
+                                            &Finding::path)) {
           plan_.conflicts.push_back({now->path, kByOthers});
         }
         plan_.actions[entry.original->id] = kLeave;

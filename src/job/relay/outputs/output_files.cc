@@ -57,7 +57,7 @@ struct OutputFiles::Restart {
   std::set<std::string> at_end{};
 
   [[nodiscard]] bool MayBeShared(const Stream& stream) const {
-    return std::ranges::count(settings.shared_logs(), stream.path()) > 0;
+    return std::ranges::contains(settings.shared_logs(), stream.path());
   }
   // Others can advance a shared offset while the checkpoint reads it.
   [[nodiscard]] bool WasAtEnd(const Stream& stream) const {

@@ -74,7 +74,7 @@ std::string_view BaseName(std::string_view path) {
 
 bool IsAnyOf(std::string_view text,
              std::initializer_list<std::string_view> all) {
-  return std::ranges::count(all, text) > 0;
+  return std::ranges::contains(all, text);
 }
 
 bool StartsWithAnyOf(std::string_view text,

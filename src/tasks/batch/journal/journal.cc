@@ -88,7 +88,7 @@ void Journal::AddResult(const Task& task, Verdict verdict,
 }
 
 void Journal::AddOutput(int fd) {
-  if (std::ranges::count(outputs_, fd) == 0) {
+  if (!std::ranges::contains(outputs_, fd)) {
     AwaitSync();
     outputs_.push_back(fd);
   }

@@ -76,7 +76,7 @@ Status AdoptLogs(OwnElement& own) {
   const Words unshared = own.job().array().empty() ? own.element().Logs("")
                                                    : own.element().OwnLogs();
   for (int i = 0; i < state.log_sizes_size(); ++i) {
-    if (std::ranges::count(unshared, state.logs(i)) > 0) {
+    if (std::ranges::contains(unshared, state.logs(i))) {
       RemoveRemarks(state.logs(i), state.log_sizes(i));
     }
   }

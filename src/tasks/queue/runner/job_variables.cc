@@ -39,8 +39,7 @@ Environment VariablesOfScript(const Environment& real, unsigned own_requeues) {
         });
     if (variable.starts_with("SLURM")
             ? !is_stale
-            : std::ranges::count(kPoolVariables, NameOfVariable(variable)) >
-                  0) {
+            : std::ranges::contains(kPoolVariables, NameOfVariable(variable))) {
       changes.push_back(variable);
     }
   }

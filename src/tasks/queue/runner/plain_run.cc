@@ -123,8 +123,7 @@ class PlainRun final : public ScriptRun {
       // srun would answer SIGTERM by killing its ranks.
       const bool is_srun = process.name == "srun";
       has_steps_ = has_steps_ || is_srun;
-      if (!is_sent && !is_srun &&
-          std::ranges::count(saving_, process.pid) > 0) {
+      if (!is_sent && !is_srun && std::ranges::contains(saving_, process.pid)) {
         ::kill(process.pid, notice_->signal);
       }
     }

@@ -24,7 +24,7 @@ void RemoveCallersVariables(const Job& job) {
   for (const std::string& variable : job.environment()) {
     if (const std::string name = NameOfVariable(variable);
         !workers::IsKeptByPools(name) && !name.starts_with("SLURM") &&
-        std::ranges::count(own, variable) > 0) {
+        std::ranges::contains(own, variable)) {
       ::unsetenv(name.c_str());
     }
   }
