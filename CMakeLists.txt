@@ -81,10 +81,13 @@ if(SSI_SANITIZE)
   endif()
 endif()
 
-# Raising g++'s garbage collection threshold from 128 MB to 600 MB saves an
-# eighth of the compile time.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT SSI_CLANG_TIDY)
+  # Raising g++'s garbage collection threshold from 128 MB to 600 MB saves an
+  # eighth of the compile time.
   add_compile_options($<$<COMPILE_LANGUAGE:CXX>:--param=ggc-min-heapsize=600000>)
+  # In `for (auto x : F(a && G().empty()))`, GCC 16.2 destroys the result of G()
+  # even if it never called G(). So temporaries there live only as long as in C++20.
+  add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-fno-range-for-ext-temps>)
 endif()
 
 # Code outside the syscall and migration paths uses -O1, which compiles in two

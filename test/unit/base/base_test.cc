@@ -290,5 +290,25 @@ TEST_CASE("a read watch fires for data and may end itself", "[base]") {
   CHECK(fired == 2);
 }
 
+// GCC 16.2 fails this without -fno-range-for-ext-temps.
+TEST_CASE("a loop destroys no temporary that it has not made", "[base]") {
+  static int alive = 0;
+  struct Counted {
+    Counted() { ++alive; }
+    ~Counted() { --alive; }
+    Counted(const Counted&) = delete;
+    Counted& operator=(const Counted&) = delete;
+    bool value = true;
+  };
+  const bool makes_one = GENERATE(false, true);
+  const auto list_of = [](bool value) {
+    return std::array{value};
+  };
+  for (const bool value : list_of(makes_one && Counted().value)) {
+    CHECK(value == makes_one);
+  }
+  CHECK(alive == 0);
+}
+
 }  // namespace
 }  // namespace ssi
