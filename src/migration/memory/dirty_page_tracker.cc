@@ -247,8 +247,24 @@ bool DirtyPageTracker::Register(const Vma& area) const {
          ::ioctl(userfault_.get(), UFFDIO_UNREGISTER, &range.range) != 0;
 }
 
+// mremap ends a registration, but may leave the write-protect bits: in the
+// moved pages before Linux 6.13, and in a neighbour that they merge with. A
+// write then makes such a page writable and keeps its bit, so PAGEMAP_SCAN
+// would neither protect nor report it again.
+bool DirtyPageTracker::ClearStaleProtection(const Vma& area) {
+  uffdio_writeprotect clear{{area.start, area.size()}, 0};
+  if (::ioctl(userfault_.get(), UFFDIO_WRITEPROTECT, &clear) == 0) {
+    return true;
+  }
+  // The mapping has just changed. Pages that are not registered count as dirty.
+  if (::ioctl(userfault_.get(), UFFDIO_UNREGISTER, &clear.range) != 0) {
+    userfault_.Reset();
+  }
+  return false;
+}
+
 Status DirtyPageTracker::Take(const Vma& area,
-                              std::vector<MemoryRun>& written) const {
+                              std::vector<MemoryRun>& written) {
   if (!IsExact()) {
     return TakeAll(area, written);
   }
@@ -261,9 +277,8 @@ Status DirtyPageTracker::Take(const Vma& area,
     written.insert(written.end(), found.begin(), found.end());
     return {};
   }
-  // Before Linux 6.13, memory moved by mremap keeps stale write-protect bits.
-  // So ignore the result of WriteProtect() and report all populated pages.
-  if (Register(area)) {
+  // Some of it was not tracked, so report all populated pages.
+  if (Register(area) && ClearStaleProtection(area)) {
     (void)WriteProtect(pagemap.get(), area, found);
   }
   return AddContents(pid_, area, written);

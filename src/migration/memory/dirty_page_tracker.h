@@ -61,7 +61,7 @@ class DirtyPageTracker {
   // mapping that are dirty since the last Take() or were never reported, and
   // write-protects them. A page written concurrently is reported by this call,
   // the next, or both. Discarded pages are not reported.
-  Status Take(const Vma& area, std::vector<MemoryRun>& written) const;
+  Status Take(const Vma& area, std::vector<MemoryRun>& written);
 
   struct Pages {
     std::vector<MemoryRun> contents;  // all populated pages
@@ -81,6 +81,7 @@ class DirtyPageTracker {
   DirtyPageTracker(HostPid pid, Method method, UniqueFd userfault = {})
       : pid_(pid), method_(method), userfault_(std::move(userfault)) {}
   [[nodiscard]] bool Register(const Vma& area) const;
+  [[nodiscard]] bool ClearStaleProtection(const Vma& area);
   Status TakeAll(const Vma& area, std::vector<MemoryRun>& written) const;
 
   HostPid pid_;

@@ -96,7 +96,7 @@ Pages InPages(const std::vector<MemoryRun>& runs, const Vma& area) {
   return pages;
 }
 
-Pages Taken(const DirtyPageTracker& tracker, const Vma& area) {
+Pages Taken(DirtyPageTracker& tracker, const Vma& area) {
   std::vector<MemoryRun> written;
   REQUIRE(tracker.Take(area, written));
   return InPages(written, area);
@@ -128,7 +128,7 @@ TEST_CASE("each dirty page is reported once") {
          write(other, 7);
        }});
   {
-    const DirtyPageTracker tracker = child.Track();
+    DirtyPageTracker tracker = child.Track();
     if (!tracker.IsExact()) {
       test::MarkSkipped("this kernel does not tell what a process writes");
       return;
@@ -168,7 +168,7 @@ TEST_CASE("a guard page is not reported as dirty") {
          memory[7 * kPageSize] = std::byte{2};
        }});
   {
-    const DirtyPageTracker tracker = child.Track();
+    DirtyPageTracker tracker = child.Track();
     ScannedPages scanned;
     child.Step();
     const Vma area = child.AreaAt(memory);
@@ -194,7 +194,7 @@ TEST_CASE("without kernel support all pages count as dirty") {
     memory[0] = memory[kPageSize * 9] = {};
   }});
   child.Step();
-  const DirtyPageTracker tracker = child.Track();
+  DirtyPageTracker tracker = child.Track();
   ::unsetenv("SSI_PROBE");
   CHECK(!tracker.IsExact());
   const Vma area = child.AreaAt(memory);

@@ -160,9 +160,13 @@ class Source {
     std::vector<std::byte> page(kPageSize);
     for (const Vma& vma : vmas) {
       for (std::uint64_t at = vma.start; at < vma.end; at += kPageSize) {
-        count +=
-            static_cast<int>(!ReadMemory(pid_, RemoteAddr{at}, page) ||
-                             std::memcmp(page.data(), At(at), kPageSize) != 0);
+        if (!ReadMemory(pid_, RemoteAddr{at}, page) ||
+            std::memcmp(page.data(), At(at), kPageSize) != 0) {
+          UNSCOPED_INFO(fmt::format(
+              "{:#x} of {:#x}-{:#x} has {}, not {}", at, vma.start, vma.end,
+              static_cast<int>(*At(at)), static_cast<int>(page[0])));
+          ++count;
+        }
       }
     }
     return count;
@@ -177,10 +181,15 @@ class Source {
 };
 
 // After the rounds, `signal` must lead to a stop of the child.
-void CheckSentAsJob(Source& source, int rounds, int signal) {
+void CheckSentAsJob(
+    Source& source, int rounds, int signal,
+    const std::function<void()>& between_rounds = [] {}) {
   MemoryReceiver receiver(4 * kArena.size);
   auto received = std::async([&] { return receiver.Receive(*source.in); });
   for (int round = 0; round < rounds; ++round) {
+    if (round > 0) {
+      between_rounds();
+    }
     CHECK(source.sender.SendRound(*source.out));
   }
   CHECK(source.sender.outcome().sent > 0);
@@ -201,6 +210,7 @@ void CheckSentAsJob(Source& source, int rounds, int signal) {
                    {At(kArena.address), kArena.size}));
   ::kill(Raw(target), SIGKILL);
   ::waitpid(Raw(target), nullptr, 0);
+  INFO(source.sender.outcome().Describe());
   CHECK(source.CountDifferences(vmas) == 0);
 }
 
@@ -245,6 +255,23 @@ TEST_CASE("after the last round, all changes and little else are sent") {
   const PreCopyOutcome& outcome = source.sender.outcome();
   CHECK(outcome.sent < kArena.size * 3 / 2);
   CHECK((!HasSoftDirtyBits() || outcome.compared < kArena.size / 2));
+}
+
+// The second move merges the two slots again, which ends the tracking of both.
+void StoreTwiceAfterMoves() {
+  MoveSlot(2, 3);
+  Pause();
+  MoveSlot(1, 2);
+  *SlotAt(2) = *SlotAt(3) = std::byte{98};
+  Pause();
+  *SlotAt(2) = *SlotAt(3) = std::byte{99};
+}
+
+TEST_CASE("memory that mremap has moved is tracked again") {
+  const test::Environment kernel("SSI_PROBE", EachKernel());
+  Source source(StoreTwiceAfterMoves);
+  CheckSentAsJob(source, 3, SIGCONT,
+                 [&source] { source.SignalAndAwaitStop(SIGCONT); });
 }
 
 TEST_CASE("a process that computes with O_DIRECT in use is sent only once") {
