@@ -198,6 +198,7 @@ void JobRecord::RemoveLeftovers() {
 Status JobRecord::Name(std::uint32_t id) {
   Job named = job_;
   named.set_id(id);
+  named.set_named_at(InSeconds(SystemClock().Real()));
   SSI_TRY(Update(std::move(named)));
   Link(id);
   return {};
@@ -259,7 +260,8 @@ void JobRecord::Unmark() const {
 
 // A job that Slurm has accepted whole has no such file.
 Result<Ledger> JobRecord::ReadLedger() const {
-  Ledger newest = NewLedger(Span::SUBMITTED, job_.id(), job_.submitted_at());
+  Ledger newest = NewLedger(Span::SUBMITTED, job_.id(),
+                            std::max(job_.submitted_at(), job_.named_at()));
   Status failure;
   for (const std::string& directory : directories_) {
     tasks::RefreshPath(directory);

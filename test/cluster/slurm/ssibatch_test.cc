@@ -35,5 +35,10 @@ TEST_CASE("a purge takes a job's checkpoints, but not its record", "[sample]") {
   CHECK(RunSsibatchCase("purged") == "passed");
 }
 
+TEST_CASE("a job that Slurm is slow to accept is not taken for cancelled",
+          "[sample]") {
+  CHECK(RunSsibatchCase("slow_controller") == "passed");
+}
+
 }  // namespace
 }  // namespace ssi::test
