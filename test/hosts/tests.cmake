@@ -64,6 +64,9 @@ foreach(runner IN ITEMS run-case in-debian-13)
                         submitted-scripts)
     ssibatch_test(${runner}.${name} ${runner} ${name})
   endforeach()
+  # Their MPI ranks spin, and miss the time limits if they must share the CPUs.
+  set_tests_properties(ssibatch.${runner}.gromacs-chain ssibatch.${runner}.submitted-scripts
+    PROPERTIES PROCESSORS 3)
   foreach(who IN ITEMS admin runner)
     ssibatch_test(${runner}.time-min.${who} ${runner} time-min ${who})
   endforeach()
