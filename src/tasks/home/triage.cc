@@ -33,12 +33,13 @@ bool Triage::HasTime(const DirectTask& task, const std::string& node) const {
          task.progress.Fits(pools.TermsOf(node));
 }
 
-// A retry does not wait long: the other nodes may be busy for days.
+// A retry does not wait long: the other nodes may be busy for days. The lines
+// of a service never end, so it only gives a node with room the time to answer.
 bool Triage::PrefersOtherNode(const DirectTask& task,
                               const std::string& node) const {
-  constexpr Nanos kPatience = std::chrono::minutes(1);
+  const Nanos patience = std::chrono::seconds(options_.port ? 3 : 60);
   return health_.HasFailedOn(task.task.id, node) && task.target != node &&
-         clock_.Monotonic() - task.taken_at < kPatience &&
+         clock_.Monotonic() - task.taken_at < patience &&
          workers_.AnyOpenNode([&](const std::string& other) {
            return task.CanStartOn(other) &&
                   !health_.HasFailedOn(task.task.id, other);

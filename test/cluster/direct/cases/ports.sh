@@ -148,7 +148,7 @@ long_busy_service_is_not_idle() {
 long_tasks_share_a_port() {
   up
   lines 'python3 server.py '{a,b,c}
-  serve --retries 1 -q tasks
+  serve --retries 2 -q tasks
   # Prints how many of N open connections each task has got.
   shares() {
     client "held = [connect('hold') for _ in range($1)]
@@ -160,6 +160,12 @@ busy = {one.recv(99).split()[0] for one in held}
 assert not busy & {rest(connect("who")).split()[0]}'
   client 'rest(connect("exit\n1"))'
   for _ in {1..10}; do who >/dev/null; done
+  eventually prints '^2 a 2 b 2 c$' shares 6
+
+  # The other node is full, so this one must come back where it has failed.
+  local alone
+  alone=$(ssictl ps | awk '/server.py/ {print $NF, $3}' | sort -k2 | uniq -uf1 | cut -d' ' -f1)
+  PORT=$(<"$alone.port") client 'rest(connect("exit\n1"))'
   eventually prints '^2 a 2 b 2 c$' shares 6
 }
 
