@@ -110,18 +110,21 @@ TEST_CASE("a process is moved to and from its files") {
   Spawn output;
   output.out = nodes.Path("out");
   output.err = nodes.Path("err");
-  Job job(nodes.cluster(), {"--on", "n2"}, steps, output);
-  REQUIRE(job.CommandPid() > 0);
   int moves = 0;
-  while (job.front().Runs()) {
-    for (const char* node : {"n1", "n2", "n3", "n2"}) {
-      moves += job.MoveTo(node) ? 1 : 0;
+  // On a busy machine, fewer migrations fit into one run.
+  for (int run = 0; run < 5 && moves <= 20; ++run) {
+    Job job(nodes.cluster(), {"--on", "n2"}, steps, output);
+    REQUIRE(job.CommandPid() > 0);
+    while (job.front().Runs()) {
+      for (const char* node : {"n1", "n2", "n3", "n2"}) {
+        moves += job.MoveTo(node) ? 1 : 0;
+      }
     }
+    const std::string status = Describe(job.front().Wait(0s));
+    CHECK(status + "\n" + ReadAllOf(nodes.Path("out")) +
+              ReadAllOf(nodes.Path("err")) ==
+          native);
   }
-  const std::string status = Describe(job.front().Wait(0s));
-  CHECK(status + "\n" + ReadAllOf(nodes.Path("out")) +
-            ReadAllOf(nodes.Path("err")) ==
-        native);
   CHECK(moves > 20);
 }
 
