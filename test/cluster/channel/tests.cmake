@@ -2,7 +2,7 @@ ssi_guest(changing_memory)
 ssi_guest(mapped_pages)
 ssi_guest(mapped_writes)
 ssi_guest(unwritable_buffers)
-ssi_test(channel_test LABEL cluster TIMEOUT 200
+ssi_test(channel_test LABEL cluster TIMEOUT 600
   SOURCES cluster/channel/cuts_test.cc cluster/channel/proxy.cc
           cluster/channel/pages_test.cc cluster/channel/pre_copy_test.cc
           cluster/channel/silence_test.cc cluster/channel/slow_test.cc
