@@ -118,6 +118,31 @@ bool MayYieldInWait() {
          (!SharedTracer::Exists() || SharedTracer::Current() != nullptr);
 }
 
+// Whether ChildSignalWait is woken in this thread.
+bool ReceivesChildSignals() {
+  sigset_t blocked;
+  ::pthread_sigmask(SIG_BLOCK, nullptr, &blocked);
+  return sigismember(&blocked, SIGCHLD) == 1 && ::gettid() == ::getpid();
+}
+
+// Repeats `poll` until it has a stop. A blocking waitid(2) could last for ever:
+// the exit of a leader is reported only after its other threads have been
+// reaped.
+Result<Stop> PollUntilStop(HostPid pid, const auto& poll) {
+  ChildSignalWait child_signal;
+  for (bool is_zombie = false;;) {
+    SSI_ASSIGN(const std::optional<Stop> stop, poll());
+    if (stop) {
+      return *stop;
+    }
+    if (is_zombie) {
+      return FailErrno(ESRCH, "wait for {}", Raw(pid));
+    }
+    is_zombie = !child_signal.Await() &&
+                StatusField(ReadStatus(pid), "State").starts_with('Z');
+  }
+}
+
 // Larger than every XSAVE area of today (AMX: 11 KiB).
 constexpr std::size_t kMaxExtendedState = 16384;
 
@@ -149,20 +174,8 @@ Status Tracee::SetOptions(unsigned long options) const {
   return Do("SETOPTIONS", PTRACE_SETOPTIONS, pid_, 0, options);
 }
 
-// A blocking wait could last for ever: the exit of a leader is reported only
-// after its other threads have been reaped.
 Result<Stop> Tracee::Peek() const {
-  ChildSignalWait child_signal;
-  for (;;) {
-    SSI_ASSIGN(const auto stop, PeekNow());
-    if (stop) {
-      return *stop;
-    }
-    if (!child_signal.Await() &&
-        StatusField(ReadStatus(pid_), "State").starts_with('Z')) {
-      return FailErrno(ESRCH, "wait for {}", Raw(pid_));
-    }
-  }
+  return PollUntilStop(pid_, [this] { return PeekNow(); });
 }
 
 Result<std::optional<Stop>> Tracee::PeekNow() const {
@@ -214,10 +227,13 @@ Result<Stop> Tracee::Wait() const {
   for (;;) {
     // It may depend on other threads that the shared tracer must resume.
     const SharedTracer* shared = SharedTracer::Current();
-    SSI_ASSIGN(auto stop, (shared != nullptr && shared->TracesWholeJob()) ||
-                                  MayYieldInWait()
-                              ? WaitFor(std::chrono::seconds(1))
-                              : TakeStop(0));
+    const bool serves_others =
+        (shared != nullptr && shared->TracesWholeJob()) || MayYieldInWait();
+    if (!serves_others && ReceivesChildSignals()) {
+      return PollUntilStop(pid_, [this] { return TakeStop(WNOHANG); });
+    }
+    SSI_ASSIGN(auto stop,
+               serves_others ? WaitFor(std::chrono::seconds(1)) : TakeStop(0));
     if (stop) {
       return *stop;
     }

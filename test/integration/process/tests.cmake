@@ -2,6 +2,7 @@ ssi_test(agent_test LABEL integration
   SOURCES integration/process/agent_test.cc
           integration/process/proc_files_test.cc
           integration/process/signal_requeue_test.cc
+          integration/process/tracee_test.cc
   DEPS ssi::process)
 ssi_test(vdso_test LABEL integration
   SOURCES integration/process/vdso_test.cc
