@@ -276,8 +276,10 @@ void FileMapper::ComeHome(std::string_view reason) {
 
 void FileMapper::Map(int fd) {
   has_file_ = table_.IsHere(static_cast<int>(call_.args[Argument()]));
-  if (has_file_ && !MustReportMapping()) {
-    ContinueInKernel();  // no need to record this mapping
+  // A call that was torn while home was asked is restarted: its stop may have
+  // been reported, so that OnThreadTorn() would never follow.
+  if (has_file_ && (!MustReportMapping() || thread_->IsTorn())) {
+    ContinueInKernel();
     return;
   }
   auto status = has_file_ ? Status() : thread_->AddFd(fd, supervisor::kMmapFd);

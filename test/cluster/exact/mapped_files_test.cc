@@ -142,6 +142,32 @@ stage("done"))"))
       .FinishOnN2();
 }
 
+// Before Linux 5.19 a signal ends the wait for a seccomp notification's answer.
+TEST_CASE("a signal during the mmap of a file in a shared directory",
+          "[sample]") {
+  const Environment probe("SSI_PROBE", "-gate_patience,rhel9");
+  const Environment latency("SSI_DELAY", "10000");
+  const TemporaryDirectory shared;
+  const std::string file = shared.path() + "/data";
+  std::ofstream(file) << "contents";
+  const Cluster cluster(2, {"--shared", shared.path()});
+  StagedRun(cluster, Python(R"(
+import ctypes, mmap, signal
+libc = ctypes.CDLL(None)
+libc.mmap.restype = ctypes.c_void_p
+signal.signal(signal.SIGALRM, lambda *_: None)
+stage("ready")
+fd = os.open(sys.argv[1], os.O_RDONLY)
+for delay in range(1, 40, 3):
+    os.pread(fd, 1, 0)
+    signal.setitimer(signal.ITIMER_REAL, delay / 1000)
+    at = libc.mmap(None, 8, mmap.PROT_READ, mmap.MAP_PRIVATE, fd, None)
+    assert ctypes.string_at(at, 8) == b"contents"
+stage("done"))",
+                            file))
+      .StayOnN2();
+}
+
 TEST_CASE("a job ends though home runs out of descriptors", "[sample]") {
   const Cluster cluster;
   const TemporaryDirectory directory;
