@@ -18,7 +18,6 @@
 
 #include <spdlog/spdlog.h>
 
-#include "base/fault.h"
 #include "base/fd_reserve.h"
 #include "deputy/calls/lifecycle_jobs.h"
 #include "deputy/deputy.h"
@@ -115,7 +114,6 @@ Status Deputy::BeginThread(HomeThread& by, const wire::LifeRequest& request) {
   };
   by.life = NewTaskJob({flags, 0}, by.signals, std::move(made));
   by.executor.Submit(*by.life);
-  (void)fault::Hit("home.new_thread");
   return {};
 }
 
@@ -173,7 +171,6 @@ Status Deputy::BeginProcess(HomeThread& by, const wire::LifeRequest& request) {
   by.life = NewTaskJob({wanted.flags(), wanted.exit_signal()}, by.signals,
                        std::move(made));
   by.executor.Submit(*by.life);
-  (void)fault::Hit("home.cloning");
   return {};
 }
 

@@ -17,6 +17,8 @@ class AgentJob {
   // Writes syscalls and their data to the window and returns their number. If
   // that is 0, Finished() is called at once.
   virtual std::size_t Prepare(AgentWindow& window) = 0;
+  // Called as soon as the agent has been handed the syscalls.
+  virtual void Posted() {}
   // Called with the results in the window. May submit other jobs and may
   // destroy this one.
   virtual void Finished(AgentWindow& window) = 0;

@@ -40,6 +40,7 @@ void Executor::StartNext() {
       continue;
     }
     window_.Post(count);
+    current_->Posted();
     if (window_.WaitDone(kQuickCall)) {
       Complete();
     } else {

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/fault.h"
 #include "process/kernel.h"
 #include "process/tracing/tracee.h"
 
@@ -70,6 +71,11 @@ class NewTask final : public AgentJob {
     calls[2] = SetMask(at + offsetof(Data, masks) + offsetof(Masks, before));
     running_in_ = &window;
     return 3;
+  }
+
+  void Posted() override {
+    const bool is_thread = (call_.flags & CLONE_THREAD) != 0;
+    (void)fault::Hit(is_thread ? "home.new_thread" : "home.cloning");
   }
 
   void Finished(AgentWindow& window) override {
