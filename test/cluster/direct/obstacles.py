@@ -15,7 +15,7 @@ from pathlib import Path
 
 libc = ctypes.CDLL(None, use_errno=True)
 libc.shmat.restype = ctypes.c_void_p
-gates = Path.home() / ".cache"
+gates = Path.home() / "__pycache__"
 
 
 def listener():

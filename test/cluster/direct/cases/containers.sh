@@ -42,22 +42,22 @@ END
 
 long_rollback_through_binds() {
   up
-  mkdir data "$HOME/.cache"
+  mkdir data "$HOME/__pycache__"
   ln -s /data/rows data/link
   start --checkpoint saved apptainer exec --home "$HOME" -B data:/data --pwd /data box.sif bash -c '
-    echo 1 >rows; (cd ~/.cache; hold a)
+    echo 1 >rows; (cd ~/__pycache__; hold a)
     echo 2 >>/data/rows; echo 3 >>link; echo 4 >>../../data/rows; ln rows new; echo 5 >>/tmp/own
-    (cd ~/.cache; hold b); cat /tmp/own >>/dev/stdout'
-  eventually test -s "$HOME/.cache/a.runs"
+    (cd ~/__pycache__; hold b); cat /tmp/own >>/dev/stdout'
+  eventually test -s "$HOME/__pycache__/a.runs"
   ssictl checkpoint "$JOB" >/dev/null
-  touch "$HOME/.cache/a.go"
-  eventually test -s "$HOME/.cache/b.runs"
+  touch "$HOME/__pycache__/a.go"
+  eventually test -s "$HOME/__pycache__/b.runs"
   mv box.sif away.sif
-  pgrep squashfuse | grep -xFf <(tree_of "$(ssid_of "$(<"$HOME/.cache/b.runs")")") | xargs kill -KILL
+  pgrep squashfuse | grep -xFf <(tree_of "$(ssid_of "$(<"$HOME/__pycache__/b.runs")")") | xargs kill -KILL
   eventually grep 'box.sif, in which it runs, is gone' err
   mv away.sif box.sif
-  touch "$HOME/.cache/go"
+  touch "$HOME/__pycache__/go"
   ends 0
-  same "$(joined data/rows out), $(wc -l <"$HOME/.cache/a.runs")" "1 2 3 4 5, 1"
+  same "$(joined data/rows out), $(wc -l <"$HOME/__pycache__/a.runs")" "1 2 3 4 5, 1"
   lacks err '^ln'
 }

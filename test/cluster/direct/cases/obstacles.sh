@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2016,SC2086
 # What CRIU cannot save by itself (../obstacles.py), in jobs and in tasks.
-# The gates are in a cache directory, which no rollback touches.
-GATES=$HOME/.cache
+# The gates are in __pycache__, which no rollback touches.
+GATES=$HOME/__pycache__
 mkdir "$GATES" job
 cp "$TESTS/obstacles.py" job
 

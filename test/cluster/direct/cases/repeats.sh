@@ -1,11 +1,11 @@
 # shellcheck shell=bash disable=SC2016
 # No task repeats its work in silence: not after an early crash, a purge or an obstacle.
 #
-# The starts are counted in a cache directory, which no rollback touches.
-mkdir "$HOME/.cache"
-readonly APPENDS='uname -n >>~/.cache/starts; echo row >>rows; hold a; echo late >>rows'
+# The starts are counted in __pycache__, which no rollback touches.
+mkdir "$HOME/__pycache__"
+readonly APPENDS='uname -n >>~/__pycache__/starts; echo row >>rows; hold a; echo late >>rows'
 
-real_starts() { wc -l <"$HOME/.cache/starts"; }
+real_starts() { wc -l <"$HOME/__pycache__/starts"; }
 
 sample_crash_before_the_first_checkpoint() {
   GRACE=5 up

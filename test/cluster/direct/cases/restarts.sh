@@ -2,20 +2,20 @@
 # One table of changed surroundings, for a job and for a task. Each change
 # strikes the saved program and is put right, and no work is repeated.
 #
-# The gates are in a cache directory, which no rollback touches.
+# The gates are in __pycache__, which no rollback touches.
 
 prepare() {
-  rm -rf "$HOME/.cache"/{starts,?.*} saved
-  mkdir -p "$HOME/.cache" job/mount
+  rm -rf "$HOME/__pycache__"/{starts,?.*} saved
+  mkdir -p "$HOME/__pycache__" job/mount
   rm -f job/mount/rows job/.tasks.journal
-  sed "s|\"\.\./|\"$HOME/.cache/|" "$TESTS/saved_program.py" >job/program.py
+  sed "s|\"\.\./|\"$HOME/__pycache__/|" "$TESTS/saved_program.py" >job/program.py
   cp "$(PATH=$PATH:/sbin ldconfig -p | awk '/libz.so.1 .*x86-64/ { print $NF; exit }')" job/library.so
   [[ -e job/input ]] || seq 3000000 >job/input
   echo 'python3 program.py' >job/tasks
 }
 
-open_gate() { touch "$HOME/.cache/$1.go"; }
-await_gate() { eventually test -s "$HOME/.cache/$1.reached"; }
+open_gate() { touch "$HOME/__pycache__/$1.go"; }
+await_gate() { eventually test -s "$HOME/__pycache__/$1.reached"; }
 in_job() { spawn env -C job "$@" >>out 2>err; }
 store() { if [[ $MODE == job ]]; then echo saved; else echo saved/*/saved/1; fi; }
 manifests() { cksum "$(store)"/[0-9]*/manifest; }
@@ -31,7 +31,7 @@ save_twice() {
   fi
   await_gate a
   # With a client from outside, the listener must keep its port.
-  eventually ssictl checkpoint "$JOB" 9<>"/dev/tcp/127.0.0.1/$(<"$HOME/.cache/a.reached")"
+  eventually ssictl checkpoint "$JOB" 9<>"/dev/tcp/127.0.0.1/$(<"$HOME/__pycache__/a.reached")"
   open_gate a
   await_gate b
   if [[ $MODE == stopped ]]; then
@@ -98,7 +98,7 @@ strike_mount() {
 
 strike_port() {
   local port
-  port=$(<"$HOME/.cache/b.reached")
+  port=$(<"$HOME/__pycache__/b.reached")
   spawn python3 -c "import socket, time
 server = socket.create_server(('127.0.0.1', $port)); print(flush=True); time.sleep(600)" >taken
   local holder=$JOB
@@ -139,7 +139,7 @@ check_changes() {
     resume
     ends 0
     cat out job/mount/rows | diff native -
-    same "$(<"$HOME/.cache/starts")" start
+    same "$(<"$HOME/__pycache__/starts")" start
   done
 }
 
