@@ -25,9 +25,8 @@ constexpr auto kAdvice = std::to_array<AdviceRow>({
     {Remedy::kAcceptFiles, "; --as-is continues with the files as they are", "",
      ""},
     {Remedy::kRollBackKnown,
-     "; --rollback undoes the changes that are known, --as-is continues with "
-     "all",
-     "", ""},
+     "; --rollback --as-is undoes the changes that are known, and goes on", "",
+     ""},
     {Remedy::kRollBackOthers,
      ", or use --rollback --as-is to roll back all but these", "", ""},
     {Remedy::kRecreateFile, ": use --rollback, or create it", ": create it",

@@ -17,6 +17,7 @@ ssi_library(job COLD
           save/obstacle_watch.cc save/save_turn.cc save/task_saves.cc
           placement/placer.cc placement/process_probe.cc
           placement/process_tracker.cc placement/slot_client.cc
+          save/effect_saves.cc
   DEPS ssi::deputy ssi::deputy_calls ssi::stand_in ssi::base ssi::checkpoint
        ssi::process ssi::proto ssi::fs_shared ssi::supervisor ssi::migration
        ssi::balancer ssi::tracer ssi::undo ssi_static)

@@ -29,6 +29,7 @@ struct TaskOptions {
   std::string criu;                        // path of the executable
   std::array<std::string, 3> stream_keys;  // as in SettledStreams
   std::vector<int> fds;                    // stay open
+  std::vector<std::string> logs;           // of a submitted job
   pid_t command = -1;  // already running; -1: it is restored
   bool is_checkpoint_due = false;
   // `command` has stopped itself before its exec. Without JobOptions::undo_log,

@@ -152,6 +152,7 @@ void HomeSupervisor::OnLost(pid_t pid, const std::string& loss) {
 }
 
 void HomeSupervisor::OnMainEnded(int wait_status) {
+  wait_status = lost_ ? wait_status : space_.CheckResults(wait_status);
   job_.main_status = wait_status;
   space_.OnEnded(wait_status == 0 && !lost_);
   ReportStats();

@@ -25,6 +25,7 @@ enum class RelayQuery : std::uint8_t {
   kWriteOutput,    // to a pipe
   kFilterAppend,   // to a file; the answer is a FilteredAppend, or ""
   kAppend,         // likewise, but the relay writes as much as it can
+  kIdCall,         // on a file; see supervisor/tracer/id_proxy.h
 };
 // Any other answer means no.
 inline constexpr std::string_view kRelayYes = "y";

@@ -55,13 +55,13 @@ function(ssibatch_test name runner case)
     LABELS long TIMEOUT 1500 SKIP_RETURN_CODE 77
     ENVIRONMENT SSI_BUILD=${PROJECT_BINARY_DIR})
 endfunction()
-foreach(name IN ITEMS driver failing-saves headers kept-work site-scratch snakemake workflow-tools)
+foreach(name IN ITEMS failing-saves headers kept-work site-scratch snakemake workflow-tools)
   ssibatch_test(${name} run-case ${name})
 endforeach()
 # On this system's Slurm, and on that of Debian 13.
 foreach(runner IN ITEMS run-case in-debian-13)
-  foreach(name IN ITEMS gromacs-chain limits out-of-memory pool-limits random-faults stories
-                        submitted-scripts)
+  foreach(name IN ITEMS gromacs-chain limits out-of-memory outside-effects pool-limits
+                        random-faults stories submitted-scripts)
     ssibatch_test(${runner}.${name} ${runner} ${name})
   endforeach()
   # Their MPI ranks spin, and miss the time limits if they must share the CPUs.

@@ -6,6 +6,7 @@
 
 #include "base/wording.h"
 #include "checkpoint/files/working_directory.h"
+#include "checkpoint/undo/log/displaced_files.h"
 #include "fs/shared/file_stat.h"
 #include "fs/shared/same_file.h"
 
@@ -90,13 +91,11 @@ Planned<void> UndoPlan::Prepare() {
   const undo::Plan& plan = rollback_->plan();
   std::ranges::transform(plan.warnings, std::back_inserter(notices_), LineOf);
   notices_ = FirstFiles(std::move(notices_));
-  if (plan.history->unobserved().empty()) {
-    SSI_TRY(CheckProblems(
-        plan.conflicts, "a rollback would undo the changes of other programs",
-        "Move these files away if those changes do not matter"));
-  } else {
-    SSI_TRY(CheckUnobserved());
-  }
+  SSI_TRY(CheckSubmissions());
+  SSI_TRY(CheckUnobserved());
+  SSI_TRY(CheckProblems(
+      plan.conflicts, "a rollback would undo the changes of other programs",
+      "Move these files away if those changes do not matter"));
   return CheckLosses();
 }
 
@@ -118,20 +117,40 @@ Planned<void> UndoPlan::CheckUnusable(const Error& error) {
   return {};
 }
 
+Planned<void> UndoPlan::CheckSubmissions() {
+  const auto& commands = rollback_->plan().history->submissions();
+  if (commands.empty()) {
+    return {};
+  }
+  const std::string problem = fmt::format(
+      "the {} has submitted jobs since its checkpoint, and would submit them "
+      "again:{}",
+      JobWord(), ListFiles({commands.begin(), commands.end()}));
+  if (!AcceptsChanges(request_.changed)) {
+    return RefuseRestart(RestartVerdict::kDamaged,
+                         "{}\nIf that does no harm, or once you have cancelled "
+                         "them, --as-is lets it",
+                         problem);
+  }
+  notices_.push_back(problem);
+  return {};
+}
+
 // What looks like another program's change may then be the job's own.
 Planned<void> UndoPlan::CheckUnobserved() {
   const undo::Plan& plan = rollback_->plan();
+  if (plan.history->unobserved().empty()) {
+    return {};
+  }
   const std::string problem =
       fmt::format("the undo log is incomplete: {}",
                   fmt::join(plan.history->unobserved(), "; "));
-  if (request_.changed == ChangedFiles::kRefuse ||
-      request_.changed == ChangedFiles::kRollBackExactly) {
+  if (!AcceptsChanges(request_.changed)) {
     return RefuseRestart(RestartVerdict::kDamaged,
                          "{}\nThe {}'s files may not match the checkpoint{}",
                          problem, JobWord(), AdviceFor(Remedy::kRollBackKnown));
   }
   notices_.push_back(problem + "; only the other changes are rolled back");
-  AcceptProblems(plan.conflicts);
   const checkpoint::Manifest& manifest = request_.manifest;
   const auto unexplained = UnexplainedChanges(
       manifest, request_.store, [&](const std::string& path) {
@@ -139,7 +158,9 @@ Planned<void> UndoPlan::CheckUnobserved() {
           return std::ranges::any_of(
               entries, [&path](const auto& one) { return one.path() == path; });
         };
-        return Restores(path) || accepted_.contains(path) ||
+        return Restores(path) ||
+               std::ranges::contains(plan.conflicts, path,
+                                     &undo::Finding::path) ||
                lists(manifest.streams()) ||
                (lists(manifest.files()) && !Overrides(path));
       });
@@ -271,7 +292,7 @@ std::vector<std::string> UndoPlan::ChangesNeedingConsent() const {
 
 bool UndoPlan::UndoesAll() const {
   return Undoes() && accepted_.empty() && rollback_->plan().warnings.empty() &&
-         rollback_->plan().shared.empty();
+         rollback_->plan().shared.empty() && rollback_->displaced().empty();
 }
 
 bool UndoPlan::Restores(const std::string& path) const {
@@ -296,6 +317,8 @@ bool UndoPlan::Overrides(const std::string& path) const {
 Status UndoPlan::Execute(checkpoint::RollbackBackup& backup) {
   constexpr int kMaxAttempts = 5;
   for (int attempt = 1; Undoes(); ++attempt) {
+    SSI_TRY(undo::DisplacedFiles(request_.store)
+                .Add(rollback_->displaced(), request_.manifest.undo_segment()));
     Status done = rollback_->Execute(backup);
     if (done || done.error().code != ErrorCode::kRetry ||
         attempt == kMaxAttempts) {

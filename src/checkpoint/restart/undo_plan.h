@@ -62,6 +62,7 @@ class UndoPlan {
 
   Planned<void> Prepare();
   Planned<void> CheckUnusable(const Error& error);
+  Planned<void> CheckSubmissions();
   Planned<void> CheckUnobserved();
   Planned<void> CheckLosses();
   Status CheckProblems(const std::vector<undo::Finding>& problems,

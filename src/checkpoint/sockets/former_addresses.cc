@@ -164,6 +164,22 @@ std::optional<TcpAddress> FormerAddresses::Redirect(
   return is_former_port ? std::nullopt : std::optional(address);
 }
 
+bool FormerAddresses::LeavesJob(const TcpAddress& address) const {
+  const auto target = Redirect(address);
+  if (!target) {
+    return false;
+  }
+  if (!IsOwnHost(*target) && !ReadLocalHosts().contains(target->host)) {
+    return true;
+  }
+  const auto listens = [&target](const TcpLine& line) {
+    return line.state == TCP_LISTEN && line.own.port == target->port;
+  };
+  // A client may try before the job's own server is up.
+  return std::ranges::any_of(ReadTcp(HostPid{::getpid()}), listens) &&
+         std::ranges::none_of(ReadListenersOfJob(), listens);
+}
+
 // Starts the connection. A blocking call then runs: it finds the socket
 // connecting, ignores its own address, and waits (__inet_stream_connect).
 std::optional<std::int64_t> FormerAddresses::Connect(

@@ -32,6 +32,8 @@ class FormerAddresses {
   // the job listens there and it would reach the new owner of a former port.
   [[nodiscard]] std::optional<TcpAddress> Redirect(
       const TcpAddress& address) const;
+  // Whether a connection to `address` may reach a program outside of the job.
+  [[nodiscard]] bool LeavesJob(const TcpAddress& address) const;
   // Call before a connect or bind of the job. Returns its result, or nullopt if
   // it is to run.
   [[nodiscard]] std::optional<std::int64_t> BeforeCall(

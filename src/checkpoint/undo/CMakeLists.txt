@@ -9,5 +9,7 @@ ssi_library(undo
           record/tracked_files.cc rollback/execute.cc rollback/history.cc
           rollback/ownership.cc rollback/plan.cc rollback/read_history.cc
           rollback/restore_file.cc rollback/rollback.cc rollback/saved_state.cc
-          rollback/survey.cc
+          rollback/survey.cc log/displaced_files.cc record/connection_kind.cc
+          record/outside_effects.cc rollback/known_outside.cc rollback/put_back.cc
+          ../files/permissions.cc
   DEPS ssi::base ssi::tracer ssi::checkpoint ssi::fs_shared PkgConfig::libxxhash)

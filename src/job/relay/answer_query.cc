@@ -14,6 +14,7 @@
 #include "process/procfs/file_credentials.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/status_text.h"
+#include "supervisor/tracer/id_proxy.h"
 
 namespace ssi {
 
@@ -111,6 +112,12 @@ std::string AnswerTo(const ReceivedQuery& query, HostPid front,
     case RelayQuery::kFilterAppend:
     case RelayQuery::kAppend:
       return AnswerAppend(query, outputs);
+    case RelayQuery::kIdCall:
+      return DecodeIdCall(text)
+          .transform([fd](const IdCall& call) {
+            return EncodeIdCall(AnswerIdCall(call, fd));
+          })
+          .value_or("");
     case RelayQuery::kWriteOutput:
       if (auto* output = FindFileOutput(outputs, NameOfPipe(fd))) {
         output->Append(text);

@@ -92,8 +92,14 @@ JobCheckpoints::JobCheckpoints(Loop& loop, const Clock& clock, Plan plan,
 }
 
 void JobCheckpoints::WaitForNext() {
+  next_due_at_ = clock_.Monotonic() + interval_;
+  WaitUntilDue();
+}
+
+void JobCheckpoints::WaitUntilDue() {
   if (interval_ > Nanos(0)) {
-    timer_.Start(interval_, [this] { Take(nullptr); });
+    timer_.Start(std::max(next_due_at_ - clock_.Monotonic(), Nanos(0)),
+                 [this] { Take(nullptr); });
   }
 }
 
@@ -127,8 +133,10 @@ void JobCheckpoints::Take(OnTaken taken, Ending ending) {
     WaitForNext();
     return;
   }
-  is_requested_ =
-      (busy() && is_requested_) || (taken && ending == Ending::kResume);
+  const Occasion occasion = taken && ending == Ending::kResume
+                                ? Occasion::kRequest
+                                : Occasion::kRoutine;
+  occasion_ = busy() ? std::max(occasion_, occasion) : occasion;
   asked_.push_back(std::move(taken));
   if (asked_.size() > 1) {
     return;
@@ -136,6 +144,14 @@ void JobCheckpoints::Take(OnTaken taken, Ending ending) {
   timer_.Stop();
   early_timer_.Stop();
   ending_ = ending;
+  Attempt();
+}
+
+void JobCheckpoints::Try(OnTaken taken) {
+  occasion_ = Occasion::kTry;
+  asked_.push_back(std::move(taken));
+  timer_.Stop();
+  ending_ = Ending::kResume;
   Attempt();
 }
 
@@ -154,7 +170,7 @@ void JobCheckpoints::ResumeJob() {
 }
 
 Status JobCheckpoints::CheckNotDying() const {
-  return !is_requested_ && plan_.may_be_dying()
+  return occasion_ != Occasion::kRequest && plan_.may_be_dying()
              ? Fail(ErrorCode::kRetry, "its processes have got SIGTERM")
              : Status();
 }
@@ -259,8 +275,9 @@ Status JobCheckpoints::Prepare() {
 // only seems to await an answer would stop the job each time.
 void JobCheckpoints::AwaitAnswers() const {
   constexpr std::chrono::seconds kLimit{8};  // Slurm's notice is 30 s
-  const bool is_wanted =
-      plan_.task != nullptr ? plan_.task->is_urgent() : is_requested_;
+  const bool is_wanted = plan_.task != nullptr
+                             ? plan_.task->is_urgent()
+                             : occasion_ == Occasion::kRequest;
   if (!plan_.about.settings().reconnects() ||
       (!is_wanted && ending_ != Ending::kStop)) {
     return;
@@ -430,6 +447,11 @@ void JobCheckpoints::End(const Status& status) {
   }
   if (plan_.task != nullptr) {
     plan_.task->EndTurn();
+  }
+  if (!status && occasion_ == Occasion::kTry) {
+    WaitUntilDue();
+    Answer(std::unexpected(status.error()));
+    return;
   }
   if (plan_.task != nullptr && plan_.task->ShouldRetry(status)) {
     timer_.Start(TaskSaves::kRetryPause, [this] { Attempt(); });

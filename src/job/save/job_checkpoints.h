@@ -93,6 +93,9 @@ class JobCheckpoints {
   // If a checkpoint is already in progress, `taken` gets its result.
   // It is null for a periodic one, which a job writes at a lower priority.
   void Take(OnTaken taken, Ending ending = Ending::kResume);
+  // Like a periodic one, but only `taken` learns of a failure. Requires
+  // !busy().
+  void Try(OnTaken taken);
   // Revokes Ending::kStop, during or after that checkpoint.
   void Thaw();
   // Advances the next periodic checkpoint, less so each time.
@@ -114,6 +117,8 @@ class JobCheckpoints {
   [[nodiscard]] const std::string& failure() const { return failure_; }
 
  private:
+  // Who wants the current checkpoint, in rising order.
+  enum class Occasion : std::uint8_t { kTry, kRoutine, kRequest };
   // For how long the job stays frozen after its dump.
   enum class Freeze : std::uint8_t { kOver, kUntilWritten, kUntilKilled };
 
@@ -122,6 +127,7 @@ class JobCheckpoints {
                  std::function<void()> made);
 
   void WaitForNext();
+  void WaitUntilDue();
   void AdaptInterval();
   void Attempt();
   void Work(std::function<Status()> work, std::function<void()> then);
@@ -156,7 +162,8 @@ class JobCheckpoints {
   std::optional<checkpoint::BegunCheckpoint> begun_;
   std::optional<checkpoint::TakenCheckpoint> copied_;
   Ending ending_ = Ending::kResume;
-  bool is_requested_ = false;  // the current checkpoint, by the user
+  Occasion occasion_ = Occasion::kRoutine;
+  Nanos next_due_at_{};  // the next periodic checkpoint
   Freeze freeze_ = Freeze::kOver;
   Nanos dumped_at_{};
   Nanos interval_;

@@ -2,6 +2,8 @@
 
 #include <unistd.h>
 
+#include <fstream>
+
 #include <spdlog/spdlog.h>
 
 #include "base/file_system_types.h"
@@ -10,6 +12,7 @@
 #include "checkpoint/processes/stopped_job.h"
 #include "checkpoint/store/checkpoint_zero.h"
 #include "checkpoint/undo/record/recorder.h"
+#include "checkpoint/undo/rollback/put_back.h"
 #include "job/whole/departure_checks.h"
 #include "supervisor/tracer/signal_shield.h"
 
@@ -32,24 +35,25 @@ std::vector<std::string> LocalDisks() {
 }  // namespace
 
 JobUndoLog::JobUndoLog(Loop& loop, std::string store,
-                       checkpoint::Manifest about, HostPid root,
-                       std::function<void()> on_gap)
+                       checkpoint::Manifest about,
+                       std::vector<std::string> logs, HostPid root, Hooks hooks)
     : loop_(loop),
       store_(std::move(store)),
       about_(std::move(about)),
+      logs_(std::move(logs)),
       root_(root),
-      on_gap_(std::move(on_gap)) {}
+      hooks_(std::move(hooks)) {}
 
 JobUndoLog::~JobUndoLog() = default;
 
 void JobUndoLog::MakeRecorder(const checkpoint::UndoState& state) {
   if (!recorder_) {
     recorder_ = std::make_unique<undo::Recorder>(
-        loop_,
-        undo::Recorder::Options{
-            store_, about_.working_directory(), about_.temporary_directory(),
-            about_.settings().save_limit(), state,
-            std::bind_front(&JobUndoLog::OnGap, this), about_.task()});
+        loop_, undo::Recorder::Options{
+                   store_, about_.working_directory(),
+                   about_.temporary_directory(), about_.settings().save_limit(),
+                   state, std::bind_front(&JobUndoLog::OnGap, this),
+                   hooks_.on_save_needed, about_.task(), logs_});
   }
 }
 
@@ -153,6 +157,18 @@ void JobUndoLog::Seal() {
   }
 }
 
+Status JobUndoLog::PutBackDisplaced() {
+  if (!is_recording_) {
+    return {};
+  }
+  Status checked = undo::PutBackMissing(store_, recorder_->displaced());
+  if (!checked && !logs_.empty()) {
+    std::ofstream(logs_.back(), std::ios::app)
+        << "ssibatch: " << checked.error().message << '\n';
+  }
+  return checked;
+}
+
 std::optional<std::int64_t> JobUndoLog::Write(
     int fd, std::optional<std::uint64_t> offset,
     std::span<const std::byte> data) {
@@ -181,7 +197,7 @@ void JobUndoLog::OnGap(const std::string& reason) {
         "rolled back in full until its next checkpoint{}",
         reason, about_.settings().every() == 0 ? " (ssictl checkpoint)" : "");
   }
-  loop_.Post(on_gap_);
+  loop_.Post(hooks_.on_gap);
 }
 
 }  // namespace ssi

@@ -10,6 +10,7 @@
 
 #include "base/loop.h"
 #include "checkpoint/checkpoint.h"
+#include "checkpoint/undo/log/save_need.h"
 #include "fs/home/change_recorder.h"
 
 namespace ssi {
@@ -23,10 +24,16 @@ class Recorder;
 // Threads: event loop thread only.
 class JobUndoLog final : public ChangeRecorder {
  public:
-  // `about` has the job's directories and settings. `on_gap` is called once for
-  // each checkpoint that can no longer be rolled back to.
+  struct Hooks {
+    // Once for each checkpoint that can no longer be rolled back to.
+    std::function<void()> on_gap;
+    std::function<void(undo::SaveNeed)> on_save_needed;
+  };
+
+  // `about` has the job's directories and settings. Only a submitted job has
+  // `logs`.
   JobUndoLog(Loop& loop, std::string store, checkpoint::Manifest about,
-             HostPid root, std::function<void()> on_gap);
+             std::vector<std::string> logs, HostPid root, Hooks hooks);
   ~JobUndoLog() override;
   JobUndoLog(const JobUndoLog&) = delete;
   JobUndoLog& operator=(const JobUndoLog&) = delete;
@@ -57,6 +64,10 @@ class JobUndoLog final : public ChangeRecorder {
   // Call once no process of the job is left.
   void Seal();
 
+  // Call when CMD has ended by itself. Fails if it has not repeated work that a
+  // rollback took back; see checkpoint/undo/rollback/put_back.h.
+  Status PutBackDisplaced();
+
   // Call if an earlier generation of the job has left a checkpoint.
   void OnEarlierCheckpoint() { has_earlier_checkpoint_ = true; }
 
@@ -80,8 +91,9 @@ class JobUndoLog final : public ChangeRecorder {
   Loop& loop_;
   std::string store_;
   checkpoint::Manifest about_;
+  std::vector<std::string> logs_;
   HostPid root_;
-  std::function<void()> on_gap_;
+  Hooks hooks_;
   std::shared_ptr<SignalShield> shield_;
   std::unique_ptr<undo::Recorder> recorder_;
   std::string last_warning_;

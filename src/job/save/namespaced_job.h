@@ -12,6 +12,7 @@
 #include "checkpoint/streams/saved_streams.h"
 #include "job/job.h"
 #include "job/job_members.h"
+#include "job/save/effect_saves.h"
 #include "job/save/job_checkpoints.h"
 #include "job/save/job_quiescer.h"
 #include "job/save/job_undo_log.h"
@@ -37,6 +38,9 @@ class NamespacedJob {
   // `on_resumed` is called whenever the job resumes after being stopped.
   Status Begin(std::function<bool()> release_held,
                std::function<void()> on_resumed);
+  // Returns the wait status that counts, which is a failure if the job has
+  // skipped work after a rollback.
+  int CheckResults(int wait_status);
   void OnEnded(bool well);
   // Refuses all further dumps, from which a restart would end as if
   // nothing had been lost.
@@ -108,7 +112,8 @@ class NamespacedJob {
   std::unique_ptr<JobQuiescer> quiescer_;
   std::unique_ptr<TaskSaves> task_;  // only for a direct task
   std::unique_ptr<JobCheckpoints> checkpoints_;
-  std::unique_ptr<Termination> termination_;  // not for a direct task
+  std::unique_ptr<EffectSaves> effect_saves_;  // unless --every is 0
+  std::unique_ptr<Termination> termination_;   // not for a direct task
   std::unique_ptr<JobDeparture> departure_;
   struct Replicas {
     bool under_way = false;

@@ -1,10 +1,13 @@
 // NamespacedJob: setup and checkpoints.
+#include <sys/wait.h>
+
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
 
 #include <spdlog/spdlog.h>
 
+#include "base/exit_status.h"
 #include "base/files.h"
 #include "checkpoint/criu/find_criu.h"
 #include "checkpoint/sockets/former_addresses.h"
@@ -58,13 +61,21 @@ void NamespacedJob::BeginUndoLog() {
       job_.options.shield != Shield::kAlways) {
     return;
   }
-  undo_log_ = std::make_unique<JobUndoLog>(job_.loop,
-                                           job_.options.checkpoints.directory,
-                                           About(), HostPid{job_.main}, [this] {
-                                             if (checkpoints_) {
-                                               checkpoints_->TakeSoon();
-                                             }
-                                           });
+  JobUndoLog::Hooks hooks;
+  hooks.on_gap = [this] {
+    if (checkpoints_) {
+      checkpoints_->TakeSoon();
+    }
+  };
+  hooks.on_save_needed = [this](undo::SaveNeed need) {
+    if (effect_saves_) {
+      effect_saves_->OnNeed(need);
+    }
+  };
+  undo_log_ = std::make_unique<JobUndoLog>(
+      job_.loop, job_.options.checkpoints.directory, About(),
+      job_.options.task ? job_.options.task->logs : std::vector<std::string>(),
+      HostPid{job_.main}, std::move(hooks));
   Status shielded = job_.options.shield == Shield::kNo
                         ? Status()
                         : undo_log_->InstallShield();
@@ -187,6 +198,9 @@ Status NamespacedJob::BeginCheckpoints(const std::string& criu,
           {reinterpret_cast<const char*>(&made.cost), sizeof made.cost});
     }
     job_.front->Tell(FrontMessage::Kind::kSaved, static_cast<int>(made.number));
+    if (effect_saves_) {
+      effect_saves_->OnSaved();
+    }
     ReplicateCheckpoint();
   };
   SSI_ASSIGN(checkpoints_,
@@ -194,6 +208,10 @@ Status NamespacedJob::BeginCheckpoints(const std::string& criu,
                                    *quiescer_, on_made));
   if (LastCheckpoint() > 0) {
     undo_log_->OnEarlierCheckpoint();
+  }
+  if (settings.every() > 0) {
+    effect_saves_ =
+        std::make_unique<EffectSaves>(job_.loop, job_.clock, *checkpoints_);
   }
   if (task_) {
     task_->Begin(*checkpoints_);
@@ -241,6 +259,21 @@ void NamespacedJob::ReplicateCheckpoint() {
       });
 }
 
+// A job that a signal has ended may yet go on from its checkpoint.
+int NamespacedJob::CheckResults(int wait_status) {
+  constexpr int kBySignal = 128;
+  if (!undo_log_ || !WIFEXITED(wait_status) ||
+      WEXITSTATUS(wait_status) > kBySignal || IsTerminating()) {
+    return wait_status;
+  }
+  const Status complete = undo_log_->PutBackDisplaced();
+  if (!complete) {
+    spdlog::error("{}", complete.error().message);
+  }
+  return complete || wait_status != 0 ? wait_status
+                                      : W_EXITCODE(kOwnFailure, 0);
+}
+
 // Replicas are deleted only on success: a killed job may need a restart,
 // because its machine may be shutting down.
 void NamespacedJob::OnEnded(bool well) {
@@ -261,6 +294,7 @@ void NamespacedJob::OnEnded(bool well) {
     task_->OnCommandExited();
   }
   termination_.reset();
+  effect_saves_.reset();
   checkpoints_.reset();
   if (departure_) {
     departure_->Abort("the job has ended");

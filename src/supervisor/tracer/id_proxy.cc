@@ -16,28 +16,19 @@ namespace ssi {
 namespace {
 
 Status SendIdCall(int socket, const IdCall& call, int file) {
-  std::string bytes(reinterpret_cast<const char*>(&call.head),
-                    sizeof call.head);
-  bytes += call.data;
+  const std::string bytes = EncodeIdCall(call);
   return SendWithFds(socket, std::as_bytes(std::span(bytes)),
                      std::span(&file, file < 0 ? 0 : 1));
 }
 
 Result<IdCall> ReceiveIdCall(int socket, UniqueFd& file) {
-  IdCall call;
   SSI_ASSIGN(auto message,
-             ReceiveWithFds(socket, sizeof call.head + XATTR_SIZE_MAX));
-  if (message.data.size() < sizeof call.head) {
-    return Fail(ErrorCode::kGone, "the peer is gone");
-  }
-  std::memcpy(&call.head, message.data.data(), sizeof call.head);
-  call.data.assign(
-      reinterpret_cast<const char*>(message.data.data()) + sizeof call.head,
-      message.data.size() - sizeof call.head);
+             ReceiveWithFds(socket, sizeof(IdCall::Head) + XATTR_SIZE_MAX));
   if (!message.fds.empty()) {
     file = std::move(message.fds.front());
   }
-  return call;
+  return DecodeIdCall({reinterpret_cast<const char*>(message.data.data()),
+                       message.data.size()});
 }
 
 // Returns the size of the reply's data, or a negative number with errno set.
@@ -73,6 +64,29 @@ ssize_t PerformIdCall(IdCall& call, int file) {
 
 }  // namespace
 
+std::string EncodeIdCall(const IdCall& call) {
+  return std::string(reinterpret_cast<const char*>(&call.head),
+                     sizeof call.head) +
+         call.data;
+}
+
+Result<IdCall> DecodeIdCall(std::string_view bytes) {
+  IdCall call;
+  if (bytes.size() < sizeof call.head) {
+    return Fail(ErrorCode::kGone, "the peer is gone");
+  }
+  std::memcpy(&call.head, bytes.data(), sizeof call.head);
+  call.data = bytes.substr(sizeof call.head);
+  return call;
+}
+
+IdCall AnswerIdCall(IdCall call, int file) {
+  const ssize_t size = PerformIdCall(call, file);
+  call.head.error = size < 0 ? errno : 0;
+  call.data.resize(static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
+  return call;
+}
+
 Result<IdCall> CallIdProxy(int socket, const IdCall& call, int file) {
   SSI_TRY(SendIdCall(socket, call, file));
   UniqueFd unused;
@@ -82,9 +96,7 @@ Result<IdCall> CallIdProxy(int socket, const IdCall& call, int file) {
 Status ServeIdCall(int socket) {
   UniqueFd file;
   SSI_ASSIGN(IdCall call, ReceiveIdCall(socket, file));
-  const ssize_t size = PerformIdCall(call, file.get());
-  call.head.error = size < 0 ? errno : 0;
-  call.data.resize(static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
+  call = AnswerIdCall(std::move(call), file.get());
   file.Reset();  // first, or NFS would silly-rename a file that is removed next
   return SendIdCall(socket, call, -1);
 }

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "base/result.h"
 
@@ -35,6 +36,14 @@ struct IdCall {
 
 inline constexpr const char* kAccessAcl = "system.posix_acl_access";
 inline constexpr const char* kDefaultAcl = "system.posix_acl_default";
+
+// What a user namespace shows for the ids that it does not map.
+inline constexpr unsigned kOverflowId = 65534;
+
+std::string EncodeIdCall(const IdCall& call);
+Result<IdCall> DecodeIdCall(std::string_view bytes);
+// Makes the call in this process, and returns the reply.
+IdCall AnswerIdCall(IdCall call, int file);
 
 // `file` may be open with O_PATH. It is -1 for kGetGroups.
 Result<IdCall> CallIdProxy(int socket, const IdCall& call, int file);

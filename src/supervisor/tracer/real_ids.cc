@@ -11,14 +11,12 @@
 #include "base/unique_fd.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/threads.h"
-#include "supervisor/tracer/id_proxy.h"
+#include "process/relay_queries.h"
 #include "supervisor/tracer/trapped_calls.h"
 
 namespace ssi {
 
 namespace {
-
-constexpr unsigned kOverflowId = 65534;
 
 constexpr std::array kOwnerTools = {
     "bzip2",   "chgrp",   "chown", "cp", "getfacl", "groups", "gzip",
@@ -166,6 +164,19 @@ class FinishedCall {
 
 void UseIdProxy(int socket) {
   IdProxySocket() = socket;
+}
+
+Result<IdCall> CallWithRealIds(const IdCall& call, int file) {
+  SSI_ASSIGN(IdCall reply,
+             IdProxySocket() >= 0 ? CallIdProxy(IdProxySocket(), call, file)
+             : HasRelay()
+                 ? AskRelay(RelayQuery::kIdCall, EncodeIdCall(call), file)
+                       .and_then(DecodeIdCall)
+                 : Result<IdCall>(AnswerIdCall(call, file)));
+  if (reply.head.error != 0) {
+    return FailErrno(reply.head.error, "read or set a file's group or ACL");
+  }
+  return reply;
 }
 
 bool ReadsRealIds(HostPid process) {

@@ -10,11 +10,16 @@
 #include <cstdint>
 
 #include "process/tracing/tracee.h"
+#include "supervisor/tracer/id_proxy.h"
 
 namespace ssi {
 
 // Until this is called, the predicates below return false.
 void UseIdProxy(int socket);
+
+// Has the task host or the job's relay make the call, or else makes it here.
+// Fails if the call does.
+Result<IdCall> CallWithRealIds(const IdCall& call, int file);
 
 // Whether the process needs the filter of BuildIdFilter().
 bool ReadsRealIds(HostPid process);

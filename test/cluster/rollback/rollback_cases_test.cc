@@ -23,13 +23,30 @@ void CheckCases(const std::string& group, const std::string& pattern = "") {
       pattern};
   const std::string end = Describe(Child(spawn).Wait(std::chrono::minutes(4)));
   if (end == "exit 77") {
-    SkipTest("needs /dev/fuse and python3-fusepy");
+    SkipTest("needs /dev/fuse, python3-fusepy, setfacl or a second group");
   }
   CHECK(end == "exit 0");
 }
 
 TEST_CASE("a rollback undoes the job's own changes", "[sample]") {
   CheckCases("own_files");
+}
+
+TEST_CASE("a rollback repeats no submission, and loses no reported file",
+          "[sample]") {
+  CheckCases("outside_effects", "submission|new, |rows, server|no_|second");
+}
+
+TEST_CASE("a rollback takes back nothing that the outside has seen") {
+  CheckCases("outside_effects");
+}
+
+TEST_CASE("a rollback restores ACLs", "[sample]") {
+  CheckCases("permissions", "(sed|directory).*ACL");
+}
+
+TEST_CASE("a rollback restores groups and ACLs after any change") {
+  CheckCases("permissions");
 }
 
 TEST_CASE("outputs, pipes and sockets are written without traps", "[sample]") {

@@ -13,17 +13,17 @@ import subprocess
 import processes
 from processes import Failure
 
-# The markers are in a cache, so that no rollback touches them.
+# The markers are in __pycache__, which no rollback touches.
 SHELL_PRELUDE = """set -e
 stop() {
-  : >"$XDG_CACHE_HOME/at$1"
-  until [ -e "$XDG_CACHE_HOME/go$1" ]; do sleep 0.02; done
+  : >"$MARKERS/at$1"
+  until [ -e "$MARKERS/go$1" ]; do sleep 0.02; done
 }
 """
 PYTHON_PRELUDE = """import os, time
 def stop(n):
-    open(f"{os.environ['XDG_CACHE_HOME']}/at{n}", "w").close()
-    while not os.path.exists(f"{os.environ['XDG_CACHE_HOME']}/go{n}"):
+    open(f"{os.environ['MARKERS']}/at{n}", "w").close()
+    while not os.path.exists(f"{os.environ['MARKERS']}/go{n}"):
         time.sleep(0.02)
 """
 CASES = []  # (group, name, function, argument)
@@ -75,11 +75,12 @@ class Job(contextlib.ExitStack):
         self.root, self.kills_all = root, kills_all
         self.remote_daemon = remote_daemon
         self.files, self.saved = root / "files", root / "saved"
-        self.work, self.cache = self.files / "work", root / "cache"
-        for directory in (self.files, self.cache, root / "tmp"):
+        self.work, self.markers = self.files / "work", root / "__pycache__"
+        for directory in (self.files, self.markers, root / "tmp"):
             directory.mkdir(parents=True)
         self.environment = dict(os.environ, HOME=str(root), TMPDIR=f"{root}/tmp",
-                                XDG_CACHE_HOME=str(self.cache))
+                                MARKERS=str(self.markers),
+                                XDG_CACHE_HOME=f"{root}/cache")
         self.script = self.setup = ""
         self.shared_stdout = None
         (root / "said").touch()
@@ -122,11 +123,11 @@ class Job(contextlib.ExitStack):
 
     def allow(self, stop=10):
         for passed in range(stop):
-            (self.cache / f"go{passed}").touch()
+            (self.markers / f"go{passed}").touch()
 
     def run_to(self, stop):
         self.allow(stop)
-        processes.eventually(lambda: (self.cache / f"at{stop}").exists()
+        processes.eventually(lambda: (self.markers / f"at{stop}").exists()
                              or self.process.poll() is not None, f"stop {stop}")
         check_equal(self.process.poll(), None)
 
@@ -141,7 +142,7 @@ class Job(contextlib.ExitStack):
         processes.kill(self.process, self.kills_all)
         processes.await_unlocked(self.saved)
         self.wait()
-        for marker in self.cache.glob("[ag][to][0-9]"):
+        for marker in self.markers.glob("[ag][to][0-9]"):
             marker.unlink()
 
     def wait(self):

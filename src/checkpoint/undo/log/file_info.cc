@@ -68,6 +68,22 @@ void AddDigest(const std::string& path, FileInfo& info) {
   }
 }
 
+void AddXattrs(const Xattrs& xattrs, StoredXattrs& stored) {
+  for (const auto& [name, value] : xattrs) {
+    Record::Xattr& xattr = *stored.Add();
+    xattr.set_name(name);
+    xattr.set_value(value);
+  }
+}
+
+Xattrs XattrsIn(const StoredXattrs& stored) {
+  Xattrs xattrs;
+  for (const Record::Xattr& xattr : stored) {
+    xattrs[xattr.name()] = xattr.value();
+  }
+  return xattrs;
+}
+
 // Device numbers differ between machines.
 bool IsSameInode(const FileInfo& one, const FileInfo& other) {
   return one.inode() == other.inode() &&

@@ -22,6 +22,10 @@ Result<FileInfo> ReadCachedInfo(const std::string& path);
 // Lets HasVersion() notice changes within one tick of the file system's clock.
 void AddDigest(const std::string& path, FileInfo& info);
 
+using StoredXattrs = google::protobuf::RepeatedPtrField<Record::Xattr>;
+void AddXattrs(const Xattrs& xattrs, StoredXattrs& stored);
+Xattrs XattrsIn(const StoredXattrs& stored);
+
 bool IsSameInode(const FileInfo& one, const FileInfo& other);
 // Whether the file at `path`, described by `now`, is unchanged since `version`.
 bool HasVersion(const std::string& path, FileInfo now, const FileInfo& version);

@@ -3,6 +3,7 @@
 //   ssi-undo/7/log    segment 7 (record_file.h, checkpoint/undo.proto)
 //   ssi-undo/7/12     saved contents that are not in `log`
 //   ssi-undo/newest   the number of the last segment that counts
+//   ssi-undo/displaced  see displaced_files.h
 //
 // A segment begins at each checkpoint, restore and rollback. A restart undoes
 // the segment of its checkpoint and all later ones.

@@ -204,6 +204,14 @@ Handling BeforeAppend(Recording& recording, const AccessedFile& accessed,
   reduce_version();
   recording.contents.AddChecksums(file.old, accessed.access);
   recording.files.MarkActive(accessed.file);
+  if (recording.displaced.AwaitsLines(file.path)) {
+    recording.displaced.OnAppend(file.path,
+                                 ReadWritten(write, {0, write.length}));
+  }
+  recording.effects.OnWrite(accessed.file);
+  if (!file.is_stream) {
+    recording.effects.OnFinished(file.path);
+  }
   if (const auto kept = recording.repeats.Filter(file, write)) {
     const auto end = kept->rest.empty()
                          ? Result<std::uint64_t>(kept->end)

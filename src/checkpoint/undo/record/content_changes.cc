@@ -55,6 +55,8 @@ Handling Overwrite(Recording& recording, const AccessedFile& accessed,
   recording.contents.AddChecksums(file->old, access);
   recording.files.BeginWriting(file, FilePhase::kWriting);
   recording.repeats.Drop(*file);
+  recording.displaced.OnMade(file->path);
+  recording.effects.OnWrite(file);
   ++file->calls_running;
   file->last_call = MonotonicCoarse();
   return Handling::Follow([accessed](Handling::CallResult result) {

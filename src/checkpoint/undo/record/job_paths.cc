@@ -5,6 +5,7 @@
 #include <sys/statfs.h>
 
 #include <filesystem>
+#include <functional>
 
 #include <climits>
 
@@ -92,34 +93,68 @@ Result<Place> CheckInContainer(HostPid thread, const FileName& name,
               "a process changes {} under another root directory", name.path);
 }
 
-}  // namespace
+// Resolves the paths, and drops those that contain `working_directory`.
+std::vector<std::string> ResolveApartFrom(
+    const std::string& working_directory,
+    const std::vector<std::string>& paths) {
+  std::vector<std::string> resolved;
+  for (const std::string& path : paths) {
+    std::error_code error;
+    std::string real = std::filesystem::weakly_canonical(path, error);
+    if (real.starts_with('/') && !IsInOrBelow(working_directory, real)) {
+      resolved.push_back(std::move(real));
+    }
+  }
+  return resolved;
+}
 
-JobPaths::JobPaths(std::vector<std::string> excluded,
-                   const std::string& working_directory,
-                   checkpoint::TaskState task)
-    : task_(std::move(task)), root_(RootAt("/")) {
+std::vector<std::string> UsersCaches() {
+  std::vector<std::string> caches;
   // On clusters, XDG_CACHE_HOME often names a general scratch directory.
   if (const auto cache = CacheDir();
       cache &&
       std::filesystem::path(*cache).parent_path().filename().string().contains(
           "cache")) {
-    excluded.push_back(DirectoryOf(*cache));
+    caches.push_back(DirectoryOf(*cache));
   }
   if (const auto home = HomeDir()) {
-    excluded.insert(excluded.end(), {*home + "/.cache", *home + "/.ccache"});
+    caches.insert(caches.end(), {*home + "/.cache", *home + "/.ccache"});
+  }
+  return caches;
+}
+
+}  // namespace
+
+JobPaths::JobPaths(std::vector<std::string> excluded,
+                   const std::string& working_directory,
+                   checkpoint::TaskState task,
+                   const std::vector<std::string>& logs)
+    : caches_(ResolveApartFrom(working_directory, UsersCaches())),
+      logs_(ResolveApartFrom(working_directory, logs)),
+      task_(std::move(task)),
+      root_(RootAt("/")) {
+  if (const auto cache = CacheDir()) {
+    excluded.push_back(*cache);
   }
   // The jobs that it has submitted go on, and need their records.
   for (const std::string& state : AllStateDirs()) {
     excluded.push_back(state + kSubmittedJobs);
   }
   excluded.insert(excluded.end(), {"/proc", "/sys", "/dev/pts", "/dev/mqueue"});
-  for (const std::string& path : excluded) {
-    std::error_code error;
-    std::string real = std::filesystem::weakly_canonical(path, error);
-    if (real.starts_with('/') && !IsInOrBelow(working_directory, real)) {
-      excluded_.push_back(std::move(real));
-    }
-  }
+  excluded_ = ResolveApartFrom(working_directory, excluded);
+}
+
+bool JobPaths::IsLog(const std::string& path) const {
+  return std::ranges::contains(logs_, path);
+}
+
+bool JobPaths::IsInCache(const std::string& path) const {
+  return std::ranges::any_of(caches_, std::bind_front(IsInOrBelow, path));
+}
+
+void JobPaths::Describe(SegmentStart& start) const {
+  start.mutable_logs()->Assign(logs_.begin(), logs_.end());
+  start.mutable_caches()->Assign(caches_.begin(), caches_.end());
 }
 
 Place JobPaths::At(const std::string& path) const {

@@ -21,11 +21,16 @@ struct Place {
 
 class JobPaths {
  public:
-  // Everything is covered except `excluded`, the kernel's file systems, and
-  // caches that do not contain `working_directory`. Nor are the private files
-  // of a `task`.
+  // Everything is covered except `excluded`, the kernel's file systems, ssi's
+  // own files, and the private files of a `task`.
   JobPaths(std::vector<std::string> excluded,
-           const std::string& working_directory, checkpoint::TaskState task);
+           const std::string& working_directory, checkpoint::TaskState task,
+           const std::vector<std::string>& logs);
+
+  // No later step depends on these, and many jobs share them.
+  [[nodiscard]] bool IsLog(const std::string& path) const;
+  [[nodiscard]] bool IsInCache(const std::string& path) const;
+  void Describe(SegmentStart& start) const;
 
   // Fails if the thread can reach a file that this process cannot name.
   [[nodiscard]] Result<Place> Resolve(HostPid thread,
@@ -39,6 +44,8 @@ class JobPaths {
   [[nodiscard]] Place OfProcLink(const std::string& link) const;
 
   std::vector<std::string> excluded_;
+  std::vector<std::string> caches_;
+  std::vector<std::string> logs_;
   checkpoint::TaskState task_;
   std::pair<std::uint64_t, std::uint64_t> root_;  // mount id and inode
 };

@@ -52,6 +52,7 @@ void NameCall::Create(const Slot& slot, std::uint64_t flags) {
   record.set_flags(flags);
   Add(std::move(record));
   RequireForEntry(slot);
+  recording_.displaced.OnMade(slot.place.path);
 }
 
 void NameCall::Link(const Slot& source, const Slot& slot) {
@@ -59,6 +60,8 @@ void NameCall::Link(const Slot& source, const Slot& slot) {
     return;
   }
   RequireForEntry(slot);
+  recording_.displaced.OnMade(slot.place.path);
+  recording_.effects.OnFinished(slot.place.path);
   if (const FilePtr file = recording_.files.Track(source.place, *source.info)) {
     Add(MakeRecord(Record::LINK, file->id, slot.place.path));
     return;
@@ -125,6 +128,8 @@ void NameCall::Rename(const Slot& source, const Slot& slot, bool is_exchange) {
   Record record = MakeRecord(is_exchange ? Record::EXCHANGE : Record::RENAME,
                              file->id, source.place.path);
   record.set_new_path(slot.place.path);
+  recording_.displaced.OnRenamed(source.place.path, slot.place.path);
+  recording_.effects.OnFinished(slot.place.path);
   Add(std::move(record));
   if (file->is_new && S_ISREG(source.info->mode())) {
     RequireForEntry(slot);

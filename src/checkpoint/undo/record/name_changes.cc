@@ -66,6 +66,7 @@ class OpenCall {
         return false;
       }
       recording_.repeats.Drop(*file_);
+      recording_.displaced.OnMade(file_->path);
       recording_.files.BeginWriting(file_, TrackedFile::Phase::kWriting);
       ++file_->calls_running;
     }

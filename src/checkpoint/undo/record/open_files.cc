@@ -4,9 +4,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <sstream>
-
-#include "checkpoint/files/own_logs.h"
 #include "checkpoint/undo/log/file_info.h"
 #include "checkpoint/undo/record/content_changes.h"
 #include "process/memory/vmas.h"
@@ -36,26 +33,11 @@ FilePtr TrackOpenFile(Recording& recording, const Place& place,
   return file;
 }
 
-bool IsOwnLog(HostPid process, const FileInfo& file) {
-  const std::string name =
-      fmt::format("{}{}=", '\0', checkpoint::kOwnLogsVariable);
-  const std::string variables =
-      '\0' + ReadProc(process, "environ").value_or("");
-  const auto at = variables.find(name);
-  std::istringstream paths(
-      at == std::string::npos ? "" : &variables[at + name.size()]);
-  for (std::string path; std::getline(paths, path);) {
-    if (KeyOf(ReadCachedInfo(path).value_or(FileInfo())) == KeyOf(file)) {
-      return true;
-    }
-  }
-  return false;
-}
-
-// Whether writes to `fd` destroy nothing, and nobody else is expected to write.
-// Until this segment is committed, the previous one must explain them.
+// Whether writes to `fd` destroy nothing, and nobody else can write without
+// being overwritten. Until this segment is committed, the previous one must
+// explain them.
 bool IsOwnOutput(const Recording& recording, const Recording* previous,
-                 const TrackedFile& file, HostPid process, const FdInfo& fd) {
+                 const TrackedFile& file, const FdInfo& fd) {
   const FilePtr before =
       previous != nullptr ? previous->files.Find(file.info) : nullptr;
   if (file.phase != TrackedFile::Phase::kSettled || file.is_stream ||
@@ -64,9 +46,8 @@ bool IsOwnOutput(const Recording& recording, const Recording* previous,
       (previous != nullptr && (!before || !before->IsUntrapped()))) {
     return false;
   }
-  return (fd.flags & O_APPEND) != 0
-             ? IsOwnLog(process, file.info)
-             : std::cmp_greater_equal(fd.position, file.info.size());
+  return (fd.flags & O_APPEND) == 0 &&
+         std::cmp_greater_equal(fd.position, file.info.size());
 }
 
 Status RecordMappings(Recording& recording, HostPid process,
@@ -125,7 +106,7 @@ Result<WatchedFds> RecordOpenFiles(Recording& recording,
     if (file->is_stream) {
       recording.log.Add(MakeRecord(Record::STREAM, file->id));
     }
-    if (IsOwnOutput(recording, previous, *file, process, info)) {
+    if (IsOwnOutput(recording, previous, *file, info)) {
       recording.files.MakeExtensible(file);
     }
     watched.Add(OnOpened(recording, file, {process, fd},

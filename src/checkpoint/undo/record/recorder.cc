@@ -1,5 +1,6 @@
 #include "checkpoint/undo/record/recorder.h"
 
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "checkpoint/sockets/former_addresses.h"
@@ -25,9 +26,11 @@ constexpr Nanos kTick = std::chrono::milliseconds(500);
 Recorder::Recorder(Loop& loop, Options options)
     : options_(std::move(options)),
       paths_({options_.store + "/ssi-undo", options_.temporary_directory},
-             options_.working_directory, options_.task),
+             options_.working_directory, options_.task, options_.logs),
       note_(options_.store),
       repeats_(options_.state),
+      effects_(loop, paths_, options_.on_save_needed),
+      displaced_(options_.store),
       closes_(loop,
               [this] {
                 SettleClosed(/*polls=*/false);
@@ -40,13 +43,15 @@ Result<unsigned> Recorder::BeginSegment(std::span<const HostPid> processes,
                                         const checkpoint::Manifest& manifest,
                                         const std::string& directory) {
   SettleTrapped();
+  SSI_TRY(displaced_.Store());
   const Segments segments(options_.store);
   SegmentStart start;
   start.set_state(repeats_.State().SerializeAsString());
+  paths_.Describe(start);
   SSI_ASSIGN(auto created, segments.Create(std::move(start)));
   auto next = std::make_unique<Recording>(
       SegmentWriter(segments, std::move(created), options_.on_gap, note_),
-      options_.save_limit, paths_, closes_, repeats_);
+      options_.save_limit, paths_, closes_, repeats_, effects_, displaced_);
   closes_.Clear();
   for (const HostPid pid : processes) {
     if (HasExited(pid)) {
@@ -66,6 +71,8 @@ Result<unsigned> Recorder::BeginSegment(std::span<const HostPid> processes,
     shield->OnAttached(processes);
   }
   followed_.clear();
+  effects_.OnSegment(next->log, manifest);
+  displaced_.OnSegment(next->log.segment().number);
   previous_ = std::exchange(recording_, std::move(next));
   return recording_->log.segment().number;
 }
@@ -86,6 +93,7 @@ checkpoint::UndoState Recorder::PrepareToLeave() {
   if (recording_) {
     recording_->log.Sync();
   }
+  (void)displaced_.Store();  // or the job's end names more files than needed
   return repeats_.State();
 }
 
@@ -108,7 +116,7 @@ std::set<std::string> Recorder::TakeWrittenPaths() {
   auto paths =
       recording_ ? recording_->files.LocalPaths() : std::set<std::string>();
   std::erase_if(paths, [this](const std::string& path) {
-    return !paths_.At(path).is_covered;
+    return !paths_.At(path).is_covered || paths_.IsInCache(path);
   });
   return paths;
 }
@@ -235,6 +243,12 @@ WatchedFds Recorder::After(HostPid thread, std::optional<std::int64_t> result) {
 
 Recorder::Verdict Recorder::BeforeSocketCall(HostPid thread, std::uint64_t nr,
                                              const CallArgs& args) {
+  if (recording_ && nr == SYS_connect &&
+      effects_.BeforeConnect(recording_->log, thread, args)) {
+    // The files that it is about to report must be known as closed.
+    SettleClosed(/*polls=*/true);
+    Write();
+  }
   const auto result =
       checkpoint::FormerAddresses::OfJob().BeforeCall(thread, nr, args);
   return result ? Verdict{Verdict::Action::kSkip, *result} : Verdict();
@@ -249,6 +263,9 @@ void Recorder::OnUnobservable(const std::string& reason) {
 void Recorder::SettleClosed(bool polls) {
   for (const FilePtr& file : closes_.TakeClosed(polls)) {
     recording_->files.Settle(*file, file->path, Record::CLOSED);
+    if (file->is_new || file->settled_at != 0) {
+      effects_.OnFinished(file->path);
+    }
   }
 }
 

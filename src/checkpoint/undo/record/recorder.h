@@ -27,7 +27,9 @@ class Recorder final : public FileChangeObserver {
     std::uint64_t save_limit = 0;     // for each segment
     checkpoint::UndoState state;
     SegmentWriter::OnGap on_gap;
+    std::function<void(SaveNeed)> on_save_needed;
     checkpoint::TaskState task{};
+    std::vector<std::string> logs{};  // of a submitted job
   };
   Recorder(Loop& loop, Options options);
 
@@ -50,6 +52,7 @@ class Recorder final : public FileChangeObserver {
   // The paths on local disks that a task may have written in this segment, or
   // while it was traced before the first.
   std::set<std::string> TakeWrittenPaths();
+  [[nodiscard]] DisplacedFiles& displaced() { return displaced_; }
   [[nodiscard]] CallTracer& tracer() { return tracer_; }
 
   // For guests; see fs/home/change_recorder.h.
@@ -82,6 +85,8 @@ class Recorder final : public FileChangeObserver {
   JobPaths paths_;
   ChangeNoteKeeper note_;
   PendingRepeats repeats_;
+  OutsideEffects effects_;
+  DisplacedFiles displaced_;
   CloseWatcher closes_;
   std::unique_ptr<Recording> recording_;
   std::unique_ptr<Recording> previous_;  // until it is synced

@@ -2,7 +2,9 @@
 #ifndef SSI_CHECKPOINT_UNDO_RECORD_RECORDING_H_
 #define SSI_CHECKPOINT_UNDO_RECORD_RECORDING_H_
 
+#include "checkpoint/undo/log/displaced_files.h"
 #include "checkpoint/undo/record/close_watcher.h"
+#include "checkpoint/undo/record/outside_effects.h"
 #include "checkpoint/undo/record/pending_repeats.h"
 
 namespace ssi::undo {
@@ -10,13 +12,16 @@ namespace ssi::undo {
 struct Recording {
   Recording(SegmentWriter writer, std::uint64_t save_limit,
             const JobPaths& job_paths, CloseWatcher& close_watcher,
-            PendingRepeats& pending_repeats)
+            PendingRepeats& pending_repeats, OutsideEffects& outside_effects,
+            DisplacedFiles& displaced_files)
       : log(std::move(writer)),
         files(log),
         contents(log, save_limit),
         paths(job_paths),
         closes(close_watcher),
-        repeats(pending_repeats) {}
+        repeats(pending_repeats),
+        effects(outside_effects),
+        displaced(displaced_files) {}
 
   // Returns an uncovered place if that fails, which leaves the log incomplete.
   Place Resolve(HostPid thread, const FileName& name) {
@@ -37,6 +42,8 @@ struct Recording {
   const JobPaths& paths;
   CloseWatcher& closes;
   PendingRepeats& repeats;
+  OutsideEffects& effects;
+  DisplacedFiles& displaced;
   std::uint64_t last_call = 0;
 };
 

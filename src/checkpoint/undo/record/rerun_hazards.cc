@@ -44,6 +44,9 @@ std::optional<RerunHazards::Hazard> RerunHazards::Of(const Record& record) {
   if (record.kind() == Record::UNOBSERVED) {
     return Hazard{kLasting, "not all of its changes to files are known"};
   }
+  if (record.kind() == Record::SUBMITTED) {
+    return Hazard{kLasting, "it has submitted a job"};
+  }
   if (record.kind() == Record::CREATE) {
     files_.try_emplace(record.file(), File{record.path()});
   } else if (record.kind() == Record::FOUND) {

@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 
 #include "checkpoint/files/client_caches.h"
+#include "checkpoint/files/permissions.h"
 #include "checkpoint/undo/log/file_info.h"
 #include "fs/shared/same_file.h"
 
@@ -72,8 +73,12 @@ FilePtr TrackedFiles::Track(const Place& place, const FileInfo& info) {
       (file && file->path == place.path && info.links() == 1)) {
     return file;
   }
+  Record found = MakeRecord(Record::FOUND, 0, place.path);
   if (!file) {
     file = Add(NextId(), place.path, info);
+    file->info.set_group(checkpoint::RealGroupOf(place.access, info.group()));
+    AddXattrs(checkpoint::ReadRealXattrs(place.access),
+              *found.mutable_xattrs());
     if (S_ISREG(info.mode())) {
       file->old.size = info.size();
       file->version = file->info = VersionOf(*file, place.access, file->info);
@@ -81,7 +86,8 @@ FilePtr TrackedFiles::Track(const Place& place, const FileInfo& info) {
   }
   file->path = place.path;
   file->info.set_links(info.links());
-  AddWithInfo(MakeRecord(Record::FOUND, file->id, place.path), file->info);
+  found.set_file(file->id);
+  AddWithInfo(std::move(found), file->info);
   return file;
 }
 
@@ -229,13 +235,14 @@ void TrackedFiles::SaveAttribute(TrackedFile& file, Record::Kind kind,
     return;
   }
   Record record = MakeRecord(kind, file.id);
-  for (const auto& [name, value] :
-       kind == Record::XATTRS ? ReadXattrs(access) : Xattrs()) {
-    Record::Xattr& xattr = *record.add_xattrs();
-    xattr.set_name(name);
-    xattr.set_value(value);
+  if (kind == Record::XATTRS) {
+    AddXattrs(checkpoint::ReadRealXattrs(access), *record.mutable_xattrs());
   }
-  AddWithInfo(std::move(record), ReadCachedInfo(access).value_or(file.info));
+  FileInfo info = ReadCachedInfo(access).value_or(file.info);
+  if (kind == Record::MODE) {
+    info.set_group(checkpoint::RealGroupOf(access, info.group()));
+  }
+  AddWithInfo(std::move(record), info);
   if (voids_version) {
     file.version->clear_modified_at();
   }

@@ -286,6 +286,9 @@ class Execution {
       if (action == kRecreate || action == kRewrite) {
         kinds.insert(Record::MODE);
       }
+      if (action == kRecreate) {
+        kinds.insert(Record::XATTRS);
+      }
       if (plan_.shared.contains(path)) {
         kinds.erase(Record::TIME);
       }

@@ -6,6 +6,8 @@
 #include <cstring>
 #include <filesystem>
 
+#include "fs/shared/same_file.h"
+
 namespace ssi::undo {
 
 namespace {
@@ -132,8 +134,8 @@ void OnAttribute(Node& node, const Record& record) {
     node.info.set_owner(record.info().owner());
     node.info.set_group(record.info().group());
   }
-  for (const Record::Xattr& xattr : record.xattrs()) {
-    node.xattrs[xattr.name()] = xattr.value();
+  if (record.kind() == Record::XATTRS) {
+    node.xattrs = XattrsIn(record.xattrs());
   }
 }
 
@@ -152,7 +154,13 @@ History::History() {
 
 Epoch& History::BeginEpoch(Epoch epoch) {
   files_.clear();
+  logs_.insert_range(epoch.segment.start.logs());
+  caches_.insert_range(epoch.segment.start.caches());
   return epochs_.emplace_back(std::move(epoch));
+}
+
+bool History::IsInCache(const std::string& path) const {
+  return std::ranges::any_of(caches_, std::bind_front(IsInOrBelow, path));
 }
 
 Node& History::AddNode(Node::Origin origin) {
@@ -227,6 +235,7 @@ void History::OnFound(const Record& record) {
     node->origin = std::max(node->origin, Node::Origin::kFound);
     if (node->inodes.empty()) {
       node->contents.append_base = info.size();
+      node->xattrs = XattrsIn(record.xattrs());
     }
     if (S_ISREG(info.mode())) {
       OnFoundAgain(*node, info);
@@ -282,6 +291,12 @@ Status History::Apply(const Record& record, std::uint64_t position,
       break;
     case Record::UNOBSERVED:
       unobserved_.insert(record.data());
+      return {};
+    case Record::CONNECTED:
+      has_connected_ = true;
+      return {};
+    case Record::SUBMITTED:
+      submissions_.insert(record.data());
       return {};
     case Record::SUCCEEDED:
       return {};

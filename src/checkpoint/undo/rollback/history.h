@@ -134,6 +134,15 @@ class History {
   [[nodiscard]] const std::set<std::string>& unobserved() const {
     return unobserved_;
   }
+  // The job's outside effects: connections, and the commands of submissions.
+  [[nodiscard]] bool has_connected() const { return has_connected_; }
+  [[nodiscard]] const std::set<std::string>& submissions() const {
+    return submissions_;
+  }
+  [[nodiscard]] bool IsLog(const std::string& path) const {
+    return logs_.contains(path);
+  }
+  [[nodiscard]] bool IsInCache(const std::string& path) const;
 
  private:
   Node& AddNode(Node::Origin origin);
@@ -152,6 +161,10 @@ class History {
   std::deque<Node> nodes_;
   std::deque<Entry> entries_;
   std::set<std::string> unobserved_;
+  bool has_connected_ = false;
+  std::set<std::string> submissions_;
+  std::set<std::string> logs_;
+  std::set<std::string> caches_;
   std::map<std::uint64_t, Node*> files_;  // of the current epoch
   std::map<std::pair<std::uint64_t, std::uint64_t>, Node*> by_inode_;
 };

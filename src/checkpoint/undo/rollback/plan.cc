@@ -61,6 +61,7 @@ class Planner {
     LeaveDatabasesWhole();
     while (LeaveBlocked()) {
     }
+    AcceptContestedCaches();
     for (const Sighting& now : plan_.survey.all()) {
       if (now.node != nullptr && plan_.ActionOf(*now.node) == kDiscard &&
           now.entry->original == nullptr) {
@@ -160,8 +161,10 @@ class Planner {
           around_.streams.contains(path)))) {
       return kLeave;
     }
-    if (node.contents.has_foreign_changes) {
-      return Refuse(plan_.conflicts, node, kByOthers);
+    // Their version is gone too, so only the log's copy matters.
+    if (node.contents.has_foreign_changes && !node.HasAllContents()) {
+      return Refuse(plan_.losses, node,
+                    "is gone, and the undo log has no copy of it");
     }
     const std::string why =
         S_ISREG(node.info.mode()) ? WhyUnrestorable(node, /*has_remains=*/false)
@@ -169,6 +172,12 @@ class Planner {
                                                          : "";
     if (!why.empty()) {
       return Refuse(plan_.losses, node, why);
+    }
+    if (!checkpoint::CanRestorePermissions(
+            PermissionsOf(node),
+            checkpoint::ExistingPartOf(DirectoryOf(path)))) {
+      return Refuse(plan_.losses, node,
+                    "would come back without its group or its ACL");
     }
     if (node.links > 0 && node.info.links() > 1) {
       plan_.warnings.push_back(
@@ -294,7 +303,7 @@ class Planner {
   void CheckEntry(const Entry& entry) {
     const Sighting* now = plan_.survey.At(entry);
     const Node* node = now != nullptr ? now->node : nullptr;
-    if (entry.use == Entry::Use::kContested) {
+    if (entry.use == Entry::Use::kContested && now != nullptr) {
       plan_.conflicts.push_back(
           {OriginalPath(entry), "was replaced by another program too"});
       for (const Node* named : entry.nodes) {
@@ -379,6 +388,24 @@ class Planner {
       }
     }
     return has_changed;
+  }
+
+  // Programs expect others to replace and evict the entries of a cache.
+  void AcceptContestedCaches() {
+    const auto accept = [this](const Finding& finding) {
+      const bool is_in_cache = plan_.history->IsInCache(finding.path);
+      if (is_in_cache) {
+        plan_.shared.insert(finding.path);
+      }
+      return is_in_cache;
+    };
+    std::erase_if(plan_.conflicts, accept);
+    std::erase_if(plan_.losses, [&accept](const Finding& loss) {
+      return !ReadInfo(loss.path) && accept(loss);
+    });
+    std::erase_if(plan_.warnings, [this](const Finding& warning) {
+      return plan_.history->IsInCache(warning.path);
+    });
   }
 
   void Describe(const Node& node) {

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "checkpoint/files/copy_file.h"
 #include "checkpoint/undo/log/file_io.h"
+#include "supervisor/tracer/id_proxy.h"
 
 namespace ssi::undo {
 
@@ -80,6 +81,13 @@ Status FinishContents(const Node& node, const UniqueFd& file,
   return RestoreTime(node, path);
 }
 
+// Contents bring their copy's mode along, so the group and ACL must come first.
+Status Protect(const Node& node, const std::string& path) {
+  checkpoint::Permissions wanted = PermissionsOf(node);
+  wanted.mode |= S_IRUSR | S_IWUSR;
+  return checkpoint::RestorePermissions(path, wanted);
+}
+
 }  // namespace
 
 bool HasSavedContents(const Node& node, const std::string& path) {
@@ -142,40 +150,46 @@ Status Recreate(const Node& node, const std::string& path) {
   }
   if (node.HasAllContents()) {
     SSI_TRY(Open(path, O_WRONLY | O_CREAT | O_EXCL, S_IRUSR | S_IWUSR));
+    SSI_TRY(Protect(node, path));
     return RestoreContents(node, path);
   }
   if (::link(node.kept->side_file.c_str(), path.c_str()) != 0) {
-    SSI_TRY(CopyFile(node.kept->side_file, path,
-                     checkpoint::CopyMethod::kCopied,
-                     checkpoint::Durability::kSynced));
+    SSI_TRY(Open(path, O_WRONLY | O_CREAT | O_EXCL, S_IRUSR | S_IWUSR));
+    SSI_TRY(Protect(node, path));
+    SSI_TRY(checkpoint::CopyOver(node.kept->side_file, path));
   }
-  ::chmod(path.c_str(), S_IRUSR | S_IWUSR);
+  ::chmod(path.c_str(), (node.info.mode() & ALLPERMS) | S_IRUSR | S_IWUSR);
   return node.contents.IsChanged() ? RestoreContents(node, path)
                                    : RestoreTime(node, path);
 }
 
+checkpoint::Permissions PermissionsOf(const Node& node) {
+  return {node.info.mode(), node.info.group(), node.xattrs};
+}
+
 Status RestoreAttributes(const Node& node, const std::string& path,
                          const std::set<Record::Kind>& kinds) {
-  SSI_TRY(kinds.contains(Record::XATTRS) ? ReplaceXattrs(path, node.xattrs)
-                                         : Status());
   SSI_TRY(kinds.contains(Record::TIME) ? RestoreTime(node, path) : Status());
-  if (!kinds.contains(Record::MODE)) {
+  if (!kinds.contains(Record::MODE) && !kinds.contains(Record::XATTRS)) {
     return {};
   }
-  // In the job's user namespace, other users and groups have the overflow id.
-  const auto known = [](std::uint32_t id) {
-    return id == 65534 ? UINT32_MAX : id;
-  };
   SSI_ASSIGN(const FileInfo now, ReadInfo(path));
-  if (now.owner() != node.info.owner() || now.group() != node.info.group()) {
-    SSI_TRY(SetAttribute(::lchown(path.c_str(), known(node.info.owner()),
-                                  known(node.info.group())),
-                         path));
+  // Only the owner may change a mode, a group or an ACL.
+  if (now.owner() != ::geteuid() && ::geteuid() != 0) {
+    return kinds.contains(Record::XATTRS) ? ReplaceXattrs(path, node.xattrs)
+                                          : Status();
   }
-  return S_ISLNK(now.mode())
-             ? Status()
-             : SetAttribute(::chmod(path.c_str(), node.info.mode() & ALLPERMS),
-                            path);
+  const FileInfo& source = kinds.contains(Record::MODE) ? node.info : now;
+  if (now.owner() != source.owner() && source.owner() != kOverflowId) {
+    SSI_TRY(
+        SetAttribute(::lchown(path.c_str(), source.owner(), UINT32_MAX), path));
+  }
+  // The logs of release 0.9 lack a group that the job could not name.
+  const checkpoint::Permissions wanted{
+      source.mode(),
+      source.group() == kOverflowId ? now.group() : source.group(),
+      kinds.contains(Record::XATTRS) ? node.xattrs : ReadXattrs(path)};
+  return checkpoint::RestorePermissions(path, wanted);
 }
 
 }  // namespace ssi::undo

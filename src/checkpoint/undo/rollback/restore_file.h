@@ -2,9 +2,12 @@
 #ifndef SSI_CHECKPOINT_UNDO_ROLLBACK_RESTORE_FILE_H_
 #define SSI_CHECKPOINT_UNDO_ROLLBACK_RESTORE_FILE_H_
 
+#include "checkpoint/files/permissions.h"
 #include "checkpoint/undo/rollback/history.h"
 
 namespace ssi::undo {
+
+checkpoint::Permissions PermissionsOf(const Node& node);
 
 // Whether the log has all of the old contents, and the file equals them.
 bool HasSavedContents(const Node& node, const std::string& path);

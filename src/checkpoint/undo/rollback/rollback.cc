@@ -5,6 +5,7 @@
 #include "base/wording.h"
 #include "checkpoint/undo/record/pending_repeats.h"
 #include "checkpoint/undo/rollback/execute.h"
+#include "checkpoint/undo/rollback/known_outside.h"
 #include "checkpoint/undo/rollback/restore_file.h"
 #include "fs/shared/same_file.h"
 
@@ -142,6 +143,7 @@ Rollback::Rollback(Segments segments, const checkpoint::Manifest& manifest,
   for (const Finding& change : plan_.changes) {
     changed_paths_.insert(change.path);
   }
+  displaced_ = FindKnownOutside(plan_, open_files_);
 }
 
 bool Rollback::Changes(std::string path) const {

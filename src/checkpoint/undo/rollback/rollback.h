@@ -26,6 +26,10 @@ class Rollback {
   [[nodiscard]] const Plan& plan() const { return plan_; }
   // Whether Execute() changes `path`, or a directory above it.
   [[nodiscard]] bool Changes(std::string path) const;
+  // What the job has to make again, since the outside may know of it.
+  [[nodiscard]] const std::vector<Displaced>& displaced() const {
+    return displaced_;
+  }
   // For the recorder of the restarted job.
   [[nodiscard]] checkpoint::UndoState NextState() const;
 
@@ -41,6 +45,7 @@ class Rollback {
   Plan plan_;
   std::set<std::string> changed_paths_;
   std::set<std::string> open_files_;  // at the checkpoint, besides its streams
+  std::vector<Displaced> displaced_;
 };
 
 }  // namespace ssi::undo

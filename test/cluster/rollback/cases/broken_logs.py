@@ -32,7 +32,7 @@ DAMAGE = {
 
 def check_healed(job):
     """Continues as it is. The next checkpoint must be good again."""
-    for marker in job.cache.glob("go*"):
+    for marker in job.markers.glob("go*"):
         marker.unlink()
     job.resume("--as-is")
     job.run_to(2)
@@ -81,14 +81,14 @@ def io_uring(job):
     job.run_to(2)
     job.check_said("undo log is incomplete", "io_uring")
     job.kill()
-    job.check_refused("io_uring", "--rollback", options="")
+    job.check_refused("io_uring", "--rollback --as-is")
     check_healed(job)
 
 
 @case()
 def known_changes_around_a_gap(job):
     job.crash(f"stop 1; echo a >>n; {ENTER_RING}; {SCRIPT}", setup=SETUP)
-    job.check_exact()
+    job.check_exact("--rollback --as-is")
     job.check_said("only the other changes are rolled back")
 
 
@@ -96,7 +96,8 @@ def known_changes_around_a_gap(job):
 def unseen_change_is_named(job):
     hidden = python("import ctypes; ctypes.CDLL(None).prctl(4, 0); open('key', 'w').write('k')")
     job.crash(f"stop 1; {hidden}; {SCRIPT}", setup=SETUP)
-    job.check_exact()
+    job.check_refused("is not dumpable")
+    job.check_exact("--rollback --as-is")
     job.check_said("is not dumpable", "stay as they are", "work/key")
 
 

@@ -13,8 +13,8 @@ from processes import Failure
 from scripted_job import Job, Skipped, case, check_equal
 
 PERL_PRELUDE = """
-sub mark { open my $f, ">", "$ENV{XDG_CACHE_HOME}/at$_[0]" }
-sub may_pass { -e "$ENV{XDG_CACHE_HOME}/go$_[0]" }
+sub mark { open my $f, ">", "$ENV{MARKERS}/at$_[0]" }
+sub may_pass { -e "$ENV{MARKERS}/go$_[0]" }
 sub stop { mark(@_); select undef, undef, undef, 0.02 until may_pass(@_) }
 sub copy { open my $in, "<in" or die; syswrite $_[0], $b while sysread $in, $b, 700 }
 """
@@ -48,7 +48,7 @@ def start_away(job, program, *options, setup=INPUT):
 
 
 def restart_away(job):
-    for marker in job.cache.glob("go*"):
+    for marker in job.markers.glob("go*"):
         marker.unlink()
     job.resume(f"--rollback --stats {job.root}/stats")
     processes.await_registration(job.process.pid)

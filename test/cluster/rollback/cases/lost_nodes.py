@@ -24,7 +24,7 @@ stop(2); print("child")""") + " || :; stop 3")
     [child] = processes.named(name, job.process.pid)
     check_equal(processes.error_of(processes.start_ssictl("migrate", child, "n2")), "")
     lose_guest(job, name)
-    processes.eventually((job.cache / "at3").exists, "the parent")
+    processes.eventually((job.markers / "at3").exists, "the parent")
     check_equal("has lost a process" in job.ssictl("checkpoint"), True)
     job.kill()
     job.check_exact()
@@ -33,7 +33,7 @@ stop(2); print("child")""") + " || :; stop 3")
 @case()
 def on_loss_restart(job):
     name = f"lost{job.root.name}"
-    job.start(f"""exec perl -e '$0 = "{name}"; $c = $ENV{{XDG_CACHE_HOME}};
+    job.start(f"""exec perl -e '$0 = "{name}"; $c = $ENV{{MARKERS}};
         for $i (1 .. 3) {{
           open F, ">>../scratch/n"; print F $i; close F; mkdir $i or die;
           open F, ">$c/at$i"; close F;

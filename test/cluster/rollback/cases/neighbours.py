@@ -178,7 +178,7 @@ def prints_during_a_neighbours_write(job):
     size = 64 << 20
     job.shared_stdout = job.enter_context(open(job.files / "out", "wb"))
     job.start(python("""stop(1)
-open(os.environ["XDG_CACHE_HOME"] + "/at2", "w").close()
+open(os.environ["MARKERS"] + "/at2", "w").close()
 while os.path.getsize("../out") == 0:
     pass
 os.write(1, b"job\\n")

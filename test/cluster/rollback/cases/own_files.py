@@ -34,7 +34,7 @@ def exact(job, script):
 
 @case({"open": 'open F, ">d/new"', "link": 'link "n", "d/new"'})
 def killed_in_a_call_below_a_removed_directory(job, call):
-    job.crash(f"""stop 1; rm -r d; perl -e '$at = $ENV{{XDG_CACHE_HOME}};
+    job.crash(f"""stop 1; rm -r d; perl -e '$at = $ENV{{MARKERS}};
         until (-e "$at/go2") {{ {call} and die; open M, ">$at/at2" if ++$n == 9 }}'""",
               setup=SETUP)
     job.check_exact()
@@ -74,20 +74,44 @@ def edit_of_the_same_file_is_refused(job, edit):
     check_equal(job.shell("cat n"), "22\n")
 
 
+@case({"replaces": "sed -i", "rewrites": "rewrite"})
+def file_that_both_change_is_moved_away(job, edit):
+    job.start(f"""rewrite() {{ text=$(sed "$1" $2); echo $text >$2; }}
+        stop 1; {edit} s/$/a/ n; stop 2; {edit} s/$/b/ n; stop 3""", setup=SETUP)
+    job.run_to(2)
+    job.shell("sed -i s/^/x/ n" if edit == "sed -i" else "echo x1a >n")
+    job.run_to(3)
+    job.kill()
+    job.check_refused("Move these files away")
+    job.shell("mv n mine")
+    job.finish()
+    check_equal(job.shell("cat n mine"), "1ab\nx1ab\n")
+
+
 @case()
-def caches_stay(job):
+def caches_are_rolled_back(job):
     job.crash("stop 1; echo 1 | tee -a ~/.cache/n >>__pycache__/n; stop 2",
               setup="mkdir ~/.cache __pycache__")
     job.finish(options="")
-    check_equal(job.shell("cat ~/.cache/n __pycache__/n"), "1\n" * 4)
+    check_equal(job.shell("cat ~/.cache/n"), "1\n")
+    check_equal(job.shell("cat __pycache__/n"), "1\n1\n")
+
+
+@case()
+def contested_file_in_a_cache_stays(job):
+    job.crash("stop 1; sed -i s/1/2/ ~/.cache/n; stop 2",
+              setup="mkdir ~/.cache; echo 1 >~/.cache/n")
+    job.shell("sed -i s/2/33/ ~/.cache/n")
+    job.finish(options="")
+    check_equal(job.shell("cat ~/.cache/n"), "33\n")
 
 
 @case()
 def scratch_that_holds_caches_too(job):
     job.environment["XDG_CACHE_HOME"] = str(job.files / "scratch")
-    job.crash("XDG_CACHE_HOME=~/cache; stop 1; echo 2 >>link/n; stop 2", setup=SETUP)
-    job.finish()
-    check_equal(job.shell("cat link/n"), "1\n2\n")
+    job.crash("stop 1; sed -i s/1/2/ link/n; stop 2", setup=SETUP)
+    job.shell("sed -i s/2/33/ link/n")
+    job.check_refused("scratch/n ")
 
 
 @case({"unlinked": "os.unlink(path)", "in TMPDIR": "os.close(file); file = path"})

@@ -6,14 +6,10 @@ from scripted_job import Skipped, case, check_equal, python
 LIMIT = ("--save-limit", "1M")
 OPEN = {
     "sequential": "fd = os.open('log', os.O_WRONLY | os.O_CREAT)",
-    "own log": "fd = os.open('log', os.O_WRONLY | os.O_CREAT | os.O_APPEND)",
+    "appending": "fd = os.open('log', os.O_WRONLY | os.O_CREAT | os.O_APPEND)",
 }
 # With this much, the checkpoint has no copy of the file.
 FILL = "os.write(fd, bytes(range(256)) * 8000)"
-
-
-def as_submitted(job):
-    job.environment["SSI_JOB_OWN_LOGS"] = f"{job.work}/other\n{job.work}/log"
 
 
 @case({
@@ -39,17 +35,12 @@ stop(2)"""), *LIMIT)
     check_equal(job.shell("cat ../out"), "True\n")
 
 
-@case({"own log": ("log", "True\n"), "another log": ("common", "False\n")})
-def untrapped_appends(job, row):
-    name, expected = row
-    as_submitted(job)
-    job.start(f"exec >>{name}; echo first; stop 1\n" + python("""import resource, sys
-before = resource.getrusage(resource.RUSAGE_SELF).ru_nvcsw
-for _ in range(100): os.write(1, b"x")
-sleeps = resource.getrusage(resource.RUSAGE_SELF).ru_nvcsw - before
-open("verdict", "w").write(f"{sleeps < 50}\\n")""") + "; stop 2")
-    job.run_to(2)
-    check_equal(job.shell("cat verdict"), expected)
+@case()
+def line_of_another_program_stays(job):
+    job.crash("exec >>log; echo first; stop 1; echo second; stop 2; echo last")
+    job.shell("echo other >>log")
+    job.finish()
+    check_equal(job.shell("cat log"), "first\nsecond\nother\nlast\n")
 
 
 # Each reads what it is about to destroy, so a rerun shows a missed rollback.
@@ -77,7 +68,6 @@ def changed(): return bytes([open("log", "rb").read(6)[5] + 1])
        for name, change in GOING_BACK.items()})
 def goes_back(job, row):
     opening, change = row
-    as_submitted(job)
     job.crash(python(f"""{HELPERS}{opening}
 {FILL}
 stop(1)
@@ -103,14 +93,12 @@ stop(2)"""), "--save-limit", "3M")
 
 @case(OPEN)
 def unwritten_needs_no_rollback(job, opening):
-    as_submitted(job)
     job.crash(python(f"{opening}\n{FILL}\nstop(1)\nstop(2)\nos.write(fd, b'end')"), *LIMIT)
     job.check_exact(options="")
 
 
 @case(OPEN)
 def older_part_edited(job, opening):
-    as_submitted(job)
     job.crash(python(f"{opening}\n{FILL}\nstop(1)\nos.write(fd, b'more')\nstop(2)"), *LIMIT)
     job.shell("printf x 1<>log")
     job.check_refused("work/log ")
@@ -118,7 +106,6 @@ def older_part_edited(job, opening):
 
 @case(OPEN)
 def through_two_checkpoints(job, opening):
-    as_submitted(job)
     job.start(python(f"""{opening}
 {FILL}
 for step in (1, 2, 3):
