@@ -308,6 +308,7 @@ Result<JobOptions> SetUpTask(
   task.state = plan.directories;
   task.node = HostName();
   task.criu = plan.criu;
+  task.logs = plan.spec.logs;
   for (int stream = 0; std::string & key : task.stream_keys) {
     SSI_ASSIGN(key, AdoptTaskStream(stream++));
   }
