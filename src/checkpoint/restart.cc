@@ -121,7 +121,7 @@ Result<HostPid> RestoreJob(Store& store, unsigned number,
   RaiseFileLimit();
   SSI_TRY(CheckListeners(manifest));
   SSI_TRY(CheckNamedPipesAreUnused(manifest.objects()));
-  SSI_ASSIGN(const auto substitutes, RestorePrograms(store, manifest, place));
+  const auto substitutes = SubstitutePrograms(store, manifest);
   SSI_ASSIGN(auto images, UnpackedImages::Make(store, number, manifest));
   SSI_ASSIGN(auto pages, PageReader::Open(store.PathOf(number), manifest));
   MemoryRefill memory(std::move(pages));

@@ -89,20 +89,12 @@ std::vector<std::string> MissingPrograms(const Manifest& manifest) {
   return missing;
 }
 
-Result<std::map<std::string, std::string>> RestorePrograms(
-    const Store& store, const Manifest& manifest, CriuLauncher& place) {
+std::map<std::string, std::string> SubstitutePrograms(
+    const Store& store, const Manifest& manifest) {
   std::map<std::string, std::string> substitutes;
   for (const KeptProgram& file : manifest.programs()) {
-    if (!IsOpenedByCriu(file) || !IsKept(file) || IsUsable(file, file.path())) {
-      continue;
-    }
-    const std::string kept = store.programs().PathOf(file);
-    // A container would not see the mount.
-    if (file.use() == KeptProgram::MAPPED && manifest.containers().empty() &&
-        ::access(file.path().c_str(), F_OK) == 0) {
-      SSI_TRY(place.Show(kept, file.path()));
-    } else {
-      substitutes[file.path()] = kept;
+    if (IsOpenedByCriu(file) && IsKept(file) && !IsUsable(file, file.path())) {
+      substitutes[file.path()] = store.programs().PathOf(file);
     }
   }
   return substitutes;

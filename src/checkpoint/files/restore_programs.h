@@ -1,6 +1,6 @@
-// Gives a restored job the executables, libraries and inputs that it had,
-// whatever has been installed or edited since, by bind-mounting or substituting
-// the store's copies. Called by RestoreJob; the relay and the job host use the
+// Gives restored processes the executables, libraries and inputs that they had
+// open, whatever has been installed or edited since, by substituting the
+// store's copies. Called by RestoreJob; the relay and the job host use the
 // checks.
 #ifndef SSI_CHECKPOINT_FILES_RESTORE_PROGRAMS_H_
 #define SSI_CHECKPOINT_FILES_RESTORE_PROGRAMS_H_
@@ -13,7 +13,6 @@
 
 #include "base/result.h"
 #include "checkpoint/manifest.pb.h"
-#include "checkpoint/space/criu_launcher.h"
 #include "checkpoint/store/store.h"
 
 namespace ssi::checkpoint {
@@ -42,11 +41,10 @@ std::vector<std::string> ChangedData(const Store& store,
 // job that migrates here must send these files.
 std::vector<std::string> MissingPrograms(const Manifest& manifest);
 
-// Bind-mounts, in `place`, the saved programs over their replacements. Inputs
-// and deleted files are opened in the store instead, so that the job can still
-// use their paths; the result maps those paths to the copies.
-Result<std::map<std::string, std::string>> RestorePrograms(
-    const Store& store, const Manifest& manifest, CriuLauncher& place);
+// Maps the paths of changed files to the copies that CRIU must open instead.
+// The paths themselves lead to the new files, as for a job that was not saved.
+std::map<std::string, std::string> SubstitutePrograms(const Store& store,
+                                                      const Manifest& manifest);
 
 }  // namespace ssi::checkpoint
 

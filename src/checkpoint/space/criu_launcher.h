@@ -1,7 +1,5 @@
-// Interface for the operations that checkpoint and restore perform in a job's
-// namespaces: running CRIU and bind-mounting files. Implemented by
-// NamespaceCriuLauncher; used by PreparedDump, PreparedRestore and
-// RestorePrograms.
+// Interface for running CRIU in a job's namespaces. Implemented by
+// NamespaceCriuLauncher; used by PreparedDump and PreparedRestore.
 #ifndef SSI_CHECKPOINT_SPACE_CRIU_LAUNCHER_H_
 #define SSI_CHECKPOINT_SPACE_CRIU_LAUNCHER_H_
 
@@ -30,8 +28,6 @@ class CriuLauncher {
                                      std::optional<HostPid> root) = 0;
   // Waits for CRIU to exit. A restored job is then a child of the subreaper.
   virtual void WaitForCriu() = 0;
-  // Makes the file `contents` appear at `path` for the job.
-  virtual Status Show(const std::string& contents, const std::string& path) = 0;
 };
 
 }  // namespace ssi::checkpoint

@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <signal.h>
-#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -89,24 +88,6 @@ Result<UniqueFd> NamespaceCriuLauncher::StartCriu(
   };
   SSI_ASSIGN(running_, ForkInto(kInit, Numbers::kApart, run, taken));
   return ours;
-}
-
-Status NamespaceCriuLauncher::Show(const std::string& contents,
-                                   const std::string& path) {
-  SSI_ASSIGN(HostPid child, ForkInto(kInit, Numbers::kApart, [&] {
-               return ::mount(contents.c_str(), path.c_str(), nullptr, MS_BIND,
-                              nullptr) == 0
-                          ? 0
-                          : errno;
-             }));
-  int status = 0;
-  while (::waitpid(Raw(child), &status, 0) < 0 && errno == EINTR) {
-  }
-  if (status != 0) {
-    return FailErrno(WIFEXITED(status) ? WEXITSTATUS(status) : EINTR,
-                     "mount {} on {}", contents, path);
-  }
-  return {};
 }
 
 }  // namespace ssi::checkpoint

@@ -1,5 +1,5 @@
 // Implements CriuLauncher for a process inside a JobNamespaces, running CRIU
-// and mount(2) in children created by ForkInto. Used by the home supervisor to
+// in children created by ForkInto. Used by the home supervisor to
 // checkpoint, migrate and restore its job, and by the self-test.
 #ifndef SSI_CHECKPOINT_SPACE_NAMESPACE_CRIU_LAUNCHER_H_
 #define SSI_CHECKPOINT_SPACE_NAMESPACE_CRIU_LAUNCHER_H_
@@ -28,7 +28,6 @@ class NamespaceCriuLauncher final : public CriuLauncher {
   Result<UniqueFd> StartCriu(std::span<const int> inherited,
                              const std::vector<pid_t>& taken,
                              std::optional<HostPid> root) override;
-  Status Show(const std::string& contents, const std::string& path) override;
   // Waits for CRIU to exit. A restored job is then a child of this process.
   void WaitForCriu() override;
 
