@@ -18,6 +18,7 @@
 #include "checkpoint/machine.h"
 #include "checkpoint/memory/conversions.h"
 #include "checkpoint/memory/memory_refill.h"
+#include "checkpoint/objects/directory_listings.h"
 #include "checkpoint/objects/kernel_objects.h"
 #include "checkpoint/objects/pipes.h"
 #include "checkpoint/objects/shared_segments.h"
@@ -157,6 +158,7 @@ Result<HostPid> RestoreJob(Store& store, unsigned number,
   SSI_TRY(RestoreConnections(with_new_addresses, images.directory()));
   RestoreCpuAffinity(manifest);
   RestoreCpuUse(manifest);
+  SSI_TRY(RestoreListings(manifest, images.directory()));
   SSI_TRY(RestoreKernelObjects(*root, manifest.objects()));
   SSI_TRY(RestoreLimits(manifest));
   SSI_TRY(MakeRepairs(manifest.repairs()));
