@@ -154,6 +154,7 @@ ssi_library(checkpoint COLD
     processes/timed_waits.cc
     self_test.cc
     processes/parked_threads.cc
+    files/node_entries.cc
     objects/directory_listings.cc
   DEPS ssi::base ssi::checkpoint_messages ssi::fs_shared ssi::process ssi::waits
        ssi::memory PkgConfig::libxxhash PkgConfig::libzstd)

@@ -28,7 +28,7 @@ ssi_library(tasks COLD
           containers/container_client.cc containers/container_holder.cc
           containers/container_server.cc relay/private_directories.cc
           relay/task_init.cc relay/task_messages.cc relay/task_relay.cc
-          relay/task_resume.cc
+          relay/task_resume.cc relay/left_files.cc
   DEPS ssi::balancer ssi::batch ssi::relay ssi::task_messages ssi::workers)
 
 ssi_library(task_commands COLD
@@ -36,4 +36,5 @@ ssi_library(task_commands COLD
           commands/mpi_launcher.cc commands/own_job.cc
           commands/rank_streams.cc commands/ranks.cc commands/srun.cc
           commands/step.cc commands/step_cpus.cc commands/apptainer.cc
+          commands/sbcast.cc
   DEPS ssi::tasks)

@@ -17,6 +17,7 @@
 #include "checkpoint/files/client_caches.h"
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/files/local_files.h"
+#include "checkpoint/files/node_entries.h"
 #include "checkpoint/files/task_files.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/stopped_job.h"
@@ -95,8 +96,6 @@ void TaskSaves::Stop(const checkpoint::Store& store, unsigned number) {
     undo_log_.Seal();
     (void)store.MarkStopped(number);  // or else the undo log decides
   }
-  // The script cleans up only on its last node.
-  (void)ClearOwnPaths(state_, store.directory());
   job_.front->Tell(FrontMessage::Kind::kTaken, static_cast<int>(number));
   ::_exit(0);
 }
@@ -168,6 +167,10 @@ Status TaskSaves::OnFrozen(checkpoint::Manifest& manifest) {
   frozen_ = checkpoint::TreeBelow(HostPid{job_.main});
   std::erase_if(frozen_, HasExited);
   checkpoint::TaskState& task = *manifest.mutable_task();
+  *task.mutable_real_directories() = state_.real_directories();
+  for (std::string& path : checkpoint::NodeEntries::OfTask().Mounted()) {
+    task.add_real_directories(std::move(path));
+  }
   if (was_unlocked_ && failures_ + 1 < kMaxAttemptsBetweenLocks &&
       checkpoint::LocksSharedFile(frozen_, task)) {
     return FailErrno(EDEADLK, "it has taken another lock");

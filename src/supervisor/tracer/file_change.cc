@@ -151,6 +151,10 @@ bool DecodeDetails(std::uint64_t nr, const CallArgs& args, FileChange& change) {
         change.file.path = PathOfBind(change.thread, args);
       }
       return !change.file.path.empty();
+    case kRemove:
+      change.flags = nr == SYS_unlinkat ? args[2] : 0;
+      change.flags |= nr == SYS_rmdir ? AT_REMOVEDIR : 0U;
+      return true;
     case kRename:
       change.flags = nr == SYS_renameat2 ? args[4] : 0;
       return true;

@@ -73,7 +73,10 @@ void HostedTask::Start(const wire::Slot& slot) {
     context_.run.Discard(start_.id().task());  // this start is not recorded
   }
   if (const Status launched = Launch(slot); !launched) {
-    SetVerdict(TaskEvent::INTERRUPTED, launched.error().message);
+    SetVerdict(launched.error().code == ErrorCode::kInvalid
+                   ? TaskEvent::FAILED
+                   : TaskEvent::INTERRUPTED,
+               launched.error().message);
     state_ = State::kExited;
     linger_.Start(std::chrono::seconds(1),
                   [this] { Finish(); });  // the shortage may pass

@@ -133,6 +133,7 @@ class HostedTask {
   void OnExited(int wait_status);
   void AwaitOtherProcesses(Nanos waited);
   void AwaitNodeSignal();
+  void LeaveFiles();
   void Finish();
   void AddOutput(TaskEvent& end);
   [[nodiscard]] TaskEvent Event(TaskEvent::Kind kind) const;

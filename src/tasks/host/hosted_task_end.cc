@@ -295,6 +295,18 @@ void HostedTask::AddOutput(TaskEvent& end) {
   }
 }
 
+void HostedTask::LeaveFiles() {
+  const auto notices = relay_->LeaveFiles();
+  if (!notices) {
+    verdict_ = TaskEvent::FAILED;
+    reason_ = notices.error().message;
+    return;
+  }
+  for (const std::string& notice : *notices) {
+    context_.Notify(TaskNotice::WARNING, start_.id().task(), ValidUtf8(notice));
+  }
+}
+
 void HostedTask::Finish() {
   state_ = State::kOver;
   InterruptIfSignalled();
@@ -310,6 +322,9 @@ void HostedTask::Finish() {
       verdict_ = TaskEvent::FAILED;
       reason_ = "its output cannot be stored: " + stored.error().message;
     }
+  }
+  if (relay_ && EndsAttempt(verdict_)) {
+    LeaveFiles();
   }
   TaskEvent end = Event(verdict_);
   end.set_text(reason_);

@@ -9,7 +9,6 @@
 #include "base/files.h"
 #include "base/gpus.h"
 #include "base/paths.h"
-#include "checkpoint/files/local_files.h"
 #include "checkpoint/files/task_files.h"
 #include "fs/shared/same_file.h"
 #include "proto/task_numbers.h"
@@ -56,7 +55,6 @@ void KeepOnlyOfSite(const TaskRelay::Spec& spec, SiteScratch& scratch) {
     const bool is_like_scratch =
         parent == "/tmp" || parent == "/dev/shm" ||
         ::access(parent.c_str(), W_OK) != 0 ||
-        checkpoint::IsOnOtherLocalDisk(path) ||
         std::ranges::contains(scratch.by_variable | std::views::values, path);
     return !is_like_scratch ||
            std::ranges::any_of(spec.real_directories, is_inside) ||
@@ -151,13 +149,13 @@ Result<std::vector<std::string>> JobBuilder::Build(
     job.steps = StepsFile(start);
     job.start = SystemClock().Monotonic() / std::chrono::seconds(1);
     if (job.is_movable) {
-      SiteScratch scratch = ScratchFor(job.script);
+      SiteScratch scratch = WithSpelledOut(scratch_, job.script);
       if (is_submitted_) {
         KeepOnlyOfSite(spec, scratch);
       }
       MakeScratchPrivate(scratch, job, spec);
     } else {
-      warnings.push_back(ShareScratch(ScratchFor(job.script), job));
+      SSI_ASSIGN(warnings.emplace_back(), ShareScratch(job));
     }
   }
   spec.environment = TaskEnvironment(caller_, node_, job);
@@ -169,6 +167,11 @@ Result<std::vector<std::string>> JobBuilder::Build(
   }
   if (gives_own_jobs() && job.is_movable) {
     spec.own_paths = OwnPathsOf(job, start.earlier_runs() > 0, spec);
+  }
+  if (is_submitted_) {
+    spec.uses_node_directories = true;
+    spec.user = ValueIn(node_, "USER");
+    spec.named_paths = ExpandWords(job.script.words, spec.environment);
   }
   spec.serves_containers =
       job.is_movable &&
@@ -201,8 +204,8 @@ std::string JobBuilder::StepsFile(const StartTask& start) const {
                      start.job_id());
 }
 
-SiteScratch JobBuilder::ScratchFor(const JobScript& script) const {
-  SiteScratch scratch = scratch_;
+SiteScratch JobBuilder::WithSpelledOut(SiteScratch scratch,
+                                       const JobScript& script) const {
   if (std::ranges::any_of(kJobIdVariables,
                           std::bind_front(&JobScript::Mentions, &script))) {
     Environment as_worker = worker_.site;
@@ -230,20 +233,31 @@ void JobBuilder::MakeScratchPrivate(const SiteScratch& scratch, TaskJob& job,
   for (const auto& [name, path] : scratch.by_variable) {
     job.scratch[name] = PrivateScratchPath(scratch, path, worker_, job.id);
     spec.new_directories.push_back(job.scratch[name]);
+    if (IsInOrBelow(job.scratch[name], kMovedScratch)) {
+      spec.scratch_origins[job.scratch[name]] = path;
+    }
   }
 }
 
 // Without a mount namespace, a path with the job's id exists only for the
 // worker's.
-std::string JobBuilder::ShareScratch(const SiteScratch& scratch,
-                                     TaskJob& job) const {
-  job.scratch = scratch.by_variable;
-  std::vector<std::string> shared;
-  if (!scratch.by_job_id.empty()) {
-    job.id = worker_.id;
-    shared.assign(kJobIdVariables.begin(), kJobIdVariables.end());
+Result<std::string> JobBuilder::ShareScratch(TaskJob& job) const {
+  job.scratch = scratch_.by_variable;
+  const std::set<std::string> by_id =
+      WithSpelledOut({scratch_.by_variable, {}}, job.script).by_job_id;
+  if (is_submitted_) {  // it has the allocation to itself
+    job.id = by_id.empty() && scratch_.by_job_id.empty() ? job.id : worker_.id;
+    return "";
   }
-  for (const auto& [name, path] : scratch.by_variable) {
+  if (!by_id.empty()) {
+    return Fail(ErrorCode::kInvalid,
+                "it would share {} and the job's id with all tasks on its "
+                "worker; --checkpoint gives each its own, and --worker-job "
+                "shares them",
+                *by_id.begin());
+  }
+  std::vector<std::string> shared;
+  for (const auto& [name, path] : scratch_.by_variable) {
     if (name != "TMPDIR" || !job.shares_tmpdir) {
       shared.push_back(name);
     }

@@ -35,11 +35,12 @@ class JobBuilder {
  private:
   Status Install();
   [[nodiscard]] std::string StepsFile(const StartTask& start) const;
-  [[nodiscard]] SiteScratch ScratchFor(const JobScript& script) const;
+  [[nodiscard]] SiteScratch WithSpelledOut(SiteScratch scratch,
+                                           const JobScript& script) const;
   void MakeScratchPrivate(const SiteScratch& scratch, TaskJob& job,
                           TaskRelay::Spec& spec) const;
-  // Returns a warning, or "".
-  std::string ShareScratch(const SiteScratch& scratch, TaskJob& job) const;
+  // Returns a warning, or "". Fails with kInvalid if the task must not run.
+  Result<std::string> ShareScratch(TaskJob& job) const;
 
   Environment caller_;
   Environment node_ = OwnEnvironment();

@@ -14,6 +14,7 @@
 #include "fs/shared/file_stat.h"
 #include "fs/shared/same_file.h"
 #include "tasks/job/variables.h"
+#include "tasks/relay/private_directories.h"
 
 namespace ssi::tasks {
 
@@ -163,8 +164,7 @@ std::string PrivateScratchPath(const SiteScratch& scratch,
                           [&path](const std::string& mounted) {
                             return IsInOrBelow(path, mounted);
                           });
-  return (keeps_place ? "" : "/var/tmp/job") +
-         ReplaceJobId(path, worker.id, id);
+  return (keeps_place ? "" : kMovedScratch) + ReplaceJobId(path, worker.id, id);
 }
 
 }  // namespace ssi::tasks

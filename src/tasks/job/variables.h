@@ -40,8 +40,9 @@ inline constexpr const char* kSbatchVariable = "SSI_JOB_SBATCH";
 // The fingerprints of the variables that ssi has set.
 inline constexpr const char* kDefaultsVariable = "SSI_JOB_DEFAULTS";
 
-inline constexpr std::array kSlurmCommands = {
-    "srun", "scontrol", "squeue", "scancel", "sbatch", "sacct", "sstat"};
+inline constexpr std::array kSlurmCommands = {"srun",    "scontrol", "squeue",
+                                              "scancel", "sbatch",   "sacct",
+                                              "sstat",   "sbcast"};
 inline constexpr std::array kPbsCommands = {"qdel", "qstat", "qsub"};
 inline constexpr std::array kContainerCommands = {"apptainer", "singularity"};
 // In their directory: the current worker's job id and node name.

@@ -18,6 +18,7 @@
 #include "base/paths.h"
 #include "checkpoint/files/client_caches.h"
 #include "checkpoint/files/find_files.h"
+#include "checkpoint/files/node_entries.h"
 #include "checkpoint/files/task_files.h"
 #include "checkpoint/restart/job_directory.h"
 #include "checkpoint/space/graft.h"
@@ -132,21 +133,30 @@ Status MountAtNewPath(const std::string& source, const std::string& path) {
   return grafted;
 }
 
-Status MountPrivate(const std::string& path) {
-  std::string name = path.substr(1);
-  std::ranges::replace(name, '/', '-');
-  const std::string source = fmt::format("{}/{}", kPrivateStorage, name);
+Status MountPrivate(const std::string& path, const std::string& memory) {
+  const std::string source = PrivateStorage{kPrivateStorage, ""}.PathOf(path);
+  const bool is_tmpfs = path == kSharedMemory && memory.empty();
   if (::mkdir(source.c_str(), 0700) != 0 ||
-      (path == kSharedMemory ? ::mount("tmpfs", source.c_str(), "tmpfs",
-                                       MS_NOSUID | MS_NODEV, nullptr)
-                             : ::chmod(source.c_str(), 01777)) != 0) {
+      (is_tmpfs && ::mount("tmpfs", source.c_str(), "tmpfs",
+                           MS_NOSUID | MS_NODEV, nullptr) != 0)) {
     return FailErrno(errno, "create the task's {}", path);
   }
+  if (path == kSharedMemory && !is_tmpfs) {
+    SSI_TRY(BindDirectory(memory, source));
+  }
+  ::chmod(source.c_str(), 01777);
   return ::access(path.c_str(), F_OK) == 0 ? BindDirectory(source, path)
                                            : MountAtNewPath(source, path);
 }
 
 }  // namespace
+
+std::string PrivateStorage::PathOf(const std::string& directory) const {
+  std::string name = directory.substr(1);
+  std::ranges::replace(name, '/', '-');
+  return directory == kSharedMemory && !memory.empty() ? memory
+                                                       : disk + "/" + name;
+}
 
 std::uint64_t SizeOfPrivateStorage(const std::string& storage) {
   namespace fs = std::filesystem;
@@ -173,6 +183,21 @@ Result<checkpoint::ScratchDirectory> MakePrivateStorage(
   return checkpoint::ScratchDirectory::MakeIn(
       parent.empty() ? usual
                      : fmt::format("{}/.ssi-tasks-{}", parent, ::geteuid()));
+}
+
+Result<OwnedStorage> OwnedStorage::Make(const TaskRelay::Spec& spec) {
+  OwnedStorage storage;
+  SSI_ASSIGN(auto on_disk, MakePrivateStorage(spec.storage));
+  storage.disk.emplace(std::move(on_disk));
+  if (spec.uses_node_directories && ::access(kSharedMemory, W_OK | X_OK) == 0) {
+    SSI_ASSIGN(auto in_memory, checkpoint::ScratchDirectory::Make());
+    storage.memory.emplace(std::move(in_memory));
+  }
+  return storage;
+}
+
+PrivateStorage OwnedStorage::Paths() const {
+  return {disk ? disk->path() : "", memory ? memory->path() : ""};
 }
 
 void RemoveMountPoints(const std::string& storage) {
@@ -229,6 +254,28 @@ checkpoint::TaskState PlanDirectories(const TaskRelay::Spec& spec,
   return last.second;
 }
 
+std::string MissingNodeEntry(const TaskRelay::Spec& spec,
+                             const checkpoint::Manifest& manifest) {
+  std::set<std::string> used = spec.named_paths;
+  for (const checkpoint::KeptProgram& file : manifest.programs()) {
+    used.insert(file.path());
+  }
+  for (const checkpoint::OpenPath& open : manifest.open_paths()) {
+    used.insert(open.path());
+  }
+  for (const std::string& entry : manifest.task().real_directories()) {
+    const auto is_inside = [&entry](const std::string& path) {
+      return IsInOrBelow(path, entry);
+    };
+    if (spec.uses_node_directories && std::ranges::any_of(used, is_inside) &&
+        !checkpoint::IsNameOfRuntimeFile(entry.substr(entry.rfind('/') + 1)) &&
+        !StatFile(entry)) {
+      return entry;
+    }
+  }
+  return "";
+}
+
 Status OpenHiddenDirectories(const std::string& storage) {
   SSI_TRY(OpenDirectoryAs(storage, kPrivateStorageFd));
   return OpenDirectoryAs(kSharedMemory, kNodeMemoryFd)
@@ -236,7 +283,8 @@ Status OpenHiddenDirectories(const std::string& storage) {
              : OpenDirectoryAs(DirectoryOf(storage), kNodeMemoryFd);
 }
 
-Status MountDirectories(const checkpoint::TaskState& plan) {
+Status MountDirectories(const checkpoint::TaskState& plan,
+                        const PrivateStorage& storage) {
   std::map<std::string, UniqueFd> real;
   for (const std::string& path : plan.real_directories()) {
     if (path != kNodeRuntime) {
@@ -247,7 +295,7 @@ Status MountDirectories(const checkpoint::TaskState& plan) {
     }
   }
   for (const std::string& path : plan.private_directories()) {
-    SSI_TRY(MountPrivate(path));
+    SSI_TRY(MountPrivate(path, storage.memory));
     for (const auto& [below, directory] : real) {
       if (IsInOrBelow(below, path)) {
         SSI_TRY(MakeMissingDirectories(below));

@@ -21,11 +21,13 @@
 #include "base/spawn.h"
 #include "base/this_machine.h"
 #include "checkpoint/criu/kerndat_cache.h"
+#include "checkpoint/files/node_entries.h"
 #include "checkpoint/files/own_logs.h"
 #include "checkpoint/files/task_files.h"
 #include "checkpoint/restart/restarted_job.h"
 #include "checkpoint/space/io_uring_filter.h"
 #include "checkpoint/space/job_namespaces.h"
+#include "checkpoint/store/directories.h"
 #include "checkpoint/store/store.h"
 #include "checkpoint/undo/log/change_note.h"
 #include "job/startup/exec_error.h"
@@ -212,7 +214,11 @@ Result<JobOptions> SetUpNewTask(TaskPlan& plan) {
     }
   }
   for (const std::string& path : plan.spec.own_paths) {
-    if (!IsPrivatePath(plan.directories, path)) {
+    // The undo log must cover what an earlier run or the user has put there.
+    const auto names = checkpoint::NamesIn(path);
+    const bool is_unused =
+        names ? names->empty() : names.error().sys_errno == ENOENT;
+    if (is_unused && !IsPrivatePath(plan.directories, path)) {
       plan.directories.add_own_paths(path);
     }
   }
@@ -220,6 +226,7 @@ Result<JobOptions> SetUpNewTask(TaskPlan& plan) {
   for (const std::string& path : plan.spec.new_directories) {
     SSI_TRY(MakeMissingDirectories(path));
   }
+  SSI_TRY(ShowNodeEntries(plan));
   SSI_TRY(plan.ServesContainers() ? StartContainerServer() : Status());
   options.undo_log = plan.zero;
   return options;
@@ -274,13 +281,16 @@ void DetachFromTaskHost(const TaskRelay::Spec& spec, int socket, int id_proxy) {
 Result<JobOptions> SetUpTask(
     const TaskPlan& plan, const std::optional<checkpoint::ClockTimes>& clocks) {
   ::prctl(PR_SET_NAME, kSupervisorName);
-  SSI_TRY(OpenHiddenDirectories(plan.storage));
+  SSI_TRY(OpenHiddenDirectories(plan.storage.disk));
   SSI_ASSIGN(UniqueFd proc, Open("/proc", O_PATH | O_DIRECTORY));
   SSI_TRY(checkpoint::SetUpAsInit(clocks));
   for (const auto& [path, source] : plan.spec.replaced_files) {
     (void)::mount(source.c_str(), path.c_str(), nullptr, MS_BIND, nullptr);
   }
-  SSI_TRY(MountDirectories(plan.directories));
+  if (plan.spec.uses_node_directories) {
+    checkpoint::NodeEntries::OfTask().OpenNodeDirectories(plan.directories);
+  }
+  SSI_TRY(MountDirectories(plan.directories, plan.storage));
   if (::geteuid() != 0) {  // root's namespace maps all ids
     UseIdProxy(kIdProxyFd);
   }
@@ -316,6 +326,13 @@ Result<JobOptions> SetUpTask(
   task.fds = {kTaskSocketFd, kPrivateStorageFd, kNodeMemoryFd, kIdProxyFd,
               options.node_proc};
   return options;
+}
+
+Status ShowNodeEntries(const TaskPlan& plan) {
+  return plan.spec.uses_node_directories
+             ? checkpoint::NodeEntries::OfTask().Show(
+                   plan.directories, kPrivateStorage, plan.spec.user)
+             : Status();
 }
 
 void PrepareForCriu() {

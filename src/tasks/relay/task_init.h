@@ -11,6 +11,7 @@
 #include "checkpoint/space/time_namespace.h"
 #include "job/job_options.h"
 #include "supervisor/tracer/signal_shield.h"
+#include "tasks/relay/private_directories.h"
 #include "tasks/relay/task_relay.h"
 
 namespace ssi {
@@ -24,7 +25,7 @@ struct TaskPlan {
   const TaskRelay::Spec& spec;
   std::string working_directory;
   std::string criu;
-  std::string storage;  // for the private files
+  PrivateStorage storage;
   checkpoint::TaskState directories;
   pid_t first_pid = 0;
   std::shared_ptr<SignalShield> shield;
@@ -49,6 +50,8 @@ void DetachFromTaskHost(const TaskRelay::Spec& spec, int socket, int id_proxy);
 // Sets up the namespaces, and returns the options for SuperviseTask().
 Result<JobOptions> SetUpTask(
     const TaskPlan& plan, const std::optional<checkpoint::ClockTimes>& clocks);
+// Call once its private directories have their contents.
+Status ShowNodeEntries(const TaskPlan& plan);
 // Prepares this process for running CRIU.
 void PrepareForCriu();
 int SuperviseTask(JobOptions options);

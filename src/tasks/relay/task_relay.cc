@@ -25,6 +25,7 @@
 #include "process/procfs/processes.h"
 #include "process/procfs/threads.h"
 #include "supervisor/tracer/id_proxy.h"
+#include "tasks/relay/left_files.h"
 #include "tasks/relay/private_directories.h"
 #include "tasks/relay/task_init.h"
 #include "tasks/relay/task_messages.h"
@@ -61,7 +62,7 @@ bool IsReallyMissing(const std::string& path) {
 // init of a new task (task_init.h), or else the init's parent (task_resume.h).
 class ForkedTask final : public TaskRelay {
  public:
-  ForkedTask(Loop& loop, Hooks hooks, checkpoint::ScratchDirectory storage)
+  ForkedTask(Loop& loop, Hooks hooks, OwnedStorage storage)
       : loop_(loop),
         hooks_(std::move(hooks)),
         storage_(std::move(storage)),
@@ -81,6 +82,8 @@ class ForkedTask final : public TaskRelay {
 
   Status Fork(const TaskPlan& plan) {
     own_paths_ = plan.spec.own_paths;
+    scratch_origins_ = plan.spec.scratch_origins;
+    uses_node_directories_ = plan.spec.uses_node_directories;
     port_ = plan.spec.port;
     has_container_server_ = plan.ServesContainers();
     shield_ = plan.spec.is_shielded ? plan.shield : nullptr;
@@ -175,7 +178,9 @@ class ForkedTask final : public TaskRelay {
   }
 
   [[nodiscard]] std::uint64_t PrivateFileSize() const override {
-    std::uint64_t bytes = storage_ ? SizeOfPrivateStorage(storage_->path()) : 0;
+    const PrivateStorage paths = storage_.Paths();
+    std::uint64_t bytes =
+        SizeOfPrivateStorage(paths.disk) + SizeOfPrivateStorage(paths.memory);
     for (const std::string& path : own_paths_) {
       bytes += SizeOfPrivateStorage(path);
     }
@@ -185,6 +190,13 @@ class ForkedTask final : public TaskRelay {
   void Kill() override {
     Conclude({End::Kind::kExited, SIGKILL, ""});
     KillProcesses();
+  }
+
+  Result<std::vector<std::string>> LeaveFiles() override {
+    // A restore that was cut short has left incomplete files.
+    return has_started_ && storage_.disk
+               ? MoveFilesToNode(storage_.Paths(), scratch_origins_)
+               : std::vector<std::string>();
   }
 
   [[nodiscard]] pid_t child() const override { return child_; }
@@ -306,6 +318,7 @@ class ForkedTask final : public TaskRelay {
       has_zero_ = true;
     } else if (head.kind == Kind::kStarted) {
       state_ = State::kRunning;
+      has_started_ = true;
       command_ = head.value;
       if (init_ != child_) {
         OpenInit();
@@ -433,14 +446,18 @@ class ForkedTask final : public TaskRelay {
     grace_.Stop();
     id_watch_.reset();
     id_proxy_.Reset();
-    RemoveMountPoints(storage_->path());
-    storage_.reset();
+    RemoveMountPoints(storage_.disk->path());
+    if (!uses_node_directories_ || end_.kind != End::Kind::kExited) {
+      storage_.disk.reset();
+      storage_.memory.reset();
+    }
     Call(hooks_.on_ended, End(end_));
   }
 
   Loop& loop_;
   Hooks hooks_;
-  std::optional<checkpoint::ScratchDirectory> storage_;
+  OwnedStorage storage_;
+  std::map<std::string, std::string> scratch_origins_;
   std::vector<std::string> own_paths_;
   State state_ = State::kStarting;
   End end_;
@@ -455,6 +472,8 @@ class ForkedTask final : public TaskRelay {
   checkpoint::SaveCost cost_;
   std::deque<Request> requests_;  // while kRunning, the first has been sent
   std::string missing_cpu_features_;
+  bool uses_node_directories_ = false;
+  bool has_started_ = false;
   bool starts_over_ = false;
   bool has_zero_ = false;
   bool has_container_server_ = false;
@@ -505,12 +524,12 @@ Result<std::unique_ptr<TaskRelay>> TaskRelay::Start(Loop& loop,
     return FailErrno(error.value(), "the working directory");
   }
   SSI_ASSIGN(const auto criu, CriuForTasks());
-  SSI_ASSIGN(auto storage, MakePrivateStorage(spec.storage));
+  SSI_ASSIGN(auto storage, OwnedStorage::Make(spec));
   SSI_ASSIGN(const auto shield, SignalShield::Make(spec.hold));
   const TaskPlan plan{spec,
                       directory,
                       criu.path,
-                      storage.path(),
+                      storage.Paths(),
                       PlanDirectories(spec, directory, criu.path),
                       checkpoint::RandomFirstPid(),
                       shield};

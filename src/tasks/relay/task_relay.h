@@ -11,6 +11,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -62,6 +63,12 @@ class TaskRelay {
     // On the node's own disks; saved like private files if the task creates
     // them.
     std::vector<std::string> own_paths;
+    // Its private directories show the node's entries, and LeaveFiles() works.
+    bool uses_node_directories = false;
+    std::string user;                   // the user's name
+    std::set<std::string> named_paths;  // it does not resume without these
+    // Each of `new_directories` that stands for one with another path.
+    std::map<std::string, std::string> scratch_origins;
     // Files of the node, each with the one that is mounted over it.
     std::map<std::string, std::string> replaced_files;
     // Its listener on this port may move, although it has clients from outside.
@@ -151,6 +158,9 @@ class TaskRelay {
   // kExited,
   // by SIGKILL unless its command has exited before.
   virtual void Kill() = 0;
+  // Call after on_ended, unless the task will go on. Moves its private files to
+  // the node's directories, if it uses those. Returns notices for the user.
+  virtual Result<std::vector<std::string>> LeaveFiles() = 0;
 
   // The owner reaps all its children, and reports the end of this one.
   [[nodiscard]] virtual pid_t child() const = 0;

@@ -12,6 +12,7 @@
 
 #include "base/exit_status.h"
 #include "base/paths.h"
+#include "base/this_machine.h"
 #include "base/unix_socket.h"
 #include "base/wording.h"
 #include "checkpoint/files/compare_files.h"
@@ -19,6 +20,7 @@
 #include "checkpoint/files/open_paths.h"
 #include "checkpoint/files/roll_back.h"
 #include "checkpoint/files/task_files.h"
+#include "checkpoint/objects/directory_listings.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/restart/plan_restart.h"
 #include "checkpoint/restart/saved_task.h"
@@ -72,6 +74,7 @@ class TaskRestorer {
     SSI_ASSIGN(JobOptions options, SetUpTask(plan_, job_.Clocks()));
     PrepareForCriu();
     SSI_TRY(RestorePrivateFiles());
+    SSI_TRY(ShowNodeEntries(plan_));
     SSI_TRY(RecreateOpenPaths(job_.manifest()));
     SSI_ASSIGN(const auto made, RecreateLocalDirectories(job_.manifest()));
     std::ranges::for_each(made, NotifyTaskUser, RecreatedNotice);
@@ -124,14 +127,21 @@ class TaskRestorer {
 
  private:
   Status RestorePrivateFiles() {
-    SSI_TRY(ClearOwnPaths(state_, job_.store().directory()));
+    // Whatever has changed in them since is the user's doing.
+    const bool keeps_own_paths = job_.store().IsStoppedAt(job_.number()) &&
+                                 job_.manifest().node() == HostName();
+    SSI_TRY(keeps_own_paths ? Status()
+                            : ClearOwnPaths(state_, job_.store().directory()));
     for (const std::string& path : state_.own_paths()) {
       (void)MakeMissingDirectories(DirectoryOf(path));  // or the rollback fails
     }
     SSI_ASSIGN(auto differences, CompareFiles(job_.store(), job_.manifest()));
-    // Only mount points are new.
-    std::erase_if(differences, [](const checkpoint::Difference& one) {
-      return one.kind == checkpoint::Difference::Kind::kNew;
+    // Elsewhere only mount points are new.
+    std::erase_if(differences, [&](const checkpoint::Difference& one) {
+      return one.kind == checkpoint::Difference::Kind::kNew ||
+             (keeps_own_paths &&
+              one.kind != checkpoint::Difference::Kind::kGone &&
+              !IsInOrBelow(one.path, kPrivateStorage));
     });
     for (checkpoint::Difference& one : differences) {
       one.is_disposable = true;
@@ -148,13 +158,15 @@ class TaskRestorer {
 };
 
 // Returns the init of the restored task.
-Result<HostPid> ForkRestorer(TaskRestorer restorer) {
+Planned<HostPid> ForkRestorer(TaskRestorer restorer) {
   using enum FrontMessage::Kind;
   SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_SEQPACKET));
   const auto restore = [&] {
     auto options = restorer.Restore();
     if (!options) {
-      SendTaskMessage(sockets.second.get(), {kFailed}, options.error().message);
+      SendTaskMessage(sockets.second.get(),
+                      {kFailed, options.error().sys_errno},
+                      options.error().message);
       return kOwnFailure;
     }
     SendTaskMessage(sockets.second.get(), {kRestored});
@@ -167,9 +179,24 @@ Result<HostPid> ForkRestorer(TaskRestorer restorer) {
     return init;
   }
   checkpoint::Reap(Raw(init));
-  return Fail(
-      ErrorCode::kGone, "{}",
+  return RefuseRestart(
+      outcome && outcome->head.value == checkpoint::kListingHasOtherOrder
+          ? RestartVerdict::kTryAnotherNode
+          : RestartVerdict::kNeedsUser,
+      "{}",
       outcome ? outcome->text : "the process that restored it was killed");
+}
+
+Result<checkpoint::TaskState> PlanDirectoriesHere(const TaskPlan& plan,
+                                                  const RestartRequest& request,
+                                                  const RestartedJob& job) {
+  if (const std::string missing = MissingNodeEntry(plan.spec, job.manifest());
+      !missing.empty() && !AcceptsChanges(request.changed)) {
+    return Fail(ErrorCode::kUnsupported,
+                "it uses {}, which it found on {}, and this node lacks that",
+                missing, job.manifest().node());
+  }
+  return PlanToResume(plan.directories, job.manifest().task());
 }
 
 Planned<HostPid> ForkRestored(TaskPlan plan, checkpoint::OtherWriters& others) {
@@ -184,7 +211,7 @@ Planned<HostPid> ForkRestored(TaskPlan plan, checkpoint::OtherWriters& others) {
       .on_chosen =
           [&](const RestartedJob& job) {
             if (!job.store().IsStoppedAt(job.number())) {
-              others.Look(plan.storage);
+              others.Look(plan.storage.disk);
             }
             return RestartRequest::Scratch();
           },
@@ -193,9 +220,8 @@ Planned<HostPid> ForkRestored(TaskPlan plan, checkpoint::OtherWriters& others) {
             notices += line + "\n";
           }};
   auto restart = PlanRestart(request);
-  auto directories =
-      restart ? PlanToResume(plan.directories, restart->job.manifest().task())
-              : plan.directories;
+  auto directories = restart ? PlanDirectoriesHere(plan, request, restart->job)
+                             : plan.directories;
   const Status prepared =
       restart && directories ? PrepareFiles(request, *restart) : Status();
   if (!notices.empty()) {
@@ -226,12 +252,19 @@ Planned<HostPid> ForkRestored(TaskPlan plan, checkpoint::OtherWriters& others) {
   return ForkRestorer({std::move(plan), *restart, std::move(state)});
 }
 
+Status EmptyStorage(const std::string& directory) {
+  SSI_ASSIGN(const auto names, checkpoint::NamesIn(directory));
+  for (const std::string& name : names) {
+    SSI_TRY(checkpoint::RemoveDirectory(directory + "/" + name));
+  }
+  return {};
+}
+
 // `restored` is the value of kRestored.
 Result<HostPid> ForkCommand(const TaskPlan& plan, int restored) {
-  SSI_ASSIGN(const auto names, checkpoint::NamesIn(plan.storage));
-  for (const std::string& name : names) {
-    SSI_TRY(checkpoint::RemoveDirectory(plan.storage + "/" + name));
-  }
+  SSI_TRY(EmptyStorage(plan.storage.disk));
+  SSI_TRY(plan.storage.memory.empty() ? Status()
+                                      : EmptyStorage(plan.storage.memory));
   SendTaskMessage(kTaskSocketFd, {FrontMessage::Kind::kRestored, restored});
   SSI_TRY(ReceiveTaskMessage(kTaskSocketFd));
   return checkpoint::ForkAsInit([&plan] { return RunNewTask(plan); });
@@ -258,7 +291,7 @@ Result<HostPid> ForkAgain(TaskPlan plan, const std::string& reason) {
 
 Planned<HostPid> ForkFromZero(TaskPlan plan, checkpoint::OtherWriters& others) {
   const CheckpointOptions& wanted = plan.spec.checkpoints;
-  others.Look(plan.storage);
+  others.Look(plan.storage.disk);
   SSI_ASSIGN(
       plan.zero,
       RollBackToZero(wanted.directory,
@@ -293,7 +326,7 @@ Planned<HostPid> ForkRestoredOrAfresh(const TaskPlan& plan) {
   if (init || init.error().verdict != RestartVerdict::kDamaged) {
     return init;
   }
-  others.Look(plan.storage);
+  others.Look(plan.storage.disk);
   const Status prepared =
       plan.spec.start_over == kNever
           ? Fail(ErrorCode::kDenied, "it has done so before, in vain")

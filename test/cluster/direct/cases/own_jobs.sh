@@ -78,10 +78,12 @@ sample_commands_mean_the_task() {
 sample_scratch_is_shared_without_checkpoints() {
   start_site
   lines 'echo staged >$SLURM_TMPDIR/data' wait 'cd ~/lscratch/$SLURM_JOB_ID && cat $SLURM_TMPDIR/data'
-  exits 0 direct -q tasks
-  same "$(<out)" staged
+  exits 1 direct -q tasks
+  same "$(<out)" ""
   has err 'line 1: .SLURM_TMPDIR is the same for all tasks'
-  has err 'line 3: .SLURM_JOB_ID is the same for all tasks'
+  has err "would share $HOME/lscratch/701 and the job's id"
+  exits 0 direct --worker-job -q tasks
+  same "$(<out)" staged
   stop c-701 login
 }
 

@@ -111,10 +111,12 @@ TEST_CASE("a task's own path on the node is saved and rolled back") {
   for (const char* gate : {"one", "two"}) {
     task.RunTo(gate);
     REQUIRE(task.Stop() == "");
-    CHECK(fs::is_empty(disk.path()));
     OpenGate(gate);
   }
+  CHECK(ReadAllOf(own + "/log") == "a\n");
+  std::ofstream(own + "/note") << "the user's";
   task.RunTo("three");
+  CHECK(ReadAllOf(own + "/note") == "the user's");
   task.Crash();
   OpenGate("three");
   CHECK(task.FinishResumed() == "one\ntwo\nthree\n");

@@ -109,13 +109,14 @@ TEST_CASE("a rollback to checkpoint zero clears only what the task has made") {
   const std::string own = disk.path() + "/7";
   const std::string given = disk.path() + "/7.input";
   std::ofstream(given) << "data\n";
-  ZeroTask task("set -e; mkdir $OWN; gate one; cat $OWN.input");
+  ZeroTask task(
+      "set -e; mkdir $OWN; echo more >>$OWN.input; gate one; cat $OWN.input");
   task.spec.real_directories = {disk.path()};
   task.spec.own_paths = {own, given};
   task.spec.environment.push_back("OWN=" + own);
   task.CrashAt("one");
   CHECK(task.Finish() == "exit 0");
-  CHECK(task.out == "one\ndata\n");
+  CHECK(task.out == "one\ndata\nmore\n");
 }
 
 TEST_CASE("a directory that holds the checkpoints is never cleared") {
