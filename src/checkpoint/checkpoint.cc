@@ -29,6 +29,7 @@
 #include "checkpoint/memory/outside_sharers.h"
 #include "checkpoint/memory/queued_files.h"
 #include "checkpoint/memory/rss_limit.h"
+#include "checkpoint/objects/directory_listings.h"
 #include "checkpoint/objects/kernel_objects.h"
 #include "checkpoint/objects/pipes.h"
 #include "checkpoint/objects/shared_segments.h"
@@ -241,6 +242,7 @@ Result<std::optional<SnapshotPages>> SaveProcesses(
   if (files.include_open_files) {
     SSI_TRY(KeepInputs(job, store.programs(), about));
   }
+  SSI_TRY(SaveListings(processes, dump->images()));
   SSI_TRY(SaveConnections(processes, dump->images(), about));
   return SaveMemory(job, *dump, sender, about);
 }

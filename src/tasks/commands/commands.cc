@@ -16,6 +16,7 @@
 #include "tasks/commands/apptainer.h"
 #include "tasks/commands/cancel.h"
 #include "tasks/commands/job_queries.h"
+#include "tasks/commands/sbcast.h"
 #include "tasks/commands/srun.h"
 #include "tasks/job/command_directory.h"
 #include "tasks/job/submissions.h"
@@ -143,6 +144,9 @@ Result<int> DispatchCommand(const std::string& name, const Words& arguments) {
     ::execve((ProgramDirectory() + "/ssictl").c_str(),
              ArgumentsOf(command).data(),
              ArgumentsOf(WithoutJobVariables(job.environment)).data());
+  }
+  if (name == "sbcast") {
+    return RunSbcast(job, arguments);
   }
   if (name == "srun") {
     return RunSrun(job, arguments);

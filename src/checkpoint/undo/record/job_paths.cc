@@ -12,6 +12,7 @@
 #include "base/container_paths.h"
 #include "base/paths.h"
 #include "base/state_dirs.h"
+#include "checkpoint/files/node_entries.h"
 #include "checkpoint/files/silly_name.h"
 #include "checkpoint/files/task_files.h"
 #include "checkpoint/space/containers.h"
@@ -162,7 +163,9 @@ Place JobPaths::At(const std::string& path) const {
       excluded_,
       [&path](const std::string& top) { return IsInOrBelow(path, top); });
   return {path, path,
-          !is_excluded && !checkpoint::IsPrivatePath(task_, path) &&
+          !is_excluded &&
+              (!checkpoint::IsPrivatePath(task_, path) ||
+               checkpoint::NodeEntries::OfTask().IsShared(path)) &&
               path.starts_with('/') &&
               !(path + "/").contains(fmt::format("/{}/", kPythonCache)) &&
               !checkpoint::IsSillyName(path.c_str())};

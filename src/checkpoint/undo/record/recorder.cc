@@ -3,6 +3,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "checkpoint/files/node_entries.h"
 #include "checkpoint/sockets/former_addresses.h"
 #include "checkpoint/undo/log/file_info.h"
 #include "checkpoint/undo/record/content_changes.h"
@@ -20,6 +21,24 @@ namespace {
 
 // No record stays unsynced for longer.
 constexpr Nanos kTick = std::chrono::milliseconds(500);
+
+// Returns the result of a call that would fail on the entry's mount point.
+std::optional<std::int64_t> ChangeNodeEntry(const JobPaths& paths,
+                                            const FileChange& change) {
+  checkpoint::NodeEntries& entries = checkpoint::NodeEntries::OfTask();
+  const auto path_of = [&](const FileName& name) {
+    return paths.Resolve(change.thread, name).value_or(Place()).path;
+  };
+  if (!entries.empty() && change.kind == FileChange::Kind::kRemove) {
+    return entries.BeforeRemove(path_of(change.file),
+                                (change.flags & AT_REMOVEDIR) != 0);
+  }
+  if (!entries.empty() && change.kind == FileChange::Kind::kRename) {
+    return entries.BeforeRename(path_of(change.source), path_of(change.file),
+                                change.flags);
+  }
+  return std::nullopt;
+}
 
 }  // namespace
 
@@ -168,6 +187,9 @@ void Recorder::BeginDirectWrites(FdOfThread holder) {
 }
 
 Recorder::Verdict Recorder::Before(const FileChange& change) {
+  if (const auto result = ChangeNodeEntry(paths_, change)) {
+    return {Verdict::Action::kSkip, *result};
+  }
   if (!recording_) {
     return {};
   }
