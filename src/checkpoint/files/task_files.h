@@ -26,7 +26,8 @@ Status ClearOwnPaths(const TaskState& task, const std::string& store);
 bool LocksSharedFile(std::span<const HostPid> processes, const TaskState& task);
 
 // Lists the shared files that the stopped `processes` have locked. Fails with
-// kInvalid for a mere lock file, which cannot show that others have used it.
+// kInvalid if one may not show that others have taken its lock
+// (lock_purpose.h). `task` must have its current run time.
 Status SaveLockedFiles(std::span<const HostPid> processes, TaskState& task);
 // Accepts their current versions, as after a rollback.
 void UpdateLockedFiles(TaskState& task);

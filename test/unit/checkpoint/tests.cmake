@@ -20,4 +20,5 @@ ssi_test(checkpoint_decisions_test LABEL unit
           unit/checkpoint/refill_plan_test.cc
           unit/checkpoint/rss_limit_test.cc
           unit/checkpoint/timed_waits_test.cc
+          unit/checkpoint/lock_purpose_test.cc
   DEPS ssi::checkpoint ssi_test_support)
