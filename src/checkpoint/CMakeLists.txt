@@ -156,6 +156,13 @@ ssi_library(checkpoint COLD
     processes/parked_threads.cc
     files/node_entries.cc
     objects/directory_listings.cc
+    criu/executable_files.cc
+    criu/mapping_view.cc
+    criu/reservations.cc
+    criu/saved_tree.cc
+    files/lock_purpose.cc
+    memory/seals.cc
+    processes/personalities.cc
   DEPS ssi::base ssi::checkpoint_messages ssi::fs_shared ssi::process ssi::waits
        ssi::memory PkgConfig::libxxhash PkgConfig::libzstd)
 set_source_files_properties(space/job_init_blob.S PROPERTIES

@@ -29,6 +29,7 @@
 #include "checkpoint/memory/outside_sharers.h"
 #include "checkpoint/memory/queued_files.h"
 #include "checkpoint/memory/rss_limit.h"
+#include "checkpoint/memory/seals.h"
 #include "checkpoint/objects/directory_listings.h"
 #include "checkpoint/objects/kernel_objects.h"
 #include "checkpoint/objects/pipes.h"
@@ -134,11 +135,12 @@ Status RunCriu(const std::vector<ProcessFacts>& job, PreparedDump& dump) {
     }
   }
   dump.HideFilters();
+  const std::vector<HostPid> processes = PidsOf(job);
   if (tracer == nullptr) {
-    return dump.Dump();
+    return dump.Dump(processes);
   }
-  return DumpParked(*tracer, PidsOf(job), dump.images(),
-                    [&dump] { return dump.Dump(); });
+  return DumpParked(*tracer, processes, dump.images(),
+                    [&] { return dump.Dump(processes); });
 }
 
 // Returns nullopt if CRIU has written all pages.
@@ -231,6 +233,7 @@ Result<std::optional<SnapshotPages>> SaveProcesses(
   SaveCpuUse(processes, about);
   SSI_TRY(KeepProgramsOf(job, store, about));
   const ConversionPlan conversions = PlanConversions(job);
+  SSI_TRY(CheckNoSealPrevents(conversions, job));
   // Twice, since an outside process may receive or send an fd meanwhile.
   SSI_TRY(CheckNoMappedFileIsQueued(job));
   SSI_TRY(CheckNoOutsideSharers(conversions));

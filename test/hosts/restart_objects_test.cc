@@ -144,6 +144,10 @@ TEST_CASE("files and pipes survive a restart", "[hosts]") {
   CheckRows("files");
 }
 
+TEST_CASE("mappings and their states survive a restart", "[hosts]") {
+  CheckRows("memory");
+}
+
 TEST_CASE("timers and events survive a restart", "[hosts]") {
   CheckRows("events");
 }

@@ -61,4 +61,11 @@ void HiddenAreas::Hide(HostPid process, const std::vector<MemoryRun>& runs) {
   }
 }
 
+Status HiddenAreas::ReplaceSmaps(HostPid process, std::string_view text) {
+  const SmapsHeader header{Raw(process), std::ssize(text)};
+  ::lseek(shared_.get(), 0, SEEK_END);
+  SSI_TRY(WriteAll(shared_.get(), &header, sizeof header));
+  return WriteAll(shared_.get(), text.data(), text.size());
+}
+
 }  // namespace ssi::checkpoint

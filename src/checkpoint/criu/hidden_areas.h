@@ -5,6 +5,7 @@
 #define SSI_CHECKPOINT_CRIU_HIDDEN_AREAS_H_
 
 #include <array>
+#include <string_view>
 #include <vector>
 
 #include "base/ids.h"
@@ -41,6 +42,9 @@ class HiddenAreas {
 
   // Call before CRIU inspects `process`, a pid in CRIU's namespace.
   void Hide(HostPid process, const std::vector<MemoryRun>& runs);
+  // Makes CRIU read `text` instead of the process's smaps. Call at most once
+  // for each.
+  Status ReplaceSmaps(HostPid process, std::string_view text);
   // Makes CRIU believe that no process has a seccomp filter.
   void HideFilters() { list_->hides_filters = true; }
 

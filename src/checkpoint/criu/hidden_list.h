@@ -20,6 +20,13 @@ struct HiddenList {
   Entry entries[kMaxEntries];
 };
 
+// The list's file goes on with the texts that CRIU gets for /proc/PID/smaps,
+// each after this header.
+struct SmapsHeader {
+  std::int64_t process;
+  std::int64_t size;
+};
+
 // The environment variable that holds the fd of that memory.
 inline constexpr const char* kHiddenListVariable = "SSI_HIDDEN_AREAS";
 // For a restore: the zombies whose exit status is 128 or more, as ",17,23,".

@@ -3,9 +3,17 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <functional>
+#include <map>
 
+#include "checkpoint/criu/edit_image.h"
 #include "checkpoint/criu/kerndat_cache.h"
+#include "checkpoint/criu/mapping_view.h"
+#include "checkpoint/criu/saved_tree.h"
+#include "checkpoint/objects/job_fds.h"
+#include "checkpoint/processes/personalities.h"
 #include "checkpoint/processes/proc_overlay.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi::checkpoint {
 
@@ -47,6 +55,36 @@ Status PreparedDump::JobIsStopped(const std::vector<std::string>& externals) {
   }
   criu_.reset();  // makes CRIU exit
   return Start(externals);
+}
+
+Result<std::vector<Vma>> PreparedDump::ShowMappings(HostPid process) {
+  SSI_ASSIGN(const std::string smaps, ReadProc(process, "smaps"));
+  auto view = ViewOfMappings(smaps, [process](std::uint64_t address) {
+    return ReadObject<char>(process, RemoteAddr{address}).has_value();
+  });
+  if (!view) {
+    return RefuseProcess(process, view.error().message);
+  }
+  // Also if nothing differs: each reading of smaps walks all page tables.
+  SSI_TRY(hidden_.ReplaceSmaps(process, view->smaps));
+  return std::move(view->corrections);
+}
+
+Status PreparedDump::Dump(std::span<const HostPid> processes) {
+  std::map<HostPid, std::vector<Vma>> corrections;
+  for (const HostPid process : processes) {
+    SSI_ASSIGN(corrections[process], ShowMappings(process));
+  }
+  SSI_TRY(criu_->Dump());
+  for (const auto& [process, areas] : corrections) {
+    SSI_TRY(SavePersonalities(images_, process));
+    if (!areas.empty()) {
+      SSI_TRY(EditImage<criu::AddressSpace>(
+          PathOfImage(images_, "mm", process),
+          std::bind_front(CorrectMappings, areas)));
+    }
+  }
+  return {};
 }
 
 }  // namespace ssi::checkpoint

@@ -6,6 +6,7 @@
 
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,7 @@
 #include "checkpoint/criu/hidden_areas.h"
 #include "checkpoint/space/criu_launcher.h"
 #include "process/memory/memory.h"
+#include "process/memory/vmas.h"
 
 namespace ssi::checkpoint {
 
@@ -52,8 +54,9 @@ class PreparedDump {
 
   // Blocks until CRIU has finished starting up.
   Status AwaitReady() { return criu_->AwaitReady(); }
-  // Calls CriuClient::Dump. The job must be stopped and remains so.
-  Status Dump() { return criu_->Dump(); }
+  // Calls CriuClient::Dump, and completes the images. `processes` are those of
+  // the job, without zombies. They must be stopped and remain so.
+  Status Dump(std::span<const HostPid> processes);
 
  private:
   PreparedDump(CriuLauncher& place, HostPid root, std::string images,
@@ -63,6 +66,8 @@ class PreparedDump {
         images_(std::move(images)),
         hidden_(std::move(hidden)) {}
   Status Start(std::vector<std::string> externals);
+  // Returns the corrections that the images will need (mapping_view.h).
+  Result<std::vector<Vma>> ShowMappings(HostPid process);
 
   CriuLauncher& place_;
   HostPid root_;

@@ -10,9 +10,13 @@
 #include <fmt/ranges.h>
 
 #include "checkpoint/criu/adapt_images.h"
+#include "checkpoint/criu/executable_files.h"
 #include "checkpoint/criu/hidden_areas.h"
 #include "checkpoint/criu/kerndat_cache.h"
 #include "checkpoint/criu/page_request.h"
+#include "checkpoint/criu/reservations.h"
+#include "checkpoint/memory/seals.h"
+#include "checkpoint/processes/personalities.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/stopped_job.h"
 #include "process/signals/signal_queues.h"
@@ -80,6 +84,8 @@ PreparedRestore::~PreparedRestore() {
 }
 
 Result<HostPid> PreparedRestore::Restore(const std::string& images) {
+  SSI_TRY(AdaptReservations(images));
+  SSI_TRY(SeparateExecutablesFromFds(images));
   // The kernel may deliver other pending signals before CRIU's SIGSTOP. Their
   // frames would be overwritten when the stacks' pages are installed later
   // (InstallPages). CRIU sends SIGTSTP instead to a suspended process.
@@ -92,7 +98,9 @@ Result<HostPid> PreparedRestore::Restore(const std::string& images) {
     return root;
   }
   SSI_TRY(AwaitStop(*root));
+  SSI_TRY(RestoreSeals(images));
   for (const auto& [thread, mask] : masks) {
+    SSI_TRY(RestorePersonality(images, thread));
     SSI_TRY(SetMaskOfStopped(thread, mask));
   }
   SSI_TRY(AwaitStop(*root));

@@ -8,6 +8,7 @@
 
 #include "checkpoint/criu/edit_image.h"
 #include "checkpoint/criu/pagemap.h"
+#include "checkpoint/criu/saved_tree.h"
 #include "checkpoint/criu_images.pb.h"
 #include "process/kernel.h"
 #include "process/memory/memory_runs.h"
@@ -15,10 +16,6 @@
 namespace ssi::checkpoint {
 
 namespace {
-
-std::string ImageOfPid(const std::string& images, const char* kind, pid_t pid) {
-  return fmt::format("{}/{}-{}.img", images, kind, pid);
-}
 
 bool IsPlainArea(const criu::AddressSpace::Area& area) {
   // CRIU's criu/include/image.h.
@@ -34,8 +31,8 @@ Result<std::vector<MemoryRun>> FindRseqPages(const std::string& images,
                                              const criu::TreeEntry& process) {
   std::vector<MemoryRun> pages;
   for (const pid_t thread : process.threads()) {
-    SSI_ASSIGN(const auto core, ReadImage<criu::CoreSummary>(
-                                    ImageOfPid(images, "core", thread)));
+    SSI_ASSIGN(const auto core, ReadImage<criu::CoreSummary>(PathOfImage(
+                                    images, "core", HostPid{thread})));
     for (const criu::CoreSummary& entry : core.entries) {
       const std::uint64_t address = entry.thread().rseq().address();
       pages = UniteRuns(pages, {{address - address % kPageSize, kPageSize}});
@@ -72,13 +69,14 @@ Result<std::vector<SavedProcess>> ReadSavedProcesses(
   // By pid and executable.
   std::map<std::pair<pid_t, std::uint32_t>, std::size_t> indexes;
   for (const criu::TreeEntry& entry : tree.entries) {
-    const std::string pagemap = ImageOfPid(images, "pagemap", entry.pid());
+    const HostPid pid{entry.pid()};
+    const std::string pagemap = PathOfImage(images, "pagemap", pid);
     if (::access(pagemap.c_str(), F_OK) != 0) {
       continue;
     }
     SSI_ASSIGN(Pagemap map, ReadPagemap(pagemap));
-    SSI_ASSIGN(const auto spaces, ReadImage<criu::AddressSpace>(
-                                      ImageOfPid(images, "mm", entry.pid())));
+    SSI_ASSIGN(const auto spaces,
+               ReadImage<criu::AddressSpace>(PathOfImage(images, "mm", pid)));
     if (spaces.entries.size() != 1) {
       return UnknownImage();
     }
@@ -96,17 +94,16 @@ Result<std::vector<SavedProcess>> ReadSavedProcesses(
       memory.parent = parent->second;
     }
     indexes[{entry.pid(), space.executable()}] = processes.size();
-    processes.push_back({HostPid{entry.pid()}, map.number, std::move(memory)});
+    processes.push_back({pid, map.number, std::move(memory)});
   }
   return processes;
 }
 
 Status AdaptImagesToPlan(const std::string& images, const SavedProcess& process,
                          const RefillPlan& plan) {
-  const pid_t pid = Raw(process.pid);
   if (!plan.splits.empty()) {
     SSI_TRY(EditImage<criu::AddressSpace>(
-        ImageOfPid(images, "mm", pid),
+        PathOfImage(images, "mm", process.pid),
         std::bind_front(SplitAreas, plan.splits)));
   }
   Pagemap map{process.image, {}};
@@ -115,7 +112,7 @@ Status AdaptImagesToPlan(const std::string& images, const SavedProcess& process,
       map.runs.push_back({part.address, part.size});
     }
   }
-  return WritePagemap(ImageOfPid(images, "pagemap", pid), map);
+  return WritePagemap(PathOfImage(images, "pagemap", process.pid), map);
 }
 
 }  // namespace ssi::checkpoint

@@ -5,7 +5,7 @@ import sys
 
 from table import ROWS, await_mark, mark
 
-for module in "calls", "events", "files", "processes", "sockets", "unattributed":
+for module in "calls", "events", "files", "memory", "processes", "sockets", "unattributed":
     importlib.import_module(module)
 
 action, name = sys.argv[1:]

@@ -3,7 +3,9 @@ import fcntl
 import mmap
 import os
 import resource
+import shutil
 import signal
+import subprocess
 
 from table import attempt, await_mark, events_of, fill, fork, pause, row
 
@@ -95,6 +97,19 @@ def path_fds():
     fds = [os.open(name, os.O_PATH | os.O_NOFOLLOW) for name in ("file", "link", ".")]
     pause()
     print([os.fstat(fd).st_mode for fd in fds])
+
+
+@row(sample=True)
+def path_fd_of_own_program():
+    shutil.copy("/bin/cat", "cat")
+    child = subprocess.Popen(["./cat"], stdin=subprocess.PIPE, close_fds=False)
+    fd = os.open("cat", os.O_PATH)
+    os.set_inheritable(fd, True)
+    holder = subprocess.Popen(["./cat"], stdin=subprocess.PIPE, close_fds=False)
+    pause()
+    print(fcntl.fcntl(fd, fcntl.F_GETFL) & os.O_PATH,
+          [os.path.samestat(os.stat(f"/proc/{one.pid}/exe"), os.fstat(fd)) for one in (child, holder)])
+    print([(one.communicate(b"x\n"), one.returncode) for one in (child, holder)], flush=True)
 
 
 @row()

@@ -148,6 +148,27 @@ def main_thread_ended():
     print(os.wait()[1])
 
 
+@row(sample=True)
+def personalities():
+    query, no_randomize, uname26 = 0xffffffff, 0x40000, 0x20000
+
+    def in_thread(personality):
+        libc.personality(personality)
+        ready.wait()
+        await_mark("go")
+        found[personality] = libc.personality(ctypes.c_ulong(query))
+    found, ready = {}, threading.Barrier(3)
+    libc.personality(no_randomize)
+    threads = [threading.Thread(target=in_thread, args=[one]) for one in (0, uname26)]
+    for thread in threads:
+        thread.start()
+    ready.wait()
+    pause()
+    for thread in threads:
+        thread.join()
+    print(libc.personality(ctypes.c_ulong(query)), sorted(found.items()))
+
+
 def message_queue(count):
     queue = libc.msgget(IPC_PRIVATE, 0o600)
     for _ in range(count):

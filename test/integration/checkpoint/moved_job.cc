@@ -138,7 +138,7 @@ Status SendTheRest(HostPid root, memory::PreCopySender& sender,
   Status sent;
   {
     const std::jthread beside([&] { sent = sender.SendRest(stream); });
-    SSI_TRY(dump.Dump());
+    SSI_TRY(dump.Dump(LivingOf(root)));
   }
   return sent;
 }

@@ -34,6 +34,19 @@ TEST_CASE("a job is saved and restarted on a kernel without PAGEMAP_SCAN") {
       "until [ -e $SAVED ]; do sleep 0.05; done; md5sum <<<$text");
   REQUIRE(job.SaveAndKill("begun", 0ms) == "saved");
   CHECK(job.Restart() == "exit 0\n0e10426a1d5bddffcef02f1345787128  -\n");
+
+  // Its pagemap would take 64 GiB.
+  const SavedJob reserving("cat >job.py; exec python3 job.py", R"(
+import mmap, os, time
+reserved = mmap.mmap(-1, 1 << 45, mmap.MAP_PRIVATE, 0)
+open('begun', 'w').close()
+while not os.path.exists(os.environ['SAVED']):
+    time.sleep(0.01)
+ranges = [line.split()[0].split('-') for line in open('/proc/self/maps')]
+print(max(int(end, 16) - int(start, 16) for start, end in ranges) >> 40)
+)");
+  REQUIRE(reserving.SaveAndKill("begun", 0ms) == "saved");
+  CHECK(reserving.Restart() == "exit 0\n32\n");
   CHECK(std::filesystem::exists(directory.path() + "/used"));
 }
 

@@ -21,4 +21,6 @@ ssi_test(checkpoint_decisions_test LABEL unit
           unit/checkpoint/rss_limit_test.cc
           unit/checkpoint/timed_waits_test.cc
           unit/checkpoint/lock_purpose_test.cc
+          unit/checkpoint/mapping_view_test.cc
+          unit/checkpoint/reservations_test.cc
   DEPS ssi::checkpoint ssi_test_support)
