@@ -8,7 +8,9 @@
 #include <filesystem>
 #include <map>
 
+#include "base/clock.h"
 #include "checkpoint/files/find_files.h"
+#include "checkpoint/files/lock_purpose.h"
 #include "checkpoint/store/directories.h"
 #include "fs/shared/same_file.h"
 #include "process/procfs/fd_info.h"
@@ -19,9 +21,9 @@ namespace ssi::checkpoint {
 namespace {
 
 // By path. Nobody else can reach a deleted file.
-std::map<std::string, FdInfo> SharedLocksOf(std::span<const HostPid> processes,
-                                            const TaskState& task) {
-  std::map<std::string, FdInfo> locks;
+std::multimap<std::string, FdInfo> SharedLocksOf(
+    std::span<const HostPid> processes, const TaskState& task) {
+  std::multimap<std::string, FdInfo> locks;
   for (const HostPid pid : processes) {
     for (const auto& [fd, path] : FdLinksOf(pid).value_or(FdLinks())) {
       if (!path.starts_with('/') || path.ends_with(" (deleted)") ||
@@ -34,11 +36,6 @@ std::map<std::string, FdInfo> SharedLocksOf(std::span<const HostPid> processes,
     }
   }
   return locks;
-}
-
-// Each of SQLite's locks on a database ends at this byte.
-bool IsSqliteLock(const FdInfo& info) {
-  return info.text.contains(" 1073742335\n");
 }
 
 // Zeros, unless it is a regular file.
@@ -92,14 +89,28 @@ bool LocksSharedFile(std::span<const HostPid> processes,
 }
 
 Status SaveLockedFiles(std::span<const HostPid> processes, TaskState& task) {
+  constexpr std::chrono::seconds kTimestampLag{1};
+  const Nanos start =
+      SystemClock().Real() - Nanos(task.run_time()) - kTimestampLag;
+  // These have passed before the task waited in the queue.
+  const auto earlier = std::move(*task.mutable_locked_files());
   task.clear_locked_files();
   for (const auto& [path, info] : SharedLocksOf(processes, task)) {
     const JobFile version = CurrentVersionOf(path);
     *task.add_locked_files() = version;
-    if (IsSqliteLock(info)) {
+    const LockPurpose purpose = PurposeOfLock(
+        {.path = path,
+         .fd = info,
+         .size = version.size(),
+         .is_modified = version.modified_at() >= start.count() ||
+                        std::ranges::contains(earlier, path, &JobFile::path),
+         // An open would break the lease.
+         .is_hdf5 =
+             version.size() > 0 && !info.HasLease() && HasHdf5Signature(path)});
+    if (purpose == LockPurpose::kSqlite) {
       *task.add_locked_files() = CurrentVersionOf(path + "-wal");
       *task.add_locked_files() = CurrentVersionOf(path + "-journal");
-    } else if (version.size() == 0) {
+    } else if (purpose == LockPurpose::kUnknown) {
       return Fail(ErrorCode::kInvalid,
                   "it holds a lock on {}, which others could take unnoticed "
                   "while it is saved",

@@ -223,6 +223,7 @@ Result<checkpoint::TaskState> PlanToResume(checkpoint::TaskState plan,
   *plan.mutable_own_paths() = saved.own_paths();
   plan.set_port(saved.port() != 0 ? saved.port() : plan.port());
   *plan.mutable_local_files() = saved.local_files();
+  *plan.mutable_locked_files() = saved.locked_files();
   // A task whose run time is unknown is not taken for one that has just begun.
   plan.set_run_time(saved.run_time() != 0
                         ? saved.run_time()

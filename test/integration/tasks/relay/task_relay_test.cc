@@ -391,8 +391,28 @@ TEST_CASE("a task's lock is not lost unnoticed") {
     task.RunTo("one");
     CHECK_THAT(task.Stop(), Contains("holds a lock on"));
   }
-  SECTION("a locked file must not change") {
+  SECTION("so does one with a note in it") {
     std::ofstream("data") << "1\n";
+    task.RunTo("one");
+    CHECK_THAT(task.Stop(), Contains("holds a lock on"));
+  }
+  SECTION("and a large one that the task does not write") {
+    std::ofstream("data") << std::string(5000, ' ') << "1\n";
+    fs::last_write_time("data", fs::file_time_type::clock::now() - 1h);
+    task.RunTo("one");
+    CHECK_THAT(task.Stop(), Contains("holds a lock on"));
+  }
+  SECTION("a locked output is saved, and again after a long wait") {
+    HostedTask writer("exec 3>>log; flock 3; seq 2000 >&3; gate one; gate two");
+    writer.RunTo("one");
+    REQUIRE(writer.Stop() == "");
+    OpenGate("one");
+    writer.RunTo("two");
+    fs::last_write_time("log", fs::file_time_type::clock::now() - 1h);
+    CHECK(writer.Stop() == "");
+  }
+  SECTION("a locked file must not change") {
+    std::ofstream("data") << std::string(5000, ' ') << "1\n";
     task.RunTo("one");
     REQUIRE(task.Stop() == "");
     std::ofstream("data") << "5\n";
