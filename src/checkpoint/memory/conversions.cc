@@ -87,6 +87,18 @@ Status ReadWritten(const ProcessMapping& from, const TakeBytes& take) {
   return {};
 }
 
+// CRIU touches the first page of code. In anonymous memory that would create a
+// page of zeros, which would then count as modified and hide the file's.
+Status ReadWrittenAndFirstCode(const ProcessMapping& from,
+                               const TakeBytes& take) {
+  if ((from.area.prot & PROT_EXEC) != 0) {
+    ProcessMapping first = from;
+    first.area.end = first.area.start + kPageSize;
+    SSI_TRY(ReadArea(first, take));
+  }
+  return ReadWritten(from, take);
+}
+
 using ReadBytes = Status (*)(const ProcessMapping&, const TakeBytes&);
 
 // Replaces `one` with a private mapping of `fd` (anonymous if negative) that
@@ -287,7 +299,7 @@ Status Convert(const ConversionPlan& plan) {
     SSI_TRY(MakeAnonymous(one, ReadArea));
   }
   for (const auto& one : plan.partly_own) {
-    SSI_TRY(MakeAnonymous(one, ReadWritten));
+    SSI_TRY(MakeAnonymous(one, ReadWrittenAndFirstCode));
   }
   for (const auto& areas : plan.shared) {
     SSI_TRY(MakeSharedMemory(areas));

@@ -99,17 +99,27 @@ def path_fds():
     print([os.fstat(fd).st_mode for fd in fds])
 
 
-@row(sample=True)
-def path_fd_of_own_program():
+def path_fd_of_program(prepare):
     shutil.copy("/bin/cat", "cat")
     child = subprocess.Popen(["./cat"], stdin=subprocess.PIPE, close_fds=False)
     fd = os.open("cat", os.O_PATH)
     os.set_inheritable(fd, True)
     holder = subprocess.Popen(["./cat"], stdin=subprocess.PIPE, close_fds=False)
+    prepare()
     pause()
     print(fcntl.fcntl(fd, fcntl.F_GETFL) & os.O_PATH,
           [os.path.samestat(os.stat(f"/proc/{one.pid}/exe"), os.fstat(fd)) for one in (child, holder)])
     print([(one.communicate(b"x\n"), one.returncode) for one in (child, holder)], flush=True)
+
+
+@row(sample=True)
+def path_fd_of_own_program():
+    path_fd_of_program(int)
+
+
+@row()
+def path_fd_of_deleted_program():
+    path_fd_of_program(lambda: os.unlink("cat"))
 
 
 @row()
