@@ -163,8 +163,10 @@ ssi_library(checkpoint COLD
     files/lock_purpose.cc
     memory/seals.cc
     processes/personalities.cc
+    files/permissions.cc
+    files/saved_permissions.cc
   DEPS ssi::base ssi::checkpoint_messages ssi::fs_shared ssi::process ssi::waits
-       ssi::memory PkgConfig::libxxhash PkgConfig::libzstd)
+       ssi::memory ssi::tracer PkgConfig::libxxhash PkgConfig::libzstd)
 set_source_files_properties(space/job_init_blob.S PROPERTIES
   COMPILE_DEFINITIONS "SSI_JOB_INIT=\"${CMAKE_CURRENT_BINARY_DIR}/job_init\""
   OBJECT_DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/job_init)

@@ -22,6 +22,7 @@
 #include "checkpoint/criu/orphans.h"
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/files/keep_inputs.h"
+#include "checkpoint/files/saved_permissions.h"
 #include "checkpoint/files/silly_name.h"
 #include "checkpoint/files/suspended_leases.h"
 #include "checkpoint/machine.h"
@@ -244,6 +245,7 @@ Result<std::optional<SnapshotPages>> SaveProcesses(
   SSI_TRY(SaveFiles(files, processes, draft, about));
   if (files.include_open_files) {
     SSI_TRY(KeepInputs(job, store.programs(), about));
+    SavePermissions(about);
   }
   SSI_TRY(SaveListings(processes, dump->images()));
   SSI_TRY(SaveConnections(processes, dump->images(), about));

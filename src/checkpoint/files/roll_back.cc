@@ -15,6 +15,7 @@
 #include "checkpoint/files/other_entries.h"
 #include "checkpoint/files/renamed_files.h"
 #include "checkpoint/files/rollback_backup.h"
+#include "checkpoint/files/saved_permissions.h"
 #include "checkpoint/pages/page_reader.h"
 #include "checkpoint/store/packing.h"
 #include "fs/shared/file_stat.h"
@@ -53,7 +54,8 @@ class FileRollback {
                const std::vector<Difference>& differences, RollbackBackup aside)
       : checkpoint_(store.PathOf(number)),
         manifest_(manifest),
-        aside_(std::move(aside)) {
+        aside_(std::move(aside)),
+        permissions_(SavedPermissions(manifest)) {
     std::set<std::string> differing;
     for (const Difference& difference : differences) {
       differing.insert(difference.path);
@@ -96,6 +98,18 @@ class FileRollback {
                           (S_ISREG(now.st_mode) || S_ISLNK(now.st_mode));
     return has_data && !difference.is_disposable ? aside_.Move(difference.path)
                                                  : Status();
+  }
+
+  // Gives what has just been made anew its group and ACL, before it gets any
+  // contents. Its owner keeps full access for now.
+  [[nodiscard]] Status Protect(const std::string& path) const {
+    const auto saved = permissions_.find(path);
+    if (saved == permissions_.end()) {
+      return {};
+    }
+    Permissions wanted = saved->second;
+    wanted.mode |= S_ISDIR(wanted.mode) ? S_IRWXU : S_IRUSR | S_IWUSR;
+    return RestorePermissions(path, wanted);
   }
 
   Status Restore(const Difference& difference) {
@@ -150,6 +164,10 @@ class FileRollback {
       return ExtractPrivateFile(difference);
     }
     SSI_ASSIGN(const std::string copy, CopyOf(difference));
+    if (permissions_.contains(difference.path) &&
+        Open(difference.path, O_WRONLY | O_CREAT | O_EXCL, S_IRUSR | S_IWUSR)) {
+      SSI_TRY(Protect(difference.path));
+    }
     if (StatRegularFile(difference.path)) {
       return CopyOver(copy, difference.path);
     }
@@ -182,6 +200,7 @@ class FileRollback {
   std::string checkpoint_;
   const Manifest& manifest_;
   RollbackBackup aside_;
+  std::map<std::string, Permissions> permissions_;
   std::map<Identity, std::string> intact_;
   std::optional<PageReader> pages_;
 };
@@ -223,6 +242,13 @@ Result<std::string> RollBack(const Store& store, unsigned number,
   SSI_TRY(RemoveEntries(differences, Difference::Kind::kNew));
   SSI_TRY(RemoveEntries(differences, Difference::Kind::kChanged));
   SSI_TRY(RecreateEntries(manifest, differences));
+  for (const Difference& one : differences) {
+    const bool is_recreated =
+        (S_ISDIR(one.other_type) || S_ISFIFO(one.other_type)) &&
+        (one.kind == Difference::Kind::kGone ||
+         one.kind == Difference::Kind::kChanged);
+    SSI_TRY(is_recreated ? files.Protect(one.path) : Status());
+  }
   for (const Difference& difference : differences) {
     SSI_TRY(difference.other_type == 0 ? files.Restore(difference) : Status());
   }

@@ -11,5 +11,4 @@ ssi_library(undo
           rollback/restore_file.cc rollback/rollback.cc rollback/saved_state.cc
           rollback/survey.cc log/displaced_files.cc record/connection_kind.cc
           record/outside_effects.cc rollback/known_outside.cc rollback/put_back.cc
-          ../files/permissions.cc
   DEPS ssi::base ssi::tracer ssi::checkpoint ssi::fs_shared PkgConfig::libxxhash)
