@@ -10,16 +10,13 @@
 
 namespace ssi::queue {
 
-// Says that a number is a job's id, and no pid.
-inline constexpr std::string_view kJobPrefix = "job:";
-
 // Takes a queue of release 0.8.0 over, and submits what awaits that. Each
 // command does this first.
 void CatchUp();
 
 Result<FoundJob> FindJob(const std::string& text);
 
-// Also resumes its elements that Slurm has cut short.
+// Also frees the checkpoints of its elements that Slurm has cancelled.
 accounting::PackedBatch DescribeJob(const FoundJob& found, JobSurvey& survey);
 // Likewise, oldest first. Their tasks are left out unless `with_tasks`.
 std::vector<accounting::PackedBatch> DescribeAllJobs(bool with_tasks);

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/result.h"
@@ -26,6 +27,9 @@ struct JobArray {
   std::uint32_t step = 1;
   std::uint32_t limit = UINT32_MAX;  // of those that run at once
 };
+
+// Says that a number is a job's id, and no pid. Slurm refuses an id with it.
+inline constexpr std::string_view kJobPrefix = "job:";
 
 // "12", or "12_3" for one element.
 struct JobName {

@@ -130,7 +130,11 @@ Result<Job> JobOf(const slurm::Options& options) {
        {ReadTimeAndArray, ReadSignal, ReadOwnOptions, ReadNames}) {
     SSI_TRY(read(options, job));
   }
-  job.set_dependency(options.Value("dependency"));
+  std::string dependency = options.Value("dependency");
+  while (dependency.contains(kJobPrefix)) {
+    dependency.erase(dependency.find(kJobPrefix), kJobPrefix.size());
+  }
+  job.set_dependency(dependency);
   job.set_ntasks(
       ParseNumber<std::uint32_t>(options.Value("ntasks")).value_or(0));
   job.mutable_slurm()->set_cannot_save(

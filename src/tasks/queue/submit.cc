@@ -134,7 +134,7 @@ Result<Waiting> PlaceOfWaiting(const slurm::Options& options, const Job& job) {
 
 // Gives the job an id of ssi's own. `why` completes "since".
 Result<int> Defer(const slurm::Options& options, JobRecord& record,
-                  const std::string& why) {
+                  Caller caller, const std::string& why) {
   // Slurm judges all other options now.
   SlurmSubmission trial = record.job().slurm();
   RemoveOptions(trial, {"array", "dependency", "wait"});
@@ -153,12 +153,17 @@ Result<int> Defer(const slurm::Options& options, JobRecord& record,
   SSI_TRY(record.WriteLedger(ledger));
   SSI_TRY(record.MarkUnsubmitted());
   SSI_TRY(record.Name(id));
-  PrintId(options, std::to_string(id));
+  // Slurm would take the bare number for a job that has ended, and start its
+  // dependents. The `sbatch` that leads here knows better.
+  PrintId(
+      options,
+      fmt::format("{}{}", caller == Caller::kSsibatch ? kJobPrefix : "", id));
   if (!options.Has("quiet")) {
-    Remark(fmt::format(
-        "warning: Slurm does not know this id, since {}. ssi submits the job "
-        "when it can; use it only with ssictl and ssibatch",
-        why));
+    Remark(
+        fmt::format("Slurm does not know this id, since {}. ssi submits the "
+                    "job when it can; "
+                    "only ssictl and ssibatch take the id",
+                    why));
   }
   EnsureFeeder();
   return options.Has("wait") ? ExitStatusOf(AwaitJob({record, {id}})) : 0;
@@ -168,7 +173,8 @@ Result<int> SubmitRecord(const slurm::Options& options,
                          const slurm::SiteRules& site, JobRecord& record,
                          Waiting waiting, Caller caller) {
   if (waiting == Waiting::kHere) {
-    return Defer(options, record, "it cannot decide the job's dependency");
+    return Defer(options, record, caller,
+                 "it cannot decide the job's dependency");
   }
   SlurmSubmission slurm = record.job().slurm();
   RemoveOptions(slurm,
@@ -194,7 +200,7 @@ Result<int> SubmitRecord(const slurm::Options& options,
   }
   if (!has_id && end.status != 0 && refusal == Refusal::kNoRoom &&
       JobSurvey().DependenciesOf(record.job())) {
-    return Defer(options, record, "it has no room for so many jobs");
+    return Defer(options, record, caller, "it has no room for so many jobs");
   }
   std::cerr << end.error;
   if (options.Has("test-only") || (!has_id && refusal != Refusal::kUnclear)) {
