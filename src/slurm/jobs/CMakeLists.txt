@@ -1,3 +1,3 @@
 ssi_library(slurm_jobs COLD
-  SOURCES job_view.cc slurm_client.cc
+  SOURCES job_view.cc site_config.cc slurm_client.cc
   DEPS ssi::base ssi::slurm ssi::workers)

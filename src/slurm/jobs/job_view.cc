@@ -1,9 +1,35 @@
 #include "slurm/jobs/job_view.h"
 
+#include <algorithm>
+#include <array>
+
 #include "base/files.h"
 #include "slurm/fields.h"
 
 namespace ssi::slurm {
+
+namespace {
+
+JobView::State JobStateNamed(const std::string& name) {
+  using enum JobView::State;
+  constexpr std::array kWhileRunning = {"RUNNING",  "SUSPENDED",
+                                        "STOPPED",  "SIGNALING",
+                                        "RESIZING", "CONFIGURING"};
+  constexpr std::array kWhileWaiting = {"PENDING",      "REQUEUED",
+                                        "REQUEUE_HOLD", "REQUEUE_FED",
+                                        "SPECIAL_EXIT", "RESV_DEL_HOLD"};
+  constexpr std::array kAfterItsEnd = {"COMPLETED", "FAILED",       "TIMEOUT",
+                                       "NODE_FAIL", "PREEMPTED",    "BOOT_FAIL",
+                                       "DEADLINE",  "OUT_OF_MEMORY"};
+  return std::ranges::contains(kWhileRunning, name)   ? kRunning
+         : std::ranges::contains(kWhileWaiting, name) ? kWaiting
+         : std::ranges::contains(kAfterItsEnd, name)  ? kEnded
+         : name == "COMPLETING"                       ? kEnding
+         : name == "CANCELLED"                        ? kCancelled
+                                                      : kUnknown;
+}
+
+}  // namespace
 
 std::optional<JobView> JobView::Parse(const std::string& line) {
   const Fields fields(line);
@@ -19,19 +45,16 @@ std::optional<JobView> JobView::Parse(const std::string& line) {
         });
   };
   JobView view;
-  const bool runs = state == "RUNNING" || state == "SUSPENDED" ||
-                    state == "STOPPED" || state == "SIGNALING" ||
-                    state == "RESIZING" || state == "CONFIGURING";
-  view.state = runs ? State::kRunning : State::kEnding;
+  view.state = JobStateNamed(state);
+  view.reason = fields.Text("Reason") == "None" ? "" : fields.Text("Reason");
   view.time_limit = fields.Seconds("TimeLimit");
   // Without a limit, Slurm shows an end in a year.
   view.end = view.time_limit == 0 ? std::nullopt : time("EndTime");
   if (time("PreemptTime")) {
-    view.preemption = !runs && time("PreemptTime") == time("EndTime")
+    view.preemption = view.IsEnding() && time("PreemptTime") == time("EndTime")
                           ? Preemption::kCarriedOut
                           : Preemption::kAnnounced;
   }
-  view.has_hit_limit = fields.Text("Reason") == "TimeLimit";
   view.may_requeue = fields.Text("Requeue") != "0";
   view.restarts = *restarts;
   view.time_min = fields.Seconds("TimeMin");
@@ -42,6 +65,7 @@ std::optional<JobView> JobView::Parse(const std::string& line) {
   view.qos = fields.Text("QOS");
   view.account = fields.Text("Account");
   view.excluded_nodes = fields.Text("ExcNodeList");
+  view.required_nodes = fields.Text("ReqNodeList");
   return view;
 }
 

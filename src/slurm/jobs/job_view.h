@@ -11,7 +11,14 @@
 namespace ssi::slurm {
 
 struct JobView {
-  enum class State : std::uint8_t { kRunning, kEnding };
+  enum class State : std::uint8_t {
+    kRunning,
+    kEnding,  // COMPLETING, which hides how it has ended
+    kWaiting,
+    kCancelled,
+    kEnded,  // in any other way
+    kUnknown,
+  };
   enum class Preemption : std::uint8_t {
     kNone,
     kAnnounced,  // its grace time runs, or was cut short by scancel
@@ -21,9 +28,14 @@ struct JobView {
   // From `scontrol --oneliner show job` under SLURM_TIME_FORMAT=%s.
   static std::optional<JobView> Parse(const std::string& line);
 
+  // Whether Slurm has given up the allocation.
+  [[nodiscard]] bool IsEnding() const {
+    return state != State::kRunning && state != State::kUnknown;
+  }
+
   State state = State::kRunning;
+  std::string reason{};  // empty for "None"
   Preemption preemption = Preemption::kNone;
-  bool has_hit_limit = false;
   bool may_requeue = true;
   unsigned restarts = 0;
   std::optional<Nanos> end{};  // since the epoch
@@ -35,6 +47,7 @@ struct JobView {
   std::string qos{};
   std::string account{};
   std::string excluded_nodes{};
+  std::string required_nodes{};
 };
 
 }  // namespace ssi::slurm

@@ -129,7 +129,8 @@ bool Triage::CannotResume(const DirectTask& task) const {
 std::string Triage::Review(DirectTask& task) {
   if (MustNotRunAgain(task)) {
     return fmt::format(
-        "it was interrupted on {} without a checkpoint, and has --no-requeue",
+        "it was interrupted on {} without a checkpoint, and has --no-requeue, "
+        "as given or as the site's default",
         task.node);
   }
   // Slurm's answer can take a minute, in which the task may have run elsewhere.

@@ -8,4 +8,5 @@ ssi_library(queue COLD
           runner/allocation_meter.cc runner/end_plan.cc runner/job_log.cc runner/job_variables.cc
           runner/own_element.cc runner/own_job.cc runner/plain_run.cc
           runner/private_node.cc runner/run_job.cc runner/runner.cc runner/runner_end.cc runner/saved_run.cc
+          runner/runner_stop.cc runner/signal_witness.cc runner/time_limits.cc
   DEPS ssi::queue_messages ssi::slurm_jobs ssi::tasks ssi::up)

@@ -40,7 +40,6 @@ accounting::PackedBatch Describe(const FoundJob& found, JobSurvey& survey,
                        : JobSurvey::Visitor();
   auto view = survey.Look(found.record, found.name.index, add);
   if (TendJob(found.record, view)) {
-    EnsureFeeder();
     job = {};
     survey = {};
     view = survey.Look(found.record, found.name.index, add);

@@ -1,5 +1,6 @@
-// Gives a Slurm job to each unfinished element that lacks one: after a retry or
-// a lost node, at a limit on submissions, and in a queue of release 0.8.0.
+// Gives a Slurm job to each unfinished element that lacks one: after a retry,
+// where Slurm does not requeue, at a limit on submissions, and in a queue of
+// release 0.8.0.
 #ifndef SSI_TASKS_QUEUE_FEEDER_H_
 #define SSI_TASKS_QUEUE_FEEDER_H_
 

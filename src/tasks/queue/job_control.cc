@@ -90,55 +90,53 @@ Status CancelInSlurm(const FoundJob& found, const Ledger& ledger,
                              .Order(std::move(words));
 }
 
-// Slurm forgets a job after five minutes, but its accounting does not.
-SlurmListing::State EndOf(const JobRecord& record, JobSurvey& survey,
-                          const JobName& name) {
-  if (const SlurmListing::Entry* entry = survey.ListingFor(record).Find(name)) {
-    return entry->state;
-  }
-  const auto answer =
-      ClientFor(record.job(), std::chrono::seconds(10))
-          .Run({"sacct", "-nXP", "--jobs=" + name.Text(), "--format=state"});
-  return SlurmListing::StateNamed(answer.out.substr(0, answer.out.find('\n')));
-}
-
-// Looks again under the lock, since another command may have done this. The new
-// run waits for the lease of the lost one.
-Status ResumeLost(const JobRecord& record) {
-  SSI_ASSIGN(LedgerLock lock, LedgerLock::Acquire(record));
-  JobSurvey::ForgetListing(record);
-  JobSurvey survey;
-  const auto view = survey.Look(record);
-  for (const std::uint32_t position : view.lost) {
-    const JobArray& array = view.elements.array();
-    const JobName name =
-        SlurmNameOf(lock.ledger(), GenerationOf(lock.ledger(), position),
-                    NameOf(record.job(), array, position), position);
-    SSI_TRY(lock.Renew());
-    if (const auto end = EndOf(record, survey, name);
-        end == SlurmListing::State::kCutShort) {
-      (void)Resubmit(lock, position);
-    } else if (end == SlurmListing::State::kCancelled) {
-      SSI_TRY(lock.Set({position}, Span::CANCELLED));
-    } else {
-      SSI_ASSIGN(ElementRecord element,
-                 record.ReadElement(array.indexes[position]));
-      element.clear_may_resume();
-      SSI_TRY(record.WriteElement(array.indexes[position], element,
-                                  element.updated_at()));
-    }
-  }
-  return {};
+// Slurm forgets a job after five minutes, but its accounting does not. A later
+// job may have got the same id.
+bool IsCancelledInAccounting(const JobRecord& record, const JobName& name) {
+  return ClientFor(record.job(), std::chrono::seconds(10))
+      .Run({"sacct", "-nXP", "--jobs=" + name.Text(),
+            "--name=" + record.job().name(), "--format=state"})
+      .out.starts_with("CANCELLED");
 }
 
 void RecordCancellation(ElementRecord& element) {
   accounting::Task task = TaskOf(element);
-  if (!HasEnded(task)) {
-    PutState(task, TaskState::kCancelled);
-    task.clear_cause();
-    element.set_task(task.SerializeAsString());
-    ForgetCheckpoints(element);
+  PutState(task, TaskState::kCancelled);
+  task.clear_cause();
+  element.set_task(task.SerializeAsString());
+  ForgetCheckpoints(element);
+}
+
+// Looks again under the lock, which keeps a retry from starting an element.
+Status CleanUpCancelled(const JobRecord& record) {
+  SSI_ASSIGN(LedgerLock lock, LedgerLock::Acquire(record));
+  auto view = JobSurvey().Look(record);
+  const JobArray& array = view.elements.array();
+  for (const std::uint32_t position : view.forgotten) {
+    SSI_TRY(lock.Renew());
+    if (IsCancelledInAccounting(
+            record,
+            SlurmNameOf(lock.ledger(), GenerationOf(lock.ledger(), position),
+                        NameOf(record.job(), array, position), position))) {
+      view.abandoned.push_back(position);
+      continue;
+    }
+    SSI_ASSIGN(ElementRecord element,
+               record.ReadElement(array.indexes[position]));
+    element.set_has_asked_accounting(true);
+    SSI_TRY(record.WriteElement(array.indexes[position], element,
+                                element.updated_at()));
   }
+  for (const std::uint32_t position : view.abandoned) {
+    const std::uint32_t index = array.indexes[position];
+    SSI_TRY(lock.Renew());
+    std::error_code ignored;
+    if (OwnerLease::Peek(record.ElementDirectory(index) + "/owner").empty() &&
+        ChangeElement(record, index, RecordCancellation)) {
+      std::filesystem::remove_all(record.CheckpointDirectory(index), ignored);
+    }
+  }
+  return {};
 }
 
 Status ChangeResources(const RetryOptions& options, JobRecord& record) {
@@ -171,7 +169,7 @@ bool WillResume(const ElementRecord& element) {
   const auto state =
       static_cast<batch::CheckpointState>(element.checkpoint_state());
   return !element.run_directory().empty() &&
-         (state == kSaved ||
+         (state == kSaved || element.resumes() ||
           (state == kSetAside && element.retry_mode() == "from-checkpoint"));
 }
 
@@ -205,10 +203,7 @@ Status CancelJob(const FoundJob& found) {
   // With a full disk, Slurm at least must end it.
   auto lock = LedgerLock::Acquire(record);
   SSI_ASSIGN(const Ledger ledger, lock ? lock->ledger() : record.ReadLedger());
-  auto view = JobSurvey().Look(record, found.name.index);
-  for (const std::uint32_t position : view.lost) {
-    view.elements.Set(position, TaskState::kSaved);
-  }
+  const auto view = JobSurvey().Look(record, found.name.index);
   const Positions positions = PositionsIn(
       found, view.elements, [](TaskState state) { return !HasEnded(state); });
   if (ledger.spans(0).state() == Span::ON_OLD_WORKERS &&
@@ -279,10 +274,7 @@ Result<std::uint64_t> CleanJob(const FoundJob& found) {
   const JobRecord& record = found.record;
   JobSurvey::ForgetListing(record);
   SSI_ASSIGN(LedgerLock lock, LedgerLock::Acquire(record));
-  auto view = JobSurvey().Look(record, found.name.index);
-  for (const std::uint32_t position : view.lost) {
-    view.elements.Set(position, TaskState::kSaved);
-  }
+  const auto view = JobSurvey().Look(record, found.name.index);
   const Positions positions = PositionsIn(
       found, view.elements, [](TaskState state) { return HasEnded(state); });
   if (positions.empty()) {
@@ -305,23 +297,16 @@ Result<std::uint64_t> CleanJob(const FoundJob& found) {
     }
   }
   if (GetState(view.summary) == accounting::BatchState::kEnded &&
-      view.lost.empty() && !found.name.index) {
+      !found.name.index) {
     (void)record.ReleasePrograms();
   }
   return before - std::min(before, DiskUsageOf(found));
 }
 
 bool TendJob(const JobRecord& record, const JobSurvey::View& view) {
-  const JobArray& array = view.elements.array();
-  for (const std::uint32_t position : view.abandoned) {
-    const std::uint32_t index = array.indexes[position];
-    std::error_code ignored;
-    if (OwnerLease::Peek(record.ElementDirectory(index) + "/owner").empty() &&
-        ChangeElement(record, index, RecordCancellation)) {
-      std::filesystem::remove_all(record.CheckpointDirectory(index), ignored);
-    }
-  }
-  return !view.lost.empty() && ResumeLost(record);
+  return !(view.abandoned.empty() && view.forgotten.empty()) &&
+         OwnerLease::Peek(record.LedgerLease()).empty() &&
+         CleanUpCancelled(record);
 }
 
 void ForgetIfOld(const JobRecord& record, const JobSurvey::View& view) {

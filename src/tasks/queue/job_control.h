@@ -1,4 +1,4 @@
-// Cancels, retries, resumes and forgets submitted jobs.
+// Cancels, retries and forgets submitted jobs.
 #ifndef SSI_TASKS_QUEUE_JOB_CONTROL_H_
 #define SSI_TASKS_QUEUE_JOB_CONTROL_H_
 
@@ -24,8 +24,8 @@ Result<std::uint64_t> CleanJob(const FoundJob& found);
 // The space of its checkpoints.
 std::uint64_t DiskUsageOf(const FoundJob& found);
 
-// Resumes the elements that Slurm has cut short, and removes the checkpoints of
-// those that it has cancelled. Returns whether `view` is now out of date.
+// Removes the checkpoints of the elements that are known to be cancelled.
+// Returns whether `view` may now be out of date.
 bool TendJob(const JobRecord& record, const JobSurvey::View& view);
 // Frees the space of a whole job that is over, and forgets it after 30 days.
 void ForgetIfOld(const JobRecord& record, const JobSurvey::View& view);

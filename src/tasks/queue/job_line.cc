@@ -161,11 +161,7 @@ tasks::Options TaskOptionsOf(const Job& job) {
   if (job.denies_io_uring()) {
     options.checkpoints.io_uring = checkpoint::DENY_TO_ALL;
   }
-  tasks::Submission& submission = options.submission.emplace();
-  submission.directory = job.directory();
-  if (const auto warning = tasks::ParseRequeueOption(job.signal())) {
-    submission.warning = *warning;
-  }
+  options.submission.emplace().directory = job.directory();
   return options;
 }
 

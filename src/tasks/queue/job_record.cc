@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <csignal>
 #include <filesystem>
 #include <set>
 
@@ -381,11 +382,22 @@ void ForgetCheckpoints(ElementRecord& element) {
   element.clear_run_directory();
 }
 
+bool WasCutShort(const accounting::Task& task) {
+  return HasEnded(task) && !task.exited() &&
+         task.exit_status() == 128 + SIGTERM;
+}
+
 void PrepareRetry(ElementRecord& element, const std::string& mode) {
   accounting::Task task = TaskOf(element);
-  if (HasEnded(task)) {
+  const bool has_set_aside =
+      !element.run_directory().empty() &&
+      !NamesBelow(tasks::RunDirectory(element.run_directory()).Failed())
+           .empty();
+  element.set_resumes(has_set_aside && mode != "start-over" &&
+                      (!HasEnded(task) || WasCutShort(task)));
+  if (HasEnded(task) || element.resumes()) {
     element.set_attempt(element.attempt() + 1);
-    if (mode != "from-checkpoint" && mode != "as-is") {
+    if (!element.resumes() && mode != "from-checkpoint" && mode != "as-is") {
       task.clear_checkpointed_at();
     }
     element.clear_used_seconds();
@@ -395,7 +407,8 @@ void PrepareRetry(ElementRecord& element, const std::string& mode) {
   element.clear_repeats();
   element.clear_has_run_out_of_memory();
   element.clear_is_delivered();
-  element.clear_may_resume();
+  element.clear_limits();
+  element.clear_has_asked_accounting();
   PutState(task, accounting::TaskState::kWaiting);
   task.clear_cause();
   task.clear_exited();

@@ -89,8 +89,10 @@ inline bool HasEnded(const accounting::Task& task) {
 }
 // Before its directory is removed. Only `retry --from-checkpoint` minds that.
 void ForgetCheckpoints(ElementRecord& element);
-// Makes an element wait for a new run. Without a result it goes on where it
-// was.
+// Whether Slurm has ended the script, which has not failed by itself.
+bool WasCutShort(const accounting::Task& task);
+// Makes an element wait for a new run. Unless its script has ended by itself,
+// it goes on from its last checkpoint.
 void PrepareRetry(ElementRecord& element, const std::string& mode);
 
 }  // namespace ssi::queue

@@ -87,9 +87,21 @@ class ElementViewer {
     if (!element->messages().empty()) {
       *summary.mutable_messages() = element->messages();
     }
-    if (!HasEnded(TaskOf(*element))) {
-      Correct({position, generation, changed_at, *element}, task);
+    const accounting::Task recorded = TaskOf(*element);
+    const Unfinished one{position, generation, changed_at, *element};
+    if (!HasEnded(recorded)) {
+      Correct(one, task);
+    } else if (WasCutShort(recorded) && !element->run_directory().empty()) {
+      CheckForCancellation(one, task);
     }
+    if (GetState(task) == TaskState::kFailed && task.checkpointed_at() > 0 &&
+        !element->run_directory().empty() &&
+        (!HasEnded(recorded) || WasCutShort(recorded))) {
+      summary.set_resume_command("ssictl retry " + summary.id());
+    }
+    task.set_time_limit(element->limits().was_changed()
+                            ? element->limits().total()
+                            : record_.job().time());
     if (GetState(task) == TaskState::kRunning && task.as_of() > 0 &&
         !element->task().empty()) {
       task.set_run_seconds(
@@ -143,7 +155,13 @@ class ElementViewer {
     }
   }
 
-  void AskSlurm(const Unfinished& one, accounting::Task& task) {
+  struct Answer {
+    SlurmListing::State state;
+    const SlurmListing::Entry* entry;
+    bool is_forgotten;
+  };
+
+  Answer FindInSlurm(const Unfinished& one) {
     using State = SlurmListing::State;
     constexpr double kClockSkew = 10;
     listing_ = listing_ != nullptr ? listing_ : &survey_.ListingFor(record_);
@@ -153,24 +171,37 @@ class ElementViewer {
                     one.position));
     const double age = listing_->asked_at() - one.changed_at;
     const bool is_forgotten = entry == nullptr && age > kClockSkew;
-    const State state =
-        entry == nullptr || (age < 0 && entry->state != State::kCancelled)
-            ? State::kActive
-            : entry->state;
-    if ((is_forgotten || state == State::kCutShort) &&
-        one.element.may_resume()) {
-      view_.lost.push_back(one.position);
+    if (is_forgotten && !one.element.run_directory().empty() &&
+        !one.element.has_asked_accounting()) {
+      view_.forgotten.push_back(one.position);
     }
+    return {entry == nullptr || (age < 0 && entry->state != State::kCancelled)
+                ? State::kActive
+                : entry->state,
+            entry, is_forgotten};
+  }
+
+  // To its runner, a job that Slurm ends is only COMPLETING.
+  void CheckForCancellation(const Unfinished& one, accounting::Task& task) {
+    if (ledger_.spans(one.generation).state() == Span::CANCELLED ||
+        FindInSlurm(one).state == SlurmListing::State::kCancelled) {
+      PutEnded(task, TaskState::kCancelled, "");
+      NoteAbandoned(one);
+    }
+  }
+
+  void AskSlurm(const Unfinished& one, accounting::Task& task) {
+    using State = SlurmListing::State;
+    const auto [state, entry, is_forgotten] = FindInSlurm(one);
     if (is_forgotten) {
-      // A runner records its cancellation, but a waiting job cannot.
+      // One that has never run leaves the queue by scancel.
       PutEnded(task,
-               GetState(task) == TaskState::kRunning ? TaskState::kFailed
-                                                     : TaskState::kCancelled,
+               task.starts() > 0 ? TaskState::kFailed : TaskState::kCancelled,
                "Slurm no longer has it");
     } else if (state == State::kCancelled) {
       PutEnded(task, TaskState::kCancelled, "");
       NoteAbandoned(one);
-    } else if (state == State::kCutShort || state == State::kFailed) {
+    } else if (state == State::kFailed) {
       PutEnded(task, TaskState::kFailed,
                "Slurm has ended it as " + entry->name);
     } else if (state == State::kPending) {
@@ -309,7 +340,6 @@ JobSurvey::View JobSurvey::Look(const JobRecord& record,
       task.set_id(NameOf(job, array, position).Text());
       task.set_key(position + 1);
       task.set_name(summary.name());
-      task.set_time_limit(job.time());
       visit(task);
     }
   }
@@ -357,10 +387,6 @@ Dependencies::Other JobSurvey::FindOther(std::uint32_t id) {
   if (others_.try_emplace(id).second) {
     if (const auto record = JobRecord::Find(id)) {
       View view = Look(*record);
-      // They are about to be resumed, so their dependents must wait.
-      for (const std::uint32_t position : view.lost) {
-        view.elements.Set(position, TaskState::kSaved);
-      }
       others_[id] = std::move(view);
     }
   }

@@ -20,9 +20,9 @@ class JobSurvey {
   struct View {
     accounting::Batch summary;  // without tasks
     Elements elements;
-    // Those that could go on, but that Slurm has cut short or forgotten.
-    Positions lost{};
-    // Those with a record of an unfinished run, which Slurm has cancelled.
+    // Those with checkpoints, whose end only Slurm's accounting can tell.
+    Positions forgotten{};
+    // Those that are known to be cancelled, but not yet cleaned up.
     Positions abandoned{};
   };
 

@@ -9,6 +9,7 @@
 #include "fs/shared/file_stat.h"
 #include "fs/shared/same_file.h"
 #include "node/up/pool_setup.h"
+#include "slurm/jobs/site_config.h"
 #include "tasks/job/variables.h"
 #include "tasks/queue/slurm_jobs.h"
 #include "tasks/queue/stored.h"
@@ -65,13 +66,19 @@ Result<slurm::SiteRules> LearnSite(Job& job) {
   if (!ReadStored(path, site) || site.key() != KeyOf(slurm) ||
       std::abs(now - site.time()) > kLifetime ||
       !site.rules().starts_with("Partition") ||
-      site.programs().criu().empty()) {
+      !site.has_requeues_by_default() || site.programs().criu().empty()) {
     const Status can_save = TaskRelay::CheckSupport();
     site.set_key(KeyOf(slurm));
     site.set_time(now);
     *site.mutable_programs() = FindPrograms(slurm.state_directory());
     site.set_cannot_save(can_save ? "" : can_save.error().message);
     site.set_rules(ClientFor(job).DescribeSite());
+    site.clear_requeues_by_default();
+    if (const auto config = slurm::SiteConfig::Parse(
+            ClientFor(job).Run({"scontrol", "show", "config"}).out)) {
+      site.set_requeues_by_default(config->requeues_by_default);
+      site.set_node_timeout(config->node_timeout);
+    }
     if (MakePrivateDir(DirectoryOf(path))) {
       (void)WriteStored(path, site);
     }
@@ -79,6 +86,12 @@ Result<slurm::SiteRules> LearnSite(Job& job) {
   *slurm.mutable_programs() = site.programs();
   if (slurm.cannot_save().empty()) {
     slurm.set_cannot_save(site.cannot_save());
+  }
+  slurm.set_node_timeout(site.node_timeout());
+  // Slurm gets --requeue in any case, but only so that the job can resume.
+  if (!site.requeues_by_default() && !job.may_start_over() &&
+      job.requeue().empty()) {
+    job.set_runs_once(true);
   }
   return slurm::SiteRules::Parse(site.rules());
 }

@@ -19,6 +19,12 @@ namespace ssi::queue {
 
 namespace {
 
+// Slurm sets these only where they apply, so the runner would take those of a
+// submitting job for its own.
+void RemoveParentsVariables(Environment& environment) {
+  OverrideVariables(environment, {"SLURM_RESTART_COUNT", "SLURM_JOB_GPUS"});
+}
+
 // Writes the wrapper script, and returns the command that submits it.
 Result<slurm::Words> PrepareSbatch(const JobRecord& record,
                                    const SlurmSubmission& slurm,
@@ -118,6 +124,7 @@ Result<SbatchEnd> SubmitWhole(
     const std::function<void(const std::string&)>& on_id) {
   SSI_ASSIGN(const slurm::Words words, PrepareSbatch(record, slurm, 0));
   Environment environment = tasks::WithoutJobVariables(OwnEnvironment());
+  RemoveParentsVariables(environment);
   SetVariable(environment, kSubmittingVariable, "1");
   OverrideVariables(
       environment,
@@ -170,8 +177,9 @@ void ReviewTimeLimit(const slurm::SiteRules& site, JobRecord& record) {
       time = limit;
     }
   }
-  if (time != job.slurm().allocation()) {
+  if (time != job.time() || time != job.slurm().allocation()) {
     job.mutable_slurm()->set_allocation(time);
+    job.mutable_slurm()->set_partitions(view->partition);
     (void)record.Update(std::move(job));
   }
 }
@@ -189,6 +197,7 @@ workers::CommandOutput SubmitSpan(const JobRecord& record, const Span& span,
   Environment environment(job.environment().begin(), job.environment().end());
   OverrideVariables(environment,
                     {"SBATCH_ARRAY_INX", "SBATCH_INPUT", "SBATCH_WAIT"});
+  RemoveParentsVariables(environment);
   // It must end well within the time of the ledger's lease.
   return workers::RunCommand(
       *words, {environment, job.submit_directory(), std::chrono::seconds(20)});

@@ -1,6 +1,7 @@
 #include "tasks/queue/slurm_listing.h"
 
 #include <algorithm>
+#include <array>
 #include <ranges>
 
 #include "base/files.h"
@@ -17,23 +18,18 @@ bool IsUnfinished(const SlurmListing::Entry& entry) {
          entry.name != "COMPLETED";
 }
 
-}  // namespace
-
-SlurmListing::State SlurmListing::StateNamed(const std::string& name) {
-  if (name == "PENDING") {
-    return State::kPending;
-  }
-  if (name.starts_with("CANCELLED")) {
-    return State::kCancelled;
-  }
-  if (name == "TIMEOUT" || name == "NODE_FAIL" || name == "PREEMPTED" ||
-      name == "BOOT_FAIL") {
-    return State::kCutShort;
-  }
-  return name == "FAILED" || name == "OUT_OF_MEMORY" || name == "DEADLINE"
-             ? State::kFailed
-             : State::kActive;
+SlurmListing::State ListedStateNamed(const std::string& name) {
+  using enum SlurmListing::State;
+  constexpr std::array kFailures = {"FAILED",   "OUT_OF_MEMORY", "DEADLINE",
+                                    "TIMEOUT",  "NODE_FAIL",     "PREEMPTED",
+                                    "BOOT_FAIL"};
+  return name == "PENDING"                        ? kPending
+         : name == "CANCELLED"                    ? kCancelled
+         : std::ranges::contains(kFailures, name) ? kFailed
+                                                  : kActive;
 }
+
+}  // namespace
 
 // Elements that have never begun share a line, as in "12_[3-9%2]".
 SlurmListing::SlurmListing(const std::string& text, double asked_at)
@@ -43,7 +39,7 @@ SlurmListing::SlurmListing(const std::string& text, double asked_at)
     if (fields.size() < 3) {
       continue;
     }
-    Entry entry{StateNamed(fields[1]), fields[1],
+    Entry entry{ListedStateNamed(fields[1]), fields[1],
                 fields[2] == "None" ? "" : ValidUtf8(fields[2])};
     // After a dependency has changed, the old reason stays for a while.
     if (entry.reason == kNeverSatisfied && fields.size() > 3 &&

@@ -20,7 +20,6 @@ class SlurmListing {
     kPending,
     kActive,
     kCancelled,
-    kCutShort,  // by its limit, a preemption or its node's failure
     kFailed,
   };
   struct Entry {
@@ -28,8 +27,6 @@ class SlurmListing {
     std::string name{};  // Slurm's, for that state
     std::string reason{};
   };
-
-  static State StateNamed(const std::string& name);
 
   SlurmListing() = default;  // Slurm has not answered
   SlurmListing(const std::string& text, double asked_at);

@@ -15,40 +15,38 @@ EndPlan PlanWhileRunning(const EndFacts& facts) {
     return {};
   }
   // A job that merely exits in its grace time is held at the fifth time.
-  return {kSave, !job.may_requeue || (has_grace && facts.grace_is_final)
-                     ? kResubmit
-                     : kRequeue};
+  const auto next = !job.may_requeue || (has_grace && facts.grace_is_final)
+                        ? kResubmit
+                        : kRequeue;
+  // The SIGTERM of a requeue would disturb a program that is saving itself.
+  const bool secures =
+      facts.is_overdue && (has_grace || !facts.is_hopeless) &&
+      (facts.kind == RunKind::kSavedBySsi || next == kResubmit);
+  return {secures ? kSecureAndSave : kSave, next};
 }
 
 EndPlan PlanWhileEnding(const EndFacts& facts) {
   const slurm::JobView& job = *facts.job;
   const bool is_preempted = job.preemption == Preemption::kCarriedOut;
-  if (!is_preempted && !job.has_hit_limit) {
-    return {kTerminate, kCancel};
+  if (!is_preempted && job.reason != "TimeLimit") {
+    return {kTerminate, job.reason.empty() ? kCancel : kFail};
   }
   if (facts.kind == RunKind::kPlain || !facts.has_time_left ||
       (facts.is_hopeless && !is_preempted)) {
     return {kTerminate, is_preempted ? kPreempted : kTimeOut};
   }
-  if (!job.may_requeue) {
-    return {kSave, kResubmit};
-  }
-  // Until it is revived, Slurm lets `singleton` dependents start, and may kill
-  // the save. But an early requeue could be taken for the script's own.
-  const bool revives_first = is_preempted &&
-                             facts.kind == RunKind::kSavedBySsi &&
-                             !facts.script_may_requeue;
-  return {revives_first ? kReviveAndSave : kSave, kRevive};
+  return {kSecureAndSave, job.may_requeue ? kRevive : kResubmit};
 }
 
 }  // namespace
 
 EndPlan PlanEnd(const EndFacts& facts) {
+  using State = slurm::JobView::State;
   const auto stop = facts.kind == RunKind::kPlain ? kTerminate : kSave;
   if (facts.is_superseded) {
     return {stop, kLeave};
   }
-  if (!facts.job) {
+  if (!facts.job || facts.job->state == State::kUnknown) {
     // Saving loses nothing, whatever the cause turns out to be.
     return facts.kind != RunKind::kPlain &&
                    (facts.got_sigterm || facts.must_move)
@@ -62,9 +60,18 @@ EndPlan PlanEnd(const EndFacts& facts) {
                          facts.job->preemption == Preemption::kNone);
     return is_own ? EndPlan{kTerminate, kStartAfresh} : EndPlan{stop, kLeave};
   }
-  return facts.job->state == slurm::JobView::State::kRunning
-             ? PlanWhileRunning(facts)
-             : PlanWhileEnding(facts);
+  switch (facts.job->state) {
+    case State::kRunning:
+      return PlanWhileRunning(facts);
+    case State::kEnding:
+      return PlanWhileEnding(facts);
+    case State::kCancelled:
+      return {kTerminate, kCancel};
+    default:
+      // A controller that has crashed may not know that the job has started. If
+      // it has ended the job, the dependents may have run.
+      return {stop, kLeave};
+  }
 }
 
 }  // namespace ssi::queue

@@ -24,7 +24,8 @@ struct EndFacts {
   // stopped already.
   bool must_move = false;
   bool has_time_left = false;  // of its total
-  bool is_superseded = false;  // by a run on another node
+  bool is_overdue = false;     // the allocation ends within moments
+  bool is_superseded = false;  // by a run on another node, or another job
   bool script_has_requeued = false;
   bool script_may_requeue = false;  // by a call that ssi does not see
   // No save has worked in this whole allocation, so another would be in vain.
@@ -35,10 +36,15 @@ struct EndFacts {
 };
 
 struct EndPlan {
-  enum class Stop : std::uint8_t { kNo, kSave, kReviveAndSave, kTerminate };
+  enum class Stop : std::uint8_t {
+    kNo,
+    kSave,
+    kSecureAndSave,  // carry out `next` first, since Slurm may kill the save
+    kTerminate,
+  };
   enum class Next : std::uint8_t {
     kGoOn,
-    kLeave,        // Slurm runs it again
+    kLeave,        // Slurm runs it again, or has ended it
     kStartAfresh,  // likewise, but from the beginning
     kRequeue,      // only if Slurm has not ended it
     kRevive,       // although Slurm has ended it
@@ -46,6 +52,7 @@ struct EndPlan {
     kTimeOut,
     kPreempted,
     kCancel,
+    kFail,  // Slurm has ended it for another reason
   };
 
   bool operator==(const EndPlan&) const = default;

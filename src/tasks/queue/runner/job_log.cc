@@ -95,4 +95,8 @@ void TellInLog(const std::string& text) {
   (void)WriteAll(STDERR_FILENO, line.data(), line.size());
 }
 
+void TellOfNewJob(const std::string& id) {
+  TellInLog("Slurm cannot requeue this job, so it goes on as job " + id);
+}
+
 }  // namespace ssi::queue

@@ -15,6 +15,7 @@ Status AdoptLogs(OwnElement& own);
 void NoteLogSizes(OwnElement& own);
 
 void TellInLog(const std::string& text);
+void TellOfNewJob(const std::string& id);
 
 }  // namespace ssi::queue
 

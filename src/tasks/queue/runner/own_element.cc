@@ -166,7 +166,7 @@ Status OwnElement::StartAfresh() {
   ElementRecord fresh;
   fresh.set_job_id(state_.job_id());
   fresh.set_slurm_id(slurm_id_);
-  fresh.set_may_resume(state_.may_resume());
+  *fresh.mutable_limits() = state_.limits();
   fresh.set_own_requeues(state_.own_requeues() + 1);
   *fresh.mutable_logs() = state_.logs();
   state_ = std::move(fresh);
@@ -181,7 +181,8 @@ Status OwnElement::StartAfresh() {
 
 // Only a failed job is worth its log of ssid, or its checkpoints.
 void OwnElement::CleanUp() {
-  if (GetState(task_) == accounting::TaskState::kCancelled) {
+  if (GetState(task_) == accounting::TaskState::kCancelled &&
+      state_.run_directory().empty()) {
     RemoveCheckpoints();
   }
   if (GetState(task_) != accounting::TaskState::kFailed) {

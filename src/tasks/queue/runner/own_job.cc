@@ -5,8 +5,19 @@
 #include "base/spawn.h"
 #include "base/strings.h"
 #include "tasks/queue/feeder.h"
+#include "tasks/queue/sbatch_call.h"
 
 namespace ssi::queue {
+
+namespace {
+
+std::string ExcludedWithThisNode(const slurm::JobView& job) {
+  return fmt::format("{}{}{}", job.excluded_nodes,
+                     job.excluded_nodes.empty() ? "" : ",",
+                     ValueIn(OwnEnvironment(), "SLURMD_NODENAME"));
+}
+
+}  // namespace
 
 OwnSlurmJob::OwnSlurmJob(OwnElement& own)
     : own_(own),
@@ -24,8 +35,7 @@ bool OwnSlurmJob::IsGraceFinal(const slurm::JobView& job) const {
   constexpr unsigned kFirstRelease = 2405;
   return job.preemption == slurm::JobView::Preemption::kAnnounced &&
          slurm_.Release() >= kFirstRelease &&
-         slurm::SiteRules::Parse(slurm_.DescribeSite())
-             .PreemptsByCancelling({job.partition, job.qos, job.account});
+         Rules().PreemptsByCancelling({job.partition, job.qos, job.account});
 }
 
 // Users' signals to all steps end it too, so it is replaced a few times.
@@ -79,11 +89,22 @@ Result<std::string> OwnSlurmJob::Resubmit() {
   return std::to_string(lock.ledger().spans().rbegin()->slurm_id());
 }
 
+bool OwnSlurmJob::HasOtherNode(const slurm::JobView& job) const {
+  SlurmSubmission trial = own_.job().slurm();
+  RemoveOptions(trial, {"array", "dependency", "exclude", "partition", "wait"});
+  slurm::Words words = {"sbatch"};
+  words.append_range(trial.header());
+  words.append_range(trial.options());
+  words.insert(words.end(), {"--partition=" + job.partition,
+                             "--exclude=" + ExcludedWithThisNode(job),
+                             "--test-only", "--wrap=true"});
+  return job.required_nodes.empty() &&
+         !slurm_.Run(std::move(words))
+              .err.contains("node configuration is not available");
+}
+
 Status OwnSlurmJob::ExcludeThisNode(const slurm::JobView& job) const {
-  return Update(own_.slurm_job(),
-                {fmt::format("ExcNodeList={}{}{}", job.excluded_nodes,
-                             job.excluded_nodes.empty() ? "" : ",",
-                             ValueIn(OwnEnvironment(), "SLURMD_NODENAME"))});
+  return Update(own_.slurm_job(), {"ExcNodeList=" + ExcludedWithThisNode(job)});
 }
 
 // Slurm refuses a limit below the user's minimum.
@@ -93,13 +114,18 @@ Status OwnSlurmJob::SetTimeLimit(const slurm::JobView& job,
   if (60 * minutes < job.time_min) {
     changes.push_back(fmt::format("TimeMin={}", minutes));
   }
-  return Update(own_.slurm_job(), std::move(changes));
+  SSI_TRY(Update(own_.slurm_job(), std::move(changes)));
+  own_.state().mutable_limits()->set_allocation(60 * minutes);
+  (void)own_.Commit();
+  return {};
 }
 
 // Slurm copies the change into this run's accounting record. If backfill has
 // cleared the start time since the requeue, that erases the run.
 void OwnSlurmJob::SetNextTimeLimit(unsigned minutes) const {
-  if (const auto job = Show(); job && job->has_start_time) {
+  if (const auto job = Show();
+      job && job->has_start_time &&
+      job->time_limit == own_.state().limits().allocation()) {
     (void)SetTimeLimit(*job, minutes);
   }
 }

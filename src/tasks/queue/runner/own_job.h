@@ -22,6 +22,9 @@ class OwnSlurmJob {
   [[nodiscard]] std::optional<slurm::JobView> Show() const {
     return slurm_.ShowJob(own_.slurm_job());
   }
+  [[nodiscard]] slurm::SiteRules Rules() const {
+    return slurm::SiteRules::Parse(slurm_.DescribeSite());
+  }
   [[nodiscard]] bool IsGraceFinal(const slurm::JobView& job) const;
 
   // Only steps hear that a grace time begins, so this starts one.
@@ -35,10 +38,13 @@ class OwnSlurmJob {
   // Goes on in a new job, on which the waiting dependents then depend.
   // Returns its id.
   Result<std::string> Resubmit();
+  // False only if Slurm says that no other node could take the job.
+  [[nodiscard]] bool HasOtherNode(const slurm::JobView& job) const;
   [[nodiscard]] Status ExcludeThisNode(const slurm::JobView& job) const;
   [[nodiscard]] Status SetTimeLimit(const slurm::JobView& job,
                                     unsigned minutes) const;
-  // For a job that is requeued already. The limit may remain as it is.
+  // For a job that is requeued already. The limit may remain as it is, and does
+  // if somebody else has just changed it.
   void SetNextTimeLimit(unsigned minutes) const;
   // Keeps the next run's ranks together.
   void RequireOneNode() const;

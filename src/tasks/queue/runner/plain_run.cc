@@ -17,6 +17,7 @@
 #include "tasks/host/reap_children.h"
 #include "tasks/queue/runner/job_log.h"
 #include "tasks/queue/runner/script_run.h"
+#include "tasks/queue/runner/signal_witness.h"
 #include "tasks/queue/slurm_jobs.h"
 #include "tasks/run_directory.h"
 
@@ -29,11 +30,6 @@ class PlainRun final : public ScriptRun {
   PlainRun(OwnElement& own, Hooks hooks) : own_(own), hooks_(std::move(hooks)) {
     if (const auto option = tasks::ParseRequeueOption(own.job().requeue())) {
       notice_ = *option;
-    }
-    // Otherwise Slurm sends it.
-    if (const auto option = tasks::ParseRequeueOption(own.job().signal());
-        option && IsContinued(own.job())) {
-      warning_ = *option;
     }
   }
 
@@ -66,19 +62,22 @@ class PlainRun final : public ScriptRun {
     ::prctl(PR_SET_CHILD_SUBREAPER, notice_ ? 1 : 0);
     began_at_ = SystemClock().Real();
     log_size_ = LogSize();
+    BlockOtherSignals();
     SSI_ASSIGN(
         script_,
         Spawn(command, {.streams = {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO},
                         .environment = ArgumentsOf(environment).data()}));
+    // Without it, a signal may come twice, but none is lost.
+    (void)witness_.Start();
     hooks_.on_running(is_repeat);
     return {};
   }
 
-  void Tick(Nanos time_left) override {
-    if (warning_ && time_left <= warning_->notice) {
-      warning_->to_shell ? Signal(warning_->signal)
-                         : SignalSteps(warning_->signal);
-      warning_.reset();
+  void Tick() override {
+    // SIGCONT would wake the shells that a save has stopped.
+    for (int signal = 0; state_ == State::kRunning &&
+                         (signal = TakeSignal(other_signals_)) > 0;) {
+      PassOn(signal);
     }
     if (state_ == State::kSaving) {
       std::erase_if(saving_, [](pid_t pid) {
@@ -104,6 +103,8 @@ class PlainRun final : public ScriptRun {
            Nanos(directory->modified_at) >= began_at_ - kTick;
   }
 
+  void Checkpoint() override {}
+
   void SaveAndStop(bool is_signalled) override {
     if (state_ != State::kRunning || !notice_) {
       return;
@@ -118,7 +119,8 @@ class PlainRun final : public ScriptRun {
     }
     saving_ = plan.signalled;
     // Many programs take a second signal as the order to quit unsaved.
-    const bool is_sent = is_signalled && notice_->signal == SIGTERM;
+    const bool is_sigterm = notice_->signal == SIGTERM;
+    const bool is_sent = is_sigterm && witness_.HasHeard(SIGTERM);
     for (const auto& process : candidates) {
       // srun would answer SIGTERM by killing its ranks.
       const bool is_srun = process.name == "srun";
@@ -127,7 +129,7 @@ class PlainRun final : public ScriptRun {
         ::kill(process.pid, notice_->signal);
       }
     }
-    if (has_steps_ && !is_sent && !notice_->to_shell) {
+    if (has_steps_ && !(is_sigterm && is_signalled) && !notice_->to_shell) {
       SignalSteps(notice_->signal);
     }
     if (saving_.empty() && !is_signalled) {
@@ -138,6 +140,9 @@ class PlainRun final : public ScriptRun {
   }
 
   void Terminate(bool is_signalled) override {
+    if (is_signalled && notice_) {
+      PassOn(SIGTERM);  // which was held back, in case it had to save itself
+    }
     for (const pid_t pid :
          is_signalled ? std::vector<pid_t>() : WithDescendants({script_})) {
       ::kill(pid, SIGTERM);
@@ -150,11 +155,51 @@ class PlainRun final : public ScriptRun {
     }
   }
 
-  void Signal(int signal) override { ::kill(script_, signal); }
+  void PassOn(int signal) override {
+    const bool is_sent = witness_.HasHeard(signal);
+    // One that has come meanwhile is part of that answer. At a time limit Slurm
+    // sends two SIGTERM at once, which would merge in the script.
+    if (signal == SIGTERM || (is_sent && signal < SIGRTMIN)) {
+      sigset_t same{};
+      ::sigemptyset(&same);
+      ::sigaddset(&same, signal);
+      TakeSignal(same);
+    }
+    if (!is_sent && state_ != State::kOver) {
+      ::kill(script_, signal);
+    }
+  }
+
+  void Warn(const tasks::RequeueOption& warning) override {
+    if (warning.to_shell) {
+      ::kill(script_, warning.signal);
+    } else {
+      SignalSteps(warning.signal);
+    }
+  }
+
   void Close() override {}
 
  private:
   enum class State : std::uint8_t { kRunning, kSaving, kSaved, kOver };
+
+  // Returns -1 if none is pending.
+  static int TakeSignal(const sigset_t& signals) {
+    const timespec at_once{};
+    return ::sigtimedwait(&signals, nullptr, &at_once);
+  }
+
+  // Those that the runner does not handle are the script's alone.
+  void BlockOtherSignals() {
+    sigset_t handled{};
+    ::sigfillset(&other_signals_);
+    ::sigprocmask(SIG_BLOCK, &other_signals_, &handled);
+    for (int signal = 1; signal <= SIGRTMAX; ++signal) {
+      if (::sigismember(&handled, signal) == 1) {
+        ::sigdelset(&other_signals_, signal);
+      }
+    }
+  }
 
   void SignalSteps(int signal) const {
     (void)ClientFor(own_.job(), std::chrono::seconds(5))
@@ -196,7 +241,8 @@ class PlainRun final : public ScriptRun {
   OwnElement& own_;
   Hooks hooks_;
   std::optional<tasks::RequeueOption> notice_;
-  std::optional<tasks::RequeueOption> warning_;  // until it is sent
+  sigset_t other_signals_{};
+  SignalWitness witness_;
   State state_ = State::kRunning;
   pid_t script_ = 0;
   std::vector<pid_t> saving_;

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <csignal>
+#include <cstring>
 #include <filesystem>
 
 #include "base/clock.h"
@@ -38,7 +39,8 @@ Result<std::unique_ptr<PrivateNode>> PrivateNode::Start(const Job& job,
                                                         unsigned time_limit) {
   std::string directory = "/tmp/ssi-job-XXXXXX";
   if (::mkdtemp(directory.data()) == nullptr) {
-    return FailErrno(errno, "create {}", directory);
+    return Fail(ErrorCode::kUnsupported, "create {}: {}", directory,
+                std::strerror(errno));
   }
   auto node = std::make_unique<PrivateNode>(directory);
   ::setenv("SSI_RUNTIME_DIR", directory.c_str(), 1);
@@ -77,7 +79,8 @@ Result<std::unique_ptr<PrivateNode>> PrivateNode::Start(const Job& job,
   SSI_ASSIGN(node->process_, ProcessHandle::Open(node->pid_));
   ready.in.Reset();
   if (char byte = 0; !ReadAll(ready.out.get(), &byte, 1)) {
-    return Fail(ErrorCode::kSystem, "its ssid does not start; see {}", log);
+    return Fail(ErrorCode::kUnsupported, "its ssid does not start; see {}",
+                log);
   }
   return node;
 }

@@ -14,6 +14,7 @@ namespace ssi::queue {
 class PrivateNode {
  public:
   // Directs this process to it. `time_limit` is that of the allocation, or 0.
+  // Fails with kUnsupported if the cause lies in this node.
   static Result<std::unique_ptr<PrivateNode>> Start(const Job& job,
                                                     const std::string& name,
                                                     const std::string& log,

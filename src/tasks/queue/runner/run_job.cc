@@ -21,7 +21,9 @@ using accounting::TaskState;
 Result<int> ClaimAndRun(int generation, std::vector<std::string> directories) {
   SSI_ASSIGN(JobRecord record, JobRecord::Open(std::move(directories)));
   SSI_ASSIGN(const auto own, OwnElement::Claim(std::move(record), generation));
-  if (own->state().is_delivered()) {
+  // Slurm may have requeued a job that seemed cancelled, or lost the scancel.
+  if (own->state().is_delivered() ||
+      (GetState(own->task()) == TaskState::kCancelled && !own->IsCancelled())) {
     own->state().set_task(own->task().SerializeAsString());
     PrepareRetry(own->state(), "");
     own->task() = TaskOf(own->state());

@@ -37,7 +37,11 @@ RunKind KindOfRun(OwnElement& own) {
 }  // namespace
 
 Runner::Runner(OwnElement& own)
-    : own_(own), slurm_(own), kind_(KindOfRun(own)) {}
+    : own_(own),
+      slurm_(own),
+      kind_(KindOfRun(own)),
+      longest_allocation_(std::chrono::seconds(own.job().slurm().allocation())),
+      may_be_preempted_(own.job().slurm().may_be_preempted()) {}
 
 int Runner::Run() {
   if (const std::string why = WhyHopeless(); !why.empty()) {
@@ -53,12 +57,13 @@ int Runner::Run() {
       });
   if (const Status begun = signals ? Begin() : std::unexpected(signals.error());
       !begun) {
-    const auto kind = kind_ == RunKind::kSavedBySsi ? RunEnd::Kind::kUnfit
-                                                    : RunEnd::Kind::kFailed;
-    end_ = {kind_ != RunKind::kPlain && IsLackOfSpace(begun.error())
-                ? RunEnd::Kind::kLost
-                : kind,
-            0, begun.error().message};
+    using enum RunEnd::Kind;
+    const Error& error = begun.error();
+    end_ = {kind_ != RunKind::kPlain && IsLackOfSpace(error) ? kLost
+            : kind_ != RunKind::kSavedBySsi                  ? kFailed
+            : error.code == ErrorCode::kUnsupported          ? kUnfit
+                                                             : kNotStarted,
+            0, error.message};
   }
   while (!end_ && loop_.run_one() > 0) {
   }
@@ -80,9 +85,8 @@ int Runner::Run() {
 void Runner::NoteDelivery() {
   sigset_t pending{};
   ::sigpending(&pending);
-  const bool was_spared =
-      own_.restarts() == 0 || !own_.job().slurm().may_be_preempted();
-  if (is_undisturbed_ && was_spared && !signalled_at_ &&
+  const bool was_spared = own_.restarts() == 0 || !may_be_preempted_;
+  if (is_undisturbed_ && was_spared && !signalled_at_ && !secured_by_ &&
       ::sigismember(&pending, SIGTERM) == 0) {
     own_.state().set_is_delivered(true);
     (void)own_.Commit();
@@ -92,6 +96,13 @@ void Runner::NoteDelivery() {
 // Slurm does not limit how often a job requeues itself.
 std::string Runner::WhyHopeless() {
   const ElementRecord& state = own_.state();
+  // It has got --requeue from ssi, which then could not save it.
+  if (kind_ == RunKind::kPlain && IsContinued(own_.job()) &&
+      own_.job().runs_once() && own_.restarts() > 0 &&
+      own_.task().starts() > 0) {
+    return "it was interrupted, cannot be saved, and has --no-requeue, as "
+           "given or as the site's default";
+  }
   if (kind_ == RunKind::kSavesItself) {
     return state.penalty() >= 2 * kIdleAllocationPenalty
                ? "two runs in a row have changed no file, so it does not save "
@@ -115,23 +126,24 @@ std::string Runner::WhyHopeless() {
 Status Runner::Begin() {
   constexpr int kTries = 3;
   const Job& job = own_.job();
-  std::optional<slurm::JobView> shown;
-  for (int i = 0; i < kTries && !shown && kind_ != RunKind::kPlain; ++i) {
-    shown = slurm_.Show();
+  total_ = std::chrono::seconds(own_.state().limits().slurm_job().empty()
+                                    ? job.time()
+                                    : own_.state().limits().total());
+  used_ = used_before_ = InNanos(own_.state().used_seconds());
+  for (int i = 0; i < kTries && kind_ != RunKind::kPlain && !Refresh(); ++i) {
   }
-  job_ = shown.value_or(slurm::JobView());
   BeginCharging();
-  // Without --time it has Slurm's default, and an administrator may have given
-  // it more.
-  const bool is_unlimited = job.has_time() && job.time() == 0;
-  total_ = std::chrono::seconds(
-      is_unlimited ? 0 : std::max(job.time(), job_.time_limit));
-  used_ = InNanos(own_.state().used_seconds());
+  FollowPartition();
+  // Slurm sends it to any other job.
+  if (const auto warning = tasks::ParseRequeueOption(job.signal());
+      warning && IsContinued(job) && TimeLeft() > warning->notice) {
+    time_warning_ = *warning;
+  }
   penalty_ = own_.state().penalty();
   // In case this run gets no chance to say how it has ended.
   own_.state().set_penalty(penalty_ +
                            (kind_ == RunKind::kSavedBySsi ? kLossPenalty : 0));
-  own_.state().set_may_resume(kind_ != RunKind::kPlain);
+  own_.state().clear_has_asked_accounting();
   own_.state().clear_runtime_directory();
   PutState(own_.task(), TaskState::kRunning);
   own_.task().set_node(HostName());
@@ -158,7 +170,7 @@ Status Runner::Begin() {
                                [this](const RunEnd& end) {
                                  end_ = end;
                                }};
-  if (kind_ != RunKind::kPlain && job.slurm().may_be_preempted()) {
+  if (kind_ != RunKind::kPlain && may_be_preempted_) {
     slurm_.Listen();
     if (job.array().empty()) {
       KeepNamesakesWaiting(job, own_.slurm_job());
@@ -202,7 +214,7 @@ void Runner::OnRunning(bool is_repeat) {
   WarnOfRepeatedSubmissions(is_repeat);
   own_.state().set_repeats(own_.state().repeats() + (is_repeat ? 1 : 0));
   if (is_repeat && kind_ != RunKind::kSavesItself) {
-    used_ = {};
+    used_ = used_before_ = {};
     own_.state().clear_used_seconds();
   } else if (kind_ == RunKind::kSavesItself) {
     own_.state().set_used_seconds(InSeconds(used_ + 1ms));  // it has begun
@@ -278,7 +290,7 @@ void Runner::Tick() {
     end_ = {RunEnd::Kind::kLost, 0, kept.error().message};
     return;
   }
-  run_->Tick(TimeLeft());
+  run_->Tick();
   Charge();
   own_.task().set_run_seconds(InSeconds(used_));
   own_.task().set_as_of(InSeconds(clock_.Real()));
@@ -289,21 +301,13 @@ void Runner::Tick() {
     }
     (void)own_.Commit();
   }
-  const bool lacks_answer = kind_ != RunKind::kPlain &&
-                            job_.partition.empty() && now - reviewed_at_ > 30s;
-  const bool is_due =
-      now - reviewed_at_ > 2s &&
-      (signalled_at_ || job_.preemption != slurm::JobView::Preemption::kNone ||
-       (MustMove() && (not_saved_.empty() || now - reviewed_at_ > 5s)));
-  if (review_.running()) {
+  if (review_.running() || end_) {
     return;
   }
-  if (!end_ && state_ <= State::kRunning &&
-      (slurm_.HasHeard() || is_due || lacks_answer || own_.IsSuperseded())) {
+  if (IsReviewDue()) {
     Review();
-  } else if (!end_ && state_ == State::kRunning && TimeLeft() <= 0s &&
-             kind_ != RunKind::kPlain) {
-    EnforceTotal();
+  } else if (state_ == State::kRunning && total_ > 0s) {
+    ApproachTotal();
   }
 }
 
@@ -312,7 +316,7 @@ void Runner::OnSignal(int signal) {
     return;
   }
   if (signal == SIGCHLD) {
-    run_->Tick(TimeLeft());
+    run_->Tick();
     return;
   }
   if (signal == SIGTERM && !signalled_at_) {
@@ -325,106 +329,11 @@ void Runner::OnSignal(int signal) {
         Review();
       }
     });
-  } else {
-    run_->Signal(signal);
   }
-}
-
-// ---- stopping ---------------------------------------------------------------
-
-bool Runner::MustMove() const {
-  if (!job_.end || !run_) {
-    return false;
-  }
-  const Nanos left = *job_.end - clock_.Real();
-  return TimeLeft() > std::max<Nanos>(left, 0s) + kShortestRest &&
-         run_->IsTimeToSave(left, std::chrono::seconds(job_.time_limit));
-}
-
-EndPlan Runner::Plan(bool has_stopped) {
-  const SlurmSubmission& submission = own_.job().slurm();
-  const auto shown = slurm_.Show();
-  job_ = shown.value_or(job_);
-  reviewed_at_ = clock_.Monotonic();
-  is_undisturbed_ = shown && shown->restarts == own_.restarts() &&
-                    shown->state == slurm::JobView::State::kRunning &&
-                    shown->preemption == slurm::JobView::Preemption::kNone;
-  const bool is_whole = job_.time_limit >= submission.allocation();
-  return PlanEnd(
-      {.kind = kind_,
-       .job = shown,
-       .restarts = own_.restarts(),
-       .got_sigterm = signalled_at_.has_value(),
-       .must_move = has_stopped || MustMove(),
-       .has_time_left = TimeLeft() > kShortestRest,
-       .is_superseded = own_.IsSuperseded(),
-       .script_has_requeued = own_.HasScriptRequeued(),
-       .script_may_requeue = submission.requeues_itself() && !has_stopped,
-       .is_hopeless = !has_stopped && !not_saved_.empty() && is_whole &&
-                      !run_->HasAdvanced(),
-       .grace_is_final = shown && slurm_.IsGraceFinal(*shown)});
-}
-
-void Runner::Review() {
-  // Slurm's SIGKILL usually follows after 30 s.
-  constexpr Nanos kLastTry = 10s;
-  const EndPlan plan = Plan(false);
-  const bool is_ending =
-      job_.state == slurm::JobView::State::kEnding || own_.IsSuperseded();
-  const bool is_signalled = signalled_at_ && is_ending;
-  if (plan.stop == EndPlan::Stop::kTerminate) {
-    Terminate(plan.next, is_signalled);
-  } else if (plan.stop == EndPlan::Stop::kNo) {
-    // Somebody has sent it to the batch script alone.
-    if (std::exchange(signalled_at_, std::nullopt) && !is_ending &&
-        state_ != State::kSaving) {
-      run_->Signal(SIGTERM);
-    }
-    if (kind_ != RunKind::kPlain && own_.job().slurm().may_be_preempted()) {
-      slurm_.Listen();
-    }
-  } else if (state_ == State::kSaving) {
-    return;
-  } else if (!not_saved_.empty() && is_ending &&
-             (!signalled_at_ ||
-              clock_.Monotonic() - *signalled_at_ > kLastTry)) {
-    state_ = State::kSaving;
-    run_->Kill();
-  } else {
-    state_ = State::kSaving;
-    own_.ForgetOwnRequeue();  // Slurm has refused that
-    if (plan.stop == EndPlan::Stop::kReviveAndSave) {
-      (void)slurm_.Revive();  // HandOver() tries again
-    }
-    run_->SaveAndStop(is_signalled);
-  }
-}
-
-// Slurm may kill this process before the script has ended.
-void Runner::Terminate(Next verdict, bool is_signalled) {
-  state_ = State::kTerminating;
-  verdict_ = verdict;
-  run_->Terminate(is_signalled);
-  own_.state().set_may_resume(verdict == Next::kStartAfresh);
-  (void)own_.Commit();
-}
-
-// If the allocation is longer than the rest of the total, Slurm is still to end
-// the job, so that it is a TIMEOUT.
-void Runner::EnforceTotal() {
-  const Nanos left = job_.end ? *job_.end - clock_.Real() : Nanos::max();
-  if (left < 60s || clock_.Monotonic() - reviewed_at_ < 30s) {
-    return;
-  }
-  reviewed_at_ = clock_.Monotonic();
-  const Nanos elapsed =
-      job_.end ? std::chrono::seconds(job_.time_limit) - left : 0s;
-  if (slurm_.SetTimeLimit(job_, static_cast<unsigned>(std::max<std::int64_t>(
-                                    elapsed / 1min, 1)))) {
-    job_.end = clock_.Real();
-  } else {
-    TellInLog("the job has reached its time limit");
-    Terminate(Next::kTimeOut, false);
+  // Review() decides what SIGTERM means for a job that may go on.
+  if (signal == SIGTERM ? kind_ == RunKind::kPlain
+                        : signal != SIGURG || !IsContinued(own_.job())) {
+    run_->PassOn(signal);
   }
 }
 

@@ -62,10 +62,21 @@ class Runner {
   [[nodiscard]] Nanos TimeLeft() const {
     return total_ == Nanos() ? Nanos::max() : total_ - used_;
   }
+
+  // In runner_stop.cc.
+  [[nodiscard]] Nanos UntilAllocationEnds() const;
+  [[nodiscard]] bool NeedsAnotherAllocation() const;
   [[nodiscard]] bool MustMove() const;
-  // Asks Slurm.
+  [[nodiscard]] bool IsOverdue() const;
+  [[nodiscard]] bool IsReviewDue();
+  // These two ask Slurm.
+  std::optional<slurm::JobView> Refresh();
   EndPlan Plan(bool has_stopped);
+  void FollowPartition();
   void Review();
+  void SecureNextRun(Next next);
+  void Terminate(Next verdict, bool is_signalled);
+  void ApproachTotal();
   void EnforceTotal();
 
   // In runner_end.cc.
@@ -79,7 +90,6 @@ class Runner {
              const std::string& cause);
   int FinishWith(const RunEnd& end);
   void NoteDelivery();
-  void Terminate(Next verdict, bool is_signalled);
 
   OwnElement& own_;
   OwnSlurmJob slurm_;
@@ -95,6 +105,12 @@ class Runner {
   bool is_undisturbed_ = false;  // by that answer, if there was one
   Nanos total_{};                // 0: no limit
   Nanos used_{};
+  Nanos used_before_{};  // this allocation
+  // Of the partition that the job has now.
+  Nanos longest_allocation_;  // 0: no limit
+  bool may_be_preempted_;
+  std::optional<tasks::RequeueOption> time_warning_;  // until it is sent
+  Nanos checkpointed_for_{};  // the total before whose end it was saved
   Nanos ticked_at_{};
   Nanos reviewed_at_{};
   Nanos stored_at_{};
@@ -103,6 +119,7 @@ class Runner {
   AllocationMeter meter_;
   std::optional<Nanos> signalled_at_;  // by SIGTERM
   std::optional<Next> verdict_;        // why it is being terminated
+  std::optional<Next> secured_by_;     // what was done before the save
   Timer tick_{loop_};
   Timer review_{loop_};
   std::string warning_;  // for the log

@@ -40,8 +40,7 @@ int Runner::ConcludeWithResult(const RunEnd& end) {
   const EndPlan plan = Plan(false);
   const bool would_move =
       plan.next == Next::kRequeue || plan.next == Next::kResubmit;
-  const bool is_cut_short =
-      job_.state == slurm::JobView::State::kEnding || signalled_at_;
+  const bool is_cut_short = job_.IsEnding() || signalled_at_;
   if (plan.next == Next::kGoOn || (would_move && !is_cut_short)) {
     return FinishWith(end);
   }
@@ -68,10 +67,13 @@ int Runner::ConcludeUnfinished(const RunEnd& end) {
   }
   const EndPlan plan = Plan(true);
   const bool is_unfit = end.kind == RunEnd::Kind::kUnfit;
-  if (is_unfit && plan.next == Next::kRequeue) {
+  if ((is_unfit || end.kind == RunEnd::Kind::kNotStarted) &&
+      plan.next == Next::kRequeue) {
     own_.AddMessage(
         fmt::format("cannot run on {}: {}", HostName(), end.reason));
-    if (own_.state().penalty() >= kMaxPenalty) {
+    // With all nodes excluded, it would wait for ever.
+    if (own_.state().penalty() >= kMaxPenalty ||
+        (is_unfit && !slurm_.HasOtherNode(job_))) {
       return Finish(TaskState::kFailed, W_EXITCODE(kOwnFailure, 0),
                     "no node can run it: " + end.reason);
     }
@@ -114,6 +116,9 @@ int Runner::HandOver(EndPlan plan) {
     switch (own_.IsCancelled() ? Next::kCancel : plan.next) {
       case Next::kCancel:
         return Finish(TaskState::kCancelled, kTerminated, "");
+      case Next::kFail:
+        return Finish(TaskState::kFailed, kTerminated,
+                      fmt::format("Slurm has ended it ({})", job_.reason));
       case Next::kPreempted:
         return Finish(TaskState::kFailed, kTerminated, "preempted");
       case Next::kTimeOut:
@@ -134,8 +139,7 @@ int Runner::HandOver(EndPlan plan) {
         return W_EXITCODE(kUnfinishedStatus, 0);
       case Next::kResubmit:
         if (const auto id = slurm_.Resubmit()) {
-          TellInLog("Slurm cannot requeue this job, so it goes on as job " +
-                    *id);
+          TellOfNewJob(*id);
         } else {
           TellInLog(fmt::format(
               "the job is saved, but Slurm neither requeues it nor accepts a "
@@ -162,15 +166,17 @@ int Runner::HandOver(EndPlan plan) {
 // A cut by --time-min would outlast the requeue.
 void Runner::PrepareNextRun() {
   Charge();
-  const Nanos longest = std::chrono::seconds(own_.job().slurm().allocation());
+  const Nanos longest = longest_allocation_;
   if (GetState(own_.task()) == TaskState::kRunning) {
     PutState(own_.task(), TaskState::kWaiting);
   }
   (void)own_.Commit();
-  if (kind_ == RunKind::kPlain || own_.IsSuperseded()) {
+  if (kind_ == RunKind::kPlain || own_.IsSuperseded() ||
+      secured_by_ == Next::kResubmit) {
     return;
   }
-  if (own_.job().has_time() && longest > 0s) {
+  if (own_.job().has_time() && longest > 0s &&
+      !own_.state().limits().was_changed()) {
     const Nanos wanted =
         std::clamp<Nanos>(TimeLeft(), 1s, longest) +
         (used_ > 0s ? InNanos(own_.state().move_seconds()) : 0s);
@@ -211,7 +217,9 @@ int Runner::FinishWith(const RunEnd& end) {
 int Runner::Finish(TaskState state, int wait_status, const std::string& cause) {
   constexpr int kBySignal = 128;
   accounting::Task& task = own_.task();
-  if (state == TaskState::kCancelled) {
+  // Otherwise Slurm has yet to say so, and a later command frees them.
+  if (state == TaskState::kCancelled &&
+      (own_.IsCancelled() || job_.state == slurm::JobView::State::kCancelled)) {
     ForgetCheckpoints(own_.state());
   }
   PutState(task, state);

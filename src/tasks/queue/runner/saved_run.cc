@@ -13,6 +13,8 @@
 #include "checkpoint/restart/saved_task.h"
 #include "fs/shared/same_file.h"
 #include "node/allocation/allocation_clock.h"
+#include "process/procfs/processes.h"
+#include "process/procfs/threads.h"
 #include "proto/control_link.h"
 #include "slurm/workers/command.h"
 #include "tasks/batch/outcome.h"
@@ -70,7 +72,7 @@ class SavedRun final : public ScriptRun, private batch::Executor::Client {
     return {};
   }
 
-  void Tick(Nanos /*time_left*/) override {
+  void Tick() override {
     if (node_->HasExited()) {
       Finish({End::Kind::kLost, 0, "its ssid was killed"});
     }
@@ -88,6 +90,12 @@ class SavedRun final : public ScriptRun, private batch::Executor::Client {
            InspectSavedTask(
                tasks::RunDirectory(run_directory()).Checkpoints(id_)) !=
                SavedTask::kVoid;
+  }
+
+  void Checkpoint() override {
+    tasks::TaskCommand command;
+    command.set_checkpoint(true);
+    (void)executor_->CommandTask(id_, command);
   }
 
   void SaveAndStop(bool is_signalled) override {
@@ -111,7 +119,20 @@ class SavedRun final : public ScriptRun, private batch::Executor::Client {
     Stop(command);
   }
 
-  void Signal(int signal) override { executor_->SignalTask(id_, signal); }
+  void PassOn(int signal) override { executor_->SignalTask(id_, signal); }
+
+  // The task's shield would take a plain SIGTERM for Slurm's.
+  void Warn(const tasks::RequeueOption& warning) override {
+    if (warning.to_shell) {
+      PassOn(warning.signal);
+      return;
+    }
+    for (const pid_t pid : WithDescendants({::getpid()})) {
+      if (ReadThreadName(HostPid{pid}).value_or("") == "ssi-srun") {
+        ::sigqueue(pid, warning.signal, {});
+      }
+    }
+  }
 
   void Close() override {
     std::error_code ignored;
@@ -139,7 +160,8 @@ class SavedRun final : public ScriptRun, private batch::Executor::Client {
                                 HostName().substr(0, HostName().find('.')),
                                 RandomId() >> 48)};
     options.checkpoints.directory = directory_;
-    options.from_checkpoint = mode == "from-checkpoint";
+    options.from_checkpoint =
+        mode == "from-checkpoint" || own_.state().resumes();
     options.start_over |= mode == "start-over";
     options.as_is = mode == "as-is";
     tasks::Submission& submission = *options.submission;
@@ -219,6 +241,8 @@ class SavedRun final : public ScriptRun, private batch::Executor::Client {
                         (event.is_from_zero() && event.earlier_runs() > 0));
     } else if (event.kind() == TaskEvent::CHECKPOINTED) {
       has_advanced_ = true;
+      own_.state().set_move_seconds(std::max(
+          own_.state().move_seconds(), InSeconds(Nanos(event.move_time()))));
       hooks_.on_checkpoint();
     } else if (event.kind() == TaskEvent::SAVED) {
       has_advanced_ = tasks::HasAdvanced(event);
@@ -293,11 +317,11 @@ class SavedRun final : public ScriptRun, private batch::Executor::Client {
 
   void Say(const std::string& text) override { own_.AddMessage(text); }
   void OnFailure(const Error& error) override {
-    Finish({IsLackOfSpace(error) ? End::Kind::kLost : End::Kind::kUnfit, 0,
+    Finish({IsLackOfSpace(error) ? End::Kind::kLost : End::Kind::kNotStarted, 0,
             error.message});
   }
   void Conclude(int /*status*/, const std::string& text) override {
-    Finish({End::Kind::kUnfit, 0, text});
+    Finish({End::Kind::kNotStarted, 0, text});
   }
   void OnIdle() override {}
 

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "base/loop.h"
+#include "tasks/home/requeue_option.h"
 #include "tasks/queue/runner/end_plan.h"
 #include "tasks/queue/runner/own_element.h"
 
@@ -22,8 +23,9 @@ class ScriptRun {
       kExited,
       kFailed,  // ssi cannot run or resume it
       kSaved,
-      kLost,   // what it has done since its last checkpoint
-      kUnfit,  // this node cannot resume it
+      kLost,        // what it has done since its last checkpoint
+      kUnfit,       // this node cannot resume it
+      kNotStarted,  // for a cause that other nodes may have too
     };
 
     Kind kind = Kind::kExited;
@@ -44,19 +46,23 @@ class ScriptRun {
 
   // `time_limit` is that of the allocation, in seconds. 0 is no limit.
   virtual Status Start(unsigned time_limit, Nanos total) = 0;
-  // Call twice a second. `time_left` is that of its total.
-  virtual void Tick(Nanos time_left) = 0;
+  // Call twice a second.
+  virtual void Tick() = 0;
   // Whether it must begin to save now, in an allocation of this `length`.
   [[nodiscard]] virtual bool IsTimeToSave(Nanos left, Nanos length) const = 0;
   // Whether the next run would begin further on than this one has.
   [[nodiscard]] virtual bool HasAdvanced() const = 0;
 
-  // `is_signalled`: Slurm has sent SIGTERM to all processes.
+  // Saves it, if ssi does that, and lets it run on.
+  virtual void Checkpoint() = 0;
+  // `is_signalled`: Slurm has ended the allocation with SIGTERM.
   virtual void SaveAndStop(bool is_signalled) = 0;
   virtual void Terminate(bool is_signalled) = 0;
   virtual void Kill() = 0;
-  // To the script's own process.
-  virtual void Signal(int signal) = 0;
+  // Gives the script's own process a signal that the runner has got.
+  virtual void PassOn(int signal) = 0;
+  // As sbatch's --signal does.
+  virtual void Warn(const tasks::RequeueOption& warning) = 0;
   // After its end has been recorded.
   virtual void Close() = 0;
 };

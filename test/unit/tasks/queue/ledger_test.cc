@@ -37,7 +37,7 @@ TEST_CASE("squeue lists the elements that have not begun on one line") {
   };
   CHECK(state_of("12_5") == kPending);
   CHECK(state_of("12_1") == kActive);
-  CHECK(state_of("13") == kCutShort);
+  CHECK(state_of("13") == kFailed);
   CHECK(state_of("14_2") == kCancelled);
   CHECK(state_of("12_4") == std::nullopt);
   CHECK(listing.CountUnfinished(12) == 6);
