@@ -52,7 +52,8 @@ std::string Headline(const Batch& batch, double now) {
 }
 
 std::string Advice(const Batch& batch) {
-  if (GetState(batch) == BatchState::kStopped &&
+  const bool is_job = !batch.id().empty();
+  if (GetState(batch) == (is_job ? BatchState::kEnded : BatchState::kStopped) &&
       !batch.resume_command().empty()) {
     return "continue with: " + batch.resume_command();
   }

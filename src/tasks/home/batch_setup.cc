@@ -47,9 +47,6 @@ static void DescribeSubmission(const Submission& submission,
   setup.set_needed_revision(2);
   setup.mutable_job()->set_is_submitted(true);
   setup.mutable_job()->set_programs(submission.programs);
-  if (submission.warning) {
-    *setup.mutable_warning() = SignalSettingsOf(*submission.warning);
-  }
 }
 
 BatchSetup DescribeBatch(const Options& options, const CallerPaths& caller,

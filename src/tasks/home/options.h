@@ -31,7 +31,6 @@ struct Submission {
   std::string directory;
   std::vector<std::string> environment;
   unsigned umask = 0;
-  std::optional<RequeueOption> warning;      // before the timeout
   std::function<void(StartTask&)> identify;  // sets its job id and variables
   RunnerHooks runner;
   std::string programs;  // the directory that its elements share

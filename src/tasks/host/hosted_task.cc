@@ -81,9 +81,6 @@ void HostedTask::Start(const wire::Slot& slot) {
     linger_.Start(std::chrono::seconds(1),
                   [this] { Finish(); });  // the shortage may pass
   } else if (context_.setup.timeout() > 0) {
-    awaits_warning_ = context_.setup.has_warning() &&
-                      context_.setup.timeout() - start_.run_time() >
-                          context_.setup.warning().notice();
     AwaitTimeout();
   }
 }
@@ -187,7 +184,9 @@ TaskRelay::Hooks HostedTask::RelayHooks() {
     saves_.OnSaved(Age());
     changes_.OnSaved(saves_.saved_until(), relay_->cost().pages);
     context_.save_rates.Learn(relay_->cost());
-    context_.record(Event(TaskEvent::CHECKPOINTED));
+    TaskEvent event = Event(TaskEvent::CHECKPOINTED);
+    saves_.Describe(Age(), event);
+    context_.record(event);
   };
   hooks.on_checkpoint_failed = [this](const std::string& reason) {
     context_.Notify(TaskNotice::CHECKPOINT_FAILED, start_.id().task(), reason);

@@ -119,7 +119,6 @@ class HostedTask {
 
   // ---- hosted_task_end.cc ----
   void AwaitTimeout();
-  void WarnOfTimeout();
   void Cancel(int signal);
   // The first verdict replaces EXITED.
   void SetVerdict(TaskEvent::Kind kind, const std::string& text);
@@ -151,7 +150,6 @@ class HostedTask {
   bool awaits_early_checkpoint_ = false;
   double saved_cpu_seconds_ = 0;
   double reaped_cpu_seconds_ = 0;
-  bool awaits_warning_ = false;
   double restore_cpu_seconds_ = 0;
   bool was_idle_ = false;  // when it was last saved or interrupted
   mutable std::uint64_t peak_memory_ = 0;  // as seen by Usage()

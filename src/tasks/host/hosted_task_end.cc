@@ -99,30 +99,11 @@ void HostedTask::Signal(int signal) {
   }
 }
 
-// As under sbatch, the signal is for the script itself, or else for its steps.
-void HostedTask::WarnOfTimeout() {
-  const RequeueSettings& warning = context_.setup.warning();
-  const std::vector<pid_t> processes = Tree();
-  for (const pid_t pid : processes) {
-    if (warning.to_shell()
-            ? pid == processes.front()
-            : ReadThreadName(HostPid{pid}).value_or("") == "ssi-srun") {
-      ::sigqueue(pid, warning.signal(), {});
-    }
-  }
-}
-
 void HostedTask::AwaitTimeout() {
   const Nanos left =
       Nanos(context_.setup.timeout() - start_.run_time()) - Age();
-  const Nanos notice(awaits_warning_ ? context_.setup.warning().notice() : 0);
-  if (awaits_warning_ && left <= notice && state_ == State::kRunning) {
-    awaits_warning_ = false;
-    WarnOfTimeout();
-  }
   if (left > 0s) {
-    limit_.Start(std::max<Nanos>(left - notice, 10ms),
-                 [this] { AwaitTimeout(); });
+    limit_.Start(std::max<Nanos>(left, 10ms), [this] { AwaitTimeout(); });
   } else if (state_ < State::kExited && !context_.setup.job().is_submitted()) {
     SetVerdict(TaskEvent::TIMED_OUT, "");
     if (context_.setup.has_requeue()) {
