@@ -16,6 +16,7 @@
 #include "migration/image_wire.h"
 #include "proto/session_frames.h"
 #include "remote/admission.h"
+#include "remote/calls/guest_realtime.h"
 
 namespace ssi {
 
@@ -84,6 +85,15 @@ void GuestTarget::RunStep(std::function<Status()> step,
 void GuestTarget::Begin(const wire::AskDetails& details) {
   const Clock& clock = process_.context.clock;
   details_ = details;
+  if (const Nanos lead =
+          GuestRealtime::LeadOver(nanoseconds(details.realtime_ns()), clock);
+      std::chrono::abs(lead) > GuestRealtime::kMaxDifference) {
+    spdlog::warn(
+        "{}: this node's clock differs by {:.1f} s from that of {}, so each "
+        "reading of it is forwarded",
+        process_.name, InSeconds(lead), details.home());
+    details_->set_home_clock(true);
+  }
   shift_ = {nanoseconds(details.monotonic_ns()) - clock.Monotonic(),
             nanoseconds(details.boot_ns()) - clock.Boot()};
 }

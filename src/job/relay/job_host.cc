@@ -58,17 +58,17 @@ std::uint64_t MemoryOfMachine() {
 }
 
 // No namespace offsets CLOCK_REALTIME, and the job's system calls are not
-// intercepted. `then` is the time that the source has just reported.
-std::optional<std::string> WhyNotByClock(Nanos then) {
+// intercepted.
+std::optional<std::string> WhyNotByClock(Nanos ahead,
+                                         const wire::JobTerms& terms) {
   constexpr Nanos kSame = 250ms;  // includes the offer's latency
-  const Nanos ahead =
-      SystemClock().Real() + GuestRealtime::For(false).ahead - then;
-  if (ahead <= kSame && ahead >= -kSame) {
+  if (std::chrono::abs(ahead) <=
+      (terms.home_clock() ? kSame : GuestRealtime::kMaxDifference)) {
     return std::nullopt;
   }
   return fmt::format(
-      "its clock is {:.1f} s {} that of the job's home node, which the job "
-      "follows (--home-clock)",
+      "its clock is {:.1f} s {} that of the job's home node, and a whole "
+      "job cannot be shown another time of day",
       std::abs(InSeconds(ahead)), ahead > Nanos(0) ? "ahead of" : "behind");
 }
 
@@ -126,6 +126,8 @@ struct JobHost::Arrival {
   Status Receive(proto::BulkStream& stream) {
     wire::JobOffer offer;
     SSI_TRY(ReceiveMessage(stream, offer));
+    const Nanos ahead =
+        GuestRealtime::LeadOver(Nanos(offer.realtime()), SystemClock());
     checkpoint::Manifest about;
     if (!about.ParseFromString(offer.about()) ||
         !terms.ParseFromString(offer.options())) {
@@ -151,8 +153,7 @@ struct JobHost::Arrival {
     for (auto& reason : WhyNotHere(about, terms, comes_home)) {
       answer.add_reasons(std::move(reason));
     }
-    if (auto clock = WhyNotByClock(Nanos(offer.realtime()));
-        clock && terms.home_clock() && !comes_home) {
+    if (auto clock = WhyNotByClock(ahead, terms); clock && !comes_home) {
       answer.add_reasons(*clock);
     }
     for (auto& program : checkpoint::MissingPrograms(about)) {

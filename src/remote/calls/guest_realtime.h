@@ -11,12 +11,20 @@
 namespace ssi {
 
 struct GuestRealtime {
-  bool of_home = false;  // ssirun --home-clock
+  // Beyond this difference, a guest uses home's clock without being asked to.
+  static constexpr Nanos kMaxDifference = std::chrono::seconds(1);
+
+  bool of_home = false;
   // For tests: simulates a node whose clock is ahead by this much
   // (SSI_REALTIME_AHEAD, in seconds).
   Nanos ahead{};
 
   static GuestRealtime For(bool of_home);
+  // Returns by how much this node's clock is ahead of the time that another has
+  // just reported. That includes the message's latency.
+  static Nanos LeadOver(Nanos reported, const Clock& clock) {
+    return clock.Real() + For(false).ahead - reported;
+  }
   [[nodiscard]] supervisor::Realtime By() const {
     return of_home || ahead != Nanos(0) ? supervisor::Realtime::kNotified
                                         : supervisor::Realtime::kNative;

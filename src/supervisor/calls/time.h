@@ -10,8 +10,8 @@ namespace ssi::supervisor::rows {
 
 inline constexpr std::uint32_t kTimexSize = 208;
 inline constexpr Note kRealtime =
-    "CLOCK_REALTIME is that of the node where it runs; with --home-clock, "
-    "forwarded to the home node";
+    "CLOCK_REALTIME is forwarded to the home node if the clocks differ by "
+    "over a second, or with --home-clock";
 // CPU clocks of the caller itself: clock ids -1 to -8 (pid 0 in the id).
 inline constexpr std::uint32_t kOwnCpuClock = 0xfffffff8;
 

@@ -1,4 +1,4 @@
-// Tests ssirun --home-clock on a node with a different CLOCK_REALTIME. No
+// Tests the time of day on a node with a different CLOCK_REALTIME. No
 // namespace can shift that clock, so the node simulates an offset
 // (SSI_REALTIME_AHEAD).
 #include <sys/stat.h>
@@ -23,23 +23,29 @@ Spawn In(const Cluster& cluster, const std::string& name) {
   return spawn;
 }
 
-TEST_CASE("the time of day is home's with --home-clock") {
+TEST_CASE("within a second, only --home-clock shows home's time of day") {
+  // The latency of home's message brings this below the limit.
+  Environment ahead("SSI_LOCAL_REALTIME_AHEAD", "-1");
+  Cluster cluster;
+  // Every way to ask for it shows the node's: none is forgotten in the others.
+  Job without(cluster, {"--on", "n2"}, {Guest(), "0.5", "-1"},
+              In(cluster, "without"));
+  CHECK(Describe(without.front().Wait(60s)) == "exit 0");
+  Job with(cluster, {"--home-clock", "--on", "n2"}, {Guest(), "1"},
+           In(cluster, "with"));
+  CHECK(cluster.SeenComputing("n2"));
+  CHECK(Describe(with.front().Wait(60s)) == "exit 0");
+}
+
+TEST_CASE("the time of day is home's where the clocks differ") {
   Environment ahead("SSI_LOCAL_REALTIME_AHEAD", "3600");
   Cluster cluster(3);
   {
-    // Every way to ask for it shows the node's: none is forgotten in the next
-    // one.
-    Job job(cluster, {"--on", "n2"}, {Guest(), "0.5", "3600"},
-            In(cluster, "without"));
-    CHECK(Describe(job.front().Wait(60s)) == "exit 0");
-  }
-  {
-    Job job(cluster, {"--home-clock", "--on", "n2"}, {Guest(), "3"},
-            In(cluster, "with"));
+    Job job(cluster, {"--on", "n2"}, {Guest(), "3"}, In(cluster, "staying"));
     CHECK(cluster.SeenComputing("n2"));
     CHECK(Describe(job.front().Wait(60s)) == "exit 0");
   }
-  Job job(cluster, {"--home-clock"}, {Guest(), "4"}, In(cluster, "hopping"));
+  Job job(cluster, {}, {Guest(), "4"}, In(cluster, "hopping"));
   REQUIRE(job.CommandPid() > 0);
   int moves = 0;
   for (int i = 0; job.CommandRuns(); ++i) {
@@ -52,7 +58,7 @@ TEST_CASE("the time of day is home's with --home-clock") {
 }
 
 // make compares the stamps of files with the time of day.
-TEST_CASE("make with --home-clock sees no clock skew", "[sample]") {
+TEST_CASE("make on a node with a wrong clock sees no clock skew", "[sample]") {
   Environment ahead("SSI_LOCAL_REALTIME_AHEAD", "-3600");
   Cluster cluster;
   Spawn spawn = In(cluster, "make");
@@ -62,15 +68,12 @@ TEST_CASE("make with --home-clock sees no clock skew", "[sample]") {
                      ">Makefile; echo x >source; echo x >made"};
   REQUIRE(RunToEnd(prepare).status == 0);
   const CommandLine make = {"make", "-C", spawn.directory};
-  auto without = RunOn(cluster, "n2", make);
-  INFO(without.out << without.err);
-  CHECK(without.err.find("in the future") != std::string::npos);
-  auto with = RunOn(cluster, "n2", make, {"--home-clock"});
-  INFO(with.out << with.err);
-  CHECK(with.status == 0);
-  CHECK(with.out.find("Nothing to be done") != std::string::npos);
-  CHECK(with.err.find("in the future") == std::string::npos);
-  CHECK(with.err.find("skew") == std::string::npos);
+  const auto run = RunOn(cluster, "n2", make);
+  INFO(run.out << run.err);
+  CHECK(run.status == 0);
+  CHECK(run.out.contains("Nothing to be done"));
+  CHECK_FALSE(run.err.contains("in the future"));
+  CHECK_FALSE(run.err.contains("skew"));
 }
 
 }  // namespace

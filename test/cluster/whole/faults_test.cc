@@ -106,13 +106,14 @@ TEST_CASE("a node that does not take a whole job leaves it where it is",
   CHECK_THAT(blocked.err, Contains("n7"));
 }
 
-TEST_CASE("with --home-clock a whole job avoids nodes with other clocks",
-          "[sample]") {
+TEST_CASE("a whole job avoids nodes with other clocks", "[sample]") {
   (void)CriuOrSkip();
-  ::setenv("SSI_LOCAL_REALTIME_AHEAD", "100", 1);
+  const bool is_strict = GENERATE(false, true);
+  ::setenv("SSI_LOCAL_REALTIME_AHEAD", is_strict ? "1" : "100", 1);
   const SharedCluster cluster(2);
   ::unsetenv("SSI_LOCAL_REALTIME_AHEAD");
-  Counter job(cluster, {"--home-clock"});
+  Counter job(cluster, is_strict ? std::vector<std::string>{"--home-clock"}
+                                 : std::vector<std::string>{});
   Output refused = cluster->Ssictl({"migrate", job->number(), "n2"}, kLimit);
   CHECK(Describe(refused.status) == "exit 1");
   CHECK_THAT(refused.err, Contains("ahead of that of the job's home"));
