@@ -27,5 +27,5 @@ ssi_library(process
           descriptors/copy_fd.cc tracing/stepped_calls.cc
           tracing/child_events.cc tracing/trap_action.cc tracing/wait_status.cc
           procfs/process_handle.cc owner_lease.cc
-          procfs/processes.cc
+          procfs/processes.cc lease_keeper.cc
   DEPS ssi::base)

@@ -38,9 +38,11 @@ checkpoint::JobLockHolder ThisLockHolder() {
 
 }  // namespace
 
-Result<checkpoint::JobLock> LockForNewJob(const std::string& directory) {
+Result<checkpoint::JobLock> LockForNewJob(const std::string& directory,
+                                          const LeaseKeeper::Hooks& hooks) {
   SSI_ASSIGN(auto store, Store::OpenToWrite(directory));
-  SSI_ASSIGN(auto copy, checkpoint::JobLock::Lock(directory, ThisLockHolder()));
+  SSI_ASSIGN(auto copy,
+             checkpoint::JobLock::Lock(directory, ThisLockHolder(), hooks));
   SSI_ASSIGN(auto numbers, store.Numbers());
   if (!numbers.empty() && checkpoint::IsJobFinished(directory)) {
     SSI_TRY(store.Prune(0));
@@ -56,9 +58,10 @@ Result<checkpoint::JobLock> LockForNewJob(const std::string& directory) {
   return copy;
 }
 
-Result<checkpoint::JobLock> LockForRestart(const std::string& directory) {
+Result<checkpoint::JobLock> LockForRestart(const std::string& directory,
+                                           const LeaseKeeper::Hooks& hooks) {
   SSI_TRY(Store::OpenToRead(directory));  // requires a checkpoint
-  return checkpoint::JobLock::Lock(directory, ThisLockHolder());
+  return checkpoint::JobLock::Lock(directory, ThisLockHolder(), hooks);
 }
 
 Result<JobDirectory> RestartedJob::MakeTemporaryDirectory() const {

@@ -30,8 +30,10 @@ namespace ssi {
 // Both take the job's lock. LockForNewJob, for a new job, requires a directory
 // without checkpoints, or with those of a successfully finished job, which it
 // removes. LockForRestart, for a restart, requires a checkpoint.
-Result<checkpoint::JobLock> LockForNewJob(const std::string& directory);
-Result<checkpoint::JobLock> LockForRestart(const std::string& directory);
+Result<checkpoint::JobLock> LockForNewJob(const std::string& directory,
+                                          const LeaseKeeper::Hooks& hooks);
+Result<checkpoint::JobLock> LockForRestart(const std::string& directory,
+                                           const LeaseKeeper::Hooks& hooks);
 
 // The checkpoint is validated and prepared outside the job's namespaces, and
 // restored inside them.

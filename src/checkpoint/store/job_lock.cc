@@ -13,6 +13,8 @@
 
 #include <fmt/chrono.h>
 
+#include "base/disabled_features.h"
+#include "base/file_system_types.h"
 #include "base/files.h"
 #include "base/flock_support.h"
 #include "base/shell_quote.h"
@@ -96,6 +98,44 @@ Status AwaitHosts(const std::string& directory, bool holder_died) {
   return {};
 }
 
+bool IsLockOnLocalDisk(int fd) {
+  return FileSystemTypeOf(fd).sharing == FileSystemType::Sharing::kLocal &&
+         !IsFeatureDisabled("local_disks");
+}
+
+// Call once flock(2) has succeeded (`is_locked`) or has turned out to be
+// unsupported. Returns null if no lease is needed, or none can be written.
+Result<std::unique_ptr<LeaseKeeper>> LeaseJobDirectory(
+    const std::string& directory, const UniqueFd& file, bool is_locked,
+    const JobLockHolder& runner, const LeaseKeeper::Hooks& hooks) {
+  const std::string path = directory + "/.ssi-owner";
+  (void)Open(directory, O_RDONLY | O_DIRECTORY);  // revalidates names on NFS
+  // Even a local disk may be exported to the holder.
+  const bool is_leased = ::access(path.c_str(), F_OK) == 0;
+  if (is_locked && !is_leased && IsLockOnLocalDisk(file.get())) {
+    return nullptr;
+  }
+  const auto holder = ReadJobLockHolder(file.get());
+  if (holder && !is_leased &&
+      (holder->node != runner.node ||
+       (!is_locked && holder->pid > 0 && holder->pid != runner.pid &&
+        ::kill(holder->pid, 0) == 0))) {
+    return Fail(ErrorCode::kDenied,
+                "the job of {} is already running, {}, or has died there "
+                "unnoticed; if you know that it has ended: `rm {}`",
+                directory, Describe(holder), ShellQuote(directory + "/lock"));
+  }
+  auto lease = LeaseKeeper::Acquire(path, hooks);
+  if (!lease && (is_leased || lease.error().code == ErrorCode::kRetry)) {
+    return lease.error().code == ErrorCode::kRetry
+               ? Fail(ErrorCode::kDenied,
+                      "the job of {} is already running, {}", directory,
+                      Describe(holder))
+               : std::unexpected(lease.error());
+  }
+  return std::move(lease).value_or(nullptr);
+}
+
 }  // namespace
 
 std::optional<JobLockHolder> ParseJobLockHolder(std::string_view text) {
@@ -116,7 +156,8 @@ std::optional<JobLockHolder> ParseJobLockHolder(std::string_view text) {
 }
 
 Result<JobLock> JobLock::Lock(const std::string& directory,
-                              const JobLockHolder& runner) {
+                              const JobLockHolder& runner,
+                              const LeaseKeeper::Hooks& hooks) {
   std::string path = directory + "/lock";
   SSI_ASSIGN(UniqueFd file, Open(path, O_RDWR | O_CREAT, 0600));
   const bool is_locked = LockWithRetry(file.get(), kJobLockTimeout);
@@ -131,14 +172,9 @@ Result<JobLock> JobLock::Lock(const std::string& directory,
     return Fail(ErrorCode::kInvalid, "{} is not ssi's lock file: move it aside",
                 path);
   }
+  SSI_ASSIGN(auto lease,
+             LeaseJobDirectory(directory, file, is_locked, runner, hooks));
   auto before = ReadJobLockHolder(file.get());
-  if (!is_locked && before && before->node == runner.node && before->pid > 0 &&
-      before->pid != runner.pid && ::kill(before->pid, 0) == 0) {
-    return Fail(ErrorCode::kDenied,
-                "the job of {} is already running, {}; if that pid now belongs "
-                "to another program: `rm {}`",
-                directory, Describe(before), ShellQuote(path));
-  }
   std::string text =
       fmt::format("{} {} {}\n", runner.node, runner.pid, runner.started_at);
   if (::ftruncate(file.get(), 0) != 0) {
@@ -147,7 +183,7 @@ Result<JobLock> JobLock::Lock(const std::string& directory,
   SSI_TRY(WriteAll(file.get(), text.data(), text.size()));
   SSI_TRY(FlushFile(file.get()));  // other nodes read it
   SSI_TRY(AwaitHosts(directory, before.has_value()));
-  return JobLock(std::move(file), std::move(before), is_locked);
+  return JobLock(std::move(file), std::move(before), std::move(lease));
 }
 
 Result<HostLock> HostLock::Lock(const std::string& directory) {

@@ -1,15 +1,19 @@
-// Locks a checkpoint directory with flock(2), so that only one instance of its
-// job runs at a time. Held by the relay (job/relay/generations.h).
+// Locks a checkpoint directory so that only one instance of its
+// job runs at a time. flock(2) does that on a local disk. On a file server it
+// may be missing or local to each machine, so there the holder also has a lease
+// (process/owner_lease.h). Held by the relay (job/relay/generations.h).
 #ifndef SSI_CHECKPOINT_STORE_JOB_LOCK_H_
 #define SSI_CHECKPOINT_STORE_JOB_LOCK_H_
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 
 #include "base/result.h"
 #include "base/unique_fd.h"
+#include "process/lease_keeper.h"
 
 namespace ssi::checkpoint {
 
@@ -27,35 +31,33 @@ struct JobLockHolder {
 // Invariants: DIR/lock is locked and names the holder. It is emptied on
 //             release, so leftover text is from a holder that died, or one on a
 //             node whose locks are not visible here.
-// Errors:     kDenied, naming the holder, if the file is locked or, on a file
-//             system without locks, if the holder is alive on this node.
+// Errors:     kDenied, naming the holder, if it runs or may still run.
 class JobLock {
  public:
   static Result<JobLock> Lock(const std::string& directory,
-                              const JobLockHolder& runner);
+                              const JobLockHolder& runner,
+                              const LeaseKeeper::Hooks& hooks = {});
   ~JobLock();
   JobLock(JobLock&&) noexcept = default;
   JobLock& operator=(JobLock&&) = delete;
   JobLock(const JobLock&) = delete;
   JobLock& operator=(const JobLock&) = delete;
 
-  // The previous holder, if it did not release the lock cleanly. It may still
-  // be running on another node, which only that node can tell.
+  // The previous holder, if it has died without releasing the lock.
   [[nodiscard]] const std::optional<JobLockHolder>& before() const {
     return before_;
   }
-  // False on a file system without locks.
-  [[nodiscard]] bool is_locked() const { return is_locked_; }
 
  private:
-  JobLock(UniqueFd file, std::optional<JobLockHolder> before, bool is_locked)
+  JobLock(UniqueFd file, std::optional<JobLockHolder> before,
+          std::unique_ptr<LeaseKeeper> lease)
       : file_(std::move(file)),
         before_(std::move(before)),
-        is_locked_(is_locked) {}
+        lease_(std::move(lease)) {}
 
   UniqueFd file_;
   std::optional<JobLockHolder> before_;
-  bool is_locked_;
+  std::unique_ptr<LeaseKeeper> lease_;  // null if flock(2) is enough
 };
 
 // Held by a node that runs the whole job. That node outlives a dead home node

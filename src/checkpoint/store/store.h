@@ -27,6 +27,7 @@ namespace ssi::checkpoint {
 //   ssi-changes  whether a task could start again (undo/log/change_note.h)
 //   ssi-undo/    what the job has changed since (undo/log/segments.h)
 //   lock         names the process that runs the job (job_lock.h)
+//   .ssi-owner/  the lease of that process, on a file server
 //   ended        exists once the job has exited with status 0
 //   rolled-back  links to user files displaced by a restart (rollback_backup.h)
 //

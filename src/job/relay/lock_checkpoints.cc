@@ -1,30 +1,35 @@
 #include "job/relay/lock_checkpoints.h"
 
-#include "base/this_machine.h"
+#include "base/text_format.h"
 #include "checkpoint/restart/restarted_job.h"
 #include "checkpoint/store/layout.h"
 #include "job/front/front.h"
+#include "process/owner_lease.h"
 
 namespace ssi {
 namespace {
 
-// Warns if the lock cannot rule out a second instance of the job.
-void WarnAboutLock(const checkpoint::JobLock& copy,
-                   const std::string& directory, const UniqueFd& front) {
-  if (!copy.is_locked()) {
-    PrintViaFront(
-        front, fmt::format(
-                   "ssirun: the file system of {} does not support locks: make "
-                   "sure that this job is not running on another machine\n",
-                   directory));
-  }
-  if (copy.before() && copy.before()->node != HostName()) {
-    PrintViaFront(front,
-                  fmt::format("ssirun: the job last ran on {}, which has not "
-                              "recorded its exit{}\n",
-                              copy.before()->node,
-                              copy.is_locked() ? "; its lock is free" : ""));
-  }
+LeaseKeeper::Hooks LeaseMessages(const std::string& directory,
+                                 const UniqueFd& front) {
+  return {
+      .on_wait =
+          [&directory, &front](const std::string& /*owner*/) {
+            PrintViaFront(
+                front,
+                fmt::format("ssirun: another machine has run the job of {}; "
+                            "waiting up to {} to see whether it still does\n",
+                            directory, FormatDuration(OwnerLease::kTime)));
+          },
+      .on_lost =
+          [&directory, &front](const std::string& /*reason*/) {
+            PrintViaFront(
+                front,
+                fmt::format(
+                    "ssirun: the job of {} was restarted elsewhere while this "
+                    "machine did not respond; this copy ends\n",
+                    directory));
+          },
+      .fd = front.get()};
 }
 
 }  // namespace
@@ -39,9 +44,9 @@ Result<std::optional<checkpoint::JobLock>> LockCheckpoints(
   written.emplace_back(".");
   directory = wanted.restart ? checkpoint::FindStore(directory)
                              : checkpoint::ChooseStore(directory, written);
-  SSI_ASSIGN(auto lock, wanted.restart ? LockForRestart(directory)
-                                       : LockForNewJob(directory));
-  WarnAboutLock(lock, directory, front);
+  const LeaseKeeper::Hooks hooks = LeaseMessages(directory, front);
+  SSI_ASSIGN(auto lock, wanted.restart ? LockForRestart(directory, hooks)
+                                       : LockForNewJob(directory, hooks));
   return std::optional(std::move(lock));
 }
 

@@ -63,7 +63,10 @@ TEST_CASE("a checkpointed job works without locks but cannot run twice",
     return WithoutLocks(ENOSYS, [&] { return RunToEnd(cluster.Ours(words)); });
   };
   const std::string saved = cluster.directory() + "/saved";
-  CheckGoesOn(without_locks({"--checkpoint", saved, "--every", "0", "true"}));
+  const Output first =
+      without_locks({"--checkpoint", saved, "--every", "0", "true"});
+  CHECK(Describe(first.status) == "exit 0");
+  CHECK(first.err == "");
 
   Job job(cluster, {"--checkpoint", saved, "--every", "0"},
           {"mawk", "BEGIN {for (;;) s += 1}"});
