@@ -5,14 +5,20 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <csignal>
+#include <filesystem>
 #include <fstream>
+#include <iostream>
+#include <iterator>
 
 #include "base/clock.h"
 #include "base/files.h"
 #include "base/paths.h"
 #include "base/spawn.h"
+#include "base/unique_fd.h"
 #include "base/wording.h"
+#include "slurm/sbatch_options.h"
 #include "tasks/commands/apptainer.h"
 #include "tasks/commands/cancel.h"
 #include "tasks/commands/job_queries.h"
@@ -36,11 +42,6 @@ Words AskAboutWorker(const OwnJob& job, const std::string& name,
     const bool is_dependency = (name == "sbatch" || name == "qsub") &&
                                word.contains("after") &&
                                HasJobId(word, ":" + job.id());
-    if (is_dependency && job.Get(kRecordVariable).empty()) {
-      PrintTo(STDERR_FILENO, name +
-                                 ": warning: the new job waits for the current "
-                                 "worker of ssi, not for this task\n");
-    }
     if (!id.empty() && (is_dependency || name == "sacct" || name == "sstat" ||
                         name == "qstat" || name == "scancel" ||
                         (name == "scontrol" && word != "localhost" &&
@@ -51,6 +52,63 @@ Words AskAboutWorker(const OwnJob& job, const std::string& name,
     }
   }
   return arguments;
+}
+
+// Reads standard input, and leaves a copy in its place for the real sbatch.
+Result<std::string> PeekAtInput() {
+  std::string text(std::istreambuf_iterator<char>(std::cin), {});
+  SSI_ASSIGN(const UniqueFd copy, MakeMemFd("script"));
+  SSI_TRY(WriteAll(copy.get(), text.data(), text.size()));
+  if (::lseek(copy.get(), 0, SEEK_SET) != 0 ||
+      ::dup2(copy.get(), STDIN_FILENO) < 0) {
+    return FailErrno(errno, "standard input");
+  }
+  return text;
+}
+
+// From the command line of sbatch, or else from its script.
+Result<std::string> DependencyOfSubmission(const Words& arguments) {
+  auto options = slurm::ReadCommandLine(arguments);
+  if (!options) {
+    return slurm::SkimCommandLine(arguments).Value("dependency");
+  }
+  if (std::ranges::any_of(
+          std::array{"dependency", "wrap", "help", "usage", "version"},
+          [&options](const char* name) { return options->Has(name); })) {
+    return options->Value("dependency");
+  }
+  std::string script;
+  if (std::error_code error; options->operands.empty()) {
+    SSI_ASSIGN(script, PeekAtInput());
+  } else if (std::filesystem::is_regular_file(options->operands.front(),
+                                              error)) {
+    script = ReadFile(options->operands.front()).value_or("");
+  }
+  return slurm::SkimScript(script).Value("dependency");
+}
+
+// The batch system does not know a task of ssirun, and its worker may end
+// before or after it.
+Status RefuseDependencyOnTask(const OwnJob& job, const std::string& name,
+                              const Words& arguments) {
+  bool depends = false;
+  if (name == "sbatch") {
+    SSI_ASSIGN(const std::string dependency, DependencyOfSubmission(arguments));
+    depends = HasJobId(dependency, job.id());
+  } else if (name == "qsub") {
+    depends = std::ranges::any_of(arguments, [&job](const std::string& word) {
+      return word.contains("depend=") && HasJobId(word, job.id());
+    });
+  }
+  if (!depends) {
+    return {};
+  }
+  return Fail(
+      ErrorCode::kUnsupported,
+      "job {} is a task of ssirun, for which the batch system cannot "
+      "wait, so nothing was submitted: submit the new job without this "
+      "dependency when the work is done, or run this script with ssibatch",
+      job.id());
 }
 
 // Waits to be killed, as Slurm would do next.
@@ -129,6 +187,9 @@ Result<int> DispatchCommand(const std::string& name, const Words& arguments) {
                       : TypedCommand::kSsibatch);
   if (std::ranges::contains(kContainerCommands, name)) {
     return RunApptainer(name, arguments, job.environment);
+  }
+  if (job.Get(kRecordVariable).empty()) {
+    SSI_TRY(RefuseDependencyOnTask(job, name, arguments));
   }
   if (auto status = job.Get(kRecordVariable).empty()
                         ? std::nullopt

@@ -199,6 +199,20 @@ TEST_CASE("another login node takes over from a frozen ssirun") {
   CheckGroup("sites", "^long");
 }
 
+TEST_CASE("a task cannot submit a job that depends on it", "[sample]") {
+  CheckGroup("dependencies", "^sample");
+}
+
+TEST_CASE("a job that runs on another machine is not restarted", "[sample]") {
+  (void)CriuOrSkip();
+  CheckGroup("second_copy", "^sample");
+}
+
+TEST_CASE("a restart replaces only a job whose lease has expired") {
+  (void)CriuOrSkip();
+  CheckGroup("second_copy", "^long");
+}
+
 TEST_CASE("a task is saved with its containers") {
   (void)CriuOrSkip();
   SkipTestWithout("apptainer");
