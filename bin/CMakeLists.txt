@@ -58,7 +58,7 @@ ssi_program(ssirun SMALL SOURCES
   base/program_output.cc base/check.cc base/clock.cc base/cpus.cc base/files.cc
   base/name_service.cc base/paths.cc base/fd_reserve.cc base/result.cc base/spawn.cc
   base/standard_streams.cc base/unique_fd.cc base/unix_socket.cc base/utf8.cc
-  base/write_error.cc base/environment.cc
+  base/write_error.cc base/environment.cc base/printable.cc
   job/front/front.cc job/front/front_signals.cc job/front/front_witness.cc job/startup/handover.cc
   job/startup/outer_job.cc process/procfs/processes.cc job/startup/small_supervisor.cc
   process/procfs/proc_files.cc process/procfs/stat_fields.cc

@@ -10,6 +10,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "base/printable.h"
 #include "base/unique_fd.h"
 #include "base/version.h"
 #include "node/options.h"
@@ -34,7 +35,8 @@ inline std::string FormatUsageError(const CLI::App* app,
 // Writes `text` to stdout. On a short write, reports the error on stderr and
 // returns false, so that truncated output is not mistaken for complete output.
 inline bool PrintText(const std::string& program, const std::string& text) {
-  auto written = WriteAll(1, text.data(), text.size());
+  const std::string shown = PrintableLines(text);
+  auto written = WriteAll(1, shown.data(), shown.size());
   if (!written) {
     (void)std::fprintf(stderr, "%s: standard output: %s\n", program.c_str(),
                        written.error().message.c_str());

@@ -18,6 +18,7 @@
 
 #include "base/exit_status.h"
 #include "base/files.h"
+#include "base/printable.h"
 #include "base/spawn.h"
 #include "base/standard_streams.h"
 #include "command_line.h"
@@ -176,7 +177,7 @@ void AddOptions(CLI::App& app, CommandLine& line) {
 }
 
 int Complain(const std::string& what) {
-  (void)std::fprintf(stderr, "ssirun: %s\n", what.c_str());
+  (void)std::fprintf(stderr, "ssirun: %s\n", ssi::PrintableLines(what).c_str());
   return ssi::kOwnFailure;
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/files.h"
 #include "base/paths.h"
+#include "base/printable.h"
 #include "command_line.h"
 #include "node/control/control_client.h"
 #include "tasks/queue/overview.h"
@@ -35,7 +36,7 @@ NamedProcess ReadProcess(const std::string& text) {
 }  // namespace
 
 int Complain(const std::string& text) {
-  (void)std::fprintf(stderr, "ssictl: %s\n", text.c_str());
+  (void)std::fprintf(stderr, "ssictl: %s\n", PrintableLines(text).c_str());
   return 1;
 }
 

@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "base/exit_status.h"
+#include "base/printable.h"
 #include "base/unix_socket.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/processes.h"
@@ -47,6 +48,11 @@ sigset_t RelayedSet() {
 bool Runs(pid_t sender) {
   auto stat = StatFields::Read(HostPid{sender});
   return sender > 0 && stat && stat->state() == 'R';
+}
+
+void WriteMessage(int fd, std::string_view text) {
+  const std::string shown = PrintableLines(text);
+  (void)!::write(fd, shown.data(), shown.size());
 }
 
 }  // namespace
@@ -125,7 +131,7 @@ void StandardError::Write(pid_t pid, std::string_view text) const {
   }
   pollfd ready{its->get(), POLLOUT, 0};
   if (::poll(&ready, 1, 0) == 1 && (ready.revents & POLLOUT) != 0) {
-    (void)!::write(its->get(), text.data(), text.size());
+    WriteMessage(its->get(), text);
   }
 }
 
@@ -266,8 +272,10 @@ bool Front::OnMessage() {
       SendToFront(socket_, FrontMessage::Kind::kAwake, 0);
       return true;
     case FrontMessage::Kind::kLog:
-      (void)!::write(2, received->data.data() + sizeof message,
-                     received->data.size() - sizeof message);
+      WriteMessage(STDERR_FILENO,
+                   {reinterpret_cast<const char*>(received->data.data()) +
+                        sizeof message,
+                    received->data.size() - sizeof message});
       return true;
     default:
       return true;

@@ -6,6 +6,8 @@
 #include <span>
 #include <utility>
 
+#include "base/printable.h"
+
 namespace ssi {
 
 FrontLink::FrontLink(Loop& loop, UniqueFd socket, const Hooks& hooks) {
@@ -44,7 +46,8 @@ void FrontLink::SendLog(std::string_view text) {
   // Well below the front end's limit for one message.
   constexpr std::size_t kMaxLogChunk = std::size_t{32} << 10;
   if (!socket_) {
-    (void)WriteAll(STDERR_FILENO, text.data(), text.size());
+    const std::string shown = PrintableLines(text);
+    (void)WriteAll(STDERR_FILENO, shown.data(), shown.size());
     return;
   }
   for (; text.size() > kMaxLogChunk; text.remove_prefix(kMaxLogChunk)) {

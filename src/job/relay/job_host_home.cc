@@ -10,6 +10,7 @@
 #include <spdlog/spdlog.h>
 
 #include "base/exit_status.h"
+#include "base/printable.h"
 #include "base/unique_fd.h"
 #include "base/unix_socket.h"
 #include "checkpoint/files/other_writers.h"
@@ -59,7 +60,7 @@ void JobHost::OnSupervisor(std::span<const std::byte> data) {
     }
     return;
   }
-  if (message.kind == Kind::kLog && PrintHere(text)) {
+  if (message.kind == Kind::kLog && PrintHere(PrintableLines(text))) {
     return;
   }
   if (message.kind == Kind::kStarted) {

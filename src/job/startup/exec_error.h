@@ -8,11 +8,12 @@
 #include <string>
 
 #include "base/exit_status.h"
+#include "base/printable.h"
 
 namespace ssi {
 
 inline std::string WhyNotExecuted(const std::string& command, int error) {
-  return "cannot execute " + command + ": " + std::strerror(error);
+  return "cannot execute " + Printable(command) + ": " + std::strerror(error);
 }
 
 constexpr int StatusOfExecError(int error) {

@@ -13,6 +13,7 @@
 #include <google/protobuf/util/json_util.h>
 
 #include "base/files.h"
+#include "base/printable.h"
 #include "base/shell_quote.h"
 #include "base/text_format.h"
 #include "base/this_machine.h"
@@ -42,8 +43,9 @@ std::string Table(const std::vector<Row>& rows) {
   for (const auto& row : rows) {
     std::string line;
     for (std::size_t i = 0; i < row.size(); ++i) {
-      line += i + 1 < row.size() ? fmt::format("{:<{}}  ", row[i], widths[i])
-                                 : row[i];
+      const std::string cell = Printable(row[i]);
+      line +=
+          i + 1 < row.size() ? fmt::format("{:<{}}  ", cell, widths[i]) : cell;
     }
     text += line + "\n";
   }

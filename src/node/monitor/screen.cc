@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/printable.h"
 #include "node/monitor/tables.h"
 #include "proto/pool_text.h"
 #include "proto/states.h"

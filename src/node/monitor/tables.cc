@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/files.h"
+#include "base/printable.h"
 #include "base/text_format.h"
 #include "proto/states.h"
 

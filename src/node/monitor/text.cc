@@ -21,23 +21,6 @@ std::size_t WidthOf(const std::vector<Column>& columns) {
 
 }  // namespace
 
-std::string Printable(std::string_view text) {
-  std::string clean(text);
-  for (std::size_t i = 0; i < clean.size(); ++i) {
-    auto byte = static_cast<unsigned char>(clean[i]);
-    // The C1 control characters are C2 80 to C2 9F in UTF-8.
-    bool second = i > 0 && static_cast<unsigned char>(clean[i - 1]) == 0xC2 &&
-                  byte >= 0x80 && byte < 0xA0;
-    if (second) {
-      clean[i - 1] = '?';
-    }
-    if (second || byte < 0x20 || byte == 0x7F) {
-      clean[i] = '?';
-    }
-  }
-  return clean;
-}
-
 std::string Fit(std::string_view text, std::size_t width, bool right) {
   std::size_t cells = 0;
   std::size_t end = 0;

@@ -26,9 +26,6 @@ struct Piece {
 };
 using Line = std::vector<Piece>;
 
-// Replaces terminal control characters with '?'. `text` may contain other
-// users' command lines.
-std::string Printable(std::string_view text);
 // Pads or truncates to `width` UTF-8 characters, assuming one cell for each.
 std::string Fit(std::string_view text, std::size_t width, bool right = false);
 

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/printable.h"
 #include "base/utf8.h"
 #include "base/version.h"
 #include "node/up/daemon_options.h"
@@ -135,12 +136,8 @@ std::optional<NodeLine> ParseNodeLine(std::string_view line) {
   if (at == std::string_view::npos) {
     return std::nullopt;
   }
-  std::string text = ValidUtf8(std::string(line.substr(at + kMark.size())));
-  // Remove control characters, because the text is shown on a terminal.
-  std::ranges::replace_if(
-      text,
-      [](char c) { return static_cast<unsigned char>(c) < ' ' || c == 0x7F; },
-      ' ');
+  const std::string text =
+      ValidUtf8(Printable(line.substr(at + kMark.size()), ' '));
   std::istringstream words(text);
   NodeLine found;
   std::string word;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/files.h"
+#include "base/printable.h"
 #include "base/unique_fd.h"
 
 namespace ssi::up {
@@ -21,12 +22,12 @@ void WriteTo(int fd, const std::string& text) {
 
 void Report::Line(const std::string& text) {
   Progress("");
-  WriteTo(output_, text + "\n");
+  WriteTo(output_, PrintableLines(text) + "\n");
 }
 
 void Report::Failure(const std::string& text) {
   Progress("");
-  WriteTo(STDERR_FILENO, "ssictl: " + text + "\n");
+  WriteTo(STDERR_FILENO, "ssictl: " + PrintableLines(text) + "\n");
 }
 
 void Report::Copying(std::size_t size) {

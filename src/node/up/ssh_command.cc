@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/printable.h"
 #include "base/program_output.h"
 
 namespace ssi::up {
@@ -89,11 +90,9 @@ std::string LastErrorLine(std::string_view errors) {
   std::string last;
   while (!errors.empty()) {
     auto end = std::min(errors.find('\n'), errors.size());
-    std::string line(errors.substr(0, end));
+    std::string line = Printable(errors.substr(0, end), ' ');
+    line.erase(line.find_last_not_of(' ') + 1);
     errors.remove_prefix(std::min(end + 1, errors.size()));
-    std::erase_if(line, [](char c) {
-      return static_cast<unsigned char>(c) < ' ' || c == 0x7F;
-    });
     if (!line.empty() && !line.starts_with("Warning: Permanently added")) {
       last = line;
     }

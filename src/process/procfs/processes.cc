@@ -8,6 +8,7 @@
 #include <spdlog/fmt/fmt.h>
 
 #include "base/files.h"
+#include "base/printable.h"
 #include "base/unique_fd.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
@@ -87,11 +88,9 @@ bool ProcessIdentity::Lives() const {
 }
 
 std::string OneLine(std::string command) {
-  std::replace_if(
-      command.begin(), command.end(),
-      [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
   constexpr std::size_t kMaxSize = 200;
-  return ValidUtf8(command.substr(0, kMaxSize));
+  command.resize(std::min(command.size(), kMaxSize));
+  return ValidUtf8(Printable(command, ' '));
 }
 
 std::string CommandOf(pid_t pid) {

@@ -9,6 +9,7 @@
 #include <array>
 
 #include "base/files.h"
+#include "base/printable.h"
 #include "base/spawn.h"
 #include "base/strings.h"
 #include "base/text_format.h"
@@ -92,9 +93,7 @@ std::string QuoteOutput(std::string_view text) {
   for (const auto& line : SplitAt(text, '\n')) {
     quote += quote.empty() || line.empty() ? line : "; " + line;
   }
-  std::ranges::replace_if(
-      quote, [](unsigned char c) { return c < ' '; }, ' ');
-  return ValidUtf8(quote);
+  return ValidUtf8(Printable(quote, ' '));
 }
 
 }  // namespace ssi::workers

@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/files.h"
+#include "base/printable.h"
 #include "base/text_format.h"
 #include "tasks/accounting/states.h"
 
@@ -29,13 +30,6 @@ std::string Ago(double time, double now) {
 
 std::string OrDash(const std::string& text) {
   return text.empty() ? "-" : text;
-}
-
-// Names must not steer the terminal.
-std::string Printable(std::string text) {
-  std::ranges::replace_if(
-      text, [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
-  return text;
 }
 
 std::string Headline(const Batch& batch, double now) {

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/printable.h"
 #include "base/standard_streams.h"
 
 namespace ssi::batch {
@@ -83,7 +84,7 @@ Output::Job OutputCollector::Collect(std::uint64_t id,
 
 void OutputCollector::Print(const Output::Job& job,
                             const std::string& message) {
-  job->End(message.empty() ? "" : "ssirun: " + message + "\n");
+  job->End(message.empty() ? "" : "ssirun: " + PrintableLines(message) + "\n");
   memory_ += job->memory;
   output_.Add(job);
 }

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/printable.h"
 #include "base/text_format.h"
 #include "base/unique_fd.h"
 
@@ -83,7 +84,7 @@ void StatusLine::EraseLine(bool ends_line) {
 void StatusLine::Say(const std::string& text) {
   bool begun = terminal_ && line_begun_;
   EraseLine(true);
-  WriteError((begun ? "\n" : "") + text + "\n");
+  WriteError((begun ? "\n" : "") + PrintableLines(text) + "\n");
 }
 
 }  // namespace ssi::batch

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/printable.h"
 #include "base/strings.h"
 #include "base/text_format.h"
 #include "base/utf8.h"
@@ -14,16 +15,11 @@ constexpr const char* kFindingMark = "ssi-check";
 
 Finding MakeFinding(const std::string& id, const std::string& state,
                     const std::string& detail, const std::string& advice) {
-  const auto one_line = [](std::string text) {
-    std::ranges::replace_if(
-        text, [](unsigned char c) { return c < ' '; }, ' ');
-    return ValidUtf8(text);
-  };
   Finding finding;
   finding.set_id(id);
   finding.set_state(state);
-  finding.set_detail(one_line(detail));
-  finding.set_advice(one_line(advice));
+  finding.set_detail(ValidUtf8(Printable(detail, ' ')));
+  finding.set_advice(ValidUtf8(Printable(advice, ' ')));
   return finding;
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/files.h"
 #include "base/paths.h"
+#include "base/printable.h"
 
 namespace ssi {
 
@@ -14,7 +15,7 @@ void RememberMessage(const std::string& directory, std::string_view message) {
     return;
   }
   std::string all = RememberedMessages(directory);
-  const std::string entry = std::string(message) + '\0';
+  const std::string entry = PrintableLines(message) + '\0';
   if (all.contains(entry) || !MakeMissingDirectories(directory)) {
     return;
   }

@@ -17,12 +17,6 @@ TEST_CASE("texts are as wide as their cell") {
   CHECK(Fit("äöü", 2) == "äö");
 }
 
-TEST_CASE("control characters never reach the terminal") {
-  CHECK(Printable("sh -c 'a\tb\x1b[2J\x7f'") == "sh -c 'a?b?[2J?'");
-  CHECK(Printable("\xC2\x9B"
-                  "31m Ä") == "??31m Ä");
-}
-
 TEST_CASE("a bar shows two parts of a whole") {
   CHECK(Bar(0, 0, 10) == "[        ]");
   CHECK(Bar(0.25, 0.25, 10) == "[##||    ]");
