@@ -34,7 +34,8 @@ Status Refill(const checkpoint::Stream& stream, const std::string& copy,
   const std::uint64_t saved = SavedSizeOf(stream);
   std::error_code unused;  // the open below reports failures
   std::filesystem::create_directories(DirectoryOf(path), unused);
-  SSI_TRY(Open(path, O_WRONLY | O_CREAT, 0666));
+  // The mode of a lost file is not known, and may have been private.
+  SSI_TRY(Open(path, O_WRONLY | O_CREAT, 0600));
   SSI_ASSIGN(const std::string start, HashOfStart(copy, std::min(size, saved)));
   if (size == 0 ||
       (size < saved && HashOfStart(path, size).value_or("") == start)) {

@@ -45,7 +45,8 @@ Result<UniqueFd> OpenAgain(const Stream& stream) {
   // Older checkpoints have no flags.
   const int flags =
       stream.flags() != 0 ? static_cast<int>(stream.flags()) : O_WRONLY;
-  return Open(stream.path(), flags | O_CREAT, 0666);
+  return Open(stream.path(), flags | O_CREAT,
+              0600);  // it may have been private
 }
 
 // Whether `stream` is stderr and a duplicate of stdout (2>&1).
