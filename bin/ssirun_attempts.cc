@@ -197,7 +197,7 @@ void Attempts::ForwardSignals() {
 }  // namespace
 
 Result<int> RunAttempts(const batch::Options& options) {
-  SSI_ASSIGN(batch::JobLog log, batch::JobLog::Open(options.joblog, false));
+  SSI_ASSIGN(batch::JobLog log, batch::JobLog::Open(options.joblog, "", false));
   SSI_ASSIGN(const batch::TaskResult result, Attempts(options).Run());
   if (result.outcome == batch::TaskResult::Outcome::kTimedOut) {
     (void)std::fprintf(stderr, "ssirun: %s\n",

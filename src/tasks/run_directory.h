@@ -11,6 +11,7 @@
 //   programs/            the programs that they need
 //   output-TASK.FD       the output of a task that can be saved
 //   output-TASK.FD.TRY   the output of one attempt, for home to print
+//   output-start         see tasks/batch/earlier_output.h
 //   runs-TASK            see home/requeued_runs.h
 //   line-TASK            a line that is too long for an argument
 //   nodes-N              PBS_NODEFILE for a task with N slots

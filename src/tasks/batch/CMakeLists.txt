@@ -6,6 +6,7 @@ ssi_library(batch COLD
           output_collector.cc progress.cc queue.cc script.cc shell_words.cc
           slots.cc spool.cc start_job.cc status_line.cc task_syntax.cc
           ended_run.cc checkpoint_states.cc journal/output_copy.cc disbatch.cc text_store.cc user_signals.cc
-          journal/journal_leases.cc locked_file.cc recorder.cc
+          journal/journal_leases.cc locked_file.cc recorder.cc line_copy.cc
+          earlier_output.cc
   DEPS ssi::accounting ssi::base ssi::process ssi::proto ssi::balancer PkgConfig::libxxhash
        PkgConfig::libzstd)

@@ -1,22 +1,17 @@
 #include "tasks/batch/failed_lines.h"
 
-#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
 
 #include "base/flock_support.h"
+#include "tasks/batch/line_copy.h"
 #include "tasks/batch/locked_file.h"
 
 namespace ssi::batch {
 
 namespace {
-
-bool NamesDescriptor(const std::string& path) {
-  return path.starts_with("/dev/std") || path.starts_with("/dev/fd/") ||
-         path.starts_with("/proc/");
-}
 
 bool AreSame(const struct stat& one, const struct stat& other) {
   return one.st_dev == other.st_dev && one.st_ino == other.st_ino;
@@ -26,10 +21,9 @@ bool AreSame(const struct stat& one, const struct stat& other) {
 
 // Opens the file exclusively: two batches with the same input would erase each
 // other's lines.
-Status FailedLines::OpenExclusive() {
+Status FailedLines::OpenExclusive(const std::string& source) {
   for (;;) {
-    SSI_ASSIGN(UniqueFd file,
-               ssi::Open(path_, O_WRONLY | O_CREAT | O_APPEND, 0666));
+    SSI_ASSIGN(UniqueFd file, OpenLineCopy(path_, source));
     struct stat of_file {};
     struct stat of_path {};
     if (::fstat(file.get(), &of_file) != 0 || !S_ISREG(of_file.st_mode)) {
@@ -64,7 +58,7 @@ Result<FailedLines> FailedLines::Open(const std::string& path,
   }
   FailedLines lines;
   lines.path_ = path;
-  SSI_TRY(lines.OpenExclusive());
+  SSI_TRY(lines.OpenExclusive(source));
   return lines;
 }
 

@@ -48,7 +48,7 @@ class FailedLines {
   static bool MayBeFile(const std::string& path);
 
  private:
-  Status OpenExclusive();
+  Status OpenExclusive(const std::string& source);
 
   std::string path_;
   UniqueFd file_;

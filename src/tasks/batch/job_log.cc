@@ -7,9 +7,11 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 
 #include "base/exit_status.h"
 #include "tasks/batch/journal/journal_file.h"
+#include "tasks/batch/line_copy.h"
 #include "tasks/batch/locked_file.h"
 
 namespace ssi::batch {
@@ -33,19 +35,23 @@ std::string JobLogRow(const Task& task, const TaskResult& result,
                      printed, value, signal, command);
 }
 
-Result<JobLog> JobLog::Open(const std::string& name, bool continues) {
+Result<JobLog> JobLog::Open(const std::string& name, const std::string& source,
+                            bool continues) {
   JobLog log;
   if (name.empty()) {
     return log;
   }
   log.path_ = PathIn(name);
-  const int truncate = continues || name != log.path_ ? 0 : O_TRUNC;
-  auto file =
-      ssi::Open(log.path_, O_WRONLY | O_CREAT | O_APPEND | truncate, 0666);
+  auto file = OpenLineCopy(log.path_, source);
   if (!file) {
     return std::unexpected(file.error().WithContext("--joblog"));
   }
   log.file_ = *std::move(file);
+  // EINVAL: it is no regular file.
+  if (!continues && name == log.path_ && ::ftruncate(log.file_.get(), 0) != 0 &&
+      errno != EINVAL) {
+    return FailErrno(errno, "--joblog: truncate {}", log.path_);
+  }
   // Commands that share the file must write only one header.
   (void)LockPatiently(log.file_.get());
   if (::lseek(log.file_.get(), 0, SEEK_END) <= 0) {

@@ -20,8 +20,10 @@ std::string JobLogRow(const Task& task, const TaskResult& result,
 class JobLog {
  public:
   // Truncates the file, unless `name` begins with "+" or the run `continues` an
-  // earlier one. With an empty name, nothing is logged.
-  static Result<JobLog> Open(const std::string& name, bool continues);
+  // earlier one. With an empty name, nothing is logged. `source` is as for
+  // OpenLineCopy().
+  static Result<JobLog> Open(const std::string& name, const std::string& source,
+                             bool continues);
   static std::string PathIn(const std::string& name) {
     return name.substr(name.starts_with('+') ? 1 : 0);
   }

@@ -147,6 +147,7 @@ Status Ledger::OpenForCommand() {
 Status Ledger::Begin() {
   const History& history = found_.history;
   SSI_ASSIGN(log_, JobLog::Open(options_.joblog,
+                                options_.command.empty() ? options_.file : "",
                                 options_.resume || history.runs() > 0));
   if (log_.continued()) {
     for (const auto& result : history.unsynced()) {
@@ -186,7 +187,7 @@ void Ledger::AddExpandedLine(std::string line) {
   if (const Barrier barrier = BarrierOf(line); barrier != Barrier::kNone) {
     queue_.AddBarrier(barrier, line_number_);
     journal_->AddBarrier(barrier);
-    queued_before_barrier_ = queue_.counts().all();
+    latest_run_before_barrier_ = latest_run_;
     return;
   }
   if (const auto warning = WarningFor(line)) {
@@ -197,31 +198,46 @@ void Ledger::AddExpandedLine(std::string line) {
   }
 }
 
+void Ledger::AddAgain(Task& task, std::uint32_t id) {
+  const History& history = found_.history;
+  task.id = id;
+  task.attempt = history.line(id).attempts;
+  journal_->AddAgain(id);
+  if (options_.resume && history.line(id).done_in != 0) {
+    WarnAt(line_number_,
+           "this line runs again, because its result is older than that of a "
+           "line before its barrier");
+  }
+  if (checkpoints_.Of(id) != CheckpointState::kSaved) {
+    return;
+  }
+  if (!options_.direct) {
+    WarnAt(line_number_,
+           "this line has begun as a direct task, and can go on from its "
+           "checkpoint only with --direct");
+  } else if (history.saved_in(id) < latest_run_before_barrier_) {
+    queue_.MarkBegunTooEarly(id);
+  }
+}
+
 void Ledger::AddTask(std::string line) {
   Task task{.line_number = line_number_, .line = std::move(line)};
   const auto id = found_.history.Match(task.line);
-  if (!id) {
-    task.id = journal_->AddLine(task.line);
-  } else if (options_.resume && found_.history.line(*id).done_in != 0) {
+  if (const std::uint32_t done_in = id ? found_.history.line(*id).done_in : 0;
+      options_.resume && done_in != 0 &&
+      done_in >= latest_run_before_barrier_) {
     ++skipped_;
-    if (lost_output_.contains(*id)) {
+    latest_run_ = std::max(latest_run_, done_in);
+    if (id && lost_output_.contains(*id)) {
       lost_line_numbers_.push_back(line_number_);
     }
-    if (queued_before_barrier_ > 0) {
-      WarnAt(line_number_,
-             "this line is done and is not repeated, although lines before its "
-             "barrier run now; run it again if it needs their results");
-    }
     return;
+  }
+  latest_run_ = found_.history.runs() + 1;
+  if (id) {
+    AddAgain(task, *id);
   } else {
-    task.id = *id;
-    task.attempt = found_.history.line(*id).attempts;
-    journal_->AddAgain(*id);
-    if (!options_.direct && checkpoints_.Of(*id) == CheckpointState::kSaved) {
-      WarnAt(line_number_,
-             "this line has begun as a direct task, and can go on from its "
-             "checkpoint only with --direct");
-    }
+    task.id = journal_->AddLine(task.line);
   }
   queue_.Add(task);
   if (queue_.given_up()) {
@@ -258,7 +274,7 @@ void Ledger::PassBarriers() {
     } else {
       WarnAt(stage->line_number,
              "a line before this barrier has failed; the later lines run "
-             "without its results, and will not be repeated with it "
+             "without its results, and will be repeated with it "
              "(`#DISBATCH BARRIER CHECK` would stop here)");
     }
   }
@@ -290,12 +306,15 @@ void Ledger::Record(const Task& task, const TaskResult& result,
                     std::uint64_t printed) {
   using enum Journal::Verdict;
   const bool succeeded = Succeeded(result);
-  Journal::Verdict verdict = WillRetry(task.id, result) ? kRetry : kFailed;
-  if (succeeded) {
+  const bool retries = WillRetry(task.id, result);
+  const Queue::State state =
+      succeeded ? queue_.StateAfterSuccess(task.id) : Queue::State::kFailed;
+  Journal::Verdict verdict = succeeded || retries ? kRetry : kFailed;
+  if (state == Queue::State::kDone) {
     verdict =
         prints_to_file_ && (printed > 0 || !options_.group) ? kPrinted : kDone;
   }
-  const bool logged = log_.file().valid() && verdict != kRetry &&
+  const bool logged = log_.file().valid() && !retries &&
                       result.outcome != TaskResult::Outcome::kCancelled;
   const std::string row = logged ? JobLogRow(task, result, printed) : "";
   if (copy_ && succeeded && !options_.group) {
@@ -315,14 +334,18 @@ void Ledger::Record(const Task& task, const TaskResult& result,
       journal_->RemoveLater(stored.path);
     }
   }
-  if (verdict == kRetry) {
+  if (retries) {
     queue_.Retry(task.id, SystemClock().Boot());
     return;
   }
   queue_.Settle(task.id, succeeded);
   if (queue_.given_up()) {
     listing_.needs_rewrite |= succeeded;
-  } else if (!succeeded) {
+  } else if (state == Queue::State::kWaiting) {
+    WarnAt(task.line_number,
+           "this line runs again, because it had begun without the results of "
+           "a line before its barrier");
+  } else if (state != Queue::State::kDone) {
     List(task);
     HaltIfDue();
   }
@@ -356,7 +379,7 @@ void Ledger::GiveUp() {
     return;
   }
   queue_.ForEachUndone([this](const Task& task, Queue::State state) {
-    if (state != Queue::State::kFailed) {
+    if (state != Queue::State::kFailed && state != Queue::State::kStale) {
       List(task);
     }
     if (state == Queue::State::kWaiting) {

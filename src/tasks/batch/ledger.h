@@ -87,6 +87,7 @@ class Ledger {
   void HaltIfDue();
   void AddExpandedLine(std::string line);
   void AddTask(std::string line);
+  void AddAgain(Task& task, std::uint32_t id);
   void PassBarriers();
   void List(const Task& task);
   void ReportNotRun(const Task& task);
@@ -116,7 +117,10 @@ class Ledger {
   std::uint64_t line_number_ = 0;
   std::size_t earlier_lines_ = 0;
   std::size_t skipped_ = 0;
-  std::size_t queued_before_barrier_ = 0;
+  // The last run that executes any of the lines so far, and any of those before
+  // the last barrier. A line's result is stale if it is older than the latter.
+  std::uint32_t latest_run_ = 0;
+  std::uint32_t latest_run_before_barrier_ = 0;
   std::size_t reported_not_run_ = 0;
   bool prints_to_file_ = false;
 };

@@ -99,6 +99,9 @@ std::optional<Task> Queue::Reclaim(std::uint64_t id, std::uint32_t attempt,
     return std::nullopt;
   }
   entries_[*index].attempt = attempt;
+  if (StageAt(*index) > stage_) {
+    MarkBegunTooEarly(id);
+  }
   return StartAt(*index, now);
 }
 
@@ -122,8 +125,20 @@ std::optional<Task> Queue::End(std::uint64_t id, Nanos now) {
   return std::move(running.mapped().task);
 }
 
+Queue::State Queue::StateAfterSuccess(std::uint64_t id) const {
+  if (StageOf(id) > first_failed_stage_) {
+    return State::kStale;
+  }
+  return begun_too_early_.contains(id) ? State::kWaiting : State::kDone;
+}
+
 void Queue::Settle(std::uint64_t id, bool succeeded) {
-  SetState(index_of_.at(id), succeeded ? State::kDone : State::kFailed);
+  SetState(index_of_.at(id),
+           succeeded ? StateAfterSuccess(id) : State::kFailed);
+  begun_too_early_.erase(id);
+  if (!succeeded) {
+    first_failed_stage_ = std::min(first_failed_stage_, StageOf(id));
+  }
 }
 
 void Queue::Retry(std::uint64_t id, Nanos now) {
@@ -193,7 +208,7 @@ void Queue::ForEachUndone(
 Counts Queue::counts() const {
   return {CountOf(State::kWaiting) + CountOf(State::kPaused),
           CountOf(State::kRunning) + CountOf(State::kEnded),
-          CountOf(State::kDone),
+          CountOf(State::kDone) + CountOf(State::kStale),
           CountOf(State::kFailed),
           complete_,
           CountOf(State::kNotRun)};

@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -43,6 +44,7 @@ class Queue {
     kEnded,   // its output is being printed
     kPaused,  // before a retry
     kDone,
+    kStale,  // succeeded behind a barrier, without the results of a failed line
     kFailed,
     kNotRun,
   };
@@ -72,6 +74,11 @@ class Queue {
   // Frees a running line's slot. Settle() or Retry() must follow.
   std::optional<Task> End(std::uint64_t id, Nanos now);
   void Settle(std::uint64_t id, bool succeeded);
+  // Notes that a line goes on with work that it began before the lines ahead of
+  // its barrier ran again. It then has to run once more.
+  void MarkBegunTooEarly(std::uint64_t id) { begun_too_early_.insert(id); }
+  // Returns kDone, kStale or kWaiting.
+  [[nodiscard]] State StateAfterSuccess(std::uint64_t id) const;
   void Retry(std::uint64_t id, Nanos now);
   // Ends the pauses that are over. Returns the time left of the next.
   std::optional<Nanos> Wake(Nanos now);
@@ -87,7 +94,7 @@ class Queue {
   [[nodiscard]] std::size_t StageOf(std::uint64_t id) const;
   // Returns the strongest barrier after stage `from` and before stage `to`.
   [[nodiscard]] Barrier BarrierBetween(std::size_t from, std::size_t to) const;
-  // Visits the lines that have not succeeded, in order.
+  // Visits the lines that have not succeeded or are stale, in order.
   void ForEachUndone(
       const std::function<void(const Task&, State)>& visit) const;
   [[nodiscard]] Counts counts() const;
@@ -127,6 +134,8 @@ class Queue {
   std::size_t next_ = 0;                    // no line before this index waits
   std::map<std::size_t, Running> running_;  // by index
   std::multimap<Nanos, std::size_t> paused_;
+  std::set<std::uint64_t> begun_too_early_;  // ids
+  std::size_t first_failed_stage_ = SIZE_MAX;
   std::array<std::size_t, static_cast<std::size_t>(State::kNotRun) + 1>
       counts_{};
   std::int64_t ended_ = 0;  // attempts

@@ -20,39 +20,89 @@ constexpr std::uint64_t kStoredChunk = std::uint64_t{1} << 20;
 
 }  // namespace
 
-LiveOutput::LiveOutput(Loop& loop, StreamWriter& writer, Use use, Hooks hooks)
+LiveOutput::LiveOutput(Loop& loop, StreamWriter& writer, Use use,
+                       batch::EarlierOutput earlier, Hooks hooks)
     : writer_(writer),
       use_(use),
+      earlier_(std::move(earlier)),
       hooks_(std::move(hooks)),
       filters_{RepeatFilter(use == Use::kData ? kComparedData : kComparedLog),
                RepeatFilter(kComparedLog)},
       range_(use == Use::kData ? std::make_shared<StreamWriter::Range>()
                                : nullptr),
-      later_(loop) {}
+      later_(loop) {
+  if (earlier_.is_noted()) {
+    CompareWithFile();
+  }
+}
 
 void LiveOutput::Restart() {
   ++starts_;
   std::ranges::for_each(filters_, &RepeatFilter::Restart);
 }
 
-// Does nothing once output has been printed. The file is never cut back, since
-// it may hold anything.
 void LiveOutput::CompareWithFile() {
-  const std::uint64_t size = std::exchange(earlier_size_, 0);
-  RepeatFilter& filter = filters_[0];
-  if (size == 0 || filter.printed() > 0) {
-    return;
+  if (comparison_ == Comparison::kUndecided && earlier_.size() > 0) {
+    comparison_ = Comparison::kOn;
   }
-  const std::string earlier =
-      size > kComparedData ? "" : undo::ReadPart("/proc/self/fd/1", {0, size});
-  if (earlier.empty()) {
-    hooks_.say("its output may repeat what the earlier run has printed");
-    return;
+}
+
+// The file is never cut back, since it may hold anything. A task that has not
+// started again prints the same bytes, so another program has written there.
+void LiveOutput::OnFileDiffers() {
+  comparison_ = Comparison::kOff;
+  if (use_ == Use::kData && starts_ > 0 && earlier_.is_noted()) {
+    failure_ =
+        "its standard output is a mix of two runs: it has started again, and "
+        "has not repeated what the file already had";
+  } else {
+    hooks_.say("part of its output above is from an earlier run");
   }
-  use_ = Use::kLog;
-  filter.Add(0, earlier);
-  filter.Restart();
-  filter.ResumeAt(0);
+}
+
+void LiveOutput::OnHeadMissed(std::uint64_t size) {
+  const std::string text =
+      fmt::format("the first {} of its output went to the earlier ssirun",
+                  FormatSize(size));
+  hooks_.say(text);
+  if (!earlier_.HasHead(size)) {
+    failure_ = fmt::format(
+        "its standard output is incomplete: {}, and there is no copy; when you "
+        "resume, append to the same file with >>",
+        text);
+  }
+}
+
+RepeatFilter::Step LiveOutput::Filter(std::uint32_t stream,
+                                      std::uint64_t offset,
+                                      std::string_view data) {
+  RepeatFilter& filter = filters_.at(stream);
+  if (stream != 0) {
+    return filter.Add(offset, data);
+  }
+  const bool is_first = filter.printed() == 0;
+  if (comparison_ != Comparison::kOn || filter.printed() > earlier_.size() ||
+      (is_first && !earlier_.HasHead(offset))) {
+    comparison_ = Comparison::kOff;
+  } else {
+    const std::uint64_t from = std::max(offset, filter.printed());
+    const auto old = earlier_.Read(from, offset + data.size());
+    filter.AddPrinted(from, old.value_or(""));
+    if (!old) {
+      comparison_ = Comparison::kOff;
+      hooks_.say("its output may repeat what the earlier run has printed");
+    }
+  }
+  RepeatFilter::Step step = filter.Add(offset, data);
+  if (comparison_ == Comparison::kOn && std::exchange(step.retracted, 0) > 0) {
+    OnFileDiffers();
+  }
+  if (step.missed > 0) {
+    OnHeadMissed(step.missed);
+  } else if (is_first && filter.printed() == step.data.size()) {
+    earlier_.NoteBeginning();
+  }
+  return step;
 }
 
 void LiveOutput::OnRunning(const TaskEvent& running, bool repeats) {
@@ -61,6 +111,7 @@ void LiveOutput::OnRunning(const TaskEvent& running, bool repeats) {
     filter.ResumeAt(running.output(i).end());
     if (!repeats) {
       (void)filter.End();  // what a lost node had not stored stays printed
+      use_ = Use::kLog;
     }
   }
   if (starts_ > 0 && running.output_size() > 0 && running.output(0).end() > 0) {
@@ -85,7 +136,7 @@ void LiveOutput::OnData(const StreamData& data) {
   TaskCommand command;
   command.mutable_printed()->set_stream(stream);
   command.mutable_printed()->set_offset(data.offset() + data.data().size());
-  Print(stream, filters_.at(stream).Add(data.offset(), data.data()),
+  Print(stream, Filter(stream, data.offset(), data.data()),
         [this, command, start = starts_] {
           if (start == starts_) {
             hooks_.command(command);
@@ -95,11 +146,6 @@ void LiveOutput::OnData(const StreamData& data) {
 
 void LiveOutput::Print(std::uint32_t stream, RepeatFilter::Step step,
                        std::function<void()> then) {
-  if (step.missed > 0 && stream == 0) {
-    hooks_.say(
-        fmt::format("the first {} of its output went to the earlier ssirun",
-                    FormatSize(step.missed)));
-  }
   if (step.data.empty() && step.retracted == 0 && writer_.empty()) {
     later_.Call(std::move(then));
     return;
@@ -161,7 +207,7 @@ void LiveOutput::PrintRest(std::uint32_t stream) {
     const std::string data = undo::ReadPart(
         stored.path, {from, std::min(stored.end - from, kStoredChunk)});
     if (!data.empty()) {
-      Print(stream, filter.Add(from, data),
+      Print(stream, Filter(stream, from, data),
             [this, stream] { PrintRest(stream); });
       return;
     }
@@ -169,11 +215,15 @@ void LiveOutput::PrintRest(std::uint32_t stream) {
   }
   RepeatFilter::Step step;
   if (stored.end + stored.tail.size() > 0) {
-    step = filter.Add(stored.end, stored.tail);
+    step = Filter(stream, stored.end, stored.tail);
   }
   if (result_.outcome == batch::TaskResult::Outcome::kExited &&
       WIFEXITED(result_.wait_status)) {
     step.retracted += filter.End();
+    if (stream == 0 && comparison_ == Comparison::kOn &&
+        filter.printed() < earlier_.size()) {
+      OnFileDiffers();
+    }
   }
   Print(stream, std::move(step),
         [this, stream] { stream == 0 ? PrintRest(1) : Complete(); });
@@ -181,6 +231,10 @@ void LiveOutput::PrintRest(std::uint32_t stream) {
 
 void LiveOutput::Complete() {
   result_.output = {};
+  if (result_.outcome == batch::TaskResult::Outcome::kExited ||
+      result_.outcome == batch::TaskResult::Outcome::kTimedOut) {
+    earlier_.RemoveNote();
+  }
   if (!failure_.empty()) {
     result_.outcome = batch::TaskResult::Outcome::kError;
     result_.error = failure_;

@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 
+#include "tasks/batch/earlier_output.h"
 #include "tasks/batch/executor.h"
 #include "tasks/home/repeat_filter.h"
 #include "tasks/home/stream_writer.h"
@@ -30,11 +31,8 @@ class LiveOutput {
     std::function<void(const std::string&)> say;
   };
 
-  LiveOutput(Loop& loop, StreamWriter& writer, Use use, Hooks hooks);
-
-  // Stdout is a file of this size. If the task turns out to have run before,
-  // the output that the file begins with is not printed again.
-  void AppendsTo(std::uint64_t size) { earlier_size_ = size; }
+  LiveOutput(Loop& loop, StreamWriter& writer, Use use,
+             batch::EarlierOutput earlier, Hooks hooks);
 
   void Restart();
   // Unless it `repeats` its work, all that the task prints from here on is new.
@@ -51,7 +49,19 @@ class LiveOutput {
   [[nodiscard]] bool has_lost_reader() const { return has_lost_reader_; }
 
  private:
+  // Whether output is checked against what stdout had before, so that it is not
+  // printed again.
+  enum class Comparison : std::uint8_t {
+    kUndecided,  // until the task turns out to have run before, or prints
+    kOn,
+    kOff,
+  };
+
   void CompareWithFile();
+  RepeatFilter::Step Filter(std::uint32_t stream, std::uint64_t offset,
+                            std::string_view data);
+  void OnFileDiffers();
+  void OnHeadMissed(std::uint64_t size);
   void Print(std::uint32_t stream, RepeatFilter::Step step,
              std::function<void()> then);
   void OnNotRetracted(std::uint32_t stream);
@@ -61,12 +71,13 @@ class LiveOutput {
 
   StreamWriter& writer_;
   Use use_;
+  batch::EarlierOutput earlier_;
   Hooks hooks_;
   std::array<RepeatFilter, 2> filters_;
   std::shared_ptr<StreamWriter::Range> range_;  // of stdout, under kData
   Later later_;
   unsigned starts_ = 0;
-  std::uint64_t earlier_size_ = 0;  // until it has been compared
+  Comparison comparison_ = Comparison::kUndecided;
   bool has_lost_reader_ = false;
   std::string failure_;
   batch::TaskResult result_;

@@ -16,6 +16,16 @@ std::uint64_t RepeatFilter::RetractTo(std::uint64_t offset) {
   return count;
 }
 
+void RepeatFilter::AddPrinted(std::uint64_t offset, std::string_view data) {
+  if (offset > printed_) {
+    history_.clear();
+  } else if (history_.size() > 2 * history_limit_) {
+    history_.erase(0, history_limit_);
+  }
+  history_ += data;
+  printed_ = offset + data.size();
+}
+
 RepeatFilter::Step RepeatFilter::Add(std::uint64_t offset,
                                      std::string_view data) {
   Step step;

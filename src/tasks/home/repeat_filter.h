@@ -28,6 +28,10 @@ class RepeatFilter {
   // Its checkpoint had `offset` bytes. Only the first news of a start counts.
   void ResumeAt(std::uint64_t offset);
 
+  // An earlier ssirun has printed `data` at `offset`, which is not before
+  // printed().
+  void AddPrinted(std::uint64_t offset, std::string_view data);
+
   Step Add(std::uint64_t offset, std::string_view data);
   // The task has exited. Returns the number of bytes to retract.
   std::uint64_t End();

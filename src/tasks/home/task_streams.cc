@@ -1,6 +1,5 @@
 #include "tasks/home/task_streams.h"
 
-#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -29,13 +28,12 @@ LiveOutput* TaskStreams::OutputOf(std::uint64_t task) {
                         S_ISCHR(info.st_mode);
     output = std::make_shared<LiveOutput>(
         loop_, writer_, is_log ? LiveOutput::Use::kLog : LiveOutput::Use::kData,
+        setup_.command().empty()
+            ? earlier_lines_
+            : batch::EarlierOutput::OfCommand(setup_.run_directory() +
+                                              "/output-start"),
         LiveOutput::Hooks{std::bind_front(hooks_.command, task),
                           std::bind_front(hooks_.say, task)});
-    if (!setup_.command().empty() && S_ISREG(info.st_mode) &&
-        ((::fcntl(STDOUT_FILENO, F_GETFL) & O_APPEND) != 0 ||
-         ::lseek(STDOUT_FILENO, 0, SEEK_CUR) == info.st_size)) {
-      output->AppendsTo(static_cast<std::uint64_t>(info.st_size));
-    }
   }
   return output.get();
 }

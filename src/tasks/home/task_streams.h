@@ -45,6 +45,7 @@ class TaskStreams {
   const BatchSetup& setup_;
   Hooks hooks_;
   StreamWriter writer_;
+  batch::EarlierOutput earlier_lines_ = batch::EarlierOutput::OfLines();
   std::unique_ptr<InputSource> input_;
   std::map<std::uint64_t, std::shared_ptr<LiveOutput>> outputs_;
 };

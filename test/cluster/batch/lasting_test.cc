@@ -95,9 +95,60 @@ TEST_CASE("barriers order the stages, also in the failed list", "[sample]") {
     ssirun -S9 jobs; echo $?; cmp jobs jobs.failed
     lines 'export A=1' 'test -e ok' wait true
     ssirun -S9 jobs 2>&1 | grep -o 'line [0-9]'; touch ok
-    ssirun -S9 --resume jobs 2>&1 | grep -o 'line 4'
+    ssirun -S9 --resume jobs 2>&1 | grep -o '. of 3 already'
   )sh",
-               "1\n2\n1\n2\n1\nline 1\nline 3\nline 4\n");
+               "1\n2\n1\n2\n1\nline 1\nline 3\n1 of 3 already\n");
+}
+
+TEST_CASE("lines behind a barrier are repeated with a failed line",
+          "[sample]") {
+  const std::string again = GENERATE("--resume jobs", "jobs.failed");
+  CheckSession("again='" + again + R"sh('
+    echo 1 >a.in
+    lines 'cp a.in a' 'cp b.in b' wait 'cat ? >all; echo >>runs' wait 'wc -l <all'
+    ssirun -S2 jobs >out; echo $? $(<out); cat jobs.failed
+    echo 2 >b.in; ssirun -q $again >out; echo $? $(<out)
+    ssirun -q --resume jobs; wc -l <runs
+    rm a b; bash jobs
+  )sh",
+               "1 1\ncp b.in b\nwait\ncat ? >all; echo >>runs\nwait\nwc -l "
+               "<all\n0 2\n2\n2\n");
+}
+
+TEST_CASE("a result that is older than its inputs is made again", "[sample]") {
+  CheckSession(R"sh(
+    lines 'echo 1 >a' wait 'cat ?'; ssirun -q jobs
+    lines 'echo 1 >a' 'echo 2 >b' wait 'cat ?'; ssirun -q --resume jobs
+    lines 'echo 3 >c'; ssirun -q --resume jobs
+    lines 'echo 3 >c' wait 'cat ?'; ssirun -q --resume jobs; ssirun -q --resume jobs
+  )sh",
+               "1\n1\n2\n1\n2\n3\n");
+}
+
+TEST_CASE("copies of a task file's lines are as private as it is", "[sample]") {
+  CheckSession(R"sh(
+    umask 022; lines false; mkdir -m 700 closed; cp jobs closed
+    for mode in 644 640 600; do
+      chmod $mode jobs; ssirun -q --joblog log jobs; echo $(stat -c %a jobs.failed log)
+    done
+    ssirun -q jobs.failed; stat -c %a jobs.failed.failed
+    ssirun -q --failed 1 - <jobs; cat jobs | ssirun -q --failed 2 -
+    ssirun -q --failed 3 closed/jobs; echo $(stat -c %a 1 2 3)
+  )sh",
+               "644 644\n640 640\n600 600\n600\n600 600 600\n");
+}
+
+TEST_CASE("no escape code in a name reaches the terminal", "[sample]") {
+  CheckSession(R"sh(
+    name=$'a\e[2J\xc2\x9b'
+    lines "ssictl jobs; false $name"; mv jobs "$name"
+    {
+      ssirun -q "$name"; ssirun "./$name"; ssirun -v "./$name"
+      ssirun -q "$name/x"; ssictl migrate 1 "$name"
+    } >out 2>&1
+    LC_ALL=C grep -c $'[\e\x9b]' out; [ $(grep -cF 'a?[2J??' out) -ge 5 ] || cat out
+  )sh",
+               "0\n");
 }
 
 TEST_CASE("options may follow a task file, but not a command", "[sample]") {

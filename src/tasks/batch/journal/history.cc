@@ -35,7 +35,7 @@ bool History::Apply(std::string_view record) {
   } else if (kind == "directory") {
     run_directory_ = record;
   } else if (kind == CheckpointStates::kRecordKind) {
-    return checkpoints_.Apply(record);
+    return ApplyToCheckpoints(record);
   } else if (kind == "synced") {
     const auto count = ParseNumber<std::uint64_t>(record);
     while (!unsynced_.empty() && unsynced_.front().number <= count) {
@@ -71,6 +71,7 @@ bool History::ApplyToLine(std::string_view kind, std::string_view rest) {
   failed_[id - 1] = kind == "failed";
   if (done) {
     checkpoints_.Set(id, CheckpointState::kNone);
+    saved_in_.erase(id);
   }
   if (kind == "again") {
     AddStep({.id = id});
@@ -80,6 +81,19 @@ bool History::ApplyToLine(std::string_view kind, std::string_view rest) {
   lines_[id - 1].attempts = attempt.value_or(0) + 1;
   unsynced_.push_back({++results_, id, kind == "printed", std::string(rest)});
   return attempt && (done || kind == "failed" || kind == "retry");
+}
+
+bool History::ApplyToCheckpoints(std::string_view fields) {
+  if (!checkpoints_.Apply(fields)) {
+    return false;
+  }
+  const auto id = ParseNumber<std::uint32_t>(TakeField(fields)).value_or(0);
+  if (checkpoints_.Of(id) == CheckpointState::kNone) {
+    saved_in_.erase(id);
+  } else {
+    saved_in_.try_emplace(id, runs_);
+  }
+  return true;
 }
 
 void History::AddStep(SourceRun::Step step) {

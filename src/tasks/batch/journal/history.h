@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -61,6 +62,10 @@ class History {
   [[nodiscard]] bool failed(std::uint32_t id) const {
     return failed_.at(id - 1);
   }
+  // The run that began the work in the checkpoints of a saved line.
+  [[nodiscard]] std::uint32_t saved_in(std::uint32_t id) const {
+    return saved_in_.at(id);
+  }
   [[nodiscard]] std::size_t lines() const { return lines_.size(); }
   [[nodiscard]] std::uint32_t runs() const { return runs_; }
   [[nodiscard]] std::uint64_t results() const { return results_; }
@@ -77,6 +82,7 @@ class History {
 
  private:
   bool ApplyToLine(std::string_view kind, std::string_view rest);
+  bool ApplyToCheckpoints(std::string_view fields);
   void AddStep(SourceRun::Step step);
   void SortByText();
 
@@ -91,7 +97,8 @@ class History {
   std::string boot_id_;
   std::string run_directory_;
   CheckpointStates checkpoints_;
-  std::vector<std::uint32_t> by_text_;  // indexes of lines_
+  std::map<std::uint32_t, std::uint32_t> saved_in_;  // by id
+  std::vector<std::uint32_t> by_text_;               // indexes of lines_
   std::vector<bool> matched_;
 };
 

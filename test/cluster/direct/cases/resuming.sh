@@ -147,6 +147,77 @@ check_resumed_command() {
 sample_single_command() { check_resumed_command; }
 long_single_command_with_checkpoints() { check_resumed_command --checkpoint saved; }
 
+# The command prints more than its node keeps. The last bytes that were printed
+# may not have been acknowledged.
+kill_after_a_long_head() {
+  up
+  LONG=(sh -c 'seq 2500000; hold a; echo end')
+  spawn ssirun --direct "$@" "${LONG[@]}" >>out 2>err
+  eventually prints '^2500000$' tail -n 1 out
+  kill_ssirun
+  touch go
+}
+
+sample_lost_head_is_a_failure() {
+  kill_after_a_long_head
+  exits 125 direct --resume "${LONG[@]}"
+  has err 'standard output is incomplete: the first .* went to the earlier ssirun'
+  same "$(tail -n 1 out), $(starts)" "end, 1"
+}
+
+long_lost_head_fails_a_pipe() {
+  kill_after_a_long_head
+  direct --resume "${LONG[@]}" 2>err | tail -n 1 >last
+  same "${PIPESTATUS[0]} $(<last)" "125 end"
+}
+
+check_appended_output() {
+  echo header >out
+  kill_after_a_long_head "$@"
+  direct --resume "$@" "${LONG[@]}" >>out 2>err
+  cmp out <(echo header && "${LONG[@]}")
+}
+
+sample_appended_output_is_continued() { check_appended_output; }
+long_appended_output_with_checkpoints() { check_appended_output --checkpoint saved; }
+
+long_lost_head_fails_a_line() {
+  up
+  lines 'echo head; hold a; echo end'
+  start --no-group -q tasks
+  eventually grep head out
+  eventually prints 'hold a' ssictl ps
+  eventually prints '^0$' sh -c "ssictl logs $(number_of 'hold a') | grep -c '^head'"
+  kill_ssirun
+  touch go
+  exits 1 direct --resume --no-group -q tasks
+  has err 'standard output is incomplete'
+}
+
+# The last line has begun without the result of the second.
+check_line_behind_a_barrier() {
+  up
+  lines 'echo 1 >1.out' 'cp mended 2.out' wait 'cat ./*.out >seen; hold a; cp seen total'
+  start "${@:2}" -q tasks
+  await_starts 1
+  "$1"
+  echo 2 >mended
+  start --resume "${@:2}" -q tasks
+  touch go
+  ends 0
+  same "$(joined total), $(starts)" "1 2, 2"
+  exits 0 direct --resume "${@:2}" -q tasks
+  same "$(starts)" 2
+}
+
+save_and_terminate() {
+  kill -TERM "$JOB"
+  ends 143
+}
+
+sample_running_line_behind_a_barrier() { check_line_behind_a_barrier kill_ssirun; }
+long_saved_line_behind_a_barrier() { check_line_behind_a_barrier save_and_terminate --checkpoint saved; }
+
 long_output_after_a_crash() {
   GRACE=5 up
   ssictl_on n3 block
