@@ -17,7 +17,6 @@ ssi_library(tasks COLD
           home/job_ids.cc job/command_directory.cc job/id_needs.cc
           job/job_builder.cc job/job_script.cc job/site_scratch.cc
           job/task_environment.cc job/script_request.cc job/variables.cc
-          job/submissions.cc
           ended_output.cc home/failed_checkpoints.cc home/node_health.cc
           home/resume_tries.cc home/task_inspection.cc host/debug_sessions.cc
           host/oom_watch.cc home/requeue_option.cc host/hosted_task_requeue.cc

@@ -55,12 +55,17 @@ function(ssibatch_test name runner case)
     LABELS long TIMEOUT 1500 SKIP_RETURN_CODE 77
     ENVIRONMENT SSI_BUILD=${PROJECT_BINARY_DIR})
 endfunction()
-foreach(name IN ITEMS failing-saves headers kept-work site-scratch snakemake workflow-tools)
+foreach(name IN ITEMS failing-saves headers kept-work left-files site-scratch snakemake workflow-tools)
   ssibatch_test(${name} run-case ${name})
 endforeach()
+# Under this tracking, Slurm signals only the batch script.
+add_test(NAME ssibatch.job-fate.cgroup COMMAND ${run_case} ../slurm/job-fate cgroup)
+set_tests_properties(ssibatch.job-fate.cgroup PROPERTIES
+  LABELS long TIMEOUT 1500 SKIP_RETURN_CODE 77
+  ENVIRONMENT SSI_BUILD=${PROJECT_BINARY_DIR})
 # On this system's Slurm, and on that of Debian 13.
 foreach(runner IN ITEMS run-case in-debian-13)
-  foreach(name IN ITEMS gromacs-chain limits out-of-memory outside-effects pool-limits
+  foreach(name IN ITEMS gromacs-chain job-fate limits out-of-memory outside-effects pool-limits
                         random-faults stories submitted-scripts)
     ssibatch_test(${runner}.${name} ${runner} ${name})
   endforeach()
@@ -71,7 +76,8 @@ foreach(runner IN ITEMS run-case in-debian-13)
     ssibatch_test(${runner}.time-min.${who} ${runner} time-min ${who})
   endforeach()
   foreach(fault IN ITEMS cancel cancel_after_grace requeue requeue_after_grace power_cut
-                         late_power_cut requeue_is_forbidden controller_outage)
+                         late_power_cut requeue_is_forbidden controller_outage controller_crash
+                         scancel_in_preemption)
     ssibatch_test(${runner}.${fault} ${runner} faults ${fault})
   endforeach()
 endforeach()

@@ -25,7 +25,6 @@
 #include "tasks/commands/sbcast.h"
 #include "tasks/commands/srun.h"
 #include "tasks/job/command_directory.h"
-#include "tasks/job/submissions.h"
 
 namespace ssi::tasks {
 
@@ -195,9 +194,6 @@ Result<int> DispatchCommand(const std::string& name, const Words& arguments) {
                         ? std::nullopt
                         : PassToSlurm(job, name, arguments)) {
     return *std::move(status);
-  }
-  if (name == "sbatch") {
-    NoteSubmission(job.environment);
   }
   if (name == "sbatch" && !job.Get(kSbatchVariable).empty()) {
     Words command = AskAboutWorker(job, name, arguments);

@@ -6,7 +6,7 @@
 
 #include "base/files.h"
 #include "base/shell_quote.h"
-#include "checkpoint/files/own_logs.h"
+#include "checkpoint/files/log_notice.h"
 #include "fs/shared/same_file.h"
 #include "slurm/options.h"
 #include "slurm/workers/command.h"
@@ -128,10 +128,9 @@ std::string Element::Line(const std::string& script) const {
 }
 
 Words Element::OwnVariables() const {
-  return {fmt::format("{}={}", tasks::kOriginalVariable,
-                      job.script_path().empty() ? "(null)" : job.script_path()),
-          fmt::format("{}={}", checkpoint::kOwnLogsVariable,
-                      fmt::join(OwnLogs(), "\n"))};
+  return {
+      fmt::format("{}={}", tasks::kOriginalVariable,
+                  job.script_path().empty() ? "(null)" : job.script_path())};
 }
 
 Words Element::ArrayVariables() const {

@@ -14,7 +14,6 @@
 #include "base/text_format.h"
 #include "fs/shared/same_file.h"
 #include "tasks/home/job_ids.h"
-#include "tasks/job/submissions.h"
 #include "tasks/job/variables.h"
 #include "tasks/queue/client.h"
 #include "tasks/queue/feeder.h"
@@ -304,7 +303,6 @@ Result<int> Submit(const slurm::Options& command_line, const Script& script,
   if (caller == Caller::kSsibatch) {
     std::ranges::for_each(IgnoredState(), Remark);
   }
-  tasks::NoteSubmission(OwnEnvironment());
   return SubmitJob({header, command_line, *options}, std::move(job),
                    script.text, caller);
 }

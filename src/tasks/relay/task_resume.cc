@@ -33,6 +33,7 @@
 #include "checkpoint/store/obstacle_note.h"
 #include "checkpoint/undo/log/file_info.h"
 #include "checkpoint/undo/log/segments.h"
+#include "checkpoint/undo/rollback/put_back.h"
 #include "fs/shared/same_file.h"
 #include "process/cpu/cpu_features.h"
 #include "tasks/containers/container_server.h"
@@ -274,6 +275,12 @@ Result<HostPid> ForkCommand(const TaskPlan& plan, int restored) {
 Result<HostPid> ForkAfresh(const TaskPlan& plan, bool has_run) {
   SSI_ASSIGN(auto store,
              checkpoint::Store::OpenToWrite(plan.spec.checkpoints.directory));
+  // It starts over its files, and may skip the work that it has reported.
+  undo::DisplacedFiles displaced(store.directory());
+  if (const Status whole = undo::PutBackMissing(store.directory(), displaced);
+      !whole) {
+    NotifyTaskUser(whole.error().message);
+  }
   SSI_TRY(store.Prune(0));
   SSI_TRY(undo::Segments(store.directory()).RemoveAll());
   checkpoint::ObstacleNote::Remove(store.directory());

@@ -10,7 +10,6 @@
 #include "base/environment.h"
 #include "base/files.h"
 #include "base/paths.h"
-#include "tasks/job/submissions.h"
 #include "tasks/job/variables.h"
 #include "tasks/named_paths.h"
 #include "tasks/queue/feeder.h"
@@ -174,7 +173,6 @@ Status OwnElement::StartAfresh() {
   PutState(task_, accounting::TaskState::kWaiting);
   SSI_TRY(Commit());
   ForgetOwnRequeue();
-  tasks::ForgetSubmissions(directory_);
   RemoveCheckpoints();
   return {};
 }

@@ -9,7 +9,6 @@
 #include "base/this_machine.h"
 #include "base/wording.h"
 #include "tasks/accounting/writer.h"
-#include "tasks/job/submissions.h"
 #include "tasks/queue/feeder.h"
 #include "tasks/queue/runner/job_log.h"
 #include "tasks/queue/sbatch_call.h"
@@ -67,7 +66,6 @@ int Runner::Run() {
   }
   while (!end_ && loop_.run_one() > 0) {
   }
-  TellWarning();
   const int wait_status = Conclude(end_.value_or(RunEnd{RunEnd::Kind::kLost}));
   if (run_) {
     run_->Close();
@@ -211,7 +209,6 @@ void Runner::AddEvent(const char* kind) {
 
 void Runner::OnRunning(bool is_repeat) {
   state_ = std::max(state_, State::kRunning);
-  WarnOfRepeatedSubmissions(is_repeat);
   own_.state().set_repeats(own_.state().repeats() + (is_repeat ? 1 : 0));
   if (is_repeat && kind_ != RunKind::kSavesItself) {
     used_ = used_before_ = {};
@@ -220,36 +217,6 @@ void Runner::OnRunning(bool is_repeat) {
     own_.state().set_used_seconds(InSeconds(used_ + 1ms));  // it has begun
   }
   (void)own_.Commit();
-}
-
-// A checkpoint shows the job as it was when its save began.
-void Runner::WarnOfRepeatedSubmissions(bool is_repeat) {
-  constexpr double kLongestUsualSave = 60;
-  const double saved_at =
-      is_repeat
-          ? 0
-          : std::max(0.0, own_.task().checkpointed_at() - kLongestUsualSave -
-                              own_.state().move_seconds());
-  const std::size_t count =
-      own_.task().starts() > 1
-          ? tasks::CountSubmissions(own_.directory(), saved_at)
-          : 0;
-  if (count > 0) {
-    const std::string text = fmt::format(
-        "warning: the job goes on from an earlier state, so it may repeat its "
-        "last {}; `squeue --me` shows any duplicates",
-        count == 1 ? "submission" : fmt::format("{} submissions", count));
-    own_.AddMessage(text);
-    // A script that begins again first empties its log.
-    warning_ = text;
-    warn_.Start(3s, [this] { TellWarning(); });
-  }
-}
-
-void Runner::TellWarning() {
-  if (!warning_.empty()) {
-    TellInLog(std::exchange(warning_, ""));
-  }
 }
 
 void Runner::OnCheckpoint() {

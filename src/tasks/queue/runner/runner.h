@@ -50,8 +50,6 @@ class Runner {
   void Tick();
   void OnSignal(int signal);
   void OnRunning(bool is_repeat);
-  void WarnOfRepeatedSubmissions(bool is_repeat);
-  void TellWarning();
   void OnCheckpoint();
   void OnNotSaved(const std::string& reason);
   void OnSavesFailing(const std::string& reason);
@@ -122,8 +120,6 @@ class Runner {
   std::optional<Next> secured_by_;     // what was done before the save
   Timer tick_{loop_};
   Timer review_{loop_};
-  std::string warning_;  // for the log
-  Timer warn_{loop_};
 };
 
 }  // namespace ssi::queue

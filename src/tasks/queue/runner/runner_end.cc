@@ -9,7 +9,6 @@
 #include "base/this_machine.h"
 #include "tasks/batch/checkpoint_states.h"
 #include "tasks/batch/outcome.h"
-#include "tasks/job/submissions.h"
 #include "tasks/queue/runner/job_log.h"
 #include "tasks/queue/runner/runner.h"
 #include "tasks/relay/task_relay.h"
@@ -93,7 +92,6 @@ Status Runner::RecordStop(const RunEnd& end) {
     own_.task().set_checkpointed_at(InSeconds(clock_.Real()));
     own_.task().clear_save_failure();
     NoteLogSizes(own_);
-    tasks::ForgetSubmissions(own_.directory());
   }
   if (run_ && run_->HasAdvanced()) {
     state.set_penalty(0);

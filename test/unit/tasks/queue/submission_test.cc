@@ -65,12 +65,12 @@ TEST_CASE("a log is a job's own if its name is unique") {
     job.set_error(error);
     job.set_array(indexes);
     const JobArray array = JobArray::Parse(indexes).value();
-    return ValueIn(Element{job, array, 0}.OwnVariables(), "SSI_JOB_OWN_LOGS");
+    return Element{job, array, 0}.OwnLogs();
   };
-  CHECK(own_logs("", "", "") == "/w/slurm-7.out");
-  CHECK(own_logs("%j.out", "%A.err", "") == "/w/7.out\n/w/7.err");
-  CHECK(own_logs("all.out", "%3j.err", "") == "/w/007.err");
-  CHECK(own_logs("%A_%a.out", "%A.err", "1-2") == "/w/7_1.out");
+  CHECK(own_logs("", "", "") == Words{"/w/slurm-7.out"});
+  CHECK(own_logs("%j.out", "%A.err", "") == Words{"/w/7.out", "/w/7.err"});
+  CHECK(own_logs("all.out", "%3j.err", "") == Words{"/w/007.err"});
+  CHECK(own_logs("%A_%a.out", "%A.err", "1-2") == Words{"/w/7_1.out"});
   CHECK(own_logs("%a.out", "%%j", "1-2").empty());
 }
 
