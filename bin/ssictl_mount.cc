@@ -18,7 +18,7 @@ namespace ssi {
 
 namespace {
 
-int Mount(const std::string& directory, bool foreground) {
+int Mount(const std::string& directory, bool foreground, bool allow_mmap) {
   std::error_code error;
   std::filesystem::create_directory(directory, error);
   mfs::MountOptions options;
@@ -27,6 +27,8 @@ int Mount(const std::string& directory, bool foreground) {
     return Complain(directory + " is not a directory, and cannot be created");
   }
   options.foreground = foreground;
+  options.mappings =
+      allow_mmap ? mfs::SharedMappings::kAll : mfs::SharedMappings::kOnlyExact;
   options.ask = [paths = ControlSocketPaths()](const wire::Request& request) {
     constexpr std::chrono::seconds kUsual{10};
     return AskDaemon(paths, request,
@@ -53,6 +55,7 @@ int Unmount(const std::string& directory) {
 void AddMount(CLI::App& app, int& status) {
   auto directory = std::make_shared<std::string>();
   auto foreground = std::make_shared<bool>(false);
+  auto allow_mmap = std::make_shared<bool>(false);
   auto* mount = app.add_subcommand(
       "mount", "Mount the files of every node as DIR/NODE/path");
   mount
@@ -61,8 +64,11 @@ void AddMount(CLI::App& app, int& status) {
       ->required();
   mount->add_flag("--foreground", *foreground,
                   "Stay in the foreground until unmounted");
-  mount->callback([directory, foreground, &status] {
-    status = Mount(*directory, *foreground);
+  mount->add_flag("--allow-mmap", *allow_mmap,
+                  "Allow shared mappings of writable files, which miss the "
+                  "changes made on their node");
+  mount->callback([directory, foreground, allow_mmap, &status] {
+    status = Mount(*directory, *foreground, *allow_mmap);
   });
   auto* unmount = app.add_subcommand("unmount", "Undo mount");
   unmount->add_option("DIR", *directory, "The mount point")->required();

@@ -9,6 +9,8 @@
 #include <set>
 
 #include "base/wording.h"
+#include "fs/shared/mount_directories.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi::checkpoint {
 
@@ -188,7 +190,16 @@ Result<std::vector<std::string>> FindObstacles(
     std::span<const HostPid> processes, pid_t own_tracer, bool reconnects) {
   std::vector<ProcessFacts> job;
   SSI_ASSIGN(Connections connections, ReadStableConnections(processes, job));
-  return ObstaclesIn(job, connections, own_tracer, reconnects);
+  auto found = ObstaclesIn(job, connections, own_tracer, reconnects);
+  for (const auto& process : job) {
+    if (const auto fd = FindFdLockedInMount(process.pid)) {
+      found.push_back(fmt::format(
+          "process {} ({}) has {} open, whose lock on another node cannot be "
+          "saved",
+          Raw(process.pid), process.program, FdTarget(process.pid, *fd)));
+    }
+  }
+  return found;
 }
 
 Result<std::vector<std::string>> FindClients(

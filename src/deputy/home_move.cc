@@ -9,6 +9,7 @@
 
 #include "base/fault.h"
 #include "base/files.h"
+#include "fs/shared/mount_directories.h"
 #include "migration/compatibility.h"
 #include "migration/image_wire.h"
 #include "migration/move_wire.h"
@@ -342,8 +343,8 @@ void HomeMove::DescribeAsk(wire::AskDetails& details) {
   details.set_highest_pid(HighestTid(process_.pid));
   details.set_locked(LockedMemoryOf(LivingThread(process_.pid)));
   if (plan_.directories) {
-    details.set_directories(
-        plan_.directories->inquiry.question().SerializeAsString());
+    details.set_directories(WithOwnMounts(plan_.directories->inquiry.question())
+                                .SerializeAsString());
   }
   if (IsOnward()) {
     for (const auto* file : process_.files.All()) {

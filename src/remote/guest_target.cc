@@ -130,7 +130,7 @@ void GuestTarget::Check(const migration::Ask& ask) {
         if (policy.exports_files && question.mount_point().starts_with('/')) {
           std::ranges::copy(
               InspectLocalFileSystems(question.mount_point(), policy.node,
-                                      kDirectoriesLimit),
+                                      kDirectoriesLimit, question),
               std::back_inserter(directories));
         }
         return Found(std::move(directories), answer);

@@ -13,6 +13,7 @@
 #include "fs/home/path_state.h"
 #include "fs/order/channels.h"
 #include "fs/shared/file_stat.h"
+#include "fs/shared/mount_directories.h"
 #include "fs/shared/same_file.h"
 #include "migration/image_wire.h"
 #include "migration/memory_ownership.h"
@@ -190,7 +191,12 @@ void HomeFiles::OfferDirectory(const wire::OpenDirectory& directory) const {
 
 void HomeFiles::SendUsedFds() {
   if (std::exchange(fds_requested_, false)) {
-    Transmit(session::kTakenNumbers, DescribeUsedFds(parts_.pid));
+    const bool may_hold_lock =
+        std::ranges::any_of(parts_.directories, &SharedDirectory::IsInMount) &&
+        FindFdLockedInMount(parts_.pid);
+    Transmit(session::kTakenNumbers, may_hold_lock
+                                         ? wire::TakenNumbers()
+                                         : DescribeUsedFds(parts_.pid));
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <linux/magic.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
 #include <sys/sysmacros.h>
@@ -19,6 +20,17 @@
 namespace ssi {
 
 namespace {
+
+// FUSE refuses that for a file that bypasses the page cache, as most do in
+// `ssictl mount`. A process with such a mapping could not return home.
+bool RefusesSharedMapping(const UniqueFd& fd) {
+  void* probe = ::mmap(nullptr, kPageSize, PROT_READ, MAP_SHARED, fd.get(), 0);
+  if (probe == MAP_FAILED) {
+    return errno == ENODEV;
+  }
+  ::munmap(probe, kPageSize);
+  return false;
+}
 
 // Returns true if `reply` is already complete: it holds the result that mmap(2)
 // gives for such an fd on any node, or the reason why only home can map it.
@@ -53,6 +65,10 @@ bool AnswersAtOnce(const UniqueFd& fd, const struct stat& info,
   if (::fstatfs(fd.get(), &system) == 0 &&
       static_cast<std::uint64_t>(system.f_type) == HUGETLBFS_MAGIC) {
     reply.set_come_home("huge pages that were reserved at home (hugetlbfs)");
+    return true;
+  }
+  if (shared && system.f_type == FUSE_SUPER_MAGIC && RefusesSharedMapping(fd)) {
+    reply.set_error(ENODEV);
     return true;
   }
   if (shared && (flags & O_ACCMODE) != O_RDONLY) {

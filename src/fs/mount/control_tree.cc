@@ -112,7 +112,12 @@ Result<ControlTree::Kind> ControlTree::Look(const std::string& path) const {
   if (!std::ranges::contains(names, parts.back())) {
     return None();
   }
-  if (parts.size() < 3) {
+  return KindOf(path);
+}
+
+ControlTree::Kind ControlTree::KindOf(const std::string& path) {
+  const Path parts = PartsOf(path);
+  if (parts.size() < 3 && path != "locks") {
     return Kind::kDirectory;
   }
   return parts.back() == "goto" ? Kind::kCommand : Kind::kText;
@@ -123,7 +128,7 @@ Result<std::vector<std::string>> ControlTree::List(
   const Path parts = PartsOf(path);
   std::vector<std::string> names;
   if (parts.empty()) {
-    return std::vector<std::string>{"nodes", "processes"};
+    return std::vector<std::string>{"locks", "nodes", "processes"};
   }
   if (parts[0] == "nodes" && parts.size() <= 2) {
     SSI_ASSIGN(auto nodes, Nodes());

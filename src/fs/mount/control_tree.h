@@ -15,6 +15,7 @@ namespace ssi::mfs {
 
 // The tree is:
 //
+//   locks                                    filled in by MountCalls
 //   nodes/NODE/{state,load,speed,cpus,memory,free,guests}
 //   processes/PID/{command,where,why,goto}   for this node's jobs
 //
@@ -34,6 +35,8 @@ class ControlTree {
   enum class Kind { kDirectory, kText, kCommand };
   // `path` has no leading or trailing slash; "" is the root.
   [[nodiscard]] Result<Kind> Look(const std::string& path) const;
+  // For a path that has been looked up. Sends no request.
+  [[nodiscard]] static Kind KindOf(const std::string& path);
   [[nodiscard]] Result<std::vector<std::string>> List(
       const std::string& path) const;
   [[nodiscard]] Result<std::string> Read(const std::string& path) const;

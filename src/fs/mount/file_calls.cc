@@ -20,6 +20,8 @@
 
 #include <climits>
 
+#include "fs/mount/lock_calls.h"
+#include "fs/mount/same_at_home.h"
 #include "fs/shared/file_stat.h"
 #include "fs/shared/inode_numbers.h"
 #include "fs/shared/parked_file.h"
@@ -43,6 +45,7 @@ timespec TimeFrom(const wire::FileTime& time) {
 
 void FactsToWire(const struct stat& info, wire::FileFacts& out) {
   out.set_inode(UniqueInode(info.st_dev, info.st_ino));
+  out.set_node_inode(info.st_ino);
   out.set_mode(info.st_mode);
   out.set_links(static_cast<std::uint32_t>(info.st_nlink));
   out.set_user(info.st_uid);
@@ -153,6 +156,15 @@ Status ReadLink(int fd, FileAnswer& answer) {
   return {};
 }
 
+Status FindOrigin(int fd, const std::string& path, FileAnswer& answer) {
+  SSI_ASSIGN(const Mounts mounts, ReadMounts());
+  if (const auto origin = OriginOfTree(fd, path, mounts)) {
+    answer.mutable_origin()->set_name(origin->name);
+    answer.mutable_origin()->set_exported_as(origin->exported_as);
+  }
+  return {};
+}
+
 Status ReadFrom(int file, const FileCall& call, FileAnswer& answer) {
   std::string& data = *answer.mutable_data();
   data.resize(std::min<std::size_t>(call.size(), kMaxReadSize));
@@ -186,6 +198,10 @@ Status UseOpen(int file, const FileCall& call, FileAnswer& answer) {
       return ReadDirectory(file, call, answer);
     case FileCall::WRITE:
       return WriteTo(file, call, answer);
+    case FileCall::LOCK_WHOLE:
+    case FileCall::LOCK_RANGE:
+    case FileCall::TEST_RANGE:
+      return MakeLockCall(file, call, answer);
     case FileCall::SYNC:
       return Checked(::fsync(file));
     case FileCall::SET_SIZE:
@@ -210,6 +226,8 @@ Status UseInode(int fd, const FileCall& call, FileAnswer& answer) {
       return StatFileSystem(fd, answer);
     case FileCall::READ_LINK:
       return ReadLink(fd, answer);
+    case FileCall::FIND_ORIGIN:
+      return FindOrigin(fd, call.path(), answer);
     case FileCall::MAY_USE:
       return Checked(::access(path.c_str(), static_cast<int>(call.mode())));
     case FileCall::SET_MODE:
@@ -320,6 +338,9 @@ Status FileCalls::Open(const FileCall& call, FileAnswer& answer) {
   if (!S_ISREG(answer.facts().mode()) && (flags & O_DIRECTORY) == 0) {
     return FailErrno(ENXIO, "open {}", call.path());
   }
+  constexpr mode_t kWritable = S_IWUSR | S_IWGRP | S_IWOTH;
+  answer.set_is_read_only((answer.facts().mode() & kWritable) == 0 ||
+                          ::access(PathOfFd(file.get()).c_str(), W_OK) != 0);
   answer.set_file(files_.Add(std::move(file)));
   return {};
 }
@@ -372,8 +393,15 @@ Status FileCalls::Dispatch(const FileCall& call, FileAnswer& answer) {
   }
   if (call.file() != 0) {
     const File file = files_.Find(call.file());
-    return file ? UseOpen(file->get(), call, answer)
-                : FailErrno(EBADF, "serve a file");
+    if (!file) {
+      return FailErrno(EBADF, "serve a file");
+    }
+    if (call.what() != FileCall::OPEN_TO_LOCK) {
+      return UseOpen(file->get(), call, answer);
+    }
+    SSI_ASSIGN(UniqueFd holder, OpenToLock(file->get()));
+    answer.set_file(files_.Add(std::move(holder)));
+    return {};
   }
   if (call.names_entry()) {
     return LookUp(call, answer);

@@ -49,7 +49,9 @@ Result<std::unique_ptr<proto::BulkStream>> ConnectTo(
 
 bool ChangesNothing(const wire::FileCall& call) {
   return call.what() <= wire::FileCall::READ ||
-         call.what() == wire::FileCall::READ_DIRECTORY;
+         call.what() == wire::FileCall::READ_DIRECTORY ||
+         call.what() == wire::FileCall::TEST_RANGE ||
+         call.what() == wire::FileCall::FIND_ORIGIN;
 }
 
 wire::FileAnswer Failed(int error) {

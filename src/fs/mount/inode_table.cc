@@ -1,6 +1,7 @@
 #include "fs/mount/inode_table.h"
 
 #include <algorithm>
+#include <ranges>
 
 namespace ssi::mfs {
 
@@ -38,6 +39,15 @@ void InodeTable::Remember(Id id, const Name& name, std::uint64_t number,
   Move(inode, name);
 }
 
+void InodeTable::RememberLink(Id id, const std::string& target) {
+  const std::scoped_lock lock(mutex_);
+  std::shared_ptr<Inode>& inode = inodes_[id];
+  if (!inode) {
+    inode = std::make_shared<Inode>(Inode{.link = target});
+  }
+  ++inode->lookups;
+}
+
 void InodeTable::Rename(Id id, const Name& name) {
   const std::scoped_lock lock(mutex_);
   if (const auto inode = Find(id)) {
@@ -62,9 +72,10 @@ Location InodeTable::Locate(Id id) {
   if (!inode) {
     return location;
   }
+  location.link = inode->link;
   location.inode.set_number(inode->number);
-  location.inode.set_file(inode->handles.empty() ? 0
-                                                 : *inode->handles.rbegin());
+  location.inode.set_file(
+      inode->handles.empty() ? 0 : inode->handles.rbegin()->first);
   const Inode* at = inode.get();
   for (; at->parent && !at->node; at = at->parent.get()) {
     location.path.insert(0, "/" + at->name);
@@ -74,10 +85,10 @@ Location InodeTable::Locate(Id id) {
   return location;
 }
 
-void InodeTable::AddHandle(Id id, std::uint64_t handle) {
+void InodeTable::AddHandle(Id id, std::uint64_t handle, bool uses_cache) {
   const std::scoped_lock lock(mutex_);
   if (const auto inode = Find(id)) {
-    inode->handles.insert(handle);
+    inode->handles[handle] = uses_cache;
   }
 }
 
@@ -86,6 +97,13 @@ void InodeTable::RemoveHandle(Id id, std::uint64_t handle) {
   if (const auto inode = Find(id)) {
     inode->handles.erase(handle);
   }
+}
+
+bool InodeTable::IsOpenWithCache(Id id) {
+  const std::scoped_lock lock(mutex_);
+  const auto inode = Find(id);
+  return inode &&
+         std::ranges::contains(std::views::values(inode->handles), true);
 }
 
 std::uint32_t InodeTable::SkewFor(Id id, const wire::FileFacts& facts) {

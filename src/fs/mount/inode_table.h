@@ -3,10 +3,10 @@
 #define SSI_FS_MOUNT_INODE_TABLE_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <set>
 #include <string>
 #include <unordered_map>
 
@@ -18,9 +18,10 @@ class FileHostClient;
 
 // Where an inode is, as far as the mount knows.
 struct Location {
-  std::shared_ptr<FileHostClient> node{};  // null for the root and below .ssi
+  std::shared_ptr<FileHostClient> node{};  // null for the mount's own files
   std::string path{};                      // on that node, or else in the mount
   wire::KnownInode inode{};
+  std::string link{};  // the target, for a link of the mount's own
 
   [[nodiscard]] std::string PathOf(const std::string& name) const {
     return path == "/" ? path + name : path + "/" + name;
@@ -46,13 +47,15 @@ class InodeTable {
   // Counts a lookup. `node` is set where the path of a node begins.
   void Remember(Id id, const Name& name, std::uint64_t number,
                 std::shared_ptr<FileHostClient> node = nullptr);
+  void RememberLink(Id id, const std::string& target);
   // Does nothing for an unknown id.
   void Rename(Id id, const Name& name);
   void Forget(Id id, std::uint64_t lookups);
   [[nodiscard]] Location Locate(Id id);
 
-  void AddHandle(Id id, std::uint64_t handle);
+  void AddHandle(Id id, std::uint64_t handle, bool uses_cache);
   void RemoveHandle(Id id, std::uint64_t handle);
+  [[nodiscard]] bool IsOpenWithCache(Id id);
 
   // The kernel drops a file's pages if its size or mtime has changed, but a
   // write can leave both as they are. Returns a number to add to that time
@@ -66,7 +69,8 @@ class InodeTable {
     std::shared_ptr<FileHostClient> node{};
     std::uint64_t number = 0;
     std::uint64_t lookups = 0;
-    std::set<std::uint64_t> handles{};
+    std::string link{};
+    std::map<std::uint64_t, bool> handles{};  // and whether each uses the cache
     // The ctime before the last read, unless a later write could get the same.
     std::optional<std::pair<std::int64_t, std::int64_t>> settled_at{};
   };

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <fuse3/fuse_lowlevel.h>
 #include <signal.h>
+#include <sys/file.h>
 
 #include <array>
 #include <cerrno>
@@ -13,6 +14,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/fd_reserve.h"
+#include "base/files.h"
 #include "fs/mount/message_memory.h"
 #include "fs/mount/mount_calls.h"
 
@@ -27,13 +30,30 @@ using Name = MountCalls::Name;
 // attribute.
 constexpr double kNoCaching = 0;
 
+struct Server {
+  MountCalls& calls;
+  fuse_session* session = nullptr;
+};
+
+Server& ServerOf(fuse_req_t request) {
+  return *static_cast<Server*>(::fuse_req_userdata(request));
+}
+
 void BeginServing(fuse_req_t request) {
   WaitReporter::SetRequester(::fuse_req_ctx(request)->pid);
 }
 
 MountCalls& CallsOf(fuse_req_t request) {
   BeginServing(request);
-  return *static_cast<MountCalls*>(::fuse_req_userdata(request));
+  return ServerOf(request).calls;
+}
+
+// libfuse ends only when all its threads have answered.
+IsInterrupted InterruptionOf(fuse_req_t request) {
+  return [request] {
+    return ::fuse_req_interrupted(request) != 0 ||
+           ::fuse_session_exited(ServerOf(request).session) != 0;
+  };
 }
 
 OpenFile* FileOf(const fuse_file_info* info) {
@@ -68,9 +88,10 @@ fuse_entry_param ParametersOf(const MountCalls::Entry& entry) {
 }
 
 // A reply frees its request, and fails if the call has been interrupted.
-void ReplyWithEntry(fuse_req_t request, const Name& name) {
+void ReplyWithEntry(fuse_req_t request,
+                    const Result<MountCalls::Entry>& entry) {
   MountCalls& calls = CallsOf(request);
-  if (const auto entry = calls.LookUp(name); !HasFailed(request, entry)) {
+  if (!HasFailed(request, entry)) {
     if (const fuse_entry_param parameters = ParametersOf(*entry);
         ::fuse_reply_entry(request, &parameters) != 0) {
       calls.inodes().Forget(entry->id, 1);
@@ -80,7 +101,7 @@ void ReplyWithEntry(fuse_req_t request, const Name& name) {
 
 void ReplyWithNewEntry(fuse_req_t request, const Name& name, const auto& made) {
   if (!HasFailed(request, made)) {
-    ReplyWithEntry(request, name);
+    ReplyWithEntry(request, CallsOf(request).LookUpCreated(name));
   }
 }
 
@@ -210,6 +231,28 @@ void ListDirectory(fuse_req_t request, fuse_ino_t id, std::size_t size,
   ::fuse_reply_buf(request, buffer.data(), used);
 }
 
+// A migration interrupts a thread through ptrace(2). After any other signal,
+// the writer should still learn how the migration ends.
+bool IsBeingStopped(fuse_req_t request) {
+  return ::fuse_req_interrupted(request) != 0 &&
+         !ReadFile(fmt::format("/proc/{}/status", ::fuse_req_ctx(request)->pid))
+              .value_or("")
+              .contains("\nTracerPid:\t0\n");
+}
+
+void WriteToFile(fuse_req_t request, fuse_ino_t id, const char* data,
+                 std::size_t size, off_t offset, fuse_file_info* info) {
+  MountCalls& calls = CallsOf(request);
+  const OpenFile& file = *FileOf(info);
+  const auto written =
+      file.node ? MountCalls::Write(file, {data, size}, offset, info->flags)
+                : calls.WriteOwn(id, {data, size},
+                                 [request] { return IsBeingStopped(request); });
+  if (!HasFailed(request, written)) {
+    ::fuse_reply_write(request, *written);
+  }
+}
+
 void AddInodeOperations(fuse_lowlevel_ops& operations) {
   operations.forget = [](fuse_req_t request, fuse_ino_t id,
                          std::uint64_t lookups) {
@@ -247,7 +290,7 @@ void AddInodeOperations(fuse_lowlevel_ops& operations) {
 void AddEntryOperations(fuse_lowlevel_ops& operations) {
   operations.lookup = [](fuse_req_t request, fuse_ino_t parent,
                          const char* name) {
-    ReplyWithEntry(request, {parent, name});
+    ReplyWithEntry(request, CallsOf(request).LookUp({parent, name}));
   };
   operations.create = CreateFile;
   operations.mknod = MakeNode;
@@ -272,8 +315,7 @@ void AddEntryOperations(fuse_lowlevel_ops& operations) {
   };
   operations.unlink = [](fuse_req_t request, fuse_ino_t parent,
                          const char* name) {
-    ReplyWithStatus(request, CallsOf(request).CallOn(Name{parent, name},
-                                                     CallOf(FileCall::REMOVE)));
+    ReplyWithStatus(request, CallsOf(request).Remove({parent, name}));
   };
   operations.rmdir = [](fuse_req_t request, fuse_ino_t parent,
                         const char* name) {
@@ -308,14 +350,7 @@ void AddFileOperations(fuse_lowlevel_ops& operations) {
       ::fuse_reply_buf(request, bytes->data(), bytes->size());
     }
   };
-  operations.write = [](fuse_req_t request, fuse_ino_t id, const char* data,
-                        std::size_t size, off_t offset, fuse_file_info* info) {
-    if (const auto written = CallsOf(request).Write(
-            id, *FileOf(info), {data, size}, offset, info->flags);
-        !HasFailed(request, written)) {
-      ::fuse_reply_write(request, *written);
-    }
-  };
+  operations.write = WriteToFile;
   operations.fallocate = [](fuse_req_t request, fuse_ino_t, int mode,
                             off_t offset, off_t length, fuse_file_info* info) {
     BeginServing(request);
@@ -331,8 +366,10 @@ void AddFileOperations(fuse_lowlevel_ops& operations) {
                     MountCalls::CallOn(*FileOf(info), CallOf(FileCall::SYNC)));
   };
   operations.fsyncdir = operations.fsync;
-  // Without this the kernel would not write a mapping's pages at a close.
-  operations.flush = [](fuse_req_t request, fuse_ino_t, fuse_file_info*) {
+  // The kernel writes a mapping's pages before this, so before locks end.
+  operations.flush = [](fuse_req_t request, fuse_ino_t id,
+                        fuse_file_info* info) {
+    CallsOf(request).locks().OnClose(id, *FileOf(info), info->lock_owner);
     ::fuse_reply_err(request, 0);
   };
   operations.release = [](fuse_req_t request, fuse_ino_t id,
@@ -343,35 +380,99 @@ void AddFileOperations(fuse_lowlevel_ops& operations) {
   operations.releasedir = operations.release;
 }
 
+RangeLock RangeLockOf(const struct flock& lock, const fuse_file_info* info) {
+  return {.owner = info->lock_owner,
+          .type = lock.l_type,
+          .range = ByteRange::Of(lock.l_start, lock.l_len),
+          .pid = lock.l_pid};
+}
+
+void AddLockOperations(fuse_lowlevel_ops& operations) {
+  operations.getlk = [](fuse_req_t request, fuse_ino_t id, fuse_file_info* info,
+                        struct flock* lock) {
+    if (const auto held = CallsOf(request).locks().Test(
+            id, *FileOf(info), RangeLockOf(*lock, info));
+        !HasFailed(request, held)) {
+      lock->l_type = held->type;
+      lock->l_start = held->range.first;
+      lock->l_len = held->range.Length();
+      lock->l_pid = held->pid;
+      ::fuse_reply_lock(request, lock);
+    }
+  };
+  operations.setlk = [](fuse_req_t request, fuse_ino_t id, fuse_file_info* info,
+                        struct flock* lock, int waits) {
+    ReplyWithStatus(request,
+                    CallsOf(request).locks().SetRange(
+                        id, *FileOf(info), RangeLockOf(*lock, info),
+                        waits != 0 ? InterruptionOf(request) : nullptr));
+  };
+  operations.flock = [](fuse_req_t request, fuse_ino_t id, fuse_file_info* info,
+                        int operation) {
+    ReplyWithStatus(
+        request,
+        CallsOf(request).locks().SetWhole(
+            id, *FileOf(info), operation & ~LOCK_NB,
+            (operation & LOCK_NB) == 0 ? InterruptionOf(request) : nullptr));
+  };
+}
+
+// Each call that waits for a node or a lock occupies a thread, and readahead a
+// place in the kernel's queue. With libfuse's defaults, about ten of them would
+// stall the calls to all other nodes.
+constexpr unsigned kMaxWaitingCalls = 16'384;
+constexpr unsigned kMaxIdleThreads = 16;
+
+// libfuse ends the session if the kernel lacks a capability that is wanted.
+void Negotiate(void* /*server*/, fuse_conn_info* connection) {
+  connection->want |= FUSE_CAP_AUTO_INVAL_DATA | FUSE_CAP_POSIX_LOCKS |
+                      FUSE_CAP_FLOCK_LOCKS | FUSE_CAP_PARALLEL_DIROPS;
+  connection->max_readahead = 1 << 20;
+  connection->max_background = kMaxWaitingCalls;
+}
+
+void ServeRequests(fuse_session* session) {
+  const std::unique_ptr<fuse_loop_config, void (*)(fuse_loop_config*)> config(
+      ::fuse_loop_cfg_create(), &::fuse_loop_cfg_destroy);
+  ::fuse_loop_cfg_set_max_threads(config.get(), kMaxWaitingCalls);
+  ::fuse_loop_cfg_set_idle_threads(config.get(), kMaxIdleThreads);
+  ::fuse_set_signal_handlers(session);
+  (void)::fuse_session_loop_mt(session, config.get());
+  ::fuse_remove_signal_handlers(session);
+}
+
 }  // namespace
 
 Status Mount(MountOptions options) {
   RetainFreedMemory();
+  RaiseFileLimit();  // each waiting call has a connection
   MountState mounted(options.ask, options.explain);
   wire::Request request;
   request.mutable_nodes();
   SSI_ASSIGN(const wire::Response answer, options.ask(request));
   const std::string& source = answer.nodes().mount_source();
-  MountCalls calls(mounted);
+  MountCalls calls(mounted, answer.nodes().nodes(0).info().name(),
+                   options.mappings);
+  Server server{calls};
   std::array<std::string, 3> words = {
       "ssi", "-o", "subtype=ssi,fsname=" + (source.empty() ? "ssi" : source)};
   std::array<char*, 4> arguments = {words[0].data(), words[1].data(),
                                     words[2].data(), nullptr};
   fuse_args args = FUSE_ARGS_INIT(3, arguments.data());
   fuse_lowlevel_ops operations{};
-  operations.init = [](void*, fuse_conn_info* connection) {
-    connection->max_readahead = 1 << 20;
-  };
+  operations.init = Negotiate;
   AddInodeOperations(operations);
   AddEntryOperations(operations);
   AddFileOperations(operations);
+  AddLockOperations(operations);
   const std::unique_ptr<fuse_session, void (*)(fuse_session*)> session(
-      ::fuse_session_new(&args, &operations, sizeof operations, &calls),
+      ::fuse_session_new(&args, &operations, sizeof operations, &server),
       &::fuse_session_destroy);
   ::fuse_opt_free_args(&args);
   if (!session) {
     return Fail(ErrorCode::kSystem, "cannot create a FUSE file system");
   }
+  server.session = session.get();
   if (::fuse_session_mount(session.get(), options.directory.c_str()) != 0) {
     return Fail(ErrorCode::kUnsupported,
                 "cannot mount on {}: this requires the fuse3 package and a "
@@ -386,9 +487,7 @@ Status Mount(MountOptions options) {
       ::pthread_sigmask(SIG_BLOCK, &all, nullptr);
       mounted.waits().Run(stop, options.ask);
     });
-    ::fuse_set_signal_handlers(session.get());
-    (void)::fuse_session_loop_mt(session.get(), nullptr);
-    ::fuse_remove_signal_handlers(session.get());
+    ServeRequests(session.get());
   }
   ::fuse_session_unmount(session.get());
   return {};

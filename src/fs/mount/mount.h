@@ -4,6 +4,7 @@
 #ifndef SSI_FS_MOUNT_MOUNT_H_
 #define SSI_FS_MOUNT_MOUNT_H_
 
+#include <cstdint>
 #include <functional>
 #include <string>
 
@@ -12,9 +13,13 @@
 
 namespace ssi::mfs {
 
+// The files that may be mapped with MAP_SHARED (open_file.h).
+enum class SharedMappings : std::uint8_t { kOnlyExact, kAll };
+
 struct MountOptions {
   std::string directory;
   bool foreground = false;
+  SharedMappings mappings = SharedMappings::kOnlyExact;
   // Sends a request to the local ssid. Called from several threads.
   std::function<Result<wire::Response>(const wire::Request&)> ask;
   // Returns the text of a process's `why` file.

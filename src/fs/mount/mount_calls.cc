@@ -7,9 +7,12 @@
 #include <cerrno>
 #include <cstdio>
 #include <ctime>
+#include <future>
+#include <thread>
 
 #include "fs/mount/file_calls.h"
 #include "fs/shared/inode_numbers.h"
+#include "fs/shared/mount_directories.h"
 #include "fs/shared/name_hash.h"
 
 namespace ssi::mfs {
@@ -75,12 +78,22 @@ std::string InControlTree(const std::string& path) {
   return path.substr(std::min(path.size(), kControlPath.size() + 1));
 }
 
-OpenFile OpenFileOf(std::shared_ptr<FileHostClient> node,
-                    const FileAnswer& answer, int flags) {
-  // Files in /proc report size 0 but have contents.
-  return {std::move(node), answer.file(),
-          S_ISREG(answer.facts().mode()) && answer.facts().size() == 0 &&
-              (flags & O_ACCMODE) == O_RDONLY};
+// Must not ask the daemon, which would ask the jobs: a job that migrates a
+// process may be waiting for the attributes of that process's open `goto`.
+struct stat StatOwn(const std::string& path) {
+  using Kind = ControlTree::Kind;
+  const Kind kind = ControlTree::KindOf(InControlTree(path));
+  if (kind == Kind::kDirectory) {
+    return SyntheticStat(path, S_IFDIR | 0500);
+  }
+  return SyntheticStat(path, S_IFREG | (kind == Kind::kText ? 0400 : 0200));
+}
+
+// All of the mount's links to one target are one inode.
+struct stat StatOfLink(const std::string& target) {
+  struct stat info = SyntheticStat("link to " + target, S_IFLNK | 0777);
+  info.st_size = std::ssize(target);
+  return info;
 }
 
 // Each write says whether it appends, since fcntl(2) can change that.
@@ -107,23 +120,13 @@ Result<FileAnswer> MountCalls::CallOn(Id id, FileCall call) {
   return Send(*location.node, call);
 }
 
-Result<struct stat> MountCalls::StatOwn(const std::string& path) {
-  using Kind = ControlTree::Kind;
-  SSI_ASSIGN(const Kind kind, path == "/"
-                                  ? Kind::kDirectory
-                                  : mount_.control().Look(InControlTree(path)));
-  if (kind == Kind::kDirectory) {
-    return SyntheticStat(path, S_IFDIR | 0500);
-  }
-  return SyntheticStat(path, S_IFREG | (kind == Kind::kText ? 0400 : 0200));
-}
-
 // stat(2) never passes a file, so no program sees the skewed time.
 Result<struct stat> MountCalls::Stat(Id id, const OpenFile* file) {
   constexpr long kSecond = 1'000'000'000;
   const Location location = inodes().Locate(id);
   if (!location.node) {
-    return StatOwn(location.path);
+    return location.link.empty() ? StatOwn(location.path)
+                                 : StatOfLink(location.link);
   }
   SSI_ASSIGN(const FileAnswer answer, CallOn(id, CallOf(FileCall::LOOK)));
   struct stat info = StatOf(*location.node, answer.facts());
@@ -136,6 +139,9 @@ Result<struct stat> MountCalls::Stat(Id id, const OpenFile* file) {
 
 // An absolute target refers to the link's node, so it is made relative.
 Result<std::string> MountCalls::ReadLink(Id id) {
+  if (const Location location = inodes().Locate(id); !location.link.empty()) {
+    return location.link;
+  }
   SSI_ASSIGN(const FileAnswer answer, CallOn(id, CallOf(FileCall::READ_LINK)));
   std::string target = answer.data();
   if (!target.starts_with('/')) {
@@ -180,30 +186,101 @@ MountCalls::Entry MountCalls::Remember(
     const Name& name, const std::shared_ptr<FileHostClient>& node,
     const wire::FileFacts& facts) {
   const Entry entry{IdOf(*node, facts), StatOf(*node, facts)};
-  inodes().Remember(entry.id, name, facts.inode(),
-                    name.parent == InodeTable::kRoot ? node : nullptr);
+  inodes().Remember(entry.id, name, facts.inode());
   return entry;
+}
+
+MountCalls::Entry MountCalls::RememberLink(const std::string& target) {
+  const struct stat info = StatOfLink(target);
+  inodes().RememberLink(info.st_ino, target);
+  return {info.st_ino, info};
+}
+
+// Removing or replacing the link would do that to the file behind it.
+Status MountCalls::CheckIsNoLink(const Name& name) {
+  const Location directory = inodes().Locate(name.parent);
+  const std::string path = directory.PathOf(name.text);
+  if (!directory.node ||
+      inodes().Locate(StatOfLink(path).st_ino).link.empty()) {
+    return {};
+  }
+  // The kernel may know that link only from another node's directory.
+  SSI_ASSIGN(const Entry entry, LookUp(name).or_else([](const Error& error) {
+    return error.sys_errno == ENOENT ? Result<Entry>() : std::unexpected(error);
+  }));
+  inodes().Forget(entry.id, 1);
+  return entry.id == StatOfLink(path).st_ino ? Refuse(EBUSY) : Status();
+}
+
+Result<bool> MountCalls::IsSameAtHome(const Location& directory,
+                                      const Name& name,
+                                      const wire::FileFacts& facts) {
+  const std::string path = directory.PathOf(name.text);
+  const auto here = home_.OriginIfNumbered(path, facts.node_inode());
+  if (!here) {
+    return false;
+  }
+  FileCall call = CallOf(FileCall::FIND_ORIGIN);
+  call.set_path(path);
+  SSI_ASSIGN(const FileAnswer answer, Send(*directory.node, call));
+  return here->IsSameAs(
+      {answer.origin().name(), answer.origin().exported_as()});
+}
+
+// The kernel may serialize the lookups in one directory, so a node that hangs
+// would hide all others if it were asked each time. Whatever is at "/" there
+// counts as that inode.
+Result<MountCalls::Entry> MountCalls::LookUpNode(const Name& name) {
+  if (name.text == own_node_) {
+    return RememberLink("/");
+  }
+  const auto node = mount_.FilesOf(name.text);
+  if (!node) {
+    return Refuse(ENOENT);
+  }
+  std::unique_lock lock(mutex_);
+  if (!tops_.contains(name.text)) {
+    lock.unlock();
+    FileCall call = CallOf(FileCall::LOOK);
+    call.set_path("/");
+    SSI_ASSIGN(const FileAnswer answer, Send(*node, call));
+    lock.lock();
+    tops_[name.text] = answer.facts();
+  }
+  const wire::FileFacts& facts = tops_[name.text];
+  const Entry entry{IdOf(*node, facts), StatOf(*node, facts)};
+  inodes().Remember(entry.id, name, 0, node);
+  return entry;
+}
+
+Result<MountCalls::Entry> MountCalls::LookUpCreated(const Name& name) {
+  SSI_ASSIGN(const FileAnswer answer, CallOn(name, CallOf(FileCall::LOOK)));
+  return Remember(name, inodes().Locate(name.parent).node, answer.facts());
 }
 
 Result<MountCalls::Entry> MountCalls::LookUp(const Name& name) {
   const Location directory = inodes().Locate(name.parent);
   if (directory.node) {
     SSI_ASSIGN(const FileAnswer answer, CallOn(name, CallOf(FileCall::LOOK)));
-    return Remember(name, directory.node, answer.facts());
+    SSI_ASSIGN(const bool is_same,
+               IsSameAtHome(directory, name, answer.facts()));
+    return is_same ? RememberLink(directory.PathOf(name.text))
+                   : Remember(name, directory.node, answer.facts());
   }
   if (name.parent != InodeTable::kRoot || name.text == MountState::kControl) {
-    SSI_ASSIGN(const struct stat info, StatOwn(directory.PathOf(name.text)));
+    const std::string path = directory.PathOf(name.text);
+    SSI_TRY(mount_.control().Look(InControlTree(path)));
+    const struct stat info = StatOwn(path);
     inodes().Remember(info.st_ino, name, 0);
     return Entry{info.st_ino, info};
   }
-  const auto node = mount_.FilesOf(name.text);
-  if (!node) {
-    return Refuse(ENOENT);
-  }
-  FileCall call = CallOf(FileCall::LOOK);
-  call.set_path("/");
-  SSI_ASSIGN(const FileAnswer answer, Send(*node, call));
-  return Remember(name, node, answer.facts());
+  return LookUpNode(name);
+}
+
+Status MountCalls::Remove(const Name& name) {
+  SSI_TRY(CheckIsNoLink(name));
+  SSI_TRY(CallOn(name, CallOf(FileCall::REMOVE)));
+  return {};
 }
 
 Status MountCalls::CallOnTwo(const Location& from, const Name& to,
@@ -233,6 +310,8 @@ void MountCalls::NoteNewName(const Name& name) {
 }
 
 Status MountCalls::Rename(const Name& from, const Name& to, unsigned flags) {
+  SSI_TRY(CheckIsNoLink(from));
+  SSI_TRY(CheckIsNoLink(to));
   Location source = inodes().Locate(from.parent);
   source.path = source.PathOf(from.text);
   FileCall call = CallOf(FileCall::RENAME);
@@ -266,10 +345,30 @@ Result<OpenFile> MountCalls::OpenOwn(const std::string& path, int flags) {
       file.names.insert(file.names.begin(), MountState::kControl);
     }
     file.names.insert(file.names.begin(), {".", ".."});
+  } else if (path == kLocksInMount) {
+    for (const Id id : locks_.Files()) {
+      file.text += fmt::format("{}\n", id);  // a regular file's inode number
+    }
   } else if ((flags & O_ACCMODE) == O_RDONLY) {
     SSI_ASSIGN(file.text, mount_.control().Read(InControlTree(path)));
   }
   return file;
+}
+
+OpenFile MountCalls::AddOpenFile(Id id, const Location& location,
+                                 const FileAnswer& answer, int flags) {
+  const CacheFacts facts{.flags = flags,
+                         .is_empty = answer.facts().size() == 0,
+                         .is_wal_index = IsWalIndex(location.path),
+                         .is_read_only = answer.is_read_only(),
+                         .is_open_with_cache = inodes().IsOpenWithCache(id),
+                         .mappings = mappings_};
+  const bool uses_cache = MayUsePageCache(facts);
+  inodes().AddHandle(id, answer.file(), uses_cache);
+  return {.node = location.node,
+          .handle = answer.file(),
+          .bypasses_cache = S_ISREG(answer.facts().mode()) && !uses_cache,
+          .is_wal_index = facts.is_wal_index};
 }
 
 Result<OpenFile> MountCalls::Open(Id id, int flags) {
@@ -278,8 +377,7 @@ Result<OpenFile> MountCalls::Open(Id id, int flags) {
     return OpenOwn(location.path, flags);
   }
   SSI_ASSIGN(const FileAnswer answer, CallOn(id, CallToOpen(flags & ~O_CREAT)));
-  inodes().AddHandle(id, answer.file());
-  return OpenFileOf(location.node, answer, flags);
+  return AddOpenFile(id, location, answer, flags);
 }
 
 Result<std::pair<MountCalls::Entry, OpenFile>> MountCalls::Create(
@@ -289,8 +387,8 @@ Result<std::pair<MountCalls::Entry, OpenFile>> MountCalls::Create(
   SSI_ASSIGN(const FileAnswer answer, CallOn(name, std::move(call)));
   const auto node = inodes().Locate(name.parent).node;
   const Entry entry = Remember(name, node, answer.facts());
-  inodes().AddHandle(entry.id, answer.file());
-  return std::pair(entry, OpenFileOf(node, answer, flags));
+  return std::pair(
+      entry, AddOpenFile(entry.id, inodes().Locate(entry.id), answer, flags));
 }
 
 Result<std::string> MountCalls::Read(const OpenFile& file, std::size_t size,
@@ -314,14 +412,29 @@ Result<std::string> MountCalls::Read(const OpenFile& file, std::size_t size,
   return data;
 }
 
-Result<std::size_t> MountCalls::Write(Id id, const OpenFile& file,
+// The writer may be among the processes that the migration has to stop, and
+// cannot stop before its write is answered.
+Result<std::size_t> MountCalls::WriteOwn(
+    Id id, std::string_view data, const IsInterrupted& is_being_stopped) {
+  constexpr std::chrono::milliseconds kInterval{2};
+  std::packaged_task<Status()> migrate(
+      [control = mount_.control(),
+       path = InControlTree(inodes().Locate(id).path),
+       text = std::string(data)] { return control.Write(path, text); });
+  std::future<Status> outcome = migrate.get_future();
+  std::thread(std::move(migrate)).detach();
+  while (outcome.wait_for(kInterval) != std::future_status::ready) {
+    if (is_being_stopped()) {
+      return data.size();
+    }
+  }
+  SSI_TRY(outcome.get());
+  return data.size();
+}
+
+Result<std::size_t> MountCalls::Write(const OpenFile& file,
                                       std::string_view data, off_t offset,
                                       int flags) {
-  if (!file.node) {
-    SSI_TRY(mount_.control().Write(InControlTree(inodes().Locate(id).path),
-                                   std::string(data)));
-    return data.size();
-  }
   FileCall call = CallOf(FileCall::WRITE);
   call.set_offset(static_cast<std::uint64_t>(offset));
   call.set_data(data.data(), data.size());
@@ -357,6 +470,7 @@ Result<std::vector<MountCalls::Listed>> MountCalls::List(Id id,
 }
 
 void MountCalls::Close(Id id, const OpenFile& file) {
+  locks_.OnRelease(id, file);
   inodes().RemoveHandle(id, file.handle);
   (void)CallOn(file, CallOf(FileCall::CLOSE));
 }

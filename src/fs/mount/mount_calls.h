@@ -6,23 +6,18 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
+#include <map>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "fs/mount/forwarded_locks.h"
 #include "fs/mount/mount_state.h"
+#include "fs/mount/open_file.h"
+#include "fs/mount/same_at_home.h"
 
 namespace ssi::mfs {
-
-// A handle on a node, or the contents of a file or directory of the mount's
-// own.
-struct OpenFile {
-  std::shared_ptr<FileHostClient> node{};
-  std::uint64_t handle = 0;
-  bool bypasses_cache = false;
-  std::string text{};
-  std::vector<std::string> names{};
-};
 
 // Threads: any.
 class MountCalls {
@@ -39,12 +34,16 @@ class MountCalls {
     off_t next = 0;
   };
 
-  explicit MountCalls(MountState& mount) : mount_(mount) {}
+  MountCalls(MountState& mount, std::string own_node, SharedMappings mappings)
+      : mount_(mount), own_node_(std::move(own_node)), mappings_(mappings) {}
 
   [[nodiscard]] InodeTable& inodes() { return mount_.inodes(); }
+  [[nodiscard]] ForwardedLocks& locks() { return locks_; }
 
   // Each Entry counts as a lookup.
   Result<Entry> LookUp(const Name& name);
+  // The kernel insists on the type that it has created, so this is no link.
+  Result<Entry> LookUpCreated(const Name& name);
   // Only reads, writes and seeks have a `file`.
   Result<struct stat> Stat(Id id, const OpenFile* file);
   Result<std::string> ReadLink(Id id);
@@ -56,6 +55,7 @@ class MountCalls {
   Result<wire::FileAnswer> CallOn(const Name& name, wire::FileCall call);
   static Result<wire::FileAnswer> CallOn(const OpenFile& file,
                                          wire::FileCall call);
+  Status Remove(const Name& name);
   Status Link(Id id, const Name& name);
   Status Rename(const Name& from, const Name& to, unsigned flags);
 
@@ -64,21 +64,37 @@ class MountCalls {
                                             mode_t mode);
   static Result<std::string> Read(const OpenFile& file, std::size_t size,
                                   off_t offset);
-  Result<std::size_t> Write(Id id, const OpenFile& file, std::string_view data,
-                            off_t offset, int flags);
+  static Result<std::size_t> Write(const OpenFile& file, std::string_view data,
+                                   off_t offset, int flags);
+  // Stops waiting for the migration once `is_being_stopped` says so.
+  Result<std::size_t> WriteOwn(Id id, std::string_view data,
+                               const IsInterrupted& is_being_stopped);
   Result<std::vector<Listed>> List(Id id, const OpenFile& file,
                                    std::size_t size, off_t offset);
   void Close(Id id, const OpenFile& file);
 
  private:
-  Result<struct stat> StatOwn(const std::string& path);
   Result<OpenFile> OpenOwn(const std::string& path, int flags);
+  OpenFile AddOpenFile(Id id, const Location& location,
+                       const wire::FileAnswer& answer, int flags);
+  Result<Entry> LookUpNode(const Name& name);
+  Result<bool> IsSameAtHome(const Location& directory, const Name& name,
+                            const wire::FileFacts& facts);
+  Entry RememberLink(const std::string& target);
+  Status CheckIsNoLink(const Name& name);
   Entry Remember(const Name& name, const std::shared_ptr<FileHostClient>& node,
                  const wire::FileFacts& facts);
   Status CallOnTwo(const Location& from, const Name& to, wire::FileCall call);
   void NoteNewName(const Name& name);
 
   MountState& mount_;
+  std::string own_node_;
+  SharedMappings mappings_;
+  ForwardedLocks locks_;
+  SameAtHome home_;
+  std::mutex mutex_;
+  // The top directory of each node; guarded by mutex_.
+  std::map<std::string, wire::FileFacts> tops_;
 };
 
 inline wire::FileCall CallOf(wire::FileCall::What what) {

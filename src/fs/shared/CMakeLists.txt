@@ -7,6 +7,7 @@ ssi_library(fs_shared
     confined_tree.cc
     file_hash.cc
     file_inquiry.cc
+    file_origin.cc
     file_watch.cc
     hash_cache.cc
     file_stat.cc

@@ -9,10 +9,14 @@
 #include <fmt/format.h>
 
 #include "base/file_system_types.h"
+#include "base/files.h"
+#include "fs/shared/file_origin.h"
 #include "fs/shared/file_stat.h"
 #include "fs/shared/name_hash.h"
 #include "fs/shared/same_file.h"
 #include "fs/shared/with_timeout.h"
+#include "process/procfs/fd_info.h"
+#include "process/procfs/proc_files.h"
 
 namespace ssi {
 
@@ -73,6 +77,27 @@ SharedDirectories LocalFileSystems(const Mounts& mounts,
   return directories;
 }
 
+// Whether home reaches some of the files in `mount` by the same path.
+bool IsMountedAtHome(const MountedFileSystem& mount, const FileQuestion& home) {
+  const MachineNames machine = MachineNames::OfThisMachine();
+  return std::ranges::any_of(home.file_systems(), [&](const auto& asked) {
+    const std::size_t end = asked.source().find('\0');
+    if (end == std::string::npos) {
+      return false;
+    }
+    const std::string point = asked.source().substr(0, end);
+    FileOrigin there{asked.source().substr(end + 1)};
+    if (IsInOrBelow(point, mount.point)) {
+      return OriginOf(mount, point, machine).IsSameAs(there);
+    }
+    if (!IsInOrBelow(mount.point, point)) {
+      return false;
+    }
+    there.name += mount.point.substr(point == "/" ? 0 : point.size());
+    return OriginOf(mount, mount.point, machine).IsSameAs(there);
+  });
+}
+
 }  // namespace
 
 std::string MountSourceOf(const std::string& control_socket) {
@@ -81,7 +106,7 @@ std::string MountSourceOf(const std::string& control_socket) {
 
 std::string FindMountPoint(const Mounts& mounts, const std::string& source) {
   const auto found = std::ranges::find_if(mounts, [&source](const auto& entry) {
-    return entry.second.type == "fuse.ssi" && entry.second.source == source;
+    return IsSsiMount(entry.second) && entry.second.source == source;
   });
   return found == mounts.end() ? "" : found->second.point;
 }
@@ -105,8 +130,10 @@ std::optional<SharedDirectory> InspectMount(const std::string& mount_point,
 
 SharedDirectories InspectLocalFileSystems(const std::string& mount_point,
                                           const std::string& node,
-                                          std::chrono::milliseconds limit) {
-  auto look = [mount_point, node](CurrentPath&) -> Result<SharedDirectories> {
+                                          std::chrono::milliseconds limit,
+                                          const FileQuestion& home) {
+  auto look = [mount_point, node,
+               home](CurrentPath&) -> Result<SharedDirectories> {
     SSI_ASSIGN(const Mounts mounts, ReadMounts());
     std::vector<FileSystem> reached;
     for (SharedDirectory& one : LocalFileSystems(mounts, mount_point, node)) {
@@ -114,6 +141,7 @@ SharedDirectories InspectLocalFileSystems(const std::string& mount_point,
       const auto root = StatFile(point);
       struct statvfs space {};
       if (root && S_ISDIR(root->mode) && root->mount == one.mount &&
+          !IsMountedAtHome(mounts.at(one.mount), home) &&
           ::statvfs(point.c_str(), &space) == 0) {
         one.device = root->file_system;
         reached.push_back({.directory = std::move(one),
@@ -124,6 +152,46 @@ SharedDirectories InspectLocalFileSystems(const std::string& mount_point,
   };
   return GetWithTimeout<SharedDirectories>(limit, std::move(look))
       .value_or(SharedDirectories());
+}
+
+// No file of the question refers to these entries. The source of each is the
+// mount point, a null byte, and the name of its origin.
+FileQuestion WithOwnMounts(FileQuestion question) {
+  if (question.mount_point().empty()) {
+    return question;
+  }
+  const MachineNames machine = MachineNames::OfThisMachine();
+  const Mounts mounts = ReadMounts().value_or(Mounts());
+  for (const auto& [id, mount] : mounts) {
+    if (mount.type.starts_with("nfs") ||
+        FindFileSystemType(mount.type).Has(FileSystemType::kReportsChanges)) {
+      question.add_file_systems()->set_source(
+          mount.point + '\0' + OriginOf(mount, mount.point, machine).name);
+    }
+  }
+  return question;
+}
+
+std::optional<int> FindFdLockedInMount(HostPid pid) {
+  const Mounts mounts = ParseMounts(ReadProc(pid, "mountinfo").value_or(""));
+  for (const auto& [id, mount] : mounts) {
+    const std::string locked =
+        IsSsiMount(mount)
+            ? ReadFile(mount.point + std::string(kLocksInMount)).value_or("")
+            : "";
+    if (locked.empty()) {
+      continue;
+    }
+    for (const int fd : DescriptorsOf(pid)) {
+      const FdInfo file = FdInfo::Read(pid, fd);
+      if (file.mount == id &&
+          ("\n" + locked)
+              .contains(fmt::format("\n{}\n", file.inode.value_or(0)))) {
+        return fd;
+      }
+    }
+  }
+  return std::nullopt;
 }
 
 bool IsOfOtherNode(const SharedDirectory& directory, const std::string& path,

@@ -6,7 +6,9 @@
 #include <chrono>
 #include <optional>
 #include <string>
+#include <string_view>
 
+#include "base/ids.h"
 #include "base/mounts.h"
 #include "fs/shared/shared_directories.h"
 
@@ -24,10 +26,20 @@ std::optional<SharedDirectory> InspectMount(const std::string& mount_point,
 
 // The mounts that `node` offers to guests whose home has `mount_point`: the
 // largest of its own disks and tmpfs mounts that this user can reach, with
-// longer paths first.
+// longer paths first. Those that `home` has under the same path are left out,
+// because the mount shows links in their place.
 SharedDirectories InspectLocalFileSystems(const std::string& mount_point,
                                           const std::string& node,
-                                          std::chrono::milliseconds limit);
+                                          std::chrono::milliseconds limit,
+                                          const FileQuestion& home = {});
+// At home: adds what that function needs to a question with a mount point.
+FileQuestion WithOwnMounts(FileQuestion question);
+
+// This file of the mount lists the inode numbers of its locked files. The
+// kernel leaves their locks to the mount, so /proc does not show them.
+inline constexpr std::string_view kLocksInMount = "/.ssi/locks";
+// Returns an fd whose file is locked through a mount, by any process.
+std::optional<int> FindFdLockedInMount(HostPid pid);
 
 // Whether `path` is in home's mount, but not among the files of `node`.
 bool IsOfOtherNode(const SharedDirectory& directory, const std::string& path,

@@ -45,6 +45,7 @@ class Testbed {
       : setting_(setting), cluster_(3, CreateSharedDirectories()) {
     if (setting.files == FileLayout::kInMount) {
       mount_.emplace(cluster_, directory_.path() + "/mfs");
+      RenameAtHome(PathOnNode(), directory_.path() + "/run");
     }
   }
 
@@ -66,7 +67,8 @@ class Testbed {
     if (setting_.static_tree) {
       words.insert(words.end(), {"--dfsa-static", StaticTree()});
     }
-    spawn.directory = (mount_ ? mount_->point() + "/n2" : "") + Path("");
+    spawn.directory =
+        mount_ ? mount_->point() + "/n2" + PathOnNode() : Path("");
     spawn.out = Path("out");
     spawn.err = Path("err");
     spawn.new_session = true;
@@ -91,15 +93,22 @@ class Testbed {
     return directory_.path() + "/static";
   }
 
+  // n2's name for Path(""), if the files are in the mount.
+  [[nodiscard]] std::string PathOnNode() const {
+    return directory_.path() + "/node";
+  }
+
   // Returns the cluster's options for them.
   [[nodiscard]] std::vector<std::string> CreateSharedDirectories() const {
     std::vector<std::string> options;
-    const bool in_mount = setting_.files == FileLayout::kInMount;
+    if (setting_.files == FileLayout::kInMount) {
+      fs::create_directories(PathOnNode() + "/top");
+      fs::create_directories(PathOnNode() + "/tree");
+      return {"--shared", PathOnNode()};
+    }
     for (const auto& [path, is_shared] :
          {std::pair(Path("top"), setting_.files == FileLayout::kShared),
-          std::pair(Path("tree"),
-                    !in_mount && setting_.files != FileLayout::kAtHome),
-          std::pair(Path(""), in_mount),  // so that this process sees them
+          std::pair(Path("tree"), setting_.files != FileLayout::kAtHome),
           std::pair(StaticTree(), setting_.static_tree)}) {
       fs::create_directories(path);
       if (is_shared) {

@@ -6,6 +6,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <filesystem>
 #include <fstream>
 
@@ -13,31 +14,55 @@
 
 #include "cluster/mfs/mounted.h"
 #include "support/cluster.h"
+#include "support/criu.h"
 
 namespace ssi::test {
 namespace {
 
 using namespace std::chrono_literals;
 
-// A cluster with one directory that both nodes see, and its nodes mounted.
+using Arguments = std::vector<std::string>;
+
+// A cluster with its nodes mounted.
 class Mounted {
  public:
-  explicit Mounted(unsigned nodes = 2)
-      : cluster_(nodes, {"--shared", directory_.path()}),
-        mount_(cluster_, mfs()) {}
+  explicit Mounted(unsigned nodes = 2, Arguments options = {})
+      : cluster_(nodes, {"--shared", Created(path_on_node()), "--shared",
+                         Created(shared())}),
+        mount_(cluster_, mfs(), std::move(options)) {
+    RenameAtHome(path_on_node(), directory());
+  }
 
   [[nodiscard]] std::string Unmount() const { return mount_.Unmount(); }
   Cluster& cluster() { return cluster_; }
-  // Which n2 sees under the same name.
-  [[nodiscard]] const std::string& directory() const {
-    return directory_.path();
+  [[nodiscard]] std::string mfs() const { return directory_.path() + "/mfs"; }
+  // Three names of one directory: without the mount, on n2, and in the mount.
+  [[nodiscard]] std::string directory() const {
+    return directory_.path() + "/data";
   }
-  [[nodiscard]] std::string mfs() const { return directory() + "/mfs"; }
+  [[nodiscard]] std::string path_on_node() const {
+    return directory_.path() + "/node";
+  }
   [[nodiscard]] std::string there() const {
-    return mfs() + "/n2" + directory();
+    return mfs() + "/n2" + path_on_node();
+  }
+  // Which all nodes see under the same name.
+  [[nodiscard]] std::string shared() const {
+    return directory_.path() + "/shared";
+  }
+  // Returns the status and the output of `command` under ssirun.
+  [[nodiscard]] std::string Ssirun(Arguments command) const {
+    command.insert(command.begin(), std::string(SSI_BIN_DIR) + "/ssirun");
+    const auto result = RunToEnd(cluster_.Ours(command));
+    return Describe(result.status) + "\n" + result.out + result.err;
   }
 
  private:
+  static std::string Created(const std::string& path) {
+    std::filesystem::create_directory(path);
+    return path;
+  }
+
   TemporaryDirectory directory_;
   Cluster cluster_;
   Mount mount_;
@@ -52,6 +77,27 @@ std::string RunIn(const std::string& directory,
   return Describe(result.status) + "\n" + result.out + result.err;
 }
 
+std::string ScriptPath(const std::string& name) {
+  return std::string(SSI_SOURCE_DIR) + "/test/cluster/mfs/" + name;
+}
+
+// Runs a script that changes one directory under two names.
+void CompareWithNative(const Mounted& nodes, const std::string& script,
+                       const Arguments& rest = {}) {
+  const auto run = [&](const std::string& through, const std::string& name) {
+    std::filesystem::create_directory(nodes.directory() + name);
+    Arguments command = {"python3", ScriptPath(script), through + name,
+                         nodes.directory() + name};
+    command.append_range(rest);
+    return RunIn("/", command);
+  };
+  const std::string native = run(nodes.directory(), "/native");
+  CHECK_THAT(native, Catch::StartsWith("exit 0") &&
+                         !Catch::Contains("failed") &&
+                         !Catch::Contains("Traceback"));
+  CHECK(run(nodes.there(), "/mounted") == native);
+}
+
 TEST_CASE("files of another node are used like others", "[sample]") {
   SkipWithoutFuse();
   Mounted nodes;
@@ -64,7 +110,7 @@ TEST_CASE("files of another node are used like others", "[sample]") {
   CHECK(ReadAllOf(nodes.mfs() + "/n2/proc/sys/kernel/hostname") == "n2\n");
   std::ofstream(nodes.there() + "/made") << "text";
   CHECK(ReadAllOf(nodes.directory() + "/made") == "text");
-  std::filesystem::create_symlink(nodes.directory() + "/made",
+  std::filesystem::create_symlink(nodes.path_on_node() + "/made",
                                   nodes.directory() + "/link");
   std::ofstream(nodes.directory() + "/made") << "more";
   CHECK(ReadAllOf(nodes.there() + "/link") == "more");
@@ -91,18 +137,131 @@ TEST_CASE("files of another node are used like others", "[sample]") {
 TEST_CASE("the mount follows files that are changed on their node",
           "[sample]") {
   SkipWithoutFuse();
+  CompareWithNative(Mounted(), "same_as_native.py", {"stores_to_a_mapping"});
+  CompareWithNative(Mounted(2, {"--allow-mmap"}), "same_as_native.py");
+}
+
+TEST_CASE("locks and appends hold between the mount and the node", "[sample]") {
+  SkipWithoutFuse();
+  CompareWithNative(Mounted(), "both_sides.py");
+}
+
+TEST_CASE("the mount refuses mappings that could become stale", "[sample]") {
+  SkipWithoutFuse();
   const Mounted nodes;
-  const auto run = [&nodes](const std::string& through,
-                            const std::string& name) {
-    std::filesystem::create_directory(nodes.directory() + name);
-    return RunIn("/", {"python3",
-                       std::string(SSI_SOURCE_DIR) +
-                           "/test/cluster/mfs/same_as_native.py",
-                       through + name, nodes.directory() + name});
+  const std::string mappings = "exit 0\nENODEV ENODEV text text\n";
+  const std::string script = ScriptPath("mappings.py");
+  CHECK(RunIn("/", {"python3", script, nodes.there()}) == mappings);
+  CHECK(nodes.Ssirun({"--on", "n2", "python3", script, nodes.there()}) ==
+        mappings);
+}
+
+TEST_CASE("a database in WAL mode is open on one side of the mount at a time") {
+  SkipWithoutFuse();
+  const Mounted nodes;
+  CHECK(RunIn("/", {"python3", ScriptPath("wal_database.py"), nodes.there(),
+                    nodes.directory()}) ==
+        "exit 0\nTrue False 1\nTrue False 1\n");
+}
+
+TEST_CASE("a file is not copied or moved onto itself", "[sample]") {
+  SkipWithoutFuse();
+  const Mounted nodes(3);
+  const std::string script = R"sh(
+    for command in cp mv; do for from in "$0" "$@"; do for to in "$0" "$@"; do
+      echo text >"$0/file"
+      $command "$from/file" "$to/" 2>/dev/null && echo "$command $from $to: no error"
+      read -r text <"$0/file"; [ "$text" = text ] || echo "$command $from $to: lost"
+    done; done; done)sh";
+  const std::string shared = nodes.shared();
+  const std::string own = nodes.mfs() + "/n1" + shared;
+  const std::string second = nodes.mfs() + "/n2" + shared;
+  const std::string third = nodes.mfs() + "/n3" + shared;
+  CHECK(RunIn("/", {"sh", "-c", script, shared, own, second, third}) ==
+        "exit 0\n");
+  CHECK(nodes.Ssirun({"--on", "n2", "sh", "-c", script, shared, second}) ==
+        "exit 0\n");
+  const int error = ::unlink(second.c_str()) == 0 ? 0 : errno;
+  CHECK(error == EBUSY);
+}
+
+TEST_CASE("a node that hangs does not stall the others", "[sample]") {
+  SkipWithoutFuse();
+  Mounted nodes(3);
+  const std::string other = nodes.mfs() + "/n3/tmp/file";
+  std::ofstream(other) << "answered";
+  REQUIRE(std::filesystem::exists(nodes.there()));
+  const auto signal_file_host = [&nodes](int signal) {
+    for (const pid_t child : ChildrenOf(nodes.cluster().daemon("n2"))) {
+      ::kill(child, signal);
+    }
   };
-  const std::string native = run(nodes.directory(), "/native");
-  CHECK_THAT(native, Catch::StartsWith("exit 0") && !Catch::Contains("failed"));
-  CHECK(run(nodes.there(), "/mounted") == native);
+  signal_file_host(SIGSTOP);
+  Spawn spawn;
+  spawn.command = {"python3", ScriptPath("hung_calls.py"), nodes.there(),
+                   other};
+  spawn.out = nodes.shared() + "/out";
+  Child calls(spawn);
+  CHECK(Eventually([&] { return ReadAllOf(spawn.out) == "answered True\n"; },
+                   10s));
+  signal_file_host(SIGCONT);
+  CHECK(Describe(calls.Wait(30s)) == "exit 0");
+}
+
+TEST_CASE("a process keeps its lock in the mount when it migrates",
+          "[sample]") {
+  SkipWithoutFuse();
+  const Mounted nodes;
+  // Closing any fd of the file ends the lock, also one that the node opened.
+  const std::string program = R"py(if True:
+    import fcntl, os, sys
+    path, control = sys.argv[1], f"{sys.argv[2]}/.ssi/processes/{os.getpid()}/"
+    def is_free():
+      if os.fork() == 0:
+        try: fcntl.lockf(fd, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError: os._exit(1)
+        os._exit(0)
+      return os.wait()[1] == 0
+    fd = os.open(path, os.O_RDWR | os.O_CREAT)
+    os.close(os.open(path + ".other", os.O_RDWR | os.O_CREAT))
+    fcntl.lockf(fd, fcntl.LOCK_EX)
+    with open(control + "goto", "w") as goto: goto.write("n2")
+    with open(control + "where") as where: print(where.read().strip(), is_free())
+    for _ in range(500): os.close(os.open(path + ".other", os.O_RDONLY))
+    os.close(os.open(path, os.O_RDONLY))
+    print(is_free()))py";
+  CHECK(nodes.Ssirun({"python3", "-S", "-c", program, nodes.there() + "/file",
+                      nodes.mfs()}) == "exit 0\nn2 False\nTrue\n");
+}
+
+TEST_CASE("a job is not saved without its lock in the mount") {
+  SkipWithoutFuse();
+  CriuOrSkip();
+  Mounted nodes;
+  Job job(nodes.cluster(),
+          {"--checkpoint", nodes.shared() + "/store", "--every", "0"},
+          {"flock", nodes.there() + "/lock", "sh", "-c",
+           "echo >\"$0\"; exec sleep 1000", nodes.shared() + "/held"});
+  REQUIRE(Eventually(
+      [&] { return std::filesystem::exists(nodes.shared() + "/held"); }, 30s));
+  const auto saved =
+      nodes.cluster().Ssictl({"checkpoint", std::to_string(job.front().pid())});
+  CHECK(Describe(saved.status) != "exit 0");
+  CHECK_THAT(saved.err,
+             Catch::Contains("whose lock on another node cannot be saved"));
+}
+
+TEST_CASE("a process migrates itself by writing a file", "[sample]") {
+  SkipWithoutFuse();
+  const Mounted nodes(3);
+  const std::string script = R"sh(
+    cd "$0/.ssi/processes/$$" || exit
+    for node in n2 n3 home n9; do
+      echo $node 2>/dev/null >goto || echo refused
+      read -r node <where; echo "$node"
+    done)sh";
+  CHECK(nodes.Ssirun({"sh", "-c", script, nodes.mfs()}) ==
+        "exit 0\nn2\nn3\nn1\nrefused\nn1\n");
 }
 
 // Programs know files by device and inode, and take two that have both alike

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <catch2/catch.hpp>
 
@@ -20,12 +21,23 @@ inline void SkipWithoutFuse() {
   }
 }
 
+// The mount shows a link for a directory that the nodes share with this one.
+// They keep `shared` under that name, while here it becomes `new_name`, so that
+// a test can use one directory both through the mount and as on its node.
+inline void RenameAtHome(const std::string& shared,
+                         const std::string& new_name) {
+  std::filesystem::rename(shared, new_name);
+  std::filesystem::create_directory(shared);
+}
+
 class Mount {
  public:
-  Mount(const Cluster& cluster, std::string point)
+  Mount(const Cluster& cluster, std::string point,
+        std::vector<std::string> options = {})
       : cluster_(cluster), point_(std::move(point)) {
     std::filesystem::create_directory(point_);
-    const auto mounted = cluster_.Ssictl({"mount", point_});
+    options.insert(options.begin(), {"mount", point_});
+    const auto mounted = cluster_.Ssictl(options);
     INFO(mounted.err);
     REQUIRE(Describe(mounted.status) == "exit 0");
   }

@@ -1,6 +1,6 @@
-"""same_as_native.py HERE THERE: uses files below HERE, while they are changed below THERE.
+"""same_as_native.py HERE THERE [STEP...]: uses files below HERE, while they are changed below THERE.
 
-Both name one directory. What it prints must not depend on whether HERE is in the mount.
+Both name one directory. What it prints must not depend on whether HERE is in the mount. STEPs are left out.
 """
 import errno
 import fcntl
@@ -10,7 +10,7 @@ import sqlite3
 import sys
 import threading
 
-here, there = (os.path.join(path, "") for path in sys.argv[1:])
+here, there = (os.path.join(path, "") for path in sys.argv[1:3])
 
 
 def put(path, text):
@@ -77,7 +77,7 @@ def changes_that_keep_size_and_time():
 def stores_to_a_mapping():
     put(there + "mapped", b"....")
     seen = []
-    with open(here + "mapped", "a+b") as file, mmap.mmap(file.fileno(), 4) as memory:
+    with open(here + "mapped", "r+b") as file, mmap.mmap(file.fileno(), 4) as memory:
         ways: list = [memory.flush, lambda: os.close(os.dup(file.fileno())), memory.close]
         for at, publish in enumerate(ways):
             memory[at] = ord("x")
@@ -148,6 +148,8 @@ def database():
 for step in (renamed_and_replaced, removed_while_open, locks_through_two_links,
              changes_that_keep_size_and_time, stores_to_a_mapping, replaced_all_the_time,
              removal_during_a_listing, renamed_working_directory, large_transfers, database):
+    if step.__name__ in sys.argv[3:]:
+        continue
     try:
         print(step.__name__, step())
     except OSError as error:

@@ -55,7 +55,7 @@ TEST_CASE("the cluster is a tree of small files") {
   using Kind = ControlTree::Kind;
   using Names = std::vector<std::string>;
 
-  CHECK(*tree.List("") == Names{"nodes", "processes"});
+  CHECK(*tree.List("") == Names{"locks", "nodes", "processes"});
   CHECK(*tree.List("nodes") == Names{"n1", "n2"});
   CHECK(*tree.List("processes") == Names{"7"});
   CHECK(*tree.Read("nodes/n2/state") == "up\n");
