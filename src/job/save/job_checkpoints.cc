@@ -292,8 +292,19 @@ void JobCheckpoints::AwaitAnswers() const {
   }
 }
 
+// A connection often causes the attempt, and would then be caught in use.
+Status JobCheckpoints::CheckNoRequestIsCut() const {
+  return occasion_ == Occasion::kTry && plan_.about.settings().reconnects() &&
+                 !checkpoint::AwaitAnswers(checkpoint::TreeBelow(plan_.root),
+                                           Nanos(0))
+                      .empty()
+             ? Fail(ErrorCode::kRetry, "it waits for an answer")
+             : Status();
+}
+
 Result<checkpoint::TakenCheckpoint> JobCheckpoints::Dump(
     const checkpoint::StoppedStreams& streams) {
+  SSI_TRY(CheckNoRequestIsCut());
   checkpoint::BegunCheckpoint begun = *std::exchange(begun_, std::nullopt);
   if (plan_.task != nullptr) {
     begun.check = std::bind_front(&TaskSaves::OnFrozen, plan_.task);

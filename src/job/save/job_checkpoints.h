@@ -136,6 +136,7 @@ class JobCheckpoints {
   [[nodiscard]] Status CheckNotDying() const;
   Status Prepare();
   void AwaitAnswers() const;
+  [[nodiscard]] Status CheckNoRequestIsCut() const;
   void Copy(const Result<checkpoint::StoppedStreams>& streams);
   Result<checkpoint::TakenCheckpoint> Dump(
       const checkpoint::StoppedStreams& streams);

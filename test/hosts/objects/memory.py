@@ -46,7 +46,8 @@ def byte_at(address):
 
 def rights_in(address, size):
     """Returns the offsets at which the rights change, with the new rights."""
-    found, end = [], address
+    found: list[tuple[int, str]] = []
+    end = address
     with open("/proc/self/maps") as maps:
         for bounds, rights, *_ in map(str.split, maps):
             start, stop = (int(bound, 16) for bound in bounds.split("-"))

@@ -157,7 +157,8 @@ def personalities():
         ready.wait()
         await_mark("go")
         found[personality] = libc.personality(ctypes.c_ulong(query))
-    found, ready = {}, threading.Barrier(3)
+    found: dict[int, int] = {}
+    ready = threading.Barrier(3)
     libc.personality(no_randomize)
     threads = [threading.Thread(target=in_thread, args=[one]) for one in (0, uname26)]
     for thread in threads:
