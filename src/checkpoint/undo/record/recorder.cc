@@ -70,7 +70,8 @@ Result<unsigned> Recorder::BeginSegment(std::span<const HostPid> processes,
   SSI_ASSIGN(auto created, segments.Create(std::move(start)));
   auto next = std::make_unique<Recording>(
       SegmentWriter(segments, std::move(created), options_.on_gap, note_),
-      options_.save_limit, paths_, closes_, repeats_, effects_, displaced_);
+      options_.save_limit,
+      Recording::Lasting{paths_, closes_, repeats_, effects_, displaced_});
   closes_.Clear();
   for (const HostPid pid : processes) {
     if (HasExited(pid)) {

@@ -10,18 +10,25 @@
 namespace ssi::undo {
 
 struct Recording {
+  // The recorder's parts that outlast a segment.
+  struct Lasting {
+    const JobPaths& paths;
+    CloseWatcher& closes;
+    PendingRepeats& repeats;
+    OutsideEffects& effects;
+    DisplacedFiles& displaced;
+  };
+
   Recording(SegmentWriter writer, std::uint64_t save_limit,
-            const JobPaths& job_paths, CloseWatcher& close_watcher,
-            PendingRepeats& pending_repeats, OutsideEffects& outside_effects,
-            DisplacedFiles& displaced_files)
+            const Lasting& lasting)
       : log(std::move(writer)),
         files(log),
         contents(log, save_limit),
-        paths(job_paths),
-        closes(close_watcher),
-        repeats(pending_repeats),
-        effects(outside_effects),
-        displaced(displaced_files) {}
+        paths(lasting.paths),
+        closes(lasting.closes),
+        repeats(lasting.repeats),
+        effects(lasting.effects),
+        displaced(lasting.displaced) {}
 
   // Returns an uncovered place if that fails, which leaves the log incomplete.
   Place Resolve(HostPid thread, const FileName& name) {
