@@ -46,7 +46,7 @@ const Edges kAllowed = {
     {"slurm/workers", {"base", "process", "proto", "slurm"}},
     {"fs",
      {"base", "fs/shared", "migration", "process", "proto", "supervisor"}},
-    {"fs/mount", {"base", "fs/shared", "proto"}},
+    {"fs/mount", {"base", "fs/shared", "process", "proto"}},
     {"fs/shared", {"base", "process"}},
     {"deputy",
      {"base", "deputy/calls", "deputy/stand_in", "fs", "fs/shared", "migration",

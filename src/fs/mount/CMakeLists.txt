@@ -4,4 +4,4 @@ ssi_library(fs_mount COLD
           inode_table.cc lock_calls.cc mount.cc mount_calls.cc mount_state.cc open_file.cc
           range_locks.cc same_at_home.cc served_files.cc wait_reporter.cc
   ALONE mount.cc
-  DEPS ssi::base ssi::fs_shared ssi::proto PkgConfig::fuse3)
+  DEPS ssi::base ssi::fs_shared ssi::process ssi::proto PkgConfig::fuse3)

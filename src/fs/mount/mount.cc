@@ -18,6 +18,8 @@
 #include "base/files.h"
 #include "fs/mount/message_memory.h"
 #include "fs/mount/mount_calls.h"
+#include "process/procfs/proc_files.h"
+#include "process/procfs/status_text.h"
 
 namespace ssi::mfs {
 
@@ -234,10 +236,9 @@ void ListDirectory(fuse_req_t request, fuse_ino_t id, std::size_t size,
 // A migration interrupts a thread through ptrace(2). After any other signal,
 // the writer should still learn how the migration ends.
 bool IsBeingStopped(fuse_req_t request) {
+  const HostPid writer{::fuse_req_ctx(request)->pid};
   return ::fuse_req_interrupted(request) != 0 &&
-         !ReadFile(fmt::format("/proc/{}/status", ::fuse_req_ctx(request)->pid))
-              .value_or("")
-              .contains("\nTracerPid:\t0\n");
+         StatusNumber(ReadStatus(writer), "TracerPid") != 0U;
 }
 
 void WriteToFile(fuse_req_t request, fuse_ino_t id, const char* data,
