@@ -53,6 +53,14 @@ void PutEnded(accounting::Task& task, TaskState state,
   }
 }
 
+// For a job that Slurm has ended. A runner that lives answers that.
+std::string LossOfNode(const ElementRecord& element) {
+  const accounting::Task task = TaskOf(element);
+  return GetState(task) == TaskState::kRunning && !element.has_seen_its_end()
+             ? fmt::format(", after its node {} had fallen silent", task.node())
+             : "";
+}
+
 // Describes the elements of one job.
 class ElementViewer {
  public:
@@ -197,13 +205,16 @@ class ElementViewer {
       // One that has never run leaves the queue by scancel.
       PutEnded(task,
                task.starts() > 0 ? TaskState::kFailed : TaskState::kCancelled,
-               "Slurm no longer has it");
+               "Slurm no longer has it" + LossOfNode(one.element));
     } else if (state == State::kCancelled) {
       PutEnded(task, TaskState::kCancelled, "");
       NoteAbandoned(one);
     } else if (state == State::kFailed) {
       PutEnded(task, TaskState::kFailed,
-               "Slurm has ended it as " + entry->name);
+               "Slurm has ended it as " + entry->name +
+                   (entry->IsByForce() ? LossOfNode(one.element) : ""));
+    } else if (state == State::kCompleted) {
+      PutEnded(task, TaskState::kDone, "");
     } else if (state == State::kPending) {
       PutWaiting(task, entry->reason.empty()
                            ? "Slurm"

@@ -14,8 +14,7 @@ namespace {
 constexpr std::uint32_t kWithoutIndex = UINT32_MAX;
 
 bool IsUnfinished(const SlurmListing::Entry& entry) {
-  return entry.state <= SlurmListing::State::kActive &&
-         entry.name != "COMPLETED";
+  return entry.state <= SlurmListing::State::kActive;
 }
 
 SlurmListing::State ListedStateNamed(const std::string& name) {
@@ -24,6 +23,7 @@ SlurmListing::State ListedStateNamed(const std::string& name) {
                                     "TIMEOUT",  "NODE_FAIL",     "PREEMPTED",
                                     "BOOT_FAIL"};
   return name == "PENDING"                        ? kPending
+         : name == "COMPLETED"                    ? kCompleted
          : name == "CANCELLED"                    ? kCancelled
          : std::ranges::contains(kFailures, name) ? kFailed
                                                   : kActive;

@@ -19,10 +19,16 @@ class SlurmListing {
   enum class State : std::uint8_t {
     kPending,
     kActive,
+    kCompleted,
     kCancelled,
     kFailed,
   };
   struct Entry {
+    // Whether Slurm has ended it, rather than its script.
+    [[nodiscard]] bool IsByForce() const {
+      return name == "TIMEOUT" || name == "PREEMPTED" || name == "NODE_FAIL";
+    }
+
     State state = State::kActive;
     std::string name{};  // Slurm's, for that state
     std::string reason{};

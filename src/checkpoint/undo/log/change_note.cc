@@ -7,6 +7,7 @@
 
 #include "base/files.h"
 #include "checkpoint/store/directories.h"
+#include "checkpoint/undo/log/file_io.h"
 
 namespace ssi::undo {
 
@@ -45,6 +46,7 @@ void ChangeNoteKeeper::Raise(ChangeNote::Level level, unsigned segment,
   }
   note_ = ChangeNote{note_->started_at, level, segment, reason};
   if (!note_->Write(store_)) {
+    AwaitWritable(store_);
     ::unlink((store_ + kChangeNoteName).c_str());
     note_.reset();
   }

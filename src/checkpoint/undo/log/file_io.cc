@@ -1,6 +1,7 @@
 #include "checkpoint/undo/log/file_io.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 namespace ssi::undo {
@@ -39,6 +40,13 @@ Status WriteAt(const UniqueFd& file, std::uint64_t offset,
     }
   }
   return {};
+}
+
+void AwaitWritable(const std::string& path) {
+  while (::utimensat(AT_FDCWD, path.c_str(), nullptr, 0) != 0 &&
+         errno == EROFS) {
+    ::sleep(1);
+  }
 }
 
 }  // namespace ssi::undo

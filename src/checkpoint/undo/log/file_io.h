@@ -21,6 +21,10 @@ std::string ReadPart(const std::string& path, const Extent& extent);
 Status WriteAt(const UniqueFd& file, std::uint64_t offset,
                std::string_view data, const std::string& path);
 
+// Blocks while the file server of `path` is read-only. A gap in the undo log
+// cannot be recorded then, so the job must not go on.
+void AwaitWritable(const std::string& path);
+
 }  // namespace ssi::undo
 
 #endif  // SSI_CHECKPOINT_UNDO_LOG_FILE_IO_H_

@@ -88,6 +88,7 @@ void RecordWriter::MarkIncomplete(std::string_view reason) {
   reason.remove_prefix(reason.size() -
                        std::min(reason.size(), header.failure.size() - 1));
   reason.copy(header.failure.data(), reason.size());
+  AwaitWritable(path_);
   // A copy-on-write file system needs space even to overwrite.
   if (!WriteAt(file_, 0, BytesOf(header), path_) ||
       ::fdatasync(file_.get()) != 0) {

@@ -9,6 +9,7 @@
 #include "checkpoint/store/directories.h"
 #include "checkpoint/store/store.h"
 #include "checkpoint/undo/log/file_info.h"
+#include "checkpoint/undo/log/file_io.h"
 #include "fs/shared/same_file.h"
 
 namespace ssi::undo {
@@ -134,6 +135,7 @@ Status Segments::Commit(const Segment& segment) const {
 
 void Segments::InvalidateNewest() const {
   const std::string log = At(Newest().value_or(0)).log();
+  AwaitWritable(log);
   if (::truncate(log.c_str(), 0) != 0 || !checkpoint::SyncPath(log)) {
     ::unlink(log.c_str());
   }

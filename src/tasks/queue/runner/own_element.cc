@@ -13,6 +13,7 @@
 #include "tasks/job/variables.h"
 #include "tasks/named_paths.h"
 #include "tasks/queue/feeder.h"
+#include "tasks/queue/runner/job_log.h"
 
 namespace ssi::queue {
 
@@ -84,19 +85,34 @@ Status OwnElement::Acquire() {
   return {};
 }
 
-// It waits for room on a full disk, too.
+// It also waits for storage that cannot be written. But at some sites the nodes
+// can never write to the home directory, and a first run soon says so.
+Status OwnElement::AwaitTurn() {
+  using namespace std::chrono_literals;
+  const SystemClock clock;
+  const Nanos deadline = rank_ == 0 ? clock.Monotonic() + 2min : Nanos::max();
+  bool has_told = false;
+  for (Status acquired; !(acquired = Acquire());) {
+    const Error& error = acquired.error();
+    const bool is_unwritable =
+        IsStorageUnwritable(error) &&
+        (error.sys_errno != EROFS || clock.Monotonic() < deadline);
+    SSI_TRY(is_unwritable || error.code == ErrorCode::kRetry ? Status()
+                                                             : acquired);
+    if (is_unwritable && !std::exchange(has_told, true)) {
+      TellInLog("the job waits for its state directory: " + error.message);
+    }
+    std::this_thread::sleep_for(500ms);
+  }
+  return {};
+}
+
 Result<std::unique_ptr<OwnElement>> OwnElement::Claim(JobRecord record,
                                                       int generation) {
   auto own = std::make_unique<OwnElement>(std::move(record));
   own->generation_ = generation;
   SSI_TRY(own->Identify());
-  for (Status acquired; !(acquired = own->Acquire());) {
-    SSI_TRY(acquired.error().code == ErrorCode::kRetry ||
-                    IsLackOfSpace(acquired.error())
-                ? Status()
-                : acquired);
-    std::this_thread::sleep_for(std::chrono::milliseconds(500));
-  }
+  SSI_TRY(own->AwaitTurn());
   SSI_ASSIGN(own->state_, own->record_.ReadElement(own->index_));
   own->task_ = TaskOf(own->state_);
   own->state_.set_slurm_id(own->slurm_id_);

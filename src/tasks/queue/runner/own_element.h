@@ -11,8 +11,10 @@
 
 namespace ssi::queue {
 
-inline bool IsLackOfSpace(const Error& error) {
-  return error.sys_errno == ENOSPC || error.sys_errno == EDQUOT;
+// Such a fault passes, and is not the job's or its node's.
+inline bool IsStorageUnwritable(const Error& error) {
+  return error.sys_errno == ENOSPC || error.sys_errno == EDQUOT ||
+         error.sys_errno == EROFS;
 }
 
 // Of several runs, the one in the later Slurm job or restart wins.
@@ -57,6 +59,7 @@ class OwnElement {
  private:
   Status Identify();
   Status Acquire();
+  Status AwaitTurn();
   void RemoveCheckpoints() const;
   [[nodiscard]] std::uint64_t ReadClaim() const;
 

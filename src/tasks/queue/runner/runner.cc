@@ -58,10 +58,10 @@ int Runner::Run() {
       !begun) {
     using enum RunEnd::Kind;
     const Error& error = begun.error();
-    end_ = {kind_ != RunKind::kPlain && IsLackOfSpace(error) ? kLost
-            : kind_ != RunKind::kSavedBySsi                  ? kFailed
-            : error.code == ErrorCode::kUnsupported          ? kUnfit
-                                                             : kNotStarted,
+    end_ = {kind_ != RunKind::kPlain && IsStorageUnwritable(error) ? kLost
+            : kind_ != RunKind::kSavedBySsi                        ? kFailed
+            : error.code == ErrorCode::kUnsupported                ? kUnfit
+                                                    : kNotStarted,
             0, error.message};
   }
   while (!end_ && loop_.run_one() > 0) {
@@ -142,6 +142,7 @@ Status Runner::Begin() {
   own_.state().set_penalty(penalty_ +
                            (kind_ == RunKind::kSavedBySsi ? kLossPenalty : 0));
   own_.state().clear_has_asked_accounting();
+  own_.state().clear_has_seen_its_end();
   own_.state().clear_runtime_directory();
   PutState(own_.task(), TaskState::kRunning);
   own_.task().set_node(HostName());

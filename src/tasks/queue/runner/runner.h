@@ -87,6 +87,7 @@ class Runner {
   int Finish(accounting::TaskState state, int wait_status,
              const std::string& cause);
   int FinishWith(const RunEnd& end);
+  Status RecordResult();
   void NoteDelivery();
 
   OwnElement& own_;

@@ -233,10 +233,21 @@ int Runner::Finish(TaskState state, int wait_status, const std::string& cause) {
     TellInLog(cause);
   }
   AddEvent("ended");
-  if (const Status recorded = own_.Commit(); !recorded) {
+  if (const Status recorded = RecordResult(); !recorded) {
     TellInLog("the result is not recorded: " + recorded.error().message);
   }
   return wait_status;
+}
+
+// Slurm's record has the result too, if the job exits before its limit.
+Status Runner::RecordResult() {
+  const Nanos deadline = clock_.Monotonic() + (is_undisturbed_ ? 5min : 0s);
+  Status recorded;
+  while (!(recorded = own_.Commit()) && IsStorageUnwritable(recorded.error()) &&
+         clock_.Monotonic() < deadline && UntilAllocationEnds() > 5s) {
+    std::this_thread::sleep_for(1s);
+  }
+  return recorded;
 }
 
 }  // namespace ssi::queue

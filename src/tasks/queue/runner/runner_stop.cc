@@ -170,6 +170,7 @@ void Runner::Terminate(Next verdict, bool is_signalled) {
   if (verdict == Next::kTimeOut && kind_ == RunKind::kSavedBySsi) {
     own_.state().clear_used_seconds();  // a retry has a new total
   }
+  own_.state().set_has_seen_its_end(true);
   (void)own_.Commit();
 }
 

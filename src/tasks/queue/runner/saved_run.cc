@@ -317,8 +317,9 @@ class SavedRun final : public ScriptRun, private batch::Executor::Client {
 
   void Say(const std::string& text) override { own_.AddMessage(text); }
   void OnFailure(const Error& error) override {
-    Finish({IsLackOfSpace(error) ? End::Kind::kLost : End::Kind::kNotStarted, 0,
-            error.message});
+    Finish(
+        {IsStorageUnwritable(error) ? End::Kind::kLost : End::Kind::kNotStarted,
+         0, error.message});
   }
   void Conclude(int /*status*/, const std::string& text) override {
     Finish({End::Kind::kNotStarted, 0, text});
