@@ -1,6 +1,8 @@
 add_executable(hosts_switch hosts/switch.cc)
 target_link_libraries(hosts_switch PRIVATE ssi_flags)
-set_target_properties(hosts_switch PROPERTIES
+add_executable(hosts_file_server hosts/file_server.cc)
+target_link_libraries(hosts_file_server PRIVATE ssi_flags PkgConfig::fuse3 Threads::Threads)
+set_target_properties(hosts_switch hosts_file_server PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
 ssi_test(hosts_test LABEL cluster TIMEOUT 400
   SOURCES hosts/machines_test.cc hosts/faults_test.cc hosts/up_test.cc
@@ -60,13 +62,18 @@ foreach(name IN ITEMS failing-saves headers kept-work left-files site-scratch sn
 endforeach()
 # Under this tracking, Slurm signals only the batch script.
 add_test(NAME ssibatch.job-fate.cgroup COMMAND ${run_case} ../slurm/job-fate cgroup)
-set_tests_properties(ssibatch.job-fate.cgroup PROPERTIES
+add_test(NAME ssibatch.in-debian-13.random-faults.cgroup
+  COMMAND ${CMAKE_CURRENT_LIST_DIR}/direct/in-debian-13 ../slurm/random-faults cgroup 100)
+set_tests_properties(ssibatch.job-fate.cgroup ssibatch.in-debian-13.random-faults.cgroup PROPERTIES
   LABELS long TIMEOUT 1500 SKIP_RETURN_CODE 77
   ENVIRONMENT SSI_BUILD=${PROJECT_BINARY_DIR})
+ssibatch_test(run-case.random-faults run-case random-faults)
+set_tests_properties(ssibatch.run-case.random-faults ssibatch.in-debian-13.random-faults.cgroup
+  PROPERTIES RUN_SERIAL TRUE)
 # On this system's Slurm, and on that of Debian 13.
 foreach(runner IN ITEMS run-case in-debian-13)
   foreach(name IN ITEMS gromacs-chain job-fate limits out-of-memory outside-effects pool-limits
-                        random-faults stories submitted-scripts)
+                        stories submitted-scripts)
     ssibatch_test(${runner}.${name} ${runner} ${name})
   endforeach()
   # Their MPI ranks spin, and miss the time limits if they must share the CPUs.
@@ -76,8 +83,8 @@ foreach(runner IN ITEMS run-case in-debian-13)
     ssibatch_test(${runner}.time-min.${who} ${runner} time-min ${who})
   endforeach()
   foreach(fault IN ITEMS cancel cancel_after_grace requeue requeue_after_grace power_cut
-                         late_power_cut requeue_is_forbidden controller_outage controller_crash
-                         scancel_in_preemption)
+                         late_power_cut preempted_power_cut requeue_is_forbidden controller_outage
+                         controller_crash scancel_in_preemption)
     ssibatch_test(${runner}.${fault} ${runner} faults ${fault})
   endforeach()
 endforeach()
