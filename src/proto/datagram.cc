@@ -119,7 +119,7 @@ std::expected<DatagramOpener::Opened, DatagramFault> DatagramOpener::Open(
   if (header.magic != kDatagramMagic || header.zero != 0) {
     return std::unexpected(DatagramFault::kForeign);
   }
-  if (header.version < kMinVersion || header.version > kVersion) {
+  if (header.version != kVersion) {
     return std::unexpected(DatagramFault::kProtocol);
   }
   auto known = streams_.find(header.sender);

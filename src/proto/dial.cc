@@ -68,8 +68,7 @@ Result<Dial::Dialed> Dial::Finish(Result<Greeted> greeted) const {
   }
   SSI_ASSIGN(auto context,
              TlsContext::Make(Key::FromBytes(key.first<kKeySize>()),
-                              TlsIdentity(greeted->preamble, greeted->version),
-                              "session key"));
+                              TlsIdentity(greeted->preamble), "session key"));
   return Dialed{std::move(greeted->socket), std::move(context)};
 }
 

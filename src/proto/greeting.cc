@@ -128,24 +128,20 @@ class Greeting::State : public std::enable_shared_from_this<State> {
 
   Result<Greeted> CheckHeadOfAnswer(std::span<const std::byte> bytes) {
     SSI_ASSIGN(Answer answer, DecodeAnswer(bytes));
-    SSI_ASSIGN(std::uint16_t version, CheckAnswer(*mine_, answer));
-    return Greeted{{}, *mine_, version};
+    SSI_TRY(CheckAnswer(*mine_, answer));
+    return Greeted{{}, *mine_};
   }
 
   Result<Greeted> CheckHeadOfPreamble(std::span<const std::byte> bytes) {
     SSI_ASSIGN(Preamble theirs, DecodePreamble(bytes));
-    auto version =
-        CommonVersion(Preamble{}, theirs.version, theirs.min_version);
-    if (!version && theirs.purpose != Purpose::kPeer && is_handed_over_ &&
-        is_handed_over_(theirs.session)) {
-      version = theirs.version;
-    }
-    if (!version) {
+    const Status same = CheckVersion(kVersion, theirs.version);
+    if (!same && !(theirs.purpose != Purpose::kPeer && is_handed_over_ &&
+                   is_handed_over_(theirs.session))) {
       // Best effort.
       (void)SendAnswer(socket_.get(), Verdict::kWrongVersion);
-      return std::unexpected(version.error());
+      return std::unexpected(same.error());
     }
-    return Greeted{{}, theirs, *version};
+    return Greeted{{}, theirs};
   }
 
   void Finish(Result<Greeted> result) {
@@ -204,10 +200,9 @@ Status SendAnswer(int socket, Verdict verdict) {
 }
 
 Status Accept(const Greeted& greeted) {
-  return SendGreeting(
-      greeted.socket.get(),
-      EncodeAnswer({Verdict::kOk, greeted.version, greeted.version}),
-      kGreetingSize);
+  return SendGreeting(greeted.socket.get(),
+                      EncodeAnswer({Verdict::kOk, greeted.preamble.version}),
+                      kGreetingSize);
 }
 
 }  // namespace ssi::proto

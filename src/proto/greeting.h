@@ -17,11 +17,10 @@ namespace ssi::proto {
 
 // Result of a greeting. Nothing beyond the greeting has been read from the
 // socket, so it can be handed to a Channel, a BulkStream or another process.
-// TlsIdentity(preamble, version) gives the PSK identity.
+// TlsIdentity(preamble) gives the PSK identity.
 struct Greeted {
   UniqueFd socket;
   Preamble preamble;
-  std::uint16_t version = 0;
 };
 
 // Timeouts for the first attempt and for the retry with small packets. A
@@ -35,7 +34,7 @@ constexpr Nanos kGreetingTimeout = std::chrono::seconds(5);
 //
 // Threads: event loop thread only.
 // Errors:  kGone (closed, broken, or ETIMEDOUT on timeout), kProtocol (not an
-//          ssi peer; it gets no answer), kUnsupported (no common version),
+//          ssi peer; it gets no answer), kUnsupported (another version),
 //          kDenied and kRetry (from the peer's answer).
 class Greeting {
  public:

@@ -18,7 +18,7 @@ constexpr std::array<unsigned char, kMagicSize> kMagic = {
 struct PreambleLayout {
   std::array<unsigned char, kMagicSize> magic;
   std::uint16_t version;
-  std::uint16_t min_version;
+  std::uint16_t version_again;
   std::uint16_t purpose;
   std::uint16_t zero;
   SessionId session;
@@ -31,7 +31,7 @@ struct AnswerLayout {
   std::array<unsigned char, kMagicSize> magic;
   std::uint16_t verdict;
   std::uint16_t version;
-  std::uint16_t min_version;
+  std::uint16_t version_again;
   std::uint16_t zero;
 };
 static_assert(sizeof(AnswerLayout) == kAnswerSize);
@@ -48,10 +48,6 @@ Result<Layout> Overlay(std::span<const std::byte> bytes, const char* what) {
   if (layout.magic != kMagic) {
     return Fail(ErrorCode::kProtocol, "the peer does not speak ssi");
   }
-  if (layout.min_version == 0 || layout.min_version > layout.version) {
-    return Fail(ErrorCode::kProtocol, "{} with versions {} to {}", what,
-                layout.min_version, layout.version);
-  }
   return layout;
 }
 
@@ -60,19 +56,12 @@ std::array<std::byte, sizeof(Layout)> BytesOf(const Layout& layout) {
   return std::bit_cast<std::array<std::byte, sizeof(Layout)>>(layout);
 }
 
-std::string RangeText(std::uint16_t min_version, std::uint16_t version) {
-  return min_version == version
-             ? fmt::format("version {}", version)
-             : fmt::format("versions {} to {}", min_version, version);
-}
-
 }  // namespace
 
 std::array<std::byte, kPreambleSize> EncodePreamble(const Preamble& preamble) {
   PreambleLayout layout{};
   layout.magic = kMagic;
-  layout.version = preamble.version;
-  layout.min_version = preamble.min_version;
+  layout.version = layout.version_again = preamble.version;
   layout.purpose = static_cast<std::uint16_t>(preamble.purpose);
   layout.session = preamble.session;
   layout.number = preamble.number;
@@ -83,19 +72,16 @@ std::array<std::byte, kAnswerSize> EncodeAnswer(const Answer& answer) {
   AnswerLayout layout{};
   layout.magic = kMagic;
   layout.verdict = static_cast<std::uint16_t>(answer.verdict);
-  layout.version = answer.version;
-  layout.min_version = answer.min_version;
+  layout.version = layout.version_again = answer.version;
   return BytesOf(layout);
 }
 
 Result<Preamble> DecodePreamble(std::span<const std::byte> bytes) {
   SSI_ASSIGN(auto layout, Overlay<PreambleLayout>(bytes, "preamble"));
-  Preamble preamble{layout.version, layout.min_version,
-                    static_cast<Purpose>(layout.purpose), layout.session,
-                    layout.number};
-  // A later protocol may redefine the other fields, and then raises its minimum
-  // version above ours.
-  if (layout.min_version > kVersion) {
+  Preamble preamble{layout.version, static_cast<Purpose>(layout.purpose),
+                    layout.session, layout.number};
+  // A later protocol may redefine the other fields.
+  if (layout.version > kVersion) {
     return preamble;
   }
   if (layout.purpose < static_cast<std::uint16_t>(Purpose::kPeer) ||
@@ -115,8 +101,7 @@ Result<Answer> DecodeAnswer(std::span<const std::byte> bytes) {
       layout.zero != 0) {
     return Fail(ErrorCode::kProtocol, "answer with verdict {}", layout.verdict);
   }
-  return Answer{static_cast<Verdict>(layout.verdict), layout.version,
-                layout.min_version};
+  return Answer{static_cast<Verdict>(layout.verdict), layout.version};
 }
 
 bool MatchesMagicPrefix(std::span<const std::byte> first_bytes) {
@@ -125,40 +110,34 @@ bool MatchesMagicPrefix(std::span<const std::byte> first_bytes) {
   return std::ranges::equal(first_bytes.first(n), magic.first(n));
 }
 
-Result<std::uint16_t> CommonVersion(const Preamble& mine,
-                                    std::uint16_t their_version,
-                                    std::uint16_t their_min_version) {
-  std::uint16_t common = std::min(mine.version, their_version);
-  if (common < mine.min_version || common < their_min_version) {
-    return Fail(ErrorCode::kUnsupported,
-                "the peer speaks protocol {}, this node {}: install the same "
-                "release of ssi on both",
-                RangeText(their_min_version, their_version),
-                RangeText(mine.min_version, mine.version));
-  }
-  return common;
+Status CheckVersion(std::uint16_t mine, std::uint16_t theirs) {
+  return mine == theirs
+             ? Status()
+             : Fail(ErrorCode::kUnsupported,
+                    "the peer speaks protocol version {}, this node version "
+                    "{}: install the same release of ssi on both",
+                    theirs, mine);
 }
 
-Result<std::uint16_t> CheckAnswer(const Preamble& mine, const Answer& answer) {
+Status CheckAnswer(const Preamble& mine, const Answer& answer) {
   switch (answer.verdict) {
     case Verdict::kOk:
       break;
     case Verdict::kWrongVersion:
-      // CommonVersion usually gives the reason. It succeeds only if the peer
-      // refused a version that it claims to support.
-      SSI_TRY(CommonVersion(mine, answer.version, answer.min_version));
-      return Fail(ErrorCode::kUnsupported, "the peer refuses protocol {}",
-                  RangeText(mine.min_version, mine.version));
+      SSI_TRY(CheckVersion(mine.version, answer.version));
+      return Fail(ErrorCode::kUnsupported,
+                  "the peer refuses protocol version {}", mine.version);
     case Verdict::kUnknownSession:
       return Fail(ErrorCode::kDenied, "the peer does not know this session");
     case Verdict::kBusy:
       return Fail(ErrorCode::kRetry, "the peer is busy");
   }
-  return CommonVersion(mine, answer.version, answer.min_version);
+  return CheckVersion(mine.version, answer.version);
 }
 
-std::string TlsIdentity(const Preamble& preamble, std::uint16_t version) {
-  return fmt::format("ssi{} {}", version, ToHex(EncodePreamble(preamble)));
+std::string TlsIdentity(const Preamble& preamble) {
+  return fmt::format("ssi{} {}", preamble.version,
+                     ToHex(EncodePreamble(preamble)));
 }
 
 }  // namespace ssi::proto

@@ -1,13 +1,13 @@
-// Wire format and version negotiation of the plaintext preamble that starts
+// Wire format of the plaintext preamble that starts
 // every connection and names its purpose and session. Used by Greeting. The
 // preamble only decides whether to continue. It is untrusted until the TLS
 // handshake confirms it as part of the PSK identity (see TlsIdentity).
 //
 //   preamble, 48 bytes             answer, 16 bytes
 //    0  magic, 8 bytes              0  magic, 8 bytes
-//    8  u16 newest version          8  u16 verdict
-//   10  u16 oldest version         10  u16 newest version of the acceptor
-//   12  u16 purpose                12  u16 oldest version of the acceptor
+//    8  u16 version                 8  u16 verdict
+//   10  u16 the same               10  u16 version of the acceptor
+//   12  u16 purpose                12  u16 the same
 //   14  u16 0                      14  u16 0
 //   16  session id, 16 bytes
 //   32  u64 number
@@ -47,7 +47,6 @@ enum class Purpose : std::uint16_t {
 
 struct Preamble {
   std::uint16_t version = kVersion;
-  std::uint16_t min_version = kMinVersion;
   Purpose purpose = Purpose::kPeer;
   SessionId session{};  // zero for kPeer
   // kBulk: connection id assigned by home. kImage: stream id.
@@ -66,7 +65,6 @@ enum class Verdict : std::uint16_t {
 struct Answer {
   Verdict verdict = Verdict::kOk;
   std::uint16_t version = kVersion;
-  std::uint16_t min_version = kMinVersion;
 
   bool operator==(const Answer&) const = default;
 };
@@ -75,7 +73,7 @@ std::array<std::byte, kPreambleSize> EncodePreamble(const Preamble& preamble);
 std::array<std::byte, kAnswerSize> EncodeAnswer(const Answer& answer);
 
 // Both fail with kProtocol for input that no version of ssi sends. A preamble
-// with an unsupported version still decodes; CommonVersion rejects it.
+// of another version still decodes; CheckVersion() rejects it.
 Result<Preamble> DecodePreamble(std::span<const std::byte> bytes);
 Result<Answer> DecodeAnswer(std::span<const std::byte> bytes);
 
@@ -83,19 +81,16 @@ Result<Answer> DecodeAnswer(std::span<const std::byte> bytes);
 // a foreign client is rejected early.
 bool MatchesMagicPrefix(std::span<const std::byte> first_bytes);
 
-// Returns the newest version that both sides support, or kUnsupported with both
-// ranges in the message.
-Result<std::uint16_t> CommonVersion(const Preamble& mine,
-                                    std::uint16_t their_version,
-                                    std::uint16_t their_min_version);
-// Interprets the answer on the connecting side. Returns the version to use, or
-// a user-facing error (kUnsupported, kDenied, kRetry).
-Result<std::uint16_t> CheckAnswer(const Preamble& mine, const Answer& answer);
+// Fails with kUnsupported, and both versions in the message, if they differ.
+Status CheckVersion(std::uint16_t mine, std::uint16_t theirs);
+// Interprets the answer on the connecting side. An error is for the user
+// (kUnsupported, kDenied, kRetry).
+Status CheckAnswer(const Preamble& mine, const Answer& answer);
 
 // Returns the PSK identity of this connection. Each side computes it from the
 // preamble that it sent or received, so tampering (a downgrade, a different
 // purpose) makes the handshake fail.
-std::string TlsIdentity(const Preamble& preamble, std::uint16_t version);
+std::string TlsIdentity(const Preamble& preamble);
 
 }  // namespace ssi::proto
 

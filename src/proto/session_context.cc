@@ -12,15 +12,13 @@ Result<proto::TlsContext> ContextOf(const wire::GuestConnection& connection,
   if (connection.session().size() != preamble.session.size()) {
     return Fail(ErrorCode::kProtocol, "connection without a valid session");
   }
+  preamble.version = static_cast<std::uint16_t>(connection.version());
   preamble.purpose = PurposeOf(connection);
   preamble.number = connection.number();
   std::copy_n(reinterpret_cast<const std::byte*>(connection.session().data()),
               preamble.session.size(), preamble.session.begin());
-  return proto::TlsContext::Make(
-      key,
-      proto::TlsIdentity(preamble,
-                         static_cast<std::uint16_t>(connection.version())),
-      "session key");
+  return proto::TlsContext::Make(key, proto::TlsIdentity(preamble),
+                                 "session key");
 }
 
 }  // namespace ssi

@@ -59,7 +59,7 @@ wire::GuestMessage ConnectionOf(const proto::Greeted& greeted) {
   connection.set_session(TextOf(greeted.preamble.session));
   connection.set_purpose(static_cast<std::uint32_t>(greeted.preamble.purpose));
   connection.set_number(greeted.preamble.number);
-  connection.set_version(greeted.version);
+  connection.set_version(greeted.preamble.version);
   return message;
 }
 

@@ -138,8 +138,8 @@ void Links::Accept(proto::Greeted greeted) {
 }
 
 void Links::StartTls(const LinkPointer& link, proto::Greeted greeted) {
-  auto context = proto::TlsContext::Make(
-      key_, proto::TlsIdentity(greeted.preamble, greeted.version));
+  auto context =
+      proto::TlsContext::Make(key_, proto::TlsIdentity(greeted.preamble));
   if (!context) {
     OnLost(link, context.error());
     return;

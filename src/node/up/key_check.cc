@@ -42,8 +42,8 @@ class Handshake {
   }
 
   void StartTls(proto::Greeted greeted) {
-    auto context = proto::TlsContext::Make(
-        key_, proto::TlsIdentity(greeted.preamble, greeted.version));
+    auto context =
+        proto::TlsContext::Make(key_, proto::TlsIdentity(greeted.preamble));
     if (!context) {
       End(std::unexpected(context.error()));
       return;

@@ -49,13 +49,13 @@ TEST_CASE("two sides greet, and TLS follows on the same sockets", "[proto]") {
   REQUIRE(client);
   REQUIRE(server);
   CHECK(server->preamble == preamble);
-  CHECK(server->version == kVersion);
-  CHECK(client->version == kVersion);
+  CHECK(server->preamble.version == kVersion);
+  CHECK(client->preamble.version == kVersion);
 
   Parties both;
   both.Start({std::move(client->socket), std::move(server->socket)},
-             TestContext(1, TlsIdentity(client->preamble, client->version)),
-             TestContext(1, TlsIdentity(server->preamble, server->version)));
+             TestContext(1, TlsIdentity(client->preamble)),
+             TestContext(1, TlsIdentity(server->preamble)));
   CHECK(RunUntil(both.loop,
                  [&] { return both.client.open() && both.server.open(); }));
 }
@@ -66,8 +66,8 @@ TEST_CASE("a preamble changed on its way ends in TLS", "[proto]") {
   Preamble received = sent;
   received.purpose = Purpose::kBulk;
   Parties both;
-  both.Start(TcpPair(), TestContext(1, TlsIdentity(sent, 1)),
-             TestContext(1, TlsIdentity(received, 1)));
+  both.Start(TcpPair(), TestContext(1, TlsIdentity(sent)),
+             TestContext(1, TlsIdentity(received)));
   REQUIRE(RunUntil(both.loop,
                    [&] { return both.client.opened && both.server.opened; }));
   CHECK_FALSE(both.client.open());
@@ -88,13 +88,12 @@ TEST_CASE("a refusal reaches the connecting side with its reason", "[proto]") {
 TEST_CASE("two versions tell each other what they speak", "[proto]") {
   Preamble later;
   later.version = 99;
-  later.min_version = 98;
   Meeting meeting;
   meeting.Run(later, Verdict::kOk);
   for (const auto* side : {&*meeting.client, &*meeting.server}) {
     REQUIRE_FALSE(*side);
     CHECK(side->error().code == ErrorCode::kUnsupported);
-    CHECK_THAT(side->error().message, Catch::Contains("versions 98 to 99"));
+    CHECK_THAT(side->error().message, Catch::Contains("version 99"));
     CHECK_THAT(side->error().message,
                Catch::Contains("version " + std::to_string(kVersion)));
   }

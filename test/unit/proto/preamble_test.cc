@@ -24,7 +24,7 @@ TEST_CASE("a preamble is read as it was written", "[proto]") {
   CHECK(*decoded == Sample());
   // The place of each field is part of the protocol, for all versions.
   CHECK(bytes[8] == std::byte{kVersion});
-  CHECK(bytes[10] == std::byte{kMinVersion});
+  CHECK(bytes[10] == std::byte{kVersion});
   CHECK(bytes[12] == std::byte{3});
   CHECK(bytes[16] == std::byte{1});
   CHECK(bytes[31] == std::byte{2});
@@ -35,7 +35,7 @@ TEST_CASE("a preamble is read as it was written", "[proto]") {
 TEST_CASE("an answer is read as it was written", "[proto]") {
   for (auto verdict : {Verdict::kOk, Verdict::kWrongVersion,
                        Verdict::kUnknownSession, Verdict::kBusy}) {
-    Answer answer{verdict, 7, 5};
+    Answer answer{verdict, 7};
     auto decoded = DecodeAnswer(EncodeAnswer(answer));
     REQUIRE(decoded);
     CHECK(*decoded == answer);
@@ -50,8 +50,7 @@ TEST_CASE("a preamble of another size or with odd contents is refused",
     REQUIRE_FALSE(decoded);
     CHECK(decoded.error().code == ErrorCode::kProtocol);
   }
-  // Every byte but those of versions, session and number is checked; one bit
-  // of a version makes another version, or an empty range.
+  // Every byte but those of versions, session and number is checked.
   for (std::size_t at : {0U, 7U, 12U, 13U, 14U, 15U, 40U, 47U}) {
     auto bad = good;
     bad[at] ^= std::byte{0x80};
@@ -60,54 +59,38 @@ TEST_CASE("a preamble of another size or with odd contents is refused",
     REQUIRE_FALSE(decoded);
     CHECK(decoded.error().code == ErrorCode::kProtocol);
   }
-  Preamble backwards = Sample();
-  backwards.min_version = static_cast<std::uint16_t>(backwards.version + 1);
-  CHECK_FALSE(DecodePreamble(EncodePreamble(backwards)));
 }
 
 TEST_CASE("a preamble of a later protocol is understood that far", "[proto]") {
   Preamble later = Sample();
   later.version = 99;
-  later.min_version = 98;
   later.purpose = static_cast<Purpose>(77);
   auto bytes = EncodePreamble(later);
   bytes[40] = std::byte{1};
   auto decoded = DecodePreamble(bytes);
   REQUIRE(decoded);
-  auto common =
-      CommonVersion(Preamble{}, decoded->version, decoded->min_version);
+  auto common = CheckVersion(kVersion, decoded->version);
   REQUIRE_FALSE(common);
   CHECK(common.error().code == ErrorCode::kUnsupported);
   CHECK_THAT(common.error().message,
-             Catch::Contains("versions 98 to 99") &&
+             Catch::Contains("version 99") &&
                  Catch::Contains("version " + std::to_string(kVersion) + ":"));
-}
-
-TEST_CASE("the newest common version is spoken", "[proto]") {
-  Preamble mine;
-  mine.version = 5;
-  mine.min_version = 3;
-  CHECK(CommonVersion(mine, 9, 4) == 5);
-  CHECK(CommonVersion(mine, 4, 1) == 4);
-  CHECK(CommonVersion(mine, 3, 3) == 3);
-  CHECK_FALSE(CommonVersion(mine, 2, 1));
-  CHECK_FALSE(CommonVersion(mine, 9, 6));
 }
 
 TEST_CASE("each answer has a message", "[proto]") {
   Preamble mine;
-  mine.version = mine.min_version = 1;
-  CHECK(CheckAnswer(mine, {Verdict::kOk, 3, 1}) == 1);
-  CHECK(CheckAnswer(mine, {Verdict::kOk, 3, 2}).error().code ==
+  mine.version = 1;
+  CHECK(CheckAnswer(mine, {Verdict::kOk, 1}));
+  CHECK(CheckAnswer(mine, {Verdict::kOk, 3}).error().code ==
         ErrorCode::kUnsupported);
   CHECK(CheckAnswer(mine, {Verdict::kUnknownSession}).error().code ==
         ErrorCode::kDenied);
   CHECK(CheckAnswer(mine, {Verdict::kBusy}).error().code == ErrorCode::kRetry);
-  auto wrong = CheckAnswer(mine, {Verdict::kWrongVersion, 3, 2});
+  auto wrong = CheckAnswer(mine, {Verdict::kWrongVersion, 3});
   REQUIRE_FALSE(wrong);
   CHECK(wrong.error().code == ErrorCode::kUnsupported);
-  CHECK_THAT(wrong.error().message, Catch::Contains("versions 2 to 3"));
-  CHECK(CheckAnswer(mine, {Verdict::kWrongVersion, 3, 1}).error().code ==
+  CHECK_THAT(wrong.error().message, Catch::Contains("version 3"));
+  CHECK(CheckAnswer(mine, {Verdict::kWrongVersion, 1}).error().code ==
         ErrorCode::kUnsupported);
 }
 
@@ -130,7 +113,7 @@ TEST_CASE("garbage is never taken for a preamble or an answer", "[proto]") {
       bytes[at] = static_cast<std::byte>(random());
     }
     auto decoded = DecodePreamble(bytes);
-    CHECK((!decoded || decoded->min_version > kVersion));
+    CHECK((!decoded || decoded->version > kVersion));
     (void)DecodeAnswer(std::span(bytes).first(kAnswerSize));
   }
 }
@@ -149,16 +132,15 @@ TEST_CASE("the TLS identity differs with everything that was agreed",
           "[proto]") {
   Preamble a = Sample();
   Preamble b = a;
-  CHECK(TlsIdentity(a, 1) == TlsIdentity(b, 1));
-  CHECK(TlsIdentity(a, 1) != TlsIdentity(b, 2));
+  CHECK(TlsIdentity(a) == TlsIdentity(b));
   b.purpose = Purpose::kCalls;
-  CHECK(TlsIdentity(a, 1) != TlsIdentity(b, 1));
+  CHECK(TlsIdentity(a) != TlsIdentity(b));
   b = a;
   b.version = kVersion + 1;
-  CHECK(TlsIdentity(a, 1) != TlsIdentity(b, 1));
+  CHECK(TlsIdentity(a) != TlsIdentity(b));
   b = a;
   ++b.number;
-  CHECK(TlsIdentity(a, 1) != TlsIdentity(b, 1));
+  CHECK(TlsIdentity(a) != TlsIdentity(b));
 }
 
 }  // namespace
