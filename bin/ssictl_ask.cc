@@ -69,8 +69,7 @@ Status Inspect(const NamedProcess& task,
       AskDaemon(ControlSocketPaths(), request, std::chrono::seconds(30)));
   if (!response.has_inspect() ||
       !answer.ParseFromString(response.inspect().answer())) {
-    return Fail(ErrorCode::kUnsupported,
-                "the task was started by an older release of ssi");
+    return Fail(ErrorCode::kProtocol, "malformed answer");
   }
   return {};
 }

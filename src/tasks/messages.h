@@ -6,6 +6,7 @@
 
 #include <csignal>
 
+#include "base/version.h"
 #include "proto/channel.h"
 #include "proto/message.h"
 #include "tasks/tasks.pb.h"
@@ -14,11 +15,6 @@ namespace ssi::tasks {
 
 // A ToHost or a ToHome.
 inline constexpr proto::FrameType kTaskFrame{96};
-
-// Grows when BatchSetup gets a field that a host must not ignore.
-// 1: `gpus` and `requeue`. 2: submitted jobs. 3: `port`.
-inline constexpr std::uint32_t kSetupRevision = 3;
-inline constexpr std::uint32_t kRevisionWithPorts = 3;
 
 // A runner is on the node of its task host, and blocks while Slurm or the file
 // server is slow. Ending their connection for that would lose its commands.
@@ -29,6 +25,16 @@ inline Status SendTaskMessage(proto::Channel& channel,
   SSI_ASSIGN(const auto bytes, proto::EncodeMessage(message));
   channel.Send(kTaskFrame, 0, 0, std::span(bytes));
   return {};
+}
+
+// `other` is the release of the host or of home.
+inline Status CheckSameRelease(const std::string& other) {
+  return other == SSI_VERSION
+             ? Status()
+             : Fail(
+                   ErrorCode::kDenied,
+                   "it has another release of ssi than the batch: repeat "
+                   "`ssictl up` or `ssictl workers add`, and resume the batch");
 }
 
 inline bool IsSameStart(const StartId& one, const StartId& other) {

@@ -9,10 +9,10 @@
 #include "base/shell_quote.h"
 #include "base/standard_streams.h"
 #include "base/this_machine.h"
+#include "base/version.h"
 #include "checkpoint/restart/restarted_job.h"
 #include "fs/shared/file_stat.h"
 #include "tasks/batch/script.h"
-#include "tasks/messages.h"
 #include "tasks/named_paths.h"
 
 namespace ssi::tasks {
@@ -44,7 +44,6 @@ static void DescribeSubmission(const Submission& submission,
                                       submission.environment.end());
   setup.set_umask(submission.umask);
   setup.set_shell("/bin/bash");  // it passes on the functions of `module`
-  setup.set_needed_revision(2);
   setup.mutable_job()->set_is_submitted(true);
   setup.mutable_job()->set_programs(submission.programs);
 }
@@ -52,6 +51,7 @@ static void DescribeSubmission(const Submission& submission,
 BatchSetup DescribeBatch(const Options& options, const CallerPaths& caller,
                          const RunDirectory& run) {
   BatchSetup setup;
+  setup.set_release(SSI_VERSION);
   setup.set_run_directory(run.path());
   setup.set_working_directory(caller.working_directory);
   for (char** variable = environ; *variable != nullptr; ++variable) {
@@ -65,12 +65,8 @@ BatchSetup DescribeBatch(const Options& options, const CallerPaths& caller,
   if (!options.request.is_pinned()) {
     setup.clear_cpus();
   }
-  if (options.requeue || options.request.gpus > 0) {
-    setup.set_needed_revision(1);
-  }
   if (options.port) {
     setup.set_port(options.port->task_port);
-    setup.set_needed_revision(kRevisionWithPorts);
   }
   setup.set_timeout(options.timeout.count());
   setup.set_streams_output(options.streams_output);

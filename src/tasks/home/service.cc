@@ -40,7 +40,7 @@ void Service::Update() {
     }
   }
   for (const auto& worker : workers_.all()) {
-    if (worker->state() == Worker::State::kReady && worker->serves_ports()) {
+    if (worker->state() == Worker::State::kReady) {
       Connect(*worker, links_[worker->id()]);
     }
   }

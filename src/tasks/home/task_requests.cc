@@ -93,11 +93,6 @@ Status TaskRequests::Register(bool can_wait) {
     }
     return std::unexpected(link.error());
   }
-  if (link && registered.first_task() == 0) {
-    return Fail(ErrorCode::kUnsupported,
-                "this node's ssid is too old for direct tasks: upgrade it with "
-                "ssictl up");
-  }
   if (link) {
     OnRegistered(registered);
   }

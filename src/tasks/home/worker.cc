@@ -161,14 +161,8 @@ Status Worker::OnWelcome(const Welcome& welcome) {
   if (!welcome.error().empty()) {
     return Fail(ErrorCode::kDenied, "{}", welcome.error());
   }
-  if (!is_inherited() &&
-      welcome.revision() < context_.setup.needed_revision()) {
-    return Fail(ErrorCode::kDenied,
-                "its ssid is too old for --gpus, --requeue, --port and "
-                "ssibatch: repeat `ssictl up` or `ssictl workers add`");
-  }
+  SSI_TRY(is_inherited() ? Status() : CheckSameRelease(welcome.release()));
   needs_job_ids_ = welcome.needs_job_ids();
-  serves_ports_ = welcome.revision() >= kRevisionWithPorts;
   lease_time_ = migration::BoundedGrace(Nanos(welcome.lease_time()));
   channel_->RelaxHeartbeat(migration::IdleTimeoutFor(lease_time_));
   if (state_ == State::kUnreachable) {

@@ -107,7 +107,6 @@ class Worker : public std::enable_shared_from_this<Worker> {
   }
   [[nodiscard]] bool shares_tmpdir() const { return sharing_.has_tmpdir; }
   [[nodiscard]] bool needs_job_ids() const { return needs_job_ids_; }
-  [[nodiscard]] bool serves_ports() const { return serves_ports_; }
   // Where it accepts further connections while it is ready.
   [[nodiscard]] const wire::SessionOpened& session() const { return session_; }
   // Why its node cannot save tasks despite --checkpoint, or "".
@@ -154,7 +153,6 @@ class Worker : public std::enable_shared_from_this<Worker> {
   std::shared_ptr<SharingCheck> check_;
   SharingCheck::Verdict sharing_;
   bool needs_job_ids_ = false;
-  bool serves_ports_ = false;
   std::string cannot_save_;
 
   std::optional<std::uint32_t> wanted_;  // as last sent

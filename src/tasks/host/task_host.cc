@@ -15,6 +15,7 @@
 #include "base/fd_reserve.h"
 #include "base/log.h"
 #include "base/message_socket.h"
+#include "base/version.h"
 #include "fs/shared/answer_question.h"
 #include "migration/limits.h"
 #include "tasks/host/debug_sessions.h"
@@ -345,7 +346,7 @@ void TaskHost::OnSetup(const BatchSetup& setup) {
   }
   welcome.set_error(status ? "" : status.error().message);
   welcome.set_lease_time(LeaseTime().count());
-  welcome.set_revision(kSetupRevision);
+  welcome.set_release(SSI_VERSION);
   welcome.set_needs_job_ids(context_.jobs && context_.jobs->gives_own_jobs());
   for (const auto& [id, task] : tasks_) {
     *welcome.add_running() = task->start().id();
@@ -366,6 +367,7 @@ Status TaskHost::Prepare(const BatchSetup& setup, Welcome& welcome) {
     return {};
   }
 
+  SSI_TRY(CheckSameRelease(setup.release()));
   SSI_TRY(context_.Adopt(setup));
   refresh_.emplace(setup.working_directory(),
                    ValueIn(context_.environment, "HOME"));
