@@ -45,7 +45,6 @@ Options of ssi (on #SSI lines also without "ssi-"):
                             For a program that saves itself
       --ssi-reconnect       Save the job despite outgoing connections
       --ssi-no-io-uring     Deny io_uring, which cannot be saved
-      --ssi-hand-over       Has no effect
       --ssi-sbatch-dir      Print the directory of an sbatch that leads here
   -h, --help                Print this help
   -V, --version             Print the version

@@ -212,15 +212,10 @@ void AddTaskList(CLI::App& app, int& status) {
   tasks->callback([options, &status] { status = PrintTasks(*options); });
 }
 
-void AddFeeder(CLI::App& app, int& status) {
+void AddFeeder(CLI::App& app) {
   auto* command =
       app.add_subcommand("queue", "Submit the jobs that await that")->group("");
-  // An ssid of release 0.8.0 gives it a path, and repeats it until it prints.
-  command->allow_extras();
-  command->callback([&status] {
-    queue::RunFeeder();
-    status = PrintLine("done");
-  });
+  command->callback([] { queue::RunFeeder(); });
 }
 
 void AddRunner(CLI::App& app, int& status) {
@@ -240,7 +235,7 @@ void AddRunner(CLI::App& app, int& status) {
 
 void AddTasks(CLI::App& app, int& status) {
   AddTaskList(app, status);
-  AddFeeder(app, status);
+  AddFeeder(app);
   AddRunner(app, status);
   auto ids = std::make_shared<TaskIds>();
   const auto add = [&](const char* name, const char* summary) {

@@ -179,12 +179,6 @@ Status AwaitRemoval(const wire::WorkerPool& removed) {
 Status ResumePools(workers::StoredPools& stored, up::Report& report,
                    std::vector<std::string>& notes) {
   for (auto& pool : stored.pools) {
-    if (pool.settings().is_automatic() && pool.host() != HostName()) {
-      notes.push_back(
-          fmt::format("pool {} is left over from the ssibatch of release 0.8.0",
-                      pool.settings().name()));
-      continue;
-    }
     const Status is_ours =
         pool.host() == HostName()
             ? Status()
@@ -377,7 +371,7 @@ std::string PoolsOfOtherHosts() {
   std::string text;
   const auto stored = workers::LoadPools(AllStateDirs());
   for (const auto& pool : stored.pools) {
-    if (pool.host() != HostName() && !pool.settings().is_automatic()) {
+    if (pool.host() != HostName()) {
       text += fmt::format(
           "pool {} belongs to {}; `ssictl workers` takes it over if its ssid "
           "is gone\n",

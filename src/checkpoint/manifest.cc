@@ -21,32 +21,11 @@ std::string_view TakeWord(std::string_view& line) {
   return word;
 }
 
-// Returns the oldest format whose releases restore this checkpoint correctly.
-unsigned FormatOf(const Manifest& manifest) {
-  if (!manifest.segments().empty() || !manifest.containers().empty() ||
-      std::ranges::contains(manifest.stored(), StoredFile::PAGED,
-                            &StoredFile::packing) ||
-      !manifest.objects().watches().empty() ||
-      !manifest.objects().unix_queues().empty() ||
-      std::ranges::any_of(manifest.listeners(), [](const auto& listener) {
-        return !listener.former_addresses().empty();
-      })) {
-    return 5;
-  }
-  if (manifest.undo_segment() != 0) {
-    return 4;
-  }
-  if (manifest.knows_inputs()) {
-    return 3;
-  }
-  return manifest.connections().empty() ? 1 : 2;
-}
-
 }  // namespace
 
 std::string WriteManifest(const Manifest& manifest) {
   std::string body = manifest.SerializeAsString();
-  return fmt::format("{} {} {} {}\n", kMagic, FormatOf(manifest), SSI_VERSION,
+  return fmt::format("{} {} {} {}\n", kMagic, kManifestFormat, SSI_VERSION,
                      ToHex(Sha256Of(body.data(), body.size()))) +
          body;
 }

@@ -17,8 +17,7 @@
 
 namespace ssi::checkpoint {
 
-// Incremented when an older release would restore a checkpoint incorrectly. A
-// checkpoint that needs no newer feature is written in the older format. All
+// Incremented when an older release would restore a checkpoint incorrectly. All
 // formats up to this one can be read. 2: connections between processes of the
 // job. 3: inputs and sparse files. 4: the undo log. 5: System V segments,
 // inotify watches, containers, listeners that have moved, the senders of Unix

@@ -11,7 +11,6 @@
 #include "fs/shared/mount_directories.h"
 #include "node/balancing/job_hints.h"
 #include "node/daemon.h"
-#include "node/hosting/releases.h"
 #include "node/pools/pools.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/status_text.h"
@@ -93,11 +92,6 @@ void Daemon::OnProcessRequest(const wire::Request& request, Respond respond) {
           [this, respond = std::move(respond)](wire::Response response) {
             if (response.has_why() && !response.why().process().has_direct()) {
               balancing_->Explain(*response.mutable_why());
-              const auto* job =
-                  control_->RegistrationOf(response.why().process().job());
-              if (job != nullptr && job->release().empty()) {
-                response.mutable_why()->set_cantmove(kStartedBeforeUpgrade);
-              }
             }
             respond(std::move(response));
           });

@@ -8,7 +8,6 @@
 #include "balancer/switches.h"
 #include "base/files.h"
 #include "node/daemon.h"
-#include "node/hosting/releases.h"
 #include "node/membership/reachable_address.h"
 
 namespace ssi {
@@ -141,10 +140,6 @@ void Daemon::OpenSession(const wire::OpenSession& open,
   *request.mutable_open_session() = open;
   balancing_->Describe(*request.mutable_open_session());
   if (const auto* job = control_->RegistrationOf(open.job())) {
-    if (job->release().empty()) {
-      respond(ErrorResponse(kStartedBeforeUpgrade));
-      return;
-    }
     request.mutable_open_session()->set_release(
         job->release() == self_.version() ? "" : job->release());
   }

@@ -33,8 +33,6 @@ namespace {
 using wire::FileAnswer;
 using wire::FileCall;
 
-constexpr int kMaxListEntries = 1000;
-
 void TimeToWire(const timespec& time, wire::FileTime& out) {
   out.set_seconds(time.tv_sec);
   out.set_nanoseconds(time.tv_nsec);
@@ -83,33 +81,6 @@ Status Describe(int fd, FileAnswer& answer) {
     facts.set_mount(StatFile(fd).value_or(FileStat()).mount);
   }
   return {};
-}
-
-void List(const wire::FileCall& call, wire::FileAnswer& answer) {
-  const std::unique_ptr<DIR, int (*)(DIR*)> directory(
-      ::opendir(call.path().c_str()), &::closedir);
-  if (!directory) {
-    answer.set_error(errno);
-    return;
-  }
-  std::uint64_t number = 0;
-  while (const dirent* entry = ::readdir(directory.get())) {
-    const std::string_view name = entry->d_name;
-    if (name == "." || name == ".." || number++ < call.offset()) {
-      continue;
-    }
-    struct stat info {};
-    if (::fstatat(::dirfd(directory.get()), entry->d_name, &info,
-                  AT_SYMLINK_NOFOLLOW) != 0) {
-      info.st_mode = DTTOIF(entry->d_type);  // it may have been deleted
-    }
-    auto& file = *answer.add_files();
-    file.set_name(entry->d_name);
-    FactsToWire(info, *file.mutable_facts());
-    if (answer.files_size() == kMaxListEntries) {
-      return;
-    }
-  }
 }
 
 Status ReadDirectory(int fd, const FileCall& call, FileAnswer& answer) {
@@ -247,7 +218,7 @@ Status UseInode(int fd, const FileCall& call, FileAnswer& answer) {
 
 }  // namespace
 
-// The client of an earlier release knows no inodes.
+// The root's inode is not known.
 Result<FileCalls::File> FileCalls::Resolve(const std::string& path,
                                            const wire::KnownInode& known,
                                            int flags) {
@@ -407,9 +378,6 @@ Status FileCalls::Dispatch(const FileCall& call, FileAnswer& answer) {
     return LookUp(call, answer);
   }
   switch (call.what()) {
-    case FileCall::LIST:
-      List(call, answer);
-      return {};
     case FileCall::OPEN:
       return Open(call, answer);
     case FileCall::LINK:

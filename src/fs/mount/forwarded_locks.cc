@@ -20,7 +20,7 @@ constexpr Nanos kReleaseDelay = std::chrono::milliseconds(250);
 constexpr Nanos kFirstPause = std::chrono::milliseconds(1);
 constexpr Nanos kLongestPause = std::chrono::milliseconds(20);
 
-// A file host of release 0.9 knows no locks, and a new one not this handle.
+// A file host that has replaced a lost one does not know this handle.
 Result<FileAnswer> AskAboutLock(const OpenFile& file, std::uint64_t handle,
                                 FileCall::What what, int mode = 0,
                                 const ByteRange& range = {}) {

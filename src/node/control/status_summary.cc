@@ -60,8 +60,7 @@ std::vector<std::string> Problems(const StatusFacts& facts) {
 }
 
 const char* NextStep(const StatusFacts& facts, int nodes_up, bool has_work) {
-  const auto& pools = facts.nodes.pools();
-  if (!std::ranges::all_of(pools, &wire::WorkerPool::is_automatic)) {
+  if (!facts.nodes.pools().empty()) {
     return "`ssirun --direct CMD` runs on a worker; `ssictl workers log` has "
            "the decisions.";
   }

@@ -11,11 +11,6 @@
 
 namespace ssi {
 
-// Why a job that registers without a release number cannot migrate.
-inline constexpr const char* kStartedBeforeUpgrade =
-    "it was started by ssi 0.1, whose jobs stay at home after an upgrade; "
-    "restart it, or its checkpoint";
-
 // Records that this program's directory holds `release`. Failure only affects
 // jobs after a later upgrade.
 Status RememberRelease(const std::string& release);

@@ -261,7 +261,6 @@ std::vector<std::vector<std::byte>> EncodeState(
   std::vector<std::vector<std::byte>> frames;
   wire::ClusterState part;
   auto finish = [&] {
-    part.set_forgets_workers(true);
     if (auto bytes = proto::EncodeMessage(part)) {
       frames.push_back(*std::move(bytes));
     }
@@ -309,7 +308,6 @@ std::optional<DecodedState> DecodeState(std::span<const std::byte> bytes) {
     heard.state.members.push_back({NodeId{member.node()}, member.incarnation(),
                                    member.round(), *state, member.suspected()});
   }
-  heard.forgets_workers = in.forgets_workers();
   heard.infos.assign(in.infos().begin(), in.infos().end());
   return heard;
 }

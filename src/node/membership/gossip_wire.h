@@ -44,7 +44,6 @@ std::vector<std::vector<std::byte>> EncodeState(
 struct DecodedState {
   balancer::FullState state;
   std::vector<wire::NodeInfo> infos;
-  bool forgets_workers = false;  // the sender does
 };
 std::optional<DecodedState> DecodeState(std::span<const std::byte> bytes);
 

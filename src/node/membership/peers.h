@@ -101,7 +101,6 @@ class Peers {
     Nanos heard{};                     // time of its newest report
     std::set<std::string> ended_jobs;  // not yet acknowledged
     Nanos listed_until{};              // if it is a worker
-    bool never_forgets = false;        // of release 0.4 or earlier
   };
   struct JoinTarget {
     bool reached = false;

@@ -13,12 +13,6 @@ bool Peers::IsHidden(const Peer& peer) const {
 // have the same history, so they forget the same workers and their digests
 // agree. Until then its entry outranks the stale reports of a node that thaws.
 void Peers::ForgetEndedWorkers() {
-  // Such a peer would bring them back with every exchange of states.
-  if (std::ranges::any_of(peers_, [this](const auto& entry) {
-        return entry.second.never_forgets && IsUp(entry.second.info.name());
-      })) {
-    return;
-  }
   std::set<balancer::NodeId> ended;
   for (const auto& [id, peer] : peers_) {
     const balancer::Member* member = membership_.Find(id);

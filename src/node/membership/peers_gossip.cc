@@ -162,10 +162,6 @@ void Peers::Learn(const wire::NodeInfo& info, bool from_itself) {
   bool same = info.incarnation() == peer.info.incarnation();
   bool more_features =
       peer.info.cpu_features().empty() && !info.cpu_features().empty();
-  // Release 0.4 drops the tag from a brief introduction.
-  if (same && peer.info.pool_tag().empty()) {
-    peer.info.set_pool_tag(info.pool_tag());
-  }
   bool fuller = same && !info.version().empty() &&
                 (from_itself || peer.info.version().empty() || more_features);
   if (!is_new && !newer && !fuller) {
@@ -173,7 +169,6 @@ void Peers::Learn(const wire::NodeInfo& info, bool from_itself) {
   }
   if (newer && !is_new) {
     peer.ended_jobs.clear();  // their guests died with the old ssid
-    peer.never_forgets = false;
     hooks_.down(info.name());
   }
   // An address from the node itself takes precedence over a second-hand one.
@@ -279,10 +274,6 @@ void Peers::OnFrame(const std::string& node, const proto::FrameHeader& header,
   if (!heard) {
     spdlog::warn("cannot decode the state sent by node {}", node);
     return;
-  }
-  if (const auto sender = peers_.find(balancer::IdOf(node));
-      sender != peers_.end()) {
-    sender->second.never_forgets = !heard->forgets_workers;
   }
   for (const auto& info : heard->infos) {
     if (info.name() != node) {  // keep the address from its hello

@@ -1,10 +1,6 @@
 #include "node/pools/pools.h"
 
-#include <fcntl.h>
-#include <sys/file.h>
-
 #include <algorithm>
-#include <cerrno>
 #include <ranges>
 #include <utility>
 
@@ -113,7 +109,7 @@ void Pools::Start() {
   if (!self_.pool_tag().empty() || RuntimeDir() == SlurmJobDir()) {
     return;
   }
-  // After a crash, a file server keeps the lock for a while.
+  // An ssid that is stopping may still hold the pools' leases.
   if (const Status loaded = Load(Intent::kResume);
       !loaded && loaded.error().code == ErrorCode::kRetry &&
       clock_.Real() - Nanos(self_.incarnation()) < std::chrono::minutes(5)) {
@@ -139,27 +135,10 @@ Status Pools::Load(Intent intent) {
                 "workers cannot reach this ssid, so it does not run your "
                 "pools; stop a trial cluster with `ssictl local down`");
   }
-  SSI_TRY(lock_.valid() ? Status() : LockHost());
   tick_.Start({}, [this] { Tick(); });
   for (const PoolRecord& record : stored) {
     SSI_TRY(Resume(directories[record.tag()], record.tag()));
   }
-  return {};
-}
-
-Status Pools::LockHost() {
-  const auto directory = workers::PoolsDirectory(StateDir().value_or(""));
-  const auto path = fmt::format("{}/{}.lock", directory, HostName());
-  (void)MakeMissingDirectories(directory);
-  // The home directory may be read-only on a compute node.
-  auto lock = Open(path, O_RDWR | O_CREAT, 0600).value_or(UniqueFd());
-  if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
-    return Fail(ErrorCode::kRetry,
-                "another ssid on this machine runs your pools (it locks {}); "
-                "check SSI_RUNTIME_DIR",
-                path);
-  }
-  lock_ = std::move(lock);
   return {};
 }
 
@@ -200,9 +179,7 @@ void Pools::Tick() {
   std::erase_if(runners_, std::mem_fn(&workers::PoolRunner::IsDeleted));
   has_lost_pool_ |=
       std::erase_if(runners_, std::mem_fn(&workers::PoolRunner::IsLost)) > 0;
-  if (runners_.empty()) {
-    lock_.Reset();
-  } else {
+  if (!runners_.empty()) {
     tick_.Start(kPoolTick, [this] { Tick(); });
     auto plans = MakePlans();
     for (std::size_t i = 0; i < runners_.size(); ++i) {
@@ -224,9 +201,6 @@ std::vector<workers::Plan> Pools::MakePlans() {
   for (const auto& runner : runners_) {
     workers::Pool& pool = runner->Current();
     pool.Observe(WorkersOf(pool.record().tag(), work, nodes, pool.now()));
-    if (pool.settings().is_automatic() && !pool.IsBeingRemoved()) {
-      pool.SetState(PoolRecord::REMOVING, "ssibatch no longer uses pools");
-    }
     if (!is_stopping_) {  // a shutdown of the machine ends the work too
       pool.SetWork(resumables);
     }
@@ -269,12 +243,8 @@ void Pools::FinishStop() {
 
 // ---- requests ---------------------------------------------------------------
 
-// Other programs would wait in vain for the workers of an automatic pool.
 bool Pools::MakeLoginNode() const {
-  return has_lost_pool_ ||
-         std::ranges::any_of(runners_, [](const auto& runner) {
-           return !runner->pool().settings().is_automatic();
-         });
+  return has_lost_pool_ || !runners_.empty();
 }
 
 void Pools::AddTo(wire::NodesResponse& nodes) const {
@@ -285,10 +255,6 @@ void Pools::AddTo(wire::NodesResponse& nodes) const {
 
 void Pools::OnRequest(const wire::WorkersRequest& request,
                       const Respond& respond) {
-  if (request.action() == wire::WorkersRequest::SERVE_QUEUE) {
-    respond(ErrorResponse("it is of a later release; use that one's ssibatch"));
-    return;
-  }
   const auto changed = Apply(request);
   if (!changed) {
     respond(ErrorResponse(changed.error().message));

@@ -19,8 +19,7 @@ namespace ssi {
 
 // Owner:      the daemon.
 // Threads:    event loop thread only.
-// Invariants: it runs a pool that names this host, under the pool's lease. A
-//             file lock keeps out older releases on this host.
+// Invariants: it runs a pool that names this host, under the pool's lease.
 class Pools {
  public:
   using Respond = std::function<void(wire::Response)>;
@@ -53,7 +52,6 @@ class Pools {
   enum class Intent : std::uint8_t { kResume, kAdd };
 
   Status Load(Intent intent);
-  Status LockHost();
   Status Resume(const std::string& directory, const std::string& tag);
   workers::PoolRunner& Run(const std::string& directory,
                            std::shared_ptr<OwnerLease> lease,
@@ -73,7 +71,6 @@ class Pools {
   const proto::Key& key_;
   Hooks hooks_;
   WorkSurvey survey_;
-  UniqueFd lock_;
   std::shared_ptr<workers::SharedQueries> queries_ =
       std::make_shared<workers::SharedQueries>();
   std::vector<std::unique_ptr<workers::PoolRunner>> runners_;

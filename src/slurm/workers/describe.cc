@@ -56,7 +56,6 @@ wire::WorkerPool Describe(const Pool& pool) {
   wire::WorkerPool shown;
   shown.set_name(pool.settings().name());
   shown.set_tag(record.tag());
-  shown.set_is_automatic(pool.settings().is_automatic());
   shown.set_system(pool.settings().system());
   for (const auto& option : pool.settings().options()) {
     shown.add_options(ValidUtf8(option));

@@ -32,12 +32,13 @@ Status PrepareWorkerDirectory(const std::string& directory,
   return UpdateFile(ScriptPath(directory), JobScript(settings, directory));
 }
 
+// Release 0.8.0 has left the file `queue`.
 void RemoveWorkerDirectory(const std::string& directory) {
   PruneLogs(directory, {}, 0);
   std::error_code ignored;
   for (const auto& path :
        {directory + "/key", directory + "/home", ScriptPath(directory),
-        QueueMarkerPath(directory), directory + "/logs", directory}) {
+        directory + "/queue", directory + "/logs", directory}) {
     std::filesystem::remove(path, ignored);
   }
 }

@@ -24,10 +24,6 @@ inline std::string WorkerDirectory(const PoolRecord& pool) {
 inline std::string ScriptPath(const std::string& directory) {
   return directory + "/job.sh";
 }
-// Only release 0.8.0 writes it.
-inline std::string QueueMarkerPath(const std::string& directory) {
-  return directory + "/queue";
-}
 inline std::string LogPath(const std::string& directory,
                            const std::string& job) {
   return directory + "/logs/" + job + ".log";

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <mutex>
-#include <sstream>
 #include <thread>
 
 #include "base/files.h"
@@ -16,21 +15,6 @@
 namespace ssi::queue {
 
 namespace {
-
-// "cancel - NAME..." or "retry MODE NAME...".
-void CarryOutOldRequest(const std::string& request) {
-  std::istringstream words(request);
-  std::string verb;
-  std::string mode;
-  words >> verb >> mode;
-  for (std::string word; words >> word;) {
-    if (const auto found = FindJob(JobName::Parse(word).value_or(JobName()))) {
-      (void)(verb == "retry"
-                 ? RetryJob(*found, {mode == "-" ? "" : mode}).has_value()
-                 : CancelJob(*found).has_value());
-    }
-  }
-}
 
 accounting::PackedBatch Describe(const FoundJob& found, JobSurvey& survey,
                                  bool with_tasks) {
@@ -62,7 +46,7 @@ accounting::PackedBatch Describe(const FoundJob& found, JobSurvey& survey,
 void CatchUp() {
   static std::once_flag once;
   std::call_once(once, [] {
-    std::ranges::for_each(TakeOverOldQueues(), CarryOutOldRequest);
+    ConvertOldQueues();
     EnsureFeeder();
   });
 }

@@ -18,7 +18,6 @@
 #include "base/this_machine.h"
 #include "base/unique_fd.h"
 #include "tasks/queue/job_survey.h"
-#include "tasks/queue/old_queue.h"
 #include "tasks/queue/slurm_jobs.h"
 
 namespace ssi::queue {
@@ -167,10 +166,6 @@ class JobFeed {
         array_(record_.Array()) {}
 
   Result<Outcome> Run(bool has_earlier_namesake) {
-    SSI_ASSIGN(const bool is_ours, FinishTakeover(lock_));
-    if (!is_ours) {
-      return Outcome::kWaits;
-    }
     SSI_ASSIGN(const Positions ready, FindReady(has_earlier_namesake));
     Positions submitted;
     const auto all = SubmitParts(ready, submitted);

@@ -1,6 +1,5 @@
 // Gives a Slurm job to each unfinished element that lacks one: after a retry,
-// where Slurm does not requeue, at a limit on submissions, and in a queue of
-// release 0.8.0.
+// where Slurm does not requeue, and at a limit on submissions.
 #ifndef SSI_TASKS_QUEUE_FEEDER_H_
 #define SSI_TASKS_QUEUE_FEEDER_H_
 

@@ -11,7 +11,6 @@
 #include "slurm/fields.h"
 #include "tasks/batch/checkpoint_states.h"
 #include "tasks/queue/feeder.h"
-#include "tasks/queue/old_queue.h"
 #include "tasks/queue/sbatch_call.h"
 #include "tasks/queue/slurm_jobs.h"
 #include "tasks/run_directory.h"
@@ -206,16 +205,6 @@ Status CancelJob(const FoundJob& found) {
   const auto view = JobSurvey().Look(record, found.name.index);
   const Positions positions = PositionsIn(
       found, view.elements, [](TaskState state) { return !HasEnded(state); });
-  if (ledger.spans(0).state() == Span::ON_OLD_WORKERS &&
-      view.summary.counts().running() > 0) {
-    if (found.name.index) {
-      return Fail(ErrorCode::kRetry,
-                  "job {} runs on a worker of release 0.8.0: cancel its whole "
-                  "array, or wait until that worker ends",
-                  found.name.Text());
-    }
-    CancelOnOldWorkers(record.job());
-  }
   SSI_TRY(CancelInSlurm(found, ledger, positions));
   JobSurvey::ForgetListing(record);
   const Status marked = lock ? lock->Set(positions, Span::CANCELLED)
@@ -235,13 +224,6 @@ Result<std::string> RetryJob(FoundJob found, const RetryOptions& options) {
   if (positions.empty()) {
     return Fail(ErrorCode::kInvalid,
                 "job {} has neither failed nor been cancelled",
-                found.name.Text());
-  }
-  SSI_ASSIGN(const bool is_ours, FinishTakeover(lock));
-  if (!is_ours) {
-    return Fail(ErrorCode::kRetry,
-                "job {} still has a worker of release 0.8.0; try again when "
-                "that has ended",
                 found.name.Text());
   }
   SSI_TRY(ChangeResources(options, record));
@@ -314,19 +296,17 @@ void ForgetIfOld(const JobRecord& record, const JobSurvey::View& view) {
   const Job& job = record.job();
   const auto ledger = record.ReadLedger();
   if (GetState(view.summary) != accounting::BatchState::kEnded || !ledger ||
-      ledger->spans(0).state() == Span::ON_OLD_WORKERS ||
+      ledger->spans(0).state() == Span::CONVERTING ||
       !record.ReleasePrograms()) {
     return;
   }
-  RemoveOldRunDirectory(job);
+  if (std::error_code ignored; !job.old_directory().empty()) {
+    std::filesystem::remove_all(job.old_directory(), ignored);
+  }
   // A job that awaits its submission may depend on this one.
   if (InSeconds(SystemClock().Real()) >
           view.summary.updated_at() + kRetention &&
       JobRecord::Unsubmitted().empty()) {
-    std::error_code ignored;
-    if (!job.old_directory().empty()) {
-      std::filesystem::remove_all(job.old_directory(), ignored);
-    }
     record.Remove();
   }
 }

@@ -111,11 +111,7 @@ std::string Element::Line(const std::string& script) const {
   }
   line += fmt::format(R"([[ -z ${{{0}-}} ]] || echo "${0}" >>{1}; unset {0}; )",
                       checkpoint::kLogNoticeVariable, QuotePath(logs.back()));
-  line +=
-      job.reads_profile()
-          ? R"(exec /bin/bash -lc 'PATH=$SSI_JOB_COMMANDS:$PATH exec "$@"' bash )"
-          : "exec ";
-  line += ShellQuote(script);
+  line += "exec " + ShellQuote(script);
   for (const std::string& argument : job.arguments()) {
     line += fmt::format(" {}", ShellQuote(argument));
   }

@@ -8,7 +8,6 @@
 #include "base/files.h"
 #include "fs/shared/same_file.h"
 #include "process/owner_lease.h"
-#include "tasks/accounting/reader.h"
 #include "tasks/accounting/writer.h"
 #include "tasks/queue/slurm_jobs.h"
 
@@ -21,21 +20,6 @@ using accounting::TaskState;
 std::string ListingPath(const JobRecord& record) {
   return fmt::format("{}/squeue-{}", DirectoryOf(record.directories().back()),
                      record.job().slurm().cluster());
-}
-
-// What release 0.8.0 has recorded of the elements that it ran, by position.
-std::map<std::uint32_t, std::string> OldTasksOf(const Job& job) {
-  std::map<std::uint32_t, std::string> tasks;
-  if (const auto stored = job.old_directory().empty()
-                              ? std::nullopt
-                              : accounting::ReadSummary(job.old_directory())) {
-    ForEachTask(*stored, [&tasks](const accounting::Task& task) {
-      if (task.starts() > 0 || !task.cause().empty()) {
-        tasks[task.key() - 1] = task.SerializeAsString();
-      }
-    });
-  }
-  return tasks;
 }
 
 void PutWaiting(accounting::Task& task, const std::string& cause) {
@@ -69,8 +53,7 @@ class ElementViewer {
       : survey_(survey),
         record_(record),
         ledger_(std::move(ledger)),
-        view_(view),
-        old_tasks_(OldTasksOf(record.job())) {}
+        view_(view) {}
 
   accounting::Task Describe(std::uint32_t position, int generation,
                             bool has_begun) {
@@ -84,10 +67,6 @@ class ElementViewer {
       return task;
     }
     task = TaskOf(*element);
-    if (const auto old = old_tasks_.find(position);
-        old != old_tasks_.end() && element->task().empty()) {
-      (void)task.ParseFromString(old->second);
-    }
     accounting::Batch& summary = view_.summary;
     const double changed_at =
         std::max(element->updated_at(), ledger_.spans(generation).time());
@@ -95,7 +74,7 @@ class ElementViewer {
     if (!element->messages().empty()) {
       *summary.mutable_messages() = element->messages();
     }
-    const accounting::Task recorded = TaskOf(*element);
+    const accounting::Task recorded = task;
     const Unfinished one{position, generation, changed_at, *element};
     if (!HasEnded(recorded)) {
       Correct(one, task);
@@ -148,11 +127,6 @@ class ElementViewer {
                 .empty()) {
           PutEnded(task, TaskState::kCancelled, "");
           NoteAbandoned(one);
-        }
-        break;
-      case Span::ON_OLD_WORKERS:
-        if (GetState(task) != TaskState::kRunning) {
-          PutWaiting(task, "the workers of release 0.8.0 to end");
         }
         break;
       default:
@@ -234,7 +208,6 @@ class ElementViewer {
   const JobRecord& record_;
   Ledger ledger_;
   JobSurvey::View& view_;
-  std::map<std::uint32_t, std::string> old_tasks_;
   const SlurmListing* listing_ = nullptr;
 };
 

@@ -6,9 +6,10 @@
 #include <filesystem>
 #include <iostream>
 #include <map>
-#include <set>
+#include <ranges>
 #include <sstream>
-#include <thread>
+
+#include <fmt/ranges.h>
 
 #include "base/files.h"
 #include "base/paths.h"
@@ -17,8 +18,6 @@
 #include "fs/shared/file_stat.h"
 #include "fs/shared/same_file.h"
 #include "slurm/sbatch_options.h"
-#include "slurm/workers/pool_file.h"
-#include "slurm/workers/worker_directory.h"
 #include "tasks/accounting/reader.h"
 #include "tasks/batch/checkpoint_states.h"
 #include "tasks/batch/journal/journal_file.h"
@@ -27,6 +26,8 @@
 #include "tasks/lease.h"
 #include "tasks/messages.h"
 #include "tasks/named_paths.h"
+#include "tasks/queue/feeder.h"
+#include "tasks/queue/job_control.h"
 #include "tasks/queue/job_spec.h"
 #include "tasks/queue/site_facts.h"
 #include "tasks/queue/slurm_jobs.h"
@@ -47,6 +48,9 @@ slurm::Words NamesInOld(const std::string& directory) {
 struct OldJournal {
   static Result<OldJournal> Read(const Job& job);
   bool Apply(std::string_view record);
+  [[nodiscard]] Result<slurm::Words> Hosts() const {
+    return run.path().empty() ? slurm::Words() : run.HostIds();
+  }
 
   std::vector<Span::State> states;  // by position
   std::vector<std::uint32_t> attempts;
@@ -106,22 +110,30 @@ bool OldJournal::Apply(std::string_view record) {
 
 // ---- giving a job its record ------------------------------------------------
 
+// A Job keeps the fields that it does not know.
+OldJob OldFieldsOf(const Job& job) {
+  OldJob old;
+  (void)old.ParseFromString(job.SerializeAsString());
+  return old;
+}
+
 Result<GivenOptions> OptionsOfOldJob(const Job& job) {
-  slurm::Words words(job.placement().begin(), job.placement().end());
+  const OldJob old = OldFieldsOf(job);
+  slurm::Words words(old.placement().begin(), old.placement().end());
   const auto add = [&words](const char* name, auto value) {
     if (value != 0) {
       words.push_back(fmt::format("--{}={}", name, value));
     }
   };
   const std::uint64_t cpus = std::uint64_t{std::max(job.ntasks(), 1U)} *
-                             std::max(job.cpus_per_task(), 1U);
+                             std::max(old.cpus_per_task(), 1U);
   add("nodes", 1);
   add("ntasks", job.ntasks());
-  add("ntasks-per-node", job.ntasks_per_node());
-  add("cpus-per-task", job.cpus_per_task());
-  add("mem", job.is_memory_per_cpu() ? 0 : job.mib());
-  add("mem-per-cpu", job.is_memory_per_cpu() ? job.mib() / cpus : 0);
-  add("nice", std::max(job.nice(), 0));
+  add("ntasks-per-node", old.ntasks_per_node());
+  add("cpus-per-task", old.cpus_per_task());
+  add("mem", old.is_memory_per_cpu() ? 0 : old.mib());
+  add("mem-per-cpu", old.is_memory_per_cpu() ? old.mib() / cpus : 0);
+  add("nice", std::max(old.nice(), 0));
   words.push_back(fmt::format("--time={}", job.time() / 60));
   if (!job.signal().empty()) {
     words.push_back("--signal=" + job.signal());
@@ -143,7 +155,7 @@ Status DescribeOldJob(const std::string& script, Job& job) {
                        return !slurm::ReadVariables({one}).by_name.empty();
                      }),
       environment.end());
-  if (job.gpus() > 0) {
+  if (OldFieldsOf(job).gpus() > 0) {
     job.mutable_slurm()->set_cannot_save("it has a GPU");
   }
   job.mutable_slurm()->set_cluster(given.all.Value("clusters"));
@@ -158,14 +170,25 @@ Status DescribeOldJob(const std::string& script, Job& job) {
   return {};
 }
 
-// Adds those that the ledger lacks.
-void AddResults(const OldJournal& journal, double time, Ledger& ledger) {
+// Adds those that the ledger lacks. A worker may have had the last word.
+void AddResults(const JobRecord& record, const OldJournal& journal, double time,
+                Ledger& ledger) {
   const auto generations = GenerationsOf(ledger, journal.states.size());
+  const JobArray array = record.Array();
+  std::vector<Span::State> states = journal.states;
+  for (const std::uint32_t index : record.Indexes()) {
+    const auto position = array.PositionOf(index);
+    const auto task =
+        TaskOf(record.ReadElement(index).value_or(ElementRecord()));
+    if (position && states[*position] == Span::WAITING && HasEnded(task)) {
+      states[*position] =
+          GetState(task) == TaskState::kDone ? Span::DONE : Span::FAILED;
+    }
+  }
   for (const Span::State state : {Span::DONE, Span::FAILED, Span::CANCELLED}) {
     Positions positions;
-    for (std::uint32_t position = 0; position < generations.size();
-         ++position) {
-      if (journal.states[position] == state && generations[position] == 0) {
+    for (std::uint32_t position = 0; position < states.size(); ++position) {
+      if (states[position] == state && generations[position] == 0) {
         positions.push_back(position);
       }
     }
@@ -173,18 +196,25 @@ void AddResults(const OldJournal& journal, double time, Ledger& ledger) {
   }
 }
 
-Status ImportJob(const std::string& queue, std::uint32_t id) {
-  const std::string directory = fmt::format("{}/jobs/{}", queue, id);
-  Job job;
-  SSI_TRY(ReadStored(directory + "/job", job));
-  job.set_old_directory(directory);
-  SSI_ASSIGN(const OldJournal journal, OldJournal::Read(job));
-  const bool is_listed =
-      ::access(fmt::format("{}/blocked/{}", queue, id).c_str(), F_OK) == 0;
-  if (!is_listed && std::ranges::count(journal.states, Span::WAITING) ==
-                        std::ssize(journal.states)) {
-    return {};  // its submission has failed
+// Slurm reads the login profile of a job that exports only some variables.
+Status DropOldFields(JobRecord& record) {
+  Job job = record.job();
+  if (OldFieldsOf(job).reads_profile()) {
+    job.mutable_slurm()->add_options(fmt::format(
+        "--export={}",
+        fmt::join(job.environment() |
+                      std::views::transform([](const std::string& variable) {
+                        return NameOfVariable(variable);
+                      }),
+                  ",")));
   }
+  job.DiscardUnknownFields();
+  return record.Update(std::move(job));
+}
+
+Result<JobRecord> CreateRecord(const std::string& queue, Job job) {
+  const std::uint32_t id = job.id();
+  const std::string directory = job.old_directory();
   SSI_ASSIGN(const std::string script, ReadFile(directory + "/slurm_script"));
   job.mutable_slurm()->set_state_directory(DirectoryOf(queue));
   SSI_TRY(DescribeOldJob(script, job));
@@ -193,127 +223,16 @@ Status ImportJob(const std::string& queue, std::uint32_t id) {
              JobRecord::Create(
                  job, script,
                  fmt::format("{}-{:x}", id, batch::HashOfText(directory))));
-  const double time = accounting::ReadSummary(directory)
-                          .value_or(accounting::StoredBatch())
-                          .batch.updated_at();
-  Ledger ledger = NewLedger(Span::ON_OLD_WORKERS, 0, time);
-  AddResults(journal, time, ledger);
+  Ledger ledger = NewLedger(Span::CONVERTING, 0,
+                            accounting::ReadSummary(directory)
+                                .value_or(accounting::StoredBatch())
+                                .batch.updated_at());
   SSI_TRY(record.WriteLedger(ledger));
-  SSI_TRY(record.MarkUnsubmitted());
-  return record.Name(id);
+  SSI_TRY(record.Name(id));
+  return record;
 }
 
-// ---- stopping the queue -----------------------------------------------------
-
-// The programs of 0.8.0 see work only in `active` and `requests`.
-Status HideWork(const std::string& queue) {
-  for (const auto& [from, to] :
-       {std::pair("/active/", "/blocked/"), {"/requests/", "/old-requests/"}}) {
-    for (const std::string& name : NamesInOld(queue + from)) {
-      SSI_TRY(MakeMissingDirectories(DirectoryOf(queue + to + name)));
-      if (::rename((queue + from + name).c_str(),
-                   (queue + to + name).c_str()) != 0 &&
-          errno != ENOENT) {
-        return FailErrno(errno, "rename {}{}{}", queue, from, name);
-      }
-    }
-  }
-  return {};
-}
-
-// An owner ends when it finds another one in its lease, for which it looks
-// every 3 s.
-Status StopQueue(const std::string& queue) {
-  SSI_TRY(HideWork(queue));
-  const std::string path = queue + "/owner";
-  const bool is_served = !OwnerLease::Peek(path).empty();
-  std::unique_ptr<OwnerLease> lease;
-  while (!lease) {
-    for (const std::string& name : NamesInOld(path)) {
-      if (::unlink((path + "/" + name).c_str()) != 0 && errno != ENOENT) {
-        return FailErrno(errno, "remove {}", path);
-      }
-    }
-    auto acquired = OwnerLease::Acquire(path, {});
-    if (!acquired && acquired.error().code != ErrorCode::kRetry) {
-      return std::unexpected(acquired.error());
-    }
-    lease = std::move(acquired).value_or(nullptr);
-  }
-  std::this_thread::sleep_for(std::chrono::seconds(is_served ? 5 : 0));
-  return HideWork(queue);
-}
-
-// A worker that runs ends by itself, once it has finished or saved its tasks.
-void CancelQueuedWorkers(const std::string& queue) {
-  const slurm::SlurmClient slurm(ValueIn(OwnEnvironment(), "PATH"), "",
-                                 std::chrono::seconds(10));
-  for (const workers::PoolRecord& pool :
-       workers::LoadPools(AllStateDirs()).pools) {
-    const std::string marker = workers::QueueMarkerPath(WorkerDirectory(pool));
-    if (ReadFile(marker).value_or("") != queue) {
-      continue;
-    }
-    ::unlink(marker.c_str());
-    for (const workers::JobRecord& job : pool.jobs()) {
-      if (!job.id().empty() &&
-          (pool.settings().is_automatic() || !job.after().empty())) {
-        (void)slurm.Order({"scancel", "--me", "--state=PENDING", job.id()});
-      }
-    }
-  }
-}
-
-Status TakeOver(const std::string& queue, slurm::Words& requests) {
-  const auto lease =
-      OwnerLease::Acquire(queue + "/new-owner", {[](const std::string&) {
-                            return true;
-                          }});
-  if (!lease) {
-    return std::unexpected(
-        lease.error().WithContext("another command is doing that"));
-  }
-  SSI_TRY(StopQueue(queue));
-  CancelQueuedWorkers(queue);
-  Status all;
-  for (const std::string& name : NamesInOld(queue + "/jobs")) {
-    SSI_TRY((*lease)->Confirm());
-    if (const auto id = ParseNumber<std::uint32_t>(name);
-        id && !JobRecord::Find(*id)) {
-      const Status imported = ImportJob(queue, *id);
-      all = all && !imported
-                ? std::unexpected(imported.error().WithContext("job " + name))
-                : all;
-    }
-  }
-  SSI_TRY(all);
-  slurm::Words names = NamesInOld(queue + "/old-requests");
-  std::ranges::sort(names);
-  for (const std::string& name : names) {
-    const std::string path = fmt::format("{}/old-requests/{}", queue, name);
-    requests.push_back(ReadFile(path).value_or(""));
-    ::unlink(path.c_str());
-  }
-  ::rmdir((queue + "/requests").c_str());
-  ::rmdir((queue + "/active").c_str());
-  return {};
-}
-
-// ---- collecting from the old workers ----------------------------------------
-
-// A host that is alive renames its lease every few seconds.
-bool HasHostEnded(const std::string& directory) {
-  constexpr Nanos kLongestSilence = std::chrono::minutes(2);
-  tasks::RefreshPath(directory);
-  const auto info = StatFile(directory);
-  if (info &&
-      SystemClock().Real() - Nanos(info->modified_at) > kLongestSilence) {
-    tasks::EndLease(directory);
-    return true;
-  }
-  return !info ||
-         tasks::LeaseWatch(directory).HasEnded(SystemClock(), Nanos::max());
-}
+// ---- its elements -----------------------------------------------------------
 
 // Returns the last event of each unfinished element's attempt, by position.
 std::map<std::uint32_t, tasks::TaskEvent> LastEventsOf(
@@ -390,10 +309,14 @@ std::map<std::uint32_t, accounting::Task> BegunElements(
   ForEachTask(accounting::StoredBatch{job.old_directory(), {}},
               [&](const accounting::Task& task) {
                 const std::uint32_t position = task.key() - 1;
+                // With a record, its dependencies would count as met.
+                const bool has_story =
+                    task.starts() > 0 ||
+                    (!task.cause().empty() && job.dependency().empty());
                 if (begun.contains(position) ||
-                    (position < journal.states.size() &&
-                     journal.states[position] == Span::WAITING &&
-                     !HasEnded(task) && task.starts() > 0)) {
+                    (position < journal.states.size() && has_story &&
+                     (journal.states[position] != Span::WAITING ||
+                      (!HasEnded(task) && task.starts() > 0)))) {
                   begun[position] = task;
                 }
               });
@@ -432,100 +355,204 @@ void DescribeOldState(const Job& job, Span::State state,
   }
 }
 
+Result<ElementRecord> ConvertElement(
+    const JobRecord& record, const OldJournal& journal, std::uint32_t position,
+    std::uint32_t index, const tasks::TaskEvent& event, accounting::Task task) {
+  const Job& job = record.job();
+  SSI_ASSIGN(const std::string run,
+             MoveCheckpoints(record, journal.run, position, index));
+  const bool is_saved =
+      !run.empty() &&
+      InspectSavedTask(tasks::RunDirectory(run).Checkpoints(position + 1)) ==
+          SavedTask::kCheckpoint;
+  DescribeOldState(job, journal.states[position], event, is_saved, task);
+  ElementRecord element;
+  element.set_task(task.SerializeAsString());
+  element.set_attempt(journal.attempts[position]);
+  element.set_run_directory(run);
+  element.set_checkpoint_state(
+      std::to_underlying(journal.checkpoints.Of(position + 1)));
+  element.set_retry_mode(journal.retry_mode);
+  element.set_used_seconds(std::max(task.run_seconds(), 0.001));
+  element.set_repeats(job.requeue().empty() ? 0
+                                            : std::max(task.starts(), 1U) - 1);
+  return element;
+}
+
+// Release 0.9.0 may have done part of this: it has left the elements that had
+// ended without records, and those on a worker as they were.
+Status ConvertElements(const JobRecord& record, const OldJournal& journal) {
+  SSI_ASSIGN(LedgerLock lock, LedgerLock::Acquire(record));
+  Ledger& ledger = lock.ledger();
+  const bool is_converting = ledger.spans(0).state() == Span::CONVERTING;
+  const double time = ledger.spans(0).time();
+  const JobArray array = record.Array();
+  const auto generations = GenerationsOf(ledger, array.indexes.size());
+  const auto recorded = record.Indexes();
+  SSI_ASSIGN(const auto hosts, journal.Hosts());
+  auto events = LastEventsOf(journal, hosts);
+  for (const auto& [position, task] :
+       BegunElements(record.job(), journal, events)) {
+    const std::uint32_t index = array.indexes[position];
+    const bool has_ended =
+        ledger.spans(generations[position]).state() >= Span::DONE;
+    if (is_converting ||
+        (has_ended && !std::ranges::binary_search(recorded, index))) {
+      SSI_TRY(lock.Renew());
+      SSI_ASSIGN(const ElementRecord element,
+                 ConvertElement(record, journal, position, index,
+                                events[position], task));
+      SSI_TRY(record.WriteElement(index, element, time));
+    }
+  }
+  if (!is_converting) {
+    return {};
+  }
+  AddResults(record, journal, time, ledger);
+  ledger.mutable_spans(0)->set_state(Span::WAITING);
+  SSI_TRY(record.MarkUnsubmitted());
+  return lock.Commit();
+}
+
+// ---- the queue --------------------------------------------------------------
+
+Result<Job> ReadOldJob(const std::string& queue, const std::string& name) {
+  const std::string directory = fmt::format("{}/jobs/{}", queue, name);
+  Job job;
+  SSI_TRY(ReadStored(directory + "/job", job));
+  job.set_id(ParseNumber<std::uint32_t>(name).value_or(0));
+  job.set_old_directory(directory);
+  return job;
+}
+
+// A host that is alive renames its lease every few seconds.
+bool HasHostEnded(const std::string& directory) {
+  constexpr Nanos kLongestSilence = std::chrono::minutes(2);
+  tasks::RefreshPath(directory);
+  const auto info = StatFile(directory);
+  if (info &&
+      SystemClock().Real() - Nanos(info->modified_at) > kLongestSilence) {
+    tasks::EndLease(directory);
+    return true;
+  }
+  return !info ||
+         tasks::LeaseWatch(directory).HasEnded(SystemClock(), Nanos::max());
+}
+
+bool RunsOnWorker(const std::string& queue, const std::string& name) {
+  const auto journal = ReadOldJob(queue, name).and_then(OldJournal::Read);
+  return journal &&
+         !std::ranges::all_of(journal->Hosts().value_or(slurm::Words()),
+                              [&journal](const std::string& host) {
+                                return HasHostEnded(journal->run.Host(host));
+                              });
+}
+
+Status ConvertJob(const std::string& queue, const std::string& name) {
+  SSI_ASSIGN(const Job job, ReadOldJob(queue, name));
+  SSI_ASSIGN(const OldJournal journal, OldJournal::Read(job));
+  auto record = JobRecord::Find(job.id());
+  if (!record && ::access((queue + "/blocked/" + name).c_str(), F_OK) != 0 &&
+      std::ranges::count(journal.states, Span::WAITING) ==
+          std::ssize(journal.states)) {
+    return {};  // its submission has failed
+  }
+  record = record ? record : CreateRecord(queue, job);
+  SSI_TRY(record);
+  SSI_TRY(DropOldFields(*record));
+  return ConvertElements(*record, journal);
+}
+
+// A request is "cancel - NAME..." or "retry MODE NAME...".
+void CarryOutRequests(const std::string& directory) {
+  slurm::Words names = NamesInOld(directory);
+  std::ranges::sort(names);
+  for (const std::string& name : names) {
+    const std::string path = directory + "/" + name;
+    std::istringstream words(ReadFile(path).value_or(""));
+    std::string verb;
+    std::string mode;
+    words >> verb >> mode;
+    for (std::string word; words >> word;) {
+      if (const auto job = FindJob(JobName::Parse(word).value_or(JobName()))) {
+        (void)(verb == "retry"
+                   ? RetryJob(*job, {mode == "-" ? "" : mode}).has_value()
+                   : CancelJob(*job).has_value());
+      }
+    }
+    ::unlink(path.c_str());
+  }
+  ::rmdir(directory.c_str());
+}
+
+// That release sees work only in `active`, and so never runs a job again.
+Status Deactivate(const std::string& queue) {
+  SSI_TRY(MakeMissingDirectories(queue + "/blocked"));
+  for (const std::string& name : NamesInOld(queue + "/active")) {
+    const std::string path = fmt::format("{}/active/{}", queue, name);
+    if (::rename(path.c_str(), (queue + "/blocked/" + name).c_str()) != 0) {
+      return FailErrno(errno, "rename {}", path);
+    }
+  }
+  return {};
+}
+
+Status Convert(const std::string& queue) {
+  const auto lease =
+      OwnerLease::Acquire(queue + "/owner", {[](const std::string&) {
+                            return true;
+                          }});
+  if (!lease) {
+    return lease.error().code != ErrorCode::kRetry
+               ? std::unexpected(lease.error())
+               : Fail(ErrorCode::kRetry,
+                      "{} uses them; if that is release 0.8.0, run its "
+                      "`ssictl down`",
+                      lease.error().message);
+  }
+  slurm::Words names = NamesInOld(queue + "/jobs");
+  std::erase_if(names, [](const std::string& name) {
+    return !ParseNumber<std::uint32_t>(name);
+  });
+  if (const auto busy =
+          std::ranges::find_if(names, std::bind_front(RunsOnWorker, queue));
+      busy != names.end()) {
+    return Fail(ErrorCode::kRetry,
+                "job {} still runs on a worker, which saves it when it ends",
+                *busy);
+  }
+  SSI_TRY(Deactivate(queue));
+  Status all;
+  for (const std::string& name : names) {
+    SSI_TRY((*lease)->Confirm());
+    if (const Status one = ConvertJob(queue, name); all && !one) {
+      all = std::unexpected(one.error().WithContext("job " + name));
+    }
+  }
+  SSI_TRY(all);
+  CarryOutRequests(queue + "/old-requests");
+  CarryOutRequests(queue + "/requests");
+  ::rmdir((queue + "/active").c_str());
+  return WriteFileAtomically(queue + "/converted", "", 0600);
+}
+
 }  // namespace
 
-std::vector<std::string> TakeOverOldQueues() {
-  slurm::Words requests;
+void ConvertOldQueues() {
   for (const std::string& state : AllStateDirs()) {
     std::error_code missing;
     const std::string queue =
         std::filesystem::canonical(state + "/queue", missing);
-    if (missing || ::access((queue + "/active").c_str(), F_OK) != 0 ||
-        !CheckPrivateDir(queue)) {
+    if (missing || !CheckPrivateDir(queue) ||
+        (::access((queue + "/converted").c_str(), F_OK) == 0 &&
+         ::access((queue + "/active").c_str(), F_OK) != 0)) {
       continue;
     }
-    if (const Status taken = TakeOver(queue, requests); !taken) {
+    if (const Status converted = Convert(queue); !converted) {
       std::cerr << fmt::format(
           "warning: the jobs of ssi 0.8.0 in {} are not all taken over yet: "
           "{}\n",
-          queue, taken.error().message);
-    }
-  }
-  return requests;
-}
-
-Result<bool> FinishTakeover(LedgerLock& lock) {
-  if (lock.ledger().spans(0).state() != Span::ON_OLD_WORKERS) {
-    return true;
-  }
-  const JobRecord& record = lock.record();
-  const Job& job = record.job();
-  SSI_ASSIGN(const OldJournal journal, OldJournal::Read(job));
-  SSI_ASSIGN(const auto hosts, journal.run.path().empty()
-                                   ? slurm::Words()
-                                   : journal.run.HostIds());
-  if (!std::ranges::all_of(hosts, [&journal](const std::string& host) {
-        return HasHostEnded(journal.run.Host(host));
-      })) {
-    return false;
-  }
-  auto events = LastEventsOf(journal, hosts);
-  const JobArray array = record.Array();
-  for (auto& [position, task] : BegunElements(job, journal, events)) {
-    SSI_TRY(lock.Renew());
-    const std::uint32_t index = array.indexes[position];
-    SSI_ASSIGN(const std::string run,
-               MoveCheckpoints(record, journal.run, position, index));
-    const auto saved =
-        run.empty() ? SavedTask{}
-                    : InspectSavedTask(
-                          tasks::RunDirectory(run).Checkpoints(position + 1))
-                          .value_or(SavedTask{});
-    DescribeOldState(job, journal.states[position], events[position],
-                     saved == SavedTask::kCheckpoint, task);
-    ElementRecord element;
-    element.set_task(task.SerializeAsString());
-    element.set_attempt(journal.attempts[position]);
-    element.set_run_directory(run);
-    element.set_checkpoint_state(
-        std::to_underlying(journal.checkpoints.Of(position + 1)));
-    element.set_retry_mode(journal.retry_mode);
-    element.set_used_seconds(std::max(task.run_seconds(), 0.001));
-    element.set_repeats(
-        job.requeue().empty() ? 0 : std::max(task.starts(), 1U) - 1);
-    SSI_TRY(record.WriteElement(index, element));
-    if (HasEnded(task) && journal.states[position] == Span::WAITING) {
-      AddSpans(lock.ledger(), {position},
-               GetState(task) == TaskState::kDone ? Span::DONE : Span::FAILED,
-               InSeconds(SystemClock().Real()));
-    }
-  }
-  // An owner that was frozen may have recorded more since the import.
-  AddResults(journal, InSeconds(SystemClock().Real()), lock.ledger());
-  lock.ledger().mutable_spans(0)->set_state(Span::WAITING);
-  SSI_TRY(lock.Commit());
-  return true;
-}
-
-void CancelOnOldWorkers(const Job& job) {
-  const auto journal = OldJournal::Read(job);
-  for (const std::string& host :
-       journal && !journal->run.path().empty()
-           ? journal->run.HostIds().value_or(slurm::Words())
-           : slurm::Words()) {
-    if (tasks::LeaseWatch lease(journal->run.Host(host));
-        !lease.HasEnded(SystemClock(), Nanos::max())) {
-      lease.Cancel();
-    }
-  }
-}
-
-void RemoveOldRunDirectory(const Job& job) {
-  for (const std::string& name : job.old_directory().empty()
-                                     ? slurm::Words()
-                                     : NamesInOld(job.old_directory())) {
-    if (name.starts_with("ssi-tasks-")) {
-      (void)tasks::RunDirectory(job.old_directory() + "/" + name).Remove(false);
+          queue, converted.error().message);
     }
   }
 }

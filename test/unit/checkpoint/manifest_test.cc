@@ -26,16 +26,7 @@ TEST_CASE("a manifest is read as it was written") {
 
 TEST_CASE("the first line of a manifest describes the file") {
   CHECK_THAT(WriteManifest(Sample()),
-             Catch::StartsWith("ssi-checkpoint 1 " SSI_VERSION " "));
-}
-
-TEST_CASE("older releases refuse what they would restart without connections") {
-  Manifest manifest = Sample();
-  manifest.add_connections()->mutable_one()->set_fd(5);
-  CHECK_THAT(WriteManifest(manifest), Catch::StartsWith("ssi-checkpoint 2 "));
-  auto read = ReadManifest(WriteManifest(manifest));
-  REQUIRE(read);
-  CHECK(read->connections(0).one().fd() == 5);
+             Catch::StartsWith("ssi-checkpoint 5 " SSI_VERSION " "));
 }
 
 TEST_CASE("a manifest of a later format names the release that reads it") {
@@ -51,6 +42,9 @@ TEST_CASE("each damaged byte of a manifest is found") {
   for (std::size_t i = 0; i < good.size(); ++i) {
     if (i >= release && i < release + std::string(SSI_VERSION).size()) {
       continue;  // for people
+    }
+    if (i + 2 == release) {
+      continue;  // an earlier format is read alike
     }
     std::string bad = good;
     bad[i] = static_cast<char>(bad[i] ^ 1);

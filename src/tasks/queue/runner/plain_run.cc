@@ -53,10 +53,6 @@ class PlainRun final : public ScriptRun {
       (void)!::ftruncate(STDERR_FILENO, 0);
     }
     Words command = {own_.record().Script()};
-    if (job.reads_profile()) {
-      command.insert(command.begin(),
-                     {"/bin/bash", "-lc", R"(exec "$@")", "bash"});
-    }
     command.insert(command.end(), job.arguments().begin(),
                    job.arguments().end());
     ::prctl(PR_SET_CHILD_SUBREAPER, notice_ ? 1 : 0);
