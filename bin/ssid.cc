@@ -146,9 +146,6 @@ void AddAllocation(CLI::App& app, Resources& resources,
       app.add_option("--worker", options.allocation.pool,
                      "Run as a worker of the pool in DIR; see ssictl workers")
           ->type_name("DIR");
-  app.add_flag("--for-runner", options.allocation.has_runner,
-               "Serve the runner of a job of ssibatch")
-      ->group("");
   app.add_option("--idle", resources.idle,
                  "Make a worker exit soon after this long without work")
       ->type_name("SECONDS")

@@ -430,9 +430,6 @@ void Daemon::OnSignal(const signalfd_siginfo& info) {
       preemption_->Begin([](const auto&) {});
       return;
     case SIGTERM:
-      if (options_.allocation.has_runner) {
-        return;
-      }
       if (options_.allocation.exists()) {
         allocation_->OnNotice();
         return;

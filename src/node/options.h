@@ -30,8 +30,6 @@ struct AllocationOptions {
   std::string pool;                 // the directory of a worker's pool
   std::chrono::nanoseconds idle{};  // after which home releases a worker
 
-  bool has_runner = false;  // which alone acts on SIGTERM and on the limit
-
   [[nodiscard]] bool is_worker() const { return !pool.empty(); }
   [[nodiscard]] bool exists() const {
     return !job.empty() || end || is_worker();

@@ -13,21 +13,22 @@ ssi_library(tasks COLD
           named_paths.cc run_directory.cc
           home/pool_outlook.cc home/progress_rules.cc home/suggestion.cc
           home/triage.cc host/host_context.cc host/hosted_task_end.cc
-          host/save_forecast.cc host/save_history.cc host/task_list.cc
+          host/save_forecast.cc runs/save_history.cc host/task_list.cc
           home/job_ids.cc job/command_directory.cc job/id_needs.cc
           job/job_builder.cc job/job_script.cc job/site_scratch.cc
           job/task_environment.cc job/script_request.cc job/variables.cc
-          ended_output.cc home/failed_checkpoints.cc home/node_health.cc
-          home/resume_tries.cc home/task_inspection.cc host/debug_sessions.cc
-          host/oom_watch.cc home/requeue_option.cc host/hosted_task_requeue.cc
-          host/notice.cc host/reap_children.cc job/signal_names.cc
-          home/checkpoint_record.cc home/rehearsal.cc home/requeued_runs.cc home/space_forecast.cc
+          ended_output.cc runs/failed_checkpoints.cc home/node_health.cc
+          runs/resume_tries.cc home/task_inspection.cc runs/debug_sessions.cc
+          runs/oom_watch.cc runs/requeue_option.cc host/hosted_task_requeue.cc
+          runs/notice.cc runs/reap_children.cc job/signal_names.cc
+          runs/checkpoint_record.cc home/rehearsal.cc home/requeued_runs.cc runs/space_forecast.cc
           home/service.cc host/port_server.cc ports/home_port.cc ports/peer_user.cc
           ports/port_option.cc ports/task_listener.cc ports/tunnel.cc
           containers/container_client.cc containers/container_holder.cc
           containers/container_server.cc relay/private_directories.cc
           relay/task_init.cc relay/task_messages.cc relay/task_relay.cc
-          relay/task_resume.cc relay/left_files.cc
+          relay/task_resume.cc relay/left_files.cc job/private_paths.cc
+          runs/process_usage.cc runs/saved_run.cc runs/self_saving_run.cc
   DEPS ssi::balancer ssi::batch ssi::relay ssi::task_messages ssi::workers)
 
 ssi_library(task_commands COLD

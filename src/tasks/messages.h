@@ -16,10 +16,6 @@ namespace ssi::tasks {
 // A ToHost or a ToHome.
 inline constexpr proto::FrameType kTaskFrame{96};
 
-// A runner is on the node of its task host, and blocks while Slurm or the file
-// server is slow. Ending their connection for that would lose its commands.
-inline constexpr Nanos kRunnerIdleTimeout = std::chrono::hours(24);
-
 inline Status SendTaskMessage(proto::Channel& channel,
                               const google::protobuf::MessageLite& message) {
   SSI_ASSIGN(const auto bytes, proto::EncodeMessage(message));

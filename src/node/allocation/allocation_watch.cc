@@ -69,9 +69,6 @@ void AllocationWatch::Tick() {
     time_.SetSaveTime(work_.TimeToSaveTasks());
   }
   work_.SetAllocationLength(time_.length());
-  if (options_.allocation.has_runner) {
-    return;
-  }
   QueryIfDue();
   if (time_.phase() != AllocationClock::Phase::kLeaving &&
       time_.UpdatePhase() == AllocationClock::Phase::kLeaving) {

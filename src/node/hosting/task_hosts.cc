@@ -46,7 +46,6 @@ Result<wire::SessionOpened> TaskHosts::Start(
   setup.set_node(options_.name);
   setup.set_batch_job(options_.allocation.job);
   setup.set_allocation_seconds(InSeconds(allocation_length_));
-  setup.set_has_runner(options_.allocation.has_runner);
   setup.set_job(request.host());
   setup.set_home(request.home());
   setup.set_grace_seconds(InSeconds(options_.grace));

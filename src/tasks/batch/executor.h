@@ -19,10 +19,6 @@
 #include "tasks/accounting/accounting.pb.h"
 #include "tasks/batch/checkpoint_states.h"
 
-namespace ssi::tasks {
-class TaskCommand;
-}
-
 namespace ssi::batch {
 
 // One attempt at a line.
@@ -31,12 +27,10 @@ struct Task {
   std::uint32_t attempt = 0;  // the number of results recorded for `id` so far
   std::uint64_t line_number = 0;  // in the task file; 0 for a single command
   std::string line;
-  std::string name{};  // for messages, if it is not "line N"
 
   [[nodiscard]] std::string Name() const {
-    return !name.empty()      ? name
-           : line_number == 0 ? "the command"
-                              : "line " + std::to_string(line_number);
+    return line_number == 0 ? "the command"
+                            : "line " + std::to_string(line_number);
   }
 };
 
@@ -66,15 +60,30 @@ struct TaskResult {
   std::array<StoredOutput, 2> output;  // stdout and stderr
 };
 
+// What a batch's journal, or a submitted job's record, keeps about checkpoints.
+class RunRecord {
+ public:
+  virtual ~RunRecord() = default;
+
+  // Tells the user.
+  virtual void Say(const std::string& text) = 0;
+  // Has the state that outlasts this process; empty if there is none. It is
+  // synced, for the process that takes over.
+  [[nodiscard]] virtual const std::string& run_directory() const = 0;
+  virtual Status SetRunDirectory(const std::string& path) = 0;
+  // Kept here too, since the run directory may be purged.
+  [[nodiscard]] virtual CheckpointState CheckpointStateOf(
+      std::uint64_t id) const = 0;
+  virtual void SetCheckpointState(std::uint64_t id, CheckpointState state) = 0;
+};
+
 // Owner:   the batch.
 // Threads: event loop thread only.
 class Executor {
  public:
   // The batch, as its executor sees it. No method calls the executor back.
-  class Client {
+  class Client : public RunRecord {
    public:
-    virtual ~Client() = default;
-
     // Returns how many tasks Take() would return now.
     [[nodiscard]] virtual std::size_t Startable() const = 0;
     // The task counts as running until OnEnded() or PutBack().
@@ -89,8 +98,6 @@ class Executor {
                                          const TaskResult& result) const = 0;
     virtual void OnEnded(std::uint64_t id, TaskResult result) = 0;
 
-    // Prints "ssirun: " and `text`.
-    virtual void Say(const std::string& text) = 0;
     // Cancels the batch, which exits with status 125.
     virtual void OnFailure(const Error& error) = 0;
     // Cancels the batch, which says `text` last and exits with `status`.
@@ -98,15 +105,6 @@ class Executor {
     // Idle() may have become true.
     virtual void OnIdle() = 0;
 
-    // Where the executor keeps state that outlasts this process; empty if
-    // nowhere. It is synced to the journal, for the ssirun that takes over.
-    [[nodiscard]] virtual const std::string& run_directory() const = 0;
-    virtual Status SetRunDirectory(const std::string& path) = 0;
-    // Kept in the journal too, since the run directory may be purged.
-    [[nodiscard]] virtual CheckpointState CheckpointStateOf(
-        std::uint64_t id) const = 0;
-    virtual void SetCheckpointState(std::uint64_t id,
-                                    CheckpointState state) = 0;
     // Removes a file or an empty directory once the results so far are durable.
     virtual void RemoveWhenRecorded(const std::string& path) = 0;
   };
@@ -132,13 +130,6 @@ class Executor {
   // Adds what it knows of the task `record.key()`. It knows all from Take()
   // until OnEnded() returns.
   virtual void DescribeTask(accounting::Task& /*record*/) {}
-  // Sends a signal to one task, if it can be reached.
-  virtual void SignalTask(std::uint64_t /*id*/, int /*signal*/) {}
-  // Returns false if the task does not run, and so will report no end.
-  virtual bool CommandTask(std::uint64_t /*id*/,
-                           const tasks::TaskCommand& /*command*/) {
-    return false;
-  }
   // Returns whether nothing is left to wait for.
   [[nodiscard]] virtual bool Idle() = 0;
   // Called after the loop has stopped, if all results are durable in the

@@ -38,16 +38,6 @@ static RequeueSettings SignalSettingsOf(const RequeueOption& option) {
   return settings;
 }
 
-static void DescribeSubmission(const Submission& submission,
-                               BatchSetup& setup) {
-  setup.mutable_environment()->Assign(submission.environment.begin(),
-                                      submission.environment.end());
-  setup.set_umask(submission.umask);
-  setup.set_shell("/bin/bash");  // it passes on the functions of `module`
-  setup.mutable_job()->set_is_submitted(true);
-  setup.mutable_job()->set_programs(submission.programs);
-}
-
 BatchSetup DescribeBatch(const Options& options, const CallerPaths& caller,
                          const RunDirectory& run) {
   BatchSetup setup;
@@ -87,9 +77,6 @@ BatchSetup DescribeBatch(const Options& options, const CallerPaths& caller,
   job.set_cpus_per_rank(options.request.cpus_per_rank);
   job.set_submit_host(HostName());
   setup.mutable_limits()->Add(options.limits.begin(), options.limits.end());
-  if (options.submission) {
-    DescribeSubmission(*options.submission, setup);
-  }
   return setup;
 }
 

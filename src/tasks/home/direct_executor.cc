@@ -12,8 +12,6 @@
 #include "fs/shared/same_file.h"
 #include "tasks/batch/outcome.h"
 #include "tasks/home/batch_setup.h"
-#include "tasks/home/checkpoint_record.h"
-#include "tasks/home/failed_checkpoints.h"
 #include "tasks/home/job_ids.h"
 #include "tasks/home/line_warnings.h"
 #include "tasks/home/rehearsal.h"
@@ -21,11 +19,13 @@
 #include "tasks/home/requeued_runs.h"
 #include "tasks/home/run.h"
 #include "tasks/home/service.h"
-#include "tasks/home/space_forecast.h"
 #include "tasks/home/task_requests.h"
 #include "tasks/home/task_streams.h"
 #include "tasks/messages.h"
 #include "tasks/named_paths.h"
+#include "tasks/runs/checkpoint_record.h"
+#include "tasks/runs/failed_checkpoints.h"
+#include "tasks/runs/space_forecast.h"
 
 namespace ssi::tasks {
 
@@ -49,16 +49,6 @@ class DirectExecutor final : public batch::Executor {
   void Describe(wire::BatchStatus& status) const override;
   void DescribeTask(accounting::Task& record) override {
     requests_.DescribeTask(record);
-  }
-  void SignalTask(std::uint64_t id, int signal) override {
-    if (DirectTask* task = tasks_.Find(id)) {
-      (void)requests_.Signal(*task, signal);
-    }
-  }
-  bool CommandTask(std::uint64_t id, const TaskCommand& command) override {
-    const DirectTask* task = tasks_.Find(id);
-    return task != nullptr && (task->state == DirectTask::State::kFinishing ||
-                               Command(workers_, *task, command));
   }
   [[nodiscard]] bool Idle() override;
   void Close() override;
@@ -88,10 +78,10 @@ class DirectExecutor final : public batch::Executor {
   void OnEvent(Worker& worker, const TaskEvent& event);
   void OnStartEnded(const Worker& worker, DirectTask& task,
                     const TaskEvent& end);
+  void RecordCheckpoints(DirectTask& task, const TaskEvent& event);
   void ForecastSpace(const TaskEvent& event);
   void OnInherited(const Worker& worker, const TaskEvent& started);
   void OnMessage(const Worker& worker, const ToHome& message);
-  void OnSaveFailed(DirectTask& task, const std::string& reason) const;
   DirectTask* RunningOn(const Worker& worker, std::uint64_t id);
   void Abandon(const Worker& worker);
   void NoteResult(DirectTask& task, const TaskEvent& end,
@@ -115,7 +105,7 @@ class DirectExecutor final : public batch::Executor {
   FailedCheckpoints failed_{context_.run};
   CheckpointRecord record_{client_, context_.run};
   RequeuedRuns requeued_{context_.run};
-  SpaceForecast space_{context_.run, options_};
+  SpaceForecast space_{context_.run, options_.checkpoints};
   Reporter reporter_;
   TaskRequests requests_;
   TaskStreams streams_;
@@ -181,10 +171,7 @@ DirectExecutor::DirectExecutor(Loop& loop, Client& client, Options options)
 }
 
 Status DirectExecutor::Start() {
-  const auto& submission = options_.submission;
-  SSI_ASSIGN(caller_, submission ? CallerPaths::Of(submission->directory,
-                                                   submission->environment)
-                                 : CallerPaths::Read());
+  SSI_ASSIGN(caller_, CallerPaths::Read());
   refresh_.emplace(caller_.working_directory, caller_.home);
   SSI_TRY(requests_.Register(HasEarlierRun(client_)));
   if (options_.port) {
@@ -234,8 +221,7 @@ void DirectExecutor::StartMore() {
 bool DirectExecutor::MayStart() const {
   return phase_ == Phase::kWorking && !options_.only_collects &&
          workers_.AreTasksKnown() && !triage_.HasStrayTasks() &&
-         !(rehearsal_ && rehearsal_->is_over()) &&
-         (options_.runner() == nullptr || options_.runner()->may_start());
+         !(rehearsal_ && rehearsal_->is_over());
 }
 
 std::size_t DirectExecutor::Startable() const {
@@ -265,7 +251,7 @@ DirectTask* DirectExecutor::TakeLine() {
   }
   task.has_checkpoint = *revived;
   const bool is_void = record_.TakeVoid(task.task.id);
-  record_.OnAttempt(task.task, options_.from_checkpoint);
+  record_.OnAttempt(task.task.id, task.task.attempt, options_.from_checkpoint);
   if (is_void) {
     reporter_.OnStartedOver(task);
     reporter_.Warn(task,
@@ -285,12 +271,7 @@ bool DirectExecutor::FailIfPurged(DirectTask& task) {
     return false;
   }
   if (!options_.start_over) {
-    EndHere(
-        task, TaskEvent::FAILED, 0,
-        fmt::format("it cannot resume: its checkpoints are gone from {}, "
-                    "as after a purge. To begin again over its old files, {}",
-                    DirectoryOf(context_.run.path()),
-                    AdviceFor(Remedy::kStartOver)));
+    EndHere(task, TaskEvent::FAILED, 0, record_.WhyLost());
     return true;
   }
   record_.Forget(task.task.id);
@@ -360,14 +341,11 @@ void DirectExecutor::StartOn(Worker& worker, DirectTask& task) {
   if (!worker.cannot_save().empty()) {
     record_.ForgetIfWorthless(task.task.id);
   }
-  if (task.job_id == 0 && worker.needs_job_ids() && !options_.submission) {
+  if (task.job_id == 0 && worker.needs_job_ids()) {
     task.job_id = job_ids_.Next();
   }
   StartTask start = task.NextStart();
   start.set_shares_tmpdir(worker.shares_tmpdir());
-  if (options_.submission) {
-    options_.submission->identify(start);
-  }
   start.set_as_is(options_.as_is && !task.has_run);
   start.set_number(requests_.NumberOf(task));
   if (LiveOutput* output = streams_.OutputOf(task.task.id)) {
@@ -462,12 +440,29 @@ void DirectExecutor::OnInherited(const Worker& worker,
     task->id = id;
     task->job_id = started.job_id();
     task->runs = task->inherited_runs = started.earlier_runs();
-    if (options_.runs_once) {  // the log of its last save may be gone
-      task->has_checkpoint = context_.run.ImageSize(id.task()) > 0;
-    }
     task->started_at = Nanos(started.started_at());
     task->run_time = Nanos(started.run_time());
     tasks_.OnStarted(*task, worker.id(), worker.node());
+  }
+}
+
+void DirectExecutor::RecordCheckpoints(DirectTask& task,
+                                       const TaskEvent& event) {
+  const std::uint64_t id = task.task.id;
+  if (event.is_from_zero() || event.kind() == TaskEvent::CHECKPOINTED) {
+    record_.OnSaved(id);
+  } else if (event.has_started_over()) {
+    record_.Forget(id);
+  } else if (event.kind() == TaskEvent::INTERRUPTED) {
+    const SavedTask saved = record_.OnInterrupted(id);
+    task.has_zero = IsZero(saved);
+    // An earlier ssirun may have seen its last save.
+    task.has_checkpoint =
+        saved != SavedTask::kVoid &&
+        (task.has_checkpoint || saved == SavedTask::kCheckpoint);
+    if (saved == SavedTask::kVoid) {
+      task.progress.VoidCheckpoints();
+    }
   }
 }
 
@@ -506,14 +501,11 @@ void DirectExecutor::OnEvent(Worker& worker, const TaskEvent& event) {
     reporter_.OnStartedOver(*task);
   }
   task->Account(event);
-  record_.OnEvent(*task, event);
+  RecordCheckpoints(*task, event);
   ForecastSpace(event);
   triage_.OnEvent(*task, worker, event);
   if (rehearsal_) {
     rehearsal_->OnEvent(event, context_.run);
-  }
-  if (options_.runner() != nullptr && !worker.is_inherited()) {
-    options_.runner()->on_event(event);
   }
   // What an earlier ssirun has cancelled is not done.
   const bool is_result =
@@ -584,25 +576,14 @@ void DirectExecutor::OnMessage(const Worker& worker, const ToHome& message) {
   } else if (notice.kind() == TaskNotice::DETAIL) {
     reporter_.Note(*task, notice.text());
   } else if (notice.kind() == TaskNotice::CHECKPOINT_FAILED) {
-    OnSaveFailed(*task, notice.text());
+    task->RecordFailedSave(notice.text(), SystemClock().Monotonic());
   } else if (!requests_.OnNotice(*task, notice) &&
              notice.kind() == TaskNotice::NOT_SAVED) {
     reporter_.OnNotSaved(*task, notice.text());
-    OnSaveFailed(*task, notice.text());
-    if (options_.runner() != nullptr) {
-      options_.runner()->on_not_saved(notice.text());
-    }
+    task->RecordFailedSave(notice.text(), SystemClock().Monotonic());
     if (rehearsal_) {
       rehearsal_->OnNotSaved(notice.text());
     }
-  }
-}
-
-void DirectExecutor::OnSaveFailed(DirectTask& task,
-                                  const std::string& reason) const {
-  if (task.RecordFailedSave(reason, SystemClock().Monotonic()) &&
-      options_.runner() != nullptr) {
-    options_.runner()->on_saves_failing(reason);
   }
 }
 
@@ -634,7 +615,9 @@ void DirectExecutor::End(DirectTask& task, TaskEvent end) {
   }
   batch::TaskResult ended = ResultOf(end, task.node, context_.run);
   tasks_.OnFinishing(task);
-  record_.OnEnded(task, end);
+  record_.OnEnded(end,
+                  end.kind() == TaskEvent::CANCELLED && task.has_run &&
+                      record_.IsUnsaved(task.task.id, !task.not_saved.empty()));
   NoteResult(task, end, ended);
   requests_.OnEnded(task, ended);
   refresh_->AddLine(task.task.line);

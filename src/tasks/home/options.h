@@ -3,42 +3,21 @@
 #define SSI_TASKS_HOME_OPTIONS_H_
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "base/clock.h"
 #include "checkpoint/checkpoint_options.h"
-#include "tasks/home/requeue_option.h"
 #include "tasks/ports/port_option.h"
 #include "tasks/request.h"
+#include "tasks/runs/requeue_option.h"
 #include "tasks/tasks.pb.h"
 
 namespace ssi::tasks {
 
-// For a caller that shares the task's allocation, and decides itself what the
-// batch system's signals and limits mean for the task.
-struct RunnerHooks {
-  std::function<bool()> may_start;
-  std::function<void(const TaskEvent&)> on_event;
-  std::function<void(const std::string& reason)> on_not_saved;
-  std::function<void(const std::string& reason)> on_saves_failing;
-};
-
-// A job of ssibatch. Its caller is not the process that runs its tasks.
-struct Submission {
-  std::string directory;
-  std::vector<std::string> environment;
-  unsigned umask = 0;
-  std::function<void(StartTask&)> identify;  // sets its job id and variables
-  RunnerHooks runner;
-  std::string programs;  // the directory that its elements share
-};
-
 struct Options {
   TaskRequest request;
-  std::optional<Submission> submission;
   bool keeps_worker_job = false;
   std::optional<RequeueOption> requeue;
   std::optional<PortOption> port;
@@ -50,7 +29,6 @@ struct Options {
   std::vector<std::string> command;  // empty for a task file
   bool from_checkpoint = false;      // for lines that have failed
   bool start_over = false;           // for tasks that cannot resume
-  bool runs_once = false;            // it fails rather than start again
   bool as_is = false;
   Nanos rehearsal{};           // between the saves of --rehearse; 0: none
   std::string resume_command;  // for its report
@@ -58,10 +36,6 @@ struct Options {
   bool verbose = false;
   // Starts nothing, and only collects the tasks of an earlier ssirun.
   bool only_collects = false;
-
-  [[nodiscard]] const RunnerHooks* runner() const {
-    return submission ? &submission->runner : nullptr;
-  }
 };
 
 }  // namespace ssi::tasks

@@ -33,11 +33,6 @@ bool FailureRounds::Add(Nanos began_at, Nanos now, const std::string& reason) {
   return true;
 }
 
-bool HasAdvanced(const TaskEvent& end) {
-  return Nanos(end.saved_time()) >=
-         std::max<Nanos>(std::chrono::seconds(1), Nanos(end.move_time()) / 4);
-}
-
 void TaskProgress::OnStarted(const NodeTerms& terms, Nanos now) {
   terms_ = terms;
   is_running_ = false;

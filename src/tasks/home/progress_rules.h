@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/clock.h"
+#include "tasks/runs/save_history.h"
 #include "tasks/tasks.pb.h"
 
 namespace ssi::tasks {
@@ -88,9 +89,6 @@ class TaskProgress {
   unsigned runs_in_vain_ = 0;   // in a row, under --requeue
   FailureRounds restores_;
 };
-
-// Whether a start that ends as SAVED has run for long enough to be worth it.
-bool HasAdvanced(const TaskEvent& end);
 
 }  // namespace ssi::tasks
 

@@ -7,7 +7,8 @@
 
 #include "base/files.h"
 #include "base/text_format.h"
-#include "base/wording.h"
+#include "tasks/runs/checkpoint_record.h"
+#include "tasks/runs/saved_run.h"
 
 namespace ssi::tasks {
 
@@ -57,11 +58,7 @@ void Reporter::Warn(DirectTask& task, const std::string& text) {
 }
 
 void Reporter::SuggestRequeue() {
-  const std::string advice = fmt::format(
-      "if the program writes checkpoints of its own, as most do that use a "
-      "GPU, {}: it then gets a signal in time, and its files are never rolled "
-      "back",
-      AdviceFor(Remedy::kSaveItself));
+  const std::string advice = AdviceToSaveItself();
   if (++repeats_[advice] == 1) {
     client_.Say(advice);
   }
@@ -75,8 +72,7 @@ void Reporter::OnStartedOver(DirectTask& task) {
 }
 
 void Reporter::Conclude() {
-  if (!started_again_.empty() && options_.command.empty() &&
-      !options_.submission) {
+  if (!started_again_.empty() && options_.command.empty()) {
     client_.Say(fmt::format(
         "{} started again from the beginning, and may have found the files of "
         "an earlier start",
@@ -107,10 +103,7 @@ void Reporter::OnRequeued(DirectTask& task, const TaskEvent& end) {
   } else if (end.kind() == TaskEvent::INTERRUPTED) {
     Warn(task,
          fmt::format("interrupted on {} ({}); it {}", task.node, end.text(),
-                     task.has_checkpoint ? "goes on from its last checkpoint"
-                     : task.has_zero
-                         ? "starts again, with its changes to files undone"
-                         : "starts again"));
+                     DescribeNextStart(task.has_checkpoint, task.has_zero)));
   }
 }
 
@@ -174,9 +167,7 @@ void Reporter::Look(const std::string& shortage) {
     return;
   }
   if (report_after_ == kReportDelay) {
-    if (!options_.submission) {  // a submitted job's summary has that
-      SayRarely("waiting for " + shortage);
-    }
+    SayRarely("waiting for " + shortage);
     report_after_ = kFirstReminder;
   } else {
     client_.Say("still waiting for " + shortage);

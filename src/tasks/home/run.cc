@@ -7,40 +7,12 @@
 
 #include "base/files.h"
 #include "base/paths.h"
-#include "base/shell_quote.h"
 #include "base/wording.h"
 #include "fs/shared/same_file.h"
 #include "tasks/batch/ended_run.h"
+#include "tasks/runs/checkpoint_record.h"
 
 namespace ssi::tasks {
-
-namespace {
-
-// `zeros` tasks have been interrupted with only checkpoint zero.
-void EndRun(batch::Executor::Client& client, const RunDirectory& run,
-            std::size_t zeros) {
-  const bool has_checkpoints = run.Remove(zeros > 0);
-  if (zeros > 0) {
-    client.Say(
-        fmt::format("{} changed files: {} to undo that before a new start",
-                    zeros == 1 ? "1 unfinished task has"
-                               : fmt::format("{} unfinished tasks have", zeros),
-                    AdviceFor(Remedy::kResume)));
-  }
-  if (std::ranges::any_of(
-          NamesIn(run.Saved()).value_or(std::vector<std::string>()),
-          batch::IsDisplacedData)) {
-    client.Say(
-        fmt::format("the files that rollbacks have replaced are in {}; "
-                    "remove it if you do not need them",
-                    has_checkpoints ? run.Saved() : run.path()));
-  }
-  if (!has_checkpoints) {
-    (void)client.SetRunDirectory("");
-  }
-}
-
-}  // namespace
 
 bool HasEarlierRun(const batch::Executor::Client& client) {
   return ::access(client.run_directory().c_str(), F_OK) == 0 || errno != ENOENT;
@@ -119,7 +91,7 @@ void PruneRun(batch::Executor::Client& client, const RunDirectory& run,
 void CloseRun(batch::Executor::Client& client, const RunDirectory& run,
               const Options& options, bool may_be_running,
               std::size_t requeued) {
-  const auto saved = run.CountSaved();
+  CheckpointRecord record(client, run);
   if (may_be_running) {
     client.Say(
         "tasks on unreachable nodes may run for up to a minute more; the next "
@@ -129,26 +101,10 @@ void CloseRun(batch::Executor::Client& client, const RunDirectory& run,
         "{} requeued, with the output so far in {}: {} to go on",
         requeued == 1 ? "1 task is" : fmt::format("{} tasks are", requeued),
         run.path(), AdviceFor(Remedy::kResume)));
-  } else if (!saved) {
-    client.Say(saved.error().message);
-  } else if (saved->checkpoints > 0) {
-    const std::size_t count = saved->checkpoints + saved->zeros;
-    client.Say(fmt::format(
-        "{} saved in {}: {} to go on from there",
-        count == 1 ? "1 task is" : fmt::format("{} tasks are", count),
-        run.path(), AdviceFor(Remedy::kResume)));
   } else {
-    EndRun(client, run, options.only_collects ? 0 : saved->zeros);
+    record.Close(!options.only_collects);
   }
-  if (const auto failed = NamesIn(run.Failed()); failed && !failed->empty()) {
-    client.Say(fmt::format(
-        "the last checkpoint of {} is kept ({}): {} to go on from there, or {} "
-        "to start afresh; `ssictl clean {}` frees the space",
-        failed->size() == 1 ? "1 failed task"
-                            : fmt::format("{} failed tasks", failed->size()),
-        FormatSize(DiskUsageOf(run.Failed())), AdviceFor(Remedy::kResumeFailed),
-        AdviceFor(Remedy::kResume), ShellQuote(DirectoryOf(run.path()))));
-  }
+  record.TellOfFailed();
 }
 
 }  // namespace ssi::tasks

@@ -63,15 +63,10 @@ Result<CallerPaths> CallerPaths::Read() {
   if (error) {
     return FailErrno(error.value(), "find the working directory");
   }
-  return Of(directory, OwnEnvironment());
-}
-
-CallerPaths CallerPaths::Of(const std::string& directory,
-                            const Environment& variables) {
   CallerPaths caller;
   caller.working_directory = directory;
   caller.home = HomeDir().value_or("");
-  const Environment environment = WithoutJobVariables(variables);
+  const Environment environment = WithoutJobVariables(OwnEnvironment());
   if (MayShareTmpdir(environment, caller)) {
     caller.tmpdir = ValueIn(environment, "TMPDIR");
   }

@@ -18,8 +18,6 @@ namespace ssi::tasks {
 // The caller's directories.
 struct CallerPaths {
   static Result<CallerPaths> Read();
-  static CallerPaths Of(const std::string& directory,
-                        const std::vector<std::string>& variables);
 
   std::string working_directory;
   std::string home;

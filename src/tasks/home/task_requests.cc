@@ -110,11 +110,9 @@ void TaskRequests::OnRegistered(const wire::Registered& registered) {
   context_.request.set_home(registered.node());
   // A host may need 4 s to tell that a path is missing on NFS.
   context_.silence =
-      options_.runner() != nullptr
-          ? kRunnerIdleTimeout
-          : std::max<Nanos>(migration::IdleTimeoutFor(std::chrono::seconds(
-                                registered.grace_seconds())),
-                            std::chrono::seconds(6));
+      std::max<Nanos>(migration::IdleTimeoutFor(
+                          std::chrono::seconds(registered.grace_seconds())),
+                      std::chrono::seconds(6));
 }
 
 // ---- requests ---------------------------------------------------------------

@@ -59,7 +59,7 @@ void DirectTask::Record(const TaskEvent& event, const std::string& on_node,
   if (kind == TaskEvent::CHECKPOINTED || kind == TaskEvent::SAVED) {
     record.set_checkpointed_at(std::max(record.checkpointed_at(), time));
     record.clear_save_failure();
-    unsaved_since.reset();
+    save_failures = {};
   }
   if (IsSameStart(id, event.id()) &&
       (kind == TaskEvent::STARTED || !EndsStart(kind) ||
@@ -72,15 +72,10 @@ void DirectTask::Record(const TaskEvent& event, const std::string& on_node,
   }
 }
 
-// An obstacle may pass.
-bool DirectTask::RecordFailedSave(const std::string& reason, Nanos now) {
-  constexpr Nanos kLasting = std::chrono::seconds(20);
-  unsaved_since = unsaved_since.value_or(now);
-  if (now - *unsaved_since <= kLasting) {
-    return false;
+void DirectTask::RecordFailedSave(const std::string& reason, Nanos now) {
+  if (save_failures.HaveLasted(now)) {
+    record.set_save_failure(ValidUtf8(reason));
   }
-  record.set_save_failure(ValidUtf8(reason));
-  return true;
 }
 
 StartTask DirectTask::NextStart() const {
@@ -93,8 +88,6 @@ StartTask DirectTask::NextStart() const {
   start.set_line_number(task.line_number);
   start.set_started_at(started_at.count());
   start.set_run_time(run_time.count());
-  // Starting again is not progress, and what caused it may recur.
-  constexpr unsigned kMaxStartsOver = 2;
   start.set_start_over(must_start_over                 ? StartTask::NOW
                        : starts_over >= kMaxStartsOver ? StartTask::NEVER
                                                        : StartTask::IF_SAFE);

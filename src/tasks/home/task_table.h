@@ -15,7 +15,7 @@
 
 #include "tasks/batch/executor.h"
 #include "tasks/home/progress_rules.h"
-#include "tasks/home/resume_tries.h"
+#include "tasks/runs/resume_tries.h"
 #include "tasks/tasks.pb.h"
 
 namespace ssi::tasks {
@@ -40,8 +40,8 @@ struct DirectTask {
   void Account(const TaskEvent& event);
   // Adds an event to `record`. Those from logs may come in any order.
   void Record(const TaskEvent& event, const std::string& on_node, Nanos now);
-  // Returns whether the failures have lasted, and so are in `record`.
-  bool RecordFailedSave(const std::string& reason, Nanos now);
+  // Failures go into `record` once they have lasted.
+  void RecordFailedSave(const std::string& reason, Nanos now);
   // Without its number, script and output.
   [[nodiscard]] StartTask NextStart() const;
   // For an end that no host reports.
@@ -64,7 +64,7 @@ struct DirectTask {
   std::string lost_on;                   // the host that last interrupted it
   std::deque<std::string> cut_short_on;  // the latest nodes that ended early
   std::string not_saved;  // the last reason reported for this start
-  std::optional<Nanos> unsaved_since;  // the first of the failures in a row
+  SaveFailures save_failures;
   unsigned moves = 0;
   unsigned runs = 0;  // starts that have become RUNNING
   unsigned inherited_runs =

@@ -6,27 +6,6 @@
 
 namespace ssi::tasks {
 
-namespace {
-
-std::string WhyNotResumed(const DirectTask& task) {
-  const TaskEvent::Obstacle obstacle = task.unfit.obstacle();
-  const std::string as_is = fmt::format("To try the files as they are, {}. ",
-                                        AdviceFor(Remedy::kResumeAsIs));
-  const std::string resume = fmt::format(
-      "When {}, {}. ",
-      obstacle == TaskEvent::NODE ? "there is a node like the one that saved it"
-                                  : "you have put that right",
-      AdviceFor(Remedy::kResume));
-  return fmt::format(
-      "it cannot resume ({}: {}). Its checkpoints are kept. {}{}To begin "
-      "again, {}",
-      task.node, task.unfit.reason(),
-      obstacle == TaskEvent::DAMAGE ? "" : resume,
-      obstacle == TaskEvent::NODE ? "" : as_is, AdviceFor(Remedy::kStartOver));
-}
-
-}  // namespace
-
 bool Triage::HasTime(const DirectTask& task, const std::string& node) const {
   const PoolOutlook& pools = workers_.pools();
   return task.target == node || !pools.ExpectsWorkerSoon() ||
@@ -46,10 +25,6 @@ bool Triage::PrefersOtherNode(const DirectTask& task,
          });
 }
 
-bool Triage::MustNotRunAgain(const DirectTask& task) const {
-  return options_.runs_once && task.runs > 0 && !task.has_checkpoint;
-}
-
 // Suspects run apart, so that the next death of a host shows the culprit.
 bool Triage::MayStartOn(const DirectTask& task, const std::string& node) const {
   const auto is_suspect_there = [&node](const auto& entry) {
@@ -58,7 +33,6 @@ bool Triage::MayStartOn(const DirectTask& task, const std::string& node) const {
            other.progress.IsSuspect();
   };
   return HasTime(task, node) && !PrefersOtherNode(task, node) &&
-         !MustNotRunAgain(task) &&
          !(task.progress.IsSuspect() &&
            std::ranges::any_of(tasks_.all(), is_suspect_there));
 }
@@ -127,12 +101,6 @@ bool Triage::CannotResume(const DirectTask& task) const {
 }
 
 std::string Triage::Review(DirectTask& task) {
-  if (MustNotRunAgain(task)) {
-    return fmt::format(
-        "it was interrupted on {} without a checkpoint, and has --no-requeue, "
-        "as given or as the site's default",
-        task.node);
-  }
   // Slurm's answer can take a minute, in which the task may have run elsewhere.
   for (const std::string& node : task.cut_short_on) {
     if (workers_.pools().HasRunOutOfMemory(node)) {
@@ -150,7 +118,7 @@ std::string Triage::Review(DirectTask& task) {
     task.must_start_over = true;
     task.unfit = {};
   } else if (CannotResume(task)) {
-    std::string reason = WhyNotResumed(task);
+    std::string reason = task.unfit.WhyNotResumed(task.node);
     if (task.unfit.obstacle() == TaskEvent::NODE) {
       OnHopeless(task, reason);
     }

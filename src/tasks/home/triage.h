@@ -43,7 +43,6 @@ class Triage {
                              const std::string& node) const;
   [[nodiscard]] bool PrefersOtherNode(const DirectTask& task,
                                       const std::string& node) const;
-  [[nodiscard]] bool MustNotRunAgain(const DirectTask& task) const;
   [[nodiscard]] bool CannotResume(const DirectTask& task) const;
   std::string ReviewUnfit(DirectTask& task) const;
   void OnHopeless(const DirectTask& task, const std::string& reason);

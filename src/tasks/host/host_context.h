@@ -10,12 +10,12 @@
 #include "base/loop.h"
 #include "base/unique_fd.h"
 #include "tasks/host/guard.h"
-#include "tasks/host/oom_watch.h"
 #include "tasks/host/run_clock.h"
 #include "tasks/host/save_forecast.h"
-#include "tasks/host/save_history.h"
 #include "tasks/job/job_builder.h"
 #include "tasks/run_directory.h"
+#include "tasks/runs/oom_watch.h"
+#include "tasks/runs/save_history.h"
 #include "tasks/tasks.pb.h"
 
 namespace ssi::tasks {

@@ -6,11 +6,7 @@
 
 #include "base/cpus.h"
 #include "base/wording.h"
-#include "checkpoint/space/containers.h"
-#include "process/procfs/private_memory.h"
 #include "process/procfs/processes.h"
-#include "process/procfs/stat_fields.h"
-#include "process/procfs/threads.h"
 #include "tasks/host/spawn_task.h"
 #include "tasks/ports/port_option.h"
 #include "tasks/ports/task_listener.h"
@@ -28,6 +24,12 @@ HostedTask::HostedTask(HostContext& context, StartTask start,
       linger_(context.loop) {
   if (start_.started_at() == 0) {
     start_.set_started_at(SystemClock().Real().count());
+  }
+  if (const RequeueSettings& settings = context.setup.requeue();
+      context.setup.has_requeue()) {
+    self_saving_.emplace(
+        context.loop, RequeueOption{settings.signal(), Nanos(settings.notice()),
+                                    settings.to_shell()});
   }
 }
 
@@ -110,12 +112,10 @@ TaskRelay::Spec HostedTask::SpecFor(const wire::Slot& slot) const {
       spec.checkpoints.restart = ChangedFiles::kRollBackSome;
     }
     spec.start_over = static_cast<TaskRelay::StartOver>(start_.start_over());
-    spec.takes_checkpoint_zero =
-        setup.job().is_submitted() || !setup.command().empty() ||
-        start_.id().start() > 0 || !context_.lines.AreShort();
-    spec.logs.assign(start_.logs().begin(), start_.logs().end());
-    spec.programs = setup.job().programs().empty() ? context_.run.Programs()
-                                                   : setup.job().programs();
+    spec.takes_checkpoint_zero = !setup.command().empty() ||
+                                 start_.id().start() > 0 ||
+                                 !context_.lines.AreShort();
+    spec.programs = context_.run.Programs();
     spec.real_directories = context_.real_directories;
     spec.is_shielded = context_.in_allocation;
     spec.hold = &context_.lease.holds_tasks();
@@ -152,12 +152,13 @@ Status HostedTask::Launch(const wire::Slot& slot) {
   spec.streams = {input_ ? input_->task_end() : context_.null.get(), out.get(),
                   error.valid() ? error.get() : out.get()};
   if (context_.can_save) {
-    SSI_ASSIGN(relay_, TaskRelay::Start(context_.loop, spec, RelayHooks()));
-    child_ = relay_->child();
+    SSI_ASSIGN(saved_, SavedRun::Start(context_.loop, spec, RelayHooks(),
+                                       saves_, [this] { return Age(); }));
+    child_ = relay().child();
   } else {
     SSI_ASSIGN(child_, SpawnTask(spec));
-    OnRunning(context_.setup.has_requeue() ? BeginRun()
-                                           : TaskRelay::StreamOffsets());
+    saves_.OnRunning(Age(), /*is_restored=*/false);
+    OnRunning(self_saving_ ? BeginRun() : TaskRelay::StreamOffsets());
   }
   environment_ = std::move(spec.environment);
   return {};
@@ -175,15 +176,13 @@ TaskRelay::Hooks HostedTask::RelayHooks() {
     return SettleStreams();
   };
   hooks.on_thawed = [this] {
-    frozen_memory_.reset();
     if (input_) {
       input_->Resume(input_->Suspend());
     }
   };
   hooks.on_checkpoint = [this](unsigned /*number*/) {
-    saves_.OnSaved(Age());
-    changes_.OnSaved(saves_.saved_until(), relay_->cost().pages);
-    context_.save_rates.Learn(relay_->cost());
+    changes_.OnSaved(saves_.saved_until(), relay().cost().pages);
+    context_.save_rates.Learn(relay().cost());
     TaskEvent event = Event(TaskEvent::CHECKPOINTED);
     saves_.Describe(Age(), event);
     context_.record(event);
@@ -207,22 +206,21 @@ TaskRelay::Hooks HostedTask::RelayHooks() {
 }
 
 void HostedTask::OnRunning(const TaskRelay::StreamOffsets& offsets) {
-  const bool is_from_zero = relay_ && relay_->HasCheckpointZero();
+  const bool is_from_zero = saved_ && relay().HasCheckpointZero();
   if (context_.ContinuesOutput()) {
     TaskEvent event = Event(TaskEvent::RUNNING);
     event.add_output()->set_end(offsets[STDOUT_FILENO]);
     event.add_output()->set_end(offsets[STDERR_FILENO]);
-    event.set_has_started_over(relay_ && relay_->HasStartedOver());
+    event.set_has_started_over(saved_ && relay().HasStartedOver());
     event.set_is_from_zero(is_from_zero);
     context_.record(event);
   }
   state_ = State::kRunning;
-  saves_.OnRunning(Age(), relay_ && relay_->IsShielded() && !is_from_zero);
-  if (relay_ && !is_from_zero) {
+  if (saved_ && !is_from_zero) {
     unsaved_limit_.Start(LineLengths::kLongestUnsaved, [this] {
       if (IsRunning() && !IsBeingStopped() && Saved() == SavedTask::kNothing) {
         context_.lines.Add(Age());
-        CheckpointEarly();
+        saved_->CheckpointInTurn();
       }
     });
   }
@@ -272,13 +270,6 @@ void HostedTask::OnCommand(const TaskCommand& command) {
     case TaskCommand::kSaveAndStop:
       SaveAndStop(command.save_and_stop(), [] {});
       break;
-    case TaskCommand::kInterrupt:
-      Interrupt(command.interrupt());
-      break;
-    case TaskCommand::kTerminate:
-      SetVerdict(TaskEvent::TIMED_OUT, "");
-      Signal(SIGTERM);
-      break;
     case TaskCommand::kFollow:
       start_.set_number(command.follow().number());
       *start_.mutable_received() = command.follow().received();
@@ -310,18 +301,15 @@ void HostedTask::OnCommand(const TaskCommand& command) {
 
 Result<TaskRelay::StreamOffsets> HostedTask::SettleStreams() {
   InterruptIfSignalled();
-  if (signalled_ || (context_.WasSignalled() && relay_->HasPendingSigterm())) {
+  if (signalled_ || (context_.WasSignalled() && relay().HasPendingSigterm())) {
     return Fail(ErrorCode::kGone, "it has been asked to terminate");
   }
   context_.lease.AwaitValid();
-  saves_.OnFrozen(Age());
   TaskRelay::StreamOffsets offsets{input_ ? input_->Suspend() : 0};
   SSI_ASSIGN(offsets[STDOUT_FILENO], outputs_[0].Settle());
   SSI_ASSIGN(offsets[STDERR_FILENO], outputs_[1].Settle());
   SSI_TRY(context_.sync_log());
-  const TaskUsage usage = Usage();
-  frozen_memory_ = usage.memory();
-  saved_cpu_seconds_ = usage.cpu_seconds();
+  saved_cpu_seconds_ = Usage().cpu_seconds();
   NoteCpuUse(saved_cpu_seconds_);
   return offsets;
 }
@@ -338,12 +326,12 @@ void HostedTask::Checkpoint() {
     context_.Notify(number ? TaskNotice::CHECKPOINT : TaskNotice::NOT_SAVED,
                     start_.id().task(), number ? "" : number.error().message,
                     number.value_or(0),
-                    number ? relay_->cost().pause : Nanos(0));
+                    number ? relay().cost().pause : Nanos(0));
   };
   if (!context_.can_save) {
     answer(std::unexpected(context_.can_save.error()));
   } else if (state_ < State::kExited) {
-    relay_->Checkpoint(answer);
+    relay().Checkpoint(answer);
   }
 }
 
@@ -362,61 +350,28 @@ void HostedTask::Tick() {
       return;
     }
   }
-  if (relay_ && IsEarlyCheckpointDue()) {
-    CheckpointEarly();
+  if (saved_) {
+    saved_->CheckpointIfDue(context_.short_task_time);
   }
-}
-
-bool HostedTask::IsEarlyCheckpointDue() const {
-  const Nanos every(
-      SettingsOf(CheckpointOptionsOf(context_.setup.saving()), std::nullopt)
-          .every());
-  const auto is_due = [&](std::uint64_t bytes) {
-    return Age() >=
-           saves_.NextCheckpoint(every, bytes, context_.short_task_time)
-               .value_or(Nanos::max());
-  };
-  return is_due(0) && is_due(BytesToSave());  // the first test is cheaper
-}
-
-void HostedTask::CheckpointEarly() {
-  if (std::exchange(awaits_early_checkpoint_, true)) {
-    return;
-  }
-  const auto on_done = [this](const Result<unsigned>& number) {
-    awaits_early_checkpoint_ = false;
-    if (number || number.error().message == checkpoint::kContainerStarts) {
-      return;
-    }
-    context_.Notify(TaskNotice::CHECKPOINT_FAILED, start_.id().task(),
-                    number.error().message);
-    if (saves_.OnFailed(Age(), number.error().message)) {
-      context_.WarnOfObstacle(
-          start_.id().task(),
-          fmt::format("the {} cannot be saved at present: {}", JobWord(),
-                      number.error().message));
-    }
-  };
-  relay_->Checkpoint(on_done, TaskRelay::When::kInTurn);
 }
 
 void HostedTask::SaveAndStop(const std::string& reason,
                              const std::function<void()>& failed) {
   const auto report = [this, failed](const Error& error) {
-    saves_.OnFailed(Age(), error.message);
     context_.Notify(TaskNotice::NOT_SAVED, start_.id().task(), error.message);
     failed();
   };
   if (context_.setup.has_requeue()) {
     GiveNotice(reason);
   } else if (!context_.can_save) {
+    saves_.OnFailed(Age(), context_.can_save.error().message);
     report(context_.can_save.error());
   } else if (verdict_ != TaskEvent::EXITED) {
     failed();
   } else if (state_ < State::kExited) {
     reason_ = reason;
     ++stops_asked_;
-    relay_->SaveAndStop([this, report](const Error& error) {
+    saved_->SaveAndStop([this, report](const Error& error) {
       --stops_asked_;
       report(error);
     });
@@ -424,7 +379,7 @@ void HostedTask::SaveAndStop(const std::string& reason,
 }
 
 std::uint64_t HostedTask::BytesToSave() const {
-  return Usage().memory() + (relay_ ? relay_->PrivateFileSize() : 0);
+  return saved_ ? saved_->BytesToSave() : Usage().memory();
 }
 
 Nanos HostedTask::TimeToSave(std::uint64_t bytes) const {
@@ -444,7 +399,7 @@ std::vector<pid_t> HostedTask::Tree() const {
   if (child() == 0) {
     return {};
   }
-  return relay_ ? relay_->Processes() : WithDescendants({child_});
+  return saved_ ? relay().Processes() : WithDescendants({child_});
 }
 
 TaskUsage HostedTask::Usage() const {
@@ -456,16 +411,9 @@ TaskUsage HostedTask::Usage() const {
   }
   const auto processes = Tree();
   usage.set_pid(processes.empty() ? child_ : processes.front());
-  for (const pid_t pid : processes) {
-    if (const auto stat = StatFields::Read(HostPid{pid})) {
-      // Fields 16 and 17 are for the children that it has reaped.
-      const Nanos time = stat->user_time() + stat->system_time() +
-                         stat->Time(16) + stat->Time(17);
-      usage.set_cpu_seconds(usage.cpu_seconds() + InSeconds(time));
-      usage.set_memory(usage.memory() + PrivateMemoryOf(HostPid{pid}));
-    }
-  }
-  usage.set_memory(frozen_memory_.value_or(usage.memory()));
+  const ProcessUsage used = saved_ ? saved_->Usage() : UsageOf(processes);
+  usage.set_cpu_seconds(used.cpu_seconds);
+  usage.set_memory(used.memory);
   peak_memory_ = std::max(peak_memory_, usage.memory());
   return usage;
 }

@@ -15,10 +15,11 @@
 #include "tasks/host/host_context.h"
 #include "tasks/host/input_pipe.h"
 #include "tasks/host/output_pipe.h"
-#include "tasks/host/reap_children.h"
-#include "tasks/host/save_history.h"
 #include "tasks/inspect.pb.h"
 #include "tasks/relay/task_relay.h"
+#include "tasks/runs/reap_children.h"
+#include "tasks/runs/saved_run.h"
+#include "tasks/runs/self_saving_run.h"
 
 namespace ssi::tasks {
 
@@ -87,7 +88,7 @@ class HostedTask {
   }
   // Where its listener for $SSI_PORT is, which a restore may have moved.
   [[nodiscard]] std::uint16_t port() const {
-    return relay_ ? relay_->port() : port_;
+    return saved_ ? relay().port() : port_;
   }
   [[nodiscard]] const Environment& environment() const { return environment_; }
   [[nodiscard]] const StartTask& start() const { return start_; }
@@ -98,6 +99,7 @@ class HostedTask {
   }
 
  private:
+  [[nodiscard]] TaskRelay& relay() const { return saved_->relay(); }
   Status Launch(const wire::Slot& slot);
   [[nodiscard]] TaskRelay::Spec SpecFor(const wire::Slot& slot) const;
   TaskRelay::Hooks RelayHooks();
@@ -105,8 +107,6 @@ class HostedTask {
   void FollowOutput();
   Result<TaskRelay::StreamOffsets> SettleStreams();
   void Checkpoint();
-  [[nodiscard]] bool IsEarlyCheckpointDue() const;
-  void CheckpointEarly();
   void NoteCpuUse(double cpu_seconds);
 
   // ---- hosted_task_requeue.cc ----
@@ -114,7 +114,6 @@ class HostedTask {
   void StoreOutputPeriodically();
   Status StoreOutput();
   void SignalPrograms();
-  void AwaitPrograms(std::vector<pid_t> programs);
   void DescribeRun(TaskEvent& end) const;
 
   // ---- hosted_task_end.cc ----
@@ -132,7 +131,6 @@ class HostedTask {
   void OnExited(int wait_status);
   void AwaitOtherProcesses(Nanos waited);
   void AwaitNodeSignal();
-  void LeaveFiles();
   void Finish();
   void AddOutput(TaskEvent& end);
   [[nodiscard]] TaskEvent Event(TaskEvent::Kind kind) const;
@@ -147,21 +145,20 @@ class HostedTask {
   Nanos began_ = context_.clock.Now();
   SaveHistory saves_;
   ChangeForecast changes_;
-  bool awaits_early_checkpoint_ = false;
   double saved_cpu_seconds_ = 0;
   double reaped_cpu_seconds_ = 0;
   double restore_cpu_seconds_ = 0;
   bool was_idle_ = false;  // when it was last saved or interrupted
   mutable std::uint64_t peak_memory_ = 0;  // as seen by Usage()
-  // Set while it is frozen, when the forks for its snapshots would count too.
-  std::optional<std::uint64_t> frozen_memory_;
   pid_t child_ = 0;
   Environment environment_;
   std::uint16_t port_ = 0;
   unsigned stops_asked_ = 0;  // of the relay, and not failed
   std::array<OutputPipe, 2> outputs_;
   std::optional<InputPipe> input_;
-  std::unique_ptr<TaskRelay> relay_;
+  // A plain task has neither.
+  std::unique_ptr<SavedRun> saved_;
+  std::optional<SelfSavingRun> self_saving_;
   TaskEvent::Kind verdict_ = TaskEvent::EXITED;
   std::string reason_;
   TaskEvent::Obstacle obstacle_ = TaskEvent::NODE;
@@ -173,10 +170,7 @@ class HostedTask {
   Timer unsaved_limit_{context_.loop};  // for a line without checkpoint zero
 
   // Under --requeue.
-  Nanos run_began_at_{};  // CLOCK_REALTIME
-  // The bytes that it has written to any file, and its earlier output.
-  std::optional<std::uint64_t> written_;
-  Timer notice_{context_.loop};  // runs while its programs save
+  std::uint64_t earlier_output_ = 0;  // bytes
   Timer store_{context_.loop};
 };
 

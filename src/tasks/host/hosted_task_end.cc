@@ -7,6 +7,7 @@
 #include "tasks/batch/line_processes.h"
 #include "tasks/host/hosted_task.h"
 #include "tasks/messages.h"
+#include "tasks/runs/resume_tries.h"
 
 namespace ssi::tasks {
 
@@ -17,29 +18,12 @@ using namespace std::chrono_literals;
 constexpr Nanos kTimeToTerminate = 5s;
 // For processes that outlive the command and hold its output, as with >(gzip).
 constexpr Nanos kMaxLinger = 2s;
-// Under --requeue it means "run me again", as is usual with HTCondor.
-constexpr int kRequeueStatus = 85;
-
-bool WasTerminated(int wait_status) {
-  return DiedOf(wait_status, SIGTERM) || DiedOf(wait_status, SIGKILL);
-}
-
-TaskEvent::Obstacle ObstacleOf(RestartVerdict verdict) {
-  switch (verdict) {
-    case RestartVerdict::kNeedsUser:
-      return TaskEvent::SURROUNDINGS;
-    case RestartVerdict::kDamaged:
-      return TaskEvent::DAMAGE;
-    default:
-      return TaskEvent::NODE;
-  }
-}
 
 }  // namespace
 
 std::vector<pid_t> HostedTask::Processes() const {
-  if (relay_) {
-    return state_ < State::kExited ? relay_->Processes() : std::vector<pid_t>();
+  if (saved_) {
+    return state_ < State::kExited ? relay().Processes() : std::vector<pid_t>();
   }
   return child_ == 0 ? std::vector<pid_t>()
                      : batch::ProcessesOfLine(child_, Marker());
@@ -50,18 +34,14 @@ std::vector<pid_t> HostedTask::Processes() const {
 void HostedTask::PassOn(int signal) {
   constexpr std::array kForAll = {SIGHUP,  SIGINT,  SIGQUIT, SIGKILL,
                                   SIGTERM, SIGCONT, SIGSTOP, SIGTSTP};
-  if (!context_.setup.job().is_submitted() &&
-      (context_.setup.command().empty() ||
-       std::ranges::contains(kForAll, signal))) {
+  if (context_.setup.command().empty() ||
+      std::ranges::contains(kForAll, signal)) {
     // The kernel discards SIGTSTP for an orphaned process group.
     Signal(signal == SIGTSTP ? SIGSTOP : signal);
   } else if (state_ == State::kRunning) {
-    const auto processes = relay_ ? relay_->Processes() : std::vector{child_};
+    const auto processes = saved_ ? relay().Processes() : std::vector{child_};
     if (!processes.empty()) {
-      // The task's shield would take a plain SIGTERM for the batch system's.
-      context_.setup.job().is_submitted()
-          ? ::sigqueue(processes.front(), signal, {})
-          : ::kill(processes.front(), signal);
+      ::kill(processes.front(), signal);
     }
   }
 }
@@ -70,23 +50,20 @@ void HostedTask::Signal(int signal) {
   const bool ends =
       verdict_ != TaskEvent::EXITED && signal != SIGSTOP && signal != SIGCONT;
   signalled_ = signalled_ || ends;
-  if (relay_ && state_ < State::kExited && ends &&
+  if (saved_ && state_ < State::kExited && ends &&
       (signal == SIGKILL || state_ == State::kStarting)) {
-    relay_->Kill();
+    relay().Kill();
     return;
   }
   std::vector<pid_t> targets = Processes();
   // A signal to the group also reaches a child that is just being forked.
-  if (!relay_ && std::erase_if(targets, [this](pid_t pid) {
+  if (!saved_ && std::erase_if(targets, [this](pid_t pid) {
                    return ::getpgid(pid) == child_;
                  }) > 0) {
     targets.insert(targets.begin(), -child_);
   }
   const auto send = [this](pid_t pid, int number) {
-    // The task's shield would take these for the batch system's.
-    relay_ && (number == SIGTERM || number == SIGCONT)
-        ? ::sigqueue(pid, number, {})
-        : ::kill(pid, number);
+    saved_ ? SavedRun::Signal(pid, number) : (void)::kill(pid, number);
   };
   for (const pid_t pid : targets) {
     send(pid, signal);
@@ -104,7 +81,7 @@ void HostedTask::AwaitTimeout() {
       Nanos(context_.setup.timeout() - start_.run_time()) - Age();
   if (left > 0s) {
     limit_.Start(std::max<Nanos>(left, 10ms), [this] { AwaitTimeout(); });
-  } else if (state_ < State::kExited && !context_.setup.job().is_submitted()) {
+  } else if (state_ < State::kExited) {
     SetVerdict(TaskEvent::TIMED_OUT, "");
     if (context_.setup.has_requeue()) {
       SignalPrograms();
@@ -135,8 +112,8 @@ void HostedTask::Cancel(int signal) {
   SetVerdict(TaskEvent::CANCELLED, "");
   if (saves && context_.setup.has_requeue()) {
     SignalPrograms();
-  } else if (saves && relay_) {
-    relay_->Checkpoint(
+  } else if (saves && saved_) {
+    relay().Checkpoint(
         [this, signal](const auto& /*number*/) { Signal(signal); });
   } else {
     Signal(signal);
@@ -154,8 +131,8 @@ void HostedTask::Interrupt(const std::string& reason) {
 void HostedTask::InterruptIfSignalled() {
   if (context_.WasSignalled() && context_.setup.has_requeue()) {
     GiveNotice(kNodeShutsDown);
-  } else if (context_.WasSignalled() && (!relay_ || !relay_->IsShielded() ||
-                                         WasTerminated(wait_status_))) {
+  } else if (context_.WasSignalled() &&
+             (!saved_ || saved_->IsExposedToSigterm(wait_status_))) {
     Interrupt(kNodeShutsDown);
   }
 }
@@ -164,8 +141,8 @@ void HostedTask::OnChildExited(const ReapedChild& child) {
   const int wait_status = child.wait_status;
   peak_memory_ = std::max(peak_memory_, child.peak_memory);
   reaped_cpu_seconds_ = child.cpu_seconds;
-  if (relay_) {
-    relay_->OnChildExited(wait_status);
+  if (saved_) {
+    relay().OnChildExited(wait_status);
   } else {
     OnExited(wait_status);
   }
@@ -191,8 +168,9 @@ void HostedTask::OnExited(int wait_status) {
     context_.lines.Add(Age() - saves_.running_at());
   }
   if (context_.setup.has_requeue() && verdict_ == TaskEvent::EXITED &&
-      wait_status == W_EXITCODE(kRequeueStatus, 0)) {
-    SetVerdict(TaskEvent::SAVED, fmt::format("status {}", kRequeueStatus));
+      SelfSavingRun::AsksToRunAgain(wait_status)) {
+    SetVerdict(TaskEvent::SAVED,
+               fmt::format("status {}", SelfSavingRun::kRequeueStatus));
     KillAfter(kMaxLinger);
   }
   if (verdict_ == TaskEvent::EXITED && DiedOf(wait_status, SIGKILL) &&
@@ -212,11 +190,11 @@ void HostedTask::OnExited(int wait_status) {
 void HostedTask::AwaitOtherProcesses(Nanos waited) {
   const bool waits =
       verdict_ == TaskEvent::EXITED
-          ? !relay_ && waited < kMaxLinger &&
+          ? !saved_ && waited < kMaxLinger &&
                 std::ranges::any_of(outputs_, &OutputPipe::HasWriters)
-          : !Processes().empty() || (written_ && ::kill(-child_, 0) == 0);
+          : !Processes().empty() || (self_saving_ && ::kill(-child_, 0) == 0);
   if (!waits) {
-    if (!relay_ && !context_.setup.command().empty() &&
+    if (!saved_ && !context_.setup.command().empty() &&
         std::ranges::any_of(outputs_, &OutputPipe::HasWriters)) {
       context_.Notify(TaskNotice::WARNING, start_.id().task(),
                       "it has left background processes, whose further output "
@@ -227,7 +205,7 @@ void HostedTask::AwaitOtherProcesses(Nanos waited) {
   }
   // A shell's background jobs ignore SIGINT.
   if (verdict_ != TaskEvent::EXITED && waited > 6 * kTimeToTerminate &&
-      !notice_.running()) {
+      !(self_saving_ && self_saving_->IsSaving())) {
     Signal(SIGKILL);
   }
   const Nanos pause = std::clamp<Nanos>(waited / 2, 1ms, 200ms);
@@ -267,7 +245,7 @@ void HostedTask::AddOutput(TaskEvent& end) {
     }
     *end.add_output() = std::move(output).value_or(SpooledOutput());
     if (const auto cause =
-            relay_ && !relay_->HasCheckpointZero()
+            saved_ && !relay().HasCheckpointZero()
                 ? ExplainUnmappedIds(end.output().rbegin()->tail())
                 : "";
         !cause.empty()) {
@@ -276,24 +254,14 @@ void HostedTask::AddOutput(TaskEvent& end) {
   }
 }
 
-void HostedTask::LeaveFiles() {
-  const auto notices = relay_->LeaveFiles();
-  if (!notices) {
-    verdict_ = TaskEvent::FAILED;
-    reason_ = notices.error().message;
-    return;
-  }
-  for (const std::string& notice : *notices) {
-    context_.Notify(TaskNotice::WARNING, start_.id().task(), ValidUtf8(notice));
-  }
-}
-
 void HostedTask::Finish() {
   state_ = State::kOver;
   InterruptIfSignalled();
   limit_.Stop();
   unsaved_limit_.Stop();
-  notice_.Stop();
+  if (self_saving_) {
+    self_saving_->StopWaiting();
+  }
   store_.Stop();
   context_.jobs->CleanUp(start_);
   context_.lease.AwaitValid();
@@ -303,9 +271,6 @@ void HostedTask::Finish() {
       verdict_ = TaskEvent::FAILED;
       reason_ = "its output cannot be stored: " + stored.error().message;
     }
-  }
-  if (relay_ && EndsAttempt(verdict_)) {
-    LeaveFiles();
   }
   TaskEvent end = Event(verdict_);
   end.set_text(reason_);
@@ -334,7 +299,7 @@ void HostedTask::Finish() {
 std::array<UniqueFd, 2> HostedTask::ReleasePipes() {
   std::array<UniqueFd, 2> pipes;
   for (std::size_t i = 0; i < pipes.size(); ++i) {
-    const bool is_held = !relay_ && outputs_.at(i).HasWriters();
+    const bool is_held = !saved_ && outputs_.at(i).HasWriters();
     UniqueFd pipe = outputs_.at(i).Release();
     if (is_held) {
       pipes.at(i) = std::move(pipe);

@@ -1,11 +1,7 @@
 // HostedTask: a run of a task that saves itself (ssirun --requeue).
 #include <csignal>
 
-#include "base/wording.h"
-#include "fs/shared/file_stat.h"
-#include "process/procfs/threads.h"
 #include "tasks/host/hosted_task.h"
-#include "tasks/host/notice.h"
 
 namespace ssi::tasks {
 
@@ -16,8 +12,7 @@ TaskRelay::StreamOffsets HostedTask::BeginRun() {
     offsets.at(i + 1) =
         CurrentSizeOf(context_.run.Spool(start_.id().task(), i));
   }
-  written_ = offsets[STDOUT_FILENO] + offsets[STDERR_FILENO];
-  run_began_at_ = SystemClock().Real() - Age();
+  earlier_output_ = offsets[STDOUT_FILENO] + offsets[STDERR_FILENO];
   StoreOutputPeriodically();
   return offsets;
 }
@@ -50,40 +45,15 @@ void HostedTask::GiveNotice(const std::string& reason) {
 }
 
 void HostedTask::SignalPrograms() {
-  const RequeueSettings& settings = context_.setup.requeue();
-  const NoticePlan plan =
-      settings.to_shell() && state_ == State::kRunning
-          ? NoticePlan{{}, {child_}}
-          : PlanNotice(ReadNoticeCandidates(Processes(), settings.signal()));
-  for (const pid_t pid : plan.stopped) {
-    ::kill(pid, SIGSTOP);
+  const auto notice = self_saving_->GiveNotice(
+      {Processes(), state_ == State::kRunning ? child_ : 0,
+       context_.WasSignalled()},
+      [this] { Signal(SIGKILL); });
+  if (!notice.is_caught && !context_.WasSignalled()) {
+    context_.Notify(TaskNotice::WARNING, start_.id().task(),
+                    SelfSavingRun::WarningIfUncaught());
   }
-  // Many programs take a second signal as the order to quit unsaved.
-  if (settings.signal() != SIGTERM || !context_.WasSignalled()) {
-    for (const pid_t pid : plan.signalled) {
-      ::kill(pid, settings.signal());
-    }
-  }
-  if (plan.signalled.empty() && !context_.WasSignalled()) {
-    context_.Notify(
-        TaskNotice::WARNING, start_.id().task(),
-        fmt::format("none of its processes catches the signal of {}, so it is "
-                    "killed with its files as they are",
-                    AdviceFor(Remedy::kRequeue)));
-  }
-  KillAfter(Nanos(settings.notice()));
-  AwaitPrograms(plan.signalled);
-}
-
-// The last pause lets a filter such as tee pass on their output.
-void HostedTask::AwaitPrograms(std::vector<pid_t> programs) {
-  std::erase_if(programs, [](pid_t pid) {
-    return HasExited(LivingThread(HostPid{pid}));
-  });
-  notice_.Start(std::chrono::milliseconds(200),
-                [this, programs = std::move(programs)] {
-                  programs.empty() ? Signal(SIGKILL) : AwaitPrograms(programs);
-                });
+  KillAfter(self_saving_->option().notice);
 }
 
 void HostedTask::Requeue() {
@@ -94,20 +64,15 @@ void HostedTask::Requeue() {
 }
 
 void HostedTask::CountWrites(const ReapedChild& process) {
-  written_ = written_ && process.written
-                 ? std::optional(*written_ + *process.written)
-                 : std::nullopt;
+  if (self_saving_) {
+    self_saving_->CountWrites(process);
+  }
 }
 
-// Empty files may be its state too. Their directory's time is only as exact as
-// the kernel's tick.
 void HostedTask::DescribeRun(TaskEvent& end) const {
-  constexpr Nanos kTick = std::chrono::milliseconds(10);
-  const auto directory = StatFile(".");
   end.set_is_requeued(true);
-  end.set_changed_no_file(
-      written_ == outputs_[0].size() + outputs_[1].size() && directory &&
-      Nanos(directory->modified_at) < run_began_at_ - kTick);
+  end.set_changed_no_file(!self_saving_->HasChangedFiles(
+      outputs_[0].size() + outputs_[1].size() - earlier_output_));
   end.set_saved_time(end.changed_no_file() ? 0 : Age().count());
 }
 

@@ -18,7 +18,6 @@
 #include "base/version.h"
 #include "fs/shared/answer_question.h"
 #include "migration/limits.h"
-#include "tasks/host/debug_sessions.h"
 #include "tasks/host/eviction.h"
 #include "tasks/host/held_slots.h"
 #include "tasks/host/home_link.h"
@@ -26,13 +25,14 @@
 #include "tasks/host/kill_switch.h"
 #include "tasks/host/late_output.h"
 #include "tasks/host/port_server.h"
-#include "tasks/host/reap_children.h"
 #include "tasks/host/spawn_task.h"
 #include "tasks/host/task_list.h"
 #include "tasks/job/variables.h"
 #include "tasks/lease.h"
 #include "tasks/messages.h"
 #include "tasks/named_paths.h"
+#include "tasks/runs/debug_sessions.h"
+#include "tasks/runs/reap_children.h"
 
 namespace ssi::tasks {
 
@@ -129,7 +129,7 @@ TaskHost::TaskHost(Loop& loop, UniqueFd daemon, HostLease& lease)
       log_(loop),
       eviction_(context_, tasks_),
       late_output_(loop, home_),
-      debuggers_(context_),
+      debuggers_(loop),
       connection_limit_(loop),
       list_timer_(loop),
       thaw_timer_(loop),
@@ -186,8 +186,7 @@ void TaskHost::OnDaemonMessage(std::span<const std::byte> data,
     home_.SetKey(message.session().key());
   } else if (message.has_connection() && fds.size() == 1) {
     home_.Accept(message.connection(), std::move(fds[0]),
-                 node_.has_runner() ? kRunnerIdleTimeout
-                                    : migration::IdleTimeoutFor(LeaseTime()));
+                 migration::IdleTimeoutFor(LeaseTime()));
   } else if (message.has_grant()) {
     slots_.OnGrant(message.grant());
     MakeRoomForTasks(slots_.held());
@@ -322,8 +321,10 @@ void TaskHost::Inspect(Inspection inspection) {
   } else if (query.has_output()) {
     inspection.set_message(
         task->second->ReadOutput(query.output()).SerializeAsString());
-  } else if (const auto answer =
-                 debuggers_.Serve(query.debug(), *task->second)) {
+  } else if (const auto answer = debuggers_.Serve(
+                 query.debug(), task->second->Tree(),
+                 query.debug().is_exec() ? task->second->environment()
+                                         : context_.environment)) {
     inspection.set_message(answer->SerializeAsString());
     ports_.NoteUse(inspection.task());
   } else {
@@ -474,8 +475,6 @@ void TaskHost::OnSignal(const signalfd_siginfo& info) {
         task != tasks_.end()) {
       task->second->Requeue();
     }
-  } else if (signal == SIGTERM && context_.setup.job().is_submitted()) {
-    context_.got_sigterm = true;
   } else {
     context_.got_sigterm = true;
     for (const auto& [id, task] : tasks_) {

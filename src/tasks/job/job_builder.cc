@@ -1,68 +1,19 @@
 #include "tasks/job/job_builder.h"
 
-#include <sys/stat.h>
 #include <unistd.h>
-
-#include <filesystem>
-#include <ranges>
 
 #include "base/files.h"
 #include "base/gpus.h"
 #include "base/paths.h"
-#include "checkpoint/files/task_files.h"
 #include "fs/shared/same_file.h"
 #include "proto/task_numbers.h"
 #include "tasks/job/command_directory.h"
+#include "tasks/job/private_paths.h"
 #include "tasks/job/script_request.h"
 #include "tasks/job/variables.h"
 #include "tasks/relay/private_directories.h"
 
 namespace ssi::tasks {
-
-namespace {
-
-constexpr std::array kJobIdVariables = {"SLURM_JOB_ID", "SLURM_JOBID",
-                                        "PBS_JOBID"};
-
-// The directory of a submitted job, with its script and its checkpoints, is
-// named by its id too. And with a small id, so is /usr/bin/python3.
-std::vector<std::string> OwnPathsOf(const TaskJob& job, bool has_run,
-                                    const TaskRelay::Spec& spec) {
-  auto paths =
-      LocalPathsWithId(ExpandWords(job.script.words, spec.environment), job.id);
-  std::erase_if(paths, [&spec, has_run](const std::string& own) {
-    struct stat info {};
-    const bool is_foreign =
-        ::lstat(own.c_str(), &info) == 0 &&
-        (info.st_uid != ::geteuid() || (!S_ISDIR(info.st_mode) && !has_run));
-    return is_foreign ||
-           std::ranges::any_of(spec.real_directories,
-                               [&own](const std::string& real) {
-                                 return checkpoint::LeadsInto(real, own);
-                               });
-  });
-  return paths;
-}
-
-// A submitted job has Slurm's own id, so the user, Slurm or an earlier run may
-// have made a directory with it.
-void KeepOnlyOfSite(const TaskRelay::Spec& spec, SiteScratch& scratch) {
-  std::erase_if(scratch.by_job_id, [&](const std::string& path) {
-    const auto is_inside = [&path](const std::string& own) {
-      return checkpoint::LeadsInto(own, path);
-    };
-    const std::string parent = DirectoryOf(path);
-    const bool is_like_scratch =
-        parent == "/tmp" || parent == "/dev/shm" ||
-        ::access(parent.c_str(), W_OK) != 0 ||
-        std::ranges::contains(scratch.by_variable | std::views::values, path);
-    return !is_like_scratch ||
-           std::ranges::any_of(spec.real_directories, is_inside) ||
-           std::ranges::any_of(spec.logs, is_inside);
-  });
-}
-
-}  // namespace
 
 JobBuilder::JobBuilder(const BatchSetup& setup, bool is_movable)
     : caller_(setup.environment().begin(), setup.environment().end()),
@@ -77,7 +28,6 @@ JobBuilder::JobBuilder(const BatchSetup& setup, bool is_movable)
     common_.restarts = 0;
   }
   common_.is_movable = is_movable;
-  is_submitted_ = settings.is_submitted();
   const std::string slurm_id = ValueIn(node_, "SLURM_JOB_ID");
   const std::string id =
       slurm_id.empty() ? ValueIn(node_, "PBS_JOBID") : slurm_id;
@@ -139,9 +89,6 @@ Result<std::vector<std::string>> JobBuilder::Build(
     spec.real_directories.push_back(ValueIn(caller_, "TMPDIR"));
   }
   job.script = ReadJobScript(start.script(), caller_);
-  if (is_submitted_) {
-    job.script.options = {};
-  }
   std::vector<std::string> warnings;
   if (gives_own_jobs()) {
     job.id = std::to_string(start.job_id());
@@ -149,18 +96,13 @@ Result<std::vector<std::string>> JobBuilder::Build(
     job.steps = StepsFile(start);
     job.start = SystemClock().Monotonic() / std::chrono::seconds(1);
     if (job.is_movable) {
-      SiteScratch scratch = WithSpelledOut(scratch_, job.script);
-      if (is_submitted_) {
-        KeepOnlyOfSite(spec, scratch);
-      }
-      MakeScratchPrivate(scratch, job, spec);
+      MakeScratchPrivate(WithSpelledOut(scratch_, worker_, caller_, job.script),
+                         worker_, job, spec);
     } else {
       SSI_ASSIGN(warnings.emplace_back(), ShareScratch(job));
     }
   }
   spec.environment = TaskEnvironment(caller_, node_, job);
-  OverrideVariables(spec.environment,
-                    {start.variables().begin(), start.variables().end()});
   SetVariable(spec.environment, "SSI_CONTROL", ControlSocketPath());
   if (gives_own_jobs() && job.restarts) {
     SetVariable(spec.environment, kRequeueVariable, std::to_string(::getpid()));
@@ -168,20 +110,7 @@ Result<std::vector<std::string>> JobBuilder::Build(
   if (gives_own_jobs() && job.is_movable) {
     spec.own_paths = OwnPathsOf(job, start.earlier_runs() > 0, spec);
   }
-  if (is_submitted_) {
-    spec.uses_node_directories = true;
-    spec.user = ValueIn(node_, "USER");
-    spec.named_paths = ExpandWords(job.script.words, spec.environment);
-  }
-  spec.serves_containers =
-      job.is_movable &&
-      std::ranges::any_of(kContainerCommands,
-                          std::bind_front(&JobScript::Mentions, &job.script));
-  if (spec.serves_containers) {
-    SSI_TRY(InterceptContainers(runtime_, job.script.may_reset_path,
-                                spec.environment));
-    spec.real_directories.push_back(ProgramDirectory());
-  }
+  SSI_TRY(job.is_movable ? ServeContainers(job.script, spec) : Status());
   if (job.is_movable && !spec.takes_checkpoint_zero) {
     spec.takes_checkpoint_zero =
         id_needs_.NeedsRealIds(job.script, spec.environment);
@@ -204,51 +133,13 @@ std::string JobBuilder::StepsFile(const StartTask& start) const {
                      start.job_id());
 }
 
-SiteScratch JobBuilder::WithSpelledOut(SiteScratch scratch,
-                                       const JobScript& script) const {
-  if (std::ranges::any_of(kJobIdVariables,
-                          std::bind_front(&JobScript::Mentions, &script))) {
-    Environment as_worker = worker_.site;
-    as_worker.push_back("SLURM_JOBID=" + worker_.id);
-    as_worker.insert(as_worker.end(), caller_.begin(), caller_.end());
-    std::erase_if(as_worker, [this](const std::string& variable) {
-      return scratch_.by_variable.contains(NameOfVariable(variable));
-    });
-    AddSpelledOutScratch(worker_, ExpandWords(script.words, as_worker),
-                         scratch);
-  }
-  return scratch;
-}
-
-void JobBuilder::MakeScratchPrivate(const SiteScratch& scratch, TaskJob& job,
-                                    TaskRelay::Spec& spec) const {
-  spec.storage = ChooseStorage(scratch);
-  for (const std::string& path : scratch.by_job_id) {
-    const std::string own = PrivateScratchPath(scratch, path, worker_, job.id);
-    std::error_code unused;
-    spec.scratch_mounts.push_back(
-        std::filesystem::weakly_canonical(own, unused));
-    spec.new_directories.push_back(own);
-  }
-  for (const auto& [name, path] : scratch.by_variable) {
-    job.scratch[name] = PrivateScratchPath(scratch, path, worker_, job.id);
-    spec.new_directories.push_back(job.scratch[name]);
-    if (IsInOrBelow(job.scratch[name], kMovedScratch)) {
-      spec.scratch_origins[job.scratch[name]] = path;
-    }
-  }
-}
-
 // Without a mount namespace, a path with the job's id exists only for the
 // worker's.
 Result<std::string> JobBuilder::ShareScratch(TaskJob& job) const {
   job.scratch = scratch_.by_variable;
   const std::set<std::string> by_id =
-      WithSpelledOut({scratch_.by_variable, {}}, job.script).by_job_id;
-  if (is_submitted_) {  // it has the allocation to itself
-    job.id = by_id.empty() && scratch_.by_job_id.empty() ? job.id : worker_.id;
-    return "";
-  }
+      WithSpelledOut({scratch_.by_variable, {}}, worker_, caller_, job.script)
+          .by_job_id;
   if (!by_id.empty()) {
     return Fail(ErrorCode::kInvalid,
                 "it would share {} and the job's id with all tasks on its "

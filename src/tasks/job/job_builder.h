@@ -35,10 +35,6 @@ class JobBuilder {
  private:
   Status Install();
   [[nodiscard]] std::string StepsFile(const StartTask& start) const;
-  [[nodiscard]] SiteScratch WithSpelledOut(SiteScratch scratch,
-                                           const JobScript& script) const;
-  void MakeScratchPrivate(const SiteScratch& scratch, TaskJob& job,
-                          TaskRelay::Spec& spec) const;
   // Returns a warning, or "". Fails with kInvalid if the task must not run.
   Result<std::string> ShareScratch(TaskJob& job) const;
 
@@ -46,7 +42,6 @@ class JobBuilder {
   Environment node_ = OwnEnvironment();
   std::string runtime_;
   TaskJob common_;
-  bool is_submitted_ = false;
   WorkerJob worker_;
   SiteScratch scratch_;
   IdNeeds id_needs_;

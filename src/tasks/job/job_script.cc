@@ -88,10 +88,9 @@ struct ScriptText {
   std::string text;
 };
 
-// Returns the line, and then the scripts in the order in which they are found.
-std::vector<ScriptText> FindScripts(const std::string& line,
+// Adds the scripts that those in `found` call, in the order of the calls.
+std::vector<ScriptText> FindScripts(std::vector<ScriptText> found,
                                     const Environment& environment) {
-  std::vector<ScriptText> found = {{"", line}};
   WordExpander expander(environment);
   std::filesystem::path directory;
   int lookups_left = 64;
@@ -120,19 +119,12 @@ std::vector<ScriptText> FindScripts(const std::string& line,
   return found;
 }
 
-}  // namespace
-
-bool JobScript::Mentions(std::string_view word) const {
-  return std::ranges::any_of(
-      words, [word](const std::string& one) { return one.contains(word); });
-}
-
-JobScript ReadJobScript(const std::string& line,
-                        const Environment& environment) {
+JobScript ScriptFrom(std::vector<ScriptText> texts,
+                     const Environment& environment) {
   constexpr std::array kPathResets = {"sh -l",   "--login", "module ", "ml ",
                                       "profile", "bashrc",  "PATH="};
   JobScript script;
-  for (const ScriptText& found : FindScripts(line, environment)) {
+  for (const ScriptText& found : FindScripts(std::move(texts), environment)) {
     if (auto options = slurm::SkimScript(found.text);
         script.file.empty() ||
         (script.options.by_name.empty() && !options.by_name.empty())) {
@@ -145,6 +137,26 @@ JobScript ReadJobScript(const std::string& line,
         kPathResets,
         [&found](const char* text) { return found.text.contains(text); });
   }
+  return script;
+}
+
+}  // namespace
+
+bool JobScript::Mentions(std::string_view word) const {
+  return std::ranges::any_of(
+      words, [word](const std::string& one) { return one.contains(word); });
+}
+
+JobScript ReadJobScript(const std::string& line,
+                        const Environment& environment) {
+  return ScriptFrom({{"", line}}, environment);
+}
+
+JobScript ReadSubmittedScript(const std::string& path, const std::string& text,
+                              const std::string& arguments,
+                              const Environment& environment) {
+  JobScript script = ScriptFrom({{"", arguments}, {path, text}}, environment);
+  script.file = path;
   return script;
 }
 

@@ -26,6 +26,11 @@ struct JobScript {
 JobScript ReadJobScript(const std::string& line,
                         const Environment& environment);
 
+// For a script of any size and language, which runs with `arguments`.
+JobScript ReadSubmittedScript(const std::string& path, const std::string& text,
+                              const std::string& arguments,
+                              const Environment& environment);
+
 // Substitutes variables, also those that `words` assign. Unknown ones stay.
 // Pure.
 std::set<std::string> ExpandWords(const std::vector<std::string>& words,

@@ -70,6 +70,11 @@ constexpr std::array kWorkerVariables = {"SLURM_CPU",
                                          "PBS_MOMPORT=",
                                          "PBS_WALLTIME="};
 
+// These would be stale in a submitted job's next allocation.
+constexpr std::array kOfOneRun = {
+    "SLURM_JOB_START_TIME=", "SLURM_JOB_END_TIME=", "SLURM_RESTART_COUNT=",
+    "SLURM_TASK_PID=",       "SLURM_TOPOLOGY_",     "SLURM_CPU_BIND"};
+
 // The worker's shell and ssid set these.
 constexpr std::array kDaemonVariables = {
     "SSI_", "RES_OPTIONS=", "PWD=", "OLDPWD=", "SHLVL=", "_="};
@@ -112,7 +117,9 @@ class EnvironmentBuilder {
       Set({"SSI_RESTART_COUNT"}, *job_.restarts);
     }
     if (job_.view == TaskJob::View::kOwnJob) {
-      DescribeOwnJob();
+      ValueIn(node_, "SLURM_JOB_ID").empty() ? DescribePbsJob()
+                                             : DescribeSlurmJob();
+      AdaptToCommands();
     }
     for (const std::string& variable : caller_) {
       if (job_.view != TaskJob::View::kUnchanged &&
@@ -121,6 +128,17 @@ class EnvironmentBuilder {
         Put(variable);
       }
     }
+    return std::move(result_);
+  }
+
+  Environment BuildSubmitted() && {
+    result_ = caller_;
+    std::erase_if(result_, [this](const std::string& one) {
+      return IsListed(kOfOneRun, one) ||
+             (one.starts_with("TMPDIR=") && !job_.shares_tmpdir);
+    });
+    NameSlurmJob();
+    AdaptToCommands();
     return std::move(result_);
   }
 
@@ -242,9 +260,7 @@ class EnvironmentBuilder {
     }
   }
 
-  void DescribeOwnJob() {
-    ValueIn(node_, "SLURM_JOB_ID").empty() ? DescribePbsJob()
-                                           : DescribeSlurmJob();
+  void AdaptToCommands() {
     for (const auto& [name, path] : job_.scratch) {
       Set({name}, path);
     }
@@ -283,22 +299,29 @@ class EnvironmentBuilder {
                : job_.script.file.substr(job_.script.file.rfind('/') + 1);
   }
 
+  void NameSlurmJob() {
+    Set({"SLURM_JOB_ID", "SLURM_JOBID"}, job_.id);
+    if (job_.restarts > 0U) {
+      Set({"SLURM_RESTART_COUNT"}, *job_.restarts);
+    }
+    Set({"SLURM_JOB_NODELIST", "SLURM_NODELIST"}, "localhost");
+    if (job_.is_movable) {
+      Set({"SLURMD_NODENAME"}, "localhost");
+    }
+    std::ranges::for_each(
+        kSlurmCommands,
+        std::bind_front(&EnvironmentBuilder::KeepReachable, this));
+  }
+
   void DescribeSlurmJob() {
     const TaskRequest& request = job_.request;
     const auto asks_for = [this](const char* option) {
       return job_.script.options.Has(option);
     };
-    Set({"SLURM_JOB_ID", "SLURM_JOBID"}, job_.id);
+    NameSlurmJob();
     Set({"SLURM_JOB_NAME"}, JobName());
-    if (job_.restarts > 0U) {
-      Set({"SLURM_RESTART_COUNT"}, *job_.restarts);
-    }
     Set({"SLURM_SUBMIT_DIR"}, job_.submit_directory);
     Set({"SLURM_SUBMIT_HOST"}, job_.submit_host);
-    Set({"SLURM_JOB_NODELIST", "SLURM_NODELIST"}, "localhost");
-    if (job_.is_movable) {
-      Set({"SLURMD_NODENAME"}, "localhost");
-    }
     Set({"SLURM_JOB_NUM_NODES", "SLURM_NNODES"}, 1);
     Set({"SLURM_PROCID", "SLURM_LOCALID", "SLURM_NODEID", "SLURM_GTIDS"}, 0);
     Set({"SLURM_CPUS_ON_NODE", "SLURM_JOB_CPUS_PER_NODE"}, cpus_);
@@ -319,9 +342,6 @@ class EnvironmentBuilder {
       Set({is_per_cpu ? "SLURM_MEM_PER_CPU" : "SLURM_MEM_PER_NODE"},
           is_per_cpu ? memory / cpus_ : memory);
     }
-    std::ranges::for_each(
-        kSlurmCommands,
-        std::bind_front(&EnvironmentBuilder::KeepReachable, this));
   }
 
   void DescribePbsJob() {
@@ -370,6 +390,10 @@ class EnvironmentBuilder {
 Environment TaskEnvironment(const Environment& caller, const Environment& node,
                             const TaskJob& job) {
   return EnvironmentBuilder(caller, node, job).Build();
+}
+
+Environment SubmittedEnvironment(const Environment& real, const TaskJob& job) {
+  return EnvironmentBuilder(real, real, job).BuildSubmitted();
 }
 
 Environment SiteVariables(const Environment& node) {

@@ -46,6 +46,10 @@ struct TaskJob {
 Environment TaskEnvironment(const Environment& caller, const Environment& node,
                             const TaskJob& job);
 
+// For a submitted job: Slurm's variables, with the few changes that keep them
+// true on its next node.
+Environment SubmittedEnvironment(const Environment& real, const TaskJob& job);
+
 // Returns the variables that the site and the batch system have given to a
 // worker's job, without those that describe its size or step.
 Environment SiteVariables(const Environment& node);

@@ -12,7 +12,7 @@ namespace ssi::queue {
 
 struct RunningJob {
   // A command that runs another one in the allocation. Is empty if this process
-  // can reach the job's private ssid itself.
+  // can reach the job's runner itself.
   slurm::Words step;
   std::string runtime_directory;  // empty if the job is not saved by ssi
   std::string ssictl;             // its path there

@@ -1,11 +1,9 @@
-// Makes a direct task of an element of a job: its line, variables and options.
-// Pure.
+// An element of a job: its name, files and variables. Pure.
 #ifndef SSI_TASKS_QUEUE_JOB_LINE_H_
 #define SSI_TASKS_QUEUE_JOB_LINE_H_
 
 #include <string>
 
-#include "tasks/home/options.h"
 #include "tasks/queue/elements.h"
 #include "tasks/queue/job_spec.h"
 
@@ -20,12 +18,7 @@ struct Element {
   // The absolute paths of its stdout and, if that differs, its stderr. `host`
   // stands for %N.
   [[nodiscard]] Words Logs(const std::string& host) const;
-  // The task opens its logs itself, so they grow without home, and a rollback
-  // covers them.
-  [[nodiscard]] std::string Line(const std::string& script) const;
-  // These are as in StartTask.variables. The second are for an element whose
-  // Slurm job is not its first.
-  [[nodiscard]] Words OwnVariables() const;
+  // For an element whose Slurm job is not its first.
   [[nodiscard]] Words ArrayVariables() const;
   // The absolute path of its stdin.
   [[nodiscard]] std::string Input(const std::string& host) const;
@@ -39,9 +32,6 @@ struct Element {
   std::uint32_t own_id = 0;
   Words opened_logs{};
 };
-
-// Sets what follows from the job alone.
-tasks::Options TaskOptionsOf(const Job& job);
 
 }  // namespace ssi::queue
 

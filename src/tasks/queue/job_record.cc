@@ -405,6 +405,8 @@ void PrepareRetry(ElementRecord& element, const std::string& mode) {
   element.set_retry_mode(mode);
   element.clear_penalty();
   element.clear_repeats();
+  element.clear_runs();
+  element.clear_starts_over();
   element.clear_has_run_out_of_memory();
   element.clear_is_delivered();
   element.clear_limits();

@@ -6,8 +6,8 @@
 #include "base/strings.h"
 #include "slurm/fields.h"
 #include "slurm/workers/command.h"
-#include "tasks/home/requeue_option.h"
 #include "tasks/queue/elements.h"
+#include "tasks/runs/requeue_option.h"
 
 namespace ssi::queue {
 

@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <fstream>
 
 #include <spdlog/spdlog.h>
 
@@ -20,8 +21,8 @@
 #include "base/paths.h"
 #include "base/spawn.h"
 #include "base/this_machine.h"
+#include "base/wording.h"
 #include "checkpoint/criu/kerndat_cache.h"
-#include "checkpoint/files/log_notice.h"
 #include "checkpoint/files/node_entries.h"
 #include "checkpoint/files/task_files.h"
 #include "checkpoint/restart/restarted_job.h"
@@ -42,8 +43,39 @@ namespace ssi {
 
 namespace {
 
-// The child stops itself, so that it can be traced from its exec on.
-Result<pid_t> ForkStopped(const std::vector<std::string>& command) {
+Status Redirect(int stream, const std::string& path, int flags) {
+  SSI_ASSIGN(const UniqueFd file, Open(path, flags, 0666));
+  return ::dup2(file.get(), stream) < 0 ? FailErrno(errno, "open {}", path)
+                                        : Status();
+}
+
+// In the command's own process, so that a rollback covers the logs. Like Slurm
+// it always appends, since the elements of an array may share one.
+Status OpenLogs(const TaskPlan& plan) {
+  constexpr int kAppend = O_WRONLY | O_CREAT | O_APPEND;
+  const TaskRelay::Spec& spec = plan.spec;
+  for (const std::string& log : spec.logs) {
+    if (spec.empties_logs) {
+      SSI_TRY(Open(log, O_WRONLY | O_CREAT | O_TRUNC, 0666));
+    }
+  }
+  if (!plan.log_notice.empty()) {
+    std::ofstream(spec.logs.back(), std::ios::app) << plan.log_notice << '\n';
+  }
+  if (spec.input.empty()) {
+    return {};
+  }
+  SSI_TRY(Redirect(STDIN_FILENO, spec.input, O_RDONLY));
+  SSI_TRY(Redirect(STDOUT_FILENO, spec.logs.front(), kAppend));
+  if (spec.logs.size() > 1) {
+    return Redirect(STDERR_FILENO, spec.logs.back(), kAppend);
+  }
+  ::dup2(STDOUT_FILENO, STDERR_FILENO);
+  return {};
+}
+
+// A child that `is_stopped` can be traced from its first call on.
+Result<pid_t> ForkTaskCommand(const TaskPlan& plan, bool is_stopped) {
   const pid_t child = ::fork();
   if (child < 0) {
     return FailErrno(errno, "fork");
@@ -52,19 +84,23 @@ Result<pid_t> ForkStopped(const std::vector<std::string>& command) {
     ::setsid();
     ::close_range(STDERR_FILENO + 1, ~0U, 0);
     (void)::signal(SIGPIPE, SIG_DFL);
-    ::kill(::getpid(), SIGSTOP);
-    ExecuteTask(ArgumentsOf(command).data());
+    if (is_stopped) {
+      ::kill(::getpid(), SIGSTOP);
+    }
+    if (const Status opened = OpenLogs(plan); !opened) {
+      ::dprintf(STDERR_FILENO, "%s\n", opened.error().message.c_str());
+      ::_exit(1);
+    }
+    ExecuteTask(ArgumentsOf(plan.spec.command).data());
   }
-  ::waitpid(child, nullptr, WUNTRACED);
+  if (is_stopped) {
+    ::waitpid(child, nullptr, WUNTRACED);
+  }
   return child;
 }
 
 Result<pid_t> SpawnTaskCommand(const TaskPlan& plan, bool is_stopped) {
   std::vector<std::string> environment = plan.spec.environment;
-  if (!plan.log_notice.empty()) {
-    environment.push_back(
-        fmt::format("{}={}", checkpoint::kLogNoticeVariable, plan.log_notice));
-  }
   if (const auto& own = plan.directories.private_directories();
       !own.empty() && ValueIn(plan.spec.environment, "TMPDIR").empty()) {
     environment.push_back("TMPDIR=" + own[0]);
@@ -82,8 +118,9 @@ Result<pid_t> SpawnTaskCommand(const TaskPlan& plan, bool is_stopped) {
   const SpawnOptions options{
       .streams = {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO},
       .own_session = true};
-  auto command = is_stopped ? ForkStopped(plan.spec.command)
-                            : Spawn(plan.spec.command, options);
+  auto command = is_stopped || !plan.spec.logs.empty()
+                     ? ForkTaskCommand(plan, is_stopped)
+                     : Spawn(plan.spec.command, options);
   if (!command &&
       command.error().sys_errno == ENOEXEC) {  // a script without #!
     std::vector<std::string> words = {"/bin/sh", "-c", R"(exec "$0" "$@")"};
@@ -252,8 +289,10 @@ void ExecuteTask(char* const* arguments) {
   ::sigprocmask(SIG_SETMASK, &none, nullptr);
   ::execvp(arguments[0], arguments);
   const int error = errno;
-  ::dprintf(STDERR_FILENO, "ssirun: %s\n",
-            WhyNotExecuted(arguments[0], error).c_str());
+  ::dprintf(
+      STDERR_FILENO, "%s: %s\n",
+      GetTypedCommand() == TypedCommand::kSsibatch ? "ssibatch" : "ssirun",
+      WhyNotExecuted(arguments[0], error).c_str());
   ::_exit(StatusOfExecError(error));
 }
 

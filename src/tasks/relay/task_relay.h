@@ -1,5 +1,5 @@
 // Runs one direct task under a relay, so that it can be saved on this node and
-// resumed on another. Used by the task host (src/tasks).
+// resumed on another. Used by SavedRun (tasks/runs).
 #ifndef SSI_TASKS_RELAY_TASK_RELAY_H_
 #define SSI_TASKS_RELAY_TASK_RELAY_H_
 
@@ -26,8 +26,8 @@ namespace ssi {
 // A node that shuts down may signal a task this long before its host.
 inline constexpr Nanos kShutdownSkew = std::chrono::milliseconds(250);
 
-// Owner:   the task host, a single-threaded child subreaper. Destruction kills
-//          the task.
+// Owner:   a child subreaper, which has one thread during Start(). Destruction
+//          kills the task.
 // Threads: event loop thread only. Hooks run from the loop.
 class TaskRelay {
  public:
@@ -79,6 +79,10 @@ class TaskRelay {
     bool takes_checkpoint_zero = false;
     // Of a submitted job. The last tells of work that is repeated or undone.
     std::vector<std::string> logs;
+    // If set, the command reads this file and appends to `logs`, in place of
+    // its `streams`.
+    std::string input;
+    bool empties_logs = false;  // whenever the command starts
     // Once it is traced; see supervisor/tracer/signal_shield.h.
     bool is_shielded = false;
     const std::atomic<bool>* hold = nullptr;

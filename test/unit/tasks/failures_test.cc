@@ -2,10 +2,10 @@
 #include <catch2/catch.hpp>
 
 #include "job/debug/run_beside.h"
-#include "tasks/home/failed_checkpoints.h"
 #include "tasks/home/node_health.h"
-#include "tasks/home/space_forecast.h"
 #include "tasks/home/task_table.h"
+#include "tasks/runs/failed_checkpoints.h"
+#include "tasks/runs/space_forecast.h"
 
 namespace ssi::tasks {
 

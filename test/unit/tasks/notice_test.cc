@@ -1,4 +1,4 @@
-#include "tasks/host/notice.h"
+#include "tasks/runs/notice.h"
 
 #include <catch2/catch.hpp>
 

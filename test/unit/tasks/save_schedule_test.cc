@@ -4,7 +4,7 @@
 #include "checkpoint/checkpoint_options.h"
 #include "tasks/host/eviction.h"
 #include "tasks/host/save_forecast.h"
-#include "tasks/host/save_history.h"
+#include "tasks/runs/save_history.h"
 
 namespace ssi::tasks {
 namespace {

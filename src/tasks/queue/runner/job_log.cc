@@ -9,7 +9,6 @@
 
 #include "base/files.h"
 #include "base/strings.h"
-#include "base/this_machine.h"
 #include "base/unique_fd.h"
 #include "fs/shared/file_stat.h"
 #include "fs/shared/same_file.h"
@@ -39,7 +38,7 @@ void RemoveRemarks(const std::string& log, std::uint64_t size) {
 }
 
 Status OpenLogs(OwnElement& own) {
-  const std::string host = HostName().substr(0, HostName().find('.'));
+  const std::string host = ShortHostName();
   const Words logs = own.element().Logs(host);
   own.state().mutable_logs()->Assign(logs.begin(), logs.end());
   for (const auto& [fd, log] :

@@ -10,6 +10,7 @@
 #include "base/environment.h"
 #include "base/files.h"
 #include "base/paths.h"
+#include "base/this_machine.h"
 #include "tasks/job/variables.h"
 #include "tasks/named_paths.h"
 #include "tasks/queue/feeder.h"
@@ -26,6 +27,10 @@ std::optional<std::uint32_t> SlurmNumber(const char* name) {
 }
 
 }  // namespace
+
+std::string ShortHostName() {
+  return HostName().substr(0, HostName().find('.'));
+}
 
 // A job that is submitted from an array inherits that array's variables.
 Status OwnElement::Identify() {
@@ -115,6 +120,8 @@ Result<std::unique_ptr<OwnElement>> OwnElement::Claim(JobRecord record,
   SSI_TRY(own->AwaitTurn());
   SSI_ASSIGN(own->state_, own->record_.ReadElement(own->index_));
   own->task_ = TaskOf(own->state_);
+  own->last_node_ = own->task_.node();
+  own->was_lost_ = GetState(own->task_) == accounting::TaskState::kRunning;
   own->state_.set_slurm_id(own->slurm_id_);
   const Job& job = own->job();
   if (own->state_.job_id() == 0 && !IsOwnId(job.id())) {
@@ -145,6 +152,14 @@ Element OwnElement::element() const {
           position_,
           state_.job_id(),
           {state_.logs().begin(), state_.logs().end()}};
+}
+
+Words OwnElement::OwnVariables() const {
+  Words variables = generation_ > 0 ? element().ArrayVariables() : Words();
+  variables.push_back("SSI_CPUS=" +
+                      ValueIn(environment_, "SLURM_CPUS_ON_NODE"));
+  variables.push_back(fmt::format("SSI_TASK={}", position_ + 1));
+  return variables;
 }
 
 void OwnElement::AddMessage(const std::string& text) {
@@ -193,14 +208,10 @@ Status OwnElement::StartAfresh() {
   return {};
 }
 
-// Only a failed job is worth its log of ssid, or its checkpoints.
 void OwnElement::CleanUp() {
   if (GetState(task_) == accounting::TaskState::kCancelled &&
       state_.run_directory().empty()) {
     RemoveCheckpoints();
-  }
-  if (GetState(task_) != accounting::TaskState::kFailed) {
-    ::unlink((directory_ + "/ssid.log").c_str());
   }
   // Where an element has never begun, ssictl frees the programs.
   const auto has_ended = [this](std::uint32_t index) {

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "base/environment.h"
 #include "process/owner_lease.h"
 #include "tasks/queue/job_line.h"
 #include "tasks/queue/job_record.h"
@@ -16,6 +17,8 @@ inline bool IsStorageUnwritable(const Error& error) {
   return error.sys_errno == ENOSPC || error.sys_errno == EDQUOT ||
          error.sys_errno == EROFS;
 }
+
+std::string ShortHostName();
 
 // Of several runs, the one in the later Slurm job or restart wins.
 class OwnElement {
@@ -36,6 +39,14 @@ class OwnElement {
   [[nodiscard]] unsigned restarts() const { return restarts_; }
   [[nodiscard]] int generation() const { return generation_; }
   [[nodiscard]] std::uint32_t position() const { return position_; }
+  // As Slurm has set it up.
+  [[nodiscard]] const Environment& environment() const { return environment_; }
+  // What ssi adds for any script, as for OverrideVariables().
+  [[nodiscard]] Words OwnVariables() const;
+  // Where it has run last, if the record still says so.
+  [[nodiscard]] const std::string& last_node() const { return last_node_; }
+  // Whether that run had no chance to record its end.
+  [[nodiscard]] bool was_lost() const { return was_lost_; }
   // Whether `ssictl cancel` has named it.
   [[nodiscard]] bool IsCancelled() const;
 
@@ -47,6 +58,7 @@ class OwnElement {
 
   // Call every second. Fails once another run has taken the element.
   Status Renew();
+  [[nodiscard]] OwnerLease& lease() { return *lease_; }
   [[nodiscard]] bool IsSuperseded() const { return ReadClaim() > rank_; }
 
   [[nodiscard]] bool HasScriptRequeued() const;
@@ -64,6 +76,9 @@ class OwnElement {
   [[nodiscard]] std::uint64_t ReadClaim() const;
 
   JobRecord record_;
+  Environment environment_ = OwnEnvironment();
+  std::string last_node_;
+  bool was_lost_ = false;
   JobArray array_;
   std::uint32_t index_ = 0;
   std::uint32_t position_ = 0;

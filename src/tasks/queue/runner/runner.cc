@@ -22,15 +22,21 @@ using accounting::TaskState;
 namespace {
 
 // Slurm may have spread the job over nodes, or have added a GPU.
-RunKind KindOfRun(OwnElement& own) {
-  const Environment real = OwnEnvironment();
-  const bool is_savable = own.job().slurm().cannot_save().empty() &&
-                          ValueIn(real, "SLURM_JOB_NUM_NODES") == "1" &&
-                          ValueIn(real, "SLURM_JOB_GPUS").empty();
-  return !own.job().requeue().empty() ? RunKind::kSavesItself
-         : is_savable || !own.state().run_directory().empty()
-             ? RunKind::kSavedBySsi
-             : RunKind::kPlain;
+std::string WhyNotSaved(OwnElement& own) {
+  const Environment& real = own.environment();
+  if (!own.job().requeue().empty()) {
+    return "it saves itself";
+  }
+  if (own.state().run_directory().empty()) {
+    if (!own.job().slurm().cannot_save().empty()) {
+      return own.job().slurm().cannot_save();
+    }
+    if (ValueIn(real, "SLURM_JOB_NUM_NODES") != "1" ||
+        !ValueIn(real, "SLURM_JOB_GPUS").empty()) {
+      return "it has a GPU or several nodes";
+    }
+  }
+  return WhyNotSavedHere(own);
 }
 
 }  // namespace
@@ -38,7 +44,10 @@ RunKind KindOfRun(OwnElement& own) {
 Runner::Runner(OwnElement& own)
     : own_(own),
       slurm_(own),
-      kind_(KindOfRun(own)),
+      why_not_saved_(WhyNotSaved(own)),
+      kind_(why_not_saved_.empty()         ? RunKind::kSavedBySsi
+            : !own.job().requeue().empty() ? RunKind::kSavesItself
+                                           : RunKind::kPlain),
       longest_allocation_(std::chrono::seconds(own.job().slurm().allocation())),
       may_be_preempted_(own.job().slurm().may_be_preempted()) {}
 
@@ -78,14 +87,18 @@ int Runner::Run() {
   return wait_status;
 }
 
+// Includes a signal that the event loop has yet to read.
+bool Runner::IsSignalled() const {
+  sigset_t pending{};
+  ::sigpending(&pending);
+  return signalled_at_ || ::sigismember(&pending, SIGTERM) == 1;
+}
+
 // If Slurm runs the job again after this, somebody has asked for that. But from
 // 24.05 on, it repeats a job that has had a grace time in any earlier run.
 void Runner::NoteDelivery() {
-  sigset_t pending{};
-  ::sigpending(&pending);
   const bool was_spared = own_.restarts() == 0 || !may_be_preempted_;
-  if (is_undisturbed_ && was_spared && !signalled_at_ && !secured_by_ &&
-      ::sigismember(&pending, SIGTERM) == 0) {
+  if (is_undisturbed_ && was_spared && !IsSignalled() && !secured_by_) {
     own_.state().set_is_delivered(true);
     (void)own_.Commit();
   }
@@ -158,25 +171,25 @@ Status Runner::Begin() {
   }
   if (kind_ == RunKind::kPlain && IsContinued(job) && job.has_time() &&
       job.time() != job.slurm().allocation()) {
-    TellInLog(
-        "warning: the job has a GPU or several nodes, so it cannot be saved, "
-        "and ends with this allocation");
+    TellInLog(fmt::format(
+        "warning: the job cannot be saved ({}), and ends with this allocation",
+        why_not_saved_));
   }
   const ScriptRun::Hooks hooks{std::bind_front(&Runner::OnRunning, this),
                                std::bind_front(&Runner::OnCheckpoint, this),
                                std::bind_front(&Runner::OnNotSaved, this),
                                std::bind_front(&Runner::OnSavesFailing, this),
-                               [this](const RunEnd& end) {
-                                 end_ = end;
-                               }};
+                               [this](const RunEnd& end) { end_ = end; },
+                               std::bind_front(&Runner::IsSignalled, this)};
   if (kind_ != RunKind::kPlain && may_be_preempted_) {
     slurm_.Listen();
     if (job.array().empty()) {
       KeepNamesakesWaiting(job, own_.slurm_job());
     }
   }
-  auto run = kind_ == RunKind::kSavedBySsi ? MakeSavedRun(loop_, own_, hooks)
-                                           : MakePlainRun(own_, hooks);
+  auto run = kind_ == RunKind::kSavedBySsi
+                 ? MakeSavedScript(loop_, own_, hooks)
+                 : MakePlainScript(loop_, own_, hooks);
   SSI_TRY(run->Start(job_.time_limit, total_));
   run_ = std::move(run);
   ticked_at_ = reviewed_at_ = stored_at_ = clock_.Monotonic();

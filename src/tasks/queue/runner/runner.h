@@ -8,11 +8,11 @@
 #include <string>
 
 #include "base/loop.h"
-#include "tasks/host/oom_watch.h"
 #include "tasks/queue/runner/allocation_meter.h"
 #include "tasks/queue/runner/end_plan.h"
 #include "tasks/queue/runner/own_job.h"
 #include "tasks/queue/runner/script_run.h"
+#include "tasks/runs/oom_watch.h"
 
 namespace ssi::queue {
 
@@ -49,6 +49,7 @@ class Runner {
   Status Begin();
   void Tick();
   void OnSignal(int signal);
+  [[nodiscard]] bool IsSignalled() const;
   void OnRunning(bool is_repeat);
   void OnCheckpoint();
   void OnNotSaved(const std::string& reason);
@@ -92,6 +93,7 @@ class Runner {
 
   OwnElement& own_;
   OwnSlurmJob slurm_;
+  std::string why_not_saved_;  // by ssi, on this node
   RunKind kind_;
   Loop loop_;
   SystemClock clock_;

@@ -8,9 +8,9 @@
 #include <string>
 
 #include "base/loop.h"
-#include "tasks/home/requeue_option.h"
 #include "tasks/queue/runner/end_plan.h"
 #include "tasks/queue/runner/own_element.h"
+#include "tasks/runs/requeue_option.h"
 
 namespace ssi::queue {
 
@@ -40,13 +40,15 @@ class ScriptRun {
     // At each failure, once they have lasted for a while.
     std::function<void(const std::string& reason)> on_saves_failing;
     std::function<void(const End&)> on_end;  // once
+    // Whether the runner has got a SIGTERM that may be the end of its job.
+    std::function<bool()> is_signalled;
   };
 
   virtual ~ScriptRun() = default;
 
   // `time_limit` is that of the allocation, in seconds. 0 is no limit.
   virtual Status Start(unsigned time_limit, Nanos total) = 0;
-  // Call twice a second.
+  // Call twice a second, and at each SIGCHLD.
   virtual void Tick() = 0;
   // Whether it must begin to save now, in an allocation of this `length`.
   [[nodiscard]] virtual bool IsTimeToSave(Nanos left, Nanos length) const = 0;
@@ -67,12 +69,15 @@ class ScriptRun {
   virtual void Close() = 0;
 };
 
-// As a direct task of an ssid of its own.
-std::unique_ptr<ScriptRun> MakeSavedRun(Loop& loop, OwnElement& own,
-                                        ScriptRun::Hooks hooks);
+// Returns why the job has to run unsaved on this node, or "". One that has
+// checkpoints needs another node instead.
+std::string WhyNotSavedHere(OwnElement& own);
+// Under a relay.
+std::unique_ptr<ScriptRun> MakeSavedScript(Loop& loop, OwnElement& own,
+                                           ScriptRun::Hooks hooks);
 // As a child, with all that Slurm has set up.
-std::unique_ptr<ScriptRun> MakePlainRun(OwnElement& own,
-                                        ScriptRun::Hooks hooks);
+std::unique_ptr<ScriptRun> MakePlainScript(Loop& loop, OwnElement& own,
+                                           ScriptRun::Hooks hooks);
 
 }  // namespace ssi::queue
 

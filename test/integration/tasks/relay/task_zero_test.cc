@@ -171,7 +171,7 @@ TEST_CASE("a task that has never been savable keeps what it has delivered") {
   const TaskDirectory directory;
   const Driver driver;
   ZeroTask task("gate one; " + driver.Connect() +
-                "echo result >>results; gate two; echo $SSI_JOB_NOTICE");
+                "echo result >>results; gate two");
   task.spec.logs = {"log"};
   task.RunTo("one");
   if (GENERATE(false, true)) {
@@ -190,7 +190,7 @@ TEST_CASE("a task that has never been savable keeps what it has delivered") {
   CHECK(task.Finish() == "exit 0");
   CHECK(ReadAllOf("results") == "result\nresult\n");
   CHECK_THAT(task.notices, Contains(kStartsAgain) && Contains("first minute"));
-  CHECK_THAT(task.out, Contains("ssibatch: the job starts again"));
+  CHECK_THAT(ReadAllOf("log"), Contains("ssibatch: the job starts again"));
 }
 
 TEST_CASE("a task is saved as soon as its obstacle has passed") {
