@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
+#include <cstdlib>
 #include <iterator>
 #include <sstream>
 #include <thread>
@@ -41,18 +42,30 @@ std::string StartOfProcess(const std::string& pid) {
                            fields[kStartField]);
 }
 
+std::string OwnPidNamespace() {
+  struct stat info {};
+  ::stat("/proc/self/ns/pid", &info);
+  return fmt::format("ns{}", info.st_ino);
+}
+
 struct LeaseOwner {
   static LeaseOwner Self() {
     const std::string pid = std::to_string(::getpid());
-    return {HostName(), pid, StartOfProcess(pid)};
+    return {HostName(), pid, StartOfProcess(pid), OwnPidNamespace()};
   }
   static LeaseOwner Parse(const std::string& file_name) {
     LeaseOwner owner;
     std::istringstream text(file_name);
-    for (std::string* field : {&owner.host, &owner.pid, &owner.start}) {
+    for (std::string* field :
+         {&owner.host, &owner.pid, &owner.start, &owner.pid_namespace}) {
       std::getline(text, *field, ',');
     }
     return owner;
+  }
+  // Whether this process would see it.
+  [[nodiscard]] bool IsInSight() const {
+    return host == HostName() && (!pid_namespace.starts_with("ns") ||
+                                  pid_namespace == OwnPidNamespace());
   }
   [[nodiscard]] std::string Describe() const {
     return fmt::format("process {} on {}", pid, host);
@@ -61,6 +74,7 @@ struct LeaseOwner {
   std::string host;
   std::string pid;
   std::string start;
+  std::string pid_namespace;  // or COUNT, if it has none
 };
 
 // Returns "" if the lease has no owner. Opening a directory makes NFS ask the
@@ -80,9 +94,23 @@ Result<std::string> ReadLeaseFileName(const std::string& path) {
   return name;
 }
 
+// By the file server's clock, which a new entry shows. Zero if unknown.
+Nanos TimeSinceRenewal(const std::string& path) {
+  constexpr Nanos kCoarsestTimestamp = std::chrono::seconds(1);
+  const std::string probe = fmt::format("{}-{:x}", path, RandomId());
+  struct stat now {};
+  struct stat lease {};
+  const bool is_known = ::mkdir(probe.c_str(), 0700) == 0 &&
+                        ::stat(probe.c_str(), &now) == 0 &&
+                        ::stat(path.c_str(), &lease) == 0;
+  ::rmdir(probe.c_str());
+  const Nanos age = InNanos(now.st_mtim) - InNanos(lease.st_mtim);
+  return is_known ? std::max(age - kCoarsestTimestamp, Nanos(0)) : Nanos(0);
+}
+
 // Returns false if the owner renews its lease.
 Result<bool> AwaitExpiry(const std::string& path, const std::string& name,
-                         Nanos time) {
+                         const OwnerLease::Claim& claim) {
   const SystemClock clock;
   if (struct stat info{}; ::stat(path.c_str(), &info) == 0 &&
                           clock.Real() - InNanos(info.st_mtim) > kLongExpired) {
@@ -90,8 +118,15 @@ Result<bool> AwaitExpiry(const std::string& path, const std::string& name,
   }
   // Counts looks, because the owner could not renew while the file server hung.
   constexpr int kLooks = 120;
-  for (int look = 0; look < kLooks; ++look) {
-    std::this_thread::sleep_for(time / kLooks);
+  const Nanos pause = claim.time / kLooks;
+  // Some file systems take times from their clients, so one renewal is awaited
+  // in any case.
+  const Nanos passed =
+      claim.counts_from_renewal
+          ? std::min(TimeSinceRenewal(path), claim.time * 13 / 15)
+          : Nanos(0);
+  for (auto look = passed / pause; look < kLooks; ++look) {
+    std::this_thread::sleep_for(pause);
     SSI_ASSIGN(const std::string now, ReadLeaseFileName(path));
     if (now != name) {
       return now.empty();
@@ -109,10 +144,10 @@ Status BreakIfAbandoned(const std::string& path,
   }
   const LeaseOwner owner = LeaseOwner::Parse(name);
   bool is_gone = false;
-  if (owner.host == LeaseOwner::Self().host) {
+  if (owner.IsInSight() || (owner.host == HostName() && !claim.on_other_host)) {
     is_gone = StartOfProcess(owner.pid) != owner.start;
   } else if (claim.on_other_host && claim.on_other_host(owner.Describe())) {
-    SSI_ASSIGN(is_gone, AwaitExpiry(path, name, claim.time));
+    SSI_ASSIGN(is_gone, AwaitExpiry(path, name, claim));
   }
   if (!is_gone) {
     return Fail(ErrorCode::kRetry, "{}", owner.Describe());
@@ -127,6 +162,9 @@ OwnerLease::OwnerLease(std::string path, Nanos time)
     : path_(std::move(path)), time_(time) {
   const LeaseOwner self = LeaseOwner::Self();
   owner_ = fmt::format("{},{},{}", self.host, self.pid, self.start);
+  if (std::getenv("SLURM_JOB_ID") != nullptr) {
+    owner_ += "," + self.pid_namespace;
+  }
 }
 
 std::string OwnerLease::FileName(std::uint64_t count) const {
@@ -156,7 +194,7 @@ std::string OwnerLease::Peek(const std::string& path) {
       LeaseOwner::Parse(ReadLeaseFileName(path).value_or(""));
   struct stat info {};
   const bool lives =
-      owner.host == LeaseOwner::Self().host
+      owner.IsInSight()
           ? StartOfProcess(owner.pid) == owner.start
           : !owner.host.empty() && ::stat(path.c_str(), &info) == 0 &&
                 SystemClock().Real() - InNanos(info.st_mtim) < kTime / 2;

@@ -11,7 +11,8 @@
 //
 // A lease is broken at once if its process on this host is dead. One of another
 // host must stay unchanged for the lease time, as the claimant's clock measures
-// it.
+// it. An owner in a Slurm job has its pid namespace before COUNT, since a site
+// may give each job its own; another namespace counts as another host.
 #ifndef SSI_PROCESS_OWNER_LEASE_H_
 #define SSI_PROCESS_OWNER_LEASE_H_
 
@@ -38,6 +39,9 @@ class OwnerLease {
     // Unless it returns true, that owner counts as alive.
     std::function<bool(const std::string& owner)> on_other_host{};
     Nanos time = kTime;
+    // The time since the last renewal counts, by the file server's clock. That
+    // needs an owner who stops acting once its lease is not fresh.
+    bool counts_from_renewal = false;
   };
 
   // If the owner lives, fails with kRetry and its description as the message.

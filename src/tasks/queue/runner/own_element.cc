@@ -83,10 +83,11 @@ Status OwnElement::Acquire() {
   if (IsSuperseded()) {
     return Fail(ErrorCode::kGone, "a later run has taken over this job");
   }
-  SSI_ASSIGN(lease_, OwnerLease::Acquire(directory_ + "/owner",
-                                         {[](const std::string&) {
-                                           return true;
-                                         }}));
+  SSI_ASSIGN(lease_,
+             OwnerLease::Acquire(
+                 directory_ + "/owner",
+                 {.on_other_host = [](const std::string&) { return true; },
+                  .counts_from_renewal = true}));
   return {};
 }
 
