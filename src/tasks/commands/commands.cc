@@ -180,12 +180,12 @@ std::optional<Result<int>> PassToSlurm(const OwnJob& job,
 }
 
 Result<int> DispatchCommand(const std::string& name, const Words& arguments) {
-  const OwnJob job{OwnEnvironment()};
+  const OwnJob job = OwnJob::Read();
   SetTypedCommand(job.Get(kOriginalVariable).empty()
                       ? TypedCommand::kSsirunDirect
                       : TypedCommand::kSsibatch);
   if (std::ranges::contains(kContainerCommands, name)) {
-    return RunApptainer(name, arguments, job.environment);
+    return RunApptainer(name, arguments, job.of_caller);
   }
   if (job.Get(kRecordVariable).empty()) {
     SSI_TRY(RefuseDependencyOnTask(job, name, arguments));
@@ -200,7 +200,7 @@ Result<int> DispatchCommand(const std::string& name, const Words& arguments) {
     command.insert(command.begin(), name);
     ::execve((ProgramDirectory() + "/ssictl").c_str(),
              ArgumentsOf(command).data(),
-             ArgumentsOf(WithoutJobVariables(job.environment)).data());
+             ArgumentsOf(WithoutJobVariables(job.of_caller)).data());
   }
   if (name == "sbcast") {
     return RunSbcast(job, arguments);

@@ -47,7 +47,10 @@ struct JobField {
 std::vector<JobField> FieldsOf(const OwnJob& job, QueryTime now,
                                bool is_padded) {
   const std::int64_t used =
-      std::max<std::int64_t>(now.monotonic - job.Number(kStartVariable), 0);
+      job.Get(kStartVariable).empty()
+          ? 0
+          : std::max<std::int64_t>(now.monotonic - job.Number(kStartVariable),
+                                   0);
   const std::int64_t limit = job.Number(kTimeoutVariable);
   const std::int64_t left =
       limit == 0 ? 365L * 86400 : std::max<std::int64_t>(limit - used, 0);
@@ -58,9 +61,12 @@ std::vector<JobField> FieldsOf(const OwnJob& job, QueryTime now,
     return job.Get(name).empty() ? "(null)" : job.Get(name);
   };
   const unsigned cpus = job.Number("SLURM_CPUS_ON_NODE");
+  const bool has_record = !job.Get(kMemoryVariable).empty();
   const std::string memory =
-      fmt::format("{}M", std::max(job.Number("SLURM_MEM_PER_NODE"),
-                                  job.Number("SLURM_MEM_PER_CPU") * cpus));
+      fmt::format("{}M", has_record ? job.Number(kMemoryVariable)
+                                    : MemoryIn(job.environment));
+  const unsigned cpus_per_rank =
+      job.Number(has_record ? kCpusPerRankVariable : "SLURM_CPUS_PER_TASK");
   return {{'i', "jobid", "JOBID", job.id()},
           {'A', "jobarrayid", "JOBID", job.id()},
           {'j', "name", "NAME", variable("SLURM_JOB_NAME")},
@@ -80,7 +86,7 @@ std::vector<JobField> FieldsOf(const OwnJob& job, QueryTime now,
           {'D', "numnodes", "NODES", "1"},
           {'C', "numcpus", "CPUS", std::to_string(cpus)},
           {'c', "cpus-per-task", "MIN_CPUS",
-           std::to_string(std::max(job.Number("SLURM_CPUS_PER_TASK"), 1U))},
+           std::to_string(std::max(cpus_per_rank, 1U))},
           {'#', "numtasks", "TASKS",
            std::to_string(std::max(job.Number(kRanksVariable), 1U))},
           {'m', "minmemory", "MIN_MEMORY", memory},

@@ -11,8 +11,18 @@
 #include "base/unique_fd.h"
 #include "base/wording.h"
 #include "fs/shared/file_stat.h"
+#include "tasks/job/command_directory.h"
+#include "tasks/relay/private_directories.h"
 
 namespace ssi::tasks {
+
+OwnJob OwnJob::Read() {
+  OwnJob job{OwnEnvironment(), OwnEnvironment()};
+  const auto facts = ReadFile(
+      fmt::format("{}{}/{}", kNodeRuntime, kCommandDirectory, kJobFile));
+  OverrideVariables(job.environment, SplitAt(facts.value_or(""), '\0'));
+  return job;
+}
 
 unsigned OwnJob::Number(std::string_view name) const {
   return ParseNumber<unsigned>(Get(name)).value_or(0);
@@ -49,7 +59,7 @@ Result<int> Execute(const Words& command, const Environment& environment) {
 
 Result<int> ExecuteRealCommand(const OwnJob& job, const std::string& name,
                                Words arguments) {
-  const Environment environment = WithoutJobVariables(job.environment);
+  const Environment environment = WithoutJobVariables(job.of_caller);
   // The task may have cleared the variable that names our directory.
   Words directories = SplitAt(ValueIn(environment, "PATH"), ':');
   std::erase_if(directories, [](const std::string& directory) {

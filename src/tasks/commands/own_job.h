@@ -14,6 +14,8 @@ namespace ssi::tasks {
 using slurm::Words;
 
 struct OwnJob {
+  static OwnJob Read();
+
   [[nodiscard]] std::string Get(std::string_view name) const {
     return ValueIn(environment, name);
   }
@@ -23,7 +25,8 @@ struct OwnJob {
   // Whether `word` is its id, perhaps with a step or a server after a dot.
   [[nodiscard]] bool IsNamedBy(const std::string& word) const;
 
-  Environment environment;
+  Environment environment;  // with what a submitted job's record says
+  Environment of_caller{};  // for the real commands
 };
 
 inline std::string SearchPathOf(const Environment& environment) {

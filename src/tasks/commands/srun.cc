@@ -183,7 +183,8 @@ Result<int> RunSrun(const OwnJob& job, Words arguments) {
   if (is_rank) {
     return RunMpiRank(std::move(step));
   }
-  // A task that was saved by release 0.7.0, or has cleared its environment.
+  // A direct task that was saved by release 0.7.0, or has cleared its
+  // environment.
   if (job.Get(kStepsVariable).empty()) {
     return Fail(ErrorCode::kInvalid,
                 "in a task of ssi, srun needs the task's SSI_JOB_ variables");

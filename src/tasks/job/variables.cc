@@ -1,15 +1,25 @@
 #include "tasks/job/variables.h"
 
+#include <algorithm>
 #include <cctype>
 
 #include <fmt/format.h>
 
+#include "base/files.h"
 #include "tasks/batch/journal/journal_file.h"
 
 namespace ssi::tasks {
 
 std::string FingerprintOf(const std::string& variable) {
   return fmt::format("{:08x}.", batch::HashOfText(variable) >> 32);
+}
+
+std::uint64_t MemoryIn(const Environment& job) {
+  const auto number = [&job](const char* name) {
+    return ParseNumber<std::uint64_t>(ValueIn(job, name)).value_or(0);
+  };
+  return std::max(number("SLURM_MEM_PER_NODE"),
+                  number("SLURM_MEM_PER_CPU") * number("SLURM_CPUS_ON_NODE"));
 }
 
 Environment WithoutJobVariables(Environment environment) {

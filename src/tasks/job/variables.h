@@ -5,6 +5,7 @@
 
 #include <array>
 #include <csignal>
+#include <cstdint>
 #include <string>
 
 #include "base/environment.h"
@@ -47,6 +48,12 @@ inline constexpr std::array kPbsCommands = {"qdel", "qstat", "qsub"};
 inline constexpr std::array kContainerCommands = {"apptainer", "singularity"};
 // In their directory: the current worker's job id and node name.
 inline constexpr const char* kWorkerFile = ".worker";
+// Likewise, for a submitted job: the variables that describe it, each followed
+// by NUL. They override the caller's, as the controller's answer would.
+inline constexpr const char* kJobFile = ".job";
+// Only there, since srun takes Slurm's variables for these as options.
+inline constexpr const char* kCpusPerRankVariable = "SSI_JOB_CPUS_PER_RANK";
+inline constexpr const char* kMemoryVariable = "SSI_JOB_MEMORY";  // MiB
 
 // `variable` is NAME=VALUE.
 std::string FingerprintOf(const std::string& variable);
@@ -55,6 +62,9 @@ std::string FingerprintOf(const std::string& variable);
 inline std::string FunctionVariable(const std::string& name) {
   return "BASH_FUNC_" + name + "%%";
 }
+
+// The memory of a job with Slurm's variables, in MiB; 0 if they do not say.
+std::uint64_t MemoryIn(const Environment& job);
 
 // Removes what ssi has added for a task and the task has not changed.
 Environment WithoutJobVariables(Environment environment);

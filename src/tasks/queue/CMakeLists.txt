@@ -8,6 +8,6 @@ ssi_library(queue COLD
           runner/allocation_meter.cc runner/end_plan.cc runner/job_log.cc runner/job_server.cc
           runner/own_element.cc runner/own_job.cc runner/lease_guard.cc runner/plain_script.cc
           runner/run_job.cc runner/runner.cc runner/runner_end.cc
-          runner/saved_script.cc runner/saved_state.cc runner/task_spec.cc
+          runner/saved_script.cc runner/saved_state.cc runner/step_listener.cc runner/task_spec.cc
           runner/runner_stop.cc runner/signal_witness.cc runner/time_limits.cc
   DEPS ssi::queue_messages ssi::slurm_jobs ssi::tasks ssi::up)

@@ -1,8 +1,5 @@
 #include "tasks/queue/runner/own_job.h"
 
-#include <fcntl.h>
-
-#include "base/spawn.h"
 #include "base/strings.h"
 #include "tasks/queue/feeder.h"
 #include "tasks/queue/sbatch_call.h"
@@ -23,46 +20,11 @@ OwnSlurmJob::OwnSlurmJob(OwnElement& own)
     : own_(own),
       slurm_(own.job().slurm().path(), "", std::chrono::seconds(4)) {}
 
-// A step whose srun is killed keeps the job COMPLETING for three seconds.
-OwnSlurmJob::~OwnSlurmJob() {
-  listener_input_.Reset();
-  if (is_listening_ && !listener_.AwaitExit(std::chrono::seconds(1))) {
-    (void)listener_.Kill();
-  }
-}
-
 bool OwnSlurmJob::IsGraceFinal(const slurm::JobView& job) const {
   constexpr unsigned kFirstRelease = 2405;
   return job.preemption == slurm::JobView::Preemption::kAnnounced &&
          slurm_.Release() >= kFirstRelease &&
          Rules().PreemptsByCancelling({job.partition, job.qos, job.account});
-}
-
-// Users' signals to all steps end it too, so it is replaced a few times.
-void OwnSlurmJob::Listen() {
-  constexpr unsigned kMaxListeners = 5;
-  const auto null = Open("/dev/null", O_RDWR);
-  auto input = MakePipe();
-  if (is_listening_ || !null || !input || ++listeners_ > kMaxListeners) {
-    return;
-  }
-  const auto pid =
-      Spawn({slurm::FindSlurmCommand("srun", own_.job().slurm().path()),
-             "--quiet", "--overlap", "--nodes=1", "--ntasks=1", "--mem=0",
-             "--mpi=none", "--job-name=ssi", "/bin/cat"},
-            {.streams = {input->out.get(), null->get(), null->get()},
-             .own_session = true});
-  if (auto handle =
-          pid ? ProcessHandle::Open(*pid) : std::unexpected(pid.error())) {
-    listener_ = *std::move(handle);
-    listener_input_ = std::move(input->in);
-    is_listening_ = true;
-  }
-}
-
-bool OwnSlurmJob::HasHeard() {
-  return is_listening_ && listener_.HasExited() &&
-         std::exchange(is_listening_, false);
 }
 
 Status OwnSlurmJob::Requeue() const {

@@ -5,7 +5,6 @@
 #include <optional>
 #include <string>
 
-#include "process/procfs/process_handle.h"
 #include "slurm/jobs/slurm_client.h"
 #include "tasks/queue/runner/own_element.h"
 
@@ -15,9 +14,6 @@ namespace ssi::queue {
 class OwnSlurmJob {
  public:
   explicit OwnSlurmJob(OwnElement& own);
-  ~OwnSlurmJob();
-  OwnSlurmJob(const OwnSlurmJob&) = delete;
-  OwnSlurmJob& operator=(const OwnSlurmJob&) = delete;
 
   [[nodiscard]] std::optional<slurm::JobView> Show() const {
     return slurm_.ShowJob(own_.slurm_job());
@@ -26,11 +22,6 @@ class OwnSlurmJob {
     return slurm::SiteRules::Parse(slurm_.DescribeSite());
   }
   [[nodiscard]] bool IsGraceFinal(const slurm::JobView& job) const;
-
-  // Only steps hear that a grace time begins, so this starts one.
-  void Listen();
-  // Returns whether that step has ended since the last call.
-  bool HasHeard();
 
   // Unlike Revive(), this does not bring a cancelled job back.
   [[nodiscard]] Status Requeue() const;
@@ -58,10 +49,6 @@ class OwnSlurmJob {
 
   OwnElement& own_;
   slurm::SlurmClient slurm_;
-  ProcessHandle listener_;
-  UniqueFd listener_input_;  // it ends when this is closed
-  unsigned listeners_ = 0;   // so far
-  bool is_listening_ = false;
 };
 
 }  // namespace ssi::queue

@@ -82,6 +82,8 @@ class PlainScript final : public ScriptRun {
            self_saving_->HasChangedFiles(LogSize() - log_size_);
   }
 
+  [[nodiscard]] bool HasOwnSteps() const override { return false; }
+
   void Checkpoint() override {}
 
   void SaveAndStop(bool is_signalled) override {

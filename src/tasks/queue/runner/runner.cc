@@ -182,7 +182,7 @@ Status Runner::Begin() {
                                [this](const RunEnd& end) { end_ = end; },
                                std::bind_front(&Runner::IsSignalled, this)};
   if (kind_ != RunKind::kPlain && may_be_preempted_) {
-    slurm_.Listen();
+    listener_.Start();
     if (job.array().empty()) {
       KeepNamesakesWaiting(job, own_.slurm_job());
     }
@@ -272,6 +272,7 @@ void Runner::Tick() {
     return;
   }
   run_->Tick();
+  Listen();
   Charge();
   own_.task().set_run_seconds(InSeconds(used_));
   own_.task().set_as_of(InSeconds(clock_.Real()));
@@ -289,6 +290,22 @@ void Runner::Tick() {
     Review();
   } else if (state_ == State::kRunning && total_ > 0s) {
     ApproachTotal();
+  }
+}
+
+// Review() decides what SIGTERM means.
+void Runner::Listen() {
+  has_listener_ended_ = listener_.TakeEnd() || has_listener_ended_;
+  for (const int signal : listener_.TakeSignals()) {
+    if (signal == SIGTERM) {
+      have_steps_got_sigterm_ = true;
+    } else if (run_->HasOwnSteps()) {
+      run_->Warn({.signal = signal});
+    }
+  }
+  if (!has_listener_ended_ && is_undisturbed_ && !signalled_at_ &&
+      state_ <= State::kRunning && run_->HasOwnSteps()) {
+    listener_.Start();
   }
 }
 

@@ -12,6 +12,7 @@
 #include "tasks/queue/runner/end_plan.h"
 #include "tasks/queue/runner/own_job.h"
 #include "tasks/queue/runner/script_run.h"
+#include "tasks/queue/runner/step_listener.h"
 #include "tasks/runs/oom_watch.h"
 
 namespace ssi::queue {
@@ -48,6 +49,7 @@ class Runner {
   [[nodiscard]] std::string WhyHopeless();
   Status Begin();
   void Tick();
+  void Listen();
   void OnSignal(int signal);
   [[nodiscard]] bool IsSignalled() const;
   void OnRunning(bool is_repeat);
@@ -93,6 +95,7 @@ class Runner {
 
   OwnElement& own_;
   OwnSlurmJob slurm_;
+  StepListener listener_{own_.job().slurm().path()};
   std::string why_not_saved_;  // by ssi, on this node
   RunKind kind_;
   Loop loop_;
@@ -118,9 +121,11 @@ class Runner {
   unsigned penalty_ = 0;  // before this run
   std::string not_saved_;
   AllocationMeter meter_;
-  std::optional<Nanos> signalled_at_;  // by SIGTERM
-  std::optional<Next> verdict_;        // why it is being terminated
-  std::optional<Next> secured_by_;     // what was done before the save
+  std::optional<Nanos> signalled_at_;    // by SIGTERM
+  bool have_steps_got_sigterm_ = false;  // since the last review
+  bool has_listener_ended_ = false;      // likewise
+  std::optional<Next> verdict_;          // why it is being terminated
+  std::optional<Next> secured_by_;       // what was done before the save
   Timer tick_{loop_};
   Timer review_{loop_};
 };

@@ -49,7 +49,7 @@ bool Runner::IsReviewDue() {
                          job_.preemption != slurm::JobView::Preemption::kNone ||
                          (MustMove() && (not_saved_.empty() || age > 5s));
   return state_ != State::kTerminating &&
-         (slurm_.HasHeard() || (nears_end && age > 2s) || lacks_answer ||
+         (has_listener_ended_ || (nears_end && age > 2s) || lacks_answer ||
           own_.IsSuperseded());
 }
 
@@ -115,6 +115,11 @@ void Runner::Review() {
   // Slurm's SIGKILL usually follows after 30 s.
   constexpr Nanos kLastTry = 10s;
   const EndPlan plan = Plan(false);
+  has_listener_ended_ = false;
+  if (std::exchange(have_steps_got_sigterm_, false) && is_undisturbed_ &&
+      run_->HasOwnSteps()) {
+    run_->Warn({.signal = SIGTERM});
+  }
   if (plan.stop == EndPlan::Stop::kSecureAndSave) {
     SecureNextRun(plan.next);
   }
@@ -134,7 +139,7 @@ void Runner::Review() {
       run_->PassOn(SIGTERM);
     }
     if (kind_ != RunKind::kPlain && may_be_preempted_) {
-      slurm_.Listen();
+      listener_.Start();
     }
   } else if (state_ == State::kSaving) {
     return;

@@ -9,6 +9,7 @@
 #include "base/paths.h"
 #include "base/this_machine.h"
 #include "node/allocation/allocation_clock.h"
+#include "process/procfs/processes.h"
 #include "process/procfs/threads.h"
 #include "tasks/messages.h"
 #include "tasks/queue/runner/job_server.h"
@@ -65,6 +66,7 @@ class SavedScript final : public ScriptRun {
     SSI_ASSIGN(spec_, PrepareTask(own_, saved_.Script(), total));
     spec_.checkpoints.longest_interval =
         tasks::LongestInterval(std::chrono::seconds(time_limit));
+    has_steps_ = spec_.named_paths.contains("srun");
     spec_.hold = guard_.is_holding();
     // Checkpoints expect pipes, but the script has its logs instead.
     SSI_ASSIGN(null_, Open("/dev/null", O_RDONLY));
@@ -105,6 +107,8 @@ class SavedScript final : public ScriptRun {
   [[nodiscard]] bool HasAdvanced() const override {
     return has_advanced_ && saved_.Inspect() != SavedTask::kVoid;
   }
+
+  [[nodiscard]] bool HasOwnSteps() const override { return has_steps_; }
 
   void Checkpoint() override {
     CheckpointFor([this](const auto& taken) {
@@ -159,8 +163,13 @@ class SavedScript final : public ScriptRun {
       PassOn(warning.signal);
       return;
     }
-    for (const pid_t pid : Processes()) {
-      if (ReadThreadName(HostPid{pid}).value_or("") == "ssi-srun") {
+    // srun passes these on, and would die of others.
+    constexpr std::array kPassedOn = {SIGHUP,  SIGINT,  SIGQUIT,
+                                      SIGTERM, SIGUSR1, SIGUSR2};
+    for (const pid_t srun : Steps()) {
+      for (const pid_t pid : std::ranges::contains(kPassedOn, warning.signal)
+                                 ? std::vector{srun}
+                                 : ChildrenOf(srun)) {
         tasks::SavedRun::Signal(pid, warning.signal);
       }
     }
@@ -194,6 +203,14 @@ class SavedScript final : public ScriptRun {
   [[nodiscard]] std::vector<pid_t> Processes() const {
     return phase_ == Phase::kRunning ? run_->relay().Processes()
                                      : std::vector<pid_t>();
+  }
+
+  [[nodiscard]] std::vector<pid_t> Steps() const {
+    std::vector<pid_t> steps = Processes();
+    std::erase_if(steps, [](pid_t pid) {
+      return ReadThreadName(HostPid{pid}).value_or("") != "ssi-srun";
+    });
+    return steps;
   }
 
   // Returns whether there are processes to stop.
@@ -261,6 +278,7 @@ class SavedScript final : public ScriptRun {
     oom_.Sample();
     if (looks_++ % kLooksPerMeasurement == 0) {
       NoteUsage(run_->Usage());
+      has_steps_ = has_steps_ || !Steps().empty();
     }
     if (!witness_ && !run_->relay().IsShielded() && !hooks_.is_signalled()) {
       (void)witness_.emplace().Start();
@@ -486,6 +504,7 @@ class SavedScript final : public ScriptRun {
   tasks::SaveFailures failures_;
   unsigned losses_ = 0;
   bool has_advanced_ = false;
+  bool has_steps_ = false;
   bool has_seen_sigterm_ = false;
   std::optional<TaskEvent> result_;
 

@@ -55,6 +55,9 @@ class ScriptRun {
   // Whether the next run would begin further on than this one has.
   [[nodiscard]] virtual bool HasAdvanced() const = 0;
 
+  // Whether it may have steps of ssi's srun, which Slurm cannot signal.
+  [[nodiscard]] virtual bool HasOwnSteps() const = 0;
+
   // Saves it, if ssi does that, and lets it run on.
   virtual void Checkpoint() = 0;
   // `is_signalled`: Slurm has ended the allocation with SIGTERM.

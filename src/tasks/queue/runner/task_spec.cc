@@ -95,6 +95,31 @@ Words VariablesOfSavedJob(const OwnElement& own) {
   return changes;
 }
 
+// The start is that of the job's first run, which only its processes know.
+std::string JobFileFor(const Environment& script) {
+  constexpr std::array kFacts = {
+      "SLURM_JOB",           "SLURM_ARRAY_",  "SLURM_SUBMIT_",
+      "SLURM_CPUS_ON_NODE=", "SLURM_NNODES=", "SLURM_NODELIST=",
+      "SLURMD_NODENAME=",    "SSI_JOB_",      "SSI_TASK="};
+  Environment facts =
+      script | std::views::filter([&kFacts](const std::string& variable) {
+        return std::ranges::any_of(kFacts, [&variable](const char* start) {
+          return variable.starts_with(start);
+        });
+      }) |
+      std::ranges::to<Environment>();
+  OverrideVariables(facts, {tasks::kStartVariable, tasks::kDefaultsVariable,
+                            fmt::format("{}={}", tasks::kCpusPerRankVariable,
+                                        ValueIn(script, "SLURM_CPUS_PER_TASK")),
+                            fmt::format("{}={}", tasks::kMemoryVariable,
+                                        tasks::MemoryIn(script))});
+  std::string text;
+  for (const std::string& variable : facts) {
+    text += variable + '\0';
+  }
+  return text;
+}
+
 TaskRelay::Spec SpecOfScript(OwnElement& own, const std::string& script) {
   const Job& job = own.job();
   TaskRelay::Spec spec;
@@ -154,6 +179,10 @@ Result<TaskRelay::Spec> PrepareTask(OwnElement& own, const std::string& script,
   spec.own_paths = OwnPathsOf(job, own.state().runs() > 0, spec);
   spec.named_paths = tasks::ExpandWords(job.script.words, spec.environment);
   SSI_TRY(ServeContainers(job.script, spec));
+  SSI_TRY(WriteFileAtomically(
+      fmt::format("{}{}/{}", runtime, tasks::kCommandDirectory,
+                  tasks::kJobFile),
+      JobFileFor(spec.environment), 0600));
   return spec;
 }
 
