@@ -40,6 +40,7 @@ It takes all options of sbatch, also from #SBATCH lines. Common ones:
 
 Options of ssi (on #SSI lines also without "ssi-"):
       --ssi-max N           Elements of an array that run at once
+      --ssi-allocation TIME Longest allocation, if ssi cannot find the limit
       --ssi-every TIME      Interval of checkpoints, written like --time
       --ssi-requeue[=SIGNAL[@SECONDS]]
                             For a program that saves itself

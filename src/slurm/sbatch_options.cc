@@ -30,7 +30,7 @@ constexpr std::string_view kSbatchOptions =
     "sockets-per-node= spread-job switches= tasks-per-node= test-only "
     "thread-spec= threads-per-core= t,time= time-min= tmp= tres-bind= "
     "tres-per-task= uid= usage use-min-nodes v,verbose V,version W,wait "
-    "wait-all-nodes= wckey= wrap= cluster= ssi-every= ssi-max= "
+    "wait-all-nodes= wckey= wrap= cluster= ssi-allocation= ssi-every= ssi-max= "
     "ssi-no-io-uring ssi-reconnect ssi-requeue? ssi-sbatch-dir";
 
 // Each has the variable SBATCH_NAME.

@@ -182,11 +182,15 @@ void Server::ServeMetrics(const HttpRequest& request,
     GatherMetrics(open, respond);
     return;
   }
-  tasks_time_ = clock_.Monotonic();
-  threads_.Run<wire::TaskCheckpoints>(
-      ReadTaskCheckpoints,
-      [this, open, respond](const wire::TaskCheckpoints& tasks) {
-        tasks_ = tasks;
+  using Tasks = std::optional<wire::TaskCheckpoints>;
+  threads_.Run<Tasks>(
+      ReadTaskCheckpoints, [this, open, respond](const Tasks& tasks) {
+        if (!tasks) {
+          respond(HttpError(503, "Slurm or the file server does not answer"));
+          return;
+        }
+        tasks_time_ = clock_.Monotonic();
+        tasks_ = *tasks;
         GatherMetrics(open, respond);
       });
 }

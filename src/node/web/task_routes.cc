@@ -48,12 +48,15 @@ HttpAnswer AnswerTaskRoute(const HttpRequest& request) {
 }
 
 // Prometheus waits for 10 s.
-wire::TaskCheckpoints ReadTaskCheckpoints() {
+std::optional<wire::TaskCheckpoints> ReadTaskCheckpoints() {
+  constexpr int kNoSsictl = 127;  // and so no tasks
+  const auto output =
+      RunSsictl(R"("$0" metrics --of-tasks)", "", std::chrono::seconds(7));
   wire::TaskCheckpoints tasks;
-  (void)google::protobuf::util::JsonStringToMessage(
-      RunSsictl(R"("$0" metrics --of-tasks)", "", std::chrono::seconds(7)).out,
-      &tasks);
-  return tasks;
+  (void)google::protobuf::util::JsonStringToMessage(output.out, &tasks);
+  return output.status == 0 || output.status == kNoSsictl
+             ? std::optional(std::move(tasks))
+             : std::nullopt;
 }
 
 }  // namespace ssi::web

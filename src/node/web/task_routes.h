@@ -3,6 +3,8 @@
 #ifndef SSI_NODE_WEB_TASK_ROUTES_H_
 #define SSI_NODE_WEB_TASK_ROUTES_H_
 
+#include <optional>
+
 #include "node/web/http.h"
 #include "proto/page.pb.h"
 
@@ -12,8 +14,8 @@ bool IsTaskRoute(const HttpRequest& request);
 // Blocks. The body is a filter for /api/tasks, and an id for /api/log and
 // /api/cancel.
 HttpAnswer AnswerTaskRoute(const HttpRequest& request);
-// Blocks. Returns none if the records cannot be read.
-wire::TaskCheckpoints ReadTaskCheckpoints();
+// Blocks. Returns nullopt if Slurm or the file server is too slow.
+std::optional<wire::TaskCheckpoints> ReadTaskCheckpoints();
 
 }  // namespace ssi::web
 

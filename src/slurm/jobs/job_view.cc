@@ -29,10 +29,31 @@ JobView::State JobStateNamed(const std::string& name) {
                                                       : kUnknown;
 }
 
+// The name may look like fields, as in "K=8 Restarts=10".
+std::string WithoutJobName(std::string line) {
+  const auto name = line.find(" JobName=");
+  const auto next = line.rfind(" UserId=", line.find(") GroupId="));
+  return name < next && next != std::string::npos
+             ? line.erase(name, next - name)
+             : line;
+}
+
 }  // namespace
 
+JobView JobView::FromVariables(const Environment& job) {
+  const auto start =
+      ParseNumber<unsigned>(ValueIn(job, "SLURM_JOB_START_TIME"));
+  const auto end = ParseNumber<unsigned>(ValueIn(job, "SLURM_JOB_END_TIME"));
+  JobView view;
+  if (start && end && *end > *start) {
+    view.end = std::chrono::seconds(*end);
+    view.time_limit = *end - *start;
+  }
+  return view;
+}
+
 std::optional<JobView> JobView::Parse(const std::string& line) {
-  const Fields fields(line);
+  const Fields fields(WithoutJobName(line));
   const auto restarts = ParseNumber<unsigned>(fields.Text("Restarts"));
   const std::string state = fields.Text("JobState");
   if (!restarts || state.empty()) {

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/clock.h"
+#include "base/environment.h"
 
 namespace ssi::slurm {
 
@@ -27,6 +28,8 @@ struct JobView {
 
   // From `scontrol --oneliner show job` under SLURM_TIME_FORMAT=%s.
   static std::optional<JobView> Parse(const std::string& line);
+  // What a running job knows without the controller, from release 23.02 on.
+  static JobView FromVariables(const Environment& job);
 
   // Whether Slurm has given up the allocation.
   [[nodiscard]] bool IsEnding() const {

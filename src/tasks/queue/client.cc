@@ -47,7 +47,7 @@ void CatchUp() {
   static std::once_flag once;
   std::call_once(once, [] {
     ConvertOldQueues();
-    EnsureFeeder();
+    FeedUnlessFed();
   });
 }
 

@@ -411,15 +411,27 @@ void EnsureFeeder() {
   }
 }
 
-// The lease is this host's, so it needs no renewal.
+void FeedUnlessFed() {
+  if (OwnerLease::Peek(FeederLease()).empty()) {
+    EnsureFeeder();
+  }
+}
+
+// The lease is this host's, so it needs no renewal. A submission may rely on it
+// until it is released.
 void RunFeeder() {
   (void)!::chdir("/");
-  auto lease = OwnerLease::Acquire(FeederLease(), {});
   const Nanos began = SystemClock().Monotonic();
-  while (lease && FeedJobs()) {
-    std::this_thread::sleep_for(
-        std::clamp<Nanos>((SystemClock().Monotonic() - began) / 20,
-                          std::chrono::seconds(3), std::chrono::minutes(1)));
+  for (bool is_needed = true; is_needed; is_needed = FeedJobs()) {
+    const auto lease = OwnerLease::Acquire(FeederLease(), {});
+    if (!lease) {
+      return;
+    }
+    while (FeedJobs()) {
+      std::this_thread::sleep_for(
+          std::clamp<Nanos>((SystemClock().Monotonic() - began) / 20,
+                            std::chrono::seconds(3), std::chrono::minutes(1)));
+    }
   }
 }
 

@@ -44,6 +44,9 @@ bool FeedJobs();
 // Calls FeedJobs(), and if need be starts a process that repeats that, unless
 // this host has one.
 void EnsureFeeder();
+// Leaves all of it to that process, if there is one. A look at each job that is
+// held back would make a series of submissions quadratic.
+void FeedUnlessFed();
 // That process.
 void RunFeeder();
 

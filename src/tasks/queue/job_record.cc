@@ -406,6 +406,7 @@ void PrepareRetry(ElementRecord& element, const std::string& mode) {
   element.clear_penalty();
   element.clear_repeats();
   element.clear_runs();
+  element.clear_has_had_grace();
   element.clear_starts_over();
   element.clear_has_run_out_of_memory();
   element.clear_is_delivered();

@@ -92,6 +92,14 @@ Status ReadOwnOptions(const slurm::Options& options, Job& job) {
     }
     job.set_every(*every);
   }
+  if (options.Has("ssi-allocation")) {
+    const auto length = slurm::ParseSlurmTime(options.Value("ssi-allocation"));
+    if (!length || *length < 60 || *length == slurm::kUnlimited) {
+      return options.Reject("ssi-allocation",
+                            "write a time of a minute or more, like 4:00:00");
+    }
+    job.set_allocation(*length / 60 * 60);
+  }
   SSI_ASSIGN(const auto max, CountIn(options, "ssi-max"));
   job.set_max_running(max);
   job.set_reconnects(options.Has("ssi-reconnect"));

@@ -37,6 +37,18 @@ void PutEnded(accounting::Task& task, TaskState state,
   }
 }
 
+std::string DescribeWait(const std::string& reason) {
+  const bool is_too_long =
+      reason == "PartitionTimeLimit" || reason.contains("MaxWallDuration");
+  return reason.empty()
+             ? "Slurm"
+             : fmt::format("Slurm ({}){}", reason,
+                           is_too_long
+                               ? ", which will never start it: cancel it, "
+                                 "and give a shorter --ssi-allocation"
+                               : "");
+}
+
 // For a job that Slurm has ended. A runner that lives answers that.
 std::string LossOfNode(const ElementRecord& element) {
   const accounting::Task task = TaskOf(element);
@@ -190,9 +202,7 @@ class ElementViewer {
     } else if (state == State::kCompleted) {
       PutEnded(task, TaskState::kDone, "");
     } else if (state == State::kPending) {
-      PutWaiting(task, entry->reason.empty()
-                           ? "Slurm"
-                           : fmt::format("Slurm ({})", entry->reason));
+      PutWaiting(task, DescribeWait(entry->reason));
     } else if (GetState(task) == TaskState::kWaiting) {
       task.set_cause("Slurm");
     }
@@ -328,7 +338,7 @@ JobSurvey::View JobSurvey::Look(const JobRecord& record,
     }
   }
   const accounting::Counts& counts = summary.counts();
-  const bool is_blocked = unfinished > 0 &&
+  const bool is_blocked = depth_ == Depth::kDependencies && unfinished > 0 &&
                           counts.running() + counts.saved() == 0 &&
                           ((hopeless == unfinished && !AwaitsSubmission(job)) ||
                            IsBlocked(job, view.elements));

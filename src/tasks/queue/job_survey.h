@@ -26,6 +26,11 @@ class JobSurvey {
     Positions abandoned{};
   };
 
+  // Whether a job can never start depends on the whole chain before it.
+  enum class Depth : std::uint8_t { kOwnState, kDependencies };
+  JobSurvey() = default;
+  explicit JobSurvey(Depth depth) : depth_(depth) {}
+
   // Makes the next survey ask Slurm.
   static void ForgetListing(const JobRecord& record);
 
@@ -45,6 +50,7 @@ class JobSurvey {
   Dependencies::Other FindOther(std::uint32_t id);
   bool IsBlocked(const Job& job, const Elements& elements);
 
+  Depth depth_ = Depth::kDependencies;
   std::map<std::string, SlurmListing> listings_;  // by their files
   std::map<std::uint32_t, std::optional<View>> others_;
 };

@@ -37,6 +37,9 @@ bool HasPatternInDirectory(const std::string& path) {
 Status PlanAllocation(std::vector<unsigned> limits, Job& job) {
   SlurmSubmission& slurm = *job.mutable_slurm();
   limits.resize(std::max<std::size_t>(limits.size(), 1));
+  for (unsigned& limit : limits) {
+    limit = ShorterLimit(limit, job.allocation());
+  }
   std::ranges::sort(
       limits, [](unsigned one, unsigned other) { return Exceeds(other, one); });
   slurm.set_allocation(job.time());
@@ -73,6 +76,23 @@ std::string ForDirective(const std::string& word) {
 }
 
 }  // namespace
+
+unsigned ShorterLimit(unsigned one, unsigned other) {
+  return Exceeds(one, other) ? other : one;
+}
+
+// Shorter allocations must not be a way around a budget.
+bool IsRefusalOfTime(const std::string& text) {
+  const auto has = [lower = LowerCase(text)](const char* word) {
+    return lower.contains(word);
+  };
+  return std::ranges::any_of(
+             std::array{"time", "wall", "partition configuration"}, has) &&
+         std::ranges::none_of(std::array{"timed out", "balance", "budget",
+                                         "quota", "minuteslimit", "deadline",
+                                         "insufficient", "remaining"},
+                              has);
+}
 
 bool CallsRequeue(const std::string& script) {
   constexpr std::string_view kCommand = "scontrol";

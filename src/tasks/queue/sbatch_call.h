@@ -50,6 +50,12 @@ enum class Refusal : std::uint8_t {
 // From sbatch's standard error.
 Refusal RefusalIn(const std::string& text);
 
+// Whether sbatch's message says that one allocation may not last that long.
+bool IsRefusalOfTime(const std::string& text);
+
+// 0 is no limit.
+unsigned ShorterLimit(unsigned one, unsigned other);
+
 }  // namespace ssi::queue
 
 #endif  // SSI_TASKS_QUEUE_SBATCH_CALL_H_

@@ -4,6 +4,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <filesystem>
 #include <iostream>
 #include <regex>
@@ -11,6 +13,7 @@
 #include "base/files.h"
 #include "base/paths.h"
 #include "base/spawn.h"
+#include "base/strings.h"
 #include "base/unique_fd.h"
 #include "tasks/job/variables.h"
 #include "tasks/queue/job_line.h"
@@ -114,9 +117,49 @@ slurm::SlurmClient ClientFor(const Job& job, Nanos timeout) {
   return {job.slurm().path(), job.slurm().cluster(), timeout};
 }
 
-std::uint32_t IdIn(const std::string& line) {
-  return ParseNumber<std::uint32_t>(line.substr(0, line.find_first_of(";\n")))
-      .value_or(0);
+std::uint32_t IdIn(const std::string& output) {
+  std::uint32_t id = 0;
+  for (const std::string& line : SplitAt(output, '\n')) {
+    id =
+        ParseNumber<std::uint32_t>(line.substr(0, line.find(';'))).value_or(id);
+  }
+  return id;
+}
+
+workers::CommandOutput TestSubmission(const slurm::SlurmClient& client,
+                                      SlurmSubmission slurm,
+                                      const slurm::Words& changes) {
+  RemoveOptions(slurm, {"array", "dependency", "wait"});
+  slurm::Words words = {"sbatch"};
+  words.append_range(slurm.header());
+  words.append_range(slurm.options());
+  words.append_range(changes);
+  words.insert(words.end(), {"--test-only", "--wrap=true"});
+  return client.Run(std::move(words));
+}
+
+unsigned FindTimeLimitByTrial(const Job& job) {
+  constexpr unsigned kHour = 60;
+  constexpr unsigned kDay = 24 * kHour;
+  constexpr auto kUsualMinutes = std::to_array<unsigned>(
+      {1,         2,          5,         10,        15,        20,
+       30,        kHour,      2 * kHour, 3 * kHour, 4 * kHour, 6 * kHour,
+       8 * kHour, 12 * kHour, kDay,      2 * kDay,  3 * kDay,  4 * kDay,
+       5 * kDay,  7 * kDay,   14 * kDay, 30 * kDay});
+  const auto test = [&job](unsigned minutes) {
+    return TestSubmission(ClientFor(job), job.slurm(),
+                          {fmt::format("--time={}", minutes)});
+  };
+  const unsigned wanted = job.slurm().allocation() / 60;
+  if (const auto whole = test(wanted);
+      whole.status == 0 || !IsRefusalOfTime(whole.err)) {
+    return 0;
+  }
+  const auto* refused =
+      std::ranges::partition_point(kUsualMinutes, [&](unsigned minutes) {
+        return (wanted == 0 || minutes < wanted) && test(minutes).status == 0;
+      });
+  return refused == kUsualMinutes.begin() ? 0 : 60 * *std::prev(refused);
 }
 
 Result<SbatchEnd> SubmitWhole(

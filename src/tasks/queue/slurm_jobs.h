@@ -24,7 +24,18 @@ struct SbatchEnd {
 Result<SbatchEnd> SubmitWhole(
     const JobRecord& record, const SlurmSubmission& slurm,
     const std::function<void(const std::string&)>& on_id);
-std::uint32_t IdIn(const std::string& line);
+// From sbatch --parsable, which a site's greeting may precede; 0 if it has
+// none.
+std::uint32_t IdIn(const std::string& output);
+
+// Asks whether Slurm would accept the job with these further options.
+workers::CommandOutput TestSubmission(const slurm::SlurmClient& client,
+                                      SlurmSubmission slurm,
+                                      const slurm::Words& changes);
+// For a site that hides its limit, or keeps it in a filter. If Slurm refuses
+// the job's time, returns the longest usual one that it accepts, in seconds.
+// Else 0.
+unsigned FindTimeLimitByTrial(const Job& job);
 
 // Cuts the time of a Slurm job that has not started, if a filter of the site
 // has chosen another partition or QOS for it.

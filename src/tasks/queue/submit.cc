@@ -97,7 +97,7 @@ enum class Waiting : std::uint8_t { kInSlurm, kNotAtAll, kHere };
 
 // Returns where a job waits for its dependencies.
 Result<Waiting> PlaceOfWaiting(const slurm::Options& options, const Job& job) {
-  JobSurvey survey;
+  JobSurvey survey(JobSurvey::Depth::kOwnState);
   const auto given =
       Dependencies::Parse(job.dependency()).value_or(Dependencies());
   const bool has_namesake =
@@ -129,6 +129,24 @@ Result<Waiting> PlaceOfWaiting(const slurm::Options& options, const Job& job) {
                  survey.Judge(*dependencies, 0) == Dependencies::Verdict::kMet
              ? Waiting::kNotAtAll
              : Waiting::kHere;
+}
+
+// Returns whether the job now asks for shorter allocations.
+bool ShortenByTrial(const slurm::SiteRules& site, Caller caller, Job& job) {
+  if (!IsContinued(job) || !job.has_time() || job.allocation() != 0) {
+    return false;
+  }
+  job.set_allocation(FindTimeLimitByTrial(job));
+  if (job.allocation() == 0 || !ChangeTime(job.time(), site, job)) {
+    return false;
+  }
+  if (caller == Caller::kSsibatch) {
+    Remark(fmt::format(
+        "Slurm accepts no more than about {} at once, so the job runs in "
+        "allocations of that length; --ssi-allocation sets it",
+        FormatDuration(std::chrono::seconds(job.allocation()))));
+  }
+  return true;
 }
 
 // Gives the job an id of ssi's own. `why` completes "since".
@@ -164,7 +182,7 @@ Result<int> Defer(const slurm::Options& options, JobRecord& record,
                     "only ssictl and ssibatch take the id",
                     why));
   }
-  EnsureFeeder();
+  FeedUnlessFed();
   return options.Has("wait") ? ExitStatusOf(AwaitJob({record, {id}})) : 0;
 }
 
@@ -191,6 +209,12 @@ Result<int> SubmitRecord(const slurm::Options& options,
   SSI_ASSIGN(const SbatchEnd end, SubmitWhole(record, slurm, on_id));
   const bool has_id = record.job().id() != 0;
   const Refusal refusal = RefusalIn(end.error);
+  if (Job shorter = record.job(); !has_id && end.status != 0 &&
+                                  IsRefusalOfTime(end.error) &&
+                                  ShortenByTrial(site, caller, shorter)) {
+    SSI_TRY(record.Update(std::move(shorter)));
+    return SubmitRecord(options, site, record, waiting, caller);
+  }
   // The site may object to what ssi has added.
   if (!has_id && end.status != 0 && refusal != Refusal::kUnclear &&
       caller == Caller::kSbatch) {
@@ -223,10 +247,16 @@ Result<int> SubmitJob(const GivenOptions& given, Job job,
   SSI_ASSIGN(const std::string state, UseStateDir());
   job.mutable_slurm()->set_state_directory(state);
   job.mutable_slurm()->set_came_by_sbatch(caller == Caller::kSbatch);
-  job.mutable_slurm()->set_cluster(given.all.Value("clusters"));
+  job.mutable_slurm()->set_cluster(
+      given.all.Value("clusters", ValueIn(OwnEnvironment(), "SLURM_CLUSTERS")));
   job.mutable_slurm()->set_requeues_itself(CallsRequeue(script));
   SSI_ASSIGN(const slurm::SiteRules site, LearnSite(job));
   SSI_TRY(PlanSubmission(given, site, job));
+  if (site.TimeLimits({given.all.Value("partition"), given.all.Value("qos"),
+                       given.all.Value("account")})
+          .empty()) {
+    ShortenByTrial(site, caller, job);
+  }
   CatchUp();
   TendJobsIfDue();
   SSI_ASSIGN(const Waiting waiting, PlaceOfWaiting(given.all, job));

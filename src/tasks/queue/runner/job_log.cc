@@ -10,6 +10,7 @@
 #include "base/files.h"
 #include "base/strings.h"
 #include "base/unique_fd.h"
+#include "checkpoint/files/find_files.h"
 #include "fs/shared/file_stat.h"
 #include "fs/shared/same_file.h"
 #include "tasks/run_directory.h"
@@ -64,6 +65,11 @@ Status AdoptLogs(OwnElement& own) {
   ElementRecord& state = own.state();
   if (OpensOwnLogs(own)) {
     SSI_TRY(OpenLogs(own));
+  } else if (state.logs().empty() &&
+             !TargetOf("/proc/self/fd/1").starts_with('/')) {
+    // Slurm relays the output through a pipe.
+    const Words logs = own.element().Logs(ShortHostName());
+    state.mutable_logs()->Assign(logs.begin(), logs.end());
   } else if (state.logs().empty()) {
     state.add_logs(TargetOf("/proc/self/fd/1"));
     if (const std::string error = TargetOf("/proc/self/fd/2");
@@ -81,6 +87,18 @@ Status AdoptLogs(OwnElement& own) {
   }
   state.clear_log_sizes();
   return {};
+}
+
+// Slurm has opened the log for appending, so only a write has moved its offset.
+bool MustEmptyLogs(OwnElement& own) {
+  constexpr Nanos kJustNow = std::chrono::seconds(10);
+  const std::string& log = own.state().logs(0);
+  const bool is_new =
+      std::ranges::contains(own.element().OwnLogs(), log) ||
+      SystemClock().Real() - Nanos(checkpoint::BirthTime(log)) < kJustNow;
+  const bool has_only_prolog = own.task().starts() <= 1 && is_new &&
+                               ::lseek(STDOUT_FILENO, 0, SEEK_CUR) > 0;
+  return !own.job().appends() && !has_only_prolog;
 }
 
 void NoteLogSizes(OwnElement& own) {

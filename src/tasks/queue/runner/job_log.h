@@ -17,6 +17,10 @@ void NoteLogSizes(OwnElement& own);
 void TellInLog(const std::string& text);
 void TellOfNewJob(const std::string& id);
 
+// Before the script begins, as sbatch does. But what a site's TaskProlog has
+// just printed into a new log stays.
+bool MustEmptyLogs(OwnElement& own);
+
 }  // namespace ssi::queue
 
 #endif  // SSI_TASKS_QUEUE_RUNNER_JOB_LOG_H_

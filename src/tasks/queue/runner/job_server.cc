@@ -9,6 +9,7 @@
 #include "base/files.h"
 #include "base/paths.h"
 #include "base/this_machine.h"
+#include "base/utf8.h"
 #include "proto/control_message.h"
 #include "proto/message.h"
 #include "proto/states.h"

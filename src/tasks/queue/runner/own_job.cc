@@ -2,7 +2,7 @@
 
 #include "base/strings.h"
 #include "tasks/queue/feeder.h"
-#include "tasks/queue/sbatch_call.h"
+#include "tasks/queue/slurm_jobs.h"
 
 namespace ssi::queue {
 
@@ -16,28 +16,50 @@ std::string ExcludedWithThisNode(const slurm::JobView& job) {
 
 }  // namespace
 
-OwnSlurmJob::OwnSlurmJob(OwnElement& own)
-    : own_(own),
-      slurm_(own.job().slurm().path(), "", std::chrono::seconds(4)) {}
+// MessageTimeout is at most 100 s.
+slurm::SlurmClient OwnSlurmJob::Client() const {
+  return {own_.job().slurm().path(), "",
+          script_runs_ ? brief_wait_ : Nanos(std::chrono::minutes(2))};
+}
+
+// The controller answers a name such as 12_3 with all elements of the array.
+std::optional<slurm::JobView> OwnSlurmJob::Show() {
+  // A save must still fit into Slurm's 30 s.
+  constexpr Nanos kLongestBriefWait = std::chrono::seconds(15);
+  const std::string id = std::to_string(own_.state().slurm_id());
+  const Nanos began = SystemClock().Monotonic();
+  auto job = Client().ShowJob(
+      own_.slurm_job().starts_with(id + "_") ? own_.slurm_job() : id);
+  const Nanos waited = SystemClock().Monotonic() - began;
+  if (job) {
+    latency_ = waited;
+  }
+  // A controller that has answered in time, and now does not, is rather down.
+  if (job || latency_ == Nanos(0)) {
+    brief_wait_ = std::clamp(2 * waited, kBriefWait, kLongestBriefWait);
+  }
+  return job;
+}
 
 bool OwnSlurmJob::IsGraceFinal(const slurm::JobView& job) const {
   constexpr unsigned kFirstRelease = 2405;
   return job.preemption == slurm::JobView::Preemption::kAnnounced &&
-         slurm_.Release() >= kFirstRelease &&
+         Client().Release() >= kFirstRelease &&
          Rules().PreemptsByCancelling({job.partition, job.qos, job.account});
 }
 
 Status OwnSlurmJob::Requeue() const {
-  return slurm_.Order({"scontrol", "requeue", "Incomplete", own_.slurm_job()});
+  return Client().Order(
+      {"scontrol", "requeue", "Incomplete", own_.slurm_job()});
 }
 
 Status OwnSlurmJob::Revive() const {
-  return slurm_.Order({"scontrol", "requeue", own_.slurm_job()});
+  return Client().Order({"scontrol", "requeue", own_.slurm_job()});
 }
 
 Status OwnSlurmJob::Update(const std::string& job, slurm::Words changes) const {
   changes.insert(changes.begin(), {"scontrol", "update", "JobId=" + job});
-  return slurm_.Order(std::move(changes));
+  return Client().Order(std::move(changes));
 }
 
 // If Slurm refuses, a later command submits it.
@@ -52,16 +74,10 @@ Result<std::string> OwnSlurmJob::Resubmit() {
 }
 
 bool OwnSlurmJob::HasOtherNode(const slurm::JobView& job) const {
-  SlurmSubmission trial = own_.job().slurm();
-  RemoveOptions(trial, {"array", "dependency", "exclude", "partition", "wait"});
-  slurm::Words words = {"sbatch"};
-  words.append_range(trial.header());
-  words.append_range(trial.options());
-  words.insert(words.end(), {"--partition=" + job.partition,
-                             "--exclude=" + ExcludedWithThisNode(job),
-                             "--test-only", "--wrap=true"});
   return job.required_nodes.empty() &&
-         !slurm_.Run(std::move(words))
+         !TestSubmission(Client(), own_.job().slurm(),
+                         {"--partition=" + job.partition,
+                          "--exclude=" + ExcludedWithThisNode(job)})
               .err.contains("node configuration is not available");
 }
 
@@ -84,7 +100,7 @@ Status OwnSlurmJob::SetTimeLimit(const slurm::JobView& job,
 
 // Slurm copies the change into this run's accounting record. If backfill has
 // cleared the start time since the requeue, that erases the run.
-void OwnSlurmJob::SetNextTimeLimit(unsigned minutes) const {
+void OwnSlurmJob::SetNextTimeLimit(unsigned minutes) {
   if (const auto job = Show();
       job && job->has_start_time &&
       job->time_limit == own_.state().limits().allocation()) {

@@ -10,16 +10,19 @@
 
 namespace ssi::queue {
 
-// Each method blocks for a few seconds if the controller is silent.
+// Each method blocks while the controller is silent: for as long as Slurm's
+// commands wait, or for a few seconds while the script runs.
 class OwnSlurmJob {
  public:
-  explicit OwnSlurmJob(OwnElement& own);
+  explicit OwnSlurmJob(OwnElement& own) : own_(own) {}
 
-  [[nodiscard]] std::optional<slurm::JobView> Show() const {
-    return slurm_.ShowJob(own_.slurm_job());
-  }
+  void SetScriptRuns(bool runs) { script_runs_ = runs; }
+  // Of the last answer.
+  [[nodiscard]] Nanos latency() const { return latency_; }
+
+  [[nodiscard]] std::optional<slurm::JobView> Show();
   [[nodiscard]] slurm::SiteRules Rules() const {
-    return slurm::SiteRules::Parse(slurm_.DescribeSite());
+    return slurm::SiteRules::Parse(Client().DescribeSite());
   }
   [[nodiscard]] bool IsGraceFinal(const slurm::JobView& job) const;
 
@@ -36,7 +39,7 @@ class OwnSlurmJob {
                                     unsigned minutes) const;
   // For a job that is requeued already. The limit may remain as it is, and does
   // if somebody else has just changed it.
-  void SetNextTimeLimit(unsigned minutes) const;
+  void SetNextTimeLimit(unsigned minutes);
   // Keeps the next run's ranks together.
   void RequireOneNode() const;
   // Under --array=...%1, Slurm would start the next element while this one
@@ -44,11 +47,16 @@ class OwnSlurmJob {
   void ChainLaterElements() const;
 
  private:
+  static constexpr Nanos kBriefWait = std::chrono::seconds(4);
+
+  [[nodiscard]] slurm::SlurmClient Client() const;
   [[nodiscard]] Status Update(const std::string& job,
                               slurm::Words changes) const;
 
   OwnElement& own_;
-  slurm::SlurmClient slurm_;
+  bool script_runs_ = false;
+  Nanos latency_{};
+  Nanos brief_wait_ = kBriefWait;
 };
 
 }  // namespace ssi::queue

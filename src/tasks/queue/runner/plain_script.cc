@@ -41,10 +41,11 @@ class PlainScript final : public ScriptRun {
                   std::to_string(own_.state().repeats() + (is_repeat ? 1 : 0)));
     }
     OverrideVariables(environment, own_.OwnVariables());
-    if ((IsContinued(job) || OpensOwnLogs(own_)) && !job.appends() &&
-        !is_repeat) {
-      (void)!::ftruncate(STDOUT_FILENO, 0);
-      (void)!::ftruncate(STDERR_FILENO, 0);
+    if ((IsContinued(job) || OpensOwnLogs(own_)) && !is_repeat &&
+        MustEmptyLogs(own_)) {
+      for (const std::string& log : own_.state().logs()) {
+        (void)!::truncate(log.c_str(), 0);
+      }
     }
     Words command = {own_.record().Script()};
     command.insert(command.end(), job.arguments().begin(),

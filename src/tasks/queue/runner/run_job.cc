@@ -34,6 +34,7 @@ Result<int> ClaimAndRun(int generation, std::vector<std::string> directories) {
     own->AddMessage(
         "Slurm has started it after its end, so it has only repeated its exit "
         "status");
+    own->state().set_is_delivered(true);
     (void)own->Commit();
     const bool is_done = GetState(own->task()) == TaskState::kDone;
     return W_EXITCODE(is_done ? 0 : std::max(own->task().exit_status(), 1), 0);

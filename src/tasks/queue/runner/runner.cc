@@ -75,6 +75,7 @@ int Runner::Run() {
   }
   while (!end_ && loop_.run_one() > 0) {
   }
+  slurm_.SetScriptRuns(false);
   const int wait_status = Conclude(end_.value_or(RunEnd{RunEnd::Kind::kLost}));
   if (run_) {
     run_->Close();
@@ -97,8 +98,8 @@ bool Runner::IsSignalled() const {
 // If Slurm runs the job again after this, somebody has asked for that. But from
 // 24.05 on, it repeats a job that has had a grace time in any earlier run.
 void Runner::NoteDelivery() {
-  const bool was_spared = own_.restarts() == 0 || !may_be_preempted_;
-  if (is_undisturbed_ && was_spared && !IsSignalled() && !secured_by_) {
+  if (is_undisturbed_ && !own_.state().has_had_grace() && !IsSignalled() &&
+      !secured_by_) {
     own_.state().set_is_delivered(true);
     (void)own_.Commit();
   }
@@ -135,13 +136,16 @@ std::string Runner::WhyHopeless() {
 // ---- running ----------------------------------------------------------------
 
 Status Runner::Begin() {
-  constexpr int kTries = 3;
   const Job& job = own_.job();
   total_ = std::chrono::seconds(own_.state().limits().slurm_job().empty()
                                     ? job.time()
                                     : own_.state().limits().total());
   used_ = used_before_ = InNanos(own_.state().used_seconds());
-  for (int i = 0; i < kTries && kind_ != RunKind::kPlain && !Refresh(); ++i) {
+  if (kind_ != RunKind::kPlain && !Refresh()) {
+    job_ = slurm::JobView::FromVariables(own_.environment());
+  }
+  if (own_.was_lost() && may_be_preempted_) {
+    own_.state().set_has_had_grace(true);
   }
   BeginCharging();
   FollowPartition();
@@ -192,6 +196,7 @@ Status Runner::Begin() {
                  : MakePlainScript(loop_, own_, hooks);
   SSI_TRY(run->Start(job_.time_limit, total_));
   run_ = std::move(run);
+  slurm_.SetScriptRuns(true);
   ticked_at_ = reviewed_at_ = stored_at_ = clock_.Monotonic();
   Tick();
   return {};

@@ -82,6 +82,7 @@ class Runner {
 
   // In runner_end.cc.
   int Conclude(const RunEnd& end);
+  [[nodiscard]] bool MayBeDisturbed() const;
   int ConcludeWithResult(const RunEnd& end);
   int ConcludeUnfinished(const RunEnd& end);
   Status RecordStop(const RunEnd& end);

@@ -35,7 +35,19 @@ int Runner::Conclude(const RunEnd& end) {
              : ConcludeUnfinished(end);
 }
 
+// Slurm ends or requeues a job only with a signal, which a saved script does
+// not get before its runner.
+bool Runner::MayBeDisturbed() const {
+  return kind_ != RunKind::kSavedBySsi || !is_undisturbed_ || IsSignalled() ||
+         state_ == State::kSaving || may_be_preempted_ || secured_by_ ||
+         own_.job().slurm().requeues_itself() || own_.HasScriptRequeued() ||
+         own_.IsSuperseded();
+}
+
 int Runner::ConcludeWithResult(const RunEnd& end) {
+  if (!MayBeDisturbed()) {
+    return FinishWith(end);
+  }
   const EndPlan plan = Plan(false);
   const bool would_move =
       plan.next == Next::kRequeue || plan.next == Next::kResubmit;

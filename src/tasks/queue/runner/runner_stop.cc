@@ -6,6 +6,7 @@
 #include "tasks/queue/runner/job_log.h"
 #include "tasks/queue/runner/runner.h"
 #include "tasks/queue/runner/time_limits.h"
+#include "tasks/queue/sbatch_call.h"
 
 namespace ssi::queue {
 
@@ -24,7 +25,8 @@ bool Runner::MustMove() const {
   if (!run_ || kind_ == RunKind::kPlain || !NeedsAnotherAllocation()) {
     return false;
   }
-  const Nanos left = UntilAllocationEnds();
+  // A review, another after the save, and the requeue each wait for Slurm.
+  const Nanos left = UntilAllocationEnds() - 3 * slurm_.latency();
   const Nanos length = std::chrono::seconds(job_.time_limit);
   return run_->IsTimeToSave(left, length) ||
          left <= TimeToMissNode(length, std::chrono::seconds(
@@ -33,7 +35,7 @@ bool Runner::MustMove() const {
 
 // One review still fits in.
 bool Runner::IsOverdue() const {
-  return UntilAllocationEnds() <= 4s;
+  return UntilAllocationEnds() <= 4s + slurm_.latency();
 }
 
 bool Runner::IsReviewDue() {
@@ -68,6 +70,9 @@ std::optional<slurm::JobView> Runner::Refresh() {
         limits);
     total_ = std::chrono::seconds(limits.total());
   }
+  if (job_.preemption != slurm::JobView::Preemption::kNone) {
+    own_.state().set_has_had_grace(true);
+  }
   is_undisturbed_ = is_this_run &&
                     job_.state == slurm::JobView::State::kRunning &&
                     job_.preemption == slurm::JobView::Preemption::kNone;
@@ -84,7 +89,8 @@ void Runner::FollowPartition() {
   const slurm::SiteRules site = slurm_.Rules();
   const slurm::Placement placement{job_.partition, job_.qos, job_.account};
   for (const unsigned limit : site.TimeLimits(placement)) {
-    longest_allocation_ = limit == 0 ? total_ : std::chrono::seconds(limit);
+    const unsigned length = ShorterLimit(limit, own_.job().allocation());
+    longest_allocation_ = length == 0 ? total_ : std::chrono::seconds(length);
   }
   may_be_preempted_ = may_be_preempted_ || site.MayPreempt(placement);
 }

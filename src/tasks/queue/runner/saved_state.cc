@@ -63,6 +63,8 @@ void SavedState::Describe(TaskRelay::Spec& spec) const {
   using enum TaskRelay::StartOver;
   const ElementRecord& state = own_.state();
   spec.checkpoints.directory = run_.Checkpoints(id_);
+  spec.empties_logs =
+      spec.empties_logs || (state.runs() > 0 && !own_.job().appends());
   spec.checkpoints.restart.reset();
   if (state.retry_mode() == "as-is" && state.runs() == 0) {
     spec.checkpoints.restart = ChangedFiles::kRollBackSome;

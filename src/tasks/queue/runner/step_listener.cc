@@ -8,6 +8,7 @@
 #include "base/files.h"
 #include "base/spawn.h"
 #include "base/strings.h"
+#include "slurm/find_command.h"
 #include "slurm/jobs/slurm_client.h"
 
 namespace ssi::queue {

@@ -14,6 +14,7 @@
 #include "tasks/job/command_directory.h"
 #include "tasks/job/private_paths.h"
 #include "tasks/job/variables.h"
+#include "tasks/queue/runner/job_log.h"
 #include "tasks/relay/private_directories.h"
 
 namespace ssi::queue {
@@ -127,7 +128,7 @@ TaskRelay::Spec SpecOfScript(OwnElement& own, const std::string& script) {
   spec.command.append_range(job.arguments());
   spec.logs.assign_range(own.state().logs());
   spec.input = own.element().Input(ShortHostName());
-  spec.empties_logs = !job.appends();
+  spec.empties_logs = MustEmptyLogs(own);
   if (job.has_every()) {
     spec.checkpoints.every = std::chrono::seconds(job.every());
   }
