@@ -188,7 +188,7 @@ add_subdirectory(src/slurm/jobs)
 add_subdirectory(src/node)
 add_subdirectory(src/node/up)
 add_subdirectory(src/tasks/site)
-add_subdirectory(src/tasks/queue)
+add_subdirectory(src/tasks/submitted)
 add_subdirectory(src/fs/mount)
 add_subdirectory(src/libssi)
 add_subdirectory(bin programs)   # bin/ in the build tree holds the executables

@@ -6,8 +6,8 @@
 #include "command_line.h"
 #include "links.h"
 #include "old_kernel.h"
-#include "tasks/queue/plain_sbatch.h"
-#include "tasks/queue/submit.h"
+#include "tasks/submitted/plain_sbatch.h"
+#include "tasks/submitted/submit.h"
 
 namespace ssi {
 

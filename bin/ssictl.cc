@@ -45,7 +45,7 @@
 #include "ssictl_up.h"
 #include "ssictl_web.h"
 #include "ssictl_workers.h"
-#include "tasks/queue/overview.h"
+#include "tasks/submitted/overview.h"
 
 namespace {
 

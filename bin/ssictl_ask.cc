@@ -9,7 +9,7 @@
 #include "base/printable.h"
 #include "command_line.h"
 #include "node/control/control_client.h"
-#include "tasks/queue/overview.h"
+#include "tasks/submitted/overview.h"
 
 namespace ssi {
 

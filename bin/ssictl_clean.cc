@@ -8,9 +8,9 @@
 #include "ssictl_ask.h"
 #include "tasks/accounting/report.h"
 #include "tasks/batch/ended_run.h"
-#include "tasks/queue/client.h"
-#include "tasks/queue/job_control.h"
 #include "tasks/run_directory.h"
+#include "tasks/submitted/client.h"
+#include "tasks/submitted/job_control.h"
 
 namespace ssi {
 

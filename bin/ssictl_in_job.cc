@@ -7,8 +7,8 @@
 
 #include "base/spawn.h"
 #include "ssictl_ask.h"
-#include "tasks/queue/job_access.h"
-#include "tasks/queue/overview.h"
+#include "tasks/submitted/job_access.h"
+#include "tasks/submitted/overview.h"
 
 namespace ssi {
 

@@ -12,7 +12,7 @@
 #include "base/unique_fd.h"
 #include "ssictl_ask.h"
 #include "tasks/ended_output.h"
-#include "tasks/queue/job_logs.h"
+#include "tasks/submitted/job_logs.h"
 
 namespace ssi {
 

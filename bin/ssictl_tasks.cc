@@ -12,11 +12,11 @@
 #include "ssictl_ask.h"
 #include "tasks/accounting/report.h"
 #include "tasks/accounting/states.h"
-#include "tasks/queue/client.h"
-#include "tasks/queue/feeder.h"
-#include "tasks/queue/job_control.h"
-#include "tasks/queue/overview.h"
-#include "tasks/queue/runner/run_job.h"
+#include "tasks/submitted/client.h"
+#include "tasks/submitted/feeder.h"
+#include "tasks/submitted/job_control.h"
+#include "tasks/submitted/overview.h"
+#include "tasks/submitted/runner/run_job.h"
 
 namespace ssi {
 

@@ -18,7 +18,7 @@
 #include "node/up/node_script.h"
 #include "node/up/programs.h"
 #include "ssictl_ask.h"
-#include "tasks/queue/client.h"
+#include "tasks/submitted/client.h"
 
 namespace ssi {
 

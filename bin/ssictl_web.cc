@@ -22,8 +22,8 @@
 #include "node/web/picture.h"
 #include "ssictl_ask.h"
 #include "tasks/accounting/writer.h"
-#include "tasks/queue/job_record.h"
-#include "tasks/queue/overview.h"
+#include "tasks/submitted/job_record.h"
+#include "tasks/submitted/overview.h"
 
 namespace ssi {
 

@@ -1,0 +1,133 @@
+#include "tasks/submitted/runner/own_job.h"
+
+#include "base/strings.h"
+#include "tasks/submitted/feeder.h"
+#include "tasks/submitted/slurm_jobs.h"
+
+namespace ssi::queue {
+
+namespace {
+
+std::string ExcludedWithThisNode(const slurm::JobView& job) {
+  return fmt::format("{}{}{}", job.excluded_nodes,
+                     job.excluded_nodes.empty() ? "" : ",",
+                     ValueIn(OwnEnvironment(), "SLURMD_NODENAME"));
+}
+
+}  // namespace
+
+// MessageTimeout is at most 100 s.
+slurm::SlurmClient OwnSlurmJob::Client() const {
+  return {own_.job().slurm().path(), "",
+          script_runs_ ? brief_wait_ : Nanos(std::chrono::minutes(2))};
+}
+
+// The controller answers a name such as 12_3 with all elements of the array.
+std::optional<slurm::JobView> OwnSlurmJob::Show() {
+  // A save must still fit into Slurm's 30 s.
+  constexpr Nanos kLongestBriefWait = std::chrono::seconds(15);
+  const std::string id = std::to_string(own_.state().slurm_id());
+  const Nanos began = SystemClock().Monotonic();
+  auto job = Client().ShowJob(
+      own_.slurm_job().starts_with(id + "_") ? own_.slurm_job() : id);
+  const Nanos waited = SystemClock().Monotonic() - began;
+  if (job) {
+    latency_ = waited;
+  }
+  // A controller that has answered in time, and now does not, is rather down.
+  if (job || latency_ == Nanos(0)) {
+    brief_wait_ = std::clamp(2 * waited, kBriefWait, kLongestBriefWait);
+  }
+  return job;
+}
+
+bool OwnSlurmJob::IsGraceFinal(const slurm::JobView& job) const {
+  constexpr unsigned kFirstRelease = 2405;
+  return job.preemption == slurm::JobView::Preemption::kAnnounced &&
+         Client().Release() >= kFirstRelease &&
+         Rules().PreemptsByCancelling({job.partition, job.qos, job.account});
+}
+
+Status OwnSlurmJob::Requeue() const {
+  return Client().Order(
+      {"scontrol", "requeue", "Incomplete", own_.slurm_job()});
+}
+
+Status OwnSlurmJob::Revive() const {
+  return Client().Order({"scontrol", "requeue", own_.slurm_job()});
+}
+
+Status OwnSlurmJob::Update(const std::string& job, slurm::Words changes) const {
+  changes.insert(changes.begin(), {"scontrol", "update", "JobId=" + job});
+  return Client().Order(std::move(changes));
+}
+
+// If Slurm refuses, a later command submits it.
+Result<std::string> OwnSlurmJob::Resubmit() {
+  SSI_TRY(own_.Commit());
+  SSI_ASSIGN(LedgerLock lock, LedgerLock::Acquire(own_.record()));
+  if (own_.IsCancelled()) {
+    return Fail(ErrorCode::kGone, "it was cancelled");
+  }
+  SSI_TRY(queue::Resubmit(lock, own_.position()));
+  return std::to_string(lock.ledger().spans().rbegin()->slurm_id());
+}
+
+bool OwnSlurmJob::HasOtherNode(const slurm::JobView& job) const {
+  return job.required_nodes.empty() &&
+         !TestSubmission(Client(), own_.job().slurm(),
+                         {"--partition=" + job.partition,
+                          "--exclude=" + ExcludedWithThisNode(job)})
+              .err.contains("node configuration is not available");
+}
+
+Status OwnSlurmJob::ExcludeThisNode(const slurm::JobView& job) const {
+  return Update(own_.slurm_job(), {"ExcNodeList=" + ExcludedWithThisNode(job)});
+}
+
+// Slurm refuses a limit below the user's minimum.
+Status OwnSlurmJob::SetTimeLimit(const slurm::JobView& job,
+                                 unsigned minutes) const {
+  slurm::Words changes = {fmt::format("TimeLimit={}", minutes)};
+  if (60 * minutes < job.time_min) {
+    changes.push_back(fmt::format("TimeMin={}", minutes));
+  }
+  SSI_TRY(Update(own_.slurm_job(), std::move(changes)));
+  own_.state().mutable_limits()->set_allocation(60 * minutes);
+  (void)own_.Commit();
+  return {};
+}
+
+// Slurm copies the change into this run's accounting record. If backfill has
+// cleared the start time since the requeue, that erases the run.
+void OwnSlurmJob::SetNextTimeLimit(unsigned minutes) {
+  if (const auto job = Show();
+      job && job->has_start_time &&
+      job->time_limit == own_.state().limits().allocation()) {
+    (void)SetTimeLimit(*job, minutes);
+  }
+}
+
+void OwnSlurmJob::RequireOneNode() const {
+  (void)Update(own_.slurm_job(), {"NumNodes=1-1"});
+}
+
+// Any other dependency of the array was met when this element began.
+void OwnSlurmJob::ChainLaterElements() const {
+  const Element element = own_.element();
+  const std::string& given = own_.job().dependency();
+  if (own_.generation() == 0 &&
+      element.position + 1 < element.array.indexes.size()) {
+    (void)Update(
+        fmt::format("{}_[{}-{}]", own_.job().id(),
+                    element.array.indexes[element.position + 1],
+                    element.array.indexes.back()),
+        {fmt::format("Dependency={}afterany:{}",
+                     given.contains("aftercorr") && !given.contains('?')
+                         ? given + ","
+                         : "",
+                     own_.slurm_job())});
+  }
+}
+
+}  // namespace ssi::queue
