@@ -72,8 +72,8 @@ set_tests_properties(ssibatch.run-case.random-faults ssibatch.in-debian-13.rando
   PROPERTIES RUN_SERIAL TRUE)
 # On this system's Slurm, and on that of Debian 13.
 foreach(runner IN ITEMS run-case in-debian-13)
-  foreach(name IN ITEMS gromacs-chain job-fate limits out-of-memory outside-effects pool-limits
-                        stories submitted-scripts)
+  foreach(name IN ITEMS centres gromacs-chain job-fate limits out-of-memory outside-effects
+                        pool-limits stories straight-path submitted-scripts)
     ssibatch_test(${runner}.${name} ${runner} ${name})
   endforeach()
   # Their MPI ranks spin, and miss the time limits if they must share the CPUs.

@@ -5,6 +5,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "base/this_machine.h"
 #include "support/child.h"
 
 namespace ssi {
@@ -51,6 +52,21 @@ TEST_CASE("a lease of another host is broken unless it is renewed") {
       place.path, {meanwhile, std::chrono::milliseconds(1)});
   CHECK(lease.has_value() == !is_renewed);
   CHECK(place.Owner().starts_with("login2,7") == is_renewed);
+}
+
+TEST_CASE("an owner in another pid namespace is judged by its renewals") {
+  const LeasePlace place;
+  const auto name = [](int count) {
+    return fmt::format("{},7,1,ns1,{}", HostName(), count);
+  };
+  place.SetOwner(name(0));
+  const auto renew = [&](const std::string& /*owner*/) {
+    place.SetOwner(name(1));
+    return true;
+  };
+  CHECK(
+      !OwnerLease::Acquire(place.path, {renew, std::chrono::milliseconds(1)}));
+  CHECK(place.Owner() == name(1));
 }
 
 TEST_CASE(
