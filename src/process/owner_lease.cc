@@ -43,7 +43,7 @@ std::string StartOfProcess(const std::string& pid) {
 }
 
 std::string OwnPidNamespace() {
-  struct stat info {};
+  struct stat info{};
   ::stat("/proc/self/ns/pid", &info);
   return fmt::format("ns{}", info.st_ino);
 }
@@ -98,8 +98,8 @@ Result<std::string> ReadLeaseFileName(const std::string& path) {
 Nanos TimeSinceRenewal(const std::string& path) {
   constexpr Nanos kCoarsestTimestamp = std::chrono::seconds(1);
   const std::string probe = fmt::format("{}-{:x}", path, RandomId());
-  struct stat now {};
-  struct stat lease {};
+  struct stat now{};
+  struct stat lease{};
   const bool is_known = ::mkdir(probe.c_str(), 0700) == 0 &&
                         ::stat(probe.c_str(), &now) == 0 &&
                         ::stat(path.c_str(), &lease) == 0;
@@ -192,7 +192,7 @@ Result<std::unique_ptr<OwnerLease>> OwnerLease::Acquire(const std::string& path,
 std::string OwnerLease::Peek(const std::string& path) {
   const LeaseOwner owner =
       LeaseOwner::Parse(ReadLeaseFileName(path).value_or(""));
-  struct stat info {};
+  struct stat info{};
   const bool lives =
       owner.IsInSight()
           ? StartOfProcess(owner.pid) == owner.start
@@ -202,9 +202,8 @@ std::string OwnerLease::Peek(const std::string& path) {
 }
 
 void OwnerLease::BreakIfExpired(const std::string& path) {
-  (void)BreakIfAbandoned(path, {[](const std::string& /*owner*/) {
-                           return true;
-                         }});
+  (void)BreakIfAbandoned(path,
+                         {[](const std::string& /*owner*/) { return true; }});
 }
 
 Status OwnerLease::Install() {

@@ -230,7 +230,7 @@ void ReadDirectory(fuse_req_t request, fuse_ino_t /*id*/, std::size_t size,
   std::size_t used = 0;
   for (ssize_t at = 0; at < count;) {
     const auto* entry = reinterpret_cast<const dirent64*>(found.data() + at);
-    struct stat info {};
+    struct stat info{};
     info.st_ino = entry->d_ino;
     info.st_mode = static_cast<mode_t>(DTTOIF(entry->d_type));
     const std::size_t needed =
@@ -318,7 +318,7 @@ fuse_lowlevel_ops AllCalls() {
     Reply(request, ::close(FdOf(file)) == 0);
   };
   calls.statfs = [](fuse_req_t request, fuse_ino_t) {
-    struct statvfs info {};
+    struct statvfs info{};
     ::fstatvfs(TheServer().root, &info);
     fuse_reply_statfs(request, &info);
   };

@@ -72,7 +72,7 @@ bool IsRacy(const timespec& changed) {
 }
 
 Status Describe(int fd, FileAnswer& answer) {
-  struct stat info {};
+  struct stat info{};
   SSI_TRY(Checked(::fstat(fd, &info)));
   wire::FileFacts& facts = *answer.mutable_facts();
   FactsToWire(info, facts);
@@ -87,7 +87,7 @@ Status ReadDirectory(int fd, const FileCall& call, FileAnswer& answer) {
   constexpr std::size_t kSmallestBuffer = 4096;
   std::vector<char> buffer(
       std::clamp<std::size_t>(call.size(), kSmallestBuffer, kMaxReadSize / 8));
-  struct stat info {};
+  struct stat info{};
   SSI_TRY(Checked(::fstat(fd, &info)));
   SSI_TRY(Checked(::lseek(fd, static_cast<off_t>(call.offset()), SEEK_SET)));
   const ssize_t size = ::getdents64(fd, buffer.data(), buffer.size());
@@ -106,7 +106,7 @@ Status ReadDirectory(int fd, const FileCall& call, FileAnswer& answer) {
 }
 
 Status StatFileSystem(int fd, FileAnswer& answer) {
-  struct statvfs system {};
+  struct statvfs system{};
   SSI_TRY(Checked(::fstatvfs(fd, &system)));
   auto& space = *answer.mutable_space();
   space.set_block(system.f_frsize);
@@ -229,7 +229,7 @@ Result<FileCalls::File> FileCalls::Resolve(const std::string& path,
     }
   }
   auto opened = ssi::Open(path, O_PATH | flags);
-  struct stat info {};
+  struct stat info{};
   const bool is_gone =
       opened ? ::fstat(opened->get(), &info) != 0 ||
                    UniqueInode(info.st_dev, info.st_ino) != known.number()
@@ -318,8 +318,8 @@ Status FileCalls::Open(const FileCall& call, FileAnswer& answer) {
 
 // NFS would keep a removed file under another name for as long as it is held.
 void FileCalls::ReleaseOnNfs(const Entry& entry) {
-  struct statfs system {};
-  struct stat info {};
+  struct statfs system{};
+  struct stat info{};
   if (::fstatfs(entry.directory->get(), &system) == 0 &&
       system.f_type == NFS_SUPER_MAGIC &&
       ::fstatat(entry.directory->get(), entry.name.c_str(), &info,

@@ -102,7 +102,7 @@ std::vector<JobField> FieldsOf(const OwnJob& job, QueryTime now,
 // A field is %[.][WIDTH]LETTER, where the dot aligns it to the right.
 std::string FormatFields(const std::string& format,
                          const std::vector<JobField>& fields,
-                         std::string JobField::*part) {
+                         std::string JobField::* part) {
   constexpr std::size_t kWidest = 4096;
   std::string line;
   for (std::size_t at = 0; at < format.size(); ++at) {

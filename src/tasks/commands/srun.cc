@@ -44,7 +44,7 @@ Result<Rank> RankOf(const Step& step, unsigned number, const Environment& base,
                  : "");
   SSI_ASSIGN(rank.command, step.CommandOf(number, programs));
   ResolveProgram(rank.command, step.job.environment);
-  for (int fd = 0; std::string & file : rank.files) {
+  for (int fd = 0; std::string& file : rank.files) {
     file = step.FileOf(number, fd++);
   }
   if (step.options.Has("label")) {
@@ -144,7 +144,7 @@ Result<int> RunStep(Step step, const Words& arguments) {
   step.id = cpus.step;
   const Environment common = step.CommonEnvironment();
   std::vector<Rank> ranks(step.ranks);
-  for (unsigned number = 0; Rank & rank : ranks) {
+  for (unsigned number = 0; Rank& rank : ranks) {
     SSI_ASSIGN(rank, RankOf(step, number++, common, MpiFamily::kNone));
     SSI_TRY(options.Value("open-mode").starts_with('a')
                 ? Status()

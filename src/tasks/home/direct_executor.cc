@@ -146,9 +146,7 @@ DirectExecutor::DirectExecutor(Loop& loop, Client& client, Options options)
                     reporter_.Warn(*task, text);
                   }
                 },
-                [this] {
-                  client_.OnIdle();
-                }}),
+                [this] { client_.OnIdle(); }}),
       warnings_(caller_,
                 !options_.checkpoints.directory.empty() && !options_.requeue),
       later_(loop) {

@@ -223,9 +223,12 @@ bool Service::IsDelivering() {
   const Nanos now = clock_.Monotonic();
   deliver_until_ = deliver_until_.value_or(now + kTimeToDeliver);
   const bool is_delivering =
-      now < deliver_until_ && std::ranges::any_of(links_, [](const auto& link) {
-        return link.second.tunnel && link.second.tunnel->IsDelivering();
-      });
+      now < deliver_until_ && std::ranges::any_of(
+                                  links_,
+                                  [](const auto& link) {
+                                    return link.second.tunnel &&
+                                           link.second.tunnel->IsDelivering();
+                                  });
   if (is_delivering) {
     update_.Start(std::chrono::milliseconds(20), context_.on_change);
   }

@@ -69,7 +69,7 @@ std::vector<std::string> OwnPathsOf(const TaskJob& job, bool has_run,
   auto paths =
       LocalPathsWithId(ExpandWords(job.script.words, spec.environment), job.id);
   std::erase_if(paths, [&spec, has_run](const std::string& own) {
-    struct stat info {};
+    struct stat info{};
     const bool is_foreign =
         ::lstat(own.c_str(), &info) == 0 &&
         (info.st_uid != ::geteuid() || (!S_ISDIR(info.st_mode) && !has_run));

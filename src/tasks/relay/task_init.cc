@@ -232,7 +232,7 @@ class UnsavedTask {
 // Returns CRIU's id for a pipe. It reopens /dev/null by path, which it can find
 // only for a mount of this namespace.
 Result<std::string> AdoptTaskStream(int stream) {
-  struct stat info {};
+  struct stat info{};
   if (::fstat(stream, &info) == 0 && S_ISFIFO(info.st_mode)) {
     return fmt::format("pipe:[{}]", info.st_ino);
   }
@@ -358,7 +358,7 @@ Result<JobOptions> SetUpTask(
   task.node = HostName();
   task.criu = plan.criu;
   task.logs = plan.spec.logs;
-  for (int stream = 0; std::string & key : task.stream_keys) {
+  for (int stream = 0; std::string& key : task.stream_keys) {
     SSI_ASSIGN(key, AdoptTaskStream(stream++));
   }
   options.node_proc = proc.Release();

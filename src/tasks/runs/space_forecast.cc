@@ -50,7 +50,7 @@ std::string SpaceForecast::OnImage(std::uint64_t task, std::uint64_t tasks) {
   }
   sampled_at_ = now;
   const std::uint64_t size = run_.ImageSize(task);
-  struct statvfs disk {};
+  struct statvfs disk{};
   if (size == 0 || ::statvfs(run_.path().c_str(), &disk) != 0) {
     return "";
   }

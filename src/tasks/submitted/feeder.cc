@@ -320,10 +320,8 @@ Result<LedgerLock> LedgerLock::Acquire(const JobRecord& record) {
   // A purge may have taken that copy of the record.
   SSI_TRY(MakeMissingDirectories(record.directories().back()));
   for (int tries = 1; !lock.lease_; ++tries) {
-    auto lease =
-        OwnerLease::Acquire(record.LedgerLease(), {[](const std::string&) {
-                              return true;
-                            }});
+    auto lease = OwnerLease::Acquire(record.LedgerLease(),
+                                     {[](const std::string&) { return true; }});
     if (lease) {
       lock.lease_ = *std::move(lease);
     } else if (lease.error().code != ErrorCode::kRetry || tries == kTries) {

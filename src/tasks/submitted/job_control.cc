@@ -43,9 +43,8 @@ Result<std::unique_ptr<OwnerLease>> AwaitLease(const std::string& path) {
   const SystemClock clock;
   const Nanos deadline = clock.Monotonic() + 10s;
   while (true) {
-    auto lease = OwnerLease::Acquire(path, {[](const std::string&) {
-                                       return true;
-                                     }});
+    auto lease =
+        OwnerLease::Acquire(path, {[](const std::string&) { return true; }});
     if (lease || lease.error().code != ErrorCode::kRetry ||
         clock.Monotonic() >= deadline) {
       return lease;

@@ -498,10 +498,8 @@ Status Deactivate(const std::string& queue) {
 }
 
 Status Convert(const std::string& queue) {
-  const auto lease =
-      OwnerLease::Acquire(queue + "/owner", {[](const std::string&) {
-                            return true;
-                          }});
+  const auto lease = OwnerLease::Acquire(
+      queue + "/owner", {[](const std::string&) { return true; }});
   if (!lease) {
     return lease.error().code != ErrorCode::kRetry
                ? std::unexpected(lease.error())

@@ -109,7 +109,7 @@ Result<std::vector<accounting::PackedBatch>> ListTasks(
       places.at(Urgency(task)) += Passes(task, filter) ? 1U : 0U;
     });
   }
-  for (std::size_t left = filter.limit; std::size_t & count : places) {
+  for (std::size_t left = filter.limit; std::size_t& count : places) {
     count = std::min(count, left);
     left -= count;
   }

@@ -69,7 +69,7 @@ int Runner::Run() {
     const Error& error = begun.error();
     end_ = {kind_ != RunKind::kPlain && IsStorageUnwritable(error) ? kLost
             : kind_ != RunKind::kSavedBySsi                        ? kFailed
-            : error.code == ErrorCode::kUnsupported                ? kUnfit
+            : error.code == ErrorCode::kUnsupported ? kUnfit
                                                     : kNotStarted,
             0, error.message};
   }
