@@ -28,14 +28,16 @@ def measure(bench: Bench) -> None:
     found = {line.split()[1]: float(line.split()[2])
              for line in output.splitlines() if line.startswith("figure ")}
     bench.add(Row("100 elements of one minute, on idle nodes", found["array_ssibatch"], "s",
-                  "`sbatch`", found["array_sbatch"], 1.5))
+                  "`sbatch`", found["array_sbatch"], 1.1))
     bench.add(Row("The same: CPU time for each element", found["cpu_ssibatch"], "s",
-                  "`sbatch`", found["cpu_sbatch"]))
+                  "`sbatch`", found["cpu_sbatch"], max_value=0.25))
     bench.add(Row("A job that fits one allocation: time over that of `sbatch`",
                   found["one_ssibatch"] - found["one_sbatch"], "s", max_value=2))
     bench.add(Row("A further submission: CPU time", found["submit_ssibatch"], "ms",
                   "`sbatch`", found["submit_sbatch"]))
-    bench.add(Row("Processes on the login node for 100 waiting jobs", found["processes"], "",
+    bench.add(Row("A chain of 1,000 jobs: CPU time for each", found["chain_1000"], "ms",
+                  "a chain of 100", found["chain_100"], 2))
+    bench.add(Row("Processes on the login node for 1,200 waiting jobs", found["processes"], "",
                   max_value=0))
     bench.add(Row("An array of a million: memory to list or cancel it",
                   max(found[f"memory_{name}"] for name in ("tasks", "json", "cancel")), "MB",

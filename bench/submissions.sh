@@ -34,6 +34,11 @@ for command in sbatch ssibatch; do
   own=$(on a "TIMEFORMAT=%U+%S; time for _ in {1..100}; do $command -Q -p closed short.sh || exit; done" 2>&1)
   figure "submit_$command" "$(python3 -c "print(10 * ($own))")"
 done
+for length in 100 1000; do
+  own=$(on a "TIMEFORMAT=%U+%S; id=\$(sbatch --parsable -p closed short.sh)
+    time for _ in {1..$length}; do id=\$(ssibatch --parsable -p closed -d afterok:\$id short.sh) || exit; done" 2>&1)
+  figure "chain_$length" "$(python3 -c "print(1000 * ($own) / $length)")"
+done
 figure processes "$(pids_on a -c '^ssi' || true)"
 
 array=$(submit -Q -p closed -a 1-1000000 short.sh)

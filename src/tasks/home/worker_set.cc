@@ -66,8 +66,7 @@ void WorkerSet::OnNodes(const Result<wire::NodesResponse>& nodes) {
     node.in_pool = !info.pool_tag().empty();
     if (status.suspended()) {
       node.closed = "it is suspended";
-    } else if (TimeLeftOn(info.name()) < std::chrono::seconds(1) &&
-               options_.runner() == nullptr) {
+    } else if (TimeLeftOn(info.name()) < std::chrono::seconds(1)) {
       node.closed = "its allocation is ending";
     }
     // Only waiting tasks would find out that a failure has passed.
