@@ -24,9 +24,12 @@ SlurmClient::SlurmClient(std::string path, const std::string& cluster,
 workers::CommandOutput SlurmClient::Run(Words words) const {
   const std::string name =
       std::exchange(words[0], FindSlurmCommand(words[0], path_));
+  // A job that requeues itself gets SIGTERM in all of its processes.
+  workers::CommandContext context = context_;
+  context.ignores_sigterm = name == "scontrol";
   return words[0].empty()
              ? workers::CommandOutput{.err = name + " is not in PATH"}
-             : RunCommand(words, context_);
+             : RunCommand(words, context);
 }
 
 Status SlurmClient::Order(Words words) const {

@@ -50,8 +50,10 @@ Result<CommandOutput> RunInShell(std::vector<std::string> words,
   SSI_ASSIGN(Pipe pipe, MakePipe());
   SSI_ASSIGN(const UniqueFd out, MakeMemFd("out"));
   SSI_ASSIGN(const UniqueFd err, MakeMemFd("err"));
+  const std::string script = fmt::format(
+      "{}{}", context.ignores_sigterm ? "trap '' TERM; " : "", kReportStatus);
   words.insert(words.begin(),
-               {"/bin/sh", "-c", kReportStatus, "sh", context.directory});
+               {"/bin/sh", "-c", script, "sh", context.directory});
   const auto environment = ArgumentsOf(context.environment);
   const SpawnOptions options{.streams = {pipe.in.get(), out.get(), err.get()},
                              .own_session = true,

@@ -16,6 +16,7 @@ struct CommandContext {
   std::vector<std::string> environment;  // its PATH locates the command
   std::string directory;
   Nanos timeout{};
+  bool ignores_sigterm = false;
 };
 
 struct CommandOutput {

@@ -326,7 +326,7 @@ void Runner::OnSignal(int signal) {
     signalled_at_ = clock_.Monotonic();
   }
   if (signal == SIGTERM || (signal == SIGURG && IsContinued(own_.job()))) {
-    // Slurm sends SIGTERM twice, and the second one would kill scontrol.
+    // Slurm sends SIGTERM twice.
     review_.Start(kShutdownSkew, [this] {
       if (state_ != State::kTerminating && !end_) {
         Review();

@@ -159,8 +159,6 @@ int Runner::HandOver(EndPlan plan) {
         return W_EXITCODE(kUnfinishedStatus, 0);
       case Next::kRequeue:
       case Next::kRevive:
-        // The requeue's SIGTERM often kills the next query, so a second round
-        // is no sign of trouble.
         std::this_thread::sleep_for(
             std::chrono::seconds(std::min(tries++ / 2, 2)));
         Charge();

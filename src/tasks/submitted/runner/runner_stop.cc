@@ -1,6 +1,7 @@
 // How a Runner follows its job in Slurm, and stops the script in time.
 #include <algorithm>
 #include <csignal>
+#include <thread>
 
 #include "base/strings.h"
 #include "tasks/submitted/runner/job_log.h"
@@ -97,7 +98,13 @@ void Runner::FollowPartition() {
 
 EndPlan Runner::Plan(bool has_stopped) {
   const SlurmSubmission& submission = own_.job().slurm();
-  const auto shown = Refresh();
+  auto shown = Refresh();
+  // Only Slurm knows whether such a script has ended, or wants another run.
+  while (!shown && end_ && !has_stopped && IsSignalled() &&
+         (submission.requeues_itself() || own_.HasScriptRequeued())) {
+    std::this_thread::sleep_for(1s);
+    shown = Refresh();
+  }
   const bool is_whole = job_.time_limit >= submission.allocation() ||
                         own_.state().limits().was_changed();
   return PlanEnd(
