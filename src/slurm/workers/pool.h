@@ -71,7 +71,6 @@ class Pool {
   // Records the work that runs now, for the next daemon.
   void SetWork(const std::vector<Resumable>& running);
   void Log(const std::string& text);
-  // Then its workers take the queue of ssibatch over if home is lost.
 
   // Events happen at the time of the latest call.
   void AdvanceTo(double now);
