@@ -4,7 +4,7 @@
 //
 // Like NFS version 3, it has no extended attributes, O_TMPFILE or flags of
 // rename(2). Unlike NFS, its hosts share one cache, and so one view.
-#define FUSE_USE_VERSION 312
+#define FUSE_USE_VERSION 312  // NOLINT: libfuse's name
 #include <dirent.h>
 #include <fcntl.h>
 #include <fuse3/fuse_lowlevel.h>
@@ -80,7 +80,7 @@ void Reply(fuse_req_t request, bool has_succeeded) {
 }
 
 bool FindEntry(fuse_ino_t parent, const char* name, fuse_entry_param& entry) {
-  const int fd = ::openat(FdOf(parent), name, O_PATH | O_NOFOLLOW);
+  const int fd = ::openat(FdOf(parent), name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
   if (fd < 0 || ::fstat(fd, &entry.attr) != 0) {
     return false;
   }
@@ -122,7 +122,9 @@ int AsCaller(fuse_req_t request, const auto& create) {
 void Forget(fuse_req_t request, fuse_ino_t id, std::uint64_t lookups) {
   if (struct stat info{}; id != FUSE_ROOT_ID && ::fstat(FdOf(id), &info) == 0) {
     const std::scoped_lock lock(TheServer().mutex);
-    if ((TheServer().nodes[info.st_ino].lookups -= lookups) == 0) {
+    auto& left = TheServer().nodes[info.st_ino].lookups;
+    left -= lookups;
+    if (left == 0) {
       TheServer().nodes.erase(info.st_ino);
       ::close(FdOf(id));
     }
@@ -337,10 +339,10 @@ int main(int argc, char** argv) {
   files.rlim_cur = files.rlim_max;
   ::setrlimit(RLIMIT_NOFILE, &files);
   ::umask(0);
-  void* state =
-      ::mmap(nullptr, 1, PROT_READ, MAP_SHARED, ::open(argv[3], O_RDONLY), 0);
+  void* state = ::mmap(nullptr, 1, PROT_READ, MAP_SHARED,
+                       ::open(argv[3], O_RDONLY | O_CLOEXEC), 0);
   TheServer().state = static_cast<const char*>(state);
-  TheServer().root = ::open(argv[1], O_PATH | O_DIRECTORY);
+  TheServer().root = ::open(argv[1], O_PATH | O_DIRECTORY | O_CLOEXEC);
   std::string option = "-oallow_other,default_permissions";
   std::array words = {argv[0], option.data()};
   fuse_args arguments = FUSE_ARGS_INIT(words.size(), words.data());

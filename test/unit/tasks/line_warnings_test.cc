@@ -4,13 +4,13 @@
 
 namespace ssi::tasks {
 
-TEST_CASE("a warning about /tmp calls a submitted job by its id") {
+TEST_CASE("a warning about /tmp names the line") {
   CallerPaths caller;
   caller.working_directory = caller.home = "/home/user";
-  const auto warnings = LineWarnings(caller, true)
-                            .Check({1, 0, 1, "./job.sh /tmp/out", "job 12"});
+  const auto warnings =
+      LineWarnings(caller, true).Check({1, 0, 1, "./job.sh /tmp/out"});
   REQUIRE(warnings.size() == 1);
-  CHECK_THAT(warnings[0], Catch::StartsWith("job 12 names /tmp/out, "));
+  CHECK_THAT(warnings[0], Catch::StartsWith("line 1 names /tmp/out, "));
 }
 
 }  // namespace ssi::tasks
