@@ -7,8 +7,8 @@
 
 #include <climits>
 
+#include "base/path_names.h"
 #include "checkpoint/files/client_caches.h"
-#include "fs/shared/same_file.h"
 #include "tasks/batch/shell_words.h"
 
 namespace ssi::tasks {

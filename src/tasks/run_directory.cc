@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "base/clock.h"
+#include "base/path_names.h"
 #include "base/paths.h"
 #include "base/state_dirs.h"
 #include "checkpoint/files/client_caches.h"
@@ -18,7 +19,6 @@
 #include "checkpoint/store/store.h"
 #include "checkpoint/undo/log/segments.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 #include "tasks/batch/ended_run.h"
 #include "tasks/messages.h"
 #include "tasks/named_paths.h"

@@ -8,6 +8,7 @@
 #include <map>
 #include <set>
 
+#include "base/path_names.h"
 #include "base/unique_fd.h"
 #include "checkpoint/files/directory_contents.h"
 #include "checkpoint/files/find_files.h"
@@ -15,7 +16,6 @@
 #include "checkpoint/files/renamed_files.h"
 #include "checkpoint/files/restore_programs.h"
 #include "checkpoint/store/packing.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 namespace {

@@ -16,11 +16,11 @@
 
 #include "base/clock.h"
 #include "base/mounts.h"
+#include "base/path_names.h"
 #include "base/unique_fd.h"
 #include "checkpoint/files/silly_name.h"
 #include "checkpoint/files/sparse_files.h"
 #include "fs/shared/marker_files.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 

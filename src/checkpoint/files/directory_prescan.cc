@@ -8,7 +8,8 @@
 #include <array>
 #include <cerrno>
 
-#include "fs/shared/same_file.h"
+#include "base/path_names.h"
+#include "fs/shared/file_stat.h"
 
 namespace ssi::checkpoint {
 

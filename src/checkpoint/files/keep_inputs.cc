@@ -10,10 +10,10 @@
 #include <set>
 #include <vector>
 
+#include "base/path_names.h"
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/streams/saved_streams.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
 

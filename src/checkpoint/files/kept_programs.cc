@@ -18,7 +18,6 @@
 #include "checkpoint/files/copy_file.h"
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/store/directories.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 

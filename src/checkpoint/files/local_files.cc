@@ -7,9 +7,9 @@
 #include <map>
 
 #include "base/file_system_types.h"
+#include "base/path_names.h"
 #include "base/paths.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 

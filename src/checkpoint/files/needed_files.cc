@@ -12,6 +12,7 @@
 #include <thread>
 
 #include "base/mounts.h"
+#include "base/path_names.h"
 #include "checkpoint/files/kept_programs.h"
 #include "checkpoint/objects/relinked_files.h"
 #include "fs/shared/same_file.h"

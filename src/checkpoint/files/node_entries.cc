@@ -11,9 +11,9 @@
 #include <fstream>
 
 #include "base/clock.h"
+#include "base/path_names.h"
 #include "checkpoint/store/directories.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 

@@ -5,11 +5,11 @@
 
 #include <fmt/format.h>
 
+#include "base/path_names.h"
 #include "base/paths.h"
 #include "base/wording.h"
 #include "checkpoint/files/find_files.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 

@@ -9,8 +9,8 @@
 #include <set>
 #include <tuple>
 
+#include "base/path_names.h"
 #include "base/unique_fd.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 

@@ -10,6 +10,7 @@
 #include <set>
 #include <tuple>
 
+#include "base/path_names.h"
 #include "checkpoint/files/copy_file.h"
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/files/other_entries.h"
@@ -19,7 +20,6 @@
 #include "checkpoint/pages/page_reader.h"
 #include "checkpoint/store/packing.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 namespace {

@@ -7,11 +7,11 @@
 
 #include <fmt/format.h>
 
+#include "base/path_names.h"
 #include "base/paths.h"
 #include "checkpoint/files/copy_file.h"
 #include "checkpoint/store/directories.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 

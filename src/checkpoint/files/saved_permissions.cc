@@ -4,7 +4,7 @@
 
 #include <set>
 
-#include "fs/shared/same_file.h"
+#include "base/path_names.h"
 
 namespace ssi::checkpoint {
 

@@ -2,10 +2,10 @@
 
 #include <sys/stat.h>
 
+#include "base/path_names.h"
 #include "checkpoint/files/rollback_backup.h"
 #include "checkpoint/store/layout.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 

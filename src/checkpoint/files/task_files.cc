@@ -9,10 +9,10 @@
 #include <map>
 
 #include "base/clock.h"
+#include "base/path_names.h"
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/files/lock_purpose.h"
 #include "checkpoint/store/directories.h"
-#include "fs/shared/same_file.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
 

@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "base/path_names.h"
 #include "checkpoint/files/client_caches.h"
 #include "checkpoint/files/find_files.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 

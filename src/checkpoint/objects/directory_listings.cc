@@ -10,11 +10,11 @@
 #include <fstream>
 #include <vector>
 
+#include "base/path_names.h"
 #include "base/unique_fd.h"
 #include "checkpoint/files/task_files.h"
 #include "checkpoint/objects/job_fds.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
 

@@ -11,7 +11,7 @@
 #include <set>
 #include <sstream>
 
-#include "fs/shared/same_file.h"
+#include "base/path_names.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
 

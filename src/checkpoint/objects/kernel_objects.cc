@@ -6,6 +6,7 @@
 #include <sys/statfs.h>
 #include <unistd.h>
 
+#include "base/path_names.h"
 #include "checkpoint/objects/event_fds.h"
 #include "checkpoint/objects/inotify.h"
 #include "checkpoint/objects/job_fds.h"
@@ -20,7 +21,6 @@
 #include "checkpoint/sockets/datagram_queue.h"
 #include "checkpoint/sockets/udp_queues.h"
 #include "checkpoint/sockets/unix_sockets.h"
-#include "fs/shared/same_file.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/threads.h"

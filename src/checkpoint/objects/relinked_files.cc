@@ -10,10 +10,10 @@
 #include <memory>
 #include <string_view>
 
+#include "base/path_names.h"
 #include "checkpoint/files/silly_name.h"
 #include "checkpoint/objects/replace_description.h"
 #include "checkpoint/streams/settled_streams.h"
-#include "fs/shared/same_file.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
 

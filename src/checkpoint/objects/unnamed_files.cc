@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <set>
 
+#include "base/path_names.h"
 #include "checkpoint/files/copy_file.h"
 #include "checkpoint/objects/replace_description.h"
-#include "fs/shared/same_file.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
 

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/path_names.h"
 #include "base/wording.h"
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/files/open_paths.h"
@@ -16,7 +17,6 @@
 #include "checkpoint/files/roll_back.h"
 #include "checkpoint/restart/scratch.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi {
 namespace {

@@ -6,13 +6,13 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "base/path_names.h"
 #include "base/shell_quote.h"
 #include "checkpoint/files/copy_file.h"
 #include "checkpoint/files/rollback_backup.h"
 #include "checkpoint/files/saved_outputs.h"
 #include "fs/shared/file_hash.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi {
 namespace {

@@ -2,12 +2,12 @@
 
 #include <cerrno>
 
+#include "base/path_names.h"
 #include "checkpoint/store/checkpoint_zero.h"
 #include "checkpoint/store/layout.h"
 #include "checkpoint/store/obstacle_note.h"
 #include "checkpoint/undo/log/change_note.h"
 #include "checkpoint/undo/log/file_info.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi {
 

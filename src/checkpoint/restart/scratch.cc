@@ -8,11 +8,11 @@
 #include <filesystem>
 #include <set>
 
+#include "base/path_names.h"
 #include "base/paths.h"
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/restart/job_directory.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi {
 namespace {

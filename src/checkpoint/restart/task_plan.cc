@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/path_names.h"
 #include "base/this_machine.h"
 #include "checkpoint/files/client_caches.h"
 #include "checkpoint/files/find_files.h"
@@ -13,7 +14,6 @@
 #include "checkpoint/files/task_files.h"
 #include "checkpoint/space/containers.h"
 #include "checkpoint/undo/log/segments.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi {
 

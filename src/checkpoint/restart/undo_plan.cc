@@ -4,11 +4,11 @@
 
 #include <fmt/ranges.h>
 
+#include "base/path_names.h"
 #include "base/wording.h"
 #include "checkpoint/files/working_directory.h"
 #include "checkpoint/undo/log/displaced_files.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi {
 

@@ -13,13 +13,13 @@
 #include <set>
 
 #include "base/files.h"
+#include "base/path_names.h"
 #include "base/unix_socket.h"
 #include "checkpoint/objects/replace_description.h"
 #include "checkpoint/sockets/datagram_queue.h"
 #include "checkpoint/sockets/queued_fds.h"
 #include "checkpoint/sockets/unix_table.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 

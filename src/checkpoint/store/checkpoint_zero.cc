@@ -5,9 +5,9 @@
 #include <cerrno>
 
 #include "base/files.h"
+#include "base/path_names.h"
 #include "checkpoint/manifest.h"
 #include "checkpoint/store/directories.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 

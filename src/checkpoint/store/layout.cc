@@ -11,10 +11,10 @@
 #include <filesystem>
 
 #include "base/files.h"
+#include "base/path_names.h"
 #include "base/unique_fd.h"
 #include "checkpoint/store/directories.h"
 #include "checkpoint/store/draft.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi::checkpoint {
 namespace {

@@ -7,6 +7,7 @@
 #include <cstring>
 #include <utility>
 
+#include "base/path_names.h"
 #include "fs/away/local_files.h"
 #include "fs/away/open_locally.h"
 #include "fs/cache/node_cache.h"

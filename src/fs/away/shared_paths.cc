@@ -9,8 +9,8 @@
 #include <fmt/format.h>
 
 #include "base/files.h"
+#include "base/path_names.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 #include "process/procfs/file_credentials.h"
 
 namespace ssi {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/mounts.h"
-#include "fs/shared/same_file.h"
+#include "base/path_names.h"
 #include "proto/session_frames.h"
 
 namespace ssi {

@@ -14,7 +14,6 @@
 #include "fs/order/channels.h"
 #include "fs/shared/file_stat.h"
 #include "fs/shared/mount_directories.h"
-#include "fs/shared/same_file.h"
 #include "migration/image_wire.h"
 #include "migration/memory_ownership.h"
 #include "process/descriptors/file_descriptions.h"

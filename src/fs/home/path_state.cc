@@ -12,10 +12,10 @@
 #include <string>
 
 #include "base/mounts.h"
+#include "base/path_names.h"
 #include "fs/home/open_files.h"
 #include "fs/mapped/file_view.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 #include "process/descriptors/file_descriptions.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/file_credentials.h"

@@ -9,8 +9,9 @@
 
 #include <algorithm>
 
+#include "base/mounts.h"
+#include "base/path_names.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi::mfs {
 

@@ -5,7 +5,6 @@
 #include <string>
 
 #include "fs/file_state.h"
-#include "fs/shared/same_file.h"
 #include "fs/shared/shared_directories.h"
 
 namespace ssi {

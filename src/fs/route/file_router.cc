@@ -5,10 +5,10 @@
 
 #include <algorithm>
 
+#include "base/path_names.h"
 #include "fs/home/directory_watchers.h"
 #include "fs/order/channels.h"
 #include "fs/shared/mount_directories.h"
-#include "fs/shared/same_file.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/threads.h"

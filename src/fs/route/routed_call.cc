@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "base/path_names.h"
 #include "fs/shared/mount_directories.h"
-#include "fs/shared/same_file.h"
 #include "process/descriptors/async_write.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"

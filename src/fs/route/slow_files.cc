@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <functional>
 
+#include "base/path_names.h"
 #include "base/utf8.h"
 #include "fs/route/cause_text.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi {
 

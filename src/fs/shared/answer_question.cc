@@ -12,6 +12,7 @@
 
 #include "base/file_system_types.h"
 #include "base/mounts.h"
+#include "base/path_names.h"
 #include "base/paths.h"
 #include "base/unique_fd.h"
 #include "fs/shared/file_stat.h"

@@ -14,11 +14,11 @@
 #include <fmt/format.h>
 
 #include "base/mounts.h"
+#include "base/path_names.h"
 #include "base/user_namespace.h"
 #include "base/worker_threads.h"
 #include "fs/shared/beneath.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi {
 

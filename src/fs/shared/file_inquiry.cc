@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "base/mounts.h"
+#include "base/path_names.h"
 #include "base/paths.h"
 #include "base/this_machine.h"
 #include "fs/shared/file_stat.h"

@@ -6,8 +6,9 @@
 #include <fmt/format.h>
 
 #include "base/file_system_types.h"
+#include "base/mounts.h"
+#include "base/path_names.h"
 #include "base/this_machine.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi {
 

@@ -10,6 +10,7 @@
 
 #include "base/file_system_types.h"
 #include "base/files.h"
+#include "base/path_names.h"
 #include "fs/shared/file_origin.h"
 #include "fs/shared/file_stat.h"
 #include "fs/shared/name_hash.h"

@@ -19,17 +19,6 @@ bool HasSameMetadata(const AskedFile& file, const FileStat& here) {
 
 }  // namespace
 
-bool IsInOrBelow(const std::string& path, const std::string& directory) {
-  return directory == "/" || path == directory ||
-         (path.size() > directory.size() && path.starts_with(directory) &&
-          path[directory.size()] == '/');
-}
-
-std::string DirectoryOf(const std::string& path) {
-  auto slash = path.rfind('/');
-  return slash == 0 || slash == std::string::npos ? "/" : path.substr(0, slash);
-}
-
 bool HasMark(const FileQuestion& question, std::uint32_t file_system) {
   return std::any_of(question.marks().begin(), question.marks().end(),
                      [file_system](const auto& mark) {

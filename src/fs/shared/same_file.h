@@ -1,6 +1,5 @@
 // Decides whether a local file is the one that another node's query describes.
-// answer_question.h inspects the files and passes in the results. Also declares
-// two widely used path helpers.
+// answer_question.h inspects the files and passes in the results.
 #ifndef SSI_FS_SHARED_SAME_FILE_H_
 #define SSI_FS_SHARED_SAME_FILE_H_
 
@@ -14,11 +13,6 @@
 #include "fs/shared/file_stat.h"
 
 namespace ssi {
-
-// True for the directory itself and everything below it.
-bool IsInOrBelow(const std::string& path, const std::string& directory);
-// Returns "/a/b" for "/a/b/c", and "/" for "/a".
-std::string DirectoryOf(const std::string& path);
 
 // For each marker of a query, its local metadata if it has the right contents.
 using FoundMarks = std::vector<std::optional<FileStat>>;

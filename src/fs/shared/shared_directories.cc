@@ -12,6 +12,7 @@
 
 #include "base/disabled_features.h"
 #include "base/file_system_types.h"
+#include "base/path_names.h"
 #include "fs/shared/answer_question.h"
 #include "fs/shared/file_stat.h"
 #include "fs/shared/mount_directories.h"

@@ -4,10 +4,10 @@
 
 #include <fmt/format.h>
 
+#include "base/path_names.h"
 #include "checkpoint/restart/scratch.h"
 #include "checkpoint/restart/shared_log.h"
 #include "checkpoint/store/layout.h"
-#include "fs/shared/same_file.h"
 #include "job/relay/generations.h"
 #include "job/relay/restarted_input.h"
 

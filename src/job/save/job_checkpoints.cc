@@ -9,6 +9,7 @@
 #include <fmt/ranges.h>
 #include <spdlog/spdlog.h>
 
+#include "base/path_names.h"
 #include "base/text_format.h"
 #include "base/wording.h"
 #include "checkpoint/checkpoint_options.h"
@@ -20,7 +21,6 @@
 #include "checkpoint/processes/timed_waits.h"
 #include "checkpoint/sockets/pending_answers.h"
 #include "checkpoint/undo/log/segments.h"
-#include "fs/shared/same_file.h"
 #include "job/save/task_saves.h"
 
 namespace ssi {

@@ -14,6 +14,7 @@
 
 #include "base/check.h"
 #include "base/files.h"
+#include "base/path_names.h"
 #include "checkpoint/files/client_caches.h"
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/files/local_files.h"
@@ -22,7 +23,6 @@
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/stopped_job.h"
 #include "checkpoint/space/fork_into.h"
-#include "fs/shared/same_file.h"
 #include "job/save/save_turn.h"
 #include "process/procfs/private_memory.h"
 #include "process/procfs/threads.h"

@@ -26,7 +26,6 @@
 #include "checkpoint/processes/timed_waits.h"
 #include "checkpoint/sockets/tcp_ports.h"
 #include "checkpoint/store/directories.h"
-#include "fs/shared/same_file.h"
 #include "job/whole/departure_checks.h"
 #include "job/whole/directory_metadata.h"
 #include "job/whole/image_transfer.h"

@@ -7,7 +7,7 @@
 #include <system_error>
 
 #include "base/files.h"
-#include "fs/shared/same_file.h"
+#include "base/path_names.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"

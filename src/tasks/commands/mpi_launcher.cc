@@ -8,10 +8,10 @@
 #include <sstream>
 
 #include "base/files.h"
+#include "base/path_names.h"
 #include "base/program_output.h"
 #include "base/strings.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 #include "tasks/job/job_script.h"
 
 namespace ssi::tasks {

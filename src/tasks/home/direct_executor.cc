@@ -9,7 +9,6 @@
 #include "base/paths.h"
 #include "base/routine_timer.h"
 #include "base/wording.h"
-#include "fs/shared/same_file.h"
 #include "tasks/batch/outcome.h"
 #include "tasks/home/batch_setup.h"
 #include "tasks/home/job_ids.h"

@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "base/path_names.h"
 #include "checkpoint/files/client_caches.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 #include "tasks/batch/shell_words.h"
 #include "tasks/named_paths.h"
 

@@ -6,9 +6,9 @@
 #include <filesystem>
 
 #include "base/files.h"
+#include "base/path_names.h"
 #include "base/paths.h"
 #include "base/wording.h"
-#include "fs/shared/same_file.h"
 #include "tasks/batch/ended_run.h"
 #include "tasks/runs/checkpoint_record.h"
 

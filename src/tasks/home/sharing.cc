@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <sstream>
 
+#include "base/path_names.h"
 #include "base/paths.h"
 #include "base/wording.h"
 #include "checkpoint/files/local_files.h"

@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
+#include "base/path_names.h"
 #include "checkpoint/undo/log/file_io.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 #include "tasks/named_paths.h"
 
 namespace ssi::tasks {

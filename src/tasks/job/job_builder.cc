@@ -4,8 +4,8 @@
 
 #include "base/files.h"
 #include "base/gpus.h"
+#include "base/path_names.h"
 #include "base/paths.h"
-#include "fs/shared/same_file.h"
 #include "proto/task_numbers.h"
 #include "tasks/job/command_directory.h"
 #include "tasks/job/private_paths.h"

@@ -5,10 +5,10 @@
 
 #include <filesystem>
 
+#include "base/path_names.h"
 #include "base/paths.h"
 #include "base/strings.h"
 #include "checkpoint/files/task_files.h"
-#include "fs/shared/same_file.h"
 #include "tasks/job/command_directory.h"
 #include "tasks/job/variables.h"
 #include "tasks/relay/private_directories.h"

@@ -8,11 +8,11 @@
 
 #include "base/clock.h"
 #include "base/file_system_types.h"
+#include "base/path_names.h"
 #include "checkpoint/files/client_caches.h"
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/files/local_files.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 #include "tasks/job/variables.h"
 #include "tasks/relay/private_directories.h"
 

@@ -10,12 +10,12 @@
 #include <ranges>
 
 #include "base/clock.h"
+#include "base/path_names.h"
 #include "base/this_machine.h"
 #include "checkpoint/files/copy_file.h"
 #include "checkpoint/files/node_entries.h"
 #include "checkpoint/store/directories.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi {
 

@@ -15,6 +15,7 @@
 #include <fmt/ranges.h>
 
 #include "base/environment.h"
+#include "base/path_names.h"
 #include "base/paths.h"
 #include "checkpoint/files/client_caches.h"
 #include "checkpoint/files/find_files.h"
@@ -23,7 +24,6 @@
 #include "checkpoint/restart/job_directory.h"
 #include "checkpoint/space/graft.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi {
 

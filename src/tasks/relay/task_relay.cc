@@ -12,6 +12,7 @@
 #include <filesystem>
 
 #include "base/disabled_features.h"
+#include "base/path_names.h"
 #include "base/unix_socket.h"
 #include "base/wording.h"
 #include "checkpoint/criu/find_criu.h"
@@ -19,7 +20,6 @@
 #include "checkpoint/space/io_uring_filter.h"
 #include "checkpoint/space/job_namespaces.h"
 #include "checkpoint/space/setup_report.h"
-#include "fs/shared/same_file.h"
 #include "job/front/front_log.h"
 #include "process/procfs/process_handle.h"
 #include "process/procfs/processes.h"

@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "base/exit_status.h"
+#include "base/path_names.h"
 #include "base/paths.h"
 #include "base/this_machine.h"
 #include "base/unix_socket.h"
@@ -34,7 +35,6 @@
 #include "checkpoint/undo/log/file_info.h"
 #include "checkpoint/undo/log/segments.h"
 #include "checkpoint/undo/rollback/put_back.h"
-#include "fs/shared/same_file.h"
 #include "process/cpu/cpu_features.h"
 #include "tasks/containers/container_server.h"
 #include "tasks/relay/private_directories.h"

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "base/files.h"
+#include "base/path_names.h"
 #include "base/shell_quote.h"
 #include "base/wording.h"
-#include "fs/shared/same_file.h"
 #include "tasks/batch/ended_run.h"
 #include "tasks/messages.h"
 

@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "base/files.h"
+#include "base/path_names.h"
 #include "base/paths.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi::tasks {
 

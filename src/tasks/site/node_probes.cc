@@ -10,8 +10,8 @@
 
 #include "base/file_system_types.h"
 #include "base/files.h"
+#include "base/path_names.h"
 #include "base/paths.h"
-#include "fs/shared/same_file.h"
 #include "node/check/check_table.h"
 #include "proto/connect.h"
 #include "slurm/workers/batch_system.h"

@@ -4,10 +4,10 @@
 
 #include <cstdlib>
 
+#include "base/path_names.h"
 #include "base/paths.h"
 #include "base/shell_quote.h"
 #include "base/state_dirs.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi::site {
 

@@ -9,10 +9,10 @@
 
 #include "base/clock.h"
 #include "base/files.h"
+#include "base/path_names.h"
 #include "base/paths.h"
 #include "base/state_dirs.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 #include "tasks/batch/checkpoint_states.h"
 #include "tasks/named_paths.h"
 #include "tasks/run_directory.h"

@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/files.h"
+#include "base/path_names.h"
 #include "fs/shared/same_file.h"
 #include "process/owner_lease.h"
 #include "tasks/accounting/writer.h"

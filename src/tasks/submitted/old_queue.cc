@@ -12,11 +12,11 @@
 #include <fmt/ranges.h>
 
 #include "base/files.h"
+#include "base/path_names.h"
 #include "base/paths.h"
 #include "base/state_dirs.h"
 #include "checkpoint/undo/log/record_file.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 #include "slurm/sbatch_options.h"
 #include "tasks/accounting/reader.h"
 #include "tasks/batch/checkpoint_states.h"

@@ -3,11 +3,11 @@
 #include <cmath>
 
 #include "base/files.h"
+#include "base/path_names.h"
 #include "base/paths.h"
 #include "base/this_machine.h"
 #include "checkpoint/criu/find_criu.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 #include "node/up/pool_setup.h"
 #include "slurm/jobs/site_config.h"
 #include "tasks/job/variables.h"

@@ -10,6 +10,7 @@
 
 #include "base/environment.h"
 #include "base/files.h"
+#include "base/path_names.h"
 #include "base/state_dirs.h"
 #include "base/text_format.h"
 #include "fs/shared/same_file.h"

@@ -1,3 +1,4 @@
+#include "base/path_names.h"
 #include "cluster/up/servers.h"
 
 #include <arpa/inet.h>

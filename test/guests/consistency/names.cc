@@ -11,6 +11,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/path_names.h"
 #include "operations.h"
 
 namespace consistency {

@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "base/files.h"
+#include "base/path_names.h"
 #include "base/this_machine.h"
 #include "checkpoint/store/directories.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi::undo {
 

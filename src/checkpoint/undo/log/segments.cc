@@ -10,7 +10,6 @@
 #include "checkpoint/store/store.h"
 #include "checkpoint/undo/log/file_info.h"
 #include "checkpoint/undo/log/file_io.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi::undo {
 

@@ -10,6 +10,7 @@
 #include <climits>
 
 #include "base/container_paths.h"
+#include "base/path_names.h"
 #include "base/paths.h"
 #include "base/state_dirs.h"
 #include "checkpoint/files/node_entries.h"
@@ -18,7 +19,6 @@
 #include "checkpoint/space/containers.h"
 #include "checkpoint/undo/log/file_info.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 #include "process/procfs/proc_files.h"
 
 namespace ssi::undo {

@@ -2,9 +2,9 @@
 
 #include <sys/stat.h>
 
+#include "base/path_names.h"
 #include "checkpoint/store/directories.h"
 #include "checkpoint/undo/log/file_info.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi::undo {
 

@@ -9,7 +9,6 @@
 #include "checkpoint/undo/record/content_changes.h"
 #include "checkpoint/undo/record/name_changes.h"
 #include "checkpoint/undo/record/open_files.h"
-#include "fs/shared/same_file.h"
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/threads.h"

@@ -2,10 +2,10 @@
 
 #include <sys/stat.h>
 
+#include "base/path_names.h"
 #include "checkpoint/files/client_caches.h"
 #include "checkpoint/files/permissions.h"
 #include "checkpoint/undo/log/file_info.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi::undo {
 

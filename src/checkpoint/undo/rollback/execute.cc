@@ -8,10 +8,10 @@
 
 #include "base/clock.h"
 #include "base/fault.h"
+#include "base/path_names.h"
 #include "checkpoint/store/directories.h"
 #include "checkpoint/undo/rollback/ownership.h"
 #include "checkpoint/undo/rollback/restore_file.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi::undo {
 

@@ -6,7 +6,7 @@
 #include <cstring>
 #include <filesystem>
 
-#include "fs/shared/same_file.h"
+#include "base/path_names.h"
 
 namespace ssi::undo {
 

@@ -4,13 +4,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/path_names.h"
 #include "base/this_machine.h"
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/store/directories.h"
 #include "checkpoint/undo/rollback/ownership.h"
 #include "checkpoint/undo/rollback/restore_file.h"
 #include "checkpoint/undo/rollback/saved_state.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi::undo {
 

@@ -11,6 +11,7 @@
 #include <fmt/ranges.h>
 
 #include "base/files.h"
+#include "base/path_names.h"
 #include "base/paths.h"
 #include "base/wording.h"
 #include "checkpoint/files/copy_file.h"
@@ -18,7 +19,6 @@
 #include "checkpoint/files/rollback_backup.h"
 #include "checkpoint/store/directories.h"
 #include "checkpoint/undo/log/file_info.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi::undo {
 

@@ -2,7 +2,6 @@
 
 #include "base/this_machine.h"
 #include "checkpoint/files/client_caches.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi::undo {
 

@@ -2,12 +2,12 @@
 
 #include <unistd.h>
 
+#include "base/path_names.h"
 #include "base/wording.h"
 #include "checkpoint/undo/record/pending_repeats.h"
 #include "checkpoint/undo/rollback/execute.h"
 #include "checkpoint/undo/rollback/known_outside.h"
 #include "checkpoint/undo/rollback/restore_file.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi::undo {
 

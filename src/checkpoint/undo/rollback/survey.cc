@@ -6,7 +6,7 @@
 #include <ranges>
 
 #include "base/clock.h"
-#include "fs/shared/same_file.h"
+#include "base/path_names.h"
 
 namespace ssi::undo {
 

@@ -10,13 +10,13 @@
 #include <xxhash.h>
 
 #include "base/files.h"
+#include "base/path_names.h"
 #include "base/paths.h"
 #include "base/this_machine.h"
 #include "checkpoint/store/directories.h"
 #include "checkpoint/streams/pump.h"
 #include "checkpoint/undo/log/file_io.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 
 namespace ssi {
 namespace {

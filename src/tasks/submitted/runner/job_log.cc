@@ -8,11 +8,11 @@
 #include <filesystem>
 
 #include "base/files.h"
+#include "base/path_names.h"
 #include "base/strings.h"
 #include "base/unique_fd.h"
 #include "checkpoint/files/find_files.h"
 #include "fs/shared/file_stat.h"
-#include "fs/shared/same_file.h"
 #include "tasks/run_directory.h"
 
 namespace ssi::queue {

@@ -5,12 +5,12 @@
 #include <ranges>
 
 #include "base/files.h"
+#include "base/path_names.h"
 #include "base/paths.h"
 #include "base/shell_quote.h"
 #include "base/this_machine.h"
 #include "checkpoint/files/local_files.h"
 #include "checkpoint/files/task_files.h"
-#include "fs/shared/same_file.h"
 #include "tasks/job/command_directory.h"
 #include "tasks/job/private_paths.h"
 #include "tasks/job/variables.h"

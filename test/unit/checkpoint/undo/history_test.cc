@@ -12,8 +12,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "base/path_names.h"
 #include "checkpoint/undo/record/segment_writer.h"
-#include "fs/shared/same_file.h"
 #include "support/seed.h"
 
 namespace ssi::undo {

@@ -1,3 +1,4 @@
+#include "base/path_names.h"
 #include "fs/shared/same_file.h"
 
 #include <sys/stat.h>
