@@ -66,6 +66,9 @@ class SavedScript final : public ScriptRun {
     SSI_ASSIGN(spec_, PrepareTask(own_, saved_.Script(), total));
     spec_.checkpoints.longest_interval =
         tasks::LongestInterval(std::chrono::seconds(time_limit));
+    fits_allocation_ =
+        time_limit == 0 ||
+        (total > 0s && total <= std::chrono::seconds(time_limit));
     has_steps_ = spec_.named_paths.contains("srun");
     spec_.hold = guard_.is_holding();
     // Checkpoints expect pipes, but the script has its logs instead.
@@ -283,9 +286,16 @@ class SavedScript final : public ScriptRun {
     if (!witness_ && !run_->relay().IsShielded() && !hooks_.is_signalled()) {
       (void)witness_.emplace().Start();
     }
-    if (stop_ == Stop::kNone) {
+    if (stop_ == Stop::kNone && !IsTooYoungToSave()) {
       run_->CheckpointIfDue({});
     }
+  }
+
+  // Such a job needs a checkpoint only after a crash, and saving it would cost
+  // more than repeating so little work that seldom.
+  [[nodiscard]] bool IsTooYoungToSave() const {
+    return fits_allocation_ && run_->relay().HasCheckpointZero() &&
+           Age() < 2min;
   }
 
   void NoteUsage(const tasks::ProcessUsage& usage) {
@@ -505,6 +515,7 @@ class SavedScript final : public ScriptRun {
   unsigned losses_ = 0;
   bool has_advanced_ = false;
   bool has_steps_ = false;
+  bool fits_allocation_ = false;
   bool has_seen_sigterm_ = false;
   std::optional<TaskEvent> result_;
 
