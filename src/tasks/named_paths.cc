@@ -93,7 +93,7 @@ void PathRefresh::Run() {
 }
 
 void RefreshPath(const std::string& path) {
-  struct statx unused {};
+  struct statx unused{};
   ::statx(AT_FDCWD, path.c_str(), AT_STATX_FORCE_SYNC | AT_NO_AUTOMOUNT,
           STATX_BASIC_STATS, &unused);
 }

@@ -19,7 +19,7 @@ constexpr std::size_t kMaxLocalFiles = 1000;
 constexpr std::uint64_t kAnyDirectory = 0;  // in place of an inode
 
 bool IsOnLocalDisk(const std::string& path) {
-  struct statfs system {};
+  struct statfs system{};
   return !IsInOrBelow(path, "/dev") && !IsInOrBelow(path, "/proc") &&
          !IsInOrBelow(path, "/run/user") &&
          ::statfs(path.c_str(), &system) == 0 &&

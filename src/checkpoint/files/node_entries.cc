@@ -86,7 +86,7 @@ Result<NodeEntryMap> ReadNodeEntries(const std::string& storage) {
 }
 
 void RemovePlaceholder(const NodeEntry& entry, const std::string& path) {
-  struct stat info {};
+  struct stat info{};
   if (::lstat(path.c_str(), &info) == 0 &&
       (entry.state == EntryState::kLink
            ? S_ISLNK(info.st_mode)
@@ -159,8 +159,8 @@ Status NodeEntries::ShowDirectory(const Walk& walk, const std::string& source,
 
 Status NodeEntries::ShowEntry(const Walk& walk, const std::string& source,
                               const std::string& path) {
-  struct stat info {};
-  struct stat own {};
+  struct stat info{};
+  struct stat own{};
   if (::lstat(source.c_str(), &info) != 0) {
     return {};
   }
@@ -225,7 +225,7 @@ std::vector<std::string> NodeEntries::Mounted() const {
 // The node's entry stays for now, so that a rollback has nothing to restore.
 std::optional<std::int64_t> NodeEntries::BeforeRemove(const std::string& path,
                                                       bool is_rmdir) {
-  struct stat info {};
+  struct stat info{};
   if (!IsShown(path) || ::lstat(path.c_str(), &info) != 0 ||
       S_ISDIR(info.st_mode) != is_rmdir || info.st_uid != ::geteuid()) {
     return std::nullopt;
@@ -256,7 +256,7 @@ std::optional<std::int64_t> NodeEntries::BeforeRename(const std::string& from,
   if (IsShown(from) && from != to) {
     return -EXDEV;  // as overlayfs does; mv(1) then copies and removes
   }
-  struct stat source {};
+  struct stat source{};
   if (!IsShown(to) || from == to || flags != 0 || IsInOrBelow(from, to) ||
       ::lstat(from.c_str(), &source) != 0 ||
       StatFile(DirectoryOf(from)).value_or(FileStat()).mount !=

@@ -57,7 +57,7 @@ Result<std::string> RollbackBackup::BackupPathFor(const std::string& path,
 Status RollbackBackup::Move(const std::string& path) {
   SSI_ASSIGN(const std::string to, BackupPathFor(path));
   // A hard-linked file is copied, or it could still change through other links.
-  struct stat info {};
+  struct stat info{};
   if (::lstat(path.c_str(), &info) == 0 && info.st_nlink == 1 &&
       std::rename(path.c_str(), to.c_str()) == 0) {
     return {};

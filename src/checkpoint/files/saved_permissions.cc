@@ -35,7 +35,7 @@ void SavePermissions(Manifest& manifest) {
   }
   const std::string& temporary = manifest.temporary_directory();
   for (const std::string& path : RestorablePaths(manifest)) {
-    struct stat info {};
+    struct stat info{};
     if ((!temporary.empty() && IsInOrBelow(path, temporary)) ||
         ::lstat(path.c_str(), &info) != 0 || S_ISLNK(info.st_mode)) {
       continue;

@@ -69,7 +69,7 @@ bool IsWorkingDirectoryReplaced(const Manifest& manifest) {
 std::string LostWithWorkingDirectory(const Manifest& manifest) {
   const std::string& name = manifest.directory().unsaved_entry();
   const std::string path = manifest.working_directory() + "/" + name;
-  struct stat unused {};
+  struct stat unused{};
   return !name.empty() && IsWorkingDirectoryReplaced(manifest) &&
                  ::lstat(path.c_str(), &unused) != 0
              ? path

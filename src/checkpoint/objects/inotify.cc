@@ -95,7 +95,7 @@ class WatchedFileSearch {
   }
 
   void Visit(const std::string& path) {
-    struct stat info {};
+    struct stat info{};
     if (IsOver() || ::stat(path.c_str(), &info) != 0 ||
         !seen_.emplace(info.st_dev, info.st_ino).second) {
       return;

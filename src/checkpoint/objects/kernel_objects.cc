@@ -71,7 +71,7 @@ Status CheckFdNumbers(const JobFds& fds) {
 
 bool IsPosixMessageQueue(const JobFd& fd) {
   constexpr long kMqueueMagic = 0x19800202;  // statfs(2)
-  struct statfs system {};
+  struct statfs system{};
   return fd.file.name.rfind('/') == 0 &&
          ::statfs(FdPath(fd.pid, fd.file.fd).c_str(), &system) == 0 &&
          system.f_type == kMqueueMagic;

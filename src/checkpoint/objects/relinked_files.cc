@@ -25,7 +25,7 @@ namespace {
 constexpr std::size_t kMaxSearchedDirectories = 2000;
 
 bool IsLinkOf(const std::string& path, const OpenFile& file) {
-  struct stat info {};
+  struct stat info{};
   return ::lstat(path.c_str(), &info) == 0 && info.st_ino == file.inode &&
          info.st_dev == file.file_system;
 }
@@ -35,7 +35,7 @@ bool IsRelinked(const OpenFile& file) {
     return false;
   }
   if (IsSillyName(file.name.c_str())) {
-    struct stat info {};
+    struct stat info{};
     return ::lstat(file.name.c_str(), &info) == 0 && info.st_nlink > 1;
   }
   return file.name.ends_with(" (deleted)") && !IsLinkOf(file.name, file);
@@ -47,7 +47,7 @@ std::optional<std::string> FindLinkIn(const std::string& directory,
                                       std::deque<std::string>& queue) {
   const std::unique_ptr<DIR, int (*)(DIR*)> entries(
       ::opendir(directory.c_str()), &::closedir);
-  struct stat info {};
+  struct stat info{};
   if (!entries || ::stat(directory.c_str(), &info) != 0 ||
       info.st_dev != file.file_system) {
     return std::nullopt;

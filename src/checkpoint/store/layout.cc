@@ -27,7 +27,7 @@ constexpr std::array<std::string_view, 4> kCheckpointEntries = {
     kImagesName, kFilesName, kPagesName, kManifestName};
 
 bool EntryExists(const std::string& path) {
-  struct stat info {};
+  struct stat info{};
   return ::lstat(path.c_str(), &info) == 0;
 }
 
@@ -148,7 +148,7 @@ Status RemoveLeftovers(const std::string& store) {
 }
 
 bool IsJobFinished(const std::string& store) {
-  struct stat info {};
+  struct stat info{};
   return ::lstat((store + kFinishedMarker).c_str(), &info) == 0 &&
          S_ISREG(info.st_mode) && info.st_size == 0;
 }

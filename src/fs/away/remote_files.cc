@@ -51,9 +51,7 @@ RemoteFiles::RemoteFiles(Loop& loop, GuestProcessInterface& guest,
       fast_path_directories_(loop, guest, directories, names_),
       deferred_(loop, guest, table_, fast_path_directories_,
                 {[this] { Leave(FileTable::kNone, HostPid{}, nullptr); },
-                 [this] {
-                   OnThreadQuiescent();
-                 }}),
+                 [this] { OnThreadQuiescent(); }}),
       ring_(loop, guest, table_, order_),
       fences_({loop, guest, directories, table_, order_, ring_}),
       workers_(loop) {}

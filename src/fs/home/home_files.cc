@@ -67,7 +67,7 @@ void HomeFiles::SendWriteMode(proto::FrameType type, int fd) const {
 bool HomeFiles::HasRenamedMapping() const {
   const SharedDirectories coherent = CoherentDirectories(parts_.directories);
   return std::ranges::any_of(parts_.mapped.All(), [&](const MappedFile* file) {
-    struct stat now {};
+    struct stat now{};
     return file->check != FileCheck::kTimes && file->inode != 0 &&
            MayBeShared(coherent, file->path) &&
            AreaOf(coherent, file->path) != Area::kMount &&
@@ -352,7 +352,7 @@ void HomeFiles::OnAskWriteBehind(int fd) {
 // could put it there.
 std::uint64_t HomeFiles::InodeIfReachable(int fd) const {
   const std::string link = FdPath(parts_.pid, fd);
-  struct stat info {};
+  struct stat info{};
   if (parts_.directories.empty() || ::stat(link.c_str(), &info) != 0) {
     return 0;
   }

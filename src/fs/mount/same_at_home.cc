@@ -55,7 +55,7 @@ std::optional<FileOrigin> SameAtHome::OriginIfNumbered(const std::string& path,
       .flags = O_PATH | O_CLOEXEC, .mode = 0, .resolve = RESOLVE_NO_SYMLINKS};
   const UniqueFd file(static_cast<int>(
       ::syscall(SYS_openat2, AT_FDCWD, path.c_str(), &how, sizeof how)));
-  struct stat info {};
+  struct stat info{};
   if (::fstat(file.get(), &info) != 0 || info.st_ino != inode) {
     return std::nullopt;
   }

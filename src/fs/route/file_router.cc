@@ -49,7 +49,7 @@ RoutedFile FileRouter::Route(int fd, FileAccess access, Node node) const {
 
 // Such a mapping would not show a write that is still on its way.
 bool FileRouter::IsMappedOnNode(int fd) const {
-  struct stat info {};
+  struct stat info{};
   return ::stat(FdPath(parts_.pid, fd).c_str(), &info) != 0 ||
          parts_.mapped.Has(info.st_dev, info.st_ino) ||
          std::ranges::any_of(parts_.mapped.All(), [&](const MappedFile* file) {

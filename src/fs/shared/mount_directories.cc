@@ -140,7 +140,7 @@ SharedDirectories InspectLocalFileSystems(const std::string& mount_point,
     for (SharedDirectory& one : LocalFileSystems(mounts, mount_point, node)) {
       const std::string point = one.LocalPathOf(one.path);
       const auto root = StatFile(point);
-      struct statvfs space {};
+      struct statvfs space{};
       if (root && S_ISDIR(root->mode) && root->mount == one.mount &&
           !IsMountedAtHome(mounts.at(one.mount), home) &&
           ::statvfs(point.c_str(), &space) == 0) {

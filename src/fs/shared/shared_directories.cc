@@ -41,7 +41,7 @@ Result<SharedDirectory> InspectDirectory(const std::string& given_path,
   auto mounted = mounts.find(look.mount);
   const FileSystemType type =
       FindFileSystemType(mounted == mounts.end() ? "" : mounted->second.type);
-  struct statfs system {};
+  struct statfs system{};
   ::statfs(path.c_str(), &system);
   return SharedDirectory{
       .path = path,

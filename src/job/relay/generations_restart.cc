@@ -23,9 +23,7 @@ Status Generations::PrepareNext() {
       .named = named_,
       .changed = from.restart.value_or(ChangedFiles::kRefuse),
       .others = &others_,
-      .say = [&lines](const std::string& line) {
-        lines.push_back(line);
-      }};
+      .say = [&lines](const std::string& line) { lines.push_back(line); }};
   request.on_chosen = [this, &request](RestartedJob& job) {
     return OnChosen(job, request.say);
   };

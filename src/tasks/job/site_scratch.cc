@@ -141,7 +141,7 @@ std::string ChooseStorage(const SiteScratch& scratch) {
   }
   std::tuple<bool, std::uint64_t, std::string> best;
   for (const std::string& path : paths) {
-    struct statfs system {};
+    struct statfs system{};
     if (::statfs(path.c_str(), &system) == 0 &&
         !IsInOrBelow(path, "/dev/shm") &&
         !FindFileSystemType(system).Has(FileSystemType::kCloseToOpen)) {

@@ -38,7 +38,7 @@ Status RenameToFreeName(const std::string& from, const std::string& to) {
 
 // Omits sockets and FIFOs, which hold no data.
 Status CopyLeftTree(const std::string& from, const std::string& to) {
-  struct stat info {};
+  struct stat info{};
   if (::lstat(from.c_str(), &info) != 0) {
     return FailErrno(errno, "{}", from);
   }
@@ -77,7 +77,7 @@ Status MoveLeftTree(const std::string& from, const std::string& to) {
 
 // Unless it is another file by now, or has been written since.
 void RemoveFromNode(const std::string& path, const NodeEntry& entry) {
-  struct statx info {};
+  struct statx info{};
   if (::statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS,
               &info) == 0 &&
       info.stx_ino == entry.inode &&
@@ -164,8 +164,8 @@ class FileLeaver {
   }
 
   Status Leave(const std::string& from, const std::string& to) {
-    struct stat ours {};
-    struct stat theirs {};
+    struct stat ours{};
+    struct stat theirs{};
     if (::lstat(from.c_str(), &ours) != 0 || S_ISSOCK(ours.st_mode) ||
         S_ISFIFO(ours.st_mode)) {
       return {};

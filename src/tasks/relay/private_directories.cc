@@ -168,7 +168,7 @@ std::uint64_t SizeOfPrivateStorage(const std::string& storage) {
        end;
        !error && at != end && files_left > 0;
        at.increment(error), --files_left) {
-    struct stat info {};
+    struct stat info{};
     if (::lstat(at->path().c_str(), &info) == 0 && S_ISREG(info.st_mode)) {
       bytes += static_cast<std::uint64_t>(info.st_blocks) * S_BLKSIZE;
     }

@@ -44,7 +44,7 @@ const Result<checkpoint::Criu>& CriuForTasks() {
 }
 
 bool IsMissingOnServer(const std::string& path) {
-  struct statx unused {};
+  struct statx unused{};
   return ::statx(AT_FDCWD, path.c_str(), AT_STATX_FORCE_SYNC, STATX_MTIME,
                  &unused) != 0 &&
          errno == ENOENT;

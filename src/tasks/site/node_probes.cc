@@ -42,7 +42,7 @@ std::string Variable(std::string_view name) {
 
 // "ext4, 12.0 GiB free"
 std::string DescribeDisk(const std::string& path) {
-  struct statfs disk {};
+  struct statfs disk{};
   ::statfs(path.c_str(), &disk);
   const std::string_view type = FindFileSystemType(disk).name;
   return fmt::format(

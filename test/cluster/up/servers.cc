@@ -1,4 +1,3 @@
-#include "base/path_names.h"
 #include "cluster/up/servers.h"
 
 #include <arpa/inet.h>
@@ -15,6 +14,8 @@
 
 #include <catch2/catch.hpp>
 #include <fmt/format.h>
+
+#include "base/path_names.h"
 
 namespace ssi::test {
 

@@ -84,7 +84,7 @@ Result<Place> CheckInContainer(HostPid thread, const FileName& name,
       IsSameInode(*theirs, *ours)) {
     return place;
   }
-  struct statfs system {};
+  struct statfs system{};
   if (::statfs(lookup.c_str(), &system) != 0 || system.f_type == TMPFS_MAGIC ||
       system.f_type == OVERLAYFS_SUPER_MAGIC ||
       system.f_type == PROC_SUPER_MAGIC) {

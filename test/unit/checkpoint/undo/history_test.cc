@@ -80,7 +80,7 @@ class RandomJob {
 
  private:
   // An entry that History does not know must still have its first file.
-  void Expect(const std::string& path, Node* Entry::*role, Inode inode) const {
+  void Expect(const std::string& path, Node* Entry::* role, Inode inode) const {
     CAPTURE(path, inode, role == &Entry::last);
     const Node* node = &history_.root();
     for (const auto& name : std::filesystem::path(path).relative_path()) {

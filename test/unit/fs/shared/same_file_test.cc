@@ -1,9 +1,10 @@
-#include "base/path_names.h"
 #include "fs/shared/same_file.h"
 
 #include <sys/stat.h>
 
 #include <catch2/catch.hpp>
+
+#include "base/path_names.h"
 
 namespace ssi {
 namespace {
