@@ -47,13 +47,12 @@ bool ListensAt(const TcpLine& listener, const TcpAddress& address) {
          (listener.own.IsAny() || listener.own.host == address.host);
 }
 
-// Checks the socket's protocol name, since no table lists MPTCP sockets.
-bool IsMultipath(HostPid pid, int fd) {
+// As in "TCPv6" or "MPTCP". No table lists the latter.
+std::string ProtocolOfSocket(HostPid pid, int fd) {
   std::array<char, 32> name{};
-  const std::string path = FdPath(pid, fd);
-  return ::getxattr(path.c_str(), "system.sockprotoname", name.data(),
-                    name.size() - 1) > 0 &&
-         std::string_view(name.data()).starts_with("MPTCP");
+  ::getxattr(FdPath(pid, fd).c_str(), "system.sockprotoname", name.data(),
+             name.size() - 1);
+  return name.data();
 }
 
 // Whether the connection has been neither accepted nor closed.
@@ -182,6 +181,18 @@ std::vector<TcpLine> ReadTcp(HostPid pid) {
   return lines;
 }
 
+std::vector<TcpLine> ReadTcpIfUsed(std::span<const HostPid> processes) {
+  for (const HostPid pid : processes) {
+    for (const auto& [fd, target] : FdLinksOf(pid).value_or(FdLinks())) {
+      if (target.starts_with("socket:") &&
+          ProtocolOfSocket(pid, fd).contains("TCP")) {
+        return ReadTcp(processes.front());
+      }
+    }
+  }
+  return {};
+}
+
 std::vector<TcpLine> StableConnections(std::span<const TcpLine> before,
                                        std::span<const TcpLine> after) {
   const Table then(before, {});
@@ -252,14 +263,24 @@ std::map<std::uint64_t, Queue> FindQueues(std::span<const TcpLine> lines,
 
 Result<Connections> ReadConnections(const std::vector<ProcessFacts>& job) {
   Connections connections;
-  connections.tcp = ReadTcp(job.front().pid);
+  std::vector<HostPid> with_sockets;
   for (const auto& process : job) {
     for (const auto& file : process.files) {
-      if (S_ISSOCK(file.mode) && IsMultipath(process.pid, file.fd)) {
+      if (!S_ISSOCK(file.mode)) {
+        continue;
+      }
+      if (!std::ranges::contains(with_sockets, process.pid)) {
+        with_sockets.push_back(process.pid);
+      }
+      if (ProtocolOfSocket(process.pid, file.fd).starts_with("MPTCP")) {
         connections.multipath.insert(file.inode);
       }
     }
   }
+  if (with_sockets.empty()) {
+    return connections;
+  }
+  connections.tcp = ReadTcpIfUsed(with_sockets);
   SSI_ASSIGN(connections.local, ReadUnixTable());
   return connections;
 }

@@ -52,7 +52,7 @@ struct Connections {
   UnixTable local;
 };
 
-// Reads the TCP sockets from the network namespace of the job's first process,
+// Reads the TCP sockets from the network namespace of the job,
 // and the Unix sockets from that of this process.
 Result<Connections> ReadConnections(const std::vector<ProcessFacts>& job);
 
@@ -60,6 +60,9 @@ Result<Connections> ReadConnections(const std::vector<ProcessFacts>& job);
 void ParseTcp(std::string_view text, std::vector<TcpLine>& lines);
 // Returns all TCP sockets in the network namespace of `pid`.
 std::vector<TcpLine> ReadTcp(HostPid pid);
+// Likewise for the first process, or none if no process has a TCP socket. The
+// kernel walks its whole hash table for that list, which takes milliseconds.
+std::vector<TcpLine> ReadTcpIfUsed(std::span<const HostPid> processes);
 
 // Returns the entries of `after` that are unchanged from `before`: a running
 // program may accept or close connections between two samples. Pure.
