@@ -33,6 +33,8 @@ def measure(bench: Bench) -> None:
                   "`sbatch`", found["cpu_sbatch"], max_value=0.25))
     bench.add(Row("A job that fits one allocation: time over that of `sbatch`",
                   found["one_ssibatch"] - found["one_sbatch"], "s", max_value=2))
+    bench.add(Row("After a power cut: from the next allocation's start until the job computes",
+                  found["resume"], "s", max_value=10))
     bench.add(Row("A further submission: CPU time", found["submit_ssibatch"], "ms",
                   "`sbatch`", found["submit_sbatch"]))
     bench.add(Row("A chain of 1,000 jobs: CPU time for each", found["chain_1000"], "ms",

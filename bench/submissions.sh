@@ -2,7 +2,7 @@
 # Prints the figures for submissions.py. test/hosts/direct/run-case runs it.
 # shellcheck source=test/hosts/direct/slurm/ssibatch-lab
 source "${here:?}/slurm/ssibatch-lab"
-slurm_up 50 'PartitionName=closed State=DOWN'
+slurm_up 50 AuthInfo=cred_expire=10 'PartitionName=closed State=DOWN'
 script short.sh 'sleep 10'
 script minute.sh 'sleep 60'
 
@@ -47,3 +47,17 @@ for command in tasks 'tasks --json' cancel; do
 subprocess.run(sys.argv[1:], check=True, stdout=subprocess.DEVNULL)
 print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss / 1024)' ssictl $command $array")"
 done
+
+# The node stays silent for a minute before Slurm gives it up, so the lease has run out.
+script ticks.sh 'while date +%s.%N >>ticks; do sleep .1; done'
+id=$(submit -t 20 ticks.sh)
+await_slowly '[[ -s ticks ]] && as_user ssictl checkpoint "$id"'
+node=$(field_of "$id" BatchHost)
+hosts kill "${node:0:1}"
+sleep 60
+lost_at=$EPOCHSECONDS
+admin scontrol update "NodeName=$node" State=DOWN Reason=off
+await '[[ $(tail -n 1 ticks) > $lost_at ]]'
+# Slurm rounds the start down to a second.
+figure resume "$(awk -v lost_at="$lost_at" -v start="$(date -d "$(field_of "$id" StartTime)" +%s)" \
+  '$1 > lost_at { print $1 - start; exit }' ticks)"
