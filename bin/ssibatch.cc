@@ -44,7 +44,7 @@ Options of ssi (on #SSI lines also without "ssi-"):
       --ssi-every TIME      Interval of checkpoints, written like --time
       --ssi-requeue[=SIGNAL[@SECONDS]]
                             For a program that saves itself
-      --ssi-reconnect       Save the job despite outgoing connections
+      --ssi-reconnect       Save the job despite connections in use
       --ssi-no-io-uring     Deny io_uring, which cannot be saved
       --ssi-sbatch-dir      Print the directory of an sbatch that leads here
   -h, --help                Print this help

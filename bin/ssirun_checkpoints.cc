@@ -52,9 +52,10 @@ void AddCheckpointOptions(CLI::App& app, CheckpointFlags& line) {
                  "Copy each checkpoint to N other nodes")
       ->type_name("N")
       ->check(CLI::Range(0U, 1000U));
-  app.add_flag("--reconnect", line.options.reconnects,
-               "Save the job even if it has outgoing TCP connections; after a "
-               "restart it finds them reset");
+  app.add_flag(
+      "--reconnect", line.options.reconnects,
+      "Save the job even while it uses outgoing TCP connections; after "
+      "a restart it finds them reset");
   app.add_flag_callback(
       "--no-io-uring",
       [&line] { line.options.io_uring = checkpoint::DENY_TO_ALL; },

@@ -165,6 +165,11 @@ ssi_library(checkpoint COLD
     processes/personalities.cc
     files/permissions.cc
     files/saved_permissions.cc
+    files/idle_databases.cc
+    processes/awaited_files.cc
+    sockets/idle_connections.cc
+    sockets/lost_connections.cc
+    sockets/outgoing_connections.cc
   DEPS ssi::base ssi::checkpoint_messages ssi::fs_shared ssi::process ssi::waits
        ssi::memory ssi::tracer PkgConfig::libxxhash PkgConfig::libzstd)
 set_source_files_properties(space/job_init_blob.S PROPERTIES

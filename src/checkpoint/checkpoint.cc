@@ -211,7 +211,7 @@ Result<std::optional<SnapshotPages>> SaveMemory(
 Result<std::optional<SnapshotPages>> SaveProcesses(
     Store& store, BegunCheckpoint& begun, const std::vector<HostPid>& tree,
     const FilesToSave& files, Manifest& about) {
-  auto& [draft, dump, sender, check] = begun;
+  auto& [draft, dump, sender, check, idle] = begun;
   const SystemClock clock;
   // `job` omits zombies, which have a pid and nothing else.
   SSI_ASSIGN(auto job, ReadStoppedJob(tree));
@@ -248,7 +248,7 @@ Result<std::optional<SnapshotPages>> SaveProcesses(
     SavePermissions(about);
   }
   SSI_TRY(SaveListings(processes, dump->images()));
-  SSI_TRY(SaveConnections(processes, dump->images(), about));
+  SSI_TRY(SaveConnections(processes, idle, dump->images(), about));
   return SaveMemory(job, *dump, sender, about);
 }
 
@@ -273,7 +273,7 @@ Result<std::optional<SnapshotPages>> SaveStoppedJob(
 Status SyncFileSystemsOf(const TakenCheckpoint& taken) {
   std::set<dev_t> synced;
   for (const std::string& directory : taken.written_directories) {
-    struct stat info {};
+    struct stat info{};
     const auto fd = Open(ExistingPartOf(directory), O_RDONLY | O_DIRECTORY);
     if (fd && ::fstat(fd->get(), &info) == 0 &&
         synced.insert(info.st_dev).second && ::syncfs(fd->get()) != 0) {
@@ -281,7 +281,7 @@ Status SyncFileSystemsOf(const TakenCheckpoint& taken) {
     }
   }
   for (const auto& file : taken.manifest.files()) {
-    struct stat info {};
+    struct stat info{};
     if (file.copy() == JobFile::NONE ||
         ::stat(file.path().c_str(), &info) != 0 ||
         !synced.insert(info.st_dev).second) {

@@ -19,6 +19,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 
 #include "base/ids.h"
 #include "base/result.h"
@@ -48,6 +49,8 @@ struct BegunCheckpoint {
   memory::PreCopySender* sender = nullptr;
   // If set, sees the stopped job first. It may add to the manifest, or refuse.
   std::function<Status(Manifest&)> check = nullptr;
+  // The inodes of outgoing connections that may be cut.
+  std::set<std::uint64_t> idle_connections{};
 };
 
 // `place` must outlive the result.

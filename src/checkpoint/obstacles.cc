@@ -115,7 +115,7 @@ class Search {
 // Fills `job` and returns the connections that did not change meanwhile.
 Result<Connections> ReadStableConnections(std::span<const HostPid> processes,
                                           std::vector<ProcessFacts>& job) {
-  const auto before = ReadTcp(processes.front());
+  const auto before = ReadTcpIfUsed(processes);
   SSI_ASSIGN(job, ReadJobFacts(processes));
   SSI_ASSIGN(Connections connections, ReadConnections(job));
   connections.tcp = StableConnections(before, connections.tcp);
@@ -142,8 +142,9 @@ std::optional<std::string> MappingObstacle(const Vma& area) {
 }  // namespace
 
 std::string DescribeOutgoingConnection(const std::string& peer) {
-  return fmt::format("has a connection to {}, which cannot be preserved{}",
-                     peer, AdviceFor(Remedy::kReconnect));
+  return fmt::format(
+      "has a connection to {} in use, which cannot be preserved{}", peer,
+      AdviceFor(Remedy::kReconnect));
 }
 
 std::vector<std::string> ObstaclesIn(const std::vector<ProcessFacts>& job,

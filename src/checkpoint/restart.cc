@@ -25,6 +25,7 @@
 #include "checkpoint/processes/cpu_use.h"
 #include "checkpoint/processes/resource_limits.h"
 #include "checkpoint/processes/timed_waits.h"
+#include "checkpoint/sockets/lost_connections.h"
 #include "checkpoint/sockets/tcp_listeners.h"
 #include "checkpoint/sockets/tcp_restore.h"
 #include "checkpoint/store/directories.h"
@@ -156,6 +157,7 @@ Result<HostPid> RestoreJob(Store& store, unsigned number,
   SSI_TRY(zombie ? ReapParentOfOrphans(*root, *zombie) : Status());
   SSI_TRY(AttachSegments(manifest));
   SSI_TRY(RestoreConnections(with_new_addresses, images.directory()));
+  SSI_TRY(LostConnections::OfJob().Load(manifest));
   RestoreCpuAffinity(manifest);
   RestoreCpuUse(manifest);
   SSI_TRY(RestoreListings(manifest, images.directory()));

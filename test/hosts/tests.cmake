@@ -57,7 +57,8 @@ function(ssibatch_test name runner case)
     LABELS long TIMEOUT 1500 SKIP_RETURN_CODE 77
     ENVIRONMENT SSI_BUILD=${PROJECT_BINARY_DIR})
 endfunction()
-foreach(name IN ITEMS failing-saves headers kept-work left-files site-scratch snakemake workflow-tools)
+foreach(name IN ITEMS failing-saves headers kept-work left-files site-scratch snakemake usual-jobs
+                      workflow-tools)
   ssibatch_test(${name} run-case ${name})
 endforeach()
 # Under this tracking, Slurm signals only the batch script.

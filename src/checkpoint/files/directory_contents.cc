@@ -26,13 +26,10 @@ namespace ssi::checkpoint {
 
 namespace {
 
-// Scanning this many takes a few tenths of a second.
-constexpr std::size_t kMaxScannedFiles = 100'000;
-
 // Returns nullopt if the entry is gone.
 std::optional<struct statx> StatEntry(int directory, const char* name,
                                       int flags = AT_SYMLINK_NOFOLLOW) {
-  struct statx info {};
+  struct statx info{};
   if (!StatWithMount(directory, name, flags | AT_NO_AUTOMOUNT,
                      STATX_BASIC_STATS, info)) {
     return std::nullopt;
@@ -139,12 +136,6 @@ Status DirectoryWalk::AddBelow(const std::string& directory,
         why == ENOENT || why == ENOTDIR || why == ELOOP || why == EACCES;
     if (!added && !gone) {
       return added;
-    }
-    if (contents.files.size() > kMaxScannedFiles) {
-      return Fail(
-          ErrorCode::kInvalid,
-          "more than {} files under {}: start the job in its own directory",
-          kMaxScannedFiles, directory);
     }
   }
   return {};

@@ -27,8 +27,6 @@ struct DirectoryContents {
 //
 // Threads: any number, each with its own DirectoryContents.
 // Errors:  entries that are unreadable or vanish during the scan are skipped.
-//          kInvalid, with advice, if there are too many files to scan while a
-//          job is stopped.
 class DirectoryWalk {
  public:
   // Called for each directory before it is read.

@@ -8,9 +8,13 @@
 
 namespace ssi::checkpoint {
 
+// Each of its locks on a database ends at this byte.
+bool IsLockOfSqlite(const FdInfo& fd) {
+  return fd.text.contains(" 1073742335\n");
+}
+
 LockPurpose PurposeOfLock(const LockedFile& file) {
-  // Each of SQLite's locks on a database ends at this byte.
-  if (file.fd.text.contains(" 1073742335\n")) {
+  if (IsLockOfSqlite(file.fd)) {
     return LockPurpose::kSqlite;
   }
   if (file.size == 0) {

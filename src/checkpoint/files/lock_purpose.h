@@ -25,7 +25,8 @@ enum class LockPurpose : std::uint8_t {
   kUnknown,      // it may guard anything, as a lock file does
 };
 
-// Pure.
+// These two are pure.
+bool IsLockOfSqlite(const FdInfo& fd);
 LockPurpose PurposeOfLock(const LockedFile& file);
 
 bool HasHdf5Signature(const std::string& path);

@@ -56,6 +56,11 @@ class FileRollback {
         manifest_(manifest),
         aside_(std::move(aside)),
         permissions_(SavedPermissions(manifest)) {
+    for (const StoredFile& stored : manifest.stored()) {
+      if (stored.packing() == StoredFile::PAGED) {
+        paged_.insert(stored.path());
+      }
+    }
     std::set<std::string> differing;
     for (const Difference& difference : differences) {
       differing.insert(difference.path);
@@ -91,7 +96,7 @@ class FileRollback {
   // Preserves a symbolic link, or a file that has replaced an entry of another
   // type, before RemoveEntries would delete it.
   Status ClearEntry(const Difference& difference) {
-    struct stat now {};
+    struct stat now{};
     const bool has_data = (difference.kind == Difference::Kind::kNew ||
                            difference.kind == Difference::Kind::kChanged) &&
                           ::lstat(difference.path.c_str(), &now) == 0 &&
@@ -159,8 +164,7 @@ class FileRollback {
         ::link(twin->second.c_str(), path) == 0) {
       return {};
     }
-    if (const StoredFile* stored = FindStored(manifest_, difference.stored);
-        stored != nullptr && stored->packing() == StoredFile::PAGED) {
+    if (paged_.contains(difference.stored)) {
       return ExtractPrivateFile(difference);
     }
     SSI_ASSIGN(const std::string copy, CopyOf(difference));
@@ -202,6 +206,7 @@ class FileRollback {
   RollbackBackup aside_;
   std::map<std::string, Permissions> permissions_;
   std::map<Identity, std::string> intact_;
+  std::set<std::string_view> paged_;
   std::optional<PageReader> pages_;
 };
 

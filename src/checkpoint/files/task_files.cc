@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/path_names.h"
 #include "checkpoint/files/find_files.h"
+#include "checkpoint/files/idle_databases.h"
 #include "checkpoint/files/lock_purpose.h"
 #include "checkpoint/store/directories.h"
 #include "process/procfs/fd_info.h"
@@ -20,17 +21,26 @@ namespace ssi::checkpoint {
 
 namespace {
 
-// By path. Nobody else can reach a deleted file.
-std::multimap<std::string, FdInfo> SharedLocksOf(
-    std::span<const HostPid> processes, const TaskState& task) {
-  std::multimap<std::string, FdInfo> locks;
+// It keeps no other sharer out, and its file has no contents to guard.
+bool IsSharedLockOnEmptyFile(const FdInfo& info, const std::string& link) {
+  struct stat file{};
+  return !info.text.contains(" WRITE ") && !info.HasLease() &&
+         !IsLockOfSqlite(info) && ::stat(link.c_str(), &file) == 0 &&
+         file.st_size == 0;
+}
+
+// Nobody else can reach a deleted file.
+LocksByPath SharedLocksOf(std::span<const HostPid> processes,
+                          const TaskState& task) {
+  LocksByPath locks;
   for (const HostPid pid : processes) {
     for (const auto& [fd, path] : FdLinksOf(pid).value_or(FdLinks())) {
       if (!path.starts_with('/') || path.ends_with(" (deleted)") ||
           IsPrivatePath(task, path)) {
         continue;
       }
-      if (FdInfo info = FdInfo::Read(pid, fd); info.HasLock()) {
+      if (FdInfo info = FdInfo::Read(pid, fd);
+          info.HasLock() && !IsSharedLockOnEmptyFile(info, FdPath(pid, fd))) {
         locks.emplace(path, std::move(info));
       }
     }
@@ -40,7 +50,7 @@ std::multimap<std::string, FdInfo> SharedLocksOf(
 
 // Zeros, unless it is a regular file.
 JobFile CurrentVersionOf(const std::string& path) {
-  struct statx unused {};
+  struct statx unused{};
   ::statx(AT_FDCWD, path.c_str(), AT_STATX_FORCE_SYNC, STATX_BASIC_STATS,
           &unused);
   const FoundFile found = StatRegularFile(path).value_or(FoundFile());
@@ -85,7 +95,9 @@ Status ClearOwnPaths(const TaskState& task, const std::string& store) {
 
 bool LocksSharedFile(std::span<const HostPid> processes,
                      const TaskState& task) {
-  return !SharedLocksOf(processes, task).empty();
+  LocksByPath locks = SharedLocksOf(processes, task);
+  (void)TakeIdleDatabases(locks);
+  return !locks.empty();
 }
 
 Status SaveLockedFiles(std::span<const HostPid> processes, TaskState& task) {
@@ -95,7 +107,12 @@ Status SaveLockedFiles(std::span<const HostPid> processes, TaskState& task) {
   // These have passed before the task waited in the queue.
   const auto earlier = std::move(*task.mutable_locked_files());
   task.clear_locked_files();
-  for (const auto& [path, info] : SharedLocksOf(processes, task)) {
+  task.clear_idle_databases();
+  LocksByPath locks = SharedLocksOf(processes, task);
+  for (const std::string& path : TakeIdleDatabases(locks)) {
+    SSI_ASSIGN(*task.add_idle_databases(), DescribeIdleDatabase(path));
+  }
+  for (const auto& [path, info] : locks) {
     const JobFile version = CurrentVersionOf(path);
     *task.add_locked_files() = version;
     const LockPurpose purpose = PurposeOfLock(

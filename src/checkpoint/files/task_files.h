@@ -23,6 +23,8 @@ bool LeadsInto(const std::string& path, const std::string& directory);
 // Release 0.8 could take a directory above `store` for one; that stays.
 Status ClearOwnPaths(const TaskState& task, const std::string& store);
 
+// Leaves out the locks that the task simply takes again when it resumes: shared
+// ones on empty files, and those of idle databases (idle_databases.h).
 bool LocksSharedFile(std::span<const HostPid> processes, const TaskState& task);
 
 // Lists the shared files that the stopped `processes` have locked. Fails with

@@ -41,7 +41,11 @@ Planned<void> PlanStoppedTask(ChangedFiles changed, RestartPlan& plan) {
   const checkpoint::Store& store = plan.job.store();
   const bool accepts_changes = AcceptsChanges(changed);
   auto reasons = ChangedData(store, shared, {}, accepts_changes);
-  std::ranges::move(UnreachablePaths(shared, {}), std::back_inserter(reasons));
+  std::set<std::string> recreated;
+  for (const checkpoint::IdleDatabase& one : shared.task().idle_databases()) {
+    recreated.insert({one.path() + "-wal", one.path() + "-shm"});
+  }
+  reasons.append_range(UnreachablePaths(shared, recreated));
   if (!reasons.empty()) {
     return RefuseRestart(RestartVerdict::kNeedsUser, "{}",
                          ListFiles(std::move(reasons)));

@@ -17,6 +17,8 @@
 #include "checkpoint/processes/process_facts.h"
 #include "checkpoint/sockets/connections.h"
 #include "checkpoint/sockets/former_addresses.h"
+#include "checkpoint/sockets/idle_connections.h"
+#include "checkpoint/sockets/lost_connections.h"
 #include "checkpoint/sockets/tcp_bytes.h"
 #include "checkpoint/sockets/tcp_connect.h"
 #include "checkpoint/sockets/tcp_delivery.h"
@@ -95,8 +97,9 @@ TcpEnd& Describe(const HeldSocket& held, TcpEnd& end) {
 
 class Save {
  public:
-  Save(const HeldSockets& sockets, Manifest& manifest)
-      : sockets_(sockets), manifest_(manifest) {}
+  Save(const HeldSockets& sockets, const std::set<std::uint64_t>& idle,
+       Manifest& manifest)
+      : sockets_(sockets), idle_(idle), manifest_(manifest) {}
 
   Status All(HostPid root);
   [[nodiscard]] const std::string& bytes() const { return bytes_; }
@@ -113,6 +116,7 @@ class Save {
   void Add(std::string_view unread, TcpEnd& end);
 
   const HeldSockets& sockets_;
+  const std::set<std::uint64_t>& idle_;
   Manifest& manifest_;
   std::string bytes_;
   std::set<std::uint16_t> served_ports_;  // with clients from outside
@@ -177,7 +181,8 @@ Status Save::Connected(std::uint64_t inode, const HeldSocket& held,
     case TcpPeer::Kind::kOutside:
       break;
   }
-  return manifest_.settings().reconnects()
+  return manifest_.settings().reconnects() ||
+                 (idle_.contains(inode) && IsAtRest(held.socket))
              ? Left(held, &other)
              : Fail(ErrorCode::kRetry, "process {} ({}) {}", Raw(held.pid),
                     NameOf(held.pid),
@@ -248,6 +253,7 @@ Status Save::Left(const HeldSocket& held, const TcpPeer* other) {
   TcpConnection& saved = *manifest_.add_connections();
   saved.set_kind(reset ? TcpConnection::RESET : TcpConnection::ENDED);
   Add(unread, Describe(held, *saved.mutable_one()));
+  saved.set_server(is_cut ? InWords(peer) : "");
   if (peer.port == 0 || is_cut) {  // any port
     peer = {held.socket.BoundAddress().host, 0};
   }
@@ -308,15 +314,18 @@ Status Save::Accept(const HeldSocket& listener) {
 }  // namespace
 
 Status SaveConnections(std::span<const HostPid> processes,
+                       const std::set<std::uint64_t>& idle,
                        const std::string& images, Manifest& manifest) {
   SSI_ASSIGN(auto sockets, TcpSocketsOf(processes));
   if (sockets.empty()) {
     FormerAddresses::OfJob().Save({}, manifest);
+    LostConnections::OfJob().Save(manifest);
     return {};
   }
   SSI_TRY(CheckBacklogsAreOfJob(sockets));
-  Save save(sockets, manifest);
+  Save save(sockets, idle, manifest);
   SSI_TRY(save.All(processes.front()));
+  LostConnections::OfJob().Save(manifest);
   if (save.bytes().empty()) {
     return {};
   }

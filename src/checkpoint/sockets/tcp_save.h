@@ -5,6 +5,8 @@
 #ifndef SSI_CHECKPOINT_SOCKETS_TCP_SAVE_H_
 #define SSI_CHECKPOINT_SOCKETS_TCP_SAVE_H_
 
+#include <cstdint>
+#include <set>
 #include <span>
 #include <string>
 
@@ -20,8 +22,10 @@ inline constexpr const char* kTcpBytesName = "tcp";
 // All processes must be stopped. Their sockets are left as they were, except
 // that SO_REUSEADDR is set: otherwise the lingering connections of a killed job
 // would block a restart for a minute. Fails with kRetry on a timeout, or if an
-// external connection has appeared since the check for obstacles.
+// outgoing connection may not be cut: without --reconnect, only those with an
+// inode in `idle` may.
 Status SaveConnections(std::span<const HostPid> processes,
+                       const std::set<std::uint64_t>& idle,
                        const std::string& images, Manifest& manifest);
 
 }  // namespace ssi::checkpoint

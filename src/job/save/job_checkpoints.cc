@@ -188,6 +188,7 @@ void JobCheckpoints::Attempt() {
                                   ? TaskSaves::LockPrograms(plan_.about)
                                   : UniqueFd();
         checkpoint::Manifest about = plan_.about;
+        about.mutable_settings()->set_reconnects(true);  // Prepare() decides
         SSI_TRY(checkpoint::PrepareCheckpoint(store_, plan_.root, about));
         WarnAboutClients();
         ScanDirectories();
@@ -252,6 +253,12 @@ void JobCheckpoints::Work(std::function<Status()> work,
       });
 }
 
+bool JobCheckpoints::IsWantedNow() const {
+  return ending_ == Ending::kStop ||
+         (plan_.task != nullptr ? plan_.task->is_urgent()
+                                : occasion_ == Occasion::kRequest);
+}
+
 // Called while the job is still running.
 Status JobCheckpoints::Prepare() {
   SSI_TRY(CheckNotDying());
@@ -262,8 +269,13 @@ Status JobCheckpoints::Prepare() {
              checkpoint::BeginCheckpoint(store_, place_, plan_.root));
   SSI_TRY(begun.dump->AwaitReady());
   begun_.emplace(std::move(begun));
+  // A task makes three attempts, which must fit into Slurm's 30 s.
+  const Nanos patience = std::chrono::seconds(IsWantedNow() ? 3 : 1);
   if (plan_.task != nullptr) {
-    plan_.task->AwaitUnlocked();
+    plan_.task->AwaitUnlocked(patience);
+  }
+  if (!plan_.about.settings().reconnects()) {
+    SSI_TRY(connections_.Await(plan_.root, patience));
   }
   plan_.about.clear_waits();
   checkpoint::MarkWaits(checkpoint::TreeBelow(plan_.root), plan_.about);
@@ -275,11 +287,7 @@ Status JobCheckpoints::Prepare() {
 // only seems to await an answer would stop the job each time.
 void JobCheckpoints::AwaitAnswers() const {
   constexpr std::chrono::seconds kLimit{8};  // Slurm's notice is 30 s
-  const bool is_wanted = plan_.task != nullptr
-                             ? plan_.task->is_urgent()
-                             : occasion_ == Occasion::kRequest;
-  if (!plan_.about.settings().reconnects() ||
-      (!is_wanted && ending_ != Ending::kStop)) {
+  if (!plan_.about.settings().reconnects() || !IsWantedNow()) {
     return;
   }
   if (const auto peers =
@@ -306,9 +314,16 @@ Result<checkpoint::TakenCheckpoint> JobCheckpoints::Dump(
     const checkpoint::StoppedStreams& streams) {
   SSI_TRY(CheckNoRequestIsCut());
   checkpoint::BegunCheckpoint begun = *std::exchange(begun_, std::nullopt);
-  if (plan_.task != nullptr) {
-    begun.check = std::bind_front(&TaskSaves::OnFrozen, plan_.task);
-  }
+  const auto idle =
+      plan_.about.settings().reconnects()
+          ? std::set<std::uint64_t>()
+          : connections_.Confirm(checkpoint::TreeBelow(plan_.root));
+  begun.idle_connections = idle.value_or(std::set<std::uint64_t>());
+  // A refusal from there renews the waits that the stop has interrupted.
+  begun.check = [&](checkpoint::Manifest& manifest) -> Status {
+    SSI_TRY(idle);
+    return plan_.task != nullptr ? plan_.task->OnFrozen(manifest) : Status();
+  };
   SSI_ASSIGN(auto taken,
              checkpoint::TakeCheckpoint(store_, std::move(begun), plan_.root,
                                         files_, streams, plan_.about));

@@ -16,6 +16,7 @@
 #include "base/result.h"
 #include "checkpoint/checkpoint.h"
 #include "checkpoint/files/save_files.h"
+#include "checkpoint/sockets/idle_connections.h"
 #include "checkpoint/space/namespace_criu_launcher.h"
 #include "checkpoint/store/store.h"
 #include "checkpoint/streams/saved_streams.h"
@@ -134,6 +135,7 @@ class JobCheckpoints {
   void ScanDirectories();
   void StopJob();
   [[nodiscard]] Status CheckNotDying() const;
+  [[nodiscard]] bool IsWantedNow() const;
   Status Prepare();
   void AwaitAnswers() const;
   [[nodiscard]] Status CheckNoRequestIsCut() const;
@@ -158,6 +160,7 @@ class JobCheckpoints {
   JobQuiescer& quiescer_;
   std::function<void()> made_;
   checkpoint::NamespaceCriuLauncher place_;
+  checkpoint::IdleConnections connections_;
   std::vector<OnTaken> asked_;     // waiting for the current checkpoint
   checkpoint::FilesToSave files_;  // in the current checkpoint
   std::optional<checkpoint::BegunCheckpoint> begun_;

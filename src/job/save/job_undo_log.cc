@@ -2,8 +2,6 @@
 
 #include <unistd.h>
 
-#include <fstream>
-
 #include <spdlog/spdlog.h>
 
 #include "base/file_system_types.h"
@@ -158,15 +156,8 @@ void JobUndoLog::Seal() {
 }
 
 Status JobUndoLog::PutBackDisplaced() {
-  if (!is_recording_) {
-    return {};
-  }
-  Status checked = undo::PutBackMissing(store_, recorder_->displaced());
-  if (!checked && !logs_.empty()) {
-    std::ofstream(logs_.back(), std::ios::app)
-        << "ssibatch: " << checked.error().message << '\n';
-  }
-  return checked;
+  return is_recording_ ? undo::PutBackMissing(store_, recorder_->displaced())
+                       : Status();
 }
 
 std::optional<std::int64_t> JobUndoLog::Write(

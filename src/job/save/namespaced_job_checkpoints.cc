@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 
 #include <spdlog/spdlog.h>
 
@@ -11,6 +12,7 @@
 #include "base/files.h"
 #include "checkpoint/criu/find_criu.h"
 #include "checkpoint/sockets/former_addresses.h"
+#include "checkpoint/sockets/lost_connections.h"
 #include "job/save/namespaced_job.h"
 
 namespace ssi {
@@ -262,16 +264,25 @@ void NamespacedJob::ReplicateCheckpoint() {
 // A job that a signal has ended may yet go on from its checkpoint.
 int NamespacedJob::CheckResults(int wait_status) {
   constexpr int kBySignal = 128;
-  if (!undo_log_ || !WIFEXITED(wait_status) ||
-      WEXITSTATUS(wait_status) > kBySignal || IsTerminating()) {
+  if (!undo_log_ || IsTerminating()) {
     return wait_status;
   }
-  const Status complete = undo_log_->PutBackDisplaced();
-  if (!complete) {
-    spdlog::error("{}", complete.error().message);
+  const bool has_exited =
+      WIFEXITED(wait_status) && WEXITSTATUS(wait_status) <= kBySignal;
+  for (const Status& result :
+       {has_exited ? undo_log_->PutBackDisplaced() : Status(),
+        checkpoint::LostConnections::OfJob().CheckNoClientFailed()}) {
+    if (result) {
+      continue;
+    }
+    spdlog::error("{}", result.error().message);
+    if (const auto& task = job_.options.task; task && !task->logs.empty()) {
+      std::ofstream(task->logs.back(), std::ios::app)
+          << "ssibatch: " << result.error().message << '\n';
+    }
+    wait_status = wait_status != 0 ? wait_status : W_EXITCODE(kOwnFailure, 0);
   }
-  return complete || wait_status != 0 ? wait_status
-                                      : W_EXITCODE(kOwnFailure, 0);
+  return wait_status;
 }
 
 // Replicas are deleted only on success: a killed job may need a restart,

@@ -11,6 +11,7 @@
 #include "checkpoint/objects/system_v.h"
 #include "checkpoint/obstacles.h"
 #include "checkpoint/processes/process_tree.h"
+#include "checkpoint/sockets/idle_connections.h"
 #include "checkpoint/space/containers.h"
 #include "checkpoint/store/obstacle_note.h"
 
@@ -31,14 +32,18 @@ constexpr Nanos kLastingFailure = std::chrono::seconds(10);
 std::optional<std::string> VisibleObstacle(HostPid root, bool reconnects) {
   const std::vector<HostPid> processes = checkpoint::TreeBelow(root);
   const auto found =
-      checkpoint::FindObstacles(processes, ::getpid(), reconnects);
+      checkpoint::FindObstacles(processes, ::getpid(), /*reconnects=*/true);
   if (!found || !checkpoint::CheckNoContainerStarts(processes)) {
     return std::nullopt;
   }
-  const Status system_v = checkpoint::CheckUsesNoSystemV(processes);
-  return found->empty() && !system_v
-             ? system_v.error().message
-             : fmt::format("{}", fmt::join(*found, "\n"));
+  if (!found->empty()) {
+    return fmt::format("{}", fmt::join(*found, "\n"));
+  }
+  Status other = checkpoint::CheckUsesNoSystemV(processes);
+  if (other && !reconnects) {
+    other = checkpoint::CheckNoConnectionStaysInUse(processes);
+  }
+  return other ? "" : other.error().message;
 }
 
 }  // namespace

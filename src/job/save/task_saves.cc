@@ -137,10 +137,9 @@ UniqueFd TaskSaves::LockPrograms(const checkpoint::Manifest& about) {
   return parent;
 }
 
-void TaskSaves::AwaitUnlocked() {
-  constexpr std::chrono::seconds kPatience{1};
+void TaskSaves::AwaitUnlocked(Nanos patience) {
   constexpr std::chrono::milliseconds kPause{2};
-  const Nanos end = job_.clock.Monotonic() + kPatience;
+  const Nanos end = job_.clock.Monotonic() + patience;
   for (;;) {
     was_unlocked_ = !checkpoint::LocksSharedFile(
         checkpoint::TreeBelow(HostPid{job_.main}), job_.options.task->state);

@@ -36,8 +36,8 @@ class TaskSaves {
   // The tasks of a node save their programs one by one, or each would copy the
   // same ones. Returns a lock on a local directory.
   static UniqueFd LockPrograms(const checkpoint::Manifest& about);
-  // Waits briefly for the running task to release its locks.
-  void AwaitUnlocked();
+  // Waits for the running task to release its locks.
+  void AwaitUnlocked(Nanos patience);
   Result<checkpoint::StoppedStreams> OnOffsets(std::string_view bytes);
   Status OnFrozen(checkpoint::Manifest& manifest);
   Status OnDumped(checkpoint::TakenCheckpoint& taken) const;

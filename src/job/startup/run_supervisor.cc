@@ -12,6 +12,7 @@
 #include "base/fd_reserve.h"
 #include "base/log.h"
 #include "base/unix_socket.h"
+#include "checkpoint/sockets/lost_connections.h"
 #include "checkpoint/sockets/tcp_delivery.h"
 #include "deputy/stand_in/fd_exporter.h"
 #include "job/front/front_log.h"
@@ -61,6 +62,7 @@ Result<Launch> Restored(const JobOptions& options, const UniqueFd& front) {
 
 std::vector<int> FdsToKeep(const JobOptions& options) {
   std::vector<int> keep = checkpoint::HeldTcpFds();
+  keep.append_range(checkpoint::LostConnections::OfJob().Fds());
   if (options.stats_fd >= 0) {
     keep.push_back(options.stats_fd);
   }

@@ -364,6 +364,9 @@ void CallTracer::OnChild(Thread& parent, const Stop& stop) {
 void CallTracer::OnOwnStop(Thread& thread, const Stop& stop) {
   const Tracee tracee = thread.tracee;
   if (stop.kind == Stop::Kind::kExiting) {
+    if (observer_ != nullptr) {
+      observer_->OnExiting(thread.tracee.pid());
+    }
     ReportExit(thread);
     if (tracee.Detach()) {
       threads_.erase(tracee.pid());

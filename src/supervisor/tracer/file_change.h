@@ -124,6 +124,8 @@ class FileChangeObserver {
                                    const CallArgs& /*args*/) {
     return {};
   }
+  // While the thread still has its files.
+  virtual void OnExiting(HostPid thread) = 0;
   // The job may change files unseen from now on.
   virtual void OnUnobservable(const std::string& reason) = 0;
 };

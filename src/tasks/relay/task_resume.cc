@@ -17,6 +17,7 @@
 #include "base/unix_socket.h"
 #include "base/wording.h"
 #include "checkpoint/files/compare_files.h"
+#include "checkpoint/files/idle_databases.h"
 #include "checkpoint/files/local_files.h"
 #include "checkpoint/files/open_paths.h"
 #include "checkpoint/files/roll_back.h"
@@ -76,6 +77,7 @@ class TaskRestorer {
     PrepareForCriu();
     SSI_TRY(RestorePrivateFiles());
     SSI_TRY(ShowNodeEntries(plan_));
+    SSI_ASSIGN(const auto database_locks, RejoinDatabases(state_));
     SSI_TRY(RecreateOpenPaths(job_.manifest()));
     SSI_ASSIGN(const auto made, RecreateLocalDirectories(job_.manifest()));
     std::ranges::for_each(made, NotifyTaskUser, RecreatedNotice);
@@ -216,10 +218,7 @@ Planned<HostPid> ForkRestored(TaskPlan plan, checkpoint::OtherWriters& others) {
             }
             return RestartRequest::Scratch();
           },
-      .say =
-          [&notices](const std::string& line) {
-            notices += line + "\n";
-          }};
+      .say = [&notices](const std::string& line) { notices += line + "\n"; }};
   auto restart = PlanRestart(request);
   auto directories = restart ? PlanDirectoriesHere(plan, request, restart->job)
                              : plan.directories;

@@ -11,7 +11,6 @@
 #include <filesystem>
 #include <utility>
 
-#include "base/path_names.h"
 #include "operations.h"
 
 namespace consistency {
@@ -101,7 +100,7 @@ void SetAside(int directory) {
 }
 
 void CheckSize(const std::string& path, File* file) {
-  struct stat info{};
+  struct stat info {};
   model.now.file = file;
   SSI_EXPECT(stat(path.c_str(), &info) == 0 ? info.st_size : -1,
              file != nullptr ? file->size * kWord : -1);

@@ -93,7 +93,8 @@ TEST_CASE("a connection to outside the job is an obstacle") {
       connections.tcp);
   CHECK(
       Only(ObstaclesIn({WithFile("socket:[5]", S_IFSOCK)}, connections, kUs)) ==
-      "process 17 (psql) has a connection to 10.0.0.5:5432, which cannot be "
+      "process 17 (psql) has a connection to 10.0.0.5:5432 in use, which "
+      "cannot be "
       "preserved; if it connects again by itself, start it with --reconnect");
   CHECK(ObstaclesIn({WithFile("socket:[5]", S_IFSOCK)}, connections, kUs,
                     /*reconnects=*/true)

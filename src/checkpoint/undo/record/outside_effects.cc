@@ -8,6 +8,7 @@
 
 #include "base/strings.h"
 #include "checkpoint/sockets/former_addresses.h"
+#include "checkpoint/sockets/lost_connections.h"
 #include "checkpoint/undo/log/file_info.h"
 #include "checkpoint/undo/record/connection_kind.h"
 #include "process/procfs/proc_files.h"
@@ -63,8 +64,10 @@ void OutsideEffects::OnSegment(SegmentWriter& log,
   for (const checkpoint::TcpConnection& connection : manifest.connections()) {
     if (connection.kind() == checkpoint::TcpConnection::RESET) {
       OnConnection(log, HostPid{connection.one().pid()},
-                   static_cast<std::uint16_t>(connection.other().port()),
-                   [&] { return manifest.settings().reconnects(); });
+                   static_cast<std::uint16_t>(connection.other().port()), [&] {
+                     return manifest.settings().reconnects() ||
+                            !connection.server().empty();
+                   });
     }
   }
 }
@@ -72,6 +75,10 @@ void OutsideEffects::OnSegment(SegmentWriter& log,
 bool OutsideEffects::BeforeConnect(SegmentWriter& log, HostPid thread,
                                    const CallArgs& args) {
   const auto peer = ReadPeer(thread, args);
+  if (peer) {
+    checkpoint::LostConnections::OfJob().OnConnect(ProcessOf(thread),
+                                                   peer->port);
+  }
   return peer && OnConnection(log, ProcessOf(thread), peer->port, [&] {
            const auto socket = checkpoint::TcpSocket::OfCaller(
                thread, static_cast<int>(args[0]));

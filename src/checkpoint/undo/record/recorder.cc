@@ -5,6 +5,7 @@
 
 #include "checkpoint/files/node_entries.h"
 #include "checkpoint/sockets/former_addresses.h"
+#include "checkpoint/sockets/lost_connections.h"
 #include "checkpoint/undo/log/file_info.h"
 #include "checkpoint/undo/record/content_changes.h"
 #include "checkpoint/undo/record/name_changes.h"
@@ -12,6 +13,7 @@
 #include "process/procfs/fd_info.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/threads.h"
+#include "process/tracing/tracee.h"
 #include "supervisor/tracer/signal_shield.h"
 
 namespace ssi::undo {
@@ -261,6 +263,13 @@ WatchedFds Recorder::After(HostPid thread, std::optional<std::int64_t> result) {
   const WatchedFds watched = call ? call.mapped()(result) : WatchedFds();
   Write();
   return watched;
+}
+
+void Recorder::OnExiting(HostPid thread) {
+  if (auto& lost = checkpoint::LostConnections::OfJob(); !lost.empty()) {
+    lost.OnExiting(
+        thread, static_cast<int>(Tracee(thread).GetEventMessage().value_or(0)));
+  }
 }
 
 Recorder::Verdict Recorder::BeforeSocketCall(HostPid thread, std::uint64_t nr,

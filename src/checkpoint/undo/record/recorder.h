@@ -67,6 +67,7 @@ class Recorder final : public FileChangeObserver {
   WatchedFds After(HostPid thread, std::optional<std::int64_t> result) override;
   Verdict BeforeSocketCall(HostPid thread, std::uint64_t nr,
                            const CallArgs& args) override;
+  void OnExiting(HostPid thread) override;
   void OnUnobservable(const std::string& reason) override;
 
  private:

@@ -145,7 +145,7 @@ long_delivered_results_stay() {
   GRACE=5 up
   spawn python3 -Sc 'import socket
 server = socket.create_server(("127.0.0.1", 0)); print(server.getsockname()[1], flush=True); peers = []
-for n in range(2): peers.append(server.accept()[0]); peers[n].sendall(b"%d" % n)
+for n in range(2): peers.append(server.accept()[0]); peers[n].sendall(b"%d, and more" % n)
 peers[1].recv(1)' >port
   eventually test -s port
   start --checkpoint saved bash -c 'hold a; exec 3<>/dev/tcp/127.0.0.1/$(<port); read -n 1 -u 3
@@ -166,7 +166,7 @@ long_unsaved_task_says_that_it_starts_again() {
   spawn python3 -Sc 'import socket, time
 server = socket.create_server(("127.0.0.1", 0)); print(server.getsockname()[1], flush=True); time.sleep(999)' >port
   eventually test -s port
-  lines 'echo row >>rows; exec 3<>/dev/tcp/127.0.0.1/$(<port); hold a'
+  lines 'echo row >>rows; exec 3<>/dev/tcp/127.0.0.1/$(<port); echo >&3; hold a'
   start --checkpoint saved -q tasks
   eventually grep 'cannot be saved' err
   kill -TERM "$JOB"

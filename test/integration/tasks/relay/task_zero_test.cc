@@ -30,16 +30,16 @@ class ZeroTask : public HostedTask {
   }
 };
 
-// Listens outside of the task, which cannot be saved while it is connected.
+// Listens outside of the task, and never answers.
 class Driver {
  public:
   Driver() {
     REQUIRE(socket_.Bind(socket_.BoundAddress().OnLoopback()));
     REQUIRE(::listen(socket_.fd(), 2) == 0);
   }
-  // Returns the command that connects fd 9.
+  // Returns the command that sends it a request on fd 9.
   [[nodiscard]] std::string Connect() const {
-    return fmt::format("exec 9<>/dev/tcp/127.0.0.1/{}; ",
+    return fmt::format("exec 9<>/dev/tcp/127.0.0.1/{}; echo >&9; ",
                        socket_.BoundAddress().port);
   }
 
