@@ -58,6 +58,15 @@ std::string LossOfNode(const ElementRecord& element) {
              : "";
 }
 
+// A controller that crashes forgets the requests of its last seconds.
+std::string CauseOfForcedEnd(const ElementRecord& element) {
+  return GetState(TaskOf(element)) == TaskState::kSaved &&
+                 !element.has_seen_its_end()
+             ? ", although it was saved for a requeue, which Slurm has missed "
+               "or forgotten"
+             : LossOfNode(element);
+}
+
 // Describes the elements of one job.
 class ElementViewer {
  public:
@@ -199,7 +208,7 @@ class ElementViewer {
     } else if (state == State::kFailed) {
       PutEnded(task, TaskState::kFailed,
                "Slurm has ended it as " + entry->name +
-                   (entry->IsByForce() ? LossOfNode(one.element) : ""));
+                   (entry->IsByForce() ? CauseOfForcedEnd(one.element) : ""));
     } else if (state == State::kCompleted) {
       PutEnded(task, TaskState::kDone, "");
     } else if (state == State::kPending) {
