@@ -112,7 +112,7 @@ void ObstacleWatch::Look() {
     checkpoints_.Take(nullptr);  // it keeps what was delivered meanwhile
   }
   const Nanos interval =
-      std::max(now < kFirstMinute ? kShortLookInterval : kLongLookInterval,
+      std::max(std::clamp(now / 2, kShortLookInterval, kLongLookInterval),
                kRunTimePerLook * cost);
   LookAfter(seen_since_ && !is_noted_ ? kShortLookInterval : interval);
 }
