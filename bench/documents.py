@@ -1,4 +1,4 @@
-"""Renders the results of bench/run as Markdown, for docs/reference/benchmarks.md."""
+"""Renders the results of bench/run as Markdown, for results.md and the manual."""
 import datetime
 import os
 import pathlib
@@ -32,3 +32,30 @@ def write(path: pathlib.Path, sections: dict[str, str]) -> None:
         head, rest = text.split(begin)
         text = head + begin + section + END + rest.partition(END)[2]
     path.write_text(text, "utf-8")
+
+
+def cells_of(line: str) -> list[str]:
+    """Returns nothing unless the line is a row of a table."""
+    return [cell.strip() for cell in line.split("|")[1:-1]] if line.startswith("| ") else []
+
+
+def key_of(cells: list[str]) -> tuple[str, str]:
+    """Names a row by its measurement and the label of its baseline."""
+    return cells[0], cells[2].rpartition(": ")[0]
+
+
+def quote(results: pathlib.Path, page: pathlib.Path) -> list[str]:
+    """Updates the page's rows from the results, and returns those that are not there."""
+    rows = {key_of(cells): cells[:4]
+            for cells in map(cells_of, results.read_text("utf-8").splitlines()) if len(cells) == 5}
+    lines = page.read_text("utf-8").splitlines()
+    missing = []
+    for number, cells in enumerate(map(cells_of, lines)):
+        if len(cells) != 4:
+            continue
+        if row := rows.get(key_of(cells)):
+            lines[number] = f"| {' | '.join(row)} |"
+        else:
+            missing.append(cells[0])
+    page.write_text("\n".join(lines) + "\n", "utf-8")
+    return missing
