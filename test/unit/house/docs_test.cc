@@ -4,6 +4,7 @@
 #include <fstream>
 #include <iterator>
 #include <regex>
+#include <sstream>
 #include <vector>
 
 #include <catch2/catch.hpp>
@@ -24,7 +25,8 @@ std::string TextOf(const fs::path& path) {
 std::vector<fs::path> Documents() {
   fs::path root = SSI_SOURCE_DIR;
   std::vector<fs::path> documents = {
-      root / "README.md", root / "CONTRIBUTING.md", root / "bench/README.md"};
+      root / "README.md", root / "CONTRIBUTING.md", root / "bench/README.md",
+      root / "bench/results.md"};
   for (const auto& entry : fs::recursive_directory_iterator(root / "docs")) {
     if (entry.path().extension() == ".md") {
       documents.push_back(entry.path());
@@ -95,6 +97,69 @@ TEST_CASE("source files that documents name exist", "[house]") {
     }
   }
   CHECK(names > 10);
+}
+
+// The pages that an index lists, under one heading or under all.
+std::vector<fs::path> ListedIn(const char* index,
+                               const std::string& heading = "") {
+  const fs::path path = fs::path(SSI_SOURCE_DIR) / index;
+  const std::regex item(R"(^- \[[^\]]*\]\(([^)#]*)\))");
+  std::vector<fs::path> pages;
+  std::istringstream text(TextOf(path));
+  bool is_wanted = heading.empty();
+  for (std::string line; std::getline(text, line);) {
+    if (line.starts_with("## ") && !heading.empty()) {
+      is_wanted = line.substr(3) == heading;
+    }
+    if (std::smatch found; is_wanted && std::regex_search(line, found, item)) {
+      pages.push_back((path.parent_path() / found.str(1)).lexically_normal());
+    }
+  }
+  REQUIRE(!pages.empty());
+  return pages;
+}
+
+// Counts as `wc -w` does.
+std::ptrdiff_t WordsIn(const std::vector<fs::path>& pages) {
+  std::ptrdiff_t words = 0;
+  for (const fs::path& page : pages) {
+    std::istringstream text(TextOf(page));
+    words += std::distance(std::istream_iterator<std::string>(text), {});
+  }
+  return words;
+}
+
+TEST_CASE("each page is listed for users or for developers", "[house]") {
+  std::vector<fs::path> listed = ListedIn("docs/README.md");
+  listed.append_range(ListedIn("docs/internals/README.md"));
+  for (const auto& entry :
+       fs::recursive_directory_iterator(fs::path(SSI_SOURCE_DIR) / "docs")) {
+    const fs::path page = entry.path().lexically_normal();
+    if (page.extension() == ".md" && page.filename() != "README.md") {
+      INFO(page);
+      CHECK(std::ranges::count(listed, page) == 1);
+    }
+  }
+}
+
+TEST_CASE("the pages for ssibatch are short, and do without ssirun",
+          "[house]") {
+  const auto pages = ListedIn("docs/README.md", "Long Slurm jobs");
+  CHECK(WordsIn(pages) <= 5'000);
+  for (const fs::path& page : pages) {
+    for (const char* term : {"ssirun", "worker pool", "pool of workers",
+                             "home node", "task file"}) {
+      INFO(page << " mentions " << term);
+      CHECK(!TextOf(page).contains(term));
+    }
+  }
+}
+
+TEST_CASE("all users' pages together are short", "[house]") {
+  const fs::path root = SSI_SOURCE_DIR;
+  std::vector<fs::path> pages = ListedIn("docs/README.md");
+  pages.insert(pages.end(), {root / "README.md", root / "docs/README.md"});
+  CHECK(WordsIn(pages) <= 25'000);
 }
 
 }  // namespace
