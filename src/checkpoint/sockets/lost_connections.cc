@@ -3,6 +3,7 @@
 #include <poll.h>
 #include <sys/wait.h>
 
+#include <algorithm>
 #include <csignal>
 
 #include "base/wording.h"
@@ -10,6 +11,19 @@
 #include "process/procfs/threads.h"
 
 namespace ssi::checkpoint {
+
+namespace {
+
+std::string LinkTo(const TcpSocket& socket) {
+  return fmt::format("socket:[{}]", socket.Inode());
+}
+
+bool HoldsSocket(HostPid process, const TcpSocket& socket) {
+  return std::ranges::contains(FdLinksOf(process).value_or(FdLinks()),
+                               LinkTo(socket), &FdLink::target);
+}
+
+}  // namespace
 
 LostConnections& LostConnections::OfJob() {
   static LostConnections connections;
@@ -36,8 +50,7 @@ void LostConnections::Save(Manifest& manifest) const {
     for (const Lost& lost : lost_) {
       if (HostPid{connection.one().pid()} == lost.process &&
           connection.one().fd() == lost.fd &&
-          FdTarget(lost.process, lost.fd) ==
-              fmt::format("socket:[{}]", lost.socket.Inode())) {
+          FdTarget(lost.process, lost.fd) == LinkTo(lost.socket)) {
         connection.set_server(lost.server);
       }
     }
@@ -64,8 +77,13 @@ void LostConnections::OnExiting(HostPid process, int wait_status) {
   const bool has_failed =
       wait_status != 0 && wait_status != SIGTERM && wait_status != SIGKILL;
   for (const Lost& lost : lost_) {
-    if (lost.process == process && has_failed && failure_.empty() &&
-        (lost.socket.Events() & POLLERR) == 0) {
+    if (!failure_.empty() || (lost.socket.Events() & POLLERR) != 0) {
+      continue;
+    }
+    // A shell's `read` takes the reset for the end of the answer.
+    if (lost.process == process
+            ? has_failed || ProcLink(process, "exe").ends_with("/bash")
+            : has_failed && HoldsSocket(process, lost.socket)) {
       failure_ = fmt::format(
           "process {} ({}) has failed on its connection to {}", Raw(process),
           ReadThreadName(process).value_or("?"), lost.server);

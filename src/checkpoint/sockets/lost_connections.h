@@ -31,8 +31,8 @@ class LostConnections {
   void OnConnect(HostPid process, std::uint16_t port);
   void OnExiting(HostPid process, int wait_status);
 
-  // Fails if a process has met the reset of its connection, and has then failed
-  // without connecting again.
+  // Fails if a process has met the reset of its own or an inherited connection,
+  // and has then failed without connecting again.
   [[nodiscard]] Status CheckNoClientFailed() const;
 
  private:

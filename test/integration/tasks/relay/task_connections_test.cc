@@ -120,6 +120,23 @@ TEST_CASE("a client that fails on its lost connection fails the task") {
              Contains("(python3) has failed on its connection to 127.0.0.1:"));
 }
 
+TEST_CASE("a script whose connection is reset in mid-answer fails the task") {
+  const TaskDirectory directory;
+  const Child server = StartWebServer();
+  const std::string rest = GENERATE("read -r -u 3", "cat <&3 | sort");
+  CAPTURE(rest);
+  HostedTask task(R"(exec 3<>/dev/tcp/127.0.0.1/$(<port)
+printf 'GET /stall HTTP/1.1\r\n\r\n' >&3
+until [[ $REPLY == b ]]; do read -r -u 3; done
+gate one
+)" + rest + "; true");
+  task.RunTo("one");
+  REQUIRE(task.Stop() == "");
+  OpenGate("one");
+  CHECK(task.Finish() == "exit 125");
+  CHECK_THAT(task.notices, Contains("has failed on its connection to"));
+}
+
 TEST_CASE("a lost connection is not blamed for another failure") {
   const TaskDirectory directory;
   const Child server = StartWebServer();
