@@ -22,6 +22,7 @@ ssi_messages(checkpoint_messages criu_images.proto criu_rpc.proto manifest.proto
 ssi_library(checkpoint COLD
   SOURCES
     processes/proc_overlay.cc
+    processes/start_times.cc
     checkpoint.cc
     checkpoint_options.cc
     sockets/connections.cc

@@ -42,6 +42,7 @@
 #include "checkpoint/processes/parked_threads.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/resource_limits.h"
+#include "checkpoint/processes/start_times.h"
 #include "checkpoint/processes/stop_notices.h"
 #include "checkpoint/processes/timed_waits.h"
 #include "checkpoint/sockets/tcp_save.h"
@@ -256,6 +257,7 @@ Result<std::optional<SnapshotPages>> SaveStoppedJob(
     Store& store, BegunCheckpoint& begun, const std::vector<HostPid>& tree,
     const FilesToSave& files, Manifest& about) {
   SSI_TRY(begun.check ? begun.check(about) : Status());
+  SaveStartTimes(tree, about);
   ReplaceStopNotices(tree);
   SaveOrphans(tree, about);
   SSI_TRY(SaveContainers(tree, about));

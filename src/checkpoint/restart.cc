@@ -24,6 +24,7 @@
 #include "checkpoint/objects/shared_segments.h"
 #include "checkpoint/processes/cpu_use.h"
 #include "checkpoint/processes/resource_limits.h"
+#include "checkpoint/processes/start_times.h"
 #include "checkpoint/processes/timed_waits.h"
 #include "checkpoint/sockets/lost_connections.h"
 #include "checkpoint/sockets/tcp_listeners.h"
@@ -160,6 +161,7 @@ Result<HostPid> RestoreJob(Store& store, unsigned number,
   SSI_TRY(LostConnections::OfJob().Load(manifest));
   RestoreCpuAffinity(manifest);
   RestoreCpuUse(manifest);
+  RestoreStartTimes(manifest);
   SSI_TRY(RestoreListings(manifest, images.directory()));
   SSI_TRY(RestoreKernelObjects(*root, manifest.objects()));
   SSI_TRY(RestoreLimits(manifest));

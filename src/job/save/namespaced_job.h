@@ -96,6 +96,7 @@ class NamespacedJob {
   void AnswerMove(const wire::Request& request, wire::Response response) const;
   void OpenSessionFor(const wire::Request& request);
   void Depart(const wire::Request& request);
+  void RefreshStats();
   void NoteMove(const std::string& text);
   [[nodiscard]] CpuTime UsedByAll() const;
   // Returns the history plus a migration to `node` at the current time.
@@ -121,6 +122,7 @@ class NamespacedJob {
     std::vector<std::string> nodes;
     std::string failure;
   } replicas_;
+  Timer stats_timer_{job_.loop};
 };
 
 }  // namespace ssi

@@ -9,8 +9,22 @@
 
 namespace ssi {
 
+namespace {
+
+const char* proc_for_stat = nullptr;
+
+}  // namespace
+
+void StatFields::ReadFrom(const char* proc) {
+  proc_for_stat = proc;
+}
+
 Result<StatFields> StatFields::Read(HostPid pid) {
-  SSI_ASSIGN(std::string text, ReadProc(pid, "stat"));
+  SSI_ASSIGN(
+      std::string text,
+      proc_for_stat == nullptr
+          ? ReadProc(pid, "stat")
+          : ReadFile(fmt::format("{}/{}/stat", proc_for_stat, Raw(pid))));
   return StatFields(std::move(text));
 }
 
@@ -50,6 +64,15 @@ std::string_view StatFields::Field(std::size_t field) const {
     rest.remove_prefix(space + 1);
   }
   return rest.substr(0, rest.find_first_of(" \n"));
+}
+
+std::string StatFields::TextWith(std::size_t field,
+                                 std::string_view value) const {
+  const std::string_view old = Field(field);
+  return old.empty() ? text_
+                     : std::string(text_).replace(
+                           static_cast<std::size_t>(old.data() - text_.data()),
+                           old.size(), value);
 }
 
 std::optional<std::int64_t> StatFields::Number(std::size_t field) const {

@@ -21,6 +21,8 @@ class StatFields {
   static Result<StatFields> Read(HostPid pid);
   // Reads a single thread's values, whereas Read() gives process totals.
   static Result<StatFields> ReadThread(HostPid thread);
+  // Makes Read() use another mount of /proc. Call before any thread starts.
+  static void ReadFrom(const char* proc);
   explicit StatFields(std::string text);
 
   [[nodiscard]] std::optional<std::int64_t> Number(std::size_t field) const;
@@ -40,6 +42,9 @@ class StatFields {
   [[nodiscard]] std::optional<Nanos> started() const;
   // Field 2, without its parentheses.
   [[nodiscard]] std::string_view name() const;
+  // The whole text, with another value in one field.
+  [[nodiscard]] std::string TextWith(std::size_t field,
+                                     std::string_view value) const;
 
  private:
   [[nodiscard]] std::string_view Field(std::size_t field) const;

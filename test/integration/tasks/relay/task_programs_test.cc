@@ -144,5 +144,46 @@ for _ in range(3) if world.rank else gates():
       "248");
 }
 
+TEST_CASE("psutil still knows a process and its children after two resumes") {
+  const TaskDirectory directory;
+  std::ofstream("watch.py") << R"(
+import os, psutil, subprocess, time
+def gate(name):
+    print(name, flush=True)
+    while not os.path.exists(name): time.sleep(.02)
+me, helper = psutil.Process(), psutil.Popen(["sleep", "900"])
+gate("one"); gate("two")
+print(me.children() == [helper], helper.is_running())
+helper.suspend()
+while helper.status() != psutil.STATUS_STOPPED: time.sleep(.02)
+print(subprocess.call("unshare -Urpf --mount-proc true".split()))
+helper.kill(); helper.wait(); print(helper.is_running()))";
+  HostedTask task("/usr/bin/python3 watch.py");
+  for (const char* gate : {"one", "two"}) {
+    task.RunTo(gate);
+    REQUIRE(task.Stop() == "");
+    OpenGate(gate);
+  }
+  CHECK(task.FinishResumed() == "one\ntwo\nTrue True\n0\nFalse\n");
+}
+
+TEST_CASE("Java ends its child after a resume", "[long]") {
+  SkipTestWithout("javac");
+  const TaskDirectory directory;
+  std::ofstream("Watch.java") << R"(
+class Watch { public static void main(String[] none) throws Exception {
+  Process helper = new ProcessBuilder("sleep", "900").start();
+  System.out.println("one");
+  while (!new java.io.File("one").exists()) Thread.sleep(20);
+  System.out.println(helper.toHandle().isAlive());
+  helper.destroy();
+  System.out.println(helper.waitFor()); } })";
+  HostedTask task("java -Xmx64m Watch.java");
+  task.RunTo("one");
+  REQUIRE(task.Stop() == "");
+  OpenGate("one");
+  CHECK(task.FinishResumed() == "one\ntrue\n143\n");
+}
+
 }  // namespace
 }  // namespace ssi::test
