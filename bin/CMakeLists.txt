@@ -75,7 +75,7 @@ ssi_program(ssictl
           ssictl_mount.cc ssictl_steering.cc ssictl_up.cc ssictl_web.cc
           ssictl_cpus.cc ssictl_get_criu.cc ssictl_get_criu_blob.S
           ssictl_workers.cc ssictl_clean.cc ssictl_debug.cc ssictl_logs.cc
-          ssictl_tasks.cc ssibatch.cc ssimon.cc ssi_compat.cc
+          ssictl_cancel.cc ssictl_tasks.cc ssibatch.cc ssimon.cc ssi_compat.cc
   DEPS ssi::tasks ssi::batch ssi::node ssi::fs_mount ssi::up ssi::site ssi::submitted
        ssi::monitor ssi::compat)
 set(scripts ${PROJECT_SOURCE_DIR}/scripts)

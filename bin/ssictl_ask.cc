@@ -9,6 +9,7 @@
 #include "base/printable.h"
 #include "command_line.h"
 #include "node/control/control_client.h"
+#include "tasks/batch/line_server.h"
 #include "tasks/submitted/overview.h"
 
 namespace ssi {
@@ -23,14 +24,12 @@ NamedProcess ReadProcess(const std::string& text) {
   if (text == "self") {
     return {::getppid()};
   }
-  const auto at = text.find('@');
-  auto pid = ParseNumber<std::int32_t>(text.substr(0, at));
-  const std::string node = at == std::string::npos ? "" : text.substr(at + 1);
-  if (!pid || *pid <= 0 || (at != std::string::npos && node.empty())) {
+  const auto process = ParseProcess(text);
+  if (!process) {
     throw CLI::ValidationError(
         "PID", text + " names no process: write 1234, 1234@NODE or self");
   }
-  return {*pid, node};
+  return *process;
 }
 
 }  // namespace
@@ -74,6 +73,29 @@ Status Inspect(const NamedProcess& task,
   return {};
 }
 
+Result<tasks::OutputAnswer> AskAboutTask(const std::string& id,
+                                         const tasks::InspectQuery& query) {
+  if (const auto line = batch::LineId::Parse(id)) {
+    tasks::LineRequest request;
+    request.set_serial(line->serial);
+    *request.mutable_query() = query;
+    return batch::AskAboutLine(line->batch, request);
+  }
+  tasks::OutputAnswer answer;
+  SSI_TRY(Inspect(ParseProcess(id).value_or(NamedProcess()), query, answer));
+  return answer;
+}
+
+std::optional<NamedProcess> ParseProcess(const std::string& text) {
+  const auto at = text.find('@');
+  const auto pid = ParseNumber<std::int32_t>(text.substr(0, at));
+  const std::string node = at == std::string::npos ? "" : text.substr(at + 1);
+  if (!pid || *pid <= 0 || (at != std::string::npos && node.empty())) {
+    return std::nullopt;
+  }
+  return NamedProcess{*pid, node};
+}
+
 std::string NameOf(const NamedProcess& process) {
   return process.node.empty() ? std::to_string(process.pid)
                               : fmt::format("{}@{}", process.pid, process.node);
@@ -91,7 +113,7 @@ CLI::Option* AddProcess(CLI::App& command, NamedProcess& process) {
 CLI::Option* AddProcessOrJob(CLI::App& command, NamedProcess& process,
                              std::string& job) {
   const auto read = [&process, &job](const std::string& text) {
-    if (queue::IsJobId(text)) {
+    if (batch::LineId::Parse(text) || queue::IsJobId(text)) {
       job = text;
     } else {
       process = ReadProcess(text);
@@ -99,7 +121,8 @@ CLI::Option* AddProcessOrJob(CLI::App& command, NamedProcess& process,
   };
   return command
       .add_option_function<std::string>(
-          "PID", read, fmt::format("{}; or an id from ssibatch", kProcessHelp))
+          "PID", read,
+          fmt::format("{}; or an id from ssictl tasks", kProcessHelp))
       ->type_name("");
 }
 

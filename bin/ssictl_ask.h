@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,7 @@
 
 #include "base/result.h"
 #include "proto/control.pb.h"
+#include "tasks/batch/inspect.pb.h"
 
 namespace ssi {
 
@@ -34,17 +36,22 @@ struct NamedProcess {
 };
 // Formats `process` as PID or PID@NODE, as accepted by AddProcess.
 std::string NameOf(const NamedProcess& process);
+std::optional<NamedProcess> ParseProcess(const std::string& text);
 // Returns a request addressed to the process's home, with no operation set.
 wire::Request RequestAbout(const NamedProcess& process);
-// Asks about a direct task (tasks/inspect.proto). Error::sys_errno is ESRCH if
-// it has ended, and EBUSY if a later query may succeed.
+// Asks about a direct task (tasks/batch/inspect.proto). Error::sys_errno is
+// ESRCH if it has ended, and EBUSY if a later query may succeed.
 Status Inspect(const NamedProcess& task,
                const google::protobuf::MessageLite& query,
                google::protobuf::MessageLite& answer);
+// Like Inspect, for the `id` of a direct task or of a line of a plain batch.
+Result<tasks::OutputAnswer> AskAboutTask(const std::string& id,
+                                         const tasks::InspectQuery& query);
 // Adds a PID argument. It also accepts PID@NODE, and "self" for ssictl's
 // parent.
 CLI::Option* AddProcess(CLI::App& command, NamedProcess& process);
-// Like AddProcess, but the id of a submitted job goes into `job`.
+// Like AddProcess, but the id of a submitted job or of a line of a plain batch
+// goes into `job`.
 CLI::Option* AddProcessOrJob(CLI::App& command, NamedProcess& process,
                              std::string& job);
 // Like AddProcess, for a list of processes.

@@ -23,7 +23,7 @@
 #include "process/procfs/processes.h"
 #include "process/procfs/stat_fields.h"
 #include "ssictl_ask.h"
-#include "tasks/inspect.pb.h"
+#include "tasks/batch/inspect.pb.h"
 
 namespace ssi {
 

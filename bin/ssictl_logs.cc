@@ -11,8 +11,11 @@
 #include "base/files.h"
 #include "base/unique_fd.h"
 #include "ssictl_ask.h"
-#include "tasks/ended_output.h"
+#include "tasks/accounting/states.h"
+#include "tasks/batch/ended_output.h"
+#include "tasks/batch/line_server.h"
 #include "tasks/submitted/job_logs.h"
+#include "tasks/submitted/overview.h"
 
 namespace ssi {
 
@@ -56,24 +59,55 @@ class LogPrinter {
   std::array<std::uint64_t, 2> offsets_{};
 };
 
-Status PrintLogs(const NamedProcess& task, bool follows) {
+std::optional<tasks::OutputAnswer> KeptOutputOf(const std::string& id) {
+  if (const auto line = batch::LineId::Parse(id)) {
+    return batch::ReadEndedOutput({line->batch, line->serial});
+  }
+  const auto number = ParseNumber<std::int32_t>(id);
+  return number
+             ? batch::ReadEndedOutput(batch::OutputKey::OfDirectTask(*number))
+             : std::nullopt;
+}
+
+// `error` is that of its batch, which knows only the tasks that it has taken.
+Status ExplainMissingOutput(const std::string& id, const Error& error) {
+  const auto listed = queue::ListTasks({.id = id});
+  const accounting::Task task =
+      listed ? listed->front().First() : accounting::Task();
+  if (listed && task.starts() == 0) {
+    return Fail(ErrorCode::kGone, "task {} has not started", id);
+  }
+  if (HasEnded(GetState(task))) {
+    return Fail(ErrorCode::kGone,
+                "the output of task {} is only where ssirun has printed it",
+                id);
+  }
+  return std::unexpected(error);
+}
+
+Status PrintLogs(const std::string& id, bool follows) {
   LogPrinter printer;
   for (bool was_found = false;;) {
-    tasks::OutputAnswer answer;
-    const Status asked = Inspect(task, printer.NextQuery(), answer);
-    if (!asked && asked.error().sys_errno == EBUSY) {
+    const auto answer = AskAboutTask(id, printer.NextQuery());
+    if (!answer && answer.error().sys_errno == EBUSY) {
       std::this_thread::sleep_for(kLogsPause);
       continue;
     }
-    if (!asked) {
-      const auto ended =
-          task.node.empty() ? tasks::ReadEndedOutput(task.pid) : std::nullopt;
+    if (!answer) {
+      const auto ended = KeptOutputOf(id);
       SSI_TRY(ended ? printer.Print(*ended) : false);
-      return ended || (was_found && asked.error().sys_errno == ESRCH) ? Status()
-                                                                      : asked;
+      return ended || (was_found && answer.error().sys_errno == ESRCH)
+                 ? Status()
+                 : ExplainMissingOutput(id, answer.error());
+    }
+    if (answer->parts().empty() && batch::LineId::Parse(id)) {
+      return Fail(ErrorCode::kInvalid,
+                  "under --no-group, the output of task {} is only where "
+                  "ssirun prints it",
+                  id);
     }
     was_found = true;
-    SSI_ASSIGN(const bool has_news, printer.Print(answer));
+    SSI_ASSIGN(const bool has_news, printer.Print(*answer));
     if (!has_news && !follows) {
       return {};
     }
@@ -89,13 +123,15 @@ void AddLogs(CLI::App& app, int& status) {
   auto task = std::make_shared<NamedProcess>();
   auto follows = std::make_shared<bool>(false);
   auto* logs = app.add_subcommand(
-      "logs", "Print the output of a submitted job or a direct task");
+      "logs", "Print the output of a submitted job or a task");
   logs->add_flag("-f,--follow", *follows, "Keep printing until the task ends");
   auto job = std::make_shared<std::string>();
   AddProcessOrJob(*logs, *task, *job)->required();
   logs->callback([task, job, follows, &status] {
-    const Status printed = job->empty() ? PrintLogs(*task, *follows)
-                                        : queue::PrintJobLogs(*job, *follows);
+    const Status printed = job->empty() ? PrintLogs(NameOf(*task), *follows)
+                           : batch::LineId::Parse(*job)
+                               ? PrintLogs(*job, *follows)
+                               : queue::PrintJobLogs(*job, *follows);
     status = printed ? 0 : Complain(printed.error().message);
   });
 }

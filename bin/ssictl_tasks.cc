@@ -1,15 +1,14 @@
 #include "ssictl_tasks.h"
 
 #include <algorithm>
-#include <csignal>
 #include <memory>
 
 #include "base/clock.h"
 #include "base/state_dirs.h"
-#include "base/this_machine.h"
 #include "command_line.h"
 #include "node/control/printing.h"
 #include "ssictl_ask.h"
+#include "ssictl_cancel.h"
 #include "tasks/accounting/report.h"
 #include "tasks/accounting/states.h"
 #include "tasks/submitted/client.h"
@@ -98,29 +97,6 @@ int PrintTasks(const ListOptions& options) {
   return is_printed && PrintText("ssictl", buffer) ? 0 : 1;
 }
 
-int CancelLine(const std::string& id) {
-  const auto listed = queue::ListTasks({.id = id});
-  if (!listed) {
-    return Complain(listed.error().message);
-  }
-  if (queue::IsSettled(listed->front())) {
-    return 0;
-  }
-  const accounting::Batch& batch = listed->front().summary();
-  if (GetState(batch) != accounting::BatchState::kActive ||
-      batch.host() != HostName()) {
-    return Complain(fmt::format(
-        "the ssirun of task {} {} on {}", id,
-        GetState(batch) == accounting::BatchState::kActive ? "runs"
-                                                           : "has stopped",
-        batch.host()));
-  }
-  wire::Request request;
-  request.mutable_signal()->set_pid(listed->front().First().number());
-  request.mutable_signal()->set_signal(SIGTERM);
-  return Ask(request, [](const wire::Response& /*response*/) { return 0; });
-}
-
 int ChangeJob(const std::string& id,
               const std::function<Status(const queue::FoundJob&)>& change) {
   const auto found = queue::FindJob(id);
@@ -135,7 +111,7 @@ int CancelAll(const TaskIds& ids) {
   for (const std::string& id : ids) {
     status = std::max(status, id.empty() || queue::IsJobId(id)
                                   ? ChangeJob(id, queue::CancelJob)
-                                  : CancelLine(id));
+                                  : CancelWorkOfSsirun(id));
   }
   queue::EnsureFeeder();
   return status;
@@ -247,7 +223,7 @@ void AddTasks(CLI::App& app, int& status) {
         ->required();
     return command;
   };
-  add("cancel", "Cancel submitted jobs or direct tasks")
+  add("cancel", "Cancel submitted jobs, tasks, or jobs of ssirun")
       ->callback([ids, &status] { status = CancelAll(*ids); });
   add("wait", "Wait for submitted jobs, and exit with their status")
       ->callback([ids, &status] { status = AwaitJobs(*ids); });

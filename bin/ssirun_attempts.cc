@@ -70,7 +70,7 @@ Attempts::Attempts(const batch::Options& options) : options_(options) {
 }
 
 Result<batch::TaskResult> Attempts::Run() {
-  struct stat input {};
+  struct stat input{};
   const bool piped = ::fstat(0, &input) == 0 && S_ISFIFO(input.st_mode);
   const off_t input_start = ::lseek(0, 0, SEEK_CUR);
   for (unsigned retry = 1;; ++retry) {
@@ -115,7 +115,7 @@ void Attempts::BecomeAttempt(pid_t parent, std::string marker) const {
 }
 
 Status Attempts::RunOne() {
-  const std::string marker = batch::MarkerFor(RandomId());
+  const std::string marker = batch::MarkerOfAttempt();
   const pid_t parent = ::getpid();
   const Nanos since = clock_.Monotonic();
   result_ = {};

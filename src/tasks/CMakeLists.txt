@@ -1,4 +1,4 @@
-ssi_messages(task_messages inspect.proto tasks.proto)
+ssi_messages(task_messages tasks.proto)
 
 ssi_library(tasks COLD
   SOURCES home/batch_setup.cc home/direct_executor.cc home/input_source.cc
@@ -17,7 +17,7 @@ ssi_library(tasks COLD
           home/job_ids.cc job/command_directory.cc job/id_needs.cc
           job/job_builder.cc job/job_script.cc job/site_scratch.cc
           job/task_environment.cc job/script_request.cc job/variables.cc
-          ended_output.cc runs/failed_checkpoints.cc home/node_health.cc
+          runs/failed_checkpoints.cc home/node_health.cc
           runs/resume_tries.cc home/task_inspection.cc runs/debug_sessions.cc
           runs/oom_watch.cc runs/requeue_option.cc host/hosted_task_requeue.cc
           runs/notice.cc runs/reap_children.cc job/signal_names.cc

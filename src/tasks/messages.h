@@ -39,11 +39,11 @@ inline bool IsSameStart(const StartId& one, const StartId& other) {
 }
 
 constexpr bool EndsStart(TaskEvent::Kind kind) {
-  return kind >= TaskEvent::DECLINED && kind <= TaskEvent::FAILED;
+  return kind >= TaskEvent::DECLINED && kind <= TaskEvent::CANCELLED_ALONE;
 }
 
 constexpr bool EndsAttempt(TaskEvent::Kind kind) {
-  return kind >= TaskEvent::EXITED && kind <= TaskEvent::FAILED;
+  return kind >= TaskEvent::EXITED && kind <= TaskEvent::CANCELLED_ALONE;
 }
 
 // Also true if a shell reports that its command did.
@@ -62,8 +62,10 @@ enum class Disposal : std::uint8_t {
 // SIGKILL usually comes from the OOM killer, and says nothing about the task.
 inline Disposal DisposalAfter(const TaskEvent& end) {
   if (end.kind() != TaskEvent::EXITED) {
-    return end.kind() == TaskEvent::TIMED_OUT ? Disposal::kSetAside
-                                              : Disposal::kResume;
+    return end.kind() == TaskEvent::TIMED_OUT ||
+                   end.kind() == TaskEvent::CANCELLED_ALONE
+               ? Disposal::kSetAside
+               : Disposal::kResume;
   }
   return end.wait_status() == 0               ? Disposal::kRemove
          : DiedOf(end.wait_status(), SIGKILL) ? Disposal::kResume

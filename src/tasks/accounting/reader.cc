@@ -41,11 +41,25 @@ std::optional<StoredBatch> ReadSummary(const std::string& path) {
     PutState(batch, BatchState::kStopped);
     batch.clear_waits_for();
   }
+  if (GetState(batch) == BatchState::kStopped) {
+    Counts& counts = *batch.mutable_counts();
+    counts.set_stopped(counts.running() + counts.waiting());
+    counts.clear_running();
+    counts.clear_waiting();
+  }
   return stored;
 }
 
 void ForEachTask(const StoredBatch& stored,
                  const std::function<void(Task)>& visit) {
+  const auto show = [&](Task task) {
+    if (GetState(stored.batch) == BatchState::kStopped &&
+        GetState(task) == TaskState::kWaiting) {
+      PutState(task, TaskState::kStopped);
+      task.set_cause("its batch was stopped");
+    }
+    visit(std::move(task));
+  };
   // The writer appends an ended task before it removes that from `live`.
   Batch live;
   (void)live.ParseFromString(ReadFile(stored.path + kLiveFile).value_or(""));
@@ -54,7 +68,7 @@ void ForEachTask(const StoredBatch& stored,
   for (Task task; google::protobuf::util::ParseDelimitedFromZeroCopyStream(
            &task, &stream, nullptr);
        task.Clear()) {
-    visit(task);
+    show(task);
   }
   const double now = InSeconds(SystemClock().Real());
   for (Task task : live.tasks()) {
@@ -64,9 +78,11 @@ void ForEachTask(const StoredBatch& stored,
                            std::max(0.0, now - task.as_of()));
     } else if (GetState(task) == TaskState::kRunning) {
       PutState(task, TaskState::kStopped);
-      task.set_cause("its ssirun is gone; a direct task may still run");
+      task.set_cause(task.node().empty()
+                         ? "its ssirun is gone"
+                         : "its ssirun is gone; a direct task may still run");
     }
-    visit(std::move(task));
+    show(std::move(task));
   }
 }
 

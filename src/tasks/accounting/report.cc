@@ -140,7 +140,8 @@ std::string CountsText(const Counts& counts) {
                                     {counts.cancelled(), "cancelled"},
                                     {counts.running(), "running"},
                                     {counts.saved(), "saved"},
-                                    {counts.waiting(), "waiting"}}) {
+                                    {counts.waiting(), "waiting"},
+                                    {counts.stopped(), "unfinished"}}) {
     if (count > 0) {
       parts.push_back(fmt::format("{} {}", count, word));
     }
@@ -174,6 +175,7 @@ std::string StatusText(const Batches& batches, double now) {
     sum.set_running(sum.running() + counts.running());
     sum.set_saved(sum.saved() + counts.saved());
     sum.set_waiting(sum.waiting() + counts.waiting());
+    sum.set_stopped(sum.stopped() + counts.stopped());
   }
   return omitted == 0
              ? text

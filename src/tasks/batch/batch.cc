@@ -18,7 +18,6 @@
 #include "tasks/batch/output_collector.h"
 #include "tasks/batch/progress.h"
 #include "tasks/batch/recorder.h"
-#include "tasks/batch/script.h"
 #include "tasks/batch/user_signals.h"
 
 namespace ssi::batch {
@@ -51,6 +50,11 @@ class Batch final : public Executor::Client {
     return ledger_.WillRetry(id, result);
   }
   void OnEnded(std::uint64_t id, TaskResult result) override;
+  std::optional<std::uint64_t> CancelLine(std::uint64_t serial) override {
+    Rouse(loop_);
+    AdvanceSoon();
+    return queue_.Cancel(serial);
+  }
   void Say(const std::string& text) override {
     progress_.line().Say("ssirun: " + text);
   }
@@ -91,8 +95,7 @@ class Batch final : public Executor::Client {
   void PollNodes();
   void AdvanceSoon();
   void Advance();
-  [[nodiscard]] std::string MessageFor(const Task& task,
-                                       const TaskResult& result) const;
+  void Report(Task task, TaskResult result);
   void OnPrinted(const Task& task, TaskResult& result, const JobOutput& output);
   void NoteFailure(const std::string& text);
   void Abort(int signal);
@@ -291,6 +294,11 @@ void Batch::Advance() {
   }
   ChooseExecutor();
   if (active_ != nullptr) {
+    while (auto task = queue_.EndWithdrawn()) {
+      TaskResult result;
+      result.outcome = TaskResult::Outcome::kCancelledAlone;
+      Report(*std::move(task), std::move(result));
+    }
     active_->StartMore();
     if (output_.empty()) {
       progress_.Show(*active_);
@@ -338,44 +346,28 @@ std::optional<Task> Batch::Reclaim(std::uint64_t id, std::uint32_t attempt) {
 void Batch::PutBack(std::uint64_t id) {
   queue_.PutBack(id);
   recorder_.OnPutBack(id);
-  if (queue_.given_up() || recovering()) {
+  if (queue_.given_up() || recovering() || queue_.IsCancelled(id)) {
     AdvanceSoon();
   }
 }
 
-std::string Batch::MessageFor(const Task& task,
-                              const TaskResult& result) const {
-  const bool retry = ledger_.WillRetry(task.id, result);
-  const bool own_status =
-      !result.error.empty() || result.outcome == TaskResult::Outcome::kTimedOut;
-  if (Succeeded(result) || (single() && !retry && !own_status)) {
-    return "";
-  }
-  std::string text = OutcomeText(result);
-  // The node matters where the next attempt may fare better on another.
-  if (!result.node.empty() && result.outcome != TaskResult::Outcome::kError &&
-      (options_.retries > 0 || !result.error.empty())) {
-    text = fmt::format("on {}: {}", result.node, text);
-  }
-  if (retry) {
-    text += "; " + RetryText(queue_.RetriesOf(task.id) + 1, options_.retries);
-  }
-  return single() ? text : text + ": " + Shortened(task.line);
-}
-
 void Batch::OnEnded(std::uint64_t id, TaskResult result) {
   ledger_.ExitIfReplaced();
-  auto task = queue_.End(id, SystemClock().Boot());
-  if (!task) {
-    return;
+  if (auto task = queue_.End(id, SystemClock().Boot())) {
+    Report(*std::move(task), std::move(result));
   }
-  recorder_.OnEnded(id, result, ledger_.WillRetry(id, result), *active_);
-  const std::string message = MessageFor(*task, result);
+}
+
+void Batch::Report(Task task, TaskResult result) {
+  const std::uint64_t id = task.id;
+  const bool retries = ledger_.WillRetry(id, result);
+  recorder_.OnEnded(task, result, retries, *active_);
+  const std::string message = ledger_.MessageFor(task, result);
   const Output::Job job = output_.Collect(id, result.output);
   const std::size_t failures =
-      Succeeded(result) || ledger_.WillRetry(id, result) ? 0 : 1;
+      Succeeded(result) || WasCancelled(result) || retries ? 0 : 1;
   failures_to_record_ += failures;
-  job->on_printed = [this, failures, task = *std::move(task),
+  job->on_printed = [this, failures, task = std::move(task),
                      result =
                          std::move(result)](const JobOutput& output) mutable {
     failures_to_record_ -= failures;
@@ -391,7 +383,7 @@ void Batch::OnPrinted(const Task& task, TaskResult& result,
     result.outcome = TaskResult::Outcome::kError;
     result.error = "the output could not be read back or printed";
     if (stopped_by_ == 0) {
-      Say(MessageFor(task, result));
+      Say(ledger_.MessageFor(task, result));
       if (!options_.executor && !recovery_) {
         NoteFailure("cannot read back the output of a job");
       }
@@ -464,8 +456,9 @@ int Batch::Finish() {
     Say(failure_);
     return W_EXITCODE(own_status_, 0);
   }
-  const auto failed =
-      static_cast<int>(std::min(queue_.counts().failed, kMaxFailureCount + 1));
+  const Counts counts = queue_.counts();
+  const auto failed = static_cast<int>(
+      std::min(counts.failed + counts.cancelled, kMaxFailureCount + 1));
   return command_status_.value_or(stopped_by_ != 0 ? W_EXITCODE(0, stopped_by_)
                                                    : W_EXITCODE(failed, 0));
 }

@@ -52,9 +52,9 @@ struct Options {
 };
 
 // Runs each line of the file. Returns the exit
-// status: the number of failed jobs up to 100, 101 for more, or 125 if the
-// batch itself failed. If a signal aborted the batch, the process dies of that
-// signal. A single command passes on its own status.
+// status: the number of failed and cancelled jobs up to 100, 101 for more, or
+// 125 if the batch itself failed. If a signal aborted the batch, the process
+// dies of that signal. A single command passes on its own status.
 int Run(const Options& options);
 
 }  // namespace ssi::batch

@@ -27,6 +27,9 @@ struct Task {
   std::uint32_t attempt = 0;  // the number of results recorded for `id` so far
   std::uint64_t line_number = 0;  // in the task file; 0 for a single command
   std::string line;
+  // What its id for ssictl ends in. This is its line number, unless disBatch's
+  // directives have made several tasks of one line.
+  std::uint64_t serial = 0;
 
   [[nodiscard]] std::string Name() const {
     return line_number == 0 ? "the command"
@@ -48,8 +51,9 @@ struct TaskResult {
   enum class Outcome : std::uint8_t {
     kExited,  // by itself, or by a signal that the batch did not send
     kTimedOut,
-    kCancelled,
-    kError,  // it could not be run; `error` says why
+    kCancelled,       // with its whole batch
+    kCancelledAlone,  // by `ssictl cancel`
+    kError,           // it could not be run; `error` says why
   };
   Outcome outcome = Outcome::kExited;
   int wait_status = 0;
@@ -97,6 +101,9 @@ class Executor {
     [[nodiscard]] virtual bool WillRetry(std::uint64_t id,
                                          const TaskResult& result) const = 0;
     virtual void OnEnded(std::uint64_t id, TaskResult result) = 0;
+    // Starts no further attempt at a line. Returns its id, unless it has
+    // finished. An executor that has taken it must end it as kCancelledAlone.
+    virtual std::optional<std::uint64_t> CancelLine(std::uint64_t serial) = 0;
 
     // Cancels the batch, which exits with status 125.
     virtual void OnFailure(const Error& error) = 0;
@@ -129,7 +136,8 @@ class Executor {
   virtual void Describe(wire::BatchStatus& status) const = 0;
   // Adds what it knows of the task `record.key()`. It knows all from Take()
   // until OnEnded() returns.
-  virtual void DescribeTask(accounting::Task& /*record*/) {}
+  virtual void DescribeTask(std::uint64_t /*serial*/,
+                            accounting::Task& /*record*/) {}
   // Returns whether nothing is left to wait for.
   [[nodiscard]] virtual bool Idle() = 0;
   // Called after the loop has stopped, if all results are durable in the

@@ -20,7 +20,7 @@ namespace {
 constexpr std::size_t kMaxLinesListed = 20;  // unrecorded lines to print
 
 bool IsRegularFile(int fd) {
-  struct stat info {};
+  struct stat info{};
   return ::fstat(fd, &info) == 0 && S_ISREG(info.st_mode);
 }
 
@@ -262,7 +262,7 @@ void Ledger::EndInput() {
 
 void Ledger::PassBarriers() {
   while (const auto stage = queue_.PassBarrier()) {
-    if (queue_.counts().failed == 0) {
+    if (!queue_.LacksEarlierResults()) {
       continue;
     }
     if (stage->barrier == Barrier::kCheck) {
@@ -281,9 +281,31 @@ void Ledger::PassBarriers() {
 }
 
 bool Ledger::WillRetry(std::uint64_t id, const TaskResult& result) const {
-  return !Succeeded(result) && !queue_.given_up() &&
-         result.outcome != TaskResult::Outcome::kCancelled &&
+  return !Succeeded(result) && !queue_.given_up() && !WasCancelled(result) &&
          queue_.RetriesOf(id) < options_.retries;
+}
+
+std::string Ledger::MessageFor(const Task& task,
+                               const TaskResult& result) const {
+  const bool is_single = !options_.command.empty();
+  const bool retry = WillRetry(task.id, result);
+  const bool own_status =
+      !result.error.empty() ||
+      result.outcome == TaskResult::Outcome::kTimedOut ||
+      result.outcome == TaskResult::Outcome::kCancelledAlone;
+  if (Succeeded(result) || (is_single && !retry && !own_status)) {
+    return "";
+  }
+  std::string text = OutcomeText(result);
+  // The node matters where the next attempt may fare better on another.
+  if (!result.node.empty() && result.outcome != TaskResult::Outcome::kError &&
+      (options_.retries > 0 || !result.error.empty())) {
+    text = fmt::format("on {}: {}", result.node, text);
+  }
+  if (retry) {
+    text += "; " + RetryText(queue_.RetriesOf(task.id) + 1, options_.retries);
+  }
+  return is_single ? text : text + ": " + Shortened(task.line);
 }
 
 void Ledger::OnPrinted(std::uint64_t id, std::string_view text) {
@@ -308,14 +330,16 @@ void Ledger::Record(const Task& task, const TaskResult& result,
   const bool succeeded = Succeeded(result);
   const bool retries = WillRetry(task.id, result);
   const Queue::State state =
-      succeeded ? queue_.StateAfterSuccess(task.id) : Queue::State::kFailed;
+      succeeded ? queue_.StateAfterSuccess(task.id)
+      : result.outcome == TaskResult::Outcome::kCancelledAlone
+          ? Queue::State::kCancelled
+          : Queue::State::kFailed;
   Journal::Verdict verdict = succeeded || retries ? kRetry : kFailed;
   if (state == Queue::State::kDone) {
     verdict =
         prints_to_file_ && (printed > 0 || !options_.group) ? kPrinted : kDone;
   }
-  const bool logged = log_.file().valid() && !retries &&
-                      result.outcome != TaskResult::Outcome::kCancelled;
+  const bool logged = log_.file().valid() && !retries && !WasCancelled(result);
   const std::string row = logged ? JobLogRow(task, result, printed) : "";
   if (copy_ && succeeded && !options_.group) {
     copy_->AddUncopied(task.id, task.attempt);
@@ -338,7 +362,7 @@ void Ledger::Record(const Task& task, const TaskResult& result,
     queue_.Retry(task.id, SystemClock().Boot());
     return;
   }
-  queue_.Settle(task.id, succeeded);
+  queue_.Settle(task.id, state);
   if (queue_.given_up()) {
     listing_.needs_rewrite |= succeeded;
   } else if (state == Queue::State::kWaiting) {
@@ -379,7 +403,8 @@ void Ledger::GiveUp() {
     return;
   }
   queue_.ForEachUndone([this](const Task& task, Queue::State state) {
-    if (state != Queue::State::kFailed && state != Queue::State::kStale) {
+    if (state != Queue::State::kFailed && state != Queue::State::kCancelled &&
+        state != Queue::State::kStale) {
       List(task);
     }
     if (state == Queue::State::kWaiting) {

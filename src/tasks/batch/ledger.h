@@ -46,6 +46,9 @@ class Ledger {
   }
   [[nodiscard]] bool WillRetry(std::uint64_t id,
                                const TaskResult& result) const;
+  // Returns what to tell the user of a result, or "".
+  [[nodiscard]] std::string MessageFor(const Task& task,
+                                       const TaskResult& result) const;
   // This output of a line has gone to stdout.
   void OnPrinted(std::uint64_t id, std::string_view text);
   // Records an attempt, after `printed` bytes of its output.

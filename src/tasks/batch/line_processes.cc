@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/ids.h"
 #include "base/paths.h"
 #include "process/procfs/proc_files.h"
 #include "process/procfs/stat_fields.h"
@@ -56,10 +57,23 @@ bool IsOurProgram(pid_t pid, std::string_view name_prefix) {
          ProcLink(HostPid{pid}, "exe").starts_with(prefix);
 }
 
+std::string AttemptPrefixOf(pid_t parent) {
+  return fmt::format("{}{}-", kMarkerPrefix, parent);
+}
+
 }  // namespace
 
 std::string MarkerFor(std::uint64_t token) {
   return fmt::format("{}{:016x}", kMarkerPrefix, token);
+}
+
+std::string MarkerOfAttempt() {
+  return fmt::format("{}{:016x}", AttemptPrefixOf(::getpid()), RandomId());
+}
+
+bool IsAttemptOf(pid_t pid, pid_t parent) {
+  return ReadCandidates({pid}).front().marker.starts_with(
+      AttemptPrefixOf(parent));
 }
 
 std::vector<Candidate> ReadCandidates(const std::vector<pid_t>& pids,

@@ -22,7 +22,7 @@ namespace ssi::batch {
 // Returns parents first.
 std::vector<pid_t> ProcessesOfLine(pid_t leader, std::string_view marker);
 
-// The time between SIGTERM and SIGKILL under --timeout.
+// The time between SIGTERM and SIGKILL under --timeout and `ssictl cancel`.
 inline constexpr Nanos kTimeoutGrace = std::chrono::seconds(5);
 // How often to look whether the processes of a terminated line are gone.
 inline constexpr Nanos kSweepInterval = std::chrono::milliseconds(40);
@@ -30,6 +30,10 @@ inline constexpr Nanos kSweepInterval = std::chrono::milliseconds(40);
 // How the markers of lines that start at home begin.
 inline constexpr std::string_view kMarkerPrefix = "SSI_ATTEMPT=";
 std::string MarkerFor(std::uint64_t token);
+// Returns a new marker for a child of this process that it may retry, outside a
+// batch.
+std::string MarkerOfAttempt();
+bool IsAttemptOf(pid_t pid, pid_t parent);
 
 // A process that may belong to a line. One reading serves all lines.
 struct Candidate {

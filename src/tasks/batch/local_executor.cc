@@ -11,8 +11,10 @@
 #include "base/cpus.h"
 #include "base/files.h"
 #include "process/procfs/threads.h"
+#include "tasks/batch/ended_output.h"
 #include "tasks/batch/line_guard.h"
 #include "tasks/batch/line_processes.h"
+#include "tasks/batch/line_server.h"
 #include "tasks/batch/script.h"
 #include "tasks/batch/slots.h"
 
@@ -59,6 +61,7 @@ class LocalExecutor final : public Executor {
     return options_.fill ? slots_ : options_.most;
   }
   void Describe(wire::BatchStatus& /*status*/) const override {}
+  void DescribeTask(std::uint64_t serial, accounting::Task& record) override;
   bool Idle() override { return jobs_.empty(); }
   void Close() override {}
 
@@ -66,7 +69,7 @@ class LocalExecutor final : public Executor {
   enum class Daemon : std::uint8_t { kAwaited, kAssumed, kAbsent };
   struct Job {
     explicit Job(Loop& loop) : timeout(loop) {}
-    std::uint64_t id = 0;
+    Task task;  // without its text
     std::uint64_t token = RandomId();
     pid_t leader = 0;  // 0 once it is reaped
     LineProcesses processes{0, ""};
@@ -82,6 +85,8 @@ class LocalExecutor final : public Executor {
   void ArmTimeout(Job& job);
   void Terminate(Job& job, int signal, std::optional<Nanos> grace,
                  const std::vector<Candidate>& children);
+  tasks::LineAnswer Answer(const tasks::LineRequest& request);
+  void CancelAlone(Job& job);
   void Reap();
   void Sweep();
   void SweepSoon();
@@ -102,6 +107,8 @@ class LocalExecutor final : public Executor {
   Nanos suspended_at_{};
   Timer answer_timer_;
   Timer sweep_timer_;
+  EndedOutputQuota ended_output_;
+  LineServer server_{loop_, std::bind_front(&LocalExecutor::Answer, this)};
 };
 
 Status LocalExecutor::Start() {
@@ -109,6 +116,11 @@ Status LocalExecutor::Start() {
   SSI_ASSIGN(exits_,
              SignalSource::Make(loop_, {SIGCHLD},
                                 [this](const signalfd_siginfo&) { Reap(); }));
+  ClearEndedOutput(::getpid());
+  if (const Status listens = server_.Listen(); !listens) {
+    client_.Say("ssictl cannot reach the lines of this batch: " +
+                listens.error().message);
+  }
   if (options_.home) {
     daemon_ = Daemon::kAssumed;
     return {};
@@ -174,7 +186,7 @@ Status LocalExecutor::StartOne(const Task& task, Job& job) {
   if (options_.group) {
     SSI_TRY(output_.Begin(task.id, out, error));
   }
-  job.id = task.id;
+  job.task = {task.id, task.attempt, task.line_number, "", task.serial};
   job.since = clock_.Monotonic();
   job.result.started_at = clock_.Real();
   const std::string marker = MarkerFor(job.token);
@@ -215,6 +227,48 @@ void LocalExecutor::Cancel(int signal) {
       job.result.outcome = TaskResult::Outcome::kCancelled;
     }
     Terminate(job, signal, std::nullopt, children);
+  }
+}
+
+void LocalExecutor::CancelAlone(Job& job) {
+  job.result.outcome = TaskResult::Outcome::kCancelledAlone;
+  if (!job.terminating) {
+    Terminate(job, SIGTERM, kTimeoutGrace, OwnChildren());
+  }
+}
+
+tasks::LineAnswer LocalExecutor::Answer(const tasks::LineRequest& request) {
+  Reap();
+  const auto job = std::ranges::find_if(jobs_, [&request](const Job& one) {
+    return request.has_leader() ? one.leader == request.leader()
+                                : one.task.serial == request.serial();
+  });
+  const bool runs = job != jobs_.end();
+  tasks::LineAnswer answer;
+  if (request.query().cancel() &&
+      client_.CancelLine(runs ? job->task.serial : request.serial())) {
+    if (runs) {
+      CancelAlone(*job);
+    }
+    answer.mutable_output();
+  } else if (request.query().has_output() && runs) {
+    ended_output_.Watch(job->task.id);
+    *answer.mutable_output() =
+        output_.Peek(job->task.id, request.query().output());
+  } else {
+    answer.set_is_gone(true);
+  }
+  return answer;
+}
+
+void LocalExecutor::DescribeTask(std::uint64_t serial,
+                                 accounting::Task& record) {
+  record.set_id(LineId{::getpid(), serial}.Text());
+  for (const Job& job : jobs_) {
+    if (job.task.serial == serial) {
+      record.set_number(job.leader);
+      return;
+    }
   }
 }
 
@@ -277,7 +331,12 @@ void LocalExecutor::Sweep() {
 
 LocalExecutor::Jobs::iterator LocalExecutor::Report(Jobs::iterator job) {
   guard_.Forget(job->token);
-  client_.OnEnded(job->id, std::move(job->result));
+  if (const auto most = ended_output_.Take(job->task, job->result);
+      most && options_.group) {
+    KeepEndedOutput({::getpid(), job->task.serial},
+                    output_.PeekEnd(job->task.id, *most));
+  }
+  client_.OnEnded(job->task.id, std::move(job->result));
   return jobs_.erase(job);
 }
 

@@ -16,10 +16,18 @@ bool Succeeded(const TaskResult& result) {
          result.wait_status == 0;
 }
 
+bool WasCancelled(const TaskResult& result) {
+  return result.outcome == TaskResult::Outcome::kCancelled ||
+         result.outcome == TaskResult::Outcome::kCancelledAlone;
+}
+
 std::string OutcomeText(const TaskResult& result) {
   using enum TaskResult::Outcome;
   if (result.outcome == kTimedOut) {
     return "timed out";
+  }
+  if (result.outcome == kCancelledAlone) {
+    return "cancelled";
   }
   if (result.outcome == kError || !result.error.empty()) {
     return result.error;
@@ -45,6 +53,9 @@ void DescribeResult(const TaskResult& result, accounting::Task& record) {
                          ? accounting::TaskState::kSaved
                          : accounting::TaskState::kStopped);
     record.set_cause("its batch was stopped");
+  } else if (result.outcome == TaskResult::Outcome::kCancelledAlone) {
+    PutState(record, accounting::TaskState::kCancelled);
+    record.clear_cause();
   } else {
     PutState(record, Succeeded(result) ? accounting::TaskState::kDone
                                        : accounting::TaskState::kFailed);
@@ -63,6 +74,8 @@ int WaitStatusOfCommand(const TaskResult& result) {
       return W_EXITCODE(kOwnFailure, 0);
     case TaskResult::Outcome::kTimedOut:
       return W_EXITCODE(kTimeoutStatus, 0);
+    case TaskResult::Outcome::kCancelledAlone:
+      return W_EXITCODE(0, SIGTERM);
     default:
       return result.wait_status;
   }

@@ -10,6 +10,8 @@ namespace ssi::batch {
 
 // A task that was asked to terminate has failed, whatever its exit status.
 bool Succeeded(const TaskResult& result);
+// Alone or with its batch.
+bool WasCancelled(const TaskResult& result);
 // "exit 1", "signal 9", "exit 0 when asked to terminate", "timed out".
 std::string OutcomeText(const TaskResult& result);
 // Sets the state, the cause and the other fields that follow from the result.

@@ -64,6 +64,38 @@ void OutputCollector::TryAgain() const {
   }
 }
 
+tasks::OutputAnswer OutputCollector::PeekEach(
+    std::uint64_t id,
+    const std::function<tasks::OutputAnswer::Part(Spool&, int stream)>& peek)
+    const {
+  tasks::OutputAnswer answer;
+  if (const auto job = running_.find(id); job != running_.end()) {
+    for (Spool* spool : {job->second->out.get(), job->second->error.get()}) {
+      const int stream = answer.parts_size();
+      *answer.add_parts() =
+          spool != nullptr ? peek(*spool, stream) : tasks::OutputAnswer::Part();
+    }
+  }
+  return answer;
+}
+
+tasks::OutputAnswer OutputCollector::Peek(
+    std::uint64_t id, const tasks::OutputQuery& query) const {
+  constexpr std::size_t kMaxBytes = std::size_t{64} << 10;  // two fit a message
+  return PeekEach(id, [&query](const Spool& spool, int stream) {
+    return spool.Peek(stream < query.offsets_size() ? query.offsets(stream) : 0,
+                      kMaxBytes);
+  });
+}
+
+tasks::OutputAnswer OutputCollector::PeekEnd(std::uint64_t id,
+                                             std::size_t most) const {
+  return PeekEach(id, [most](Spool& spool, int /*stream*/) {
+    spool.EndOfJob();
+    return spool.Peek(spool.end() - std::min(spool.end(), most), most);
+  });
+}
+
 Output::Job OutputCollector::Collect(std::uint64_t id,
                                      std::array<StoredOutput, 2>& stored) {
   if (auto spooled = running_.extract(id)) {

@@ -42,6 +42,12 @@ class OutputCollector {
   void Abandon(std::uint64_t id) { running_.erase(id); }
   // Retries the full spools, in case space has become free.
   void TryAgain() const;
+  // For `ssictl logs`. Both are empty for a job without spools.
+  [[nodiscard]] tasks::OutputAnswer Peek(std::uint64_t id,
+                                         const tasks::OutputQuery& query) const;
+  // Returns the last `most` bytes of each stream of a job that has exited.
+  [[nodiscard]] tasks::OutputAnswer PeekEnd(std::uint64_t id,
+                                            std::size_t most) const;
   // Returns the output of a job that has exited: its spools, or else `stored`.
   Output::Job Collect(std::uint64_t id, std::array<StoredOutput, 2>& stored);
   // Prints it in its turn, followed by ssirun's `message` unless that is empty.
@@ -59,6 +65,10 @@ class OutputCollector {
 
  private:
   Result<std::unique_ptr<Spool>> MakeSpool(const Output::Job& job);
+  [[nodiscard]] tasks::OutputAnswer PeekEach(
+      std::uint64_t id,
+      const std::function<tasks::OutputAnswer::Part(Spool&, int stream)>& peek)
+      const;
   void OnSpoolChanged(const Output::Job& job);
   void OnPrinted(const Output::Job& job);
 

@@ -36,7 +36,7 @@ wire::BatchStatus Progress::Describe(const Executor& executor) const {
                                 ? options_.file
                                 : Shortened(LineOfCommand(options_.command))));
   status.set_started_at(InSeconds(began_real_));
-  status.set_lines(counts.all());
+  status.set_lines(counts.all() - counts.cancelled);
   status.set_all_known(counts.complete);
   status.set_running(counts.running);
   status.set_done(counts.done);
@@ -59,8 +59,8 @@ void Progress::Show(const Executor& executor) {
   counts.running = status.running();
   const std::size_t saved = status.direct().saved();
   // A log gets a line when a count changes, not whenever the estimate does.
-  const std::array figures = {counts.running, counts.done, counts.failed,
-                              saved};
+  const std::array figures = {counts.running, counts.done,
+                              counts.failed + counts.cancelled, saved};
   if (std::exchange(shown_figures_, figures) == figures && !line_.terminal()) {
     return;
   }
@@ -74,7 +74,8 @@ void Progress::Show(const Executor& executor) {
 void Progress::ShowSummary() {
   const Counts counts = ledger_.counts();
   if (options_.command.empty() &&
-      (line_.shown() || counts.failed + counts.not_run > 0)) {
+      (line_.shown() ||
+       counts.failed + counts.cancelled + counts.not_run > 0)) {
     line_.Say(SummaryText(counts, clock_.Boot() - began_) + ledger_.ListText());
   }
 }

@@ -1,6 +1,7 @@
 #include "tasks/batch/queue.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace ssi::batch {
@@ -12,6 +13,9 @@ Nanos RetryPause(unsigned failures) {
 
 void Queue::Add(const Task& task) {
   const std::size_t index = entries_.size();
+  if (index > 0 && entries_.back().line_number == task.line_number) {
+    repeats_.push_back(static_cast<std::uint32_t>(index));
+  }
   entries_.push_back(
       {.id = static_cast<std::uint32_t>(task.id),
        .attempt = task.attempt,
@@ -28,7 +32,11 @@ void Queue::AddBarrier(Barrier barrier, std::uint64_t line_number) {
 }
 
 void Queue::SetState(std::size_t index, State state) {
-  if (given_up_ && (state == State::kWaiting || state == State::kPaused)) {
+  const bool waits = state == State::kWaiting || state == State::kPaused;
+  if (waits && cancelled_.contains(index)) {
+    state = State::kWithdrawn;
+    withdrawn_.insert(index);
+  } else if (waits && given_up_) {
     state = entries_[index].retries > 0 ? State::kFailed : State::kNotRun;
   }
   const State old = std::exchange(entries_[index].state, state);
@@ -59,9 +67,16 @@ std::size_t Queue::StageAt(std::size_t index) const {
   return static_cast<std::size_t>(next - stages_.begin()) - 1;
 }
 
+std::uint64_t Queue::SerialAt(std::size_t index) const {
+  const auto repeats =
+      std::ranges::upper_bound(repeats_, index) - repeats_.begin();
+  return entries_[index].line_number + static_cast<std::uint64_t>(repeats);
+}
+
 Task Queue::TaskAt(std::size_t index) const {
   const Entry& entry = entries_[index];
-  return {entry.id, entry.attempt, entry.line_number, texts_.At(index)};
+  return {entry.id, entry.attempt, entry.line_number, texts_.At(index),
+          SerialAt(index)};
 }
 
 std::size_t Queue::CountOf(State state) const {
@@ -132,13 +147,36 @@ Queue::State Queue::StateAfterSuccess(std::uint64_t id) const {
   return begun_too_early_.contains(id) ? State::kWaiting : State::kDone;
 }
 
-void Queue::Settle(std::uint64_t id, bool succeeded) {
-  SetState(index_of_.at(id),
-           succeeded ? StateAfterSuccess(id) : State::kFailed);
+void Queue::Settle(std::uint64_t id, State state) {
+  SetState(index_of_.at(id), state);
   begun_too_early_.erase(id);
-  if (!succeeded) {
+  if (state == State::kFailed || state == State::kCancelled) {
     first_failed_stage_ = std::min(first_failed_stage_, StageOf(id));
   }
+}
+
+std::optional<std::uint64_t> Queue::Cancel(std::uint64_t serial) {
+  const auto indexes = std::views::iota(std::size_t{0}, entries_.size());
+  const auto found = std::ranges::equal_range(
+      indexes, serial, {}, [this](std::size_t at) { return SerialAt(at); });
+  if (found.empty() || entries_[found.front()].state >= State::kDone) {
+    return std::nullopt;
+  }
+  const std::size_t index = found.front();
+  cancelled_.insert(index);
+  SetState(index, entries_[index].state);
+  return entries_[index].id;
+}
+
+std::optional<Task> Queue::EndWithdrawn() {
+  if (withdrawn_.empty()) {
+    return std::nullopt;
+  }
+  const std::size_t index = withdrawn_.extract(withdrawn_.begin()).value();
+  Task task = TaskAt(index);
+  SetState(index, State::kEnded);
+  ++entries_[index].attempt;
+  return task;
 }
 
 void Queue::Retry(std::uint64_t id, Nanos now) {
@@ -153,7 +191,9 @@ std::optional<Nanos> Queue::Wake(Nanos now) {
     if (until > now) {
       return until - now;
     }
-    SetState(index, State::kWaiting);
+    if (entries_[index].state == State::kPaused) {
+      SetState(index, State::kWaiting);
+    }
   }
   return std::nullopt;
 }
@@ -173,6 +213,14 @@ void Queue::GiveUp() {
   for (std::size_t index = 0; index < entries_.size(); ++index) {
     SetState(index, entries_[index].state);
   }
+}
+
+bool Queue::IsCancelled(std::uint64_t id) const {
+  return cancelled_.contains(index_of_.at(id));
+}
+
+std::uint64_t Queue::SerialOf(std::uint64_t id) const {
+  return SerialAt(index_of_.at(id));
 }
 
 unsigned Queue::RetriesOf(std::uint64_t id) const {
@@ -206,12 +254,14 @@ void Queue::ForEachUndone(
 }
 
 Counts Queue::counts() const {
-  return {CountOf(State::kWaiting) + CountOf(State::kPaused),
+  return {CountOf(State::kWaiting) + CountOf(State::kPaused) +
+              CountOf(State::kWithdrawn),
           CountOf(State::kRunning) + CountOf(State::kEnded),
           CountOf(State::kDone) + CountOf(State::kStale),
           CountOf(State::kFailed),
           complete_,
-          CountOf(State::kNotRun)};
+          CountOf(State::kNotRun),
+          CountOf(State::kCancelled)};
 }
 
 bool Queue::Over() const {

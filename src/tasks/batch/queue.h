@@ -28,8 +28,9 @@ struct Counts {
   std::size_t failed = 0;
   bool complete = false;  // no more lines will come
   std::size_t not_run = 0;
+  std::size_t cancelled = 0;
   [[nodiscard]] std::size_t all() const {
-    return waiting + running + done + failed + not_run;
+    return waiting + running + done + failed + not_run + cancelled;
   }
 };
 
@@ -41,11 +42,13 @@ class Queue {
   enum class State : std::uint8_t {
     kWaiting,
     kRunning,
-    kEnded,   // its output is being printed
-    kPaused,  // before a retry
+    kEnded,      // its output is being printed
+    kPaused,     // before a retry
+    kWithdrawn,  // cancelled while it waited, and not yet reported
     kDone,
     kStale,  // succeeded behind a barrier, without the results of a failed line
     kFailed,
+    kCancelled,
     kNotRun,
   };
   // The lines between two barriers.
@@ -73,7 +76,13 @@ class Queue {
   void PutBack(std::uint64_t id);
   // Frees a running line's slot. Settle() or Retry() must follow.
   std::optional<Task> End(std::uint64_t id, Nanos now);
-  void Settle(std::uint64_t id, bool succeeded);
+  // `state` is kFailed, kCancelled or StateAfterSuccess().
+  void Settle(std::uint64_t id, State state);
+  // From now on the line does not wait: it is withdrawn. Returns its id, unless
+  // it has finished.
+  std::optional<std::uint64_t> Cancel(std::uint64_t serial);
+  // Like End(), for the next line that has been withdrawn.
+  std::optional<Task> EndWithdrawn();
   // Notes that a line goes on with work that it began before the lines ahead of
   // its barrier ran again. It then has to run once more.
   void MarkBegunTooEarly(std::uint64_t id) { begun_too_early_.insert(id); }
@@ -88,6 +97,12 @@ class Queue {
   void GiveUp();
 
   [[nodiscard]] bool given_up() const { return given_up_; }
+  // Whether a line before the last barrier has failed or was cancelled.
+  [[nodiscard]] bool LacksEarlierResults() const {
+    return first_failed_stage_ < stage_;
+  }
+  [[nodiscard]] bool IsCancelled(std::uint64_t id) const;
+  [[nodiscard]] std::uint64_t SerialOf(std::uint64_t id) const;
   [[nodiscard]] unsigned RetriesOf(std::uint64_t id) const;
   // The number of the attempt whose output is being printed.
   [[nodiscard]] std::uint32_t AttemptOf(std::uint64_t id) const;
@@ -121,6 +136,7 @@ class Queue {
   [[nodiscard]] std::optional<std::size_t> Find(std::uint64_t id,
                                                 State state) const;
   [[nodiscard]] std::size_t StageAt(std::size_t index) const;
+  [[nodiscard]] std::uint64_t SerialAt(std::size_t index) const;
   [[nodiscard]] Task TaskAt(std::size_t index) const;
   [[nodiscard]] std::size_t CountOf(State state) const;
   Task StartAt(std::size_t index, Nanos now);
@@ -135,6 +151,10 @@ class Queue {
   std::map<std::size_t, Running> running_;  // by index
   std::multimap<Nanos, std::size_t> paused_;
   std::set<std::uint64_t> begun_too_early_;  // ids
+  // These three hold indexes.
+  std::deque<std::uint32_t> repeats_;  // with the line number of the one before
+  std::set<std::size_t> cancelled_;
+  std::set<std::size_t> withdrawn_;
   std::size_t first_failed_stage_ = SIZE_MAX;
   std::array<std::size_t, static_cast<std::size_t>(State::kNotRun) + 1>
       counts_{};

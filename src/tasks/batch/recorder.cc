@@ -93,17 +93,25 @@ void Recorder::Add(const accounting::Task& task) {
   }
 }
 
-void Recorder::OnEnded(std::uint64_t id, const TaskResult& result,
-                       bool will_retry, Executor& executor) {
-  if (auto entry = live_.extract(id)) {
-    accounting::Task& record = entry.mapped();
-    executor.DescribeTask(record);
-    DescribeResult(result, record);
-    if (will_retry) {
-      PutState(record, accounting::TaskState::kWaiting);
-    }
-    Add(record);
+void Recorder::Describe(accounting::Task& record, Executor& executor) const {
+  executor.DescribeTask(queue_.SerialOf(record.key()), record);
+  if (queue_.IsCancelled(record.key())) {
+    record.set_cause("it is being cancelled");
   }
+}
+
+void Recorder::OnEnded(const Task& task, const TaskResult& result,
+                       bool will_retry, Executor& executor) {
+  auto taken = live_.extract(task.id);
+  accounting::Task record =
+      taken ? std::move(taken.mapped())
+            : RecordOf(task, accounting::TaskState::kWaiting);
+  Describe(record, executor);
+  DescribeResult(result, record);
+  if (will_retry) {
+    PutState(record, accounting::TaskState::kWaiting);
+  }
+  Add(record);
 }
 
 void Recorder::Open(Executor& executor) {
@@ -116,7 +124,7 @@ void Recorder::Open(Executor& executor) {
     if (task.id <= kRecordedLines &&
         (state == Queue::State::kWaiting || state == Queue::State::kNotRun)) {
       accounting::Task record = RecordOf(task, accounting::TaskState::kWaiting);
-      executor.DescribeTask(record);
+      Describe(record, executor);
       writer_.Add(record);
     }
   });
@@ -138,7 +146,7 @@ void Recorder::Write(const Counts& counts, Executor& executor, bool is_final) {
   accounting::Batch batch = batch_;
   for (const auto& [id, record] : live_) {
     accounting::Task& task = *batch.add_tasks() = record;
-    executor.DescribeTask(task);
+    Describe(task, executor);
     accounting::WarnOfFailingSaves(task, batch);
   }
   // The queue takes a line that was stopped for a failed one.
@@ -147,9 +155,11 @@ void Recorder::Write(const Counts& counts, Executor& executor, bool is_final) {
   accounting::Counts& shown = *batch.mutable_counts();
   shown.set_done(static_cast<std::uint32_t>(counts.done));
   shown.set_failed(static_cast<std::uint32_t>(counts.failed - stopped));
+  shown.set_cancelled(static_cast<std::uint32_t>(counts.cancelled));
   shown.set_running(CountTasks(batch, accounting::TaskState::kRunning));
   shown.set_saved(CountTasks(batch, accounting::TaskState::kSaved) + saved);
-  const std::size_t unfinished = counts.all() - shown.done() - shown.failed();
+  const std::size_t unfinished =
+      counts.all() - shown.done() - shown.failed() - shown.cancelled();
   shown.set_waiting(static_cast<std::uint32_t>(
       unfinished -
       std::min<std::size_t>(unfinished, shown.running() + shown.saved())));

@@ -21,13 +21,14 @@ class Recorder {
 
   void OnTaken(const Task& task);
   void OnPutBack(std::uint64_t id) { live_.erase(id); }
-  void OnEnded(std::uint64_t id, const TaskResult& result, bool will_retry,
+  void OnEnded(const Task& task, const TaskResult& result, bool will_retry,
                Executor& executor);
   // Call regularly, and with `is_final` before the executor closes.
   void Write(const Counts& counts, Executor& executor, bool is_final);
 
  private:
   void Open(Executor& executor);
+  void Describe(accounting::Task& record, Executor& executor) const;
   void Add(const accounting::Task& task);
 
   const Options& options_;

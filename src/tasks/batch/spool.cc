@@ -12,6 +12,8 @@
 #include <cstdlib>
 #include <utility>
 
+#include "tasks/batch/ended_output.h"
+
 namespace ssi::batch {
 
 namespace {
@@ -149,6 +151,21 @@ UniqueFd Spool::Release() {
 
 void Spool::Append(std::string_view text) {
   held_ += text;
+}
+
+tasks::OutputAnswer::Part Spool::Peek(std::uint64_t offset,
+                                      std::size_t most) const {
+  const auto stored = static_cast<std::uint64_t>(stored_);
+  offset = std::clamp(offset, static_cast<std::uint64_t>(taken_), end());
+  tasks::OutputAnswer::Part part;
+  part.set_offset(offset);
+  std::string& data = *part.mutable_data();
+  data = ReadOutputFile(file_, offset,
+                        std::min(most, stored - std::min(stored, offset)));
+  if (offset + data.size() >= stored) {
+    data += held_.substr(offset + data.size() - stored, most - data.size());
+  }
+  return part;
 }
 
 std::string_view Spool::Next(std::size_t most) {

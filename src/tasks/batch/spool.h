@@ -17,6 +17,7 @@
 #include "base/result.h"
 #include "base/unique_fd.h"
 #include "tasks/batch/executor.h"
+#include "tasks/batch/inspect.pb.h"
 
 namespace ssi::batch {
 
@@ -59,6 +60,14 @@ class Spool {
   [[nodiscard]] std::size_t memory() const { return held_.size(); }
   // True if some data could not be read back from the file.
   [[nodiscard]] bool broken() const { return broken_; }
+  // The offset behind its last byte.
+  [[nodiscard]] std::uint64_t end() const {
+    return static_cast<std::uint64_t>(stored_) + held_.size();
+  }
+  // Returns up to `most` bytes from `offset` on, or from the first one that has
+  // not been printed, without consuming them.
+  [[nodiscard]] tasks::OutputAnswer::Part Peek(std::uint64_t offset,
+                                               std::size_t most) const;
   // Returns the next bytes to print; empty if there are none at present.
   std::string_view Next(std::size_t most);
   // Consumes `size` bytes of what Next() returned.

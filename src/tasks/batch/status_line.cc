@@ -17,6 +17,12 @@ void WriteError(const std::string& text) {
   (void)WriteAll(2, text.data(), text.size());
 }
 
+std::string CancelledText(const Counts& counts) {
+  return counts.cancelled == 0
+             ? ""
+             : fmt::format(", {} cancelled", counts.cancelled);
+}
+
 }  // namespace
 
 std::string StatusText(const Counts& counts, std::optional<Nanos> left,
@@ -25,6 +31,7 @@ std::string StatusText(const Counts& counts, std::optional<Nanos> left,
       fmt::format("{}{} line{}: {} done, {} running, {} failed", counts.all(),
                   counts.complete ? "" : "+", counts.all() == 1 ? "" : "s",
                   counts.done, counts.running, counts.failed);
+  text += CancelledText(counts);
   if (saved > 0) {
     text += fmt::format(", {} saved", saved);
   }
@@ -35,9 +42,9 @@ std::string StatusText(const Counts& counts, std::optional<Nanos> left,
 }
 
 std::string SummaryText(const Counts& counts, Nanos time) {
-  return fmt::format("ssirun: {} done, {} failed, {} not run, in {}",
-                     counts.done, counts.failed, counts.not_run,
-                     FormatDuration(time));
+  return fmt::format("ssirun: {} done, {} failed{}, {} not run, in {}",
+                     counts.done, counts.failed, CancelledText(counts),
+                     counts.not_run, FormatDuration(time));
 }
 
 std::string FailedFileText(const std::string& path, std::size_t lines) {

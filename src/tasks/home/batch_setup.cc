@@ -105,7 +105,9 @@ batch::TaskResult ResultOf(const TaskEvent& end, const std::string& node,
   result.outcome = end.kind() == TaskEvent::EXITED      ? Outcome::kExited
                    : end.kind() == TaskEvent::TIMED_OUT ? Outcome::kTimedOut
                    : end.kind() == TaskEvent::CANCELLED ? Outcome::kCancelled
-                                                        : Outcome::kError;
+                   : end.kind() == TaskEvent::CANCELLED_ALONE
+                       ? Outcome::kCancelledAlone
+                       : Outcome::kError;
   result.wait_status = end.wait_status();
   result.error =
       result.outcome == Outcome::kError || result.outcome == Outcome::kExited

@@ -46,8 +46,8 @@ class DirectExecutor final : public batch::Executor {
     return workers_.Capacity();
   }
   void Describe(wire::BatchStatus& status) const override;
-  void DescribeTask(accounting::Task& record) override {
-    requests_.DescribeTask(record);
+  void DescribeTask(std::uint64_t serial, accounting::Task& record) override {
+    requests_.DescribeTask(serial, record);
   }
   [[nodiscard]] bool Idle() override;
   void Close() override;
@@ -82,6 +82,8 @@ class DirectExecutor final : public batch::Executor {
   void OnInherited(const Worker& worker, const TaskEvent& started);
   void OnMessage(const Worker& worker, const ToHome& message);
   DirectTask* RunningOn(const Worker& worker, std::uint64_t id);
+  bool CancelLine(std::uint64_t serial);
+  void CancelAlone(DirectTask& task);
   void Abandon(const Worker& worker);
   void NoteResult(DirectTask& task, const TaskEvent& end,
                   const batch::TaskResult& result);
@@ -130,6 +132,7 @@ DirectExecutor::DirectExecutor(Loop& loop, Client& client, Options options)
           {[this](DirectTask& task, int signal) {
              EndHere(task, TaskEvent::EXITED, signal);
            },
+           std::bind_front(&DirectExecutor::CancelLine, this),
            [this](const DirectTask& task) { return reporter_.WaitsFor(&task); },
            [this](const wire::NodesResponse& nodes) {
              workers_.OnNodes(nodes);
@@ -421,6 +424,10 @@ void DirectExecutor::OnReady(Worker& worker, const Welcome& welcome) {
                                 : command.set_cancel(cancel_signal_);
       worker.Send(message);
     }
+    if (task->is_cancelled) {
+      command.set_cancel_alone(true);
+      worker.Send(message);
+    }
   }
 }
 
@@ -528,8 +535,11 @@ void DirectExecutor::OnStartEnded(const Worker& worker, DirectTask& task,
                                   const TaskEvent& end) {
   tasks_.Requeue(task, end);
   requests_.OnStartEnded(task, end);
-  if (const auto reason = worker.is_inherited() ? "" : triage_.Review(task);
-      !reason.empty()) {
+  if (task.is_cancelled) {
+    CancelAlone(task);
+  } else if (const auto reason =
+                 worker.is_inherited() ? "" : triage_.Review(task);
+             !reason.empty()) {
     EndHere(task, TaskEvent::FAILED, 0, reason);
   } else if (phase_ == Phase::kWorking) {
     reporter_.OnRequeued(task, end);
@@ -646,6 +656,26 @@ void DirectExecutor::Cancel(int signal) {
   command.set_cancel(signal);
   CommandAll(workers_, tasks_, command);
   StartMore();
+}
+
+bool DirectExecutor::CancelLine(std::uint64_t serial) {
+  const auto id = client_.CancelLine(serial);
+  if (DirectTask* task = id ? tasks_.Find(*id) : nullptr) {
+    CancelAlone(*task);
+  }
+  return id.has_value();
+}
+
+// A host that is unreachable is told by OnReady().
+void DirectExecutor::CancelAlone(DirectTask& task) {
+  task.is_cancelled = true;
+  if (task.HasNoNode()) {
+    EndHere(task, TaskEvent::CANCELLED_ALONE, SIGTERM);
+    return;
+  }
+  TaskCommand command;
+  command.set_cancel_alone(true);
+  Command(workers_, task, command);
 }
 
 void DirectExecutor::Abandon(const Worker& worker) {

@@ -4,9 +4,8 @@
 
 #include "checkpoint/undo/log/file_io.h"
 #include "fs/shared/file_stat.h"
-#include "tasks/batch/outcome.h"
-#include "tasks/ended_output.h"
-#include "tasks/inspect.pb.h"
+#include "tasks/batch/ended_output.h"
+#include "tasks/batch/inspect.pb.h"
 #include "tasks/named_paths.h"
 
 namespace ssi::tasks {
@@ -42,7 +41,7 @@ Result<std::optional<wire::Response>> TaskInspection::Ask(
     return Fail(ErrorCode::kProtocol, "malformed request");
   }
   if (query.has_output()) {
-    watched_.insert(task.task.id);
+    ended_output_.Watch(task.task.id);
   }
   Worker* worker = workers_.Find(task.host);
   if (task.state == DirectTask::State::kRunning && worker != nullptr &&
@@ -77,16 +76,11 @@ wire::Response TaskInspection::ResponseTo(const Inspection& inspected) {
   return response;
 }
 
-// A watcher still needs the last lines.
 void TaskInspection::OnEnded(const DirectTask& task, std::int32_t number,
                              const batch::TaskResult& result) {
-  constexpr std::size_t kMaxKeptFailures = 100;
-  // The caller of a single command has seen its output.
-  const bool has_failed =
-      !batch::Succeeded(result) && task.task.line_number > 0;
-  if (watched_.erase(task.task.id) > 0 ||
-      (has_failed && kept_failures_++ < kMaxKeptFailures)) {
-    KeepEndedOutput(number, result);
+  if (const auto most = ended_output_.Take(task.task, result)) {
+    batch::KeepEndedOutput(batch::OutputKey::OfDirectTask(number),
+                           batch::EndOfOutput(result, *most));
   }
 }
 

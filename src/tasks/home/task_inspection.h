@@ -4,9 +4,9 @@
 #define SSI_TASKS_HOME_TASK_INSPECTION_H_
 
 #include <optional>
-#include <set>
 
 #include "proto/control.pb.h"
+#include "tasks/batch/ended_output.h"
 #include "tasks/home/task_table.h"
 #include "tasks/home/worker_set.h"
 
@@ -28,8 +28,7 @@ class TaskInspection {
  private:
   const RunDirectory& run_;
   const WorkerSet& workers_;
-  std::set<std::uint64_t> watched_;  // tasks whose output has been asked for
-  std::size_t kept_failures_ = 0;
+  batch::EndedOutputQuota ended_output_;
 };
 
 }  // namespace ssi::tasks

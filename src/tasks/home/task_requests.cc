@@ -13,7 +13,7 @@
 #include "proto/states.h"
 #include "proto/task_numbers.h"
 #include "tasks/accounting/states.h"
-#include "tasks/ended_output.h"
+#include "tasks/batch/ended_output.h"
 #include "tasks/messages.h"
 
 namespace ssi::tasks {
@@ -104,7 +104,7 @@ Status TaskRequests::Register(bool can_wait) {
 void TaskRequests::OnRegistered(const wire::Registered& registered) {
   if (std::exchange(first_number_, registered.first_task()) !=
       registered.first_task()) {
-    ClearEndedOutput(first_number_);
+    batch::ClearEndedOutput(first_number_);
   }
   job_.set_first_task(first_number_);
   context_.request.set_home(registered.node());
@@ -190,6 +190,10 @@ Result<std::optional<wire::Response>> TaskRequests::Handle(
     ::kill(::getpid(), request.signal().signal());  // cancels the batch
     return response;
   }
+  if (InspectQuery query;
+      query.ParseFromString(request.inspect().query()) && query.cancel()) {
+    return Cancel(request.inspect().pid());
+  }
   SSI_ASSIGN(DirectTask * task, TaskOf(PidIn(request)));
   if (request.has_move()) {
     return Move(*task, request);
@@ -217,6 +221,20 @@ Result<std::optional<wire::Response>> TaskRequests::Handle(
     }
     *response.mutable_processes()->add_processes() = Describe(*task);
   }
+  return response;
+}
+
+// The table lacks the lines that wait in the batch's queue.
+Result<wire::Response> TaskRequests::Cancel(std::int32_t number) {
+  const std::int32_t index = number - first_number_;
+  const DirectTask* task = tasks_.FindByIndex(index);
+  if (index < 0 ||
+      !hooks_.cancel(task != nullptr ? task->task.serial
+                                     : static_cast<std::uint64_t>(index))) {
+    return Fail(ErrorCode::kGone, "direct task {} has ended", number);
+  }
+  wire::Response response;
+  response.mutable_inspect();
   return response;
 }
 
@@ -400,13 +418,14 @@ void TaskRequests::OnEnded(DirectTask& task, const batch::TaskResult& result) {
 
 // ---- descriptions -----------------------------------------------------------
 
-void TaskRequests::DescribeTask(accounting::Task& record) const {
+void TaskRequests::DescribeTask(std::uint64_t serial,
+                                accounting::Task& record) const {
   const DirectTask* task = tasks_.Find(record.key());
   record.set_number(task != nullptr
                         ? NumberOf(*task)
                         : first_number_ +
                               static_cast<std::int32_t>(
-                                  record.line() % proto::kTaskNumbersPerBatch));
+                                  serial % proto::kTaskNumbersPerBatch));
   if (record.id().empty()) {
     record.set_id(std::to_string(record.number()));
   }

@@ -29,6 +29,8 @@ class TaskRequests {
   struct Hooks {
     // Ends a task that waits, as if it had died of the signal.
     std::function<void(DirectTask&, int signal)> kill_waiting;
+    // Returns false if the line has finished.
+    std::function<bool(std::uint64_t serial)> cancel;
     std::function<std::string(const DirectTask&)> waits_for;
     std::function<void(const wire::NodesResponse&)> on_nodes;
   };
@@ -60,7 +62,7 @@ class TaskRequests {
   void CheckTarget(DirectTask& task);
   Status Signal(DirectTask& task, int signal);
   // See batch::Executor.
-  void DescribeTask(accounting::Task& record) const;
+  void DescribeTask(std::uint64_t serial, accounting::Task& record) const;
 
  private:
   struct Departure {
@@ -75,6 +77,7 @@ class TaskRequests {
   // Returns nullopt if the answer comes later.
   Result<std::optional<wire::Response>> Handle(const wire::Request& request);
   Result<DirectTask*> TaskOf(std::int32_t pid);
+  Result<wire::Response> Cancel(std::int32_t number);
   std::optional<wire::Response> Move(DirectTask& task,
                                      const wire::Request& request);
   void EndMove(DirectTask& task, wire::MoveResponse::Outcome outcome,

@@ -118,7 +118,7 @@ DirectTask& TaskTable::Add(batch::Task task) {
   added.id.set_attempt(task.attempt);
   // The number ends in that of the line, if possible.
   added.index =
-      static_cast<std::int32_t>(task.line_number % proto::kTaskNumbersPerBatch);
+      static_cast<std::int32_t>(task.serial % proto::kTaskNumbersPerBatch);
   while (std::cmp_less(by_index_.size(), proto::kTaskNumbersPerBatch) &&
          !by_index_.emplace(added.index, &added).second) {
     added.index = (added.index + 1) % proto::kTaskNumbersPerBatch;

@@ -71,8 +71,9 @@ struct DirectTask {
       0;               // those of earlier attempts or an earlier ssirun
   std::string target;  // from `ssictl migrate`
   ResumeTries unfit;
-  Nanos taken_at{};      // CLOCK_MONOTONIC
-  bool has_run = false;  // under this ssirun
+  Nanos taken_at{};           // CLOCK_MONOTONIC
+  bool has_run = false;       // under this ssirun
+  bool is_cancelled = false;  // by `ssictl cancel`; it does not start again
   bool must_start_over = false;
   unsigned starts_over = 0;
 

@@ -264,6 +264,9 @@ void HostedTask::OnCommand(const TaskCommand& command) {
     case TaskCommand::kCancel:
       Cancel(command.cancel());
       break;
+    case TaskCommand::kCancelAlone:
+      CancelAlone();
+      break;
     case TaskCommand::kCheckpoint:
       Checkpoint();
       break;

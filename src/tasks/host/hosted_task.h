@@ -12,10 +12,10 @@
 
 #include "checkpoint/restart/saved_task.h"
 #include "proto/control.pb.h"
+#include "tasks/batch/inspect.pb.h"
 #include "tasks/host/host_context.h"
 #include "tasks/host/input_pipe.h"
 #include "tasks/host/output_pipe.h"
-#include "tasks/inspect.pb.h"
 #include "tasks/relay/task_relay.h"
 #include "tasks/runs/reap_children.h"
 #include "tasks/runs/saved_run.h"
@@ -119,6 +119,8 @@ class HostedTask {
   // ---- hosted_task_end.cc ----
   void AwaitTimeout();
   void Cancel(int signal);
+  void CancelAlone();
+  void Terminate();
   // The first verdict replaces EXITED.
   void SetVerdict(TaskEvent::Kind kind, const std::string& text);
   void PassOn(int signal);

@@ -87,9 +87,13 @@ void HostedTask::AwaitTimeout() {
       SignalPrograms();
       return;
     }
-    Signal(SIGTERM);
-    KillAfter(kTimeToTerminate);
+    Terminate();
   }
+}
+
+void HostedTask::Terminate() {
+  Signal(SIGTERM);
+  KillAfter(kTimeToTerminate);
 }
 
 void HostedTask::KillAfter(Nanos delay) {
@@ -117,6 +121,16 @@ void HostedTask::Cancel(int signal) {
         [this, signal](const auto& /*number*/) { Signal(signal); });
   } else {
     Signal(signal);
+  }
+}
+
+// A task that has exited by itself keeps its result.
+void HostedTask::CancelAlone() {
+  const bool has_result =
+      state_ >= State::kExited && verdict_ == TaskEvent::EXITED;
+  if (!has_result && verdict_ != TaskEvent::CANCELLED_ALONE) {
+    SetVerdict(TaskEvent::CANCELLED_ALONE, "");
+    Terminate();
   }
 }
 

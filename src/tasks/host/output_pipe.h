@@ -8,9 +8,9 @@
 #include <memory>
 #include <optional>
 
+#include "tasks/batch/inspect.pb.h"
 #include "tasks/host/host_context.h"
 #include "tasks/host/output_spool.h"
-#include "tasks/inspect.pb.h"
 
 namespace ssi::tasks {
 

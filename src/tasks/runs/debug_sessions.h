@@ -9,7 +9,7 @@
 #include "base/environment.h"
 #include "base/loop.h"
 #include "base/unique_fd.h"
-#include "tasks/inspect.pb.h"
+#include "tasks/batch/inspect.pb.h"
 
 namespace ssi::tasks {
 

@@ -227,6 +227,15 @@ TEST_CASE("tasks are listed in great numbers, and without their ssirun") {
   CheckGroup("watching", "^long_tasks");
 }
 
+TEST_CASE("a cancelled task neither starts nor runs on", "[sample]") {
+  CheckGroup("cancelling", "^sample");
+}
+
+TEST_CASE("every kind of task and job can be cancelled") {
+  (void)CriuOrSkip();
+  CheckGroup("cancelling", "^long");
+}
+
 TEST_CASE("direct tasks are suggested only where they help", "[.][alone]") {
   CheckGroup("watching", "^long_.*suggestion");
 }

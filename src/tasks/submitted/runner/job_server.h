@@ -12,7 +12,7 @@
 #include "proto/control.pb.h"
 #include "proto/listen.h"
 #include "proto/task_numbers.h"
-#include "tasks/inspect.pb.h"
+#include "tasks/batch/inspect.pb.h"
 
 namespace ssi::queue {
 

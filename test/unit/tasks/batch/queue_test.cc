@@ -24,7 +24,8 @@ Queue QueueOf(std::size_t lines) {
 
 std::string Finish(Queue& queue, std::uint64_t id, bool succeeded, Nanos now) {
   const Task task = queue.End(id, now).value();
-  queue.Settle(id, succeeded);
+  queue.Settle(id,
+               succeeded ? queue.StateAfterSuccess(id) : Queue::State::kFailed);
   return task.line;
 }
 
@@ -41,6 +42,40 @@ TEST_CASE("many lines keep their text, in any order") {
     CHECK(queue.Reclaim(id, 0, 0s)->line == "line " + std::to_string(id - 1));
   }
   CHECK(queue.Start(9, 0s)->line == "line 2");
+}
+
+TEST_CASE("a cancelled line never waits again") {
+  Queue queue = QueueOf(4);
+  REQUIRE(queue.End(queue.Start(9, 0s)->id, 1s));
+  queue.Retry(1, 1s);
+  REQUIRE(queue.End(queue.Start(9, 0s)->id, 1s));
+  REQUIRE(queue.Start(9, 0s));
+  for (std::uint64_t id = 1; id <= 4; ++id) {
+    CHECK(queue.Cancel(id) == id);
+  }
+  queue.Retry(2, 1s);
+  queue.PutBack(3);
+  for (std::uint64_t id = 1; id <= 4; ++id) {
+    CHECK_FALSE(queue.Start(9, 1s));
+    CHECK_FALSE(queue.Over());
+    CHECK(queue.EndWithdrawn().value_or(Task()).id == id);
+    queue.Settle(id, Queue::State::kCancelled);
+  }
+  queue.Wake(9s);
+  CHECK(queue.Over());
+  CHECK(queue.counts().cancelled == 4);
+  CHECK_FALSE(queue.Cancel(1));
+  CHECK_FALSE(queue.Cancel(5));
+}
+
+TEST_CASE("the tasks of one line have different serials") {
+  Queue queue;
+  for (std::uint64_t id = 0; const std::uint64_t line : {2U, 3U, 3U, 4U}) {
+    queue.Add({++id, 0, line, "true"});
+  }
+  CHECK(queue.SerialOf(2) == 3);
+  CHECK(queue.Cancel(4) == 3);
+  CHECK(queue.Cancel(5) == 4);
 }
 
 TEST_CASE("a barrier waits for output and retries") {
