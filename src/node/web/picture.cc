@@ -32,7 +32,6 @@ void TrimNode(wire::NodeStatus& node) {
 
 void TrimProcess(wire::ProcessStatus& process) {
   process.set_cpu(Rounded(process.cpu()));
-  process.clear_job();
   process.clear_home_calls();
   process.clear_came_home();
   process.clear_cpu_home();

@@ -18,6 +18,16 @@ workers::CommandOutput RunSsictl(const char* command,
       {OwnEnvironment(), "/", timeout});
 }
 
+// 5200003, 4711.3, job:12_3 or 4711@n1. ssictl judges the rest.
+bool MayBeTaskId(std::string_view id) {
+  constexpr std::string_view kOfSubmittedJob = "job:";
+  id.remove_prefix(id.starts_with(kOfSubmittedJob) ? kOfSubmittedJob.size()
+                                                   : 0);
+  const std::string_view number = id.substr(0, id.find('@'));
+  return !number.empty() &&
+         number.find_first_not_of("0123456789_.") == std::string_view::npos;
+}
+
 }  // namespace
 
 bool IsTaskRoute(const HttpRequest& request) {
@@ -28,9 +38,7 @@ bool IsTaskRoute(const HttpRequest& request) {
 
 HttpAnswer AnswerTaskRoute(const HttpRequest& request) {
   const bool lists = request.path == "/api/tasks";
-  if (!lists &&
-      (request.body.empty() ||
-       request.body.find_first_not_of("0123456789_") != std::string::npos)) {
+  if (!lists && !MayBeTaskId(request.body)) {
     return HttpError(400, "that is not the id of a task");
   }
   const char* command =

@@ -40,6 +40,11 @@ TEST_CASE("a job that Slurm is slow to accept is not taken for cancelled",
   CHECK(RunSsibatchCase("slow_controller") == "passed");
 }
 
+TEST_CASE("the page shows and cancels submitted jobs") {
+  SkipTestWithout("chromedriver");
+  CHECK(RunSsibatchCase("page") == "passed");
+}
+
 TEST_CASE("the queue of release 0.8.0 is converted and finished", "[sample]") {
   CHECK(RunSsibatchCase("old_queue") == "passed");
 }

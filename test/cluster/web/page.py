@@ -1,6 +1,7 @@
 """Uses the page of `ssictl web` as a person does: page.py CASE FOLDER_OF_PROGRAMS
 
-Runs in an empty folder, in the environment of a cluster of two nodes.
+Runs in an empty folder, in the environment of a cluster of two nodes, or for
+the case "submitted" in that of a Slurm.
 """
 
 import contextlib
@@ -124,33 +125,168 @@ def check_steering(browser: Browser) -> None:
     assert browser.errors() == []
 
 
-def check_tasks(browser: Browser) -> None:
-    def await_text(selector: str, text: str) -> None:
+def await_text(browser: Browser, selector: str, text: str) -> None:
+    try:
         eventually(lambda: text in browser.text(selector))
+    except TimeoutError:
+        raise AssertionError(f"{selector} lacks {text!r}: {browser.text(selector)!r}") from None
 
-    (FOLDER / "lines").write_text(f"true\nfalse\nexit 3\necho '{HOSTILE}' $((6 * 7)); exec sleep 70\n")
-    with subprocess.Popen([PROGRAMS / "ssirun", "--direct", "-q", "lines"]) as batch:
+
+def open_page(browser: Browser) -> None:
+    browser.open(ssictl("web").strip())
+    browser.run("window.confirm = () => true")
+
+
+def row(number: int) -> str:
+    return f"#tasks tr:nth-child({number})"
+
+
+@contextlib.contextmanager
+def task_dialog(browser: Browser, number: int) -> Iterator[None]:
+    browser.click(f"{row(number)} button")
+    yield
+    browser.click("#task-close")
+
+
+def cancel_task(browser: Browser) -> None:
+    browser.click("#task-cancel")
+    await_text(browser, "#task-facts", "· cancelled")
+    assert browser.text("#task-outcome") == ""
+    assert browser.run("return document.querySelector('#task-cancel').hidden")
+
+
+def is_in_view(browser: Browser, selector: str) -> bool:
+    return browser.run("""
+        const box = document.querySelector(arguments[0]).getBoundingClientRect();
+        return box.width > 0 && box.top >= 0 && box.bottom <= innerHeight &&
+          box.left >= 0 && box.right <= innerWidth""", selector)
+
+
+@contextlib.contextmanager
+def batch_of(lines: list[str], *options: str) -> Iterator[subprocess.Popen[bytes]]:
+    (FOLDER / "lines").write_text("\n".join(lines) + "\n")
+    with subprocess.Popen([PROGRAMS / "ssirun", *options, "-S", "1", "lines"]) as batch:
         try:
-            browser.open(ssictl("web").strip())
-            await_text("#task-counts", "1 done · 2 failed · 1 running")
-            assert "No jobs" not in browser.text()
-            browser.click("#find-task")
-            browser.press(*"img")
-            await_text("#task-counts", "1 shown")
-            browser.click("#tasks button")
-            await_text("#task-log", f"{HOSTILE} 42")
-            await_text("#task-runs", "running")
-            assert browser.run("return document.images.length") == 0
-            browser.run("window.confirm = () => true")
-            browser.click("#task-cancel")
-            assert batch.wait(20) != 0
-            browser.wait_for("return document.querySelector('#task-cancel').hidden")
+            yield batch
         finally:
             batch.terminate()
-    browser.click("#task-close")
+
+
+def check_tasks(browser: Browser) -> None:
+    lines = ["echo $((5 * 5))", "false", "exit 3", f"echo '{HOSTILE}' $((6 * 7)); exec sleep 70",
+             "touch begun"]
+    with batch_of(lines, "--direct", "--retries", "1") as batch:
+        open_page(browser)
+        await_text(browser, row(4), "running")
+        assert "No jobs" not in browser.text()
+        with task_dialog(browser, 1):
+            await_text(browser, "#task-log", "25")
+        with task_dialog(browser, 5):
+            await_text(browser, "#task-log", "has not started")
+            cancel_task(browser)
+        browser.click("#find-task")
+        browser.press(*"img")
+        await_text(browser, "#task-counts", "1 shown")
+        with task_dialog(browser, 1):
+            await_text(browser, "#task-log", f"{HOSTILE} 42")
+            await_text(browser, "#task-runs", "running")
+            assert browser.run("return document.images.length") == 0
+            cancel_task(browser)
+        assert batch.wait(20) == 4
+    assert not (FOLDER / "begun").exists()
+    await_text(browser, "#task-counts", "1 done · 2 failed · 2 cancelled")
     browser.resize(320, 800)
     assert browser.run("return document.documentElement.scrollWidth") <= 320
     assert browser.errors() == []
+
+
+def check_plain_tasks(browser: Browser) -> None:
+    long = "true " + "x" * 200
+    lines = [f"{long}; exit 3", "# a comment", "trap '' TERM; echo $((6 * 7)); exec mawk 'BEGIN { while (1) i++ }'",
+             f"{long}; exec sleep 70", f"{long}; exec sleep 71"]
+    with batch_of(lines) as batch:
+        open_page(browser)
+        await_text(browser, f"{row(2)} .node", "n1")
+        assert [browser.text(f"{row(number)} .line") for number in (3, 4)] == ["lines:4", "lines:5"]
+        ssictl("migrate", eventually(lambda: next(
+            (str(pid) for pid in below(batch.pid) if Path(f"/proc/{pid}/comm").read_text() == "mawk\n"),
+            None)), "n2")
+        await_text(browser, f"{row(2)} .node", "n2")
+        with task_dialog(browser, 2):
+            await_text(browser, "#task-log", "42")
+            cancel_task(browser)
+        await_text(browser, row(3), "running")
+        batch.kill()
+    await_text(browser, "#task-counts", "1 failed · 1 cancelled · 2 stopped")
+    assert browser.text(f"{row(4)} .state") == "stopped"
+
+    browser.resize(375, 800)
+    assert browser.text(f"{row(1)} .cause") == "exit 3"
+    assert is_in_view(browser, f"{row(1)} .state") and is_in_view(browser, f"{row(1)} .cause")
+    assert browser.run("return document.documentElement.scrollWidth") <= 375
+    assert browser.errors() == []
+
+
+def check_job(browser: Browser) -> None:
+    open_page(browser)
+    with computing("counter") as pid:
+        await_text(browser, "#jobs p", "on n1 ·")
+        ssictl("migrate", str(pid), "n2")
+        await_text(browser, "#jobs p", "on n2 ·")
+
+        chip = f"[data-process='n1/{pid}']"
+        browser.click(chip)
+        await_text(browser, "#menu", "Let the balancer move it")
+        ssictl("unlock", str(pid))
+        await_text(browser, "#menu", "Keep it where it is")
+        browser.click("#menu .actions button:nth-child(2)")
+        await_text(browser, "#outcome", "stays where it is")
+        browser.wait_for("return document.querySelector(arguments[0])", f"{chip}.locked")
+
+        browser.click("#jobs button")
+        await_text(browser, "#outcome", "is cancelled")
+        assert stat_fields(pid)[:1] in ([], ["Z"])
+    assert browser.errors() == []
+
+    ssictl("local", "down")
+    await_text(browser, "#trouble", "new link")
+    assert browser.text("#summary") == "Not connected"
+    for width in (375, 1280):
+        browser.resize(width, 300)
+        assert browser.run("scrollTo(0, 1e4); return scrollY") > 0
+        assert is_in_view(browser, "#trouble")
+
+
+def check_submitted(browser: Browser) -> None:
+    def submit(*words: str) -> str:
+        return subprocess.run([PROGRAMS / "ssibatch", "--parsable", *words], check=True, text=True,
+                              stdout=subprocess.PIPE).stdout.strip().removeprefix("job:")
+
+    def slurm_state(job: str) -> str:
+        return subprocess.check_output(["squeue", "-h", "-t", "all", "-o", "%T", "-j", job], text=True).strip()
+
+    running = submit("--wrap", "trap 'echo term' TERM; echo $((6 * 7)); while :; do sleep 0.1; done")
+    waiting = submit("--array", "1-2", "--dependency", f"afterany:{running}",
+                     "--wrap", "touch begun-$SLURM_ARRAY_TASK_ID")
+    try:
+        open_page(browser)
+        await_text(browser, "#task-counts", "1 running · 2 waiting")
+        eventually(lambda: "42" in ssictl("logs", running))
+        ssictl("checkpoint", running)
+        with task_dialog(browser, 1):
+            await_text(browser, "#task-facts", f"{waiting}_1 · waiting")
+            cancel_task(browser)
+        with task_dialog(browser, 3):
+            await_text(browser, "#task-log", "42")
+            await_text(browser, "#task-runs", "checkpoint")
+            cancel_task(browser)
+        await_text(browser, "#task-counts", "1 done · 2 cancelled")
+        eventually(lambda: slurm_state(running) == "CANCELLED")
+        assert "term" in ssictl("logs", running).split()
+        assert [path.name for path in FOLDER.glob("begun-*")] == ["begun-2"]
+        assert browser.errors() == []
+    finally:
+        ssictl("leave")
 
 
 # A page of another site, which even knows the secret of the session.
@@ -217,7 +353,8 @@ def check_guards(browser: Browser) -> None:
 def main() -> None:
     with Browser(FOLDER) as browser:
         {"steering": check_steering, "guards": check_guards,
-         "tasks": check_tasks}[sys.argv[1]](browser)
+         "tasks": check_tasks, "plain-tasks": check_plain_tasks, "job": check_job,
+         "submitted": check_submitted}[sys.argv[1]](browser)
 
 
 if __name__ == "__main__":

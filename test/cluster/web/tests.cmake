@@ -1,4 +1,4 @@
-ssi_test(web_page_test LABEL cluster TIMEOUT 90 ALL_SAMPLE
+ssi_test(web_page_test LABEL cluster TIMEOUT 90
   SOURCES cluster/web/web_page_test.cc
   DEPS ssi_test_support)
 add_dependencies(web_page_test ssid ssirun ssictl)

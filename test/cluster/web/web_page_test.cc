@@ -16,7 +16,7 @@ void CheckInBrowser(const std::string& what) {
   SkipTestWithout("mawk");
   const TemporaryDirectory directory;
   const Cluster cluster(
-      2, what == "tasks"
+      2, what.ends_with("tasks")
              ? std::vector<std::string>{"--shared", directory.path()}
              : std::vector<std::string>());
   Spawn spawn;
@@ -41,6 +41,14 @@ TEST_CASE("the page requires its link and fits every screen size", "[sample]") {
 
 TEST_CASE("the page filters tasks, shows a log and cancels", "[sample]") {
   CheckInBrowser("tasks");
+}
+
+TEST_CASE("the page shows and cancels the lines of a plain batch") {
+  CheckInBrowser("plain-tasks");
+}
+
+TEST_CASE("the page follows a job, and says when ssid is gone") {
+  CheckInBrowser("job");
 }
 
 // One that nobody has just now.

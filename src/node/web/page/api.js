@@ -7,6 +7,9 @@ const kEveryHidden = 10000;
 const kPatience = 15000;
 const kKey = "ssi-session";
 
+export const kNoAnswer = "ssid does not answer. This page keeps trying, " +
+  "but after a restart of ssid it needs a new link from `ssictl web`.";
+
 export class Refused extends Error {}
 
 async function ask(path, secret, body) {
@@ -81,21 +84,19 @@ export class Api {
     }
   }
 
-  // Calls `onPicture` with each snapshot and `onTrouble` with any error text.
+  // Calls `onPicture` with each snapshot, and `onLost` with a text if there is none.
   // Returns when the session ends.
-  async follow(onPicture, onTrouble) {
+  async follow(onPicture, onLost) {
     for (;;) {
       try {
-        const picture = await ask("api/picture", this.session);
-        onTrouble("");
-        onPicture(picture);
+        onPicture(await ask("api/picture", this.session));
       } catch (error) {
         if (error instanceof Refused) {
-          onTrouble(error.message);
+          onLost(error.message);
           return;
         }
         console.error(error);
-        onTrouble("ssid does not answer. This page will resume when it does.");
+        onLost(kNoAnswer);
       }
       await this.pause();
     }

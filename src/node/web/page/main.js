@@ -1,12 +1,13 @@
 // Entry point: connects the modules and passes each snapshot to all views.
-import { Api, Refused } from "./api.js";
+import { Api, kNoAnswer, Refused } from "./api.js";
 import { Cards } from "./cards.js";
 import { setText } from "./dom.js";
 import { letDrag } from "./drag.js";
+import { shortCommand } from "./format.js";
 import { Menus } from "./menus.js";
 import {
   continuePast, matches, moveKey, newMoves, readPast, readPicture, summarize, tellMoves,
-  tellOutcome,
+  tellOutcome, tellUnheard,
 } from "./model.js";
 import { showBatches, showJobs, showMoves, showWorkers } from "./news.js";
 import { Table } from "./table.js";
@@ -15,6 +16,7 @@ import { Tasks } from "./tasks.js";
 const byId = (id) => document.getElementById(id);
 
 let api = null;
+let tasks = null;
 let view = null;
 let past = readPast({});
 let seen = null;  // keys of the migrations already announced
@@ -44,6 +46,16 @@ async function lock(process, locked) {
   say(answer.error ?? (locked ? `${process.name} stays where it is`
                               : `The balancer may move ${process.name}`));
   api.look();
+}
+
+async function cancelJob(job) {
+  const name = shortCommand(job.command);
+  if (confirm(`Cancel ${name}?`)) {
+    say(`Cancelling ${name} …`);
+    const answer = await api.post("api/cancel", `${job.pid}@${job.home}`);
+    say(answer.error ?? `${name} is cancelled`);
+    api.look();
+  }
 }
 
 async function request(node, text, what) {
@@ -104,11 +116,13 @@ function onPicture(picture) {
   view = readPicture(picture);
   document.title = `ssi · ${view.node}`;
   setText(byId("summary"), summarize(view));
+  showTrouble(tellUnheard(view));
   byId("tools").hidden = false;
   byId("main").hidden = false;
   show(continuePast(past, view));
   showMoves(view.moves);
-  showJobs(view.jobs, view.time);
+  showJobs(view, cancelJob);
+  tasks.showRows();
   showBatches(view.batches);
   showWorkers(view.pools);
   tellNews(view.moves);
@@ -117,10 +131,10 @@ function onPicture(picture) {
   performance.clearMarks();
 }
 
-function onTrouble(text) {
-  const unheard = (view?.unheard ?? []).map(
-    ({ node, reason, batch }) => batch ? `${node} (${reason})` : node);
-  showTrouble(text || (unheard.length > 0 ? `No answer from ${unheard.join(", ")}.` : ""));
+// The figures in the header would pass for current ones.
+function onLost(text) {
+  setText(byId("summary"), "Not connected");
+  showTrouble(text);
 }
 
 async function start() {
@@ -128,17 +142,15 @@ async function start() {
     api = await Api.open();
     past = readPast(await api.past());
   } catch (error) {
-    setText(byId("summary"), "");
-    if (!(error instanceof Refused)) {
-      showTrouble("ssid does not answer. Trying again …");
+    const isRefused = error instanceof Refused;
+    onLost(isRefused ? error.message : kNoAnswer);
+    if (!isRefused) {
       setTimeout(start, 2000);
-      return;
     }
-    showTrouble(error.message);
     return;
   }
-  new Tasks(api);
-  await api.follow(onPicture, onTrouble);
+  tasks = new Tasks(api, () => view);
+  await api.follow(onPicture, onLost);
 }
 
 byId("as-nodes").addEventListener("click", () => showAs("nodes"));

@@ -51,7 +51,10 @@ export class Menus {
     }
     const facts = make("p", { class: "facts" });
     const home = this.act("Bring it home", () => this.hooks.move(find() ?? process, ""));
-    const lock = this.act("", () => this.hooks.lock(find() ?? process, !process.locked));
+    const lock = this.act("", () => {
+      const now = find() ?? process;
+      this.hooks.lock(now, !now.locked);
+    });
     const why = make("div", { class: "why" });
     const search = make("input", {
       type: "search", placeholder: "Find a node", "aria-label": "Find a node",

@@ -42,6 +42,7 @@ function readProcess(status) {
     pid: status.pid ?? 0,
     name: shortCommand(status.command),
     command: status.command ?? "?",
+    job: status.job,
     home,
     where,
     away: where !== "" && where !== home,
@@ -61,6 +62,18 @@ function readProcess(status) {
 const isEndedWorker = ({ info, state, suspended }) =>
   Boolean(info?.pool_tag) && state !== "up" && !suspended;
 
+// A job that has migrated as a whole is also listed by its host, with a pid of that node.
+const isCopy = (job) => job.is_replica || (job.where && !job.away);
+
+// Adds to each job the nodes on which its processes run.
+function readJobs(jobs, processes) {
+  const ofJob = Map.groupBy(processes, (process) => process.job);
+  return jobs.filter((job) => !isCopy(job)).map((job) => {
+    const places = (ofJob.get(job.job) ?? [job]).map((part) => job.where || part.where || job.home);
+    return { ...job, nodes: [...new Set(places)].sort(byName) };
+  });
+}
+
 export function readPicture(picture) {
   const nodes = (picture.nodes ?? []).filter((node) => !isEndedWorker(node)).map(readNode)
     .sort((a, b) => byName(a.name, b.name));
@@ -75,7 +88,7 @@ export function readPicture(picture) {
     nodes,
     processes,
     moves: picture.moves ?? [],
-    jobs: (picture.jobs ?? []).filter((job) => !job.is_replica),
+    jobs: readJobs(picture.jobs ?? [], processes),
     batches: picture.batches ?? [],
     pools: picture.pools ?? [],
     unheard: picture.unheard ?? [],
@@ -97,6 +110,16 @@ export function summarize(view) {
       (waiting > 0 ? `, ${waiting} waiting` : ""),
   ];
   return parts.join(" · ");
+}
+
+export function tellUnheard(view) {
+  const names = view.unheard.map(({ node, reason, batch }) => batch ? `${node} (${reason})` : node);
+  return names.length > 0 ? `No answer from ${names.join(", ")}.` : "";
+}
+
+export function tellNodesOf({ nodes }) {
+  const most = 3;
+  return nodes.length > most ? count(nodes.length, "node") : nodes.join(", ");
 }
 
 export function tellPlacement(process) {

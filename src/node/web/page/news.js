@@ -1,8 +1,8 @@
 // The sidebar: recent migrations with their reasons, jobs with their
 // checkpoints, batches and workers.
-import { keep, make, setText } from "./dom.js";
+import { button, keep, make, setText } from "./dom.js";
 import { clock, count, duration, milliseconds, shortCommand } from "./format.js";
-import { moveKey, poolRows, tellDirectBatch } from "./model.js";
+import { moveKey, poolRows, tellDirectBatch, tellNodesOf } from "./model.js";
 
 const kMostMoves = 40;
 const kMostJobs = 30;
@@ -36,12 +36,14 @@ function tellCheckpoints(job, now) {
   return saved.folder ? "not saved yet" : "";
 }
 
-function fillJob(item, job, now) {
-  const [name, about] = item.children;
+function fillJob(item, job, { node, time: now }) {
+  const [cancel, name, about] = item.children;
+  cancel.hidden = job.home !== node;  // only its home can cancel it
   const saved = tellCheckpoints(job, now);
   setText(name, shortCommand(job.command));
   setText(about, [
-    `on ${job.home} for ${duration(now - (job.started_at ?? now))}`,
+    `on ${tellNodesOf(job)}`,
+    `started ${duration(now - (job.started_at ?? now))} ago on ${job.home}`,
     count(job.processes ?? 0, "process", "processes") + (job.away > 0 ? `, ${job.away} away` : "") +
       (job.waiting > 0 ? `, ${job.waiting} waiting` : ""),
     saved,
@@ -49,12 +51,15 @@ function fillJob(item, job, now) {
   item.classList.toggle("failing", Boolean(job.checkpoints?.failure));
 }
 
-export function showJobs(jobs, now) {
+export function showJobs(view, onCancel) {
+  const { jobs } = view;
   byId("no-jobs").hidden = jobs.length > 0;
   const last = [...jobs].sort((a, b) => (b.started_at ?? 0) - (a.started_at ?? 0));
   keep(byId("jobs"), last.slice(0, kMostJobs), (job) => `${job.home}/${job.pid}`,
-    () => make("li", {}, make("b"), make("p")),
-    (item, job) => fillJob(item, job, now));
+    (job) => make("li", {},
+      button("Cancel", () => onCancel(job), { "aria-label": `Cancel ${shortCommand(job.command)}` }),
+      make("b"), make("p")),
+    (item, job) => fillJob(item, job, view));
 }
 
 function fillBatch(item, batch) {

@@ -2,10 +2,13 @@
 // time line and log.
 import { button, keep, make, setText } from "./dom.js";
 import { bytes, clock, count, duration, fineDuration } from "./format.js";
+import { tellNodesOf } from "./model.js";
 
 const byId = (id) => document.getElementById(id);
-const kStates = ["done", "failed", "cancelled", "running", "saved", "waiting"];
+const kStates = ["done", "failed", "cancelled", "running", "saved", "waiting", "stopped"];
 const kEvery = 3000;
+// A batch writes its records once a second.
+const kRecordDelay = 1100;
 
 const isLive = (task) => ["running", "saved", "waiting"].includes(task.state);
 
@@ -47,23 +50,48 @@ function timeLine(runs) {
       ...run.checkpoints.map((time) => mark("checkpoint", time, time)))));
 }
 
-function fillRow(row, task) {
-  const memory = Number(task.peak_memory);
-  row.classList.toggle("failed", task.state === "failed");
-  [task.name, task.id, task.state, task.node, task.run_seconds && fineDuration(task.run_seconds),
+// The cells that follow a task's name, by their class.
+const kCells = {
+  line: (task) => task.source,
+  id: (task) => task.id,
+  state: (task) => task.state,
+  node: (task) => task.node,
+  time: (task) => task.run_seconds && fineDuration(task.run_seconds),
+  left: (task) =>
     isLive(task) && task.time_limit && fineDuration(task.time_limit - (task.run_seconds ?? 0)),
-    task.cpu_seconds && fineDuration(task.cpu_seconds), memory && bytes(memory),
-    task.checkpointed_at && clock(task.checkpointed_at), task.starts, causeOf(task),
-  ].forEach((text, index) => {
-    const cell = row.children[index];
-    setText(cell.firstElementChild ?? cell, String(text || "–"));
+  used: (task) => task.cpu_seconds && fineDuration(task.cpu_seconds),
+  peak: (task) => Number(task.peak_memory) && bytes(Number(task.peak_memory)),
+  saved: (task) => task.checkpointed_at && clock(task.checkpointed_at),
+  starts: (task) => task.starts,
+  cause: causeOf,
+};
+
+function fillRow(row, task) {
+  row.classList.toggle("failed", task.state === "failed");
+  setText(row.firstElementChild.firstElementChild, task.name || "–");
+  Object.values(kCells).forEach((tell, index) => {
+    const text = tell(task);
+    row.children[index + 1].classList.toggle("blank", !text);
+    setText(row.children[index + 1], String(text || "–"));
   });
 }
 
-// Owner: the page.
+function readTask(batch, task) {
+  const file = batch.name === "-" ? "standard input" : batch.name;
+  return {
+    ...task,
+    key: `${batch.id}/${batch.started_at}/${task.key}`,
+    source: !batch.id && task.line ? `${file}:${task.line}` : "",
+    // Slurm's ids overlap with pids.
+    address: batch.id && task.id ? `job:${task.id}` : task.id,
+  };
+}
+
+// Owner: the page. `view()` returns the latest view, or null.
 export class Tasks {
-  constructor(api) {
+  constructor(api, view) {
     this.api = api;
+    this.view = view;
     this.tasks = [];
     this.opened = null;
     byId("find-task").addEventListener("input", () => this.pollIn(200));
@@ -93,17 +121,27 @@ export class Tasks {
 
   show(batches) {
     byId("work").hidden = batches.length === 0;
-    this.tasks = batches.reverse().flatMap((batch) => batch.tasks.map(
-      (task) => ({ ...task, key: `${batch.id}/${batch.started_at}/${task.key}` })));
+    this.tasks = batches.reverse().flatMap((batch) => batch.tasks.map((task) => readTask(batch, task)));
     const sum = (state) => batches.reduce((all, batch) => all + (batch.counts?.[state] ?? 0), 0);
     setText(byId("task-counts"), [...kStates.filter(sum).map((state) => `${sum(state)} ${state}`),
       `${this.tasks.length} shown`].join(" · "));
-    keep(byId("tasks"), this.tasks, (task) => task.key,
-      (task) => make("tr", {}, make("th", { scope: "row" }, button("", () => this.open(task.key))),
-        ...Array.from({ length: 10 }, () => make("td"))), fillRow);
+    this.showRows();
     if (byId("task").open) {
       this.fillDialog(this.opened.key);
     }
+  }
+
+  // A line of a plain batch is a job, and only the view knows where that runs.
+  showRows() {
+    const { jobs = [], node } = this.view() ?? {};
+    const own = new Map(jobs.filter((job) => job.home === node).map((job) => [job.pid, job]));
+    keep(byId("tasks"), this.tasks, (task) => task.key,
+      (task) => make("tr", {}, make("th", { scope: "row" }, button("", () => this.open(task.key))),
+        ...Object.keys(kCells).map((name) => make("td", { class: name }))),
+      (row, task) => {
+        const job = task.state === "running" && own.get(task.number);
+        fillRow(row, job ? { ...task, node: tellNodesOf(job) } : task);
+      });
   }
 
   open(key) {
@@ -117,15 +155,16 @@ export class Tasks {
   fillDialog(key) {
     const task = this.opened = this.tasks.find((each) => each.key === key) ?? this.opened;
     setText(byId("task-title"), task.name);
-    setText(byId("task-facts"), [task.id, task.state, causeOf(task)].filter(Boolean).join(" · "));
+    setText(byId("task-facts"),
+      [task.source, task.id, task.state, causeOf(task)].filter(Boolean).join(" · "));
     byId("task-runs").replaceChildren(...timeLine(runsOf(task.events, Date.now() / 1000)));
     byId("task-cancel").hidden = !task.id || !isLive(task);
   }
 
   async loadLog() {
-    const { id, key } = this.opened;
-    const { text, error } = id ? await this.api.post("api/log", id)
-                               : { text: "Its output goes to its ssirun." };
+    const { address, key } = this.opened;
+    const { text, error } = address ? await this.api.post("api/log", address)
+                                    : { text: "Its output goes to its ssirun." };
     if (key === this.opened.key) {
       setText(byId("task-log"), error ?? (text || "No output."));
       byId("task-log").scrollTop = byId("task-log").scrollHeight;
@@ -134,9 +173,9 @@ export class Tasks {
 
   async cancel() {
     if (confirm(`Cancel task ${this.opened.id}?`)) {
-      const { error } = await this.api.post("api/cancel", this.opened.id);
+      const { error } = await this.api.post("api/cancel", this.opened.address);
       setText(byId("task-outcome"), error ?? "");
-      this.pollIn(0);
+      this.pollIn(kRecordDelay);
     }
   }
 }

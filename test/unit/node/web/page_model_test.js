@@ -46,6 +46,14 @@ async function main() {
   assert.deepEqual(model.sorted(view.processes, "cpu", true).map((p) => p.pid), [7, 9, 8]);
   assert.deepEqual(model.places(view, view.processes[1]).map((node) => node.name), ["n10"]);
 
+  const { jobs } = model.readPicture({
+    processes: [{ job: "a", home: "n1", where: "n10" }, { job: "a", home: "n1", where: "n2" },
+      { job: "b", home: "n1" }],
+    jobs: [{ job: "a", home: "n1" }, { job: "b", home: "n1", where: "n3", away: 1 },
+      { job: "b", home: "n1", where: "n3" }, { job: "c", home: "n1" }],
+  });
+  assert.deepEqual(jobs.map(model.tellNodesOf), ["n2, n10", "n3", "n1"]);
+
   const direct = { batch: 40, line: "3" };
   const tasks = model.readPicture({ ...kPicture, processes: [
     { pid: 5000001, home: "n2", where: "n10", state: "direct", direct },
