@@ -8,7 +8,7 @@ ssi_test(checkpoint_store_test LABEL unit
           unit/checkpoint/roll_back_test.cc
           unit/checkpoint/store_test.cc
           unit/checkpoint/checkpoint_options_test.cc
-  DEPS ssi::checkpoint ssi_test_support)
+  DEPS ssi::checkpoint ssi::undo ssi_test_support)
 ssi_test(checkpoint_decisions_test LABEL unit
   SOURCES unit/checkpoint/connections_test.cc
           unit/checkpoint/conversion_plan_test.cc

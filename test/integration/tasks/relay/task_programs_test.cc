@@ -155,7 +155,7 @@ me, helper = psutil.Process(), psutil.Popen(["sleep", "900"])
 gate("one"); gate("two")
 print(me.children() == [helper], helper.is_running())
 helper.suspend()
-while helper.status() != psutil.STATUS_STOPPED: time.sleep(.02)
+while "stop" not in helper.status(): time.sleep(.02)
 print(subprocess.call("unshare -Urpf --mount-proc true".split()))
 helper.kill(); helper.wait(); print(helper.is_running()))";
   HostedTask task("/usr/bin/python3 watch.py");
