@@ -38,7 +38,9 @@ It takes all options of sbatch, also from #SBATCH lines. Common ones:
   -W, --wait                Wait for the job, and exit with its status
       --test-only           Let Slurm judge the job, and submit nothing
 
-Options of ssi (on #SSI lines also without "ssi-"):
+Options of ssi (also as "#SSI --every 30", or as SBATCH_SSI_EVERY=30):
+      --ssi-rehearse[=TIME] Save and resume the job in one short allocation,
+                            after a minute or TIME, and undo its changes
       --ssi-max N           Elements of an array that run at once
       --ssi-allocation TIME Longest allocation, if ssi cannot find the limit
       --ssi-every TIME      Interval of checkpoints, written like --time
@@ -51,6 +53,7 @@ Options of ssi (on #SSI lines also without "ssi-"):
   -V, --version             Print the version
 
 Examples:
+  $ ssibatch --ssi-rehearse job.sh
   $ ssibatch --time 30-0 job.sh
   $ ssictl tasks
   $ export PATH=$(ssibatch --ssi-sbatch-dir):$PATH    # for workflow tools

@@ -183,6 +183,7 @@ int PrintStatus() {
   facts.release = SSI_VERSION;
   const auto work = ssi::queue::DescribeWork();
   facts.has_submitted_jobs = work.has_submitted_jobs;
+  facts.has_slurm = work.has_slurm;
   Request request;
   request.mutable_nodes();
   if (ssi::proto::ConnectToDaemon(ssi::ControlSocketPaths())) {
@@ -376,7 +377,7 @@ ssi::HelpPage Help() {
       .usage = "",
       .groups = {{"Common commands",
                   {"status", "tasks", "logs", "why", "cancel", "wait", "retry",
-                   "exec"}},
+                   "update", "exec"}},
                  {"Set up a cluster",
                   {"workers", "up", "down", "check", "local", "init", "join",
                    "leave"}},

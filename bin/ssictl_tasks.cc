@@ -7,12 +7,14 @@
 #include "base/state_dirs.h"
 #include "command_line.h"
 #include "node/control/printing.h"
+#include "slurm/sbatch_options.h"
 #include "ssictl_ask.h"
 #include "ssictl_cancel.h"
 #include "tasks/accounting/report.h"
 #include "tasks/accounting/states.h"
 #include "tasks/submitted/client.h"
 #include "tasks/submitted/feeder.h"
+#include "tasks/submitted/job_changes.h"
 #include "tasks/submitted/job_control.h"
 #include "tasks/submitted/overview.h"
 #include "tasks/submitted/runner/run_job.h"
@@ -117,18 +119,83 @@ int CancelAll(const TaskIds& ids) {
   return status;
 }
 
-int RetryAll(const TaskIds& ids, const queue::RetryOptions& options) {
-  const auto retry = [&options](const queue::FoundJob& found) -> Status {
-    SSI_ASSIGN(const std::string text, RetryJob(found, options));
-    (void)PrintLine(text);
-    return {};
-  };
-  int status = 0;
+using JobChanger = std::function<Result<std::string>(const queue::FoundJob&)>;
+
+// `change` returns what to print.
+int ChangeAll(const TaskIds& ids, const JobChanger& change) {
+  int status = ids.empty() ? Complain("name a job (see ssictl tasks)") : 0;
   for (const std::string& id : ids) {
-    status = std::max(status, ChangeJob(id, retry));
+    status = std::max(
+        status,
+        ChangeJob(id, [&change](const queue::FoundJob& found) -> Status {
+          SSI_ASSIGN(const std::string text, change(found));
+          (void)PrintLine(text);
+          return {};
+        }));
   }
   queue::EnsureFeeder();
   return status;
+}
+
+struct RetryMode {
+  const char* name;
+  const char* help;
+};
+constexpr auto kRetryModes = std::to_array<RetryMode>(
+    {{"from-checkpoint", "Continue from the last checkpoint"},
+     {"start-over", "Start again even if files cannot be put back"},
+     {"as-is", "Resume although files have changed"}});
+
+// CLI11 takes only the options before the first ID.
+Result<slurm::Options> ReadChangesOf(const CLI::App& command) {
+  slurm::Words words = command.remaining();
+  std::string table;
+  for (const CLI::Option* option : command.get_options()) {
+    if (option != command.get_help_ptr()) {
+      table += " " + option->get_lnames().front();
+      words.insert(words.begin(), option->count(), option->get_name());
+    }
+  }
+  SSI_ASSIGN(slurm::Options changes, slurm::ReadChanges(words, table));
+  if (changes.Has("help")) {
+    throw CLI::CallForHelp();
+  }
+  return changes;
+}
+
+int RetryAll(const slurm::Options& given) {
+  queue::RetryOptions options{.changes = given};
+  for (const RetryMode& mode : kRetryModes) {
+    if (options.changes.by_name.erase(mode.name) > 0 &&
+        !std::exchange(options.mode, mode.name).empty()) {
+      return Complain(
+          "give only one of --from-checkpoint, --start-over and --as-is");
+    }
+  }
+  return ChangeAll(given.operands, [&options](const queue::FoundJob& found) {
+    return RetryJob(found, options);
+  });
+}
+
+int UpdateAll(const slurm::Options& changes) {
+  return ChangeAll(changes.operands, [&changes](const queue::FoundJob& found) {
+    return UpdateJob(found, changes);
+  });
+}
+
+// For a command that takes the options of ssibatch, by its parser.
+CLI::App* AddChanger(CLI::App& app, const char* name, const char* summary,
+                     int (*run)(const slurm::Options&), int& status) {
+  auto* command = app.add_subcommand(name, summary)->prefix_command();
+  command->footer(fmt::format(
+      "Name the jobs as in ssictl tasks, and add options of ssibatch: `ssictl "
+      "{} 4711 --time 30-0 --mem 8G`. The time is the new total.",
+      name));
+  command->callback([command, run, &status] {
+    const auto changes = ReadChangesOf(*command);
+    status = changes ? run(*changes) : Complain(changes.error().message);
+  });
+  return command;
 }
 
 int AwaitJobs(const TaskIds& ids) {
@@ -227,35 +294,28 @@ void AddTasks(CLI::App& app, int& status) {
       ->callback([ids, &status] { status = CancelAll(*ids); });
   add("wait", "Wait for submitted jobs, and exit with their status")
       ->callback([ids, &status] { status = AwaitJobs(*ids); });
-  auto options = std::make_shared<queue::RetryOptions>();
-  auto* retry = add("retry", "Run failed or cancelled jobs again");
-  const auto add_mode = [&](const char* name, const char* help) {
-    return retry->add_flag_callback(
-        fmt::format("--{}", name), [options, name] { options->mode = name; },
-        help);
-  };
-  auto* resumes =
-      add_mode("from-checkpoint", "Continue from the last checkpoint");
-  auto* starts =
-      add_mode("start-over", "Start again even if files cannot be put back")
-          ->excludes(resumes);
-  add_mode("as-is", "Resume although files have changed")
-      ->excludes(resumes, starts);
-  retry
-      ->add_option("-t,--time", options->time,
-                   "A new total run time, as for sbatch")
-      ->type_name("TIME");
-  retry->add_option("--mem", options->memory, "A new amount of memory, like 4G")
-      ->type_name("SIZE");
-  retry->callback(
-      [ids, options, &status] { status = RetryAll(*ids, *options); });
+  auto* retry = AddChanger(app, "retry", "Run failed or cancelled jobs again",
+                           RetryAll, status);
+  for (const RetryMode& mode : kRetryModes) {
+    retry->add_flag(fmt::format("--{}", mode.name))->description(mode.help);
+  }
+  AddChanger(app, "update", "Change the options of jobs that wait or run",
+             UpdateAll, status);
 }
 
 Result<std::string> ExplainRecordedTask(const std::string& id, bool json) {
-  SSI_ASSIGN(auto listed, queue::ListTasks({.id = id, .limit = 1}));
+  const auto found =
+      queue::IsJobId(id) ? queue::FindJob(id) : Fail(ErrorCode::kGone, "");
+  const bool is_array = found && !found->name.index && !json &&
+                        !found->record.job().array().empty();
+  SSI_ASSIGN(auto listed,
+             queue::ListTasks({.id = id, .limit = is_array ? SIZE_MAX : 1}));
   accounting::PackedBatch& batch = listed.front();
-  if (const auto found = queue::IsJobId(id) ? queue::FindJob(id)
-                                            : Fail(ErrorCode::kGone, "")) {
+  if (is_array && batch.size() > 1) {
+    return accounting::ExplainArray(batch, DiskUsageOf(*found),
+                                    InSeconds(SystemClock().Real()));
+  }
+  if (found) {
     batch.KeepIf([&found](accounting::Task& task) {
       task.set_disk_bytes(DiskUsageOf(*found));
       return true;

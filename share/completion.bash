@@ -81,7 +81,7 @@ _ssictl() {
       2,migrate | 2,home | 2,lock | 2,unlock | 2,where | 2,why | 2,kill | \
         2,checkpoint)
         choice=$(_ssi_processes) ;;
-      *,cancel | *,wait | *,retry | 2,logs | 2,tasks)
+      *,cancel | *,wait | *,retry | *,update | 2,logs | 2,tasks)
         choice=$(ssictl tasks --limit 200 2>/dev/null | awk '$1 ~ /^[0-9]/ {print $1}') ;;
       3,migrate) choice=$(_ssi_nodes) ;;
     esac

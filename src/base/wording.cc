@@ -37,7 +37,8 @@ constexpr auto kAdvice = std::to_array<AdviceRow>({
      "; if it can do without, submit it with --ssi-no-io-uring"},
     {Remedy::kReconnect,
      "; if it connects again by itself, start it with --reconnect",
-     "; if it connects again by itself, submit it with --ssi-reconnect"},
+     "; if it connects again by itself, add --ssi-reconnect, which `ssictl "
+     "update` also takes"},
     {Remedy::kRealCommands, "; `ssirun --worker-job` gives Slurm's own command",
      ""},
     {Remedy::kRunAtHome, ", or leave out --direct", ""},
@@ -52,6 +53,7 @@ constexpr auto kAdvice = std::to_array<AdviceRow>({
      "submit it with --ssi-requeue"},
     {Remedy::kRequeue, "--requeue", "--ssi-requeue"},
     {Remedy::kCpus, "--cpus", "--cpus-per-task"},
+    {Remedy::kEvery, "--every", "--ssi-every"},
     {Remedy::kMoreRuns, "--max-runs or --timeout", "--time"},
     {Remedy::kStateDirectory, "--checkpoint or SSI_STATE_DIR", "SSI_STATE_DIR"},
 });

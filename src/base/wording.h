@@ -38,6 +38,7 @@ enum class Remedy : std::uint8_t {
   // These name options.
   kRequeue,
   kCpus,
+  kEvery,
   kMoreRuns,
   kStateDirectory,
 };

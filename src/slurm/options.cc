@@ -17,7 +17,7 @@ struct GetoptTable {
   explicit GetoptTable(std::string_view table)
       : letters(table.starts_with('+') ? "+:" : "-:"),
         names(SplitAt(table.substr(table.starts_with('+') ? 1 : 0), ' ')) {
-    for (int code = 256; std::string & name : names) {
+    for (int code = 256; std::string& name : names) {
       const int value = name.ends_with('=')   ? required_argument
                         : name.ends_with('?') ? optional_argument
                                               : no_argument;
@@ -79,10 +79,10 @@ void Options::Set(std::string name, Given given) {
 }
 
 void Options::Override(const Options& stronger) {
-  const Words memory = {"mem", "mem-per-cpu", "mem-per-gpu"};
-  if (std::ranges::any_of(memory, std::bind_front(&Options::Has, &stronger))) {
-    std::erase_if(by_name, [&memory](const auto& entry) {
-      return std::ranges::contains(memory, entry.first);
+  if (std::ranges::any_of(kMemoryOptions,
+                          std::bind_front(&Options::Has, &stronger))) {
+    std::erase_if(by_name, [](const auto& entry) {
+      return std::ranges::contains(kMemoryOptions, entry.first);
     });
   }
   for (const auto& [name, given] : stronger.by_name) {

@@ -3,6 +3,7 @@
 #ifndef SSI_SLURM_OPTIONS_H_
 #define SSI_SLURM_OPTIONS_H_
 
+#include <array>
 #include <functional>
 #include <map>
 #include <string>
@@ -14,6 +15,10 @@
 namespace ssi::slurm {
 
 using Words = std::vector<std::string>;
+
+// These exclude each other.
+inline constexpr std::array kMemoryOptions = {"mem", "mem-per-cpu",
+                                              "mem-per-gpu"};
 
 struct Options {
   struct Given {

@@ -31,7 +31,7 @@ constexpr std::string_view kSbatchOptions =
     "thread-spec= threads-per-core= t,time= time-min= tmp= tres-bind= "
     "tres-per-task= uid= usage use-min-nodes v,verbose V,version W,wait "
     "wait-all-nodes= wckey= wrap= cluster= ssi-allocation= ssi-every= ssi-max= "
-    "ssi-no-io-uring ssi-reconnect ssi-requeue? ssi-sbatch-dir";
+    "ssi-no-io-uring ssi-reconnect ssi-rehearse? ssi-requeue? ssi-sbatch-dir";
 
 // Each has the variable SBATCH_NAME.
 constexpr const char* kOptionsWithVariable =
@@ -39,7 +39,8 @@ constexpr const char* kOptionsWithVariable =
     "gpus-per-node gpus-per-task gpu-bind gres gres-flags cpus-per-gpu hint "
     "input job-name mem-per-cpu mem-per-gpu network no-requeue open-mode "
     "output partition qos requeue reservation signal wait wckey "
-    "array=ARRAY_INX mem=MEM_PER_NODE time=TIMELIMIT";
+    "array=ARRAY_INX mem=MEM_PER_NODE time=TIMELIMIT ssi-allocation ssi-every "
+    "ssi-max ssi-no-io-uring ssi-reconnect ssi-requeue";
 
 // A long option that the table lacks may be the site's, so sbatch judges it.
 Status AcceptSiteOption(const BadOption& bad, Options& options) {
@@ -146,6 +147,11 @@ Result<Options> ReadCommandLine(const Words& words) {
   return ParseOptions(kSbatchOptions, words, {}, AcceptSiteOption);
 }
 
+Result<Options> ReadChanges(const Words& words, const std::string& further) {
+  return ParseOptions(fmt::format("{}{}", kSbatchOptions.substr(1), further),
+                      words, {}, AcceptSiteOption);
+}
+
 // The value of a site's option looks like an operand, and must not end the
 // options.
 Options SkimCommandLine(const Words& words) {
@@ -166,7 +172,13 @@ Options ReadVariables(const Words& environment) {
     std::ranges::transform(variable, variable.begin(), [](char c) {
       return c == '-' ? '_' : static_cast<char>(std::toupper(c));
     });
-    if (auto value = ValueIn(environment, variable); !value.empty()) {
+    auto value = ValueIn(environment, variable);
+    const bool is_switch =
+        entry == "ssi-no-io-uring" || entry == "ssi-reconnect";
+    const bool is_off =
+        is_switch && std::ranges::contains(Words{"0", "no", "false", "off"},
+                                           LowerCase(value));
+    if (!value.empty() && !is_off) {
       options.Set(entry.substr(0, entry.find('=')),
                   {std::move(value), variable});
     }

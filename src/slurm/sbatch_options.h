@@ -12,6 +12,9 @@ namespace ssi::slurm {
 
 // The operands are the script and its arguments.
 Result<Options> ReadCommandLine(const Words& words);
+// For a job that exists. Operands may stand anywhere. `further` has options as
+// for ParseOptions(), each after a blank.
+Result<Options> ReadChanges(const Words& words, const std::string& further);
 Options ReadVariables(const Words& environment);
 // Also refuses the scripts that sbatch refuses.
 Result<Options> ReadScript(const std::string& script, bool ignores_pbs = false);

@@ -27,7 +27,7 @@ ssi_library(tasks COLD
           containers/container_client.cc containers/container_holder.cc
           containers/container_server.cc relay/private_directories.cc
           relay/task_init.cc relay/task_messages.cc relay/task_relay.cc
-          relay/task_resume.cc relay/left_files.cc job/private_paths.cc
+          relay/task_resume.cc relay/left_files.cc relay/log_end.cc job/private_paths.cc
           runs/process_usage.cc runs/saved_run.cc runs/self_saving_run.cc
   DEPS ssi::balancer ssi::batch ssi::relay ssi::task_messages ssi::workers)
 

@@ -73,12 +73,14 @@ set_tests_properties(ssibatch.run-case.random-faults ssibatch.in-debian-13.rando
   PROPERTIES RUN_SERIAL TRUE)
 # On this system's Slurm, and on that of Debian 13.
 foreach(runner IN ITEMS run-case in-debian-13)
-  foreach(name IN ITEMS centres gromacs-chain job-fate limits out-of-memory outside-effects
-                        pool-limits stories straight-path submitted-scripts)
+  foreach(name IN ITEMS centres changes gromacs-chain job-fate limits out-of-memory
+                        outside-effects pool-limits rehearsals rehearsed-scripts stories
+                        straight-path submitted-scripts)
     ssibatch_test(${runner}.${name} ${runner} ${name})
   endforeach()
   # Their MPI ranks spin, and miss the time limits if they must share the CPUs.
   set_tests_properties(ssibatch.${runner}.gromacs-chain ssibatch.${runner}.submitted-scripts
+    ssibatch.${runner}.rehearsed-scripts
     PROPERTIES PROCESSORS 3)
   foreach(who IN ITEMS admin runner)
     ssibatch_test(${runner}.time-min.${who} ${runner} time-min ${who})

@@ -39,7 +39,39 @@ Status UndoChanges(UndoPlan& undo, const std::string& directory,
   return {};
 }
 
+UndoPlan::Request RequestForZero(const std::string& directory,
+                                 const checkpoint::Manifest& zero,
+                                 ChangedFiles changed,
+                                 const std::vector<std::string>& logs,
+                                 const checkpoint::OtherWriters& others) {
+  UndoPlan::Request request{directory, zero, changed, others, std::identity()};
+  for (const std::string& log : logs) {
+    std::error_code unused;
+    request.dispensable.insert(std::filesystem::weakly_canonical(log, unused));
+  }
+  return request;
+}
+
 }  // namespace
+
+Status UndoUnlessSeen(const std::string& directory,
+                      const std::vector<std::string>& logs,
+                      const checkpoint::OtherWriters& others,
+                      const NoticePrinter& say) {
+  SSI_ASSIGN(const auto zero, checkpoint::ReadCheckpointZero(directory));
+  const auto undo = UndoPlan::Make(RequestForZero(
+      directory, zero, ChangedFiles::kRollBackExactly, logs, others));
+  if (!undo) {
+    return Fail(ErrorCode::kDenied, "{}", undo.error().reason);
+  }
+  if ((*undo)->IsKnownOutside()) {
+    return Fail(ErrorCode::kDenied,
+                "a server or another program may know of them:{}",
+                ListFiles((*undo)->Changes()));
+  }
+  SSI_TRY(UndoChanges(**undo, directory, say));
+  return ClearOwnPaths(zero.task(), directory);
+}
 
 Planned<ResumedUndoLog> RollBackToZero(const std::string& directory,
                                        ChangedFiles changed,
@@ -50,12 +82,8 @@ Planned<ResumedUndoLog> RollBackToZero(const std::string& directory,
   if (!zero) {
     return std::unexpected(RefusalForStoredData(zero.error()));
   }
-  UndoPlan::Request request{directory, *zero, changed, others, std::identity()};
-  for (const std::string& log : logs) {
-    std::error_code unused;
-    request.dispensable.insert(std::filesystem::weakly_canonical(log, unused));
-  }
-  SSI_ASSIGN(const auto undo, UndoPlan::Make(std::move(request)));
+  SSI_ASSIGN(const auto undo, UndoPlan::Make(RequestForZero(
+                                  directory, *zero, changed, logs, others)));
   SSI_TRY(UndoChanges(*undo, directory, say));
   SSI_TRY(ClearOwnPaths(zero->task(), directory));
   SSI_ASSIGN(const auto state, undo->Finish());

@@ -21,6 +21,13 @@ Planned<ResumedUndoLog> RollBackToZero(const std::string& directory,
                                        const checkpoint::OtherWriters& others,
                                        const NoticePrinter& say);
 
+// Likewise, for a task that will not run again. Fails, with the reason, and
+// changes nothing, if the outside may know of its files.
+Status UndoUnlessSeen(const std::string& directory,
+                      const std::vector<std::string>& logs,
+                      const checkpoint::OtherWriters& others,
+                      const NoticePrinter& say);
+
 // Puts the task's files back if that is needed. Fails, with the reason, if a
 // second run could meet changes of the first.
 Status PrepareToStartOver(const std::string& directory,

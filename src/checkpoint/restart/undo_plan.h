@@ -47,6 +47,10 @@ class UndoPlan {
 
   // Whether it leaves nothing of what the job has done since the checkpoint.
   [[nodiscard]] bool UndoesAll() const;
+  // Whether it takes back what a server or another program may have seen.
+  [[nodiscard]] bool IsKnownOutside() const {
+    return Undoes() && !rollback_->displaced().empty();
+  }
   [[nodiscard]] bool Restores(const std::string& path) const;
   // Whether the checkpoint's own copy of `path`, or lack of one, must be
   // ignored.

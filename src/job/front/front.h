@@ -95,7 +95,9 @@ struct FrontMessage {
     kTaken = 32,
     kNotTaken = 33,
     kHurry = 39,
-    kSaveCost = 40,  // before kSaved, with a checkpoint::SaveCost
+    kReconnect = 42,  // from now on, as under --reconnect
+    kToldInLog = 43,  // before kRestored; see TaskRelay::HasToldOfResume()
+    kSaveCost = 40,   // before kSaved, with a checkpoint::SaveCost
     // Replies to kSettle, with the task's StreamOffsets or a reason. The task
     // sends kOffsets itself before kRestored.
     kOffsets = 34,

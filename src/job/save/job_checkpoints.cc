@@ -108,10 +108,11 @@ void JobCheckpoints::AdaptInterval() {
   if (interval_ > announced_interval_ * 5 / 4) {
     announced_interval_ = interval_;
     spdlog::warn(
-        "saving it takes {}, so it is now saved every {}; --every sets a fixed "
+        "saving it takes {}, so it is now saved every {}; {} sets a fixed "
         "interval",
         FormatDuration(newest_.cost.duration),
-        FormatDuration(std::chrono::round<std::chrono::minutes>(interval_)));
+        FormatDuration(std::chrono::round<std::chrono::minutes>(interval_)),
+        AdviceFor(Remedy::kEvery));
   }
 }
 

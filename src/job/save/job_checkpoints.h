@@ -101,6 +101,12 @@ class JobCheckpoints {
   void Thaw();
   // Advances the next periodic checkpoint, less so each time.
   void TakeSoon();
+  void AllowReconnects() {
+    plan_.about.mutable_settings()->set_reconnects(true);
+  }
+  [[nodiscard]] bool reconnects() const {
+    return plan_.about.settings().reconnects();
+  }
   // Fails the outstanding requests. Destroy this object afterwards.
   void OnCommandExited();
   // A checkpoint is in progress.

@@ -11,6 +11,7 @@
 #include "base/exit_status.h"
 #include "base/files.h"
 #include "checkpoint/criu/find_criu.h"
+#include "checkpoint/processes/start_times.h"
 #include "checkpoint/sockets/former_addresses.h"
 #include "checkpoint/sockets/lost_connections.h"
 #include "job/save/namespaced_job.h"
@@ -111,8 +112,16 @@ void NamespacedJob::ReleaseFromZero() {
   ::kill(job_.main, SIGCONT);
 }
 
+void NamespacedJob::RefreshStats() {
+  if (checkpoint::RefreshCoveredStats()) {
+    stats_timer_.Start(std::chrono::milliseconds(200),
+                       [this] { RefreshStats(); });
+  }
+}
+
 Status NamespacedJob::Begin(std::function<bool()> release_held,
                             std::function<void()> on_resumed) {
+  RefreshStats();
   SSI_ASSIGN(auto criu, job_.options.task
                             ? Result<checkpoint::Criu>(
                                   checkpoint::Criu{job_.options.task->criu, {}})
@@ -356,6 +365,10 @@ void NamespacedJob::OnTaskMessage(const FrontMessage& message,
       std::exchange(on_settled_, nullptr)(
           message.kind == kOffsets ? task_->OnOffsets(text)
                                    : Fail(ErrorCode::kInvalid, "{}", text));
+    }
+  } else if (message.kind == kReconnect) {
+    if (checkpoints_) {
+      checkpoints_->AllowReconnects();
     }
   } else if (checkpoints_) {
     task_->OnRequest(*checkpoints_, message);

@@ -96,10 +96,10 @@ void ObstacleWatch::LookAfter(Nanos delay) {
 void ObstacleWatch::Look() {
   const Nanos now = RunTime();
   const Nanos used = CpuTimeOfThisThread();
-  const auto obstacle = checkpoints_.busy()
-                            ? std::nullopt
-                            : VisibleObstacle(HostPid{job_.main},
-                                              job_.options.saving.reconnects());
+  const auto obstacle =
+      checkpoints_.busy()
+          ? std::nullopt
+          : VisibleObstacle(HostPid{job_.main}, checkpoints_.reconnects());
   const Nanos cost = CpuTimeOfThisThread() - used;
   if (obstacle && !obstacle->empty()) {
     seen_since_ = seen_since_.value_or(now);

@@ -69,8 +69,11 @@ const char* NextStep(const StatusFacts& facts, int nodes_up, bool has_work) {
            "explains one.";
   }
   if (facts.nodes.nodes().empty()) {
-    return "`ssictl up HOST...` starts a cluster, and `ssictl local up` a "
-           "trial one.";
+    return facts.has_slurm
+               ? "`ssibatch SCRIPT` submits a job that may outlast Slurm's "
+                 "time limit."
+               : "`ssictl up HOST...` starts a cluster, and `ssictl local up` "
+                 "a trial one.";
   }
   if (nodes_up < 2) {
     return "`ssictl up HOST...` adds nodes.";

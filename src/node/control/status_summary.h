@@ -14,6 +14,7 @@ struct StatusFacts {
   wire::NodesResponse nodes;  // this one first; empty if no ssid runs here
   wire::JobsResponse jobs;
   bool has_submitted_jobs = false;
+  bool has_slurm = false;
   std::string why_no_criu;  // empty if there is one
 };
 

@@ -87,6 +87,7 @@ std::optional<JobView> JobView::Parse(const std::string& line) {
   view.account = fields.Text("Account");
   view.excluded_nodes = fields.Text("ExcNodeList");
   view.required_nodes = fields.Text("ReqNodeList");
+  view.comment = fields.Text("Comment");
   return view;
 }
 

@@ -51,6 +51,7 @@ struct JobView {
   std::string account{};
   std::string excluded_nodes{};
   std::string required_nodes{};
+  std::string comment{};  // its first word
 };
 
 }  // namespace ssi::slurm

@@ -21,7 +21,8 @@ std::optional<unsigned> SettingIn(const std::string& text,
 std::optional<SiteConfig> SiteConfig::Parse(const std::string& text) {
   return SettingIn(text, "JobRequeue").transform([&text](unsigned requeue) {
     return SiteConfig{requeue != 0,
-                      SettingIn(text, "SlurmdTimeout").value_or(0)};
+                      SettingIn(text, "SlurmdTimeout").value_or(0),
+                      SettingIn(text, "KillWait").value_or(0)};
   });
 }
 

@@ -14,6 +14,7 @@ struct SiteConfig {
 
   bool requeues_by_default = false;  // JobRequeue
   unsigned node_timeout = 0;         // SlurmdTimeout, in seconds
+  unsigned kill_wait = 0;            // from SIGTERM to SIGKILL, likewise
 };
 
 }  // namespace ssi::slurm

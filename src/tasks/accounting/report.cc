@@ -131,6 +131,21 @@ std::string CostText(const Task& task) {
       Seconds(task.saving_seconds()));
 }
 
+std::string UsageText(const Task& task) {
+  std::string text;
+  if (task.starts() > 0) {
+    const TaskRow row = RowOf(task, 0);
+    text += fmt::format("run time {}, CPU time {}, peak memory {}, starts {}\n",
+                        row[3], row[4], row[5], row[7]);
+  }
+  text += CostText(task);
+  if (task.disk_bytes() > 0) {
+    text +=
+        fmt::format("its checkpoints take {}\n", FormatSize(task.disk_bytes()));
+  }
+  return text;
+}
+
 }  // namespace
 
 std::string CountsText(const Counts& counts) {
@@ -210,21 +225,16 @@ void WriteTasksTable(const std::vector<PackedBatch>& batches, double now,
 }
 
 std::string ExplainTask(const Batch& batch, const Task& task, double now) {
-  const TaskRow row = RowOf(task, now);
   std::string text = Printable(
       fmt::format("{} {} ({}): {}{}{}", batch.id().empty() ? "task" : "job",
                   task.id(), task.name(), task.state(),
                   task.cause().empty() ? "" : ": ", task.cause()));
-  text += fmt::format("\nof {}\n", Headline(batch, now));
-  if (task.starts() > 0) {
-    text += fmt::format("run time {}, CPU time {}, peak memory {}, starts {}\n",
-                        row[3], row[4], row[5], row[7]);
-  }
-  text += CostText(task);
-  if (task.disk_bytes() > 0) {
-    text +=
-        fmt::format("its checkpoints take {}\n", FormatSize(task.disk_bytes()));
-  }
+  text += task.id() == batch.id()
+              ? "\n"
+              : fmt::format("\nin {} {}\n",
+                            batch.id().empty() ? "the batch" : "the array",
+                            Headline(batch, now));
+  text += UsageText(task);
   if (!task.save_failure().empty()) {
     text += Printable("its saves keep failing: " + task.save_failure()) + "\n";
   }
@@ -237,6 +247,54 @@ std::string ExplainTask(const Batch& batch, const Task& task, double now) {
     text += Printable(message) + "\n";
   }
   return text;
+}
+
+std::string ExplainArray(const PackedBatch& array, std::uint64_t disk_bytes,
+                         double now) {
+  constexpr std::size_t kMaxCauses = 10;
+  struct Group {
+    std::size_t count = 0;
+    std::string first;
+  };
+  std::map<std::string, Group> causes;
+  Task sum;
+  array.ForEach([&](const Task& task) {
+    sum.set_run_seconds(sum.run_seconds() + task.run_seconds());
+    sum.set_cpu_seconds(sum.cpu_seconds() + task.cpu_seconds());
+    sum.set_peak_memory(std::max(sum.peak_memory(), task.peak_memory()));
+    sum.set_starts(sum.starts() + task.starts());
+    sum.set_allocated_cpu_seconds(sum.allocated_cpu_seconds() +
+                                  task.allocated_cpu_seconds());
+    sum.set_allocated_seconds(sum.allocated_seconds() +
+                              task.allocated_seconds());
+    sum.set_waiting_seconds(sum.waiting_seconds() + task.waiting_seconds());
+    sum.set_saving_seconds(sum.saving_seconds() + task.saving_seconds());
+    const std::string cause =
+        !HasEnded(GetState(task)) && !task.save_failure().empty()
+            ? "its saves keep failing: " + task.save_failure()
+            : task.cause();
+    if (!cause.empty()) {
+      ++causes.try_emplace(task.state() + ": " + cause, 0, task.id())
+            .first->second.count;
+    }
+  });
+  sum.set_disk_bytes(disk_bytes);
+  std::string text = fmt::format("array {}\n{}", Headline(array.summary(), now),
+                                 UsageText(sum));
+  auto groups =
+      std::vector<std::pair<std::string, Group>>(std::from_range, causes);
+  std::ranges::stable_sort(groups, std::greater(), [](const auto& entry) {
+    return entry.second.count;
+  });
+  for (const auto& [cause, group] : groups | std::views::take(kMaxCauses)) {
+    text +=
+        Printable(fmt::format("  {} {} ({}{})", group.count, cause,
+                              group.count > 1 ? "first " : "", group.first)) +
+        "\n";
+  }
+  return text + (groups.size() > kMaxCauses
+                     ? "  `ssictl tasks` has the other causes\n"
+                     : "");
 }
 
 }  // namespace ssi::accounting

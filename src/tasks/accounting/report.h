@@ -21,6 +21,9 @@ void WriteTasksTable(const std::vector<PackedBatch>& batches, double now,
                      const std::function<void(const std::string&)>& write);
 // For `ssictl why`.
 std::string ExplainTask(const Batch& batch, const Task& task, double now);
+// Likewise: the sums over all elements, and their most frequent causes.
+std::string ExplainArray(const PackedBatch& array, std::uint64_t disk_bytes,
+                         double now);
 
 }  // namespace ssi::accounting
 

@@ -114,19 +114,26 @@ Environment WithRealContainers(Environment environment) {
   return environment;
 }
 
-std::map<std::string, std::string> SrunReplacements(
-    const std::string& runtime, const std::string& search_path) {
-  const std::string script = runtime + kCommandDirectory + kSrunScript;
+std::map<std::string, std::string> ReplacementsOf(
+    const std::string& command, const std::string& script,
+    const std::string& search_path) {
   std::map<std::string, std::string> replacements;
   for (const std::string& directory : SplitAt(search_path + ":/usr/bin", ':')) {
     std::error_code missing;
     // A link to a file of another name may serve other commands too.
-    const auto path = std::filesystem::canonical(directory + "/srun", missing);
-    if (path.filename() == "srun" && ::access(script.c_str(), X_OK) == 0) {
+    const auto path = std::filesystem::canonical(
+        std::filesystem::path(directory) / command, missing);
+    if (path.filename() == command && ::access(script.c_str(), X_OK) == 0) {
       replacements[path] = script;
     }
   }
   return replacements;
+}
+
+std::map<std::string, std::string> SrunReplacements(
+    const std::string& runtime, const std::string& search_path) {
+  return ReplacementsOf("srun", runtime + kCommandDirectory + kSrunScript,
+                        search_path);
 }
 
 }  // namespace ssi::tasks

@@ -27,7 +27,10 @@ Status InterceptContainers(const std::string& runtime, bool may_reset_path,
 // Undoes that.
 Environment WithRealContainers(Environment environment);
 
-// For TaskRelay::Spec: each real srun in the search path, and its replacement.
+// For TaskRelay::Spec: each real `command` in the search path, with `script`.
+std::map<std::string, std::string> ReplacementsOf(
+    const std::string& command, const std::string& script,
+    const std::string& search_path);
 std::map<std::string, std::string> SrunReplacements(
     const std::string& runtime, const std::string& search_path);
 

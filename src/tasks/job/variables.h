@@ -38,6 +38,8 @@ inline constexpr const char* kRecordVariable = "SSI_JOB_RECORD";
 inline constexpr const char* kOwnRequeueFile = "/own-requeue";
 // Set if its sbatch leads to ssibatch, which the node need not have in PATH.
 inline constexpr const char* kSbatchVariable = "SSI_JOB_SBATCH";
+// Set in a rehearsal, which submits no jobs.
+inline constexpr const char* kRehearsalVariable = "SSI_REHEARSAL";
 // The fingerprints of the variables that ssi has set.
 inline constexpr const char* kDefaultsVariable = "SSI_JOB_DEFAULTS";
 

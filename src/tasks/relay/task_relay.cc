@@ -141,6 +141,10 @@ class ForkedTask final : public TaskRelay {
              }});
   }
 
+  void AllowReconnects() override {
+    SendTaskMessage(socket_.get(), {Kind::kReconnect});
+  }
+
   [[nodiscard]] std::vector<pid_t> Processes() const override {
     if (init_ <= 0 || child_status_) {
       return {};
@@ -164,6 +168,8 @@ class ForkedTask final : public TaskRelay {
   [[nodiscard]] std::uint16_t port() const override { return port_; }
 
   [[nodiscard]] bool HasStartedOver() const override { return starts_over_; }
+
+  [[nodiscard]] bool HasToldOfResume() const override { return has_told_; }
 
   [[nodiscard]] bool HasCheckpointZero() const override { return has_zero_; }
 
@@ -308,6 +314,8 @@ class ForkedTask final : public TaskRelay {
       text.copy(reinterpret_cast<char*>(offsets_.data()), sizeof offsets_);
     } else if (head.kind == Kind::kSettled) {
       missing_cpu_features_ = text;
+    } else if (head.kind == Kind::kToldInLog) {
+      has_told_ = true;
     } else if (head.kind == Kind::kPort) {
       port_ = static_cast<std::uint16_t>(head.value);
     } else if (head.kind == Kind::kRestored) {
@@ -475,6 +483,7 @@ class ForkedTask final : public TaskRelay {
   bool uses_node_directories_ = false;
   bool has_started_ = false;
   bool starts_over_ = false;
+  bool has_told_ = false;
   bool has_zero_ = false;
   bool has_container_server_ = false;
   bool told_unsavable_ = false;

@@ -79,6 +79,9 @@ class TaskRelay {
     bool takes_checkpoint_zero = false;
     // Of a submitted job. The last tells of work that is repeated or undone.
     std::vector<std::string> logs;
+    // Lines for that log when it resumes, unless they would split one of its
+    // own.
+    std::string resume_notice;
     // If set, the command reads this file and appends to `logs`, in place of
     // its `streams`.
     std::string input;
@@ -142,6 +145,9 @@ class TaskRelay {
   // is still being restored ends as kSaved at once, without on_started.
   virtual void SaveAndStop(std::function<void(const Error&)> failed) = 0;
 
+  // As CheckpointOptions::reconnects, for a task that runs.
+  virtual void AllowReconnects() = 0;
+
   // Returns the task's own processes by the node's pids, its command first.
   [[nodiscard]] virtual std::vector<pid_t> Processes() const = 0;
   // Of the latest checkpoint.
@@ -150,6 +156,8 @@ class TaskRelay {
   [[nodiscard]] virtual std::uint16_t port() const = 0;
   // Whether this start has given up its checkpoints.
   [[nodiscard]] virtual bool HasStartedOver() const = 0;
+  // Whether Spec::resume_notice is in the log.
+  [[nodiscard]] virtual bool HasToldOfResume() const = 0;
   // Whether this start began at checkpoint zero.
   [[nodiscard]] virtual bool HasCheckpointZero() const = 0;
   // Whether no SIGTERM from its node can have reached it since it became

@@ -38,6 +38,7 @@
 #include "checkpoint/undo/rollback/put_back.h"
 #include "process/cpu/cpu_features.h"
 #include "tasks/containers/container_server.h"
+#include "tasks/relay/log_end.h"
 #include "tasks/relay/private_directories.h"
 #include "tasks/relay/task_messages.h"
 
@@ -98,12 +99,7 @@ class TaskRestorer {
     SSI_TRY(CheckLockedFilesUnchanged(state_));
     SSI_TRY(job_.store().MarkRunning());
     checkpoint::ObstacleNote::Remove(job_.store().directory());
-    // Not earlier: CRIU compares the sizes of open files.
-    if (!plan_.log_notice.empty() &&
-        ::access(plan_.spec.logs.back().c_str(), W_OK) == 0) {
-      std::ofstream(plan_.spec.logs.back(), std::ios::app)
-          << plan_.log_notice << '\n';
-    }
+    TellInLog();  // not earlier: CRIU compares the sizes of open files
     for (const std::string& change :
          checkpoint::FormerAddresses::OfJob().changes()) {
       SendTaskMessage(kTaskSocketFd, {FrontMessage::Kind::kLog, kOnlyIfVerbose},
@@ -129,6 +125,25 @@ class TaskRestorer {
   }
 
  private:
+  void TellInLog() const {
+    const TaskRelay::Spec& spec = plan_.spec;
+    if (spec.logs.empty() || ::access(spec.logs.back().c_str(), W_OK) != 0) {
+      return;
+    }
+    std::string text;
+    if (!spec.resume_notice.empty()) {
+      const LogEnd end = EndOfLog(spec.logs.back());
+      if (end != LogEnd::kInLine) {
+        text = (end == LogEnd::kInProgressBar ? "\n" : "") + spec.resume_notice;
+        SendTaskMessage(kTaskSocketFd, {FrontMessage::Kind::kToldInLog});
+      }
+    }
+    text += plan_.log_notice.empty() ? "" : plan_.log_notice + "\n";
+    if (!text.empty()) {
+      std::ofstream(spec.logs.back(), std::ios::app) << text;
+    }
+  }
+
   Status RestorePrivateFiles() {
     // Whatever has changed in them since is the user's doing.
     const bool keeps_own_paths = job_.store().IsStoppedAt(job_.number()) &&

@@ -4,6 +4,7 @@
 #include <sstream>
 
 #include "base/files.h"
+#include "base/wording.h"
 
 namespace ssi::tasks {
 
@@ -54,10 +55,13 @@ void OomWatch::Sample() {
 
 std::string DescribeOomKill(std::uint64_t peak, std::uint64_t reserved) {
   return fmt::format(
-      "killed for lack of memory at a peak of {}, with {}; reserve more with "
-      "--mem, so that fewer tasks share a node, or use nodes with more memory",
+      "killed for lack of memory at a peak of {}, with {}; {}",
       FormatSize(peak),
-      reserved == 0 ? "no --mem" : "--mem " + FormatSize(reserved));
+      reserved == 0 ? "no --mem" : "--mem " + FormatSize(reserved),
+      GetTypedCommand() == TypedCommand::kSsibatch
+          ? "`ssictl retry --from-checkpoint --mem SIZE` goes on with more"
+          : "reserve more with --mem, so that fewer tasks share a node, or "
+            "use nodes with more memory");
 }
 
 }  // namespace ssi::tasks

@@ -107,17 +107,22 @@ int ExitStatusOf(const accounting::PackedBatch& job) {
   return highest;
 }
 
-accounting::PackedBatch AwaitJob(const FoundJob& found) {
+accounting::PackedBatch AwaitJob(
+    const FoundJob& found,
+    const std::function<void(const accounting::Batch&)>& on_look) {
   using namespace std::chrono_literals;
   const SystemClock clock;
   const Nanos began = clock.Monotonic();
   for (Nanos fed_at = began;;) {
     const Nanos now = clock.Monotonic();
     JobSurvey survey;
-    if (accounting::PackedBatch job = DescribeJob(found, survey);
-        IsSettled(job)) {
+    accounting::PackedBatch job = DescribeJob(found, survey);
+    if (IsSettled(job)) {
       tasks::RefreshPath(found.record.job().directory());
       return job;
+    }
+    if (on_look) {
+      on_look(job.summary());
     }
     // A large array takes a while to read.
     const Nanos rest = 10 * (clock.Monotonic() - now);

@@ -28,7 +28,9 @@ void TendJobsIfDue();
 bool IsSettled(const accounting::PackedBatch& job);
 // As of `sbatch --wait`: the highest, and 1 after a signal.
 int ExitStatusOf(const accounting::PackedBatch& job);
-accounting::PackedBatch AwaitJob(const FoundJob& found);
+accounting::PackedBatch AwaitJob(
+    const FoundJob& found,
+    const std::function<void(const accounting::Batch&)>& on_look = {});
 
 }  // namespace ssi::queue
 

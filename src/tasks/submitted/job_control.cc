@@ -2,17 +2,15 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <regex>
 #include <set>
 #include <thread>
 
 #include "base/files.h"
 #include "base/paths.h"
-#include "slurm/fields.h"
 #include "tasks/batch/checkpoint_states.h"
 #include "tasks/run_directory.h"
 #include "tasks/submitted/feeder.h"
-#include "tasks/submitted/sbatch_call.h"
+#include "tasks/submitted/job_changes.h"
 #include "tasks/submitted/slurm_jobs.h"
 
 namespace ssi::queue {
@@ -137,38 +135,15 @@ Status CleanUpCancelled(const JobRecord& record) {
   return {};
 }
 
-Status ChangeResources(const RetryOptions& options, JobRecord& record) {
-  Job job = record.job();
-  if (!options.time.empty()) {
-    const auto time = slurm::ParseSlurmTime(options.time);
-    if (!time) {
-      return Fail(ErrorCode::kInvalid,
-                  "--time: write a time like 90, 4:00:00 or 30-0");
-    }
-    SSI_TRY(ChangeTime(*time == slurm::kUnlimited ? 0 : (*time + 59) / 60 * 60,
-                       slurm::SiteRules::Parse(ClientFor(job).DescribeSite()),
-                       job));
-  }
-  if (!options.memory.empty()) {
-    if (!std::regex_match(options.memory,
-                          std::regex("[0-9]+([KMGT]B?)?", std::regex::icase))) {
-      return Fail(ErrorCode::kInvalid, "--mem: write a size like 500M or 4G");
-    }
-    RemoveOptions(*job.mutable_slurm(), {"mem", "mem-per-cpu", "mem-per-gpu"});
-    job.mutable_slurm()->add_options("--mem=" + options.memory);
-  }
-  return options.time.empty() && options.memory.empty()
-             ? Status()
-             : record.Update(std::move(job));
-}
-
-bool WillResume(const ElementRecord& element) {
-  using enum batch::CheckpointState;
+// Release 0.8.0 has not recorded which checkpoints it has set aside.
+bool WillResume(const ElementRecord& element, std::uint32_t position) {
   const auto state =
       static_cast<batch::CheckpointState>(element.checkpoint_state());
   return !element.run_directory().empty() &&
-         (state == kSaved || element.resumes() ||
-          (state == kSetAside && element.retry_mode() == "from-checkpoint"));
+         (state == batch::CheckpointState::kSaved || element.resumes() ||
+          (element.retry_mode() == "from-checkpoint" &&
+           InspectSavedTask(tasks::RunDirectory(element.run_directory())
+                                .Failed(position + 1)) != SavedTask::kNothing));
 }
 
 std::string DescribeRetry(const FoundJob& found, std::size_t all,
@@ -225,17 +200,20 @@ Result<std::string> RetryJob(FoundJob found, const RetryOptions& options) {
                 "job {} has neither failed nor been cancelled",
                 found.name.Text());
   }
-  SSI_TRY(ChangeResources(options, record));
+  if (!options.changes.by_name.empty()) {
+    SSI_ASSIGN(Job job, WithChanges(record.job(), options.changes));
+    SSI_TRY(record.Update(std::move(job)));
+  }
   const JobArray array = record.Array();
   const auto begun = record.Indexes();
   std::size_t resuming = 0;
   for (const std::uint32_t position : positions) {
     if (std::ranges::binary_search(begun, array.indexes[position])) {
-      SSI_TRY(ChangeElement(record, array.indexes[position],
-                            [&](ElementRecord& element) {
-                              PrepareRetry(element, options.mode);
-                              resuming += WillResume(element) ? 1U : 0U;
-                            }));
+      SSI_TRY(ChangeElement(
+          record, array.indexes[position], [&](ElementRecord& element) {
+            PrepareRetry(element, options.mode);
+            resuming += WillResume(element, position) ? 1U : 0U;
+          }));
       SSI_TRY(lock.Renew());
     }
   }

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "slurm/options.h"
 #include "tasks/submitted/job_survey.h"
 
 namespace ssi::queue {
@@ -12,8 +13,7 @@ Status CancelJob(const FoundJob& found);
 
 struct RetryOptions {
   std::string mode{};  // the option of `ssictl retry`, or ""
-  std::string time{};  // these two as for sbatch, or "" for no change
-  std::string memory{};
+  slurm::Options changes{};
 };
 // For its elements that have failed or were cancelled. Returns lines that say
 // what they will do.

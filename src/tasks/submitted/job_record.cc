@@ -215,6 +215,14 @@ void JobRecord::Link(std::uint32_t id) const {
   }
 }
 
+Status JobRecord::Reload() {
+  SSI_ASSIGN(JobRecord stored, Open(directories_));
+  if (stored.job_.revision() > job_.revision()) {
+    job_ = std::move(stored.job_);
+  }
+  return {};
+}
+
 Status JobRecord::Update(Job job) {
   job_ = std::move(job);
   return WriteCopies(kJobFile, job_);

@@ -38,6 +38,8 @@ class JobRecord {
   // Lets Find() know a further id.
   void Link(std::uint32_t id) const;
   Status Update(Job job);
+  // Reads what another process has stored by that.
+  Status Reload();
   // Whether it has elements that await their submission.
   Status MarkUnsubmitted() const;
   void Unmark() const;

@@ -100,6 +100,15 @@ Status ReadOwnOptions(const slurm::Options& options, Job& job) {
     }
     job.set_allocation(*length / 60 * 60);
   }
+  if (options.Has("ssi-rehearse")) {
+    const std::string given = options.Value("ssi-rehearse");
+    const auto time = slurm::ParseSlurmTime(given.empty() ? "1" : given);
+    if (!time || *time == 0 || *time == slurm::kUnlimited) {
+      return options.Reject("ssi-rehearse",
+                            "write a time as for --time, like 5 for minutes");
+    }
+    job.set_rehearsal(*time);
+  }
   SSI_ASSIGN(const auto max, CountIn(options, "ssi-max"));
   job.set_max_running(max);
   job.set_reconnects(options.Has("ssi-reconnect"));

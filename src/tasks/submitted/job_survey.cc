@@ -108,7 +108,9 @@ class ElementViewer {
         (!HasEnded(recorded) || WasCutShort(recorded))) {
       summary.set_resume_command("ssictl retry " + summary.id());
     }
-    task.set_time_limit(element->limits().was_changed()
+    task.set_time_limit(element->limits().was_changed() &&
+                                element->limits().revision() ==
+                                    record_.job().revision()
                             ? element->limits().total()
                             : record_.job().time());
     if (GetState(task) == TaskState::kRunning && task.as_of() > 0 &&

@@ -5,9 +5,11 @@
 #include <ranges>
 
 #include "base/clock.h"
+#include "base/environment.h"
 #include "base/files.h"
 #include "base/paths.h"
 #include "node/control/control_client.h"
+#include "slurm/find_command.h"
 #include "tasks/accounting/reader.h"
 #include "tasks/accounting/report.h"
 #include "tasks/accounting/states.h"
@@ -140,7 +142,9 @@ WorkStatus DescribeWork() {
                      return TimeOfNews(*one) < TimeOfNews(*other);
                    });
   return {accounting::StatusText(all, InSeconds(SystemClock().Real())),
-          !jobs.empty()};
+          !jobs.empty(),
+          !slurm::FindSlurmCommand("sbatch", ValueIn(OwnEnvironment(), "PATH"))
+               .empty()};
 }
 
 }  // namespace ssi::queue

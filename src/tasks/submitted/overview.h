@@ -30,6 +30,7 @@ Result<std::vector<accounting::PackedBatch>> ListTasks(
 struct WorkStatus {
   std::string text;  // the lines of `ssictl status`
   bool has_submitted_jobs = false;
+  bool has_slurm = false;
 };
 WorkStatus DescribeWork();
 

@@ -1,6 +1,7 @@
 #include "tasks/submitted/sbatch_call.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/shell_quote.h"
 #include "base/strings.h"
@@ -62,6 +63,23 @@ Status PlanAllocation(std::vector<unsigned> limits, Job& job) {
     }
   }
   return {};
+}
+
+Status PlanRuns(const slurm::Options& all, const slurm::SiteRules& site,
+                Job& job) {
+  SlurmSubmission& slurm = *job.mutable_slurm();
+  const slurm::Placement placement = {all.Value("partition"), all.Value("qos"),
+                                      all.Value("account")};
+  slurm.set_may_be_preempted(site.MayPreempt(placement));
+  if (IsContinued(job)) {
+    SetOption(slurm, "requeue", "");
+    SetOption(slurm, "open-mode", "append");
+  }
+  if (IsContinued(job) && all.Has("signal")) {
+    // Slurm would send it in each run. The runner takes this one as a hint.
+    SetOption(slurm, "signal", "B:URG@1");
+  }
+  return PlanAllocation(site.TimeLimits(placement), job);
 }
 
 // A backslash does not protect a blank from sbatch.
@@ -131,36 +149,51 @@ Status PlanSubmission(const GivenOptions& given, const slurm::SiteRules& site,
     slurm.add_options("--output=/dev/null");
     slurm.add_options("--error=/dev/null");
   }
-  const slurm::Placement placement = {given.all.Value("partition"),
-                                      given.all.Value("qos"),
-                                      given.all.Value("account")};
-  slurm.set_may_be_preempted(site.MayPreempt(placement));
-  if (IsContinued(job)) {
-    slurm.add_options("--requeue");
-    slurm.add_options("--open-mode=append");
-  }
-  if (IsContinued(job) && given.all.Has("signal")) {
-    // Slurm would send it in each run. The runner takes this one as a hint.
-    slurm.add_options("--signal=B:URG@1");
-  }
-  return PlanAllocation(site.TimeLimits(placement), job);
+  return PlanRuns(given.all, site, job);
 }
 
-Status ChangeTime(unsigned seconds, const slurm::SiteRules& site, Job& job) {
-  SlurmSubmission& slurm = *job.mutable_slurm();
+slurm::Options OptionsOf(const Job& job) {
+  const SlurmSubmission& slurm = job.slurm();
   slurm::Options all =
       slurm::SkimCommandLine({slurm.header().begin(), slurm.header().end()});
   all.Override(slurm::ReadVariables(
       {job.environment().begin(), job.environment().end()}));
   all.Override(
       slurm::SkimCommandLine({slurm.options().begin(), slurm.options().end()}));
+  return all;
+}
+
+Status PlanChanges(const slurm::Options& changes, const slurm::SiteRules& site,
+                   Job& job) {
+  SlurmSubmission& slurm = *job.mutable_slurm();
+  auto replaced =
+      changes.by_name | std::views::keys | std::ranges::to<std::vector>();
+  if (std::ranges::any_of(slurm::kMemoryOptions,
+                          std::bind_front(&slurm::Options::Has, &changes))) {
+    replaced.insert(replaced.end(), slurm::kMemoryOptions.begin(),
+                    slurm::kMemoryOptions.end());
+  }
+  RemoveOptions(slurm, replaced);
+  AddWords(changes, *slurm.mutable_options());
+  if (job.has_time()) {
+    SetOption(slurm, "time", std::to_string(job.time() / 60));
+  }
+  if (changes.Has("partition")) {
+    slurm.set_partitions(changes.Value("partition"));
+  }
+  return PlanRuns(OptionsOf(job), site, job);
+}
+
+Status ChangeTime(unsigned seconds, const slurm::SiteRules& site, Job& job) {
   job.set_time(seconds);
-  RemoveOptions(slurm, {"time"});
-  slurm.add_options(fmt::format("--time={}", seconds / 60));
-  return PlanAllocation(
-      site.TimeLimits(
-          {all.Value("partition"), all.Value("qos"), all.Value("account")}),
-      job);
+  return PlanChanges({}, site, job);
+}
+
+void SetOption(SlurmSubmission& slurm, const std::string& name,
+               const std::string& value) {
+  RemoveOptions(slurm, {name});
+  slurm.add_options(
+      fmt::format("--{}{}{}", name, value.empty() ? "" : "=", value));
 }
 
 void RemoveOptions(SlurmSubmission& slurm, const slurm::Words& names) {

@@ -26,6 +26,11 @@ struct GivenOptions {
 Status PlanSubmission(const GivenOptions& given, const slurm::SiteRules& site,
                       Job& job);
 
+// Those that sbatch gets for a planned job, from all sources.
+slurm::Options OptionsOf(const Job& job);
+// Plans it anew. Its own fields have the `changes` already.
+Status PlanChanges(const slurm::Options& changes, const slurm::SiteRules& site,
+                   Job& job);
 // Gives a planned job another total time, in whole minutes; 0 is no limit.
 Status ChangeTime(unsigned seconds, const slurm::SiteRules& site, Job& job);
 
@@ -37,6 +42,9 @@ bool IsContinued(const Job& job);
 
 // Removes the options with these names from the header and the command line.
 void RemoveOptions(SlurmSubmission& slurm, const slurm::Words& names);
+
+void SetOption(SlurmSubmission& slurm, const std::string& name,
+               const std::string& value);
 
 // `runner` has the arguments for ssictl.
 std::string WrapperScript(const SlurmSubmission& slurm,

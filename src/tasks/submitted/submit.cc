@@ -19,6 +19,7 @@
 #include "tasks/submitted/client.h"
 #include "tasks/submitted/feeder.h"
 #include "tasks/submitted/job_spec.h"
+#include "tasks/submitted/rehearse.h"
 #include "tasks/submitted/site_facts.h"
 #include "tasks/submitted/slurm_jobs.h"
 
@@ -258,6 +259,9 @@ Result<int> SubmitJob(const GivenOptions& given, Job job,
           .empty()) {
     ShortenByTrial(site, caller, job);
   }
+  if (job.rehearsal() > 0) {
+    return Rehearse(site, std::move(job), script);
+  }
   CatchUp();
   TendJobsIfDue();
   SSI_ASSIGN(const Waiting waiting, PlaceOfWaiting(given.all, job));
@@ -303,6 +307,11 @@ Result<Script> LoadScript(const slurm::Options& line) {
 
 Result<int> Submit(const slurm::Options& command_line, const Script& script,
                    Caller caller) {
+  if (std::getenv(tasks::kRehearsalVariable) != nullptr) {
+    Remark("nothing is submitted in a rehearsal");
+    PrintId(command_line, "0");
+    return 0;
+  }
   if (script.text.size() > kMaxScriptBytes) {
     return Fail(ErrorCode::kInvalid, "a script has at most {}",
                 FormatSize(kMaxScriptBytes));
@@ -320,6 +329,9 @@ Result<int> Submit(const slurm::Options& command_line, const Script& script,
   const slurm::Options header = *options;
   options->Override(slurm::ReadVariables(OwnEnvironment()));
   options->Override(command_line);
+  if (header.Has("ssi-rehearse")) {
+    return header.Reject("ssi-rehearse", "give that on the command line");
+  }
   SSI_ASSIGN(Job job, JobOf(*options));
   if (job.name().empty()) {
     job.set_name(std::filesystem::path(script.name).filename());

@@ -12,7 +12,12 @@ bool OpensOwnLogs(const OwnElement& own);
 // the requeue from their ends.
 Status AdoptLogs(OwnElement& own);
 // Call when the script has been saved and stopped.
-void NoteLogSizes(OwnElement& own);
+void TellOfSave(OwnElement& own);
+// For TaskRelay::Spec. It has the line on the save again, which AdoptLogs() has
+// removed so as not to split a line of the job.
+std::string ResumeNotice(OwnElement& own);
+// At the job's end: the lines for which no resume has found a place.
+void TellTheUntold(OwnElement& own);
 
 void TellInLog(const std::string& text);
 void TellOfNewJob(const std::string& id);

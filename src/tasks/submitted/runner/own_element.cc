@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <ranges>
+#include <regex>
 #include <thread>
 
 #include "base/environment.h"
@@ -24,6 +25,12 @@ constexpr const char* kClaimFile = "/claim";
 
 std::optional<std::uint32_t> SlurmNumber(const char* name) {
   return ParseNumber<std::uint32_t>(ValueIn(OwnEnvironment(), name));
+}
+
+// Digits in a name, as of a node, stay.
+std::string WithoutNumbers(const std::string& text) {
+  static const std::regex kNumber(R"(\b\d+\b)");
+  return std::regex_replace(text, kNumber, "");
 }
 
 }  // namespace
@@ -166,7 +173,12 @@ Words OwnElement::OwnVariables() const {
 void OwnElement::AddMessage(const std::string& text) {
   constexpr int kKeptMessages = 10;
   auto& messages = *state_.mutable_messages();
-  messages.erase(std::remove(messages.begin(), messages.end(), ValidUtf8(text)),
+  // Each try names other pids, ports and inodes.
+  const auto is_repeated =
+      [wording = WithoutNumbers(ValidUtf8(text))](const std::string& earlier) {
+        return WithoutNumbers(earlier) == wording;
+      };
+  messages.erase(std::remove_if(messages.begin(), messages.end(), is_repeated),
                  messages.end());
   if (messages.size() == kKeptMessages) {
     messages.erase(messages.begin());
@@ -183,6 +195,11 @@ Status OwnElement::Commit() {
   SSI_TRY(Renew());
   state_.set_task(task_.SerializeAsString());
   return record_.WriteElement(index_, state_);
+}
+
+bool OwnElement::ReloadJob() {
+  const std::uint32_t before = job().revision();
+  return record_.Reload() && job().revision() != before;
 }
 
 bool OwnElement::HasScriptRequeued() const {

@@ -61,6 +61,9 @@ class OwnElement {
   [[nodiscard]] OwnerLease& lease() { return *lease_; }
   [[nodiscard]] bool IsSuperseded() const { return ReadClaim() > rank_; }
 
+  // Returns whether job() has changed.
+  bool ReloadJob();
+
   [[nodiscard]] bool HasScriptRequeued() const;
   void ForgetOwnRequeue() const;
   // Forgets its checkpoints and the time that it has used.

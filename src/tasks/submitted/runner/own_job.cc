@@ -2,6 +2,7 @@
 
 #include "base/strings.h"
 #include "tasks/submitted/feeder.h"
+#include "tasks/submitted/job_changes.h"
 #include "tasks/submitted/slurm_jobs.h"
 
 namespace ssi::queue {
@@ -106,6 +107,45 @@ void OwnSlurmJob::SetNextTimeLimit(unsigned minutes) {
       job->time_limit == own_.state().limits().allocation()) {
     (void)SetTimeLimit(*job, minutes);
   }
+}
+
+void OwnSlurmJob::ApplyUpdates() {
+  const Job& job = own_.job();
+  if (own_.state().revision() == job.revision()) {
+    return;
+  }
+  slurm::Words fields = UpdatesOf(job);
+  // Slurm would refuse a partition whose limit is shorter.
+  if (HasUpdatedTime(job) && job.slurm().allocation() != 0) {
+    fields.push_back(
+        fmt::format("TimeLimit={}", job.slurm().allocation() / 60));
+  }
+  if (const Status done =
+          fields.empty() ? Status() : Update(own_.slurm_job(), fields);
+      !done) {
+    own_.AddMessage("Slurm refuses the new options: " + done.error().message);
+  } else {
+    own_.state().set_revision(job.revision());
+    if (HasUpdatedTime(job) && job.slurm().allocation() != 0) {
+      own_.state().mutable_limits()->set_allocation(job.slurm().allocation());
+    }
+  }
+  (void)own_.Commit();
+}
+
+void OwnSlurmJob::Comment(const std::string& text) {
+  constexpr const char* kMark = "ssi:";
+  if (const auto job = Show();
+      job &&
+      (job->comment == kMark || (job->comment.empty() && !text.empty()))) {
+    (void)Update(own_.slurm_job(),
+                 {text.empty() ? "Comment="
+                               : fmt::format("Comment={} {}", kMark, text)});
+  }
+}
+
+bool OwnSlurmJob::CanSubmit() const {
+  return TestSubmission(Client(), own_.job().slurm(), {}).status == 0;
 }
 
 void OwnSlurmJob::RequireOneNode() const {

@@ -40,6 +40,12 @@ class OwnSlurmJob {
   // For a job that is requeued already. The limit may remain as it is, and does
   // if somebody else has just changed it.
   void SetNextTimeLimit(unsigned minutes);
+  // Passes on what `ssictl update` has changed, for a job that is requeued.
+  void ApplyUpdates();
+  // Sets the comment that squeue shows, unless the user has; "" removes it.
+  void Comment(const std::string& text);
+  // Whether a new job could be submitted from this node.
+  [[nodiscard]] bool CanSubmit() const;
   // Keeps the next run's ranks together.
   void RequireOneNode() const;
   // Under --array=...%1, Slurm would start the next element while this one

@@ -10,6 +10,7 @@
 #include "base/wording.h"
 #include "tasks/accounting/writer.h"
 #include "tasks/relay/task_relay.h"
+#include "tasks/runs/saved_run.h"
 #include "tasks/submitted/feeder.h"
 #include "tasks/submitted/runner/job_log.h"
 #include "tasks/submitted/sbatch_call.h"
@@ -108,6 +109,10 @@ void Runner::NoteDelivery() {
 // Slurm does not limit how often a job requeues itself.
 std::string Runner::WhyHopeless() {
   const ElementRecord& state = own_.state();
+  if (own_.job().rehearsal() > 0 && kind_ != RunKind::kSavedBySsi) {
+    return fmt::format("rehearsal failed: the job cannot be saved on {}: {}",
+                       HostName(), why_not_saved_);
+  }
   // It has got --requeue from ssi, which then could not save it.
   if (kind_ == RunKind::kPlain && IsContinued(own_.job()) &&
       own_.job().runs_once() && own_.restarts() > 0 &&
@@ -175,14 +180,12 @@ Status Runner::Begin() {
   }
   if (kind_ == RunKind::kPlain && IsContinued(job) && job.has_time() &&
       job.time() != job.slurm().allocation()) {
-    TellInLog(fmt::format(
-        "warning: the job cannot be saved ({}), and ends with this allocation",
-        why_not_saved_));
+    SetWarning(why_not_saved_);
   }
   const ScriptRun::Hooks hooks{std::bind_front(&Runner::OnRunning, this),
                                std::bind_front(&Runner::OnCheckpoint, this),
                                std::bind_front(&Runner::OnNotSaved, this),
-                               std::bind_front(&Runner::OnSavesFailing, this),
+                               std::bind_front(&Runner::SetWarning, this),
                                [this](const RunEnd& end) { end_ = end; },
                                std::bind_front(&Runner::IsSignalled, this)};
   if (kind_ != RunKind::kPlain && may_be_preempted_) {
@@ -191,7 +194,8 @@ Status Runner::Begin() {
       KeepNamesakesWaiting(job, own_.slurm_job());
     }
   }
-  auto run = kind_ == RunKind::kSavedBySsi
+  auto run = job.rehearsal() > 0 ? MakeRehearsedScript(loop_, own_, hooks)
+             : kind_ == RunKind::kSavedBySsi
                  ? MakeSavedScript(loop_, own_, hooks)
                  : MakePlainScript(loop_, own_, hooks);
   SSI_TRY(run->Start(job_.time_limit, total_));
@@ -239,7 +243,7 @@ void Runner::OnRunning(bool is_repeat) {
 }
 
 void Runner::OnCheckpoint() {
-  own_.task().clear_save_failure();
+  SetWarning("");
   penalty_ = 0;
   own_.state().set_penalty(0);
   own_.state().set_used_seconds(InSeconds(used_));
@@ -257,12 +261,33 @@ void Runner::OnNotSaved(const std::string& reason) {
   }
 }
 
-void Runner::OnSavesFailing(const std::string& reason) {
-  if (own_.task().save_failure().empty()) {
-    TellInLog("warning: the job's saves keep failing: " + reason);
+// Tells the owner in the log, in `ssictl status` and, if the job will not fit
+// into this allocation, in squeue. "" takes that back.
+void Runner::SetWarning(const std::string& save_failure) {
+  const bool will_not_fit =
+      !save_failure.empty() &&
+      (kind_ == RunKind::kPlain || NeedsAnotherAllocation());
+  const bool was_warned = !own_.task().save_failure().empty();
+  if (will_not_fit && !has_commented_) {
+    TellInLog(fmt::format(
+        "warning: the job{}, and its --time exceeds this allocation, at whose "
+        "end it would lose its work: {}. Or, {}",
+        kind_ == RunKind::kPlain ? " cannot be saved" : "'s saves keep failing",
+        save_failure, tasks::AdviceToSaveItself()));
+    slurm_.Comment(
+        fmt::format("cannot be saved, and will not fit; see ssictl why {}",
+                    own_.element().name().Text()));
+    has_commented_ = true;
+  } else if (!save_failure.empty() && !was_warned) {
+    TellInLog("warning: the job's saves keep failing: " + save_failure);
+  } else if (save_failure.empty() && was_warned) {
+    slurm_.Comment("");
+    has_commented_ = false;
   }
-  own_.task().set_save_failure(ValidUtf8(reason));
-  (void)own_.Commit();
+  own_.task().set_save_failure(ValidUtf8(save_failure));
+  if (!save_failure.empty()) {
+    (void)own_.Commit();
+  }
 }
 
 void Runner::Tick() {
@@ -275,6 +300,9 @@ void Runner::Tick() {
     run_->Kill();
     end_ = {RunEnd::Kind::kLost, 0, kept.error().message};
     return;
+  }
+  if (now - reloaded_at_ > 2s) {
+    FollowUpdates();
   }
   run_->Tick();
   Listen();

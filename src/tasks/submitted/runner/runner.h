@@ -55,7 +55,7 @@ class Runner {
   void OnRunning(bool is_repeat);
   void OnCheckpoint();
   void OnNotSaved(const std::string& reason);
-  void OnSavesFailing(const std::string& reason);
+  void SetWarning(const std::string& save_failure);
   void AddEvent(const char* kind);
   void BeginCharging();
   void Charge();
@@ -74,6 +74,7 @@ class Runner {
   std::optional<slurm::JobView> Refresh();
   EndPlan Plan(bool has_stopped);
   void FollowPartition();
+  void FollowUpdates();
   void Review();
   void SecureNextRun(Next next);
   void Terminate(Next verdict, bool is_signalled);
@@ -119,8 +120,10 @@ class Runner {
   Nanos ticked_at_{};
   Nanos reviewed_at_{};
   Nanos stored_at_{};
+  Nanos reloaded_at_{};
   unsigned penalty_ = 0;  // before this run
   std::string not_saved_;
+  bool has_commented_ = false;  // that it will not fit
   AllocationMeter meter_;
   std::optional<Nanos> signalled_at_;    // by SIGTERM
   bool have_steps_got_sigterm_ = false;  // since the last review

@@ -102,8 +102,8 @@ Status Runner::RecordStop(const RunEnd& end) {
   if (is_saved) {
     state.set_used_seconds(InSeconds(used_ + 1ms));
     own_.task().set_checkpointed_at(InSeconds(clock_.Real()));
-    own_.task().clear_save_failure();
-    NoteLogSizes(own_);
+    TellOfSave(own_);
+    SetWarning("");
   }
   if (run_ && run_->HasAdvanced()) {
     state.set_penalty(0);
@@ -174,6 +174,7 @@ int Runner::HandOver(EndPlan plan) {
 // A cut by --time-min would outlast the requeue.
 void Runner::PrepareNextRun() {
   Charge();
+  FollowUpdates();
   const Nanos longest = longest_allocation_;
   if (GetState(own_.task()) == TaskState::kRunning) {
     PutState(own_.task(), TaskState::kWaiting);
@@ -183,6 +184,7 @@ void Runner::PrepareNextRun() {
       secured_by_ == Next::kResubmit) {
     return;
   }
+  slurm_.ApplyUpdates();
   if (own_.job().has_time() && longest > 0s &&
       !own_.state().limits().was_changed()) {
     const Nanos wanted =
@@ -191,7 +193,7 @@ void Runner::PrepareNextRun() {
     const auto minutes = static_cast<unsigned>(
         std::chrono::ceil<std::chrono::minutes>(std::min(wanted, longest))
             .count());
-    if (60 * minutes != job_.time_limit) {
+    if (60 * minutes != own_.state().limits().allocation()) {
       slurm_.SetNextTimeLimit(minutes);
     }
   }
@@ -239,6 +241,7 @@ int Runner::Finish(TaskState state, int wait_status, const std::string& cause) {
   if (!cause.empty()) {
     task.set_cause(ValidUtf8(cause));
   }
+  TellTheUntold(own_);
   if (!cause.empty() && verdict_.value_or(Next::kGoOn) == Next::kGoOn) {
     TellInLog(cause);
   }

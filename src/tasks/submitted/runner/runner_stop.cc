@@ -4,6 +4,7 @@
 #include <thread>
 
 #include "base/strings.h"
+#include "tasks/submitted/job_changes.h"
 #include "tasks/submitted/runner/job_log.h"
 #include "tasks/submitted/runner/runner.h"
 #include "tasks/submitted/runner/time_limits.h"
@@ -96,7 +97,23 @@ void Runner::FollowPartition() {
   may_be_preempted_ = may_be_preempted_ || site.MayPreempt(placement);
 }
 
+void Runner::FollowUpdates() {
+  reloaded_at_ = clock_.Monotonic();
+  if (!own_.ReloadJob() || kind_ == RunKind::kPlain) {
+    return;
+  }
+  TimeLimits& limits = *own_.state().mutable_limits();
+  limits.set_total(static_cast<std::uint32_t>(total_ / 1s));
+  FollowUpdate(own_.job(), limits);
+  total_ = std::chrono::seconds(limits.total());
+  if (HasUpdatedTime(own_.job())) {
+    longest_allocation_ = std::chrono::seconds(own_.job().slurm().allocation());
+  }
+  (void)own_.Commit();
+}
+
 EndPlan Runner::Plan(bool has_stopped) {
+  FollowUpdates();
   const SlurmSubmission& submission = own_.job().slurm();
   auto shown = Refresh();
   // Only Slurm knows whether such a script has ended, or wants another run.

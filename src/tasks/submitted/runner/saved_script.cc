@@ -11,6 +11,7 @@
 #include "node/allocation/allocation_clock.h"
 #include "process/procfs/processes.h"
 #include "process/procfs/threads.h"
+#include "tasks/job/variables.h"
 #include "tasks/messages.h"
 #include "tasks/runs/debug_sessions.h"
 #include "tasks/runs/oom_watch.h"
@@ -18,6 +19,7 @@
 #include "tasks/runs/resume_tries.h"
 #include "tasks/runs/saved_run.h"
 #include "tasks/runs/space_forecast.h"
+#include "tasks/submitted/runner/job_log.h"
 #include "tasks/submitted/runner/job_server.h"
 #include "tasks/submitted/runner/lease_guard.h"
 #include "tasks/submitted/runner/saved_state.h"
@@ -202,6 +204,7 @@ class SavedScript final : public ScriptRun {
   static constexpr unsigned kMaxLosses = 5;
 
   [[nodiscard]] Nanos Age() const { return SystemClock().Monotonic() - began_; }
+  [[nodiscard]] bool IsRehearsal() const { return own_.job().rehearsal() > 0; }
   [[nodiscard]] bool HasProcesses() const { return phase_ <= Phase::kRunning; }
   [[nodiscard]] std::vector<pid_t> Processes() const {
     return phase_ == Phase::kRunning ? run_->relay().Processes()
@@ -237,6 +240,7 @@ class SavedScript final : public ScriptRun {
     guard_.Stop();
     run_.reset();
     saved_.Describe(spec_);
+    spec_.resume_notice = ResumeNotice(own_);
     history_ = {};
     began_ = SystemClock().Monotonic();
     looked_at_ = {};
@@ -256,7 +260,12 @@ class SavedScript final : public ScriptRun {
     TaskRelay::Hooks hooks;
     hooks.on_started = [this](const TaskRelay::StreamOffsets& /*offsets*/) {
       phase_ = Phase::kRunning;
-      hooks_.on_running(saved_.OnStarted(run_->relay()));
+      const TaskRelay& relay = run_->relay();
+      const bool has_resumed =
+          !relay.HasCheckpointZero() && !relay.HasStartedOver();
+      own_.state().set_untold(
+          has_resumed && !relay.HasToldOfResume() ? spec_.resume_notice : "");
+      hooks_.on_running(saved_.OnStarted(relay));
     };
     hooks.settle_streams = std::bind_front(&SavedScript::AllowSave, this);
     hooks.on_checkpoint = [this](unsigned /*number*/) {
@@ -286,7 +295,12 @@ class SavedScript final : public ScriptRun {
     if (!witness_ && !run_->relay().IsShielded() && !hooks_.is_signalled()) {
       (void)witness_.emplace().Start();
     }
-    if (stop_ == Stop::kNone && !IsTooYoungToSave()) {
+    if (own_.job().reconnects() &&
+        !std::exchange(spec_.checkpoints.reconnects, true)) {
+      run_->relay().AllowReconnects();  // by `ssictl update`
+      run_->CheckpointInTurn();
+    }
+    if (stop_ == Stop::kNone && !IsTooYoungToSave() && !IsRehearsal()) {
       run_->CheckpointIfDue({});
     }
   }
@@ -423,7 +437,8 @@ class SavedScript final : public ScriptRun {
   }
 
   void OnResult(TaskEvent::Kind kind, int wait_status) {
-    const auto notices = run_->relay().LeaveFiles();
+    const auto notices =
+        IsRehearsal() ? std::vector<std::string>() : run_->relay().LeaveFiles();
     if (!notices) {
       Conclude(TaskEvent::FAILED,
                {End::Kind::kFailed, 0, notices.error().message});
@@ -437,7 +452,8 @@ class SavedScript final : public ScriptRun {
     const ssize_t size = ::read(pipes_[1].out.get(), reason.data(), PIPE_BUF);
     reason.resize(static_cast<std::size_t>(std::max<ssize_t>(size - 1, 0)));
     if (tasks::DiedOf(wait_status, SIGKILL) && oom_.HasRecentKill()) {
-      reason = tasks::DescribeOomKill(own_.task().peak_memory(), 0);
+      reason = tasks::DescribeOomKill(
+          own_.task().peak_memory(), tasks::MemoryIn(own_.environment()) << 20);
     }
     Conclude(kind, {End::Kind::kExited, wait_status, reason});
   }

@@ -78,6 +78,9 @@ std::string WhyNotSavedHere(OwnElement& own);
 // Under a relay.
 std::unique_ptr<ScriptRun> MakeSavedScript(Loop& loop, OwnElement& own,
                                            ScriptRun::Hooks hooks);
+// Saves, kills and resumes it, and then undoes its changes: --ssi-rehearse.
+std::unique_ptr<ScriptRun> MakeRehearsedScript(Loop& loop, OwnElement& own,
+                                               ScriptRun::Hooks hooks);
 // As a child, with all that Slurm has set up.
 std::unique_ptr<ScriptRun> MakePlainScript(Loop& loop, OwnElement& own,
                                            ScriptRun::Hooks hooks);

@@ -148,6 +148,25 @@ TaskRelay::Spec SpecOfScript(OwnElement& own, const std::string& script) {
   return spec;
 }
 
+// A script that submits its successor must go on, so sbatch succeeds. Slurm's
+// commands refuse the id 0.
+Status PrepareRehearsal(const std::string& runtime, const Job& job,
+                        TaskRelay::Spec& spec) {
+  const std::string stand_in = runtime + "/sbatch";
+  SSI_TRY(WriteFileAtomically(stand_in, R"(#!/bin/sh
+echo "sbatch: nothing is submitted in a rehearsal" >&2
+case " $* " in *" --pars"*) echo 0 ;; *) echo "Submitted batch job 0" ;; esac
+)",
+                              0700));
+  spec.replaced_files.merge(tasks::ReplacementsOf(
+      "sbatch", stand_in,
+      ValueIn(spec.environment, "PATH") + ":" + job.slurm().path()));
+  SetVariable(spec.environment, tasks::kRehearsalVariable, "1");
+  spec.checkpoints.every = Nanos(0);
+  spec.checkpoints.keep = UINT16_MAX;  // with checkpoint zero
+  return {};
+}
+
 }  // namespace
 
 Result<TaskRelay::Spec> PrepareTask(OwnElement& own, const std::string& script,
@@ -180,6 +199,8 @@ Result<TaskRelay::Spec> PrepareTask(OwnElement& own, const std::string& script,
   spec.own_paths = OwnPathsOf(job, own.state().runs() > 0, spec);
   spec.named_paths = tasks::ExpandWords(job.script.words, spec.environment);
   SSI_TRY(ServeContainers(job.script, spec));
+  SSI_TRY(own.job().rehearsal() > 0 ? PrepareRehearsal(runtime, own.job(), spec)
+                                    : Status());
   SSI_TRY(WriteFileAtomically(
       fmt::format("{}{}/{}", runtime, tasks::kCommandDirectory,
                   tasks::kJobFile),

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "tasks/submitted/job_changes.h"
+
 namespace ssi::queue {
 
 namespace {
@@ -12,6 +14,16 @@ unsigned LongerLimit(unsigned one, unsigned other) {
 }
 
 }  // namespace
+
+void FollowUpdate(const Job& job, TimeLimits& limits) {
+  if (limits.revision() != job.revision() && HasUpdatedTime(job)) {
+    limits.set_was_changed(false);
+    if (std::ranges::contains(job.updated(), "time")) {
+      limits.set_total(job.time());
+    }
+  }
+  limits.set_revision(job.revision());
+}
 
 void FollowTimeLimit(const Job& job, const LimitFacts& facts,
                      TimeLimits& limits) {
@@ -34,6 +46,7 @@ void FollowTimeLimit(const Job& job, const LimitFacts& facts,
     limits.set_total(is_total ? end : LongerLimit(limits.total(), end));
   }
   limits.set_was_changed(limits.was_changed() || is_changed);
+  FollowUpdate(job, limits);
   limits.set_slurm_job(facts.slurm_job);
   limits.set_allocation(shown);
 }

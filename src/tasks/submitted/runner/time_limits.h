@@ -16,6 +16,9 @@ struct LimitFacts {
   unsigned used = 0;     // seconds, before this allocation
 };
 
+// What `ssictl update` has changed overrides earlier changes in Slurm.
+void FollowUpdate(const Job& job, TimeLimits& limits);
+
 // A new limit lengthens the total as far as it reaches. It shortens the total
 // only of a job that has asked for one allocation.
 void FollowTimeLimit(const Job& job, const LimitFacts& facts,

@@ -34,6 +34,19 @@ TEST_CASE("a limit that nobody has changed leaves the total as it is") {
   CHECK_FALSE(LimitsAfter(600, 300, {60}, 0, 60).was_changed());
 }
 
+TEST_CASE("ssictl update sets the total, whatever it has changed in Slurm") {
+  TimeLimits limits = LimitsAfter(120, 60, {60, 600});
+  Job job;
+  job.set_time(300);
+  job.set_revision(1);
+  job.add_updated("time");
+  FollowTimeLimit(job, {"7", {.time_limit = 60}, 45}, limits);
+  CHECK(limits.total() == 300);
+  CHECK_FALSE(limits.was_changed());
+  FollowTimeLimit(job, {"7", {.time_limit = 600}, 45}, limits);
+  CHECK(limits.total() == 645);
+}
+
 TEST_CASE("a longer limit holds for the whole of its allocation") {
   CHECK(LimitsAfter(120, 60, {600}).total() == 600);
   CHECK(LimitsAfter(120, 60, {60, 600}, 45).total() == 645);
