@@ -113,6 +113,10 @@ std::string Runner::WhyHopeless() {
     return fmt::format("rehearsal failed: the job cannot be saved on {}: {}",
                        HostName(), why_not_saved_);
   }
+  // Its changes are undone each time, so it would never get further.
+  if (own_.job().rehearsal() > 0 && state.own_requeues() > 0) {
+    return "rehearsal incomplete: the script has requeued its job";
+  }
   // It has got --requeue from ssi, which then could not save it.
   if (kind_ == RunKind::kPlain && IsContinued(own_.job()) &&
       own_.job().runs_once() && own_.restarts() > 0 &&
