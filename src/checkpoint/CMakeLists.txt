@@ -159,6 +159,7 @@ ssi_library(checkpoint COLD
     objects/directory_listings.cc
     criu/executable_files.cc
     criu/mapping_view.cc
+    criu/record_locks.cc
     criu/reservations.cc
     criu/saved_tree.cc
     files/lock_purpose.cc

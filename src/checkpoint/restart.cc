@@ -12,6 +12,7 @@
 #include "checkpoint/criu/ghost_files.h"
 #include "checkpoint/criu/orphans.h"
 #include "checkpoint/criu/prepared_restore.h"
+#include "checkpoint/criu/record_locks.h"
 #include "checkpoint/files/copy_file.h"
 #include "checkpoint/files/restore_programs.h"
 #include "checkpoint/files/suspended_leases.h"
@@ -167,6 +168,7 @@ Result<HostPid> RestoreJob(Store& store, unsigned number,
   SSI_TRY(RestoreLimits(manifest));
   SSI_TRY(MakeRepairs(manifest.repairs()));
   SSI_TRY(RestorePtyBuffers(manifest));
+  SSI_TRY(RetakeRecordLocks(images.directory()));
   ReacquireLeases(manifest.leases());
   SSI_TRY(RenewWaits(manifest, SystemClock().Monotonic()));
   return root;

@@ -56,6 +56,44 @@ TEST_CASE("a task takes its shared lock on an empty file again") {
   CHECK(task.FinishResumed() == "one\ntwo\n");
 }
 
+TEST_CASE("a resumed task has its record lock on a file that it has mapped") {
+  const TaskDirectory directory;
+  const UniqueFd lock = Open("lock", O_RDWR | O_CREAT, 0600).value();
+  (void)DatabaseUser("task.py", R"py(
+import fcntl, mmap
+file = open("lock", "r+b"); file.truncate(4096); view = mmap.mmap(file.fileno(), 0)
+fcntl.lockf(file, fcntl.LOCK_EX, 7, 100); gate("one"); gate("two"))py");
+  HostedTask task("python3 task.py");
+  task.RunTo("one");
+  REQUIRE(task.Stop() == "");
+  OpenGate("one");
+  task.RunTo("two");
+  struct flock held{};
+  held.l_type = F_RDLCK;
+  REQUIRE(::fcntl(lock.get(), F_GETLK, &held) == 0);
+  CHECK((held.l_type == F_WRLCK && held.l_start == 100 && held.l_len == 7));
+  OpenGate("two");
+  CHECK(task.FinishResumed() == "one\ntwo\n");
+}
+
+TEST_CASE("a database in WAL mode stays open through several saves") {
+  const TaskDirectory directory;
+  RunOnDatabase(kCreateDatabase);
+  (void)DatabaseUser("task.py",
+                     "add('a'); gate('one'); add('c'); gate('two'); "
+                     "add('e'); print(rows())");
+  HostedTask task("python3 task.py");
+  task.RunTo("one");
+  REQUIRE(task.Stop() == "");
+  RunOnDatabase("add('b')");
+  OpenGate("one");
+  task.RunTo("two");
+  REQUIRE(task.Stop() == "");
+  RunOnDatabase("add('d')");
+  OpenGate("two");
+  CHECK(task.FinishResumed() == "one\ntwo\nabcde\n");
+}
+
 TEST_CASE("others write to a database in WAL mode while a task is saved") {
   const TaskDirectory directory;
   RunOnDatabase(kCreateDatabase);
