@@ -174,7 +174,11 @@ std::string StatusText(const Batches& batches, double now) {
     const Counts& counts = batch.counts();
     const bool has_begun = GetState(batch) == BatchState::kActive &&
                            counts.running() + counts.saved() > 0;
-    if (++seen[has_begun ? "begun" : batch.state()] <= kShownOfEachState) {
+    // Newer jobs must not hide a warning.
+    const std::string kind = !has_begun                ? batch.state()
+                             : batch.warning().empty() ? "begun"
+                                                       : "warned";
+    if (++seen[kind] <= kShownOfEachState) {
       const std::string advice = Printable(Advice(batch));
       text.insert(
           0, fmt::format(

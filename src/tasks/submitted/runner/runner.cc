@@ -272,6 +272,10 @@ void Runner::SetWarning(const std::string& save_failure) {
       !save_failure.empty() &&
       (kind_ == RunKind::kPlain || NeedsAnotherAllocation());
   const bool was_warned = !own_.task().save_failure().empty();
+  own_.task().set_save_failure(ValidUtf8(save_failure));
+  if (!save_failure.empty()) {
+    (void)own_.Commit();
+  }
   if (will_not_fit && !has_commented_) {
     TellInLog(fmt::format(
         "warning: the job{}, and its --time exceeds this allocation, at whose "
@@ -287,10 +291,6 @@ void Runner::SetWarning(const std::string& save_failure) {
   } else if (save_failure.empty() && was_warned) {
     slurm_.Comment("");
     has_commented_ = false;
-  }
-  own_.task().set_save_failure(ValidUtf8(save_failure));
-  if (!save_failure.empty()) {
-    (void)own_.Commit();
   }
 }
 
