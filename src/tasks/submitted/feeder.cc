@@ -366,9 +366,11 @@ void KeepNamesakesWaiting(const Job& job, const std::string& slurm_id) {
        fmt::format("Dependency={},afterany:{}", terms, slurm_id)});
 }
 
-Status Resubmit(LedgerLock& lock, std::uint32_t position) {
+Status Resubmit(LedgerLock& lock, std::uint32_t position,
+                const std::string& slurm_job) {
   SSI_TRY(lock.Set({position}, Span::WAITING));
-  SSI_ASSIGN(const bool is_accepted, SubmitRun(lock, {position}, ""));
+  SSI_ASSIGN(const bool is_accepted,
+             SubmitRun(lock, {position}, "afterany:" + slurm_job));
   if (!is_accepted) {
     return Fail(ErrorCode::kRetry, "{}", lock.ledger().refusal());
   }

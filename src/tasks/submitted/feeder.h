@@ -35,8 +35,11 @@ class LedgerLock {
 // is about to requeue itself.
 void KeepNamesakesWaiting(const Job& job, const std::string& slurm_id);
 
-// Gives an element that has run a new Slurm job at once, or leaves it waiting.
-Status Resubmit(LedgerLock& lock, std::uint32_t position);
+// Gives an element that runs as `slurm_job` a new Slurm job at once, or leaves
+// it waiting. That starts only afterwards: it could spend its whole allocation
+// waiting for the lease.
+Status Resubmit(LedgerLock& lock, std::uint32_t position,
+                const std::string& slurm_job);
 
 // Submits what there is room for, oldest first. Returns whether anything is
 // left that may start later.

@@ -70,7 +70,7 @@ Result<std::string> OwnSlurmJob::Resubmit() {
   if (own_.IsCancelled()) {
     return Fail(ErrorCode::kGone, "it was cancelled");
   }
-  SSI_TRY(queue::Resubmit(lock, own_.position()));
+  SSI_TRY(queue::Resubmit(lock, own_.position(), own_.slurm_job()));
   return std::to_string(lock.ledger().spans().rbegin()->slurm_id());
 }
 
