@@ -6,7 +6,7 @@ ssi_library(base
           unique_fd.cc unix_socket.cc user_namespace.cc utf8.cc text_format.cc
           fiber.cc file_system_types.cc mounts.cc gpus.cc container_paths.cc
           routine_timer.cc state_dirs.cc write_error.cc
-          environment.cc this_machine.cc wording.cc printable.cc
+          environment.cc this_machine.cc wording.cc printable.cc parallel.cc
   ALONE log_impl.cc
   DEPS Threads::Threads Boost::headers)
 # spdlog and fmt are compiled in log_impl.cc.

@@ -97,9 +97,12 @@ ssi_library(checkpoint COLD
     memory/saved_processes.cc
     memory/rss_limit.cc
     memory/snapshot_room.cc
+    pages/avx2_hashes.cc
     pages/compaction.cc
+    pages/frame_codec.cc
     pages/pack_file.cc
     pages/page_index.cc
+    pages/page_pipeline.cc
     pages/page_reader.cc
     pages/page_runs.cc
     pages/page_writer.cc
@@ -172,8 +175,12 @@ ssi_library(checkpoint COLD
     sockets/idle_connections.cc
     sockets/lost_connections.cc
     sockets/outgoing_connections.cc
+  ALONE pages/avx2_hashes.cc
   DEPS ssi::base ssi::checkpoint_messages ssi::fs_shared ssi::process ssi::waits
        ssi::memory ssi::tracer PkgConfig::libxxhash PkgConfig::libzstd)
+set_source_files_properties(pages/avx2_hashes.cc PROPERTIES
+  COMPILE_OPTIONS "-O2;-mavx2" COMPILE_DEFINITIONS XXH_INLINE_ALL
+  SKIP_PRECOMPILE_HEADERS ON)
 set_source_files_properties(space/job_init_blob.S PROPERTIES
   COMPILE_DEFINITIONS "SSI_JOB_INIT=\"${CMAKE_CURRENT_BINARY_DIR}/job_init\""
   OBJECT_DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/job_init)

@@ -180,28 +180,28 @@ Status MemoryRefill::Answer(const PageRequest& request, int client) {
 }
 
 Status MemoryRefill::OnMapped() {
+  std::vector<PageReader::Request> requests;
   for (const auto& [number, image] : images_) {
     for (std::size_t i = 0; i < image.parts.size(); ++i) {
-      if (image.parts[i].route != Route::kImage && !image.was_served[i]) {
-        SSI_TRY(Install(image, image.parts[i]));
+      const RefillPart& part = image.parts[i];
+      if (part.route == Route::kImage || image.was_served[i]) {
+        continue;
       }
+      if (!image.process) {
+        return Fail(ErrorCode::kUnsupported,
+                    "this criu has not loaded ssi's library, which it needs "
+                    "for the job's shared memory");
+      }
+      requests.push_back(
+          {image.file,
+           {part.source, part.size},
+           [&part, pid = *image.process](std::uint64_t offset, auto bytes) {
+             return WriteMemory(
+                 pid, RemoteAddr{part.address + offset - part.source}, bytes);
+           }});
     }
   }
-  return {};
-}
-
-Status MemoryRefill::Install(const Image& image, const RefillPart& part) {
-  if (!image.process) {
-    return Fail(ErrorCode::kUnsupported,
-                "this criu has not loaded ssi's library, which it needs for "
-                "the job's shared memory");
-  }
-  return reader_.Read(
-      *image.file, {part.source, part.size},
-      [&part, pid = *image.process](std::uint64_t offset, auto bytes) {
-        return WriteMemory(pid, RemoteAddr{part.address + offset - part.source},
-                           bytes);
-      });
+  return reader_.ReadInParallel(requests);
 }
 
 }  // namespace ssi::checkpoint

@@ -19,7 +19,9 @@
 namespace ssi::checkpoint {
 
 // Owner:      RestoreJob, in the job's pid namespace.
-// Threads:    one: another would take a pid that the job may need.
+// Threads:    one while CRIU creates the job's threads: another would take a
+// pid
+//             that the job may need.
 // Invariants: whatever CRIU has not asked for is installed, so the memory is
 //             right however CRIU reads its images.
 // Errors:     fail the restore before any process has run.
@@ -49,7 +51,6 @@ class MemoryRefill final : public RestoreHelper {
   Status WriteImageFile(const std::string& path, Image& image);
   Status Listen();
   Status Answer(const PageRequest& request, int client);
-  Status Install(const Image& image, const RefillPart& part);
 
   PageReader reader_;
   std::map<std::uint64_t, Image> images_;  // by N of pages-N.img

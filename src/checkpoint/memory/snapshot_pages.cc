@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <iterator>
+#include <utility>
 
 #include "base/unique_fd.h"
 #include "checkpoint/criu/pagemap.h"
@@ -19,8 +20,6 @@
 namespace ssi::checkpoint {
 
 namespace {
-
-constexpr std::uint64_t kSnapshotReadSize = std::uint64_t{256} << 10;
 
 // Returns the large mappings whose contents the snapshot has: a fork may omit
 // or wipe a mapping.
@@ -43,36 +42,48 @@ Result<std::vector<Vma>> SnapshotMappings(HostPid process,
 // Where the pages of a run come from.
 struct Part {
   MemoryRun run{};
-  bool kept = false;  // true: the snapshot; false: CRIU's image
+  bool kept = false;         // true: the snapshot; false: CRIU's image
+  std::uint64_t source = 0;  // the address or offset there
+  std::uint64_t offset = 0;  // in the new image
 };
 
 std::vector<Part> InOrder(const std::vector<MemoryRun>& written,
                           const std::vector<MemoryRun>& kept) {
   std::vector<Part> parts;
-  for (const auto& run : written) {
-    parts.push_back({run, false});
+  for (std::uint64_t source = 0; const auto& run : written) {
+    parts.push_back({run, false, source});
+    source += run.size;
   }
   for (const auto& run : kept) {
-    parts.push_back({run, true});
+    parts.push_back({run, true, run.address});
   }
   std::ranges::sort(parts, {},
                     [](const Part& part) { return part.run.address; });
+  for (std::uint64_t offset = 0; Part& part : parts) {
+    part.offset = std::exchange(offset, offset + part.run.size);
+  }
   return parts;
 }
 
-Status Pack(const std::vector<Part>& parts, int written,
+Status Pack(const std::vector<Part>& parts, const UniqueFd& written,
             const ForkSnapshot& snapshot, PageWriter& writer) {
-  std::vector<std::byte> buffer(kSnapshotReadSize);
-  for (const auto& [run, kept] : parts) {
-    for (std::uint64_t at = 0; at < run.size; at += kSnapshotReadSize) {
-      auto data =
-          std::span(buffer).first(std::min(kSnapshotReadSize, run.size - at));
-      SSI_TRY(kept ? snapshot.Read(run.address + at, data)
-                   : ReadAll(written, data.data(), data.size()));
-      SSI_TRY(writer.Add(data));
+  const auto read = [&](std::uint64_t at, std::span<std::byte> out) -> Status {
+    for (auto part =
+             std::prev(std::ranges::upper_bound(parts, at, {}, &Part::offset));
+         !out.empty(); ++part) {
+      const std::uint64_t skipped = at - part->offset;
+      const auto piece =
+          out.first(std::min(out.size(), part->run.size - skipped));
+      SSI_TRY(part->kept ? snapshot.Read(part->source + skipped, piece)
+                         : ReadAllAt(written, part->source + skipped, piece));
+      at += piece.size();
+      out = out.subspan(piece.size());
     }
-  }
-  return {};
+    return {};
+  };
+  return parts.empty()
+             ? Status()
+             : writer.Add(parts.back().offset + parts.back().run.size, read);
 }
 
 }  // namespace
@@ -125,7 +136,7 @@ Status SnapshotPages::WriteOf(const Process& process,
   SSI_TRY(CheckWrittenByCriu(pages));
   SSI_ASSIGN(UniqueFd written, Open(pages, O_RDONLY));
   SSI_TRY(writer.BeginFile(fmt::format("{}/{}", kImagesName, name)));
-  SSI_TRY(Pack(parts, written.get(), process.snapshot, writer));
+  SSI_TRY(Pack(parts, written, process.snapshot, writer));
   written.Reset();
   if (::unlink(pages.c_str()) != 0) {
     return FailErrno(errno, "remove {}", pages);

@@ -3,28 +3,19 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <bit>
 #include <cerrno>
 
-#include <xxhash.h>
-
 #include "base/clock.h"
+#include "checkpoint/pages/avx2_hashes.h"
 #include "fs/shared/file_hash.h"
-#include "process/kernel.h"
 
 namespace ssi::checkpoint {
 
 namespace {
 
 static_assert(std::endian::native == std::endian::little);
-
-// Checkpoints are written often and rarely read.
-constexpr int kThoroughLevel = 1;
-constexpr int kHurriedLevel = -20;
-
-std::uint64_t ChecksumOfBytes(std::span<const std::byte> bytes) {
-  return XXH3_64bits(bytes.data(), bytes.size());
-}
 
 Status AppendToPack(const UniqueFd& file, std::span<const std::byte> bytes) {
   return WriteAll(file.get(), bytes.data(), bytes.size());
@@ -36,6 +27,28 @@ std::string PathOfPack(const std::string& checkpoint, const PagePack& pack) {
   return fmt::format("{}/{}/{:016x}.pack", checkpoint, kPagesName, pack.id());
 }
 
+std::uint64_t ChecksumInPack(std::span<const std::byte> bytes) {
+  return __builtin_cpu_supports("avx2")
+             ? SsiHash64WithAvx2(bytes.data(), bytes.size())
+             : XXH3_64bits(bytes.data(), bytes.size());
+}
+
+Status ReadAllAt(const UniqueFd& file, std::uint64_t offset,
+                 std::span<std::byte> out) {
+  for (std::size_t done = 0; done < out.size();) {
+    const ssize_t count = ::pread(file.get(), &out[done], out.size() - done,
+                                  static_cast<off_t>(offset + done));
+    if (count == 0) {
+      return Fail(ErrorCode::kGone, "unexpected end of file");
+    }
+    if (count < 0 && errno != EINTR) {
+      return FailErrno(errno, "read");
+    }
+    done += static_cast<std::size_t>(std::max<ssize_t>(count, 0));
+  }
+  return {};
+}
+
 Result<PackWriter> PackWriter::Create(const std::string& checkpoint) {
   PagePack pack;
   pack.set_id(RandomId());
@@ -45,32 +58,16 @@ Result<PackWriter> PackWriter::Create(const std::string& checkpoint) {
   return PackWriter(std::move(pack), std::move(file));
 }
 
-Status PackWriter::Add(std::span<const std::byte> page, Pace pace) {
-  frame_.insert(frame_.end(), page.begin(), page.end());
-  return frame_.size() == kFramePages * kPageSize ? WriteFrame(pace) : Status();
+Status PackWriter::Add(std::span<const std::byte> frame,
+                       std::uint64_t checksum) {
+  SSI_TRY(AppendToPack(file_, frame));
+  table_.push_back({size() + frame.size(), checksum});
+  return {};
 }
 
-Status PackWriter::WriteFrame(Pace pace) {
-  compressed_.resize(ZSTD_compressBound(frame_.size()));
-  const std::size_t length = ZSTD_compressCCtx(
-      context_.get(), compressed_.data(), compressed_.size(), frame_.data(),
-      frame_.size(), pace == Pace::kHurried ? kHurriedLevel : kThoroughLevel);
-  if (ZSTD_isError(length) != 0) {
-    return Fail(ErrorCode::kSystem, "compress: {}", ZSTD_getErrorName(length));
-  }
-  frame_.clear();
-  const auto bytes = std::span(compressed_).first(length);
-  SSI_TRY(AppendToPack(file_, bytes));
-  table_.push_back({size() + length, ChecksumOfBytes(bytes)});
-  return pace == Pace::kHurried ? Status() : LimitDirtyPages();
-}
-
-// Unwritten pages count against the job's memory cgroup, and version 1 kills
-// rather than wait for them.
-Status PackWriter::LimitDirtyPages() {
+Status PackWriter::LimitDirtyBytes(std::uint64_t limit) {
   constexpr std::uint64_t kSendBytes = std::uint64_t{4} << 20;
-  constexpr std::uint64_t kSyncBytes = std::uint64_t{64} << 20;
-  if (size() - synced_ >= kSyncBytes) {
+  if (size() - synced_ >= limit) {
     if (::fdatasync(file_.get()) != 0) {
       return FailErrno(errno, "sync to disk");
     }
@@ -85,7 +82,6 @@ Status PackWriter::LimitDirtyPages() {
 }
 
 Result<PagePack> PackWriter::Finish(std::span<const PageHash> hashes) {
-  SSI_TRY(frame_.empty() ? Status() : WriteFrame(Pace::kThorough));
   const auto table = std::as_bytes(std::span(table_));
   SSI_TRY(AppendToPack(file_, table));
   SSI_TRY(AppendToPack(file_, std::as_bytes(hashes)));
@@ -94,8 +90,8 @@ Result<PagePack> PackWriter::Finish(std::span<const PageHash> hashes) {
   }
   pack_.set_pages(static_cast<std::uint32_t>(hashes.size()));
   pack_.set_frames_size(size());
-  pack_.set_table_checksum(ChecksumOfBytes(table));
-  pack_.set_hashes_checksum(ChecksumOfBytes(std::as_bytes(hashes)));
+  pack_.set_table_checksum(ChecksumInPack(table));
+  pack_.set_hashes_checksum(ChecksumInPack(std::as_bytes(hashes)));
   return pack_;
 }
 
@@ -127,15 +123,15 @@ Result<std::vector<PageHash>> PackReader::ReadHashes() const {
   return hashes;
 }
 
-Status PackReader::ReadFrame(std::size_t frame,
-                             std::vector<std::byte>& out) const {
+Result<std::size_t> PackReader::ReadFrame(std::size_t frame,
+                                          std::span<std::byte> out) const {
   const std::uint64_t start = frame == 0 ? 0 : table_[frame - 1].end;
   const std::uint64_t length = table_[frame].end - start;
-  if (length > ZSTD_compressBound(kFramePages * kPageSize)) {
+  if (length > out.size()) {
     return Damaged();
   }
-  out.resize(length);
-  return Read(start, out, table_[frame].checksum);
+  SSI_TRY(Read(start, out.first(length), table_[frame].checksum));
+  return length;
 }
 
 std::unexpected<Error> PackReader::Damaged() const {
@@ -144,13 +140,10 @@ std::unexpected<Error> PackReader::Damaged() const {
 
 Status PackReader::Read(std::uint64_t offset, std::span<std::byte> out,
                         std::uint64_t checksum) const {
-  if (::lseek(file_.get(), static_cast<off_t>(offset), SEEK_SET) < 0) {
-    return Damaged();
-  }
-  if (const Status read = ReadAll(file_.get(), out.data(), out.size()); !read) {
+  if (const Status read = ReadAllAt(file_, offset, out); !read) {
     return std::unexpected(read.error().WithContext(path_));
   }
-  return ChecksumOfBytes(out) == checksum ? Status() : Damaged();
+  return ChecksumInPack(out) == checksum ? Status() : Damaged();
 }
 
 }  // namespace ssi::checkpoint

@@ -2,12 +2,14 @@
 
 #include <bit>
 
-#include <xxhash.h>
+#include "checkpoint/pages/avx2_hashes.h"
 
 namespace ssi::checkpoint {
 
 PageHash PageHash::Of(std::span<const std::byte> page) {
-  const XXH128_hash_t hash = XXH3_128bits(page.data(), page.size());
+  const XXH128_hash_t hash = __builtin_cpu_supports("avx2")
+                                 ? SsiHash128WithAvx2(page.data(), page.size())
+                                 : XXH3_128bits(page.data(), page.size());
   return {hash.low64, hash.high64};
 }
 

@@ -5,7 +5,9 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <ranges>
 
+#include "base/parallel.h"
 #include "checkpoint/pages/compaction.h"
 #include "checkpoint/store/directories.h"
 #include "checkpoint/store/packing.h"
@@ -19,6 +21,27 @@ constexpr std::size_t kCachedFrames = 2 * kMaxPacks;
 
 std::uint64_t PagesFor(std::uint64_t bytes) {
   return bytes / kPageSize + (bytes % kPageSize == 0 ? 0 : 1);
+}
+
+// Large, since two threads both read a frame that lies between their pieces.
+std::uint64_t PieceSizeFor(std::uint64_t bytes, std::size_t threads) {
+  constexpr std::uint64_t kPiecesPerThread = 8;
+  return kFrameBytes *
+         std::clamp<std::uint64_t>(
+             bytes / kFrameBytes / threads / kPiecesPerThread, 8, 128);
+}
+
+Status WriteAllAt(int fd, std::uint64_t offset,
+                  std::span<const std::byte> bytes) {
+  for (std::size_t done = 0; done < bytes.size();) {
+    const ssize_t count = ::pwrite(fd, &bytes[done], bytes.size() - done,
+                                   static_cast<off_t>(offset + done));
+    if (count < 0 && errno != EINTR) {
+      return FailErrno(errno, "write");
+    }
+    done += static_cast<std::size_t>(std::max<ssize_t>(count, 0));
+  }
+  return {};
 }
 
 Result<PageMap> ReadPageMap(const std::string& checkpoint,
@@ -73,62 +96,90 @@ Status PageReader::Check() const {
       std::fill_n(is_used.begin() + run.first, run.count, true);
     }
   }
-  std::vector<std::byte> bytes;
+  std::vector<std::pair<const PackReader*, std::size_t>> frames;
   for (std::size_t pack = 0; pack < packs_.size(); ++pack) {
     for (std::uint64_t page = starts_[pack]; page < starts_[pack + 1]; ++page) {
       if (is_used[page]) {
         const std::size_t frame = (page - starts_[pack]) / kFramePages;
-        SSI_TRY(packs_[pack].ReadFrame(frame, bytes));
+        frames.emplace_back(&packs_[pack], frame);
         page = starts_[pack] + (frame + 1) * kFramePages - 1;
       }
     }
   }
-  return {};
+  const std::uint64_t bytes = frames.size() * kFrameBytes;
+  std::vector<FrameBuffer> buffers(ThreadsForPages(bytes));
+  const auto pieces =
+      frames |
+      std::views::chunk(PieceSizeFor(bytes, buffers.size()) / kFrameBytes);
+  return RunInParallel(
+      pieces.size(), buffers.size(),
+      [&](std::size_t piece, std::size_t thread) -> Status {
+        for (const auto& [pack, frame] :
+             pieces[static_cast<std::ptrdiff_t>(piece)]) {
+          SSI_TRY(pack->ReadFrame(frame, buffers[thread].encoded()));
+        }
+        return {};
+      });
 }
 
-Status PageReader::Load(std::uint64_t number, Frame& frame) {
+Status PageReader::Load(std::uint64_t number, Frame& frame,
+                        FrameDecoder& decoder) const {
   const auto next = std::ranges::upper_bound(starts_, number);
   const std::uint64_t start = *std::prev(next);
   const PackReader& pack =
       packs_[static_cast<std::size_t>(next - starts_.begin()) - 1];
   const std::size_t index = (number - start) / kFramePages;
-  SSI_TRY(pack.ReadFrame(index, compressed_));
+  SSI_ASSIGN(const std::size_t length, pack.ReadFrame(index, decoder.input()));
   frame.first = start + index * kFramePages;
-  frame.pages.resize(std::min<std::uint64_t>(kFramePages, *next - frame.first) *
-                     kPageSize);
-  if (ZSTD_decompressDCtx(context_.get(), frame.pages.data(),
-                          frame.pages.size(), compressed_.data(),
-                          compressed_.size()) != frame.pages.size()) {
-    frame.pages.clear();
+  frame.count = std::min<std::uint64_t>(kFramePages, *next - frame.first);
+  if (!decoder.Decode(length, frame.count * kPageSize, frame.buffer)) {
+    frame.count = 0;
     return pack.Damaged();
   }
   return {};
 }
 
-Result<std::span<const std::byte>> PageReader::PagesFrom(std::uint64_t number) {
-  cache_.resize(kCachedFrames);
-  auto frame = std::ranges::find_if(cache_, [number](const Frame& one) {
-    return number - one.first < one.pages.size() / kPageSize;
-  });
-  if (frame == cache_.end()) {
-    frame = std::ranges::min_element(cache_, {}, &Frame::used_at);
-    SSI_TRY(Load(number, *frame));
+PageReader::Cache& PageReader::CacheOf(std::size_t thread) {
+  std::unique_ptr<Cache>& cache = caches_.at(thread);
+  if (!cache) {
+    cache = std::make_unique<Cache>();
+    cache->frames.resize(kCachedFrames);
   }
-  frame->used_at = ++uses_;
-  return std::span(frame->pages).subspan((number - frame->first) * kPageSize);
+  return *cache;
+}
+
+Result<PageReader::Frame*> PageReader::FrameWith(std::uint64_t number,
+                                                 Cache& cache) const {
+  auto frame = std::ranges::find_if(cache.frames, [number](const Frame& one) {
+    return number - one.first < one.count;
+  });
+  if (frame == cache.frames.end()) {
+    frame = std::ranges::min_element(cache.frames, {}, &Frame::used_at);
+    SSI_TRY(Load(number, *frame, cache.decoder));
+  }
+  frame->used_at = ++cache.uses;
+  return &*frame;
 }
 
 Status PageReader::Read(const PagedFile& file, MemoryRun range,
-                        const Consumer& consume) {
+                        const Consumer& consume, Cache& cache) const {
   const std::uint64_t end = std::min(range.address + range.size, file.size);
   for (const PageRun& run :
        ClipPageRuns(file.runs, range.address / kPageSize, PagesFor(end))) {
     const std::uint64_t run_end = std::min(run.end() * kPageSize, end);
     for (std::uint64_t at = std::max(run.at * kPageSize, range.address);
          at < run_end;) {
-      SSI_ASSIGN(auto bytes, PagesFrom(run.first + at / kPageSize - run.at));
-      bytes = bytes.subspan(at % kPageSize);
-      bytes = bytes.first(std::min(bytes.size(), run_end - at));
+      const std::uint64_t number = run.first + at / kPageSize - run.at;
+      SSI_ASSIGN(Frame* const frame, FrameWith(number, cache));
+      const auto rest =
+          frame->buffer->pages()
+              .first(frame->count * kPageSize)
+              .subspan((number - frame->first) * kPageSize + at % kPageSize);
+      const auto bytes = rest.first(std::min(rest.size(), run_end - at));
+      // It is not needed again, and its buffer is still in the CPU's cache.
+      if (bytes.size() == rest.size() && bytes.size() >= kFrameBytes / 4) {
+        frame->used_at = 0;
+      }
       SSI_TRY(consume(at, bytes));
       at += bytes.size();
     }
@@ -136,15 +187,46 @@ Status PageReader::Read(const PagedFile& file, MemoryRun range,
   return {};
 }
 
+Status PageReader::Read(const PagedFile& file, MemoryRun range,
+                        const Consumer& consume) {
+  return Read(file, range, consume, CacheOf(0));
+}
+
+Status PageReader::ReadInParallel(std::span<const Request> requests) {
+  std::uint64_t bytes = 0;
+  for (const Request& request : requests) {
+    bytes += request.range.size;
+  }
+  const std::size_t threads = ThreadsForPages(bytes);
+  const std::uint64_t most = PieceSizeFor(bytes, threads);
+  std::vector<std::pair<const Request*, MemoryRun>> pieces;
+  for (const Request& request : requests) {
+    const PageRuns& runs = request.file->runs;
+    const std::uint64_t end = request.range.address + request.range.size;
+    for (std::uint64_t at = request.range.address;; at += most) {
+      const auto run =
+          std::ranges::upper_bound(runs, at / kPageSize, {}, &PageRun::end);
+      at = run == runs.end() ? end : std::max(at, run->at * kPageSize);
+      if (at >= end) {
+        break;
+      }
+      pieces.emplace_back(&request, MemoryRun{at, std::min(most, end - at)});
+    }
+  }
+  return RunInParallel(
+      pieces.size(), threads, [&](std::size_t piece, std::size_t thread) {
+        const auto& [request, range] = pieces[piece];
+        return Read(*request->file, range, request->consume, CacheOf(thread));
+      });
+}
+
 Status PageReader::CopyTo(const PagedFile& file, MemoryRun range, int fd,
                           std::uint64_t offset) {
-  return Read(file, range,
-              [&](std::uint64_t at, std::span<const std::byte> bytes) {
-                const auto to = static_cast<off_t>(offset + at - range.address);
-                return ::lseek(fd, to, SEEK_SET) < 0
-                           ? FailErrno(errno, "seek")
-                           : WriteAll(fd, bytes.data(), bytes.size());
-              });
+  const Request request{
+      &file, range, [=](std::uint64_t at, std::span<const std::byte> bytes) {
+        return WriteAllAt(fd, offset + at - range.address, bytes);
+      }};
+  return ReadInParallel({&request, 1});
 }
 
 Status PageReader::Extract(const std::string& path, const std::string& to) {

@@ -3,6 +3,7 @@
 #ifndef SSI_CHECKPOINT_PAGES_PAGE_READER_H_
 #define SSI_CHECKPOINT_PAGES_PAGE_READER_H_
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -14,6 +15,7 @@
 #include "base/result.h"
 #include "checkpoint/pages/pack_file.h"
 #include "checkpoint/pages/page_runs.h"
+#include "checkpoint/pages/page_threads.h"
 #include "process/memory/memory.h"
 
 namespace ssi::checkpoint {
@@ -23,13 +25,18 @@ struct PagedFile {
   PageRuns runs;
 };
 
-// Threads: one.
+// Threads: one caller at a time; its own end with each call.
 // Errors:  kInvalid if a pack or the map is damaged.
 class PageReader {
  public:
   // Gets a part of a file, and its offset there.
   using Consumer =
       std::function<Status(std::uint64_t, std::span<const std::byte>)>;
+  struct Request {
+    const PagedFile* file = nullptr;
+    MemoryRun range;
+    Consumer consume;
+  };
 
   // Has no files if the checkpoint has an older format.
   static Result<PageReader> Open(const std::string& checkpoint,
@@ -43,6 +50,8 @@ class PageReader {
   [[nodiscard]] Status Check() const;
   // Passes on the parts of `range` in order, without the pages of zeros.
   Status Read(const PagedFile& file, MemoryRun range, const Consumer& consume);
+  // Likewise on all CPUs, so in any order and from several threads at once.
+  Status ReadInParallel(std::span<const Request> requests);
   // Copies `range` to `offset` of a file that reads as zeros there.
   Status CopyTo(const PagedFile& file, MemoryRun range, int fd,
                 std::uint64_t offset);
@@ -52,23 +61,29 @@ class PageReader {
  private:
   struct Frame {
     std::uint64_t first = 0;  // page number
+    std::uint64_t count = 0;
     std::uint64_t used_at = 0;
-    std::vector<std::byte> pages;
+    std::unique_ptr<FrameBuffer> buffer;
+  };
+  // What one thread uses.
+  struct Cache {
+    // A file alternates between packs, but moves forward in each.
+    std::vector<Frame> frames;
+    std::uint64_t uses = 0;
+    FrameDecoder decoder;
   };
 
-  // Returns the stored pages from `number` up to the end of their frame.
-  Result<std::span<const std::byte>> PagesFrom(std::uint64_t number);
-  Status Load(std::uint64_t number, Frame& frame);
+  Cache& CacheOf(std::size_t thread);
+  // Returns the frame with that stored page.
+  Result<Frame*> FrameWith(std::uint64_t number, Cache& cache) const;
+  Status Load(std::uint64_t number, Frame& frame, FrameDecoder& decoder) const;
+  Status Read(const PagedFile& file, MemoryRun range, const Consumer& consume,
+              Cache& cache) const;
 
   std::map<std::string, PagedFile> files_;
   std::vector<PackReader> packs_;
   std::vector<std::uint64_t> starts_ = {0};  // of each pack, and the end
-  // A file alternates between packs, but moves forward in each.
-  std::vector<Frame> cache_;
-  std::uint64_t uses_ = 0;
-  std::vector<std::byte> compressed_;
-  std::unique_ptr<ZSTD_DCtx, decltype(&ZSTD_freeDCtx)> context_{
-      ZSTD_createDCtx(), &ZSTD_freeDCtx};
+  std::array<std::unique_ptr<Cache>, kMaxPageThreads> caches_;
 };
 
 }  // namespace ssi::checkpoint

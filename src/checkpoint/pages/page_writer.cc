@@ -5,10 +5,8 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
-#include <cstring>
-#include <map>
+#include <ranges>
 
 #include <spdlog/spdlog.h>
 
@@ -16,6 +14,8 @@
 #include "checkpoint/files/sparse_files.h"
 #include "checkpoint/manifest.h"
 #include "checkpoint/pages/compaction.h"
+#include "checkpoint/pages/page_pipeline.h"
+#include "checkpoint/pages/page_threads.h"
 #include "fs/shared/file_hash.h"
 #include "process/kernel.h"
 
@@ -23,9 +23,7 @@ namespace ssi::checkpoint {
 
 namespace {
 
-constexpr std::array<std::byte, kPageSize> kPageOfZeros{};
-
-std::uint64_t UsedBytesOf(const std::vector<PagePack>& packs) {
+std::uint64_t UsedBytesOf(const auto& packs) {
   std::uint64_t bytes = 0;
   for (const PagePack& pack : packs) {
     bytes += pack.used_pages() * kPageSize;
@@ -33,7 +31,20 @@ std::uint64_t UsedBytesOf(const std::vector<PagePack>& packs) {
   return bytes;
 }
 
+std::size_t PagesIn(const std::vector<IndexedPack>& packs) {
+  std::size_t pages = 0;
+  for (const IndexedPack& pack : packs) {
+    pages += pack.numbers.size();
+  }
+  return pages;
+}
+
 }  // namespace
+
+PageWriter::PageWriter(std::string draft, std::string previous)
+    : draft_(std::move(draft)), previous_(std::move(previous)) {}
+
+PageWriter::~PageWriter() = default;
 
 Status PageWriter::BeginFile(std::string path) {
   if (files_.empty()) {
@@ -41,13 +52,13 @@ Status PageWriter::BeginFile(std::string path) {
     if (::mkdir(directory.c_str(), 0700) != 0) {
       return FailErrno(errno, "create {}", directory);
     }
-    ReusePacks();
+    pipeline_ = std::make_unique<PagePipeline>(draft_, ReusePacks());
   }
   files_.push_back({std::move(path)});
   return {};
 }
 
-void PageWriter::ReusePacks() {
+PageIndex PageWriter::ReusePacks() {
   const auto packs = PacksToReuse(
       previous_.empty() ? Manifest()
                         : ReadManifestIn(previous_).value_or(Manifest()),
@@ -56,16 +67,17 @@ void PageWriter::ReusePacks() {
   for (const PagePack& pack : packs) {
     pages += pack.pages();
   }
-  index_.Reserve(pages + pages / 8);
+  PageIndex index;
+  index.Reserve(pages + pages / 8);
   for (const PagePack& pack : packs) {
-    if (const Status reused = ReusePack(pack); !reused) {
+    if (const Status reused = ReusePack(pack, index); !reused) {
       spdlog::debug("pages are written again: {}", reused.error().message);
     }
   }
-  reused_pages_ = index_.hashes().size();
+  return index;
 }
 
-Status PageWriter::ReusePack(const PagePack& pack) {
+Status PageWriter::ReusePack(const PagePack& pack, PageIndex& index) {
   SSI_ASSIGN(const PackReader reader, PackReader::Open(previous_, pack));
   SSI_ASSIGN(const auto hashes, reader.ReadHashes());
   const std::string from = PathOfPack(previous_, pack);
@@ -75,127 +87,123 @@ Status PageWriter::ReusePack(const PagePack& pack) {
     ::unlink(to.c_str());  // NFS may have made it all the same
     return FailErrno(error, "link {}", from);
   }
+  auto& numbers = packs_.emplace_back(pack).numbers;
+  numbers.reserve(hashes.size());
   for (const PageHash& hash : hashes) {
-    index_.Add(hash);
+    numbers.push_back(index.Add(hash));
   }
-  packs_.push_back(pack);
   return {};
 }
 
 Status PageWriter::Add(std::span<const std::byte> data, Pace pace) {
-  for (; data.size() >= kPageSize; data = data.subspan(kPageSize)) {
-    SSI_TRY(AddPage(data.first(kPageSize), pace));
-    files_.back().size += kPageSize;
-  }
-  if (!data.empty()) {
-    auto padded = kPageOfZeros;
-    std::ranges::copy(data, padded.begin());
-    SSI_TRY(AddPage(padded, pace));
-    files_.back().size += data.size();
-  }
-  return {};
+  return Add(
+      data.size(),
+      [data](std::uint64_t at, std::span<std::byte> out) {
+        std::ranges::copy(data.subspan(at, out.size()), out.begin());
+        return Status();
+      },
+      pace);
 }
 
-Status PageWriter::AddPage(std::span<const std::byte> page, Pace pace) {
-  cost_.read_bytes += kPageSize;
-  if (std::memcmp(page.data(), kPageOfZeros.data(), kPageSize) == 0) {
-    return {};
+Status PageWriter::Add(std::uint64_t size, const PageSource& source,
+                       Pace pace) {
+  const std::size_t threads =
+      uses_all_cpus_ || pace == Pace::kHurried ? ThreadsForPages(size) : 1;
+  SSI_ASSIGN(const PageRuns runs,
+             pipeline_->Store({source, size, pace, threads}, cost_));
+  File& file = files_.back();
+  for (PageRun run : runs) {
+    run.at += file.size / kPageSize;
+    AppendPageRun(run, file.runs);
   }
-  const PageHash hash = PageHash::Of(page);
-  auto number = index_.Find(hash);
-  if (!number) {
-    const SystemClock clock;
-    const Nanos began = clock.Monotonic();
-    if (!pack_) {
-      SSI_ASSIGN(pack_, PackWriter::Create(draft_));
-    }
-    SSI_TRY(pack_->Add(page, pace));
-    number = index_.Add(hash);
-    cost_.new_bytes += kPageSize;
-    cost_.write_time += clock.Monotonic() - began;
-  }
-  AppendPageRun({files_.back().size / kPageSize, *number, 1},
-                files_.back().runs);
+  file.size += size;
   return {};
 }
 
 Status PageWriter::AddFile(std::string path, const std::string& source,
                            Pace pace) {
-  constexpr std::uint64_t kChunk = std::uint64_t{256} << 10;
   SSI_ASSIGN(const UniqueFd file, Open(source, O_RDONLY | O_NONBLOCK));
   SSI_ASSIGN(const FileIdentity identity, IdentifyFile(file.get()));
   SSI_TRY(BeginFile(std::move(path)));
-  std::vector<std::byte> chunk;
+  const PageSource read = [&](std::uint64_t offset, std::span<std::byte> out) {
+    return ReadAllAt(file, files_.back().size + offset, out)
+        .transform_error([&source](const Error& error) {
+          return error.WithContext(source);
+        });
+  };
   for (std::uint64_t& at = files_.back().size; at < identity.size;) {
-    at = std::min(NextData(file.get(), at), identity.size) / kPageSize *
-         kPageSize;
-    chunk.resize(std::min(kChunk, identity.size - at));
-    const Status read =
-        ::lseek(file.get(), static_cast<off_t>(at), SEEK_SET) < 0
-            ? FailErrno(errno, "seek")
-            : ReadAll(file.get(), chunk.data(), chunk.size());
-    if (!read) {
-      return std::unexpected(read.error().WithContext(source));
-    }
-    SSI_TRY(Add(chunk, pace));
+    at = PageDown(std::min(NextData(file.get(), at), identity.size));
+    const off_t hole = ::lseek(file.get(), static_cast<off_t>(at), SEEK_HOLE);
+    const std::uint64_t end =
+        hole < 0 ? identity.size
+                 : PageUp(std::max(static_cast<std::uint64_t>(hole), at + 1));
+    SSI_TRY(Add(std::min(end, identity.size) - at, read, pace));
   }
   return {};
 }
 
-Status PageWriter::FinishPack() {
-  if (pack_) {
-    const SystemClock clock;
-    const Nanos began = clock.Monotonic();
-    SSI_ASSIGN(packs_.emplace_back(),
-               pack_->Finish(index_.hashes().subspan(reused_pages_)));
-    pack_.reset();
-    cost_.write_time += clock.Monotonic() - began;
-  }
+Status PageWriter::FinishPacks() {
+  const SystemClock clock;
+  const Nanos began = clock.Monotonic();
+  SSI_ASSIGN(auto written, pipeline_->Finish());
+  pipeline_.reset();
+  packs_.append_range(written | std::views::as_rvalue);
+  cost_.write_time += clock.Monotonic() - began;
   return {};
 }
 
-// Also counts the used pages of the others, and renumbers them.
+// Counts the used pages of each pack. Those without any keep their numbers.
 Status PageWriter::DropUnusedPacks() {
-  std::vector<bool> is_used(index_.hashes().size());
+  std::vector<bool> is_used(PagesIn(packs_));
   for (const File& file : files_) {
     for (const PageRun& run : file.runs) {
       std::fill_n(is_used.begin() + run.first, run.count, true);
     }
   }
-  std::map<std::uint32_t, std::uint32_t> dropped_before = {{0, 0}};
-  std::uint32_t end = 0;
-  std::uint32_t dropped = 0;
-  for (PagePack& pack : packs_) {
-    const auto first = is_used.begin() + end;
-    pack.set_used_pages(static_cast<std::uint32_t>(
-        std::count(first, first + pack.pages(), true)));
-    end += pack.pages();
-    if (pack.used_pages() == 0) {
-      dropped_before[end] = dropped += pack.pages();
-      if (::unlink(PathOfPack(draft_, pack).c_str()) != 0) {
-        return FailErrno(errno, "remove {}", PathOfPack(draft_, pack));
-      }
-    }
-  }
-  std::erase_if(packs_, [](const auto& one) { return one.used_pages() == 0; });
-  for (File& file : files_) {
-    for (PageRun& run : file.runs) {
-      run.first -= std::prev(dropped_before.upper_bound(run.first))->second;
+  for (auto& [pack, numbers] : packs_) {
+    pack.set_used_pages(static_cast<std::uint32_t>(std::ranges::count_if(
+        numbers,
+        [&is_used](std::uint32_t page) -> bool { return is_used[page]; })));
+    if (pack.used_pages() == 0 &&
+        ::unlink(PathOfPack(draft_, pack).c_str()) != 0) {
+      return FailErrno(errno, "remove {}", PathOfPack(draft_, pack));
     }
   }
   return {};
+}
+
+// A PageMap numbers the pages through the packs that the manifest lists.
+void PageWriter::NumberPagesByPack() {
+  std::vector<std::uint32_t> positions(PagesIn(packs_));
+  std::erase_if(packs_,
+                [](const auto& one) { return one.pack.used_pages() == 0; });
+  for (std::uint32_t next = 0; const IndexedPack& pack : packs_) {
+    for (const std::uint32_t number : pack.numbers) {
+      positions[number] = next++;
+    }
+  }
+  for (File& file : files_) {
+    for (const PageRun& run : std::exchange(file.runs, {})) {
+      for (std::uint32_t i = 0; i < run.count; ++i) {
+        AppendPageRun({run.at + i, positions[run.first + i], 1}, file.runs);
+      }
+    }
+  }
 }
 
 Status PageWriter::Finish(Manifest& manifest) {
   if (files_.empty()) {
     return {};
   }
-  SSI_TRY(FinishPack());
+  SSI_TRY(FinishPacks());
   SSI_TRY(DropUnusedPacks());
-  index_ = {};
-  manifest.mutable_packs()->Assign(packs_.begin(), packs_.end());
+  NumberPagesByPack();
+  manifest.clear_packs();
+  for (const IndexedPack& one : std::exchange(packs_, {})) {
+    *manifest.add_packs() = one.pack;
+  }
   cost_.expiring_bytes =
-      UsedBytesOf(packs_) -
+      UsedBytesOf(manifest.packs()) -
       UsedBytesOf(PacksToReuse(manifest, SystemClock().Real()));
   PageMap map;
   for (const File& file : std::exchange(files_, {})) {

@@ -7,7 +7,8 @@
 #define SSI_CHECKPOINT_PAGES_PAGE_WRITER_H_
 
 #include <cstdint>
-#include <optional>
+#include <functional>
+#include <memory>
 #include <span>
 #include <string>
 #include <vector>
@@ -19,6 +20,12 @@
 
 namespace ssi::checkpoint {
 
+class PagePipeline;
+struct IndexedPack;
+
+// Fills a buffer with the bytes at an offset. Several threads call it at once.
+using PageSource = std::function<Status(std::uint64_t, std::span<std::byte>)>;
+
 // Owner:   Draft.
 // Threads: one at a time.
 // Errors:  spoil the draft. A previous pack that cannot be linked or read is no
@@ -26,13 +33,22 @@ namespace ssi::checkpoint {
 class PageWriter {
  public:
   // Both are directories of checkpoints; `previous` may be empty.
-  PageWriter(std::string draft, std::string previous)
-      : draft_(std::move(draft)), previous_(std::move(previous)) {}
+  PageWriter(std::string draft, std::string previous);
+  ~PageWriter();
+  PageWriter(const PageWriter&) = delete;
+  PageWriter& operator=(const PageWriter&) = delete;
+  PageWriter(PageWriter&&) = delete;
+  PageWriter& operator=(PageWriter&&) = delete;
+
+  // Otherwise only hurried pages get more than one, to leave them to the job.
+  void UseAllCpus() { uses_all_cpus_ = true; }
 
   // `path` is relative to the checkpoint. Add() continues this file.
   Status BeginFile(std::string path);
   // Only the end of a file may have a part of a page.
   Status Add(std::span<const std::byte> data, Pace pace = Pace::kThorough);
+  Status Add(std::uint64_t size, const PageSource& source,
+             Pace pace = Pace::kThorough);
   // Stores a copy of the regular file `source`, without reading its holes.
   Status AddFile(std::string path, const std::string& source, Pace pace);
   // Lists the files and packs in `manifest`, and leaves the map in the draft as
@@ -45,22 +61,21 @@ class PageWriter {
   struct File {
     std::string path;
     std::uint64_t size = 0;
-    PageRuns runs{};
+    PageRuns runs{};  // by the numbers of the index, until Finish()
   };
 
-  void ReusePacks();
-  Status ReusePack(const PagePack& pack);
-  Status AddPage(std::span<const std::byte> page, Pace pace);
-  Status FinishPack();
+  PageIndex ReusePacks();
+  Status ReusePack(const PagePack& pack, PageIndex& index);
+  Status FinishPacks();
   Status DropUnusedPacks();
+  void NumberPagesByPack();
 
   std::string draft_;
   std::string previous_;
   std::vector<File> files_;
-  std::vector<PagePack> packs_;  // without the one being written
-  PageIndex index_;
-  std::size_t reused_pages_ = 0;
-  std::optional<PackWriter> pack_;
+  std::vector<IndexedPack> packs_;  // without those being written
+  std::unique_ptr<PagePipeline> pipeline_;
+  bool uses_all_cpus_ = false;
   PageCost cost_;
 };
 

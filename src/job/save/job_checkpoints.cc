@@ -367,6 +367,9 @@ void JobCheckpoints::Copy(const Result<checkpoint::StoppedStreams>& streams) {
   }
   taken_.taken_at =
       Nanos(static_cast<std::int64_t>(taken->manifest.taken_at()));
+  if (freeze_ != Freeze::kOver || IsWantedNow()) {
+    taken->draft.pages().UseAllCpus();
+  }
   copied_.emplace(*std::move(taken));
   if (freeze_ != Freeze::kUntilWritten) {
     SyncNodes();

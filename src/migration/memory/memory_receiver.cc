@@ -1,10 +1,10 @@
 #include "migration/memory/memory_receiver.h"
 
 #include <algorithm>
-#include <atomic>
 #include <functional>
-#include <mutex>
 #include <thread>
+
+#include "base/parallel.h"
 
 namespace ssi::memory {
 
@@ -65,29 +65,11 @@ Status Put(const Piece& piece) {
 Status PutAll(const std::vector<Piece>& pieces) {
   constexpr std::size_t kMaxWriterThreads = 4;
   constexpr std::size_t kMinPiecesPerThread = 8;  // pieces
-  std::atomic<std::size_t> next = 0;
-  std::mutex mutex;
-  Status status;
-  auto work = [&] {
-    for (std::size_t at = 0; (at = next++) < pieces.size();) {
-      if (auto put = Put(pieces[at]); !put) {
-        const std::lock_guard lock(mutex);
-        status = put;
-        next = pieces.size();
-      }
-    }
-  };
-  const std::size_t count =
+  return RunInParallel(
+      pieces.size(),
       std::min({kMaxWriterThreads, pieces.size() / kMinPiecesPerThread,
-                std::size_t{std::thread::hardware_concurrency()}});
-  {
-    std::vector<std::jthread> others;
-    for (std::size_t i = 1; i < count; ++i) {
-      others.emplace_back(work);
-    }
-    work();
-  }
-  return status;
+                std::size_t{std::thread::hardware_concurrency()}}),
+      [&pieces](std::size_t at, std::size_t) { return Put(pieces[at]); });
 }
 
 bool IsWellFormed(const MemoryRun& run) {

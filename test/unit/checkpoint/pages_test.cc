@@ -12,10 +12,13 @@
 #include <fstream>
 #include <map>
 #include <random>
+#include <set>
 
 #include <catch2/catch.hpp>
+#include <xxhash.h>
 
 #include "checkpoint/pages/compaction.h"
+#include "checkpoint/pages/page_pipeline.h"
 #include "checkpoint/pages/page_reader.h"
 #include "checkpoint/store/store.h"
 #include "process/kernel.h"
@@ -71,10 +74,12 @@ Result<std::string> Load(const std::string& checkpoint) {
   SSI_ASSIGN(PageReader reader, PageReader::Open(checkpoint, manifest));
   const PagedFile& file = reader.files().at(kImage);
   std::string bytes(file.size, '\0');
-  SSI_TRY(reader.Read(file, {0, file.size}, [&](std::uint64_t at, auto part) {
-    std::memcpy(&bytes[at], part.data(), part.size());
-    return Status();
-  }));
+  const PageReader::Request whole{
+      &file, {0, file.size}, [&bytes](std::uint64_t at, auto part) {
+        std::memcpy(&bytes[at], part.data(), part.size());
+        return Status();
+      }};
+  SSI_TRY(reader.ReadInParallel({&whole, 1}));
   return bytes;
 }
 
@@ -150,6 +155,138 @@ TEST_CASE("a hundred checkpoints stay small, and so does their store") {
   INFO(said);
   CHECK(std::stod(said) < 0.03);
   CHECK(std::stod(said.substr(said.find(' '))) < 1.7);
+}
+
+// Stretches of new, repeated, compressible and empty pages, and a part of one.
+std::string MixedPages(Memory& memory) {
+  std::string bytes;
+  while (bytes.size() < memory.bytes.size()) {
+    const std::size_t size = (1 + memory.random() % 100) * kPageSize;
+    const std::size_t at =
+        PageDown(memory.random() % (memory.bytes.size() - size));
+    std::string part = memory.bytes.substr(at, size);
+    if (const auto kind = memory.random() % 4; kind < 2) {
+      for (char& byte : part) {
+        byte = static_cast<char>(byte & (kind == 0 ? 0 : 3));
+      }
+    }
+    bytes += part;
+  }
+  return bytes + "the end";
+}
+
+std::size_t DistinctPagesIn(std::string_view bytes,
+                            std::set<std::string>& known) {
+  const std::size_t before = known.size();
+  for (std::size_t at = 0; at < bytes.size(); at += kPageSize) {
+    known.emplace(bytes.substr(at, kPageSize));
+  }
+  return known.size() - before;
+}
+
+TEST_CASE("several threads store each new page once") {
+  const test::TemporaryDirectory directory;
+  const std::size_t threads = GENERATE(2U, 7U);
+  fs::create_directory(directory.path() + "/" + kPagesName);
+  Memory memory(4000);
+  const std::string bytes = MixedPages(memory);
+  const PageSource source = [&bytes](std::uint64_t at, auto out) {
+    std::memcpy(out.data(), &bytes[at], out.size());
+    return Status();
+  };
+  PagePipeline pipeline(directory.path(), {});
+  PageCost cost;
+  const PageRuns runs =
+      pipeline.Store({source, bytes.size(), Pace::kThorough, threads}, cost)
+          .value();
+  // Any zstd decoder reads the frames, also the raw ones.
+  std::map<std::uint32_t, std::string> stored;
+  for (const auto& [pack, numbers] : pipeline.Finish().value()) {
+    std::string pages(numbers.size() * kPageSize, '\0');
+    const std::string file =
+        test::ReadAllOf(PathOfPack(directory.path(), pack));
+    REQUIRE(ZSTD_decompress(pages.data(), pages.size(), file.data(),
+                            pack.frames_size()) == pages.size());
+    for (std::size_t i = 0; i < numbers.size(); ++i) {
+      stored[numbers[i]] = pages.substr(i * kPageSize, kPageSize);
+    }
+  }
+  std::string read(PageUp(bytes.size()), '\0');
+  for (const PageRun& run : runs) {
+    for (std::uint32_t i = 0; i < run.count; ++i) {
+      read.replace((run.at + i) * kPageSize, kPageSize,
+                   stored.at(run.first + i));
+    }
+  }
+  CHECK(read.starts_with(bytes));
+  std::set known{std::string(kPageSize, '\0')};
+  CHECK(DistinctPagesIn(bytes, known) == stored.size());
+  CHECK(cost.new_bytes == stored.size() * kPageSize);
+}
+
+TEST_CASE("checkpoints that all CPUs have written build on each other") {
+  const test::TemporaryDirectory directory;
+  Store store = Store::OpenToWrite(directory.path()).value();
+  Memory memory(4000);
+  for (int round = 0; round < 4; ++round) {
+    const std::string bytes = MixedPages(memory);
+    Draft draft = store.Begin().value();
+    draft.pages().UseAllCpus();
+    REQUIRE(draft.pages().BeginFile(kImage));
+    REQUIRE(draft.pages().Add(std::as_bytes(std::span(bytes))));
+    REQUIRE(draft.Finish({}));
+    store.BuildOn(draft.target());
+    CHECK(NewestIs(store, bytes));
+    memory.Change(200);
+  }
+}
+
+TEST_CASE("the hashes do not depend on the CPU") {
+  const Memory memory(kFramePages);
+  const auto bytes = std::as_bytes(std::span(memory.bytes));
+  const XXH128_hash_t plain = XXH3_128bits(bytes.data(), kPageSize);
+  CHECK(PageHash::Of(bytes.first(kPageSize)) ==
+        PageHash{plain.low64, plain.high64});
+  CHECK(ChecksumInPack(bytes.subspan(3)) ==
+        XXH3_64bits(&bytes[3], bytes.size() - 3));
+}
+
+TEST_CASE("an error of one thread fails the save") {
+  const test::TemporaryDirectory directory;
+  fs::create_directory(directory.path() + "/" + kPagesName);
+  constexpr std::uint64_t kSize = 64 << 20;
+  const PageSource source = [](std::uint64_t at, auto /*out*/) {
+    return at == kSize / 2 ? FailErrno(EIO, "read") : Status();
+  };
+  PagePipeline pipeline(directory.path(), {});
+  PageCost cost;
+  const auto stored = pipeline.Store({source, kSize, Pace::kThorough, 4}, cost);
+  REQUIRE_FALSE(stored);
+  CHECK(stored.error().sys_errno == EIO);
+}
+
+TEST_CASE("pages are compressed if that saves time or much space") {
+  using namespace std::chrono_literals;
+  CHECK_FALSE(IsWorthCompressing({100'000, 94'000, 200us, 1}));
+  CHECK(IsWorthCompressing({100'000, 94'000, 200us, 50}));
+  CHECK(IsWorthCompressing({100'000, 60'000, 200us, 1}));
+  CHECK_FALSE(IsWorthCompressing({100'000, 100'012, 200us, 50}));
+
+  // It notices when the data changes.
+  FrameEncoder encoder;
+  const auto frame = std::make_unique<FrameBuffer>();
+  std::memcpy(frame->pages().data(), Memory(kFramePages).bytes.data(),
+              kFrameBytes);
+  const auto bytes_for = [&](int frames) {
+    std::size_t bytes = 0;
+    while (frames-- > 0) {
+      bytes += encoder.Encode(*frame, kFrameBytes, Pace::kThorough)->size();
+    }
+    return bytes;
+  };
+  CHECK(bytes_for(300) == 300 * (kRawHeaderSize + kFrameBytes));
+  std::ranges::fill(frame->pages(), std::byte{1});
+  CHECK(bytes_for(1000) < 130 * kFrameBytes);
 }
 
 TEST_CASE("packs that are mostly unused or days old are not reused") {
