@@ -24,6 +24,7 @@ namespace ssi::checkpoint {
 namespace {
 
 constexpr std::string_view kHashesName = "hashes";
+constexpr const char* kCommonLink = "/common";
 constexpr const char* kDraftSuffix = ".new";
 
 bool IsProgram(int fd) {
@@ -51,22 +52,72 @@ bool IsNameOfCopy(const std::string& name) {
          (name == hash || name == hash + kDraftSuffix);
 }
 
+// Each node has its own, since NFS clients cannot append to one file.
+std::string PathOfSharedHashes(const std::string& directory) {
+  const std::string common = directory + kCommonLink;
+  return fmt::format("{}/{}-{}",
+                     ::access(common.c_str(), W_OK) == 0 ? common : directory,
+                     kHashesName, BootId().substr(0, 8));
+}
+
 }  // namespace
 
 bool IsWorthKeeping(int fd, std::uint64_t size) {
   return size <= kMaxKeptDataSize || IsProgram(fd);
 }
 
-// Each node has its own hashes, since NFS clients cannot append to one file.
 KeptPrograms::KeptPrograms(std::string directory, Writers writers)
     : directory_(std::move(directory)),
       writers_(writers),
       draft_suffix_(writers == Writers::kMany
                         ? fmt::format(".{:x}{}", RandomId(), kDraftSuffix)
                         : kDraftSuffix),
-      hashes_(fmt::format(
-          "{}/{}{}", directory_, kHashesName,
-          writers == Writers::kMany ? "-" + BootId().substr(0, 8) : "")) {}
+      hashes_(writers == Writers::kMany
+                  ? PathOfSharedHashes(directory_)
+                  : fmt::format("{}/{}", directory_, kHashesName)) {}
+
+Status KeptPrograms::Join(const std::string& directory,
+                          const std::string& common) {
+  SSI_TRY(MakeMissingDirectories(common));
+  SSI_TRY(MakeMissingDirectories(directory));
+  const std::string link = directory + kCommonLink;
+  return ::symlink(common.c_str(), link.c_str()) == 0 || errno == EEXIST
+             ? Status()
+             : FailErrno(errno, "create {}", link);
+}
+
+void KeptPrograms::RemoveUnlinked(const std::string& common, Nanos age) {
+  const Nanos newest = SystemClock().Real() - age;
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(common, error), end;
+       !error && entry != end; entry.increment(error)) {
+    if (struct stat info{}; ::lstat(entry->path().c_str(), &info) == 0 &&
+                            info.st_nlink == 1 &&
+                            std::chrono::seconds(info.st_ctime) <= newest) {
+      ::unlink(entry->path().c_str());
+    }
+  }
+}
+
+std::string KeptPrograms::CommonPathOf(const std::string& path) const {
+  return directory_ + kCommonLink + path.substr(directory_.size());
+}
+
+// Makes it the draft of `path`. A damaged one leaves the common directory.
+bool KeptPrograms::LinkCommonCopy(const std::string& path,
+                                  std::uint64_t size) const {
+  const std::string common = CommonPathOf(path);
+  const auto found = StatRegularFile(common);
+  if (found && found->size != size) {
+    ::unlink(common.c_str());
+    return false;
+  }
+  if (found && ::link(common.c_str(), DraftOf(path).c_str()) == 0) {
+    return true;
+  }
+  ::unlink(DraftOf(path).c_str());  // NFS may have made it all the same
+  return false;
+}
 
 Result<KeptProgram> KeptPrograms::Keep(const std::string& source,
                                        const std::string& path,
@@ -89,6 +140,10 @@ Result<KeptProgram> KeptPrograms::Keep(const std::string& source,
   std::string target = PathOf(program);
   if (!fresh_.contains(target) && ::access(target.c_str(), F_OK) != 0) {
     ::unlink(DraftOf(target).c_str());  // left by a killed writer
+    if (LinkCommonCopy(target, identity.size)) {
+      fresh_.insert(target);
+      return program;
+    }
     // Copy through the fd: the path may refer to another file by now.
     SSI_TRY(
         CopyFile(fmt::format("/proc/self/fd/{}", fd.get()), DraftOf(target)));
@@ -119,8 +174,15 @@ void KeptPrograms::AddChecksum(KeptProgram& file) {
 // On NFS, replacing a copy would break the jobs that have it mapped.
 Status KeptPrograms::Publish(const std::string& path) const {
   const std::string draft = DraftOf(path);
-  if (writers_ == Writers::kMany &&
-      (::link(draft.c_str(), path.c_str()) == 0 || errno == EEXIST)) {
+  const auto links = [](const std::string& from, const std::string& to) {
+    return ::link(from.c_str(), to.c_str()) == 0 || errno == EEXIST;
+  };
+  // Another job may have made a copy meanwhile. Inputs differ from job to job.
+  const auto links_common = [&] {
+    return IsProgram(Open(draft, O_RDONLY).value_or(UniqueFd()).get()) &&
+           links(draft, CommonPathOf(path)) && links(CommonPathOf(path), path);
+  };
+  if (writers_ == Writers::kMany && (links_common() || links(draft, path))) {
     ::unlink(draft.c_str());
     return {};
   }

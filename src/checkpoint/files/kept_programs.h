@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 
+#include "base/clock.h"
 #include "base/result.h"
 #include "checkpoint/manifest.pb.h"
 #include "fs/shared/hash_cache.h"
@@ -21,7 +22,8 @@ inline constexpr std::uint64_t kMaxKeptDataSize = std::uint64_t{16} << 20;
 bool IsWorthKeeping(int fd, std::uint64_t size);
 
 // Shared by all checkpoints in a directory. Each file is stored once, named by
-// its SHA-256.
+// its SHA-256. If the directory has a common one, the copies of programs are
+// hard links into that, so no removal there or by another job can harm them.
 //
 // Owner:      Store.
 // Threads:    one.
@@ -33,6 +35,11 @@ class KeptPrograms {
   enum class Writers : std::uint8_t { kOne, kMany };
 
   explicit KeptPrograms(std::string directory, Writers writers = Writers::kOne);
+
+  // Makes `common` the common directory of `directory`. Both are created.
+  static Status Join(const std::string& directory, const std::string& common);
+  // Removes what no job has had a link to for that long.
+  static void RemoveUnlinked(const std::string& common, Nanos age);
 
   // Stores the file at `source`, which the job knows as `path`. Only the first
   // call copies it. Does not sync; Settle() does. Large data files and files
@@ -51,6 +58,9 @@ class KeptPrograms {
   [[nodiscard]] std::string DraftOf(const std::string& path) const {
     return path + draft_suffix_;
   }
+  [[nodiscard]] std::string CommonPathOf(const std::string& path) const;
+  [[nodiscard]] bool LinkCommonCopy(const std::string& path,
+                                    std::uint64_t size) const;
   [[nodiscard]] Status Publish(const std::string& path) const;
 
   std::string directory_;

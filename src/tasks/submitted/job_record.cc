@@ -12,6 +12,7 @@
 #include "base/path_names.h"
 #include "base/paths.h"
 #include "base/state_dirs.h"
+#include "checkpoint/files/kept_programs.h"
 #include "fs/shared/file_stat.h"
 #include "tasks/batch/checkpoint_states.h"
 #include "tasks/named_paths.h"
@@ -105,6 +106,14 @@ Status WriteNewRecord(const std::string& directory, const Job& job,
   return SyncEntries(DirectoryOf(directory));
 }
 
+constexpr const char* kCommonPrograms = "/programs";
+
+// The next step of a workflow is likely to need them again.
+void RemoveUnusedPrograms(const std::string& records) {
+  checkpoint::KeptPrograms::RemoveUnlinked(records + kCommonPrograms,
+                                           std::chrono::hours(1));
+}
+
 }  // namespace
 
 Result<JobRecord> JobRecord::Create(Job job, const std::string& script,
@@ -179,6 +188,7 @@ std::vector<JobRecord> JobRecord::Unsubmitted() {
 void JobRecord::RemoveLeftovers() {
   constexpr double kLongestWait = 30 * 86400;
   for (const std::string& directory : RecordDirectories()) {
+    RemoveUnusedPrograms(directory);
     for (const std::string& name : NamesBelow(directory)) {
       const std::string path = directory + "/" + name;
       if (ParseNumber<std::uint32_t>(name) &&
@@ -332,6 +342,12 @@ std::string JobRecord::CheckpointDirectory(std::uint32_t index) const {
   return fmt::format("{}/{}", Checkpoints(), index);
 }
 
+Status JobRecord::JoinCommonPrograms() const {
+  return checkpoint::KeptPrograms::Join(
+      Programs(),
+      job_.slurm().state_directory() + kSubmittedJobs + kCommonPrograms);
+}
+
 bool JobRecord::ReleasePrograms() const {
   const auto names = tasks::NamesIn(Checkpoints());
   if (!names || std::ranges::any_of(*names, [](const std::string& name) {
@@ -340,7 +356,9 @@ bool JobRecord::ReleasePrograms() const {
     return false;
   }
   std::error_code ignored;
-  std::filesystem::remove_all(Programs(), ignored);
+  if (std::filesystem::remove_all(Programs(), ignored) > 0) {
+    RemoveUnusedPrograms(job_.slurm().state_directory() + kSubmittedJobs);
+  }
   ::rmdir(Checkpoints().c_str());
   return true;
 }

@@ -67,6 +67,8 @@ class JobRecord {
   [[nodiscard]] std::string Programs() const {
     return Checkpoints() + "/programs";
   }
+  // Before a run: lets it share those with the user's other jobs.
+  [[nodiscard]] Status JoinCommonPrograms() const;
   // For a job that is over. Returns false if an element still has checkpoints.
   bool ReleasePrograms() const;
   // Of the elements that have a directory.

@@ -1,5 +1,6 @@
 ssi_test(checkpoint_store_test LABEL unit
   SOURCES unit/checkpoint/directory_prescan_test.cc
+          unit/checkpoint/common_programs_test.cc
           unit/checkpoint/directories_test.cc
           unit/checkpoint/format_test.cc
           unit/checkpoint/job_files_test.cc

@@ -245,6 +245,7 @@ class SavedScript final : public ScriptRun {
     began_ = SystemClock().Monotonic();
     looked_at_ = {};
     earlier_cpu_seconds_ = own_.task().cpu_seconds();
+    (void)own_.record().JoinCommonPrograms();  // or else it has its own copies
     auto run = tasks::SavedRun::Start(loop_, spec_, RelayHooks(), history_,
                                       [this] { return Age(); });
     if (!run) {
