@@ -3,6 +3,7 @@
 Each process fills its memory, and creates ready-N in the directory. Once `go` is there, it
 creates computes-N. Once `check` is there, it creates right-N if its memory is unchanged.
 """
+import importlib
 import os
 import pathlib
 import random
@@ -36,7 +37,7 @@ def zeros(megabytes: int) -> list[Any]:
 
 def pytorch(megabytes: int) -> list[Any]:
     """Weights, gradients and Adam's two moments, after a step."""
-    import torch
+    torch = importlib.import_module("torch")
     torch.set_num_threads(1)
     model = torch.nn.Sequential(*(torch.nn.Linear(1024, 1024) for _ in range(megabytes // 16)))
     optimizer = torch.optim.Adam(model.parameters())
