@@ -201,7 +201,8 @@ TEST_CASE("several threads store each new page once") {
           .value();
   // Any zstd decoder reads the frames, also the raw ones.
   std::map<std::uint32_t, std::string> stored;
-  for (const auto& [pack, numbers] : pipeline.Finish().value()) {
+  const std::vector<IndexedPack> packs = pipeline.Finish().value();
+  for (const auto& [pack, numbers] : packs) {
     std::string pages(numbers.size() * kPageSize, '\0');
     const std::string file =
         test::ReadAllOf(PathOfPack(directory.path(), pack));
