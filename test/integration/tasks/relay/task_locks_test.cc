@@ -61,7 +61,7 @@ TEST_CASE("a resumed task has its record lock on a file that it has mapped") {
   const UniqueFd lock = Open("lock", O_RDWR | O_CREAT, 0600).value();
   (void)DatabaseUser("task.py", R"py(
 import fcntl, mmap
-file = open("lock", "r+b"); file.truncate(4096); view = mmap.mmap(file.fileno(), 0)
+file = open("lock", "r+b"); file.truncate(8192); view = mmap.mmap(file.fileno(), 0)
 fcntl.lockf(file, fcntl.LOCK_EX, 7, 100); gate("one"); gate("two"))py");
   HostedTask task("python3 task.py");
   task.RunTo("one");
