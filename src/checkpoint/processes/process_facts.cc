@@ -80,7 +80,7 @@ std::optional<std::string> OtherLinkOf(const Vma& area) {
   const std::unique_ptr<DIR, int (*)(DIR*)> entries(
       ::opendir(directory.c_str()), &::closedir);
   while (const dirent* entry = entries ? ::readdir(entries.get()) : nullptr) {
-    struct stat info {};
+    struct stat info{};
     std::string name = directory / entry->d_name;
     if (entry->d_ino == area.inode && ::lstat(name.c_str(), &info) == 0 &&
         info.st_ino == area.inode &&
@@ -95,7 +95,7 @@ Result<std::vector<OpenFile>> ReadOpenFiles(HostPid pid) {
   SSI_ASSIGN(FdLinks links, FdLinksOf(pid));
   std::vector<OpenFile> files;
   for (auto& [fd, target] : links) {
-    struct stat info {};
+    struct stat info{};
     if (target.empty() || ::stat(FdPath(pid, fd).c_str(), &info) != 0) {
       continue;  // closed meanwhile
     }
