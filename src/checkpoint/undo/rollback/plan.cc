@@ -197,11 +197,12 @@ class Planner {
                  ? kNames
                  : Refuse(plan_.conflicts, node, kByOthers);
     }
-    // Without a copy, only the time shows an edit of the older part.
+    // Without a copy, only the time shows an edit of the older part. But
+    // Slurm's remarks come and go in a job's log.
     if (const auto& version = node.contents.version;
-        !is_new && version && version->size() == now.info.size() &&
-        !node.epoch->may_have_crashed && !node.contents.has_foreign_changes &&
-        !HasLastVersion(node, now)) {
+        !is_new && !plan_.history->IsLog(now.path) && version &&
+        version->size() == now.info.size() && !node.epoch->may_have_crashed &&
+        !node.contents.has_foreign_changes && !HasLastVersion(node, now)) {
       return node.HasAllContents() ? kRewrite
                                    : Refuse(plan_.conflicts, node, kByOthers);
     }

@@ -316,6 +316,20 @@ TEST_CASE("a neighbour's change costs a task no checkpoint") {
   CHECK(task.FinishResumed() == "one\ntwo\n");
 }
 
+TEST_CASE("a line that came and went in a job's log is no obstacle") {
+  const TaskDirectory directory;
+  HostedTask task("exec 3>>log; echo a >&3; gate one; echo b >&3");
+  task.spec.logs = {fs::absolute("log")};
+  task.RunTo("one");
+  REQUIRE(task.Checkpoint() == "");
+  task.Crash();
+  fs::last_write_time("log",
+                      fs::last_write_time("log") + std::chrono::seconds(5));
+  OpenGate("one");
+  CHECK(task.FinishResumed() == "one\n");
+  CHECK(ReadAllOf("log") == "a\nb\n");
+}
+
 TEST_CASE("a task goes on from the checkpoint before a damaged one") {
   const TaskDirectory directory;
   HostedTask task("gate one; echo row >>rows; gate two; gate three; cat rows");
