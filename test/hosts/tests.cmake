@@ -87,7 +87,7 @@ foreach(runner IN ITEMS run-case in-debian-13)
   endforeach()
   foreach(fault IN ITEMS cancel cancel_after_grace requeue requeue_after_grace power_cut
                          late_power_cut preempted_power_cut requeue_is_forbidden controller_outage
-                         controller_crash scancel_in_preemption)
+                         controller_crash scancel_in_preemption scancel_in_resubmission)
     ssibatch_test(${runner}.${fault} ${runner} faults ${fault})
   endforeach()
 endforeach()

@@ -86,15 +86,6 @@ Status CancelInSlurm(const FoundJob& found, const Ledger& ledger,
                              .Order(std::move(words));
 }
 
-// Slurm forgets a job after five minutes, but its accounting does not. A later
-// job may have got the same id.
-bool IsCancelledInAccounting(const JobRecord& record, const JobName& name) {
-  return ClientFor(record.job(), std::chrono::seconds(10))
-      .Run({"sacct", "-nXP", "--jobs=" + name.Text(),
-            "--name=" + record.job().name(), "--format=state"})
-      .out.starts_with("CANCELLED");
-}
-
 void RecordCancellation(ElementRecord& element) {
   accounting::Task task = TaskOf(element);
   PutState(task, TaskState::kCancelled);
@@ -111,9 +102,10 @@ Status CleanUpCancelled(const JobRecord& record) {
   for (const std::uint32_t position : view.forgotten) {
     SSI_TRY(lock.Renew());
     if (IsCancelledInAccounting(
-            record,
+            record.job(),
             SlurmNameOf(lock.ledger(), GenerationOf(lock.ledger(), position),
-                        NameOf(record.job(), array, position), position))) {
+                        NameOf(record.job(), array, position), position)
+                .Text())) {
       view.abandoned.push_back(position);
       continue;
     }

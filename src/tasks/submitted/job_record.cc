@@ -438,6 +438,7 @@ void PrepareRetry(ElementRecord& element, const std::string& mode) {
   element.clear_is_delivered();
   element.clear_limits();
   element.clear_has_asked_accounting();
+  element.clear_predecessor();
   PutState(task, accounting::TaskState::kWaiting);
   task.clear_cause();
   task.clear_exited();

@@ -117,6 +117,14 @@ slurm::SlurmClient ClientFor(const Job& job, Nanos timeout) {
   return {job.slurm().path(), job.slurm().cluster(), timeout};
 }
 
+// A later job may have got the same id.
+bool IsCancelledInAccounting(const Job& job, const std::string& slurm_job) {
+  return ClientFor(job, std::chrono::seconds(10))
+      .Run({"sacct", "-nXP", "--jobs=" + slurm_job, "--name=" + job.name(),
+            "--format=state"})
+      .out.starts_with("CANCELLED");
+}
+
 std::uint32_t IdIn(const std::string& output) {
   std::uint32_t id = 0;
   for (const std::string& line : SplitAt(output, '\n')) {

@@ -14,6 +14,9 @@ namespace ssi::queue {
 slurm::SlurmClient ClientFor(const Job& job,
                              Nanos timeout = std::chrono::seconds(30));
 
+// Slurm forgets a job after five minutes, but its accounting does not.
+bool IsCancelledInAccounting(const Job& job, const std::string& slurm_job);
+
 struct SbatchEnd {
   int status = 0;
   std::string error{};  // what it has printed there since the id, if any

@@ -3,6 +3,7 @@
 #include "base/strings.h"
 #include "tasks/submitted/feeder.h"
 #include "tasks/submitted/job_changes.h"
+#include "tasks/submitted/runner/job_log.h"
 #include "tasks/submitted/slurm_jobs.h"
 
 namespace ssi::queue {
@@ -65,6 +66,7 @@ Status OwnSlurmJob::Update(const std::string& job, slurm::Words changes) const {
 
 // If Slurm refuses, a later command submits it.
 Result<std::string> OwnSlurmJob::Resubmit() {
+  own_.state().set_predecessor(own_.slurm_job());
   SSI_TRY(own_.Commit());
   SSI_ASSIGN(LedgerLock lock, LedgerLock::Acquire(own_.record()));
   if (own_.IsCancelled()) {
@@ -72,6 +74,27 @@ Result<std::string> OwnSlurmJob::Resubmit() {
   }
   SSI_TRY(queue::Resubmit(lock, own_.position(), own_.slurm_job()));
   return std::to_string(lock.ledger().spans().rbegin()->slurm_id());
+}
+
+// That job's runner could not know: until it had exited, Slurm showed only that
+// the job was completing.
+Status OwnSlurmJob::InheritCancellation() {
+  const std::string predecessor =
+      std::exchange(*own_.state().mutable_predecessor(), "");
+  if (predecessor.empty()) {
+    return {};
+  }
+  const auto job = Client().ShowJob(predecessor);
+  if (job ? job->state != slurm::JobView::State::kCancelled
+          : !IsCancelledInAccounting(own_.job(), predecessor)) {
+    return {};
+  }
+  TellInLog(
+      fmt::format("job {} was cancelled, so it does not go on", predecessor));
+  SSI_ASSIGN(LedgerLock lock, LedgerLock::Acquire(own_.record()));
+  SSI_TRY(lock.Set({own_.position()}, Span::CANCELLED));
+  (void)Client().Order({"scancel", own_.slurm_job()});
+  return {};
 }
 
 bool OwnSlurmJob::HasOtherNode(const slurm::JobView& job) const {

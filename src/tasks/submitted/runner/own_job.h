@@ -32,6 +32,9 @@ class OwnSlurmJob {
   // Goes on in a new job, on which the waiting dependents then depend.
   // Returns its id.
   Result<std::string> Resubmit();
+  // Call as a run begins. If the job that has submitted this one was cancelled
+  // just then, this one is cancelled too.
+  Status InheritCancellation();
   // False only if Slurm says that no other node could take the job.
   [[nodiscard]] bool HasOtherNode(const slurm::JobView& job) const;
   [[nodiscard]] Status ExcludeThisNode(const slurm::JobView& job) const;

@@ -39,6 +39,7 @@ Result<int> ClaimAndRun(int generation, std::vector<std::string> directories) {
     const bool is_done = GetState(own->task()) == TaskState::kDone;
     return W_EXITCODE(is_done ? 0 : std::max(own->task().exit_status(), 1), 0);
   }
+  SSI_TRY(OwnSlurmJob(*own).InheritCancellation());
   if (own->IsCancelled()) {
     return W_EXITCODE(128 + SIGTERM, 0);
   }
