@@ -11,7 +11,7 @@ BUILT = ("bench/forks", "bench/calls", "bench/floors",
          "bench/resident", "bench/rewrite", "bench/spin", "bench/transfer")
 # Instead of BUILT.
 BUILT_FOR = {"builds": (), "postmark": (), "tasks": (), "sooner": (), "submissions": (),
-             "saves": (), "scale": ("bench/task",)}
+             "copies": (), "saves": (), "scale": ("bench/task",)}
 
 
 def python_with_numpy() -> str | None:
