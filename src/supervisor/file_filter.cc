@@ -37,8 +37,10 @@ sock_filter IfEqual(std::uint32_t value, std::size_t then, std::size_t other) {
           static_cast<std::uint8_t>(other), value};
 }
 
-sock_filter IfAbove(std::uint32_t value, std::size_t then) {
-  return {BPF_JMP | BPF_JGT | BPF_K, static_cast<std::uint8_t>(then), 0, value};
+sock_filter IfAbove(std::uint32_t value, std::size_t then,
+                    std::size_t other = 0) {
+  return {BPF_JMP | BPF_JGT | BPF_K, static_cast<std::uint8_t>(then),
+          static_cast<std::uint8_t>(other), value};
 }
 
 // Allows a call from `page`; other calls fall through.
@@ -116,8 +118,12 @@ FilterProgram LetFastPathPass(RemoteAddr fast_path, Reach reach,
   const FilterProgram allow = AllowFrom(fast_path);
   FilterProgram others = {
       {BPF_JMP | BPF_JA, 0, 0, static_cast<std::uint32_t>(2 + allow.size())}};
-  if (names) {  // symlinkat; fcntl from F_GETFD to F_GETFL
-    others = {IfEqual(SYS_symlinkat, 6, 0),
+  // The second fd of copy_file_range; symlinkat; fcntl from F_GETFD to F_GETFL.
+  if (names) {
+    others = {IfEqual(SYS_copy_file_range, 0, 2),
+              Load(kArgument + (2 * sizeof(std::uint64_t))),
+              IfAbove(kMmapFd - 1, 7 + allow.size(), 5),
+              IfEqual(SYS_symlinkat, 6, 0),
               IfEqual(SYS_fcntl, 0, 5 + allow.size()),
               Load(kArgument + sizeof(std::uint64_t)),
               IfEqual(F_DUPFD, 3 + allow.size(), 0),

@@ -13,7 +13,7 @@
 
 namespace {
 
-// syscall; mov %rax,(%r9); ret
+// push %rbx; mov %r9,%rbx; xor %r9d,%r9d; syscall; mov %rax,(%rbx); pop; ret
 const void* fast_path = nullptr;
 
 long AtFastPath(long number, long a, const void* b = nullptr, long c = 0,
@@ -23,16 +23,15 @@ long AtFastPath(long number, long a, const void* b = nullptr, long c = 0,
   register long r8 __asm__("r8") = 0;
   register long* r9 __asm__("r9") = &result;
   __asm__ volatile("sub $128, %%rsp; call *%7; add $128, %%rsp"
-                   : "+a"(number)
-                   : "D"(a), "S"(b), "d"(c), "r"(r10), "r"(r8), "r"(r9),
-                     "r"(fast_path)
+                   : "+a"(number), "+r"(r9)
+                   : "D"(a), "S"(b), "d"(c), "r"(r10), "r"(r8), "r"(fast_path)
                    : "rcx", "r11", "memory");
   return result;
 }
 
 void TryName(long directory, const std::string& name) {
   const char* path = name.c_str();
-  struct stat info {};
+  struct stat info{};
   SSI_TRUE(AtFastPath(SYS_newfstatat, directory, path,
                       reinterpret_cast<long>(&info)) < 0);
   SSI_TRUE(AtFastPath(SYS_openat, directory, path, O_RDWR | O_CREAT) < 0);
@@ -54,12 +53,12 @@ int main(int argc, char** argv) {
   SSI_OK(open(".", O_RDONLY | O_DIRECTORY));
   SSI_OK(open("file", O_RDWR | O_CREAT, 0600));
   SSI_OK(symlink("/", "root"));
-  struct stat info {};
+  struct stat info{};
   for (int i = 0; i < 1000; ++i) {
     SSI_OK(stat("file", &info));
   }
   const auto* code = reinterpret_cast<const char*>(0x550000003000);
-  fast_path = memmem(code, 4096, "\x0f\x05\x49\x89\x01\xc3", 6);
+  fast_path = memmem(code, 4096, "\x53\x4c\x89\xcb\x45\x31\xc9\x0f\x05", 9);
   SSI_TRUE(fast_path != nullptr);
   // At home nothing is open under that number.
   SSI_EQ(AtFastPath(SYS_faccessat2, 1000, "file"), 0);

@@ -141,6 +141,7 @@ void FastPath::OnStopped(HostPid thread) {
   if (state_ == State::kToMap && vfork_token_.use_count() <= 1) {
     std::ranges::copy(supervisor::AllAtForms(),
                       std::begin(new_page_->at_forms));
+    new_page_->user = ::geteuid();
     const Status mapped = Map(thread);
     (void)guest_.Inject(thread, SYS_close, {supervisor::kSharedPageFd});
     state_ = mapped ? State::kOpen : State::kNone;

@@ -8,6 +8,7 @@
 // program's own `syscall`.
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/fs.h>
 #include <stdio.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
@@ -53,7 +54,7 @@ class Call : private PageView {
   }
   // Executes the program's call unchanged.
   int64_t Pass() {
-    const int64_t result = Effect(nr_, Arg(0), Arg(1), Arg(2), Arg(3));
+    const int64_t result = Effect(nr_, Arg(0), Arg(1), Arg(2), Arg(3), Arg(4));
     return result < 0 ? kFallBack : result;
   }
   // Accepts only results that home would give too. A path that escapes a shared
@@ -85,8 +86,10 @@ class Call : private PageView {
   int64_t OnData();
   int64_t Write();
   int64_t QueueWrite();
+  int64_t Copy();
   int64_t List();
   int64_t Control();
+  [[nodiscard]] int64_t OnIoctl() const;
   int64_t Close();
   [[nodiscard]] int64_t NextFd(uint64_t lowest) const;
   // Executes a call that is to return `fd`, which home then does not know.
@@ -110,6 +113,7 @@ class Call : private PageView {
   void SetUmask() const;
 
   int64_t OnLookup();
+  int64_t OnXattr();
   [[nodiscard]] int64_t Stat(PathArg path_arg, uint64_t to, uint64_t flags);
   [[nodiscard]] int64_t Statx();
 
@@ -200,6 +204,15 @@ int64_t Call::QueueWrite() {
   return result;
 }
 
+// If the files are on two of the node's file systems, this fails, and home
+// copies.
+int64_t Call::Copy() {
+  return IsFileInMount(Arg(0)) && IsFileInMount(Arg(2)) && Arg(5) == 0 &&
+                 MayChange() && Acquire()
+             ? Pass()
+             : kFallBack;
+}
+
 // The supervisor translates the inode numbers of a listing in the mount.
 int64_t Call::List() {
   const bool has_position =
@@ -218,6 +231,21 @@ int64_t Call::Control() {
     return Duplicate(command == F_DUPFD ? 0 : O_CLOEXEC);
   }
   return command <= F_GETFL ? Pass() : kFallBack;
+}
+
+// Those of isatty(3) and cp(1). The mount cannot clone.
+int64_t Call::OnIoctl() const {
+  switch (static_cast<uint32_t>(Arg(1))) {
+    case TCGETS:
+      return IsShared(Arg(0)) || FileOf(Arg(0)) == FileState::kCached
+                 ? -ENOTTY
+                 : kFallBack;
+    case FICLONE:
+      return IsFileInMount(Arg(0)) && IsFileInMount(Arg(2)) ? -EOPNOTSUPP
+                                                            : kFallBack;
+    default:
+      return kFallBack;
+  }
 }
 
 // Closes a deferred open, which home then never learns of.
@@ -455,6 +483,35 @@ int64_t Call::ReadLink() {
   return result == -EINVAL ? result : IfConclusive(result);
 }
 
+// The mount has no extended attributes, but `cp -a` lists them, and gets and
+// sets the ACLs, of each file. To set one, the kernel first checks the owner.
+int64_t Call::OnXattr() {
+  // Each of the three operations has three forms, in this order.
+  enum Form : uint8_t { kFollows, kOnLink, kOnFd };
+  const uint64_t form = (nr_ - SYS_setxattr) % 3;
+  const bool sets = nr_ < SYS_getxattr;
+  const PathArg at = form == kOnFd
+                         ? File(Arg(0))
+                         : Find(static_cast<uint64_t>(AT_FDCWD), Arg(0));
+  if (at.area != Area::kMount || !LookAt(at)) {
+    return kFallBack;
+  }
+  struct stat info;  // NOLINT: the kernel fills it
+  const int64_t found =
+      Query(SYS_newfstatat, at.directory, at.path, AddressOf(&info),
+            AT_EMPTY_PATH | (form == kOnLink ? AT_SYMLINK_NOFOLLOW : 0));
+  if (found < 0) {
+    return IfConclusive(found);
+  }
+  const bool is_refused =
+      nr_ >= SYS_listxattr ||
+      (!S_ISLNK(info.st_mode) && (!sets || info.st_uid == page().user) &&
+       (IsText(Arg(1), "system.posix_acl_access") ||
+        (S_ISDIR(info.st_mode) && IsText(Arg(1), "system.posix_acl_default"))));
+  return is_refused && RootOn(info.st_dev, at.area) != nullptr ? -EOPNOTSUPP
+                                                               : kFallBack;
+}
+
 int64_t Call::OnLookup() {
   switch (nr_) {
     case SYS_openat:
@@ -553,7 +610,6 @@ int64_t Call::OnRemoval() {
 }
 
 int64_t Call::Make() {
-  const auto command = static_cast<uint32_t>(Arg(1));
   switch (nr_) {
     case SYS_read:
     case SYS_pread64:
@@ -565,19 +621,21 @@ int64_t Call::Make() {
     case SYS_pwrite64:
     case SYS_writev:
       return Write();
+    case SYS_copy_file_range:
+      return Copy();
     case SYS_getdents64:
       return List();
     case SYS_fcntl:
       return Control();
-    case SYS_ioctl:  // isatty(3)
-      return command == TCGETS &&
-                     (IsShared(Arg(0)) || FileOf(Arg(0)) == FileState::kCached)
-                 ? -ENOTTY
-                 : kFallBack;
+    case SYS_ioctl:
+      return OnIoctl();
     case SYS_close:
       return Close();
     default:
       break;
+  }
+  if (SYS_setxattr <= nr_ && nr_ <= SYS_flistxattr) {
+    return OnXattr();
   }
   constexpr size_t kAnswers = sizeof page().answers / sizeof page().answers[0];
   const uint64_t known = nr_ < kAnswers ? page().answers[nr_] : 0;

@@ -43,16 +43,20 @@ framed:
 unframed:
         jmp     *%rcx
 
-// long FastPathCall(a, b, c, d, e, long* result, long number). The seccomp
-// filter relies on this being in the first page.
+// long FastPathCall(a, b, c, d, e, long* result, long number). The sixth
+// argument is 0. The seccomp filter relies on this being in the first page.
         .globl  FastPathCall
         .hidden FastPathCall
 FastPathCall:
         mov     8(%rsp), %rax
         mov     %rcx, %r10
+        push    %rbx
+        mov     %r9, %rbx
+        xor     %r9d, %r9d
         syscall
 called:
-        mov     %rax, (%r9)
+        mov     %rax, (%rbx)
+        pop     %rbx
         ret
 
 // long FastPathStore(long* where, long value, long gives, long* result)
@@ -60,7 +64,8 @@ called:
         .hidden FastPathStore
 FastPathStore:
         mov     %rdx, %rax
-        mov     %rcx, %r9
+        push    %rbx
+        mov     %rcx, %rbx
         mov     %rsi, (%rdi)
 stored:
         jmp     called

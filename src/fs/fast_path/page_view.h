@@ -22,6 +22,17 @@ inline uint64_t AddressOf(const volatile void* pointer) {
   return reinterpret_cast<uint64_t>(pointer);
 }
 
+// Reads no further than the argument's end.
+inline bool IsText(uint64_t argument, const char* text) {
+  for (const char* at = At<char>(argument); at != nullptr && *at == *text;
+       ++at, ++text) {
+    if (*at == 0) {
+      return true;
+    }
+  }
+  return false;
+}
+
 // A directory fd and path, as the *at calls take them.
 struct PathArg {
   uint64_t directory = 0;
@@ -61,6 +72,9 @@ class PageView {
   // Only for an fd that IsShared or IsDirectory.
   [[nodiscard]] Area AreaOf(uint64_t fd) const {
     return page_.areas[static_cast<uint32_t>(fd)];
+  }
+  [[nodiscard]] bool IsFileInMount(uint64_t fd) const {
+    return IsShared(fd) && AreaOf(fd) == Area::kMount;
   }
   [[nodiscard]] mfs::MountView mount_view() const { return {page_.node}; }
   // False while there are deferred opens, which home must still be able to

@@ -139,6 +139,7 @@ struct Page {
   bool may_change;       // names and attributes, in at least one root
   uint32_t umask;
   uint32_t umask_set;  // the umask in the guest's kernel, plus 1
+  uint32_t user;
   Root roots[kMaxRoots];
   uint64_t node;  // for mfs::MountView
   supervisor::AtForm at_forms[supervisor::AtForm::kCount];

@@ -72,7 +72,9 @@ bool Takes(int nr) {
   return supervisor::IsDataCall(use) || supervisor::IsPathCall(use) ||
          use == FileUse::kOpens || supervisor::IsResultCached(nr) ||
          nr == SYS_close || nr == SYS_fcntl || nr == SYS_ioctl ||
-         nr == SYS_getdents64 || nr == SYS_getpid;
+         nr == SYS_getdents64 || nr == SYS_getpid ||
+         nr == SYS_copy_file_range ||
+         (SYS_setxattr <= nr && nr <= SYS_flistxattr);
 }
 
 // Matching bytes may be the tail of a longer instruction, such as one with a

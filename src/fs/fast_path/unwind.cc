@@ -92,7 +92,7 @@ std::optional<Registers> Unwind(HostPid thread, const Registers& registers,
     return std::nullopt;
   }
   if ((offset == head.called || offset == head.stored) &&
-      raw.r9 == *at + SSI_FRAME_MADE) {
+      raw.rbx == *at + SSI_FRAME_MADE) {
     frame->made = registers.result();
   }
   (void)WriteObject(thread, RemoteAddr{*at + SSI_FRAME_SELF}, std::uint64_t{0});

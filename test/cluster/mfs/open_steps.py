@@ -7,6 +7,7 @@ import fcntl
 import os
 import shutil
 import stat
+import struct
 import subprocess
 import sys
 
@@ -146,6 +147,26 @@ def copied():
     return [(path, names, len(get(f"{path}/a")) if names else 0) for path, _, names in os.walk("again")]
 
 
+def attributes():
+    put("a", b"")
+    os.mkdir("d")
+    os.symlink("a", "link")
+    os.symlink("missing", "dangling")
+    acl = struct.pack("<I" + "HHi" * 3, 2, 1, 6, -1, 4, 4, -1, 32, 0, -1)
+    names = "system.posix_acl_access", "system.posix_acl_default", "user.mine", "system.posix_acl"
+    fds = [os.open(path, os.O_RDONLY) for path in "ad"]
+    seen = []
+    for file in ("a", "d", "link", "dangling", "a/below", *fds) * 3:
+        for follows in {True, file in fds}:
+            calls = [(os.listxattr,), *((os.getxattr, name) for name in names),
+                     *((os.setxattr, name, acl) for name in names)]
+            seen.append([error_of(lambda: call(file, *rest, follow_symlinks=follows)) for call, *rest in calls])
+    for fd in fds:
+        os.close(fd)
+    # Kernels differ in which of the two says that a file in the mount has no ACL.
+    return str(seen).replace("ENODATA", "ENOTSUP")
+
+
 def identity():
     info = os.stat("../kept")
     with open("../kept", "rb") as file:
@@ -154,7 +175,7 @@ def identity():
 
 
 STEPS = (removed, renamed, replaced, made_again, made_unreadable, created_without_permissions, duplicated,
-         errors, modes, listed_in_parts, executed_after_close, copied, identity)
+         errors, modes, listed_in_parts, executed_after_close, copied, attributes, identity)
 for step in STEPS * rounds:
     os.mkdir(top + "/step")
     os.chdir(top + "/step")

@@ -91,6 +91,26 @@ TEST_CASE("a process on the files' node makes no calls at home", "[sample]") {
   CHECK(calls_for("n2", "30") > calls_for("n2", "20") + 100);
 }
 
+TEST_CASE("cp -a on the files' node makes no calls at home", "[sample]") {
+  SkipWithoutFuse();
+  const DataNodes nodes;
+  const auto calls_for = [&nodes](const std::string& rounds) {
+    const std::string from = nodes.On("n2") + "/" + rounds;
+    const std::string fill =
+        "mkdir $0 && cd $0 && for i in $(seq $1); do mkdir -m 750 $i; "
+        "seq $i >$i/file; chmod 604 $i/file; ln -s file $i/link; done";
+    REQUIRE(nodes.Run({}, {"sh", "-c", fill, from, rounds}) == "exit 0\n");
+    CHECK(nodes.Run(nodes.Ssirun("n2"), {"cp", "-a", from, from + ".copy"}) ==
+          "exit 0\n");
+    const std::string list =
+        "cd $0 && find . -printf '%p %m %T@ %l\\n' | sort && cat */file";
+    CHECK(nodes.Run({}, {"sh", "-c", list, from + ".copy"}) ==
+          nodes.Run({}, {"sh", "-c", list, from}));
+    return nodes.CallsAtHome();
+  };
+  CHECK(calls_for("300") <= calls_for("100") + 20);
+}
+
 TEST_CASE("opens on the files' node give what they give at home", "[sample]") {
   SkipWithoutFuse();
   const DataNodes nodes;

@@ -76,7 +76,7 @@ TEST_CASE("a stacked filter intercepts some of those descriptors again") {
 
 // Returns the syscall numbers below 500 whose action the fast path changes.
 std::set<int> Passing(Reach reach, std::uint64_t ip, std::uint64_t first,
-                      std::uint64_t second = F_GETFD) {
+                      std::uint64_t second = F_GETFD, std::uint64_t third = 0) {
   const auto rest = BuildFilter(kOwnPage);
   REQUIRE(rest);
   const auto filter = LetFastPathPass(kFastPath, reach, *rest);
@@ -84,6 +84,7 @@ std::set<int> Passing(Reach reach, std::uint64_t ip, std::uint64_t first,
   for (int number = 0; number < 500; ++number) {
     auto call = CallOf(number, first);
     call.args[1] = second;
+    call.args[2] = third;
     call.instruction_pointer = ip;
     if (RunBpf(filter, call) != RunBpf(*rest, call)) {
       CHECK(RunBpf(filter, call) == SECCOMP_RET_ALLOW);
@@ -103,7 +104,7 @@ TEST_CASE("the fast path allows only file calls") {
     CHECK(IsDataCall(FileCallOf(number).use));
   }
   const auto names = Passing(Reach::kNames, in, 3);
-  CHECK(names.size() == 28);
+  CHECK(names.size() == 29);
   for (const int number : names) {
     CHECK(FileCallOf(number).use != FileUse::kNone);
   }
@@ -114,6 +115,8 @@ TEST_CASE("the fast path allows only file calls") {
   // The fds that the runtime installs temporarily are out of reach.
   for (const std::uint64_t first : {1022UL, 1023UL, (1UL << 32) + 1022}) {
     CHECK(Passing(Reach::kNames, in, first) == std::set<int>{SYS_symlinkat});
+    CHECK_FALSE(
+        Passing(Reach::kNames, in, 3, 0, first).contains(SYS_copy_file_range));
   }
   for (const std::uint64_t ip : {in - 4096, in + 4096, in + (1UL << 32)}) {
     CHECK(Passing(Reach::kNames, ip, 3).empty());
