@@ -173,6 +173,7 @@ ssi_library(checkpoint COLD
     files/idle_databases.cc
     processes/awaited_files.cc
     sockets/idle_connections.cc
+    sockets/tcp_activity.cc
     sockets/lost_connections.cc
     sockets/outgoing_connections.cc
   ALONE pages/avx2_hashes.cc

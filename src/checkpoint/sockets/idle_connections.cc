@@ -1,7 +1,5 @@
 #include "checkpoint/sockets/idle_connections.h"
 
-#include <netinet/tcp.h>
-
 #include <algorithm>
 #include <cerrno>
 #include <ctime>
@@ -12,7 +10,7 @@
 #include "checkpoint/obstacles.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/sockets/outgoing_connections.h"
-#include "process/descriptors/copy_fd.h"
+#include "checkpoint/sockets/tcp_activity.h"
 #include "process/procfs/threads.h"
 #include "process/tracing/shared_tracer.h"
 
@@ -20,16 +18,8 @@ namespace ssi::checkpoint {
 
 namespace {
 
-// Without pidfd_getfd(2), only the dump can look at the socket itself.
 bool IsInUse(const OutgoingConnection& connection) {
-  if (connection.is_awaited || connection.line.state != TCP_ESTABLISHED) {
-    return true;
-  }
-  auto fd = CopyFd(connection.holders.front(), connection.fd,
-                   [](const CallSequence& /*calls*/) -> Status {
-                     return Fail(ErrorCode::kUnsupported, "it runs");
-                   });
-  return fd && !IsAtRest(TcpSocket(*std::move(fd)));
+  return connection.is_awaited || !IsAtRest(connection.line);
 }
 
 std::unexpected<Error> ErrorInUse(const OutgoingConnection& connection,
@@ -62,11 +52,6 @@ void PauseBetweenLooks() {
 }
 
 }  // namespace
-
-bool IsAtRest(const TcpSocket& socket) {
-  return socket.State() == TCP_ESTABLISHED && socket.Unread() == 0 &&
-         socket.Unacked() == 0 && !socket.HasSentLast();
-}
 
 Status CheckNoConnectionStaysInUse(std::span<const HostPid> processes) {
   constexpr int kLooks = 20;

@@ -16,12 +16,8 @@
 #include "base/clock.h"
 #include "base/ids.h"
 #include "base/result.h"
-#include "checkpoint/sockets/tcp_socket.h"
 
 namespace ssi::checkpoint {
-
-// The part of that rule which the socket alone decides.
-bool IsAtRest(const TcpSocket& socket);
 
 // Watches the running job for an instant. Fails with kUnsupported if it uses a
 // connection all that time.

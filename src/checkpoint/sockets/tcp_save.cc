@@ -17,8 +17,8 @@
 #include "checkpoint/processes/process_facts.h"
 #include "checkpoint/sockets/connections.h"
 #include "checkpoint/sockets/former_addresses.h"
-#include "checkpoint/sockets/idle_connections.h"
 #include "checkpoint/sockets/lost_connections.h"
+#include "checkpoint/sockets/tcp_activity.h"
 #include "checkpoint/sockets/tcp_bytes.h"
 #include "checkpoint/sockets/tcp_connect.h"
 #include "checkpoint/sockets/tcp_delivery.h"
@@ -182,7 +182,7 @@ Status Save::Connected(std::uint64_t inode, const HeldSocket& held,
       break;
   }
   return manifest_.settings().reconnects() ||
-                 (idle_.contains(inode) && IsAtRest(held.socket))
+                 (idle_.contains(inode) && IsAtRest(other.own))
              ? Left(held, &other)
              : Fail(ErrorCode::kRetry, "process {} ({}) {}", Raw(held.pid),
                     NameOf(held.pid),

@@ -157,19 +157,6 @@ Nanos TcpSocket::SinceReceived() const {
   return std::chrono::milliseconds(InfoOf(fd()).tcpi_last_data_recv);
 }
 
-bool TcpSocket::HasSentLast() const {
-  // The C library's tcp_info ends before these words.
-  constexpr std::size_t kDataSegmentsIn = 38;
-  constexpr std::size_t kDataSegmentsOut = 39;
-  std::array<std::uint32_t, kDataSegmentsOut + 1> counts{};
-  socklen_t size = sizeof counts;
-  ::getsockopt(fd(), IPPROTO_TCP, TCP_INFO, counts.data(), &size);
-  const tcp_info info = InfoOf(fd());
-  return counts[kDataSegmentsOut] > 0 &&
-         (counts[kDataSegmentsIn] == 0 ||
-          info.tcpi_last_data_sent < info.tcpi_last_data_recv);
-}
-
 TcpAddress TcpSocket::BoundAddress() const {
   KernelAddress address;
   ::getsockname(fd(), address.get(), &address.size);

@@ -58,8 +58,6 @@ class TcpSocket {
   // Since its last data in that direction, or else since it has connected.
   [[nodiscard]] Nanos SinceSent() const;
   [[nodiscard]] Nanos SinceReceived() const;
-  // Whether it has sent data, and received none since, to within a clock tick.
-  [[nodiscard]] bool HasSentLast() const;
   [[nodiscard]] TcpAddress BoundAddress() const;
   [[nodiscard]] TcpAddress Peer() const;
   // Like Peer(), but also works after both sides have shut down.

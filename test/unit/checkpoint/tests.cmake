@@ -12,6 +12,7 @@ ssi_test(checkpoint_store_test LABEL unit
   DEPS ssi::checkpoint ssi::undo ssi_test_support)
 ssi_test(checkpoint_decisions_test LABEL unit
   SOURCES unit/checkpoint/connections_test.cc
+          unit/checkpoint/tcp_activity_test.cc
           unit/checkpoint/conversion_plan_test.cc
           unit/checkpoint/obstacles_test.cc
           unit/checkpoint/large_areas_test.cc
