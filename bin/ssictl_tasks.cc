@@ -151,7 +151,11 @@ Result<slurm::Options> ReadChangesOf(const CLI::App& command) {
   slurm::Words words = command.remaining();
   std::string table;
   for (const CLI::Option* option : command.get_options()) {
-    if (option != command.get_help_ptr()) {
+    if (option->get_expected() > 0) {
+      for (const std::string& value : option->results()) {
+        words.insert(words.begin(), option->get_name() + "=" + value);
+      }
+    } else if (option != command.get_help_ptr()) {
       table += " " + option->get_lnames().front();
       words.insert(words.begin(), option->count(), option->get_name());
     }
@@ -187,10 +191,17 @@ int UpdateAll(const slurm::Options& changes) {
 CLI::App* AddChanger(CLI::App& app, const char* name, const char* summary,
                      int (*run)(const slurm::Options&), int& status) {
   auto* command = app.add_subcommand(name, summary)->prefix_command();
-  command->footer(fmt::format(
-      "Name the jobs as in ssictl tasks, and add options of ssibatch: `ssictl "
-      "{} 4711 --time 30-0 --mem 8G`. The time is the new total.",
-      name));
+  command->add_option("-t,--time")
+      ->description("A new total run time, as for sbatch")
+      ->type_name("TIME");
+  command->add_option("--mem")
+      ->description("A new amount of memory, like 4G")
+      ->type_name("SIZE");
+  command->footer(
+      fmt::format("Name the jobs as in ssictl tasks, and add any option of "
+                  "ssibatch: `ssictl "
+                  "{} 4711 --time 30-0 --partition long`.",
+                  name));
   command->callback([command, run, &status] {
     const auto changes = ReadChangesOf(*command);
     status = changes ? run(*changes) : Complain(changes.error().message);
