@@ -1,7 +1,7 @@
 # The conda package: rattler-build build --recipe share/conda/recipe.yaml
 # It has no CRIU, which conda-forge lacks; docs/install.md says how to add it.
 context:
-  version: 0.9.0
+  version: 0.10.0
 
 package:
   name: ssi

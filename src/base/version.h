@@ -5,7 +5,7 @@
 #define SSI_BASE_VERSION_H_
 
 #ifndef SSI_VERSION  // tests build programs of other releases
-#define SSI_VERSION "0.9.0"
+#define SSI_VERSION "0.10.0"
 #endif
 
 #endif  // SSI_BASE_VERSION_H_
