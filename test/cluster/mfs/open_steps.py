@@ -4,6 +4,7 @@ What it prints must not depend on where it runs.
 """
 import errno
 import fcntl
+import functools
 import os
 import shutil
 import stat
@@ -158,9 +159,10 @@ def attributes():
     seen = []
     for file in ("a", "d", "link", "dangling", "a/below", *fds) * 3:
         for follows in {True, file in fds}:
-            calls = [(os.listxattr,), *((os.getxattr, name) for name in names),
-                     *((os.setxattr, name, acl) for name in names)]
-            seen.append([error_of(lambda: call(file, *rest, follow_symlinks=follows)) for call, *rest in calls])
+            seen.append([error_of(functools.partial(os.listxattr, file, follow_symlinks=follows))])
+            for name in names:
+                seen.append([error_of(functools.partial(os.getxattr, file, name, follow_symlinks=follows)),
+                             error_of(functools.partial(os.setxattr, file, name, acl, follow_symlinks=follows))])
     for fd in fds:
         os.close(fd)
     # Kernels differ in which of the two says that a file in the mount has no ACL.
