@@ -6,7 +6,7 @@ import shutil
 import tarfile
 
 from harness import Bench
-from metered_hosts import Hosts, own_cgroup
+from metered_hosts import Hosts, hosts_with_mount, own_cgroup
 
 FILES = {"cp -a": 10_000, "rsync -a": 1000}
 MOUNT = "/tmp/mfs/b"
@@ -31,7 +31,6 @@ def cpu_milliseconds(hosts: Hosts, command: str, host: str) -> float:
 
 
 def measure_on(bench: Bench, hosts: Hosts) -> None:
-    hosts.run("ssictl up b && mkdir /tmp/mfs && ssictl mount /tmp/mfs")
     for tool, files in FILES.items():
         write_archive(hosts.path("/srv/tree.tar"), files)
         hosts.run("rm -rf /tmp/tree && tar -xf tree.tar -C /tmp", "b")
@@ -48,9 +47,5 @@ def measure(bench: Bench) -> None:
     if os.geteuid() != 0 or cgroup is None or not shutil.which("rsync"):
         bench.skip("copies", "root, cgroups of version 2 and rsync")
         return
-    hosts = Hosts(bench.build, cgroup)
-    try:
-        hosts.up()
+    with hosts_with_mount(bench.build, cgroup) as hosts:
         measure_on(bench, hosts)
-    finally:
-        hosts.down()

@@ -151,3 +151,15 @@ class Hosts:
             with contextlib.suppress(OSError), open(f"/proc/{pid}/comm") as comm:
                 found += comm.read().strip() == name
         return found
+
+
+@contextlib.contextmanager
+def hosts_with_mount(build: pathlib.Path, cgroup: pathlib.Path) -> Iterator[Hosts]:
+    """Home has the files of b in /tmp/mfs/b."""
+    hosts = Hosts(build, cgroup)
+    try:
+        hosts.up()
+        hosts.run("ssictl up b && mkdir /tmp/mfs && ssictl mount /tmp/mfs")
+        yield hosts
+    finally:
+        hosts.down()

@@ -7,7 +7,7 @@ import time
 from typing import Any
 
 from harness import Bench, Row
-from metered_hosts import Hosts, own_cgroup
+from metered_hosts import Hosts, hosts_with_mount, own_cgroup
 
 BLOCKS = (64, 512, 1024, 2048, 4096, 8192, 16384)  # those of MOSIX's table
 JUDGED_BLOCKS = (4096, 16384)
@@ -58,7 +58,6 @@ class Postmark:
 
 def measure_on(bench: Bench, hosts: Hosts) -> None:
     hosts.run(f"mkdir {DATA}", "b")
-    hosts.run("ssictl up b && mkdir /tmp/mfs && ssictl mount /tmp/mfs")
     for block in BLOCKS:
         runs = Postmark(hosts, block, SECONDS)
         runs.native()
@@ -82,9 +81,5 @@ def measure(bench: Bench) -> None:
     if os.geteuid() != 0 or cgroup is None or not shutil.which("postmark"):
         bench.skip("Postmark", "root, cgroups of version 2 and the package postmark")
         return
-    hosts = Hosts(bench.build, cgroup)
-    try:
-        hosts.up()
+    with hosts_with_mount(bench.build, cgroup) as hosts:
         measure_on(bench, hosts)
-    finally:
-        hosts.down()

@@ -30,7 +30,8 @@ TEST_CASE("a connection is at rest before a request and after its answer") {
   REQUIRE(::getsockname(listener->fd(), address, &size) == 0);
   const TcpSocket client(UniqueFd(::socket(storage.ss_family, SOCK_STREAM, 0)));
   REQUIRE(::connect(client.fd(), address, size) == 0);
-  const TcpSocket server(UniqueFd(::accept(listener->fd(), nullptr, nullptr)));
+  const TcpSocket server(
+      UniqueFd(::accept4(listener->fd(), nullptr, nullptr, SOCK_CLOEXEC)));
   const TcpLine line{client.BoundAddress(), client.Peer()};
 
   CHECK(IsAtRest(line));
